@@ -6,7 +6,9 @@
 #include "db/row_set.h"
 #include "db/snapshot_file.h"
 #include "db/sql_error.h"
+#include "db/table_use.h"
 
+#include <assert.h>
 #include <sqlite3.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,15 +16,24 @@
 /* SQLite's steps between two checks of the context: about 10 us. */
 #define STEPS_PER_CHECK 1000
 
+/* A prepared statement of the program. */
+struct statement {
+    sqlite3_stmt *stmt;
+    struct table_use tables; /* Empty if the copy is read-only. */
+    struct memo memo;        /* Results on the copy's snapshot. */
+};
+
 struct copy {
     sqlite3 *db;
     struct db_snapshot *snapshot;
-    struct db_recording *recording;             /* NULL: the copy is read-only. */
-    struct db_exec_result result;               /* Of the last write. */
-    sqlite3_stmt *stmts[DB_STATEMENTS_MAX + 1]; /* Indexed by the ids in conn->statements. */
-    struct memo memos[DB_STATEMENTS_MAX + 1];   /* Results on SNAPSHOT, with the same indexes. */
-    uint32_t free_stmt;                         /* The id of the next statement. */
-    const struct db_context *context;           /* Of the running statement; NULL: none runs. */
+    struct db_recording *recording; /* NULL: the copy is read-only. */
+    struct db_exec_result result;   /* Of the last write. */
+    struct table_watch watch;
+    uint64_t written;                 /* Tables that may differ from those of SNAPSHOT. */
+    const struct db_context *context; /* Of the running statement; NULL: none runs. */
+    uint32_t free_id;                 /* The id of the next statement. */
+    uint32_t n_ids;                   /* Ids that were ever used. */
+    struct statement statements[DB_STATEMENTS_MAX + 1]; /* By the ids in conn->statements. */
 };
 
 int copy_refuse_write(const char *what, struct error *error)
@@ -101,40 +112,50 @@ static int prepare(struct copy *copy, const char *what, const char *sql, unsigne
     return ERROR_NONE;
 }
 
-/* Returns STMT's index in copy->stmts, and prepares STMT if it has none. */
-static int get_stmt(struct db_conn *conn, const struct db_stmt *stmt, uint32_t *ret_id,
-                    struct error *error)
+static void close_statement(struct statement *statement)
+{
+    sqlite3_finalize(statement->stmt);
+    memo_clear(&statement->memo);
+    *statement = (struct statement){.stmt = NULL};
+}
+
+/* Returns the prepared form of STMT, which is valid until the next call. */
+static int get_statement(struct db_conn *conn, const struct db_stmt *stmt,
+                         struct statement **ret_statement, struct error *error)
 {
     struct copy *copy = conn->copy;
-    sqlite3_stmt *prepared;
-    uint32_t evicted_id;
-    int rv;
+    struct statement *statement = &copy->statements[copy->free_id];
+    uint32_t id;
+    int rv = conn_check_usable(conn, error);
 
-    if (stmt_cache_find(&conn->statements, stmt, ret_id)) {
-        return ERROR_NONE;
-    }
-    rv = prepare(copy, stmt->name, stmt->sql, SQLITE_PREPARE_PERSISTENT, &prepared, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
-    if (sqlite3_bind_parameter_count(prepared) != (int)stmt->n_params ||
-        sqlite3_column_count(prepared) != (int)stmt->n_columns) {
+    if (stmt_cache_find(&conn->statements, stmt, &id)) {
+        *ret_statement = &copy->statements[id];
+        return ERROR_NONE;
+    }
+    copy->watch.use = &statement->tables;
+    rv = prepare(copy, stmt->name, stmt->sql, SQLITE_PREPARE_PERSISTENT, &statement->stmt, error);
+    copy->watch.use = NULL;
+    if (rv == ERROR_NONE && (sqlite3_bind_parameter_count(statement->stmt) != (int)stmt->n_params ||
+                             sqlite3_column_count(statement->stmt) != (int)stmt->n_columns)) {
         rv = error_set(error, ERROR_INTERNAL, "%s: the statement has %d parameters and %d columns",
-                       stmt->name, sqlite3_bind_parameter_count(prepared),
-                       sqlite3_column_count(prepared));
-        sqlite3_finalize(prepared);
+                       stmt->name, sqlite3_bind_parameter_count(statement->stmt),
+                       sqlite3_column_count(statement->stmt));
+    }
+    if (rv != ERROR_NONE) {
+        close_statement(statement);
         return rv;
     }
-    *ret_id = copy->free_stmt;
-    copy->stmts[copy->free_stmt] = prepared;
-    memo_clear(&copy->memos[copy->free_stmt]); /* Of the statement that had this id before. */
-    if (stmt_cache_insert(&conn->statements, stmt, copy->free_stmt, &evicted_id)) {
-        sqlite3_finalize(copy->stmts[evicted_id]);
-        copy->stmts[evicted_id] = NULL;
-        copy->free_stmt = evicted_id;
+    copy->n_ids += copy->free_id == copy->n_ids;
+    if (stmt_cache_insert(&conn->statements, stmt, copy->free_id, &id)) {
+        close_statement(&copy->statements[id]);
+        copy->free_id = id;
     } else {
-        copy->free_stmt++;
+        copy->free_id++;
     }
+    *ret_statement = statement;
     return ERROR_NONE;
 }
 
@@ -298,6 +319,29 @@ static int gather(struct copy *copy, const struct db_context *context, sqlite3_s
     return rv;
 }
 
+/* Runs STATEMENT, which is the prepared form of STMT, and returns its rows. */
+static int execute(struct copy *copy, const struct db_context *context, const struct db_stmt *stmt,
+                   struct statement *statement, const struct db_value *params, size_t max_rows,
+                   struct arena *arena, struct db_rows *ret_rows, struct error *error)
+{
+    int rv = bind(copy, statement->stmt, stmt->name, params, stmt->n_params, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    copy->watch.use = &statement->tables;
+    rv = gather(copy, context, statement->stmt, stmt->name, max_rows, arena, ret_rows, error);
+    copy->watch.use = NULL;
+    copy->written |= statement->tables.writes;
+    return rv;
+}
+
+/* True: STATEMENT has the same results as on the unchanged snapshot. */
+static bool reads_snapshot(const struct copy *copy, const struct statement *statement)
+{
+    return (statement->tables.reads & copy->written) == 0;
+}
+
 struct db_exec_result copy_result(const struct db_conn *conn)
 {
     return conn->copy->result;
@@ -320,20 +364,13 @@ int copy_submit(struct db_conn *conn, const struct db_context *context, enum pen
 {
     uint64_t start_us = clock_monotonic_us();
     uint64_t n_changed = 0;
-    uint32_t id;
+    struct statement *statement;
     struct arena arena = {0};
     struct db_rows rows;
-    int rv = conn_check_usable(conn, error);
+    int rv = get_statement(conn, stmt, &statement, error);
 
     if (rv == ERROR_NONE) {
-        rv = get_stmt(conn, stmt, &id, error);
-    }
-    if (rv == ERROR_NONE) {
-        rv = bind(conn->copy, conn->copy->stmts[id], stmt->name, params, stmt->n_params, error);
-    }
-    if (rv == ERROR_NONE) {
-        rv =
-            gather(conn->copy, context, conn->copy->stmts[id], stmt->name, 0, &arena, &rows, error);
+        rv = execute(conn->copy, context, stmt, statement, params, 0, &arena, &rows, error);
     }
     if (rv == ERROR_NONE && kind == PENDING_WRITE) {
         rv = note_write(conn->copy, stmt, params, error);
@@ -350,22 +387,15 @@ int copy_query(struct db_conn *conn, const struct db_context *context, const str
 {
     uint64_t start_us = clock_monotonic_us();
     struct copy *copy = conn->copy;
-    uint32_t id;
-    int rv = conn_check_usable(conn, error);
+    struct statement *statement;
+    int rv = get_statement(conn, stmt, &statement, error);
 
-    if (rv == ERROR_NONE) {
-        rv = get_stmt(conn, stmt, &id, error);
-    }
     if (rv == ERROR_NONE &&
-        (copy->recording != NULL ||
-         !memo_find(&copy->memos[id], params, stmt->n_params, arena, ret_rows))) {
-        rv = bind(copy, copy->stmts[id], stmt->name, params, stmt->n_params, error);
-        if (rv == ERROR_NONE) {
-            rv = gather(copy, context, copy->stmts[id], stmt->name, SIZE_MAX, arena, ret_rows,
-                        error);
-        }
-        if (rv == ERROR_NONE && copy->recording == NULL) {
-            memo_set(&copy->memos[id], params, stmt->n_params, ret_rows);
+        !(reads_snapshot(copy, statement) &&
+          memo_find(&statement->memo, params, stmt->n_params, arena, ret_rows))) {
+        rv = execute(copy, context, stmt, statement, params, SIZE_MAX, arena, ret_rows, error);
+        if (rv == ERROR_NONE && reads_snapshot(copy, statement)) {
+            memo_set(&statement->memo, params, stmt->n_params, ret_rows);
         }
     }
     conn_observe(conn, stmt->name, rv, rv == ERROR_NONE ? ret_rows->n_rows : 0, start_us);
@@ -485,19 +515,15 @@ static int attach(struct copy *copy, struct error *error)
     return ERROR_NONE;
 }
 
-static void clear_memos(struct copy *copy)
-{
-    for (size_t i = 0; i < sizeof copy->memos / sizeof copy->memos[0]; i++) {
-        memo_clear(&copy->memos[i]);
-    }
-}
-
 void db_copy_move(struct db_conn *conn, struct db_snapshot *snapshot)
 {
     struct copy *copy = conn->copy;
     struct db_snapshot *before = copy->snapshot;
 
-    clear_memos(copy);
+    for (uint32_t id = 0; id < copy->n_ids; id++) {
+        memo_clear(&copy->statements[id].memo);
+    }
+    copy->written = 0;
     copy->snapshot = snapshot == NULL ? NULL : db_snapshot_ref(snapshot);
     snapshot_file_set(copy->db, snapshot);
     db_snapshot_unref(before);
@@ -505,7 +531,9 @@ void db_copy_move(struct db_conn *conn, struct db_snapshot *snapshot)
 
 void db_copy_record(struct db_conn *conn, struct db_recording *recording)
 {
+    assert(conn->copy->n_ids == 0);
     conn->copy->recording = recording;
+    table_watch_start(&conn->copy->watch, conn->copy->db);
 }
 
 void copy_close(struct copy *copy)
@@ -513,9 +541,8 @@ void copy_close(struct copy *copy)
     if (copy == NULL) {
         return;
     }
-    for (size_t i = 0; i < sizeof copy->stmts / sizeof copy->stmts[0]; i++) {
-        sqlite3_finalize(copy->stmts[i]);
-        memo_clear(&copy->memos[i]);
+    for (uint32_t id = 0; id < copy->n_ids; id++) {
+        close_statement(&copy->statements[id]);
     }
     sqlite3_close(copy->db);
     db_snapshot_unref(copy->snapshot);

@@ -27,7 +27,7 @@ struct db_snapshot *db_copy_snapshot(const struct db_conn *conn);
  * its snapshot, and needs another one before its next use. */
 void db_copy_move(struct db_conn *conn, struct db_snapshot *snapshot);
 
-/* Lets transactions of CONN, which is a copy, write with db_exec() and db_exec_deferred(). The
+/* Lets transactions of CONN, which is a new copy, write with db_exec() and db_exec_deferred(). The
  * writes are added to RECORDING, which outlives CONN. The transaction sees its own writes. It must
  * be rolled back in the end, because a snapshot never changes. */
 void db_copy_record(struct db_conn *conn, struct db_recording *recording);

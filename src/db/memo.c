@@ -54,35 +54,52 @@ static bool copy_rows(const struct db_rows *rows, struct arena *arena, struct db
     return true;
 }
 
-bool memo_find(const struct memo *memo, const struct db_value *params, unsigned n_params,
-               struct arena *arena, struct db_rows *ret_rows)
+static bool is_for(const struct memo_result *result, const struct db_value *params,
+                   unsigned n_params)
 {
-    if (memo->arena.size == 0) {
+    if (result->arena.size == 0) {
         return false;
     }
     for (unsigned i = 0; i < n_params; i++) {
-        if (!is_equal(&memo->params[i], &params[i])) {
+        if (!is_equal(&result->params[i], &params[i])) {
             return false;
         }
     }
-    return copy_rows(&memo->rows, arena, ret_rows);
+    return true;
+}
+
+bool memo_find(struct memo *memo, const struct db_value *params, unsigned n_params,
+               struct arena *arena, struct db_rows *ret_rows)
+{
+    if (is_for(&memo->other, params, n_params)) {
+        *memo = (struct memo){.last = memo->other, .other = memo->last};
+    } else if (!is_for(&memo->last, params, n_params)) {
+        return false;
+    }
+    return copy_rows(&memo->last.rows, arena, ret_rows);
 }
 
 void memo_set(struct memo *memo, const struct db_value *params, unsigned n_params,
               const struct db_rows *rows)
 {
-    memo_clear(memo);
+    struct memo_result result = {.params = NULL};
+
     if (rows->n_rows * rows->n_columns > MEMO_VALUES_MAX) {
         return;
     }
-    memo->params = copy_values(params, n_params, &memo->arena);
-    if (memo->params == NULL || !copy_rows(rows, &memo->arena, &memo->rows) ||
-        memo->arena.size > MEMO_SIZE_MAX) {
-        memo_clear(memo);
+    result.params = copy_values(params, n_params, &result.arena);
+    if (result.params == NULL || !copy_rows(rows, &result.arena, &result.rows) ||
+        result.arena.size > MEMO_SIZE_MAX) {
+        arena_close(&result.arena);
+        return;
     }
+    arena_close(&memo->other.arena);
+    memo->other = memo->last;
+    memo->last = result;
 }
 
 void memo_clear(struct memo *memo)
 {
-    arena_close(&memo->arena);
+    arena_close(&memo->last.arena);
+    arena_close(&memo->other.arena);
 }

@@ -1,4 +1,4 @@
-/* memo.h - keeps the last result of a statement on a snapshot. A snapshot never changes, so the
+/* memo.h - keeps the last results of a statement on a snapshot. A snapshot never changes, so the
  * same parameters give the same result. This saves work, because many requests in a row look up the
  * same project and network. */
 #ifndef LBSTATE_DB_MEMO_H
@@ -13,17 +13,23 @@
 #define MEMO_VALUES_MAX 64
 #define MEMO_SIZE_MAX   8192
 
-struct memo {
+struct memo_result {
     struct arena arena; /* Empty: nothing is kept. */
     const struct db_value *params;
     struct db_rows rows;
 };
 
+/* Two results, because a request reads a network and its uplink with the same statement. */
+struct memo {
+    struct memo_result last; /* The one that was used last. */
+    struct memo_result other;
+};
+
 /* Copies the result for PARAMS to ARENA. False: no such result is kept, or out of memory. */
-bool memo_find(const struct memo *memo, const struct db_value *params, unsigned n_params,
+bool memo_find(struct memo *memo, const struct db_value *params, unsigned n_params,
                struct arena *arena, struct db_rows *ret_rows);
 
-/* Copies ROWS, the result for PARAMS, in place of the kept one. Without memory, or over the limits,
+/* Copies ROWS, the result for PARAMS, in place of the least recently used one. Without memory, or over the limits,
  * nothing is kept. */
 void memo_set(struct memo *memo, const struct db_value *params, unsigned n_params,
               const struct db_rows *rows);

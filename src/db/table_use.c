@@ -1,0 +1,67 @@
+#include "db/table_use.h"
+
+#include <stddef.h>
+
+/* FNV-1a. It ignores case, because SQLite reports some names as the statement spells them. */
+static uint32_t hash_of(const char *name)
+{
+    uint32_t hash = UINT32_C(2166136261);
+
+    for (; *name != '\0'; name++) {
+        hash = (hash ^ ((unsigned char)*name | 0x20U)) * UINT32_C(16777619);
+    }
+    return hash;
+}
+
+static uint64_t bit_of(struct table_watch *watch, const char *table)
+{
+    uint32_t hash = hash_of(table);
+    unsigned i = 0;
+
+    while (i < watch->n_hashes && watch->hashes[i] != hash) {
+        i++;
+    }
+    if (i == watch->n_hashes && i < TABLE_BITS - 1) {
+        watch->hashes[watch->n_hashes++] = hash;
+    }
+    return UINT64_C(1) << i;
+}
+
+/* SQLite's authorizer. It allows everything. */
+static int note_action(void *data, int action, const char *table, const char *column,
+                       const char *database, const char *trigger)
+{
+    struct table_watch *watch = data;
+
+    (void)column;
+    (void)database;
+    (void)trigger;
+    if (watch->use == NULL) {
+        return SQLITE_OK;
+    }
+    switch (action) {
+    case SQLITE_READ:
+        watch->use->reads |= bit_of(watch, table);
+        break;
+    case SQLITE_INSERT:
+    case SQLITE_UPDATE:
+    case SQLITE_DELETE:
+        watch->use->writes |= bit_of(watch, table);
+        break;
+    case SQLITE_SELECT:
+    case SQLITE_FUNCTION:
+    case SQLITE_RECURSIVE:
+    case SQLITE_TRANSACTION:
+    case SQLITE_SAVEPOINT:
+        break;
+    default: /* A change of the schema, for example. */
+        watch->use->writes = UINT64_MAX;
+        break;
+    }
+    return SQLITE_OK;
+}
+
+void table_watch_start(struct table_watch *watch, sqlite3 *db)
+{
+    sqlite3_set_authorizer(db, note_action, watch);
+}
