@@ -5,19 +5,16 @@
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
-/* Statements that stay prepared while a recording is executed. Further ones are prepared each
- * time. */
-#define STATEMENTS_MAX 32
+/* Statements that stay prepared on a connection. A further one replaces the oldest. */
+#define STATEMENTS_MAX 64
 
+/* One for each connection. */
 struct writer {
     sqlite3 *db;
-    const char *next; /* The current position in the recording. */
+    const char *next; /* The current position in the recording; NULL: none is executed. */
     const char *end;
-    struct {
-        const char *sql;
-        sqlite3_stmt *stmt;
-    } statements[STATEMENTS_MAX];
-    size_t n_statements;
+    sqlite3_stmt *statements[STATEMENTS_MAX]; /* NULL: unused. */
+    size_t oldest;                            /* The place for the next statement. */
 };
 
 /* Returns the next SIZE bytes of the recording and moves on; NULL: the recording has fewer. */
@@ -84,25 +81,28 @@ static int bind_one(struct writer *writer, sqlite3_stmt *stmt, int at)
     return SQLITE_MISUSE;
 }
 
-/* Prepares SQL, or returns a kept statement. *RET_KEPT is false if the caller must finalize it. */
-static int prepare(struct writer *writer, const char *sql, sqlite3_stmt **ret_stmt, bool *ret_kept)
+/* Prepares SQL, or returns a kept statement. The writer owns the result. */
+static int prepare(struct writer *writer, const char *sql, sqlite3_stmt **ret_stmt)
 {
     int rv;
 
-    for (size_t i = 0; i < writer->n_statements; i++) {
-        if (strcmp(writer->statements[i].sql, sql) == 0) {
-            *ret_stmt = writer->statements[i].stmt;
-            *ret_kept = true;
+    for (size_t i = 0; i < STATEMENTS_MAX; i++) {
+        *ret_stmt = writer->statements[i];
+        if (*ret_stmt != NULL && strcmp(sqlite3_sql(*ret_stmt), sql) == 0) {
             return SQLITE_OK;
         }
     }
-    rv = sqlite3_prepare_v2(writer->db, sql, -1, ret_stmt, NULL);
-    *ret_kept = rv == SQLITE_OK && writer->n_statements < STATEMENTS_MAX;
-    if (*ret_kept) {
-        writer->statements[writer->n_statements].sql = sql;
-        writer->statements[writer->n_statements++].stmt = *ret_stmt;
+    rv = sqlite3_prepare_v3(writer->db, sql, -1, SQLITE_PREPARE_PERSISTENT, ret_stmt, NULL);
+    if (rv != SQLITE_OK) {
+        return rv;
     }
-    return rv;
+    if (*ret_stmt == NULL) {
+        return SQLITE_MISUSE;
+    }
+    sqlite3_finalize(writer->statements[writer->oldest]);
+    writer->statements[writer->oldest] = *ret_stmt;
+    writer->oldest = (writer->oldest + 1) % STATEMENTS_MAX;
+    return SQLITE_OK;
 }
 
 /* Executes the next statement of the recording. SQLITE_MISUSE: the recording doesn't decode. */
@@ -111,7 +111,6 @@ static int write_one(struct writer *writer)
     const char *sql = writer->next;
     sqlite3_stmt *stmt = NULL;
     uint32_t n_params = 0;
-    bool kept;
     int rv;
 
     if (memchr(sql, '\0', (size_t)(writer->end - sql)) == NULL) {
@@ -121,7 +120,10 @@ static int write_one(struct writer *writer)
     if (!take_copy(writer, &n_params, sizeof n_params)) {
         return SQLITE_MISUSE;
     }
-    rv = prepare(writer, sql, &stmt, &kept);
+    rv = prepare(writer, sql, &stmt);
+    if (rv != SQLITE_OK) {
+        return rv;
+    }
     for (uint32_t i = 0; rv == SQLITE_OK && i < n_params; i++) {
         rv = bind_one(writer, stmt, (int)i + 1);
     }
@@ -131,39 +133,63 @@ static int write_one(struct writer *writer)
         } while (rv == SQLITE_ROW);
         sqlite3_reset(stmt);
     }
-    if (!kept) {
-        sqlite3_finalize(stmt);
-    }
+    sqlite3_clear_bindings(stmt); /* They point into the recording. */
     return rv == SQLITE_DONE ? SQLITE_OK : rv;
 }
 
 /* The SQL function. It executes the recording in the first argument and returns the second one. */
 static void write_all(sqlite3_context *context, int n_args, sqlite3_value **args)
 {
-    struct writer writer = {.db = sqlite3_context_db_handle(context)};
+    struct writer *writer = sqlite3_user_data(context);
     int rv = SQLITE_OK;
 
     (void)n_args;
-    writer.next = sqlite3_value_blob(args[0]);
-    writer.end = writer.next + sqlite3_value_bytes(args[0]);
-    while (rv == SQLITE_OK && writer.next < writer.end) {
-        rv = write_one(&writer);
+    if (writer->next != NULL) {
+        sqlite3_result_error(context, "recordings don't nest", -1);
+        return;
     }
+    writer->next = sqlite3_value_blob(args[0]);
+    writer->end = writer->next + sqlite3_value_bytes(args[0]);
+    while (rv == SQLITE_OK && writer->next < writer->end) {
+        rv = write_one(writer);
+    }
+    writer->next = NULL;
     if (rv == SQLITE_OK) {
         sqlite3_result_value(context, args[1]);
     } else {
         sqlite3_result_error(
             context,
-            rv == SQLITE_MISUSE ? "the recording doesn't decode" : sqlite3_errmsg(writer.db), -1);
+            rv == SQLITE_MISUSE ? "the recording doesn't decode" : sqlite3_errmsg(writer->db), -1);
         sqlite3_result_error_code(context, rv);
     }
-    for (size_t i = 0; i < writer.n_statements; i++) {
-        sqlite3_finalize(writer.statements[i].stmt);
+}
+
+/* SQLite refuses to close a connection that has statements. It reports the attempt before. */
+static int on_close(unsigned event, void *data, void *db, void *unused)
+{
+    struct writer *writer = data;
+
+    (void)event;
+    (void)db;
+    (void)unused;
+    for (size_t i = 0; i < STATEMENTS_MAX; i++) {
+        sqlite3_finalize(writer->statements[i]);
+        writer->statements[i] = NULL;
     }
+    return 0;
 }
 
 int engine_add_functions(sqlite3 *db)
 {
-    return sqlite3_create_function(db, RECORDING_FUNCTION, 2, SQLITE_UTF8 | SQLITE_DIRECTONLY, NULL,
-                                   write_all, NULL, NULL);
+    struct writer *writer = sqlite3_malloc(sizeof *writer);
+    int rv;
+
+    if (writer == NULL) {
+        return SQLITE_NOMEM;
+    }
+    *writer = (struct writer){.db = db};
+    /* SQLite frees WRITER with the connection, or at once after an error. */
+    rv = sqlite3_create_function_v2(db, RECORDING_FUNCTION, 2, SQLITE_UTF8 | SQLITE_DIRECTONLY,
+                                    writer, write_all, NULL, NULL, sqlite3_free);
+    return rv != SQLITE_OK ? rv : sqlite3_trace_v2(db, SQLITE_TRACE_CLOSE, on_close, writer);
 }
