@@ -1,15 +1,13 @@
+/* Copies the bytes of an open link. A step that returns false must wait for an event, which it has
+ * added to WANTS.
+ *
+ * After a read that didn't fill the buffer, the next one would most likely find nothing. So the flow
+ * waits for the loop instead, which reports a socket as long as it has bytes. */
 #include "tunnel/internal.h"
 
 #include <errno.h>
 #include <poll.h>
 #include <sys/socket.h>
-
-/* The events that a link waits for. A function that returns false must wait for an event, which it
- * has added here. */
-struct wants {
-    int tcp;
-    int plain;
-};
 
 /* Adds the event that RESULT asks for. True: the next step can follow at once. */
 static bool can_continue(enum tls_result result, struct wants *wants)
@@ -81,10 +79,12 @@ static bool empty_to_plain(struct link *link, struct wants *wants)
     return true;
 }
 
-static void pump_in(struct link *link, struct wants *wants)
+static void pump_in(struct link *link)
 {
     struct flow *flow = &link->in;
+    struct wants *wants = &flow->wants;
 
+    *wants = (struct wants){0};
     for (unsigned round = 0; !flow->done; round++) {
         if (round == 2 * FLOW_ROUNDS) {
             /* The socket is writable, so this continues after the other links' turn. */
@@ -100,6 +100,9 @@ static void pump_in(struct link *link, struct wants *wants)
              * are shut down. */
             shutdown(link->plain->fd, link->protocol == TUNNEL_RAFT ? SHUT_RDWR : SHUT_WR);
             flow->done = true;
+        } else if (round > 0 && flow->end < FLOW_SIZE && !tls_has_input(link)) {
+            wants->tcp |= UV_READABLE;
+            return;
         } else if (!fill_from_tls(link, wants)) {
             return;
         }
@@ -157,10 +160,12 @@ static bool end_tls(struct link *link, struct wants *wants)
     return can_continue(result, wants);
 }
 
-static void pump_out(struct link *link, struct wants *wants)
+static void pump_out(struct link *link)
 {
     struct flow *flow = &link->out;
+    struct wants *wants = &flow->wants;
 
+    *wants = (struct wants){0};
     for (unsigned round = 0; !flow->done; round++) {
         if (flow->start < flow->end) {
             if (!empty_to_tls(link, wants)) {
@@ -170,7 +175,7 @@ static void pump_out(struct link *link, struct wants *wants)
             if (!end_tls(link, wants)) {
                 return;
             }
-        } else if (round >= 2 * FLOW_ROUNDS) {
+        } else if (round >= 2 * FLOW_ROUNDS || (round > 0 && flow->end < FLOW_SIZE)) {
             wants->plain |= UV_READABLE;
             return;
         } else if (!fill_from_plain(link, wants)) {
@@ -187,23 +192,45 @@ static bool is_over(const struct link *link)
                                          : link->in.done && link->out.done;
 }
 
-void flow_pump(struct link *link)
+/* Closes the link if it is over, else watches for the events that its flows wait for. */
+static void await_events(struct link *link)
 {
-    struct wants wants = {0};
+    struct wants out = link->out.done ? (struct wants){0} : link->out.wants;
 
-    pump_out(link, &wants);
-    pump_in(link, &wants);
     if (is_over(link)) {
         link_close(link);
         return;
     }
-    watch_set(link->tcp, wants.tcp);
-    watch_set(link->plain, wants.plain);
+    watch_set(link->tcp, link->in.wants.tcp | out.tcp);
+    watch_set(link->plain, link->in.wants.plain | out.plain);
     if (link->plain_closed && link->out.done && !uv_is_active((uv_handle_t *)&link->deadline)) {
         /* Closing now, with unread bytes, would send a reset, which may destroy bytes sent
          * before. */
         link_set_deadline(link, link->tunnel->handshake_timeout_ms);
     }
+}
+
+void flow_pump(struct link *link)
+{
+    pump_out(link);
+    pump_in(link);
+    await_events(link);
+}
+
+static bool waits_for(const struct link *link, const struct flow *flow, const struct watch *watch)
+{
+    return (watch == link->tcp ? flow->wants.tcp : flow->wants.plain) != 0;
+}
+
+void flow_resume(struct link *link, const struct watch *ready)
+{
+    if (waits_for(link, &link->out, ready)) {
+        pump_out(link);
+    }
+    if (waits_for(link, &link->in, ready)) {
+        pump_in(link);
+    }
+    await_events(link);
 }
 
 void flow_tick(struct link *link)

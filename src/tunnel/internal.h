@@ -72,6 +72,12 @@ enum link_state {
     LINK_CLOSED, /* Will be freed when libuv no longer uses its timer and its resolver. */
 };
 
+/* The events that a flow waits for on each socket: UV_READABLE, UV_WRITABLE or 0. */
+struct wants {
+    int tcp;
+    int plain;
+};
+
 /* One direction of a link. */
 struct flow {
     char data[FLOW_SIZE];
@@ -79,6 +85,7 @@ struct flow {
     size_t end;
     bool ended; /* The source has ended. */
     bool done;  /* All bytes and the end have been passed on. */
+    struct wants wants;
 };
 
 /* The result of a link of tunnel_connect_unknown(), for the thread that waits for it. Shared by
@@ -173,6 +180,10 @@ void link_set_deadline(struct link *link, unsigned timeout_ms);
  * done. */
 void flow_pump(struct link *link);
 
+/* The same after an event of READY, one of the link's sockets. Skips a direction that waits for the
+ * other socket. */
+void flow_resume(struct link *link, const struct watch *ready);
+
 /* Checks whether the plain socket's other end was closed. To be called every TUNNEL_TICK_MS,
  * because the loop doesn't report this after one direction has ended. */
 void flow_tick(struct link *link);
@@ -248,6 +259,9 @@ enum tls_result tls_handshake(struct link *link);
 enum tls_result tls_read(struct link *link, char *data, size_t size, size_t *ret_size);
 enum tls_result tls_write(struct link *link, const char *data, size_t size, size_t *ret_size);
 enum tls_result tls_close(struct link *link);
+
+/* True: bytes were taken from the TCP socket that tls_read() hasn't returned yet. */
+bool tls_has_input(const struct link *link);
 
 /* After TLS_FAILED: describes the failure. RET_REFUSED: the other side doesn't know our key. */
 void tls_failure(const struct link *link, char *out, size_t out_size, bool *ret_refused);

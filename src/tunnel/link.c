@@ -190,7 +190,9 @@ static void fail_tls(struct link *link)
 
 static void on_plain_ready(void *owner)
 {
-    flow_pump(owner);
+    struct link *link = owner;
+
+    flow_resume(link, link->plain);
 }
 
 /* Always takes over PLAIN_FD. */
@@ -351,7 +353,7 @@ void link_ready(void *owner)
         read_greeting(link);
         break;
     default:
-        flow_pump(link);
+        flow_resume(link, link->tcp);
     }
 }
 

@@ -199,6 +199,11 @@ enum tls_result tls_read(struct link *link, char *data, size_t size, size_t *ret
     return result_of(link, SSL_read_ex(link->ssl, data, size, ret_size));
 }
 
+bool tls_has_input(const struct link *link)
+{
+    return SSL_has_pending(link->ssl) == 1;
+}
+
 enum tls_result tls_write(struct link *link, const char *data, size_t size, size_t *ret_size)
 {
     errno = 0;
