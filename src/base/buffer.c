@@ -70,27 +70,38 @@ void buffer_append_string(struct buffer *buffer, const char *string)
 
 void buffer_append_char(struct buffer *buffer, char c)
 {
-    buffer_append(buffer, &c, 1);
+    if (buffer->size < buffer->capacity && !buffer->failed) {
+        buffer->data[buffer->size++] = c;
+    } else {
+        buffer_append(buffer, &c, 1);
+    }
 }
 
 void buffer_vprintf(struct buffer *buffer, const char *format, va_list args)
 {
-    va_list again;
-    char *end;
+    char *end = buffer_reserve(buffer, 1);
+    size_t room = buffer->capacity - buffer->size;
+    va_list first;
     int size;
 
-    va_copy(again, args);
-    size = vsnprintf(NULL, 0, format, again);
-    va_end(again);
+    if (end == NULL) {
+        return;
+    }
+    va_copy(first, args);
+    size = vsnprintf(end, room, format, first);
+    va_end(first);
     if (size < 0) {
         buffer->failed = true;
         return;
     }
-    end = buffer_reserve(buffer, (size_t)size + 1);
-    if (end != NULL) {
+    if ((size_t)size >= room) {
+        end = buffer_reserve(buffer, (size_t)size + 1);
+        if (end == NULL) {
+            return;
+        }
         vsnprintf(end, (size_t)size + 1, format, args);
-        buffer->size += (size_t)size;
     }
+    buffer->size += (size_t)size;
 }
 
 void buffer_printf(struct buffer *buffer, const char *format, ...)

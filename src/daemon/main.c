@@ -2,6 +2,7 @@
 #include "daemon/daemon.h"
 #include "daemon/recover.h"
 #include "daemon/settings.h"
+#include "db/heap.h"
 #include "node/node.h"
 
 #include <malloc.h>
@@ -66,6 +67,7 @@ static void tune_memory(void)
     mallopt(M_MMAP_THRESHOLD, 4 * 1024 * 1024);
     mallopt(M_TRIM_THRESHOLD, 16 * 1024 * 1024);
     mallopt(M_TOP_PAD, 1024 * 1024);
+    db_heap_skip_statistics();
 }
 
 int main(int argc, char **argv)

@@ -34,9 +34,11 @@ static void count(int before, int after)
     }
 }
 
+/* The size is rounded up, as SQLite does only with its statistics: the engine asks for 1 byte to
+ * store a pointer (vfsWalFrameGet()). */
 static void *heap_malloc(int size)
 {
-    void *memory = has_room(size) ? plain.xMalloc(size) : NULL;
+    void *memory = has_room(size) ? plain.xMalloc(plain.xRoundup(size)) : NULL;
 
     if (memory != NULL) {
         count(0, plain.xSize(memory));
@@ -60,6 +62,13 @@ static void *heap_realloc(void *memory, int size)
         count(before, plain.xSize(moved));
     }
     return moved;
+}
+
+void db_heap_skip_statistics(void)
+{
+    if (plain.xMalloc != NULL) { /* Else nothing would round sizes up. */
+        (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+    }
 }
 
 __attribute__((constructor)) static void install(void)

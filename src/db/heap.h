@@ -25,4 +25,8 @@ void db_heap_use(struct db_heap *heap);
 /* The heap of this thread; NULL: none. */
 const struct db_heap *db_heap_current(void);
 
+/* Turns off SQLite's count of the memory of all threads, for which each allocation takes one lock.
+ * Has no effect after the first use of SQLite in the process. */
+void db_heap_skip_statistics(void);
+
 #endif

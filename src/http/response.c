@@ -85,6 +85,22 @@ void http_date_text(int64_t wall_s, char out[HTTP_DATE_SIZE])
     snprintf(out, HTTP_DATE_SIZE, "%.*s", HTTP_DATE_SIZE - 1, text);
 }
 
+/* The text is made once a second. */
+static void append_date(struct buffer *out)
+{
+    static _Thread_local int64_t made_s = -1;
+    static _Thread_local char date[HTTP_DATE_SIZE];
+    int64_t now_s = clock_wall_s();
+
+    if (now_s != made_s) {
+        http_date_text(now_s, date);
+        made_s = now_s;
+    }
+    buffer_append_string(out, "Date: ");
+    buffer_append_string(out, date);
+    buffer_append(out, "\r\n", 2);
+}
+
 static bool header_is_sound(const struct http_header *header)
 {
     for (const char *p = header->name; *p != '\0'; p++) {
@@ -103,8 +119,6 @@ static bool header_is_sound(const struct http_header *header)
 bool http_response_head(struct buffer *out, unsigned status, const struct http_header *headers,
                         size_t n_headers, size_t body_size, enum http_persistence persistence)
 {
-    char date[HTTP_DATE_SIZE];
-
     for (size_t i = 0; i < n_headers; i++) {
         if (!header_is_sound(&headers[i])) {
             return false;
@@ -117,8 +131,7 @@ bool http_response_head(struct buffer *out, unsigned status, const struct http_h
         buffer_append_string(out, headers[i].value);
         buffer_append(out, "\r\n", 2);
     }
-    http_date_text(clock_wall_s(), date);
-    buffer_printf(out, "Date: %s\r\n", date);
+    append_date(out);
     if (!http_response_is_bodiless(status)) {
         buffer_printf(out, "Content-Length: %zu\r\n", body_size);
     }

@@ -20,6 +20,7 @@ static void begin(struct json_writer *w, struct buffer *buffer)
 
 int etag_text(struct buffer *buffer, char out[ETAG_SIZE], struct error *error)
 {
+    static const char digits[] = "0123456789abcdef";
     unsigned char hash[EVP_MAX_MD_SIZE];
 
     /* Go's encoder ends each value with a line feed. */
@@ -31,8 +32,10 @@ int etag_text(struct buffer *buffer, char out[ETAG_SIZE], struct error *error)
         return error_set(error, ERROR_INTERNAL, "libcrypto can't compute a SHA-256");
     }
     for (size_t i = 0; i < SHA256_SIZE; i++) {
-        snprintf(out + 2 * i, 3, "%02x", hash[i]);
+        out[2 * i] = digits[hash[i] >> 4];
+        out[2 * i + 1] = digits[hash[i] & 15];
     }
+    out[ETAG_SIZE - 1] = '\0';
     return ERROR_NONE;
 }
 

@@ -14,6 +14,7 @@ struct scan {
     const char *text;
     size_t size;
     size_t at;
+    size_t copied; /* The text before this position is in the output. */
     unsigned depth;
     bool in_string;
     size_t line; /* From 1, as jansson counts. */
@@ -54,8 +55,17 @@ static bool is_low_surrogate(int32_t unit)
     return unit >= 0xdc00 && unit <= 0xdfff;
 }
 
-/* Copies an escape of a string, or two escapes that encode one character. */
-static void copy_escape(struct scan *scan, struct buffer *out)
+/* Copies the text up to the position, and REPLACEMENT for the next SIZE bytes. */
+static void replace(struct scan *scan, size_t size, const char *replacement, struct buffer *out)
+{
+    buffer_append(out, scan->text + scan->copied, scan->at - scan->copied);
+    buffer_append_string(out, replacement);
+    scan->at += size;
+    scan->copied = scan->at;
+}
+
+/* Passes an escape of a string, or two escapes that encode one character. */
+static void pass_escape(struct scan *scan, struct buffer *out)
 {
     int32_t unit = unicode_escape(scan, scan->at);
     size_t size = unit < 0 ? 2 : ESCAPE_SIZE;
@@ -63,27 +73,25 @@ static void copy_escape(struct scan *scan, struct buffer *out)
     if (is_high_surrogate(unit) && is_low_surrogate(unicode_escape(scan, scan->at + ESCAPE_SIZE))) {
         size = 2 * ESCAPE_SIZE;
     } else if (is_high_surrogate(unit) || is_low_surrogate(unit)) {
-        buffer_append_string(out, REPLACEMENT_ESCAPED);
-        scan->at += size;
+        replace(scan, size, REPLACEMENT_ESCAPED, out);
         return;
     }
     if (size > scan->size - scan->at) {
         size = scan->size - scan->at;
     }
-    buffer_append(out, scan->text + scan->at, size);
     scan->at += size;
 }
 
-static void copy_character(struct scan *scan, struct buffer *out)
+static void pass_character(struct scan *scan, struct buffer *out)
 {
+    const char *start = scan->text + scan->at;
     uint32_t character;
-    size_t size = utf8_decode(scan->text + scan->at, scan->size - scan->at, &character);
+    size_t size =
+        (unsigned char)*start < 0x80 ? 1 : utf8_decode(start, scan->size - scan->at, &character);
 
     if (size == 0) {
-        buffer_append_string(out, REPLACEMENT);
-        scan->at++;
+        replace(scan, 1, REPLACEMENT, out);
     } else {
-        buffer_append(out, scan->text + scan->at, size);
         scan->at += size;
     }
 }
@@ -127,7 +135,7 @@ int json_text_repair(const char *text, size_t size, unsigned depth_max, struct b
         char c = text[scan.at];
 
         if (scan.in_string && c == '\\') {
-            copy_escape(&scan, out);
+            pass_escape(&scan, out);
             continue;
         }
         track(&scan);
@@ -136,8 +144,9 @@ int json_text_repair(const char *text, size_t size, unsigned depth_max, struct b
                              "Invalid JSON: nested more than %u deep at line %zu, column %zu",
                              depth_max, scan.line, scan.at - scan.line_start + 1);
         }
-        copy_character(&scan, out);
+        pass_character(&scan, out);
         ended = scan.depth == 0 && !scan.in_string && (c == '}' || c == ']');
     }
+    buffer_append(out, text + scan.copied, scan.at - scan.copied);
     return buffer_failed(out) ? error_no_memory(error) : ERROR_NONE;
 }

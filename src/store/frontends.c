@@ -262,12 +262,20 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
                                                    : frontend_record_update(tx, &record, error);
 }
 
+static int check_etag(const struct frontend_record *current, const char *if_match,
+                      struct error *error)
+{
+    char etag[ETAG_SIZE];
+    int rv = frontend_record_etag(current, etag, error);
+
+    return rv != ERROR_NONE ? rv : etag_check(etag, if_match, error);
+}
+
 int store_frontend_update(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct store_frontend_request *r = from_base(request);
     struct store_projects projects;
     struct frontend_record current;
-    char etag[ETAG_SIZE];
     struct network network;
     int rv;
 
@@ -279,11 +287,7 @@ int store_frontend_update(struct store_request *request, struct store_tx *tx, st
     if (rv != ERROR_NONE) {
         return r->patch ? rv : fail(r, "updating", error);
     }
-    rv = frontend_record_etag(&current, etag, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    rv = etag_check(etag, r->if_match, error);
+    rv = r->if_match == NULL ? ERROR_NONE : check_etag(&current, r->if_match, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
