@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #define NEVER           (-1)
-#define ALLOCATIONS_MAX 5000
+#define ALLOCATIONS_MAX 20000 /* Ends a test that hangs. A link needs about 5,600. */
 
 /* How many allocations, of any thread, succeed before one fails. */
 static atomic_int n_left = NEVER;
