@@ -2,6 +2,9 @@
 
 #include <string.h>
 
+/* After so many results in a row that nobody asked for again, only one in so many is kept. */
+#define UNUSED_MAX 16
+
 static bool is_bytes(const struct db_value *value)
 {
     return value->type == DB_TEXT || value->type == DB_BLOB;
@@ -76,6 +79,7 @@ bool memo_find(struct memo *memo, const struct db_value *params, unsigned n_para
     } else if (!is_for(&memo->last, params, n_params)) {
         return false;
     }
+    memo->n_unused = 0;
     return copy_rows(&memo->last.rows, arena, ret_rows);
 }
 
@@ -84,7 +88,9 @@ void memo_set(struct memo *memo, const struct db_value *params, unsigned n_param
 {
     struct memo_result result = {.params = NULL};
 
-    if (rows->n_rows * rows->n_columns > MEMO_VALUES_MAX) {
+    memo->n_unused++;
+    if ((memo->n_unused > UNUSED_MAX && memo->n_unused % UNUSED_MAX != 0) ||
+        rows->n_rows * rows->n_columns > MEMO_VALUES_MAX) {
         return;
     }
     result.params = copy_values(params, n_params, &result.arena);
@@ -100,6 +106,7 @@ void memo_set(struct memo *memo, const struct db_value *params, unsigned n_param
 
 void memo_clear(struct memo *memo)
 {
+    memo->n_unused = 0;
     arena_close(&memo->last.arena);
     arena_close(&memo->other.arena);
 }

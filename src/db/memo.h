@@ -23,6 +23,7 @@ struct memo_result {
 struct memo {
     struct memo_result last; /* The one that was used last. */
     struct memo_result other;
+    unsigned n_unused; /* Calls of memo_set() since a result was found. */
 };
 
 /* Copies the result for PARAMS to ARENA. False: no such result is kept, or out of memory. */
@@ -30,7 +31,7 @@ bool memo_find(struct memo *memo, const struct db_value *params, unsigned n_para
                struct arena *arena, struct db_rows *ret_rows);
 
 /* Copies ROWS, the result for PARAMS, in place of the least recently used one. Without memory, or over the limits,
- * nothing is kept. */
+ * nothing is kept. While no result is found again, as in a list, most aren't kept either. */
 void memo_set(struct memo *memo, const struct db_value *params, unsigned n_params,
               const struct db_rows *rows);
 
