@@ -6,9 +6,8 @@
  * is due.
  *
  * The engine makes a snapshot every 1024 entries, and keeps the last 8192 entries before it in
- * Raft's log, whatever their size. This file adds a limit in bytes: the size of the database, but
- * at least LOG_BYTES_MIN. If the entries since the last snapshot are larger, the engine makes a
- * snapshot at once. The same limit applies to the entries that it keeps before a snapshot. */
+ * Raft's log, whatever their size. This file sets limits that depend on the sizes of
+ * the entries and of the database (log_size.h). */
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
@@ -20,17 +19,6 @@
 /* A checkpoint fails while there are readers. It is tried again after this number of pages. */
 #define RETRY_PAGES 64
 
-/* The engine keeps at most this number of entries before a snapshot. This is its own default. */
-#define TRAILING_ENTRIES 8192
-
-/* A shorter log isn't worth a snapshot. Also, a member that was away for a moment would need the
- * whole snapshot instead of a few entries. */
-#define LOG_BYTES_MIN (32 * UINT64_C(1024) * 1024)
-
-/* The engine always keeps this number of entries, because it may still be sending them to members
- * that are up to date. */
-#define TRAILING_ENTRIES_MIN 16
-
 static __thread struct {
     bool applied;     /* An entry was applied, and the engine will check the log's length. */
     unsigned n_pages; /* Estimated length of the write-ahead log, in pages. */
@@ -38,27 +26,19 @@ static __thread struct {
 
 static void limit_log(struct engine_control *control, sqlite3_vfs *vfs, const char *filename)
 {
-    uint64_t snapshot = logSnapshotIndex(control->log);
-    uint64_t n_behind = raft_last_applied(control->raft) + 1 - snapshot;
-    uint64_t max_bytes = LOG_BYTES_MIN;
+    struct log_limits limits;
     uint32_t n_pages;
 
-    if (DATABASE_PAGES(vfs, filename, &n_pages) == 0 && (uint64_t)n_pages * PAGE_SIZE > max_bytes) {
-        max_bytes = (uint64_t)n_pages * PAGE_SIZE;
+    if (DATABASE_PAGES(vfs, filename, &n_pages) != 0) {
+        n_pages = 0;
     }
-    /* With the current number of entries as the threshold, the engine makes one snapshot now. */
-    if (log_size_since(&control->log_size, snapshot) > max_bytes && n_behind > 0 &&
-        n_behind < SNAPSHOT_ENTRIES) {
-        control->snapshot_threshold = (unsigned)n_behind;
-    } else {
-        control->snapshot_threshold = SNAPSHOT_ENTRIES;
-    }
+    limits = log_size_limits(&control->log_size, logSnapshotIndex(control->log),
+                             raft_last_applied(control->raft) + 1, (uint64_t)n_pages * PAGE_SIZE);
+    control->snapshot_threshold = limits.threshold;
 #if !defined(LBSTATE_ENGINE_COWSQL)
     raft_set_snapshot_threshold(control->raft, control->snapshot_threshold);
 #endif
-    raft_set_snapshot_trailing(
-        control->raft,
-        log_size_fitting(&control->log_size, max_bytes, TRAILING_ENTRIES_MIN, TRAILING_ENTRIES));
+    raft_set_snapshot_trailing(control->raft, limits.trailing);
 }
 
 int __wrap_VfsApply(sqlite3_vfs *vfs, const char *filename, unsigned n, unsigned long *pages,

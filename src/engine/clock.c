@@ -14,6 +14,7 @@ int __wrap_uv_timer_start(uv_timer_t *timer, uv_timer_cb tick, uint64_t timeout,
     struct engine_control *control = engine_state();
 
     if (control != NULL && control->clock == NULL && repeat > 0) {
+        control->loop = timer->loop;
         control->clock = timer;
         control->tick = tick;
         control->quick_ms = (unsigned)repeat;

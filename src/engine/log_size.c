@@ -1,5 +1,13 @@
 #include "engine/log_size.h"
 
+/* A log of this size is never too large. With a shorter one, a member that was away for a moment
+ * would need the whole snapshot instead of a few entries. */
+#define LOG_BYTES_MIN (32 * UINT64_C(1024) * 1024)
+
+/* The engine always keeps this number of entries, because it may still be sending them to members
+ * that are up to date. */
+#define TRAILING_ENTRIES_MIN 16
+
 /* Returns the bytes of the entries from size->first to INDEX. The total for INDEX must be
  * stored. */
 static uint64_t total(const struct log_size *size, uint64_t index)
@@ -46,4 +54,26 @@ unsigned log_size_fitting(const struct log_size *size, uint64_t bytes, unsigned 
         }
     }
     return low;
+}
+
+/* A snapshot writes the whole database. It waits for a log of at least half that size, so the bytes that are
+ * written for an entry don't grow with the database. A longer log would cost memory. */
+struct log_limits log_size_limits(const struct log_size *size, uint64_t snapshot, uint64_t applied,
+                                  uint64_t database_bytes)
+{
+    uint64_t n_entries = applied - snapshot;
+    uint64_t bytes = log_size_since(size, snapshot);
+    uint64_t kept_bytes = database_bytes / 2 > LOG_BYTES_MIN ? database_bytes / 2 : LOG_BYTES_MIN;
+    struct log_limits limits = {
+        .threshold = SNAPSHOT_ENTRIES,
+        .trailing = log_size_fitting(size, kept_bytes, TRAILING_ENTRIES_MIN, LOG_ENTRIES_MAX),
+    };
+
+    if (bytes <= database_bytes / 2) {
+        limits.threshold = LOG_ENTRIES_MAX;
+    } else if (bytes > LOG_BYTES_MIN && bytes > database_bytes && n_entries > 0 &&
+               n_entries < SNAPSHOT_ENTRIES) {
+        limits.threshold = (unsigned)n_entries; /* One snapshot, now. */
+    }
+    return limits;
 }

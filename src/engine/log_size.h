@@ -1,4 +1,4 @@
-/* log_size.h - the sizes of the last entries of a Raft log, in bytes. */
+/* log_size.h - the sizes of the last entries of a Raft log, in bytes, and the limits that follow from them. */
 #ifndef LBSTATE_ENGINE_LOG_SIZE_H
 #define LBSTATE_ENGINE_LOG_SIZE_H
 
@@ -27,5 +27,22 @@ uint64_t log_size_since(const struct log_size *size, uint64_t after);
  * more than MOST. */
 unsigned log_size_fitting(const struct log_size *size, uint64_t bytes, unsigned least,
                           unsigned most);
+
+/* The fewest entries between two snapshots, unless they are large: the engine's default. */
+#define SNAPSHOT_ENTRIES 1024
+
+/* The most entries between two snapshots, and the most that are kept before one. */
+#define LOG_ENTRIES_MAX 8192
+
+/* When the engine makes a snapshot, and what it keeps of the log. */
+struct log_limits {
+    unsigned threshold; /* Entries after the last snapshot at which it makes the next one. */
+    unsigned trailing;  /* Entries that it keeps before a snapshot. */
+};
+
+/* Returns the limits for a database of DATABASE_BYTES. SNAPSHOT is the index of the last entry in
+ * the last snapshot, APPLIED that of the last applied entry. */
+struct log_limits log_size_limits(const struct log_size *size, uint64_t snapshot, uint64_t applied,
+                                  uint64_t database_bytes);
 
 #endif

@@ -9,6 +9,7 @@
 
 #include "config.h"
 
+#include <linux/aio_abi.h>
 #include <sqlite3.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -149,6 +150,10 @@ int __real_sqlite3_open_v2(const char *filename, sqlite3 **ret_db, int flags, co
 int __wrap_sqlite3_open_v2(const char *filename, sqlite3 **ret_db, int flags, const char *vfs);
 int __real_uv_timer_start(uv_timer_t *timer, uv_timer_cb tick, uint64_t timeout, uint64_t repeat);
 int __wrap_uv_timer_start(uv_timer_t *timer, uv_timer_cb tick, uint64_t timeout, uint64_t repeat);
+int __real_UvOsWrite(uv_file fd, const uv_buf_t buffers[], unsigned n_buffers, int64_t offset);
+int __wrap_UvOsWrite(uv_file fd, const uv_buf_t buffers[], unsigned n_buffers, int64_t offset);
+int __real_UvOsIoDestroy(aio_context_t context);
+int __wrap_UvOsIoDestroy(aio_context_t context);
 int __real_sqlite3_step(sqlite3_stmt *statement);
 int __wrap_sqlite3_step(sqlite3_stmt *statement);
 

@@ -27,6 +27,7 @@ struct engine_control {
     unsigned latency_ms_used; /* The latency that determines the current election timeout. */
     struct raft *raft;        /* NULL until the engine starts. */
     struct raft_log *log;     /* NULL until the log has an entry. */
+    struct uv_loop_s *loop;   /* NULL until the engine starts. */
     struct log_size log_size;
     unsigned snapshot_threshold;  /* Number of entries after which Raft makes a snapshot. */
     bool has_started;             /* cowsql only: the engine can write snapshots. */
@@ -41,9 +42,6 @@ struct engine_control {
     unsigned pace_ms;  /* The current interval. */
     bool has_applied;  /* An entry was applied since the last tick. */
 };
-
-/* Number of entries between two snapshots: the engine's default. */
-#define SNAPSHOT_ENTRIES 1024
 
 /* snapshot.c, for cowsql only. True: the engine may make a snapshot now. */
 bool engine_may_snapshot(const struct raft *raft, bool has_started);

@@ -165,6 +165,27 @@ static void a_recording_that_is_cut_off_is_refused(void **state)
     assert_int_equal(sqlite3_close(db), SQLITE_OK);
 }
 
+static void statements_stay_prepared_and_follow_the_schema(void **state)
+{
+    struct buffer recording = {0};
+    sqlite3 *db = open_database();
+    sqlite3_stmt *kept;
+
+    (void)state;
+    record(&recording, 0, 1, "text");
+    assert_int_equal(write_recording(db, &recording, recording.size), SQLITE_ROW);
+    kept = sqlite3_next_stmt(db, NULL);
+    assert_non_null(kept);
+    assert_int_equal(sqlite3_exec(db, "DROP TABLE t; CREATE TABLE t (c, d)", NULL, NULL, NULL),
+                     SQLITE_OK);
+    assert_int_equal(write_recording(db, &recording, recording.size), SQLITE_ROW);
+    assert_int_equal(integer(db, "SELECT sum(c) FROM t"), 1);
+    assert_ptr_equal(sqlite3_next_stmt(db, NULL), kept);
+    assert_null(sqlite3_next_stmt(db, kept));
+    buffer_close(&recording);
+    assert_int_equal(sqlite3_close(db), SQLITE_OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -172,6 +193,7 @@ int main(void)
         cmocka_unit_test(each_type_of_value_is_written),
         cmocka_unit_test(a_write_that_fails_is_the_failure),
         cmocka_unit_test(a_recording_that_is_cut_off_is_refused),
+        cmocka_unit_test(statements_stay_prepared_and_follow_the_schema),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
