@@ -19,27 +19,35 @@ static void submit(struct api_call *call, enum store_kind kind, const struct col
     api_submit(call, request, kind, step->name, step->run, finish);
 }
 
-static int write_list(struct api_call *call, const struct store_request *done, struct error *error)
+static int write_list(struct api_call *call, struct store_request *done, struct store_tx *tx,
+                      struct error *error)
 {
     const struct collection *collection = call->collection;
 
+    (void)tx;
     return list_write(call, &collection->format, done, collection->count(done), error);
 }
 
 void collection_list(struct api_call *call)
 {
     call->reads_records = true;
-    call->write = write_list;
     call->is_kept = true;
     list_read_query(call);
+    if (call->collection->submit_list != NULL) {
+        call->collection->submit_list(call);
+        return;
+    }
+    call->write = write_list;
     submit(call, STORE_READ, &call->collection->list, response_send_written);
 }
 
-static int write_one(struct api_call *call, const struct store_request *done, struct error *error)
+static int write_one(struct api_call *call, struct store_request *done, struct store_tx *tx,
+                     struct error *error)
 {
     const struct collection *collection = call->collection;
     int rv = collection->etag(done, call->etag, error);
 
+    (void)tx;
     if (rv != ERROR_NONE) {
         return rv;
     }

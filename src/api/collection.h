@@ -32,6 +32,10 @@ struct collection {
      * call has been answered. */
     struct store_request *(*begin)(struct api_call *call);
 
+    /* For records that are too many to be read at once: submits LIST, whose query has been read. COUNT
+     * and format.append_url are then unused. Else NULL. */
+    void (*submit_list)(struct api_call *call);
+
     /* DONE is a finished list or get, here and in the next functions. Returns the number of
      * records. */
     size_t (*count)(const struct store_request *done);

@@ -2,6 +2,7 @@
 #include "api/handlers.h"
 
 #include "api/collection.h"
+#include "api/frontend_list.h"
 #include "api/response.h"
 #include "api/url.h"
 #include "entity/network_frontend.mapper.h"
@@ -34,21 +35,6 @@ static struct store_request *begin(struct api_call *call, enum frontend_kind kin
     return &f->request.base;
 }
 
-static size_t count(const struct store_request *done)
-{
-    return ((const struct store_frontend_request *)done)->n_frontends;
-}
-
-/* URLs in lists have no project, as in Incus. */
-static void append_record_url(struct buffer *url, const struct store_request *done, size_t i)
-{
-    const struct store_frontend_request *r = (const struct store_frontend_request *)done;
-    const struct network_frontend *frontend =
-        r->kind == FRONTEND_FORWARD ? &r->forwards[i].frontend : &r->load_balancers[i].frontend;
-
-    url_append_frontend(url, r->kind, NULL, r->network, frontend->listen_address);
-}
-
 static const char *new_name(const struct store_request *done)
 {
     return ((const struct store_frontend_request *)done)->body->frontend.listen_address;
@@ -76,6 +62,11 @@ static struct store_request *begin_load_balancer(struct api_call *call)
     return begin(call, FRONTEND_LOAD_BALANCER);
 }
 
+static void list_load_balancers(struct api_call *call)
+{
+    frontend_list_submit(call, FRONTEND_LOAD_BALANCER);
+}
+
 static int read_load_balancer(struct api_call *call, struct store_request *request,
                               struct error *error)
 {
@@ -85,7 +76,7 @@ static int read_load_balancer(struct api_call *call, struct store_request *reque
 
 static const struct network_load_balancer *load_balancers(const struct store_request *done)
 {
-    return ((const struct store_frontend_request *)done)->load_balancers;
+    return ((const struct store_frontend_request *)done)->load_balancer;
 }
 
 static void write_load_balancer(struct json_writer *w, const struct store_request *done, size_t i)
@@ -140,15 +131,17 @@ const struct collection api_load_balancers = {
                .run = store_frontend_delete,
                .event = "network-load-balancer-deleted"},
     .begin = begin_load_balancer,
-    .count = count,
-    .format = {load_balancer_fields, write_load_balancer, append_record_url},
+    .submit_list = list_load_balancers,
+    .format = {.fields = load_balancer_fields, .write_record = write_load_balancer},
     .etag = load_balancer_etag,
     .new_name = new_name,
     .append_url = append_url,
 };
 
-static int write_state(struct api_call *call, const struct store_request *done, struct error *error)
+static int write_state(struct api_call *call, struct store_request *done, struct store_tx *tx,
+                       struct error *error)
 {
+    (void)tx;
     return load_balancer_health_to_json(&call->response.json, load_balancers(done), error);
 }
 
@@ -171,6 +164,11 @@ static struct store_request *begin_forward(struct api_call *call)
     return begin(call, FRONTEND_FORWARD);
 }
 
+static void list_forwards(struct api_call *call)
+{
+    frontend_list_submit(call, FRONTEND_FORWARD);
+}
+
 static int read_forward(struct api_call *call, struct store_request *request, struct error *error)
 {
     return body_forward(call->http->body, call->http->body_size, &call->http->arena,
@@ -179,7 +177,7 @@ static int read_forward(struct api_call *call, struct store_request *request, st
 
 static const struct network_forward *forwards(const struct store_request *done)
 {
-    return ((const struct store_frontend_request *)done)->forwards;
+    return ((const struct store_frontend_request *)done)->forward;
 }
 
 static void write_forward(struct json_writer *w, const struct store_request *done, size_t i)
@@ -226,8 +224,8 @@ const struct collection api_forwards = {
                .run = store_frontend_delete,
                .event = "network-forward-deleted"},
     .begin = begin_forward,
-    .count = count,
-    .format = {forward_fields, write_forward, append_record_url},
+    .submit_list = list_forwards,
+    .format = {.fields = forward_fields, .write_record = write_forward},
     .etag = forward_etag,
     .new_name = new_name,
     .append_url = append_url,

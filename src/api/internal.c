@@ -24,9 +24,10 @@ static int read_nothing(struct store_request *request, struct store_tx *tx, stru
     return ERROR_NONE;
 }
 
-static int write_nothing(struct api_call *call, const struct store_request *done,
+static int write_nothing(struct api_call *call, struct store_request *done, struct store_tx *tx,
                          struct error *error)
 {
+    (void)tx;
     (void)done;
     (void)error;
     json_write_object_begin(&call->response.json);

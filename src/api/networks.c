@@ -41,6 +41,23 @@ static struct store_request *begin(struct api_call *call)
     return &n->request.base;
 }
 
+/* A list of URLs needs the users only for a filter on them. */
+static int prepare_list(struct api_call *call, struct store_request *request, struct error *error)
+{
+    (void)error;
+    ((struct store_network_request *)request)->with_users =
+        call->recursive || (call->filter != NULL && strstr(call->filter, "used_by") != NULL);
+    return ERROR_NONE;
+}
+
+static int prepare_get(struct api_call *call, struct store_request *request, struct error *error)
+{
+    (void)call;
+    (void)error;
+    ((struct store_network_request *)request)->with_users = true;
+    return ERROR_NONE;
+}
+
 static int read_body(struct api_call *call, struct store_request *request, struct error *error)
 {
     return body_network(call->http->body, call->http->body_size, &call->http->arena,
@@ -149,8 +166,8 @@ static void append_url(struct buffer *url, const struct store_request *done, con
 }
 
 const struct collection api_networks = {
-    .list = {.name = "network_list", .run = store_network_list},
-    .get = {.name = "network_get", .run = store_network_get},
+    .list = {.name = "network_list", .run = store_network_list, .prepare = prepare_list},
+    .get = {.name = "network_get", .run = store_network_get, .prepare = prepare_get},
     .create = {.name = "network_create",
                .run = store_network_create,
                .event = "network-created",

@@ -16,7 +16,9 @@
 #define LAG_US_MAX     UINT64_C(200000)
 #define LAG_US_ASSUMED UINT64_C(2000000)
 
-static void on_stored(struct store_request *request)
+static void submit(struct relay *r, enum store_kind kind, struct db_snapshot *snapshot);
+
+static void handle_result(struct store_request *request)
 {
     struct relay *r = request->data;
     struct api_call *call = r->call;
@@ -60,6 +62,23 @@ static void on_stored(struct store_request *request)
     }
 }
 
+static void on_stored(struct store_request *request)
+{
+    struct relay *r = request->data;
+    struct db_snapshot *snapshot = request->snapshot;
+
+    if (request->is_brief && snapshot != NULL && !r->gone) {
+        /* The read is long. Its snapshot is fresh enough, so there is no need to ask again. */
+        arena_close(&request->arena);
+        response_discard(&r->call->response);
+        r->reads_copy = false;
+        submit(r, STORE_LIST, snapshot);
+    } else {
+        handle_result(request);
+        db_snapshot_unref(snapshot);
+    }
+}
+
 /* Runs the transaction of a read, writes the answer, and keeps a copy of it. */
 static int read_and_write(struct relay *r, struct store_request *request, struct store_tx *tx,
                           struct error *error)
@@ -71,7 +90,7 @@ static int read_and_write(struct relay *r, struct store_request *request, struct
     rv = r->run(request, tx, error);
     if (rv == ERROR_NONE) {
         response_begin(&call->response);
-        rv = call->write(call, request, error);
+        rv = call->write(call, request, tx, error);
     }
     if (rv == ERROR_NONE && call->is_kept) {
         struct answer answer = {.body = call->response.body, .revision = request->revision};
@@ -124,18 +143,17 @@ static int begin(struct store_request *request, struct store_tx *tx, struct erro
                                   : r->run(request, tx, error);
 }
 
-void relay_run_here(struct relay *r)
+/* SNAPSHOT is NULL, or for a STORE_LIST a reference that on_stored() releases. */
+static void submit(struct relay *r, enum store_kind kind, struct db_snapshot *snapshot)
 {
     struct store_request *request = r->request;
-    enum store_kind kind = r->reads_copy ? STORE_READ_LOCAL : r->kind;
 
-    if (r->call->is_kept && answer_again(r, kind)) {
-        return;
-    }
     r->step = STEP_STORE;
     store_request_init(request);
     request->data = r;
     request->kind = kind;
+    request->snapshot = snapshot;
+    request->is_brief = kind == STORE_READ || kind == STORE_READ_LOCAL;
     request->name = r->name;
     request->run = begin;
     request->on_engine = r->call->runs_once;
@@ -153,6 +171,15 @@ void relay_run_here(struct relay *r)
         request->id_is_fresh = r->terms.id_is_fresh && !r->may_be_applied;
     }
     store_submit(r->call->api->store, request);
+}
+
+void relay_run_here(struct relay *r)
+{
+    enum store_kind kind = r->reads_copy ? STORE_READ_LOCAL : r->kind;
+
+    if (!r->call->is_kept || !answer_again(r, kind)) {
+        submit(r, kind, NULL);
+    }
 }
 
 /* -- Reads as fresh as the leader's ------------------------------------------ */

@@ -36,7 +36,7 @@ static void fail_without_memory(struct api_call *call)
 static void send_body(struct buffer *body, struct api_call *call, unsigned status,
                       const struct http_header *headers, size_t n_headers)
 {
-    buffer_append(body, "}\n", 2);
+    buffer_append_string(body, RESPONSE_END);
     if (buffer_failed(body)) {
         buffer_close(body);
         fail_without_memory(call);
@@ -80,6 +80,16 @@ void response_send(struct response *response, struct api_call *call, const char 
     }
     add_revision(headers, &n_headers, call, revision, &revision_text);
     send_body(&response->body, call, 200, headers, n_headers);
+}
+
+void response_send_from(struct http_source *source, struct api_call *call, int64_t revision)
+{
+    struct http_header headers[HEADERS_MAX] = {{"Content-Type", "application/json"}};
+    size_t n_headers = 1;
+    struct revision_text revision_text;
+
+    add_revision(headers, &n_headers, call, revision, &revision_text);
+    http_respond_from(call->http, 200, headers, n_headers, source);
 }
 
 void response_send_written(struct api_call *call, struct store_request *done)

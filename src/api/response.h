@@ -16,6 +16,12 @@ void response_begin(struct response *response);
 void response_send(struct response *response, struct api_call *call, const char *etag,
                    int64_t revision);
 
+/* The end of the envelope that response_begin() begins. */
+#define RESPONSE_END "}\n"
+
+/* Answers 200 with a body from SOURCE, which includes the envelope. */
+void response_send_from(struct http_source *source, struct api_call *call, int64_t revision);
+
 /* The FINISH of a call whose response a thread of the store has written. */
 void response_send_written(struct api_call *call, struct store_request *done);
 

@@ -47,7 +47,7 @@ struct stream {
     uint64_t read_us;   /* When the client last read; monotonic. */
 };
 
-static const char envelope_end[] = "}\n";
+static const char envelope_end[] = RESPONSE_END;
 
 /* -- Writing, on a thread of the store ------------------------------------- */
 

@@ -18,6 +18,7 @@
 //generate-database:mapper json -e network_forward_port description protocol listen_port target_port target_address snat
 //
 //generate-database:mapper stmt -e network_load_balancer objects table=networks_load_balancers scan=allowed
+//generate-database:mapper stmt -e network_load_balancer objects-by-ID
 //generate-database:mapper stmt -e network_load_balancer objects-by-NetworkID
 //generate-database:mapper stmt -e network_load_balancer objects-by-NetworkID-and-ListenAddress
 //generate-database:mapper stmt -e network_load_balancer names-by-NetworkID
@@ -40,6 +41,7 @@
 //generate-database:mapper json -e network_load_balancer description config backends ports listen_address location
 //
 //generate-database:mapper stmt -e network_forward objects-by-NetworkID table=networks_forwards
+//generate-database:mapper stmt -e network_forward objects-by-ID
 //generate-database:mapper stmt -e network_forward objects-by-NetworkID-and-ListenAddress
 //generate-database:mapper stmt -e network_forward names-by-NetworkID
 //generate-database:mapper stmt -e network_forward id

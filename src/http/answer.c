@@ -60,6 +60,8 @@ static void on_written(uv_write_t *write, int status)
     }
     if (status != 0) {
         http_connection_close(connection);
+    } else if (connection->source != NULL) {
+        connection->source->on_ready(connection->source);
     } else if (connection->keep_alive) {
         http_connection_read_request(connection);
     } else if (!connection->read_end &&
@@ -80,19 +82,17 @@ static void count_answer(struct http_connection *connection, unsigned status)
     }
 }
 
-/* Writes answer_head and answer_body. */
-static void write_answer(struct http_connection *connection, unsigned status)
+/* Writes answer_head and answer_body. One of them may be empty. */
+static void write_buffers(struct http_connection *connection)
 {
+    const struct buffer *buffers[] = {&connection->answer_head, &connection->answer_body};
     uv_buf_t parts[2];
-    unsigned n_parts = 1;
+    unsigned n_parts = 0;
 
-    count_answer(connection, status);
-    parts[0].base = connection->answer_head.data;
-    parts[0].len = connection->answer_head.size;
-    if (connection->answer_body.size > 0) {
-        parts[1].base = connection->answer_body.data;
-        parts[1].len = connection->answer_body.size;
-        n_parts = 2;
+    for (size_t i = 0; i < 2; i++) {
+        if (buffers[i]->size > 0) {
+            parts[n_parts++] = (uv_buf_t){.base = buffers[i]->data, .len = buffers[i]->size};
+        }
     }
     connection->phase = PHASE_ANSWERING;
     connection->write.data = connection;
@@ -105,6 +105,12 @@ static void write_answer(struct http_connection *connection, unsigned status)
     http_capacity_begin_turn(connection);
     http_capacity_count_memory(connection);
     http_connection_start_timer(connection, http_connection_limits(connection)->idle_timeout_ms);
+}
+
+static void write_answer(struct http_connection *connection, unsigned status)
+{
+    count_answer(connection, status);
+    write_buffers(connection);
 }
 
 static enum http_persistence persistence_of(const struct http_connection *connection)
@@ -153,50 +159,57 @@ static void fail_without_memory(struct http_connection *connection, const char *
     }
 }
 
-/* Answers with BODY, whose memory the connection then owns, or with a copy of COPY if BODY is
- * NULL. */
-static void respond(struct http_request *request, unsigned status,
-                    const struct http_header *headers, size_t n_headers, const char *copy,
-                    size_t copy_size, struct buffer *body)
+/* Ends REQUEST and makes the head of its answer, whose *STATUS may change. False: nothing remains to
+ * be done, because the client is gone or has got an error. */
+static bool begin_answer(struct http_request *request, unsigned *status,
+                         const struct http_header *headers, size_t n_headers, size_t body_size)
 {
     struct http_connection *connection = request->connection;
-    bool has_body;
-    struct buffer *head = &connection->answer_head;
-    size_t body_size = body == NULL ? copy_size : body->size;
 
     assert(connection->working);
     http_connection_request_done(connection);
     if (connection->phase == PHASE_CLOSED) {
-        /* The client is gone. */
         arena_close(&request->arena);
-        return;
+        return false;
     }
     http_hangup_unwatch(&connection->hangup);
-    if (status == 200 && strcmp(request->method, "GET") == 0 &&
-        !apply_conditions(connection, headers, n_headers, &status)) {
-        return;
+    if (*status == 200 && strcmp(request->method, "GET") == 0 &&
+        !apply_conditions(connection, headers, n_headers, status)) {
+        return false;
     }
-    has_body = !request->is_head && !http_response_is_bodiless(status);
-    if (!http_response_head(head, status, headers, n_headers, body_size,
+    if (!http_response_head(&connection->answer_head, *status, headers, n_headers, body_size,
                             persistence_of(connection))) {
         log_event(LOG_LEVEL_ERROR, "api", "A header of an answer is malformed",
                   LOG_TEXT("method", request->method), LOG_TEXT("path", request->path));
         http_answer_fail(connection, 500, "The answer could not be made");
-        return;
+        return false;
     }
-    if (has_body && body == NULL) {
-        buffer_append(head, copy, copy_size);
-    }
-    if (buffer_failed(head) || (body != NULL && buffer_failed(body))) {
+    return true;
+}
+
+static bool has_body(const struct http_request *request, unsigned status)
+{
+    return !request->is_head && !http_response_is_bodiless(status);
+}
+
+static void take_body(struct http_connection *connection, struct buffer *body)
+{
+    buffer_close(&connection->answer_body);
+    connection->answer_body = *body;
+    buffer_init(body);
+    buffer_trim(&connection->answer_body); /* The answer may wait for a slow client. */
+}
+
+/* Frees REQUEST, in whose arena headers and body may lie, and sends the answer. */
+static void end_answer(struct http_request *request, unsigned status)
+{
+    struct http_connection *connection = request->connection;
+
+    if (buffer_failed(&connection->answer_head) || buffer_failed(&connection->answer_body)) {
+        http_answer_end_source(connection);
         fail_without_memory(connection, request->method, status);
         return;
     }
-    if (has_body && body != NULL) {
-        connection->answer_body = *body;
-        buffer_init(body);
-        buffer_trim(&connection->answer_body); /* The answer may wait for a slow client. */
-    }
-    /* Last, because headers and body may lie in the arena. */
     arena_close(&request->arena);
     write_answer(connection, status);
 }
@@ -204,17 +217,72 @@ static void respond(struct http_request *request, unsigned status,
 void http_respond(struct http_request *request, unsigned status, const struct http_header *headers,
                   size_t n_headers, const char *body, size_t body_size)
 {
-    respond(request, status, headers, n_headers, body, body_size, NULL);
+    if (begin_answer(request, &status, headers, n_headers, body_size)) {
+        if (has_body(request, status)) {
+            buffer_append(&request->connection->answer_head, body, body_size);
+        }
+        end_answer(request, status);
+    }
 }
 
 void http_respond_take(struct http_request *request, unsigned status,
                        const struct http_header *headers, size_t n_headers, struct buffer *body)
 {
-    struct buffer own = *body; /* BODY may lie in the request's arena, which respond() frees. */
+    struct buffer own = *body; /* BODY may lie in the request's arena. */
 
     buffer_init(body);
-    respond(request, status, headers, n_headers, NULL, 0, &own);
+    if (begin_answer(request, &status, headers, n_headers, own.size)) {
+        if (has_body(request, status) || buffer_failed(&own)) {
+            take_body(request->connection, &own);
+        }
+        end_answer(request, status);
+    }
     buffer_close(&own);
+}
+
+void http_respond_from(struct http_request *request, unsigned status,
+                       const struct http_header *headers, size_t n_headers,
+                       struct http_source *source)
+{
+    bool has_begun = begin_answer(request, &status, headers, n_headers, source->size);
+
+    if (has_begun && has_body(request, status) && source->size > 0) {
+        source->connection = request->connection;
+        request->connection->source = source;
+    } else {
+        source->on_end(source);
+    }
+    if (has_begun) {
+        end_answer(request, status);
+    }
+}
+
+void http_answer_end_source(struct http_connection *connection)
+{
+    struct http_source *source = connection->source;
+
+    if (source != NULL) {
+        connection->source = NULL;
+        source->on_end(source);
+    }
+}
+
+void http_source_send(struct http_source *source, struct buffer *part)
+{
+    struct http_connection *connection = source->connection;
+
+    assert(connection->source == source && part->size > 0 && part->size <= source->size);
+    source->size -= part->size;
+    take_body(connection, part);
+    if (source->size == 0) {
+        http_answer_end_source(connection);
+    }
+    write_buffers(connection);
+}
+
+void http_source_fail(struct http_source *source)
+{
+    http_connection_close(source->connection);
 }
 
 /* libuv closes the pipe's own descriptor, so the caller gets a duplicate. */

@@ -302,7 +302,8 @@ bool http_capacity_count_memory(struct http_connection *connection)
     size_t before = connection->memory;
     size_t size = connection->parser.text.capacity + connection->parser.body.capacity +
                   connection->input.capacity + connection->request.arena.size +
-                  connection->answer_head.capacity + connection->answer_body.capacity;
+                  connection->answer_head.capacity + connection->answer_body.capacity +
+                  (connection->source == NULL ? 0 : connection->source->memory);
 
     connection->memory = size;
     server->capacity.memory = server->capacity.memory - before + size;

@@ -51,6 +51,7 @@ void http_connection_close(struct http_connection *connection)
         return;
     }
     connection->phase = PHASE_CLOSED;
+    http_answer_end_source(connection);
     uv_close((uv_handle_t *)&connection->pipe, on_closed);
     if (connection->hangup.is_open) {
         http_hangup_close(&connection->hangup, on_closed);

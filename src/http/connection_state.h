@@ -41,8 +41,9 @@ struct http_connection {
     size_t input_used;   /* Bytes of INPUT that were parsed. */
     struct buffer answer_head;
     struct buffer answer_body;
-    size_t unsent;    /* Bytes of the answer that were left when the timer ran last. */
-    size_t discarded; /* Number of discarded bytes. */
+    struct http_source *source; /* Of the rest of the answer; NULL: there is no rest. */
+    size_t unsent;              /* Bytes of the answer that were left when the timer ran last. */
+    size_t discarded;           /* Number of discarded bytes. */
     /* For capacity.c. */
     /* Monotonic time when the connection began to wait for its client, or when the client last
      * read. */
@@ -78,6 +79,9 @@ void http_connection_start_reading(struct http_connection *connection);
 
 /* Reads the next request, first from INPUT. */
 void http_connection_read_request(struct http_connection *connection);
+
+/* Tells the source of the answer, if there is one, that it is no longer needed. */
+void http_answer_end_source(struct http_connection *connection);
 
 /* Sends an error that no handler made, then closes the connection. MESSAGE is copied. */
 void http_answer_fail(struct http_connection *connection, unsigned status, const char *message);

@@ -116,6 +116,35 @@ void http_respond(struct http_request *request, unsigned status, const struct ht
 void http_respond_take(struct http_request *request, unsigned status,
                        const struct http_header *headers, size_t n_headers, struct buffer *body);
 
+/* The source of a body that is sent in parts, so that only one part is in memory at a time. */
+struct http_source {
+    /* Set by the owner. */
+    void *data;
+    size_t size;   /* Bytes that remain to be sent; the server counts it down. */
+    size_t memory; /* Bytes that the owner holds for the body; they count against the limit. */
+    /* The client has room for more. The owner calls http_source_send() or http_source_fail(), at
+     * once or later. */
+    void (*on_ready)(struct http_source *source);
+    /* Called once, at any time: the server has all parts, or needs no more. The owner may free
+     * SOURCE, and must not pass it to the server again. */
+    void (*on_end)(struct http_source *source);
+
+    struct http_connection *connection; /* Private. */
+};
+
+/* As http_respond(), but the body comes from SOURCE. Its on_end() may be called before this function
+ * returns. */
+void http_respond_from(struct http_request *request, unsigned status,
+                       const struct http_header *headers, size_t n_headers,
+                       struct http_source *source);
+
+/* Sends the next part, of 1 to source->size bytes. Takes the memory of PART, which is empty
+ * afterwards. May call on_end(). */
+void http_source_send(struct http_source *source, struct buffer *part);
+
+/* Closes the connection and calls on_end(). The client gets fewer bytes than Content-Length says. */
+void http_source_fail(struct http_source *source);
+
 /* Takes the connection's socket from the server, for another protocol. The request ends as if it
  * was answered with 101, but the caller must write that answer. The caller owns the non-blocking
  * socket RET_FD, and RET_INPUT, the bytes that the client sent after its request. The server no

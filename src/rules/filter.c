@@ -376,6 +376,29 @@ void filter_close(struct filter *filter)
     free(filter);
 }
 
+/* The dots of a value match any character. An IPv4 address still matches no other address: another
+ * IPv4 address would need its dots in the same places, and an IPv6 address "::" or seven colons. That
+ * doesn't hold for a value like ::1.2.3.4. */
+static bool is_one_address(const char *value, struct ip *ret_ip)
+{
+    return (strchr(value, '.') == NULL || strchr(value, ':') == NULL) && ip_parse(value, ret_ip);
+}
+
+bool filter_requires_address(const struct filter *filter, const char *field, struct ip *ret_ip)
+{
+    /* Only the clauses after the last `or` must hold. */
+    for (size_t i = filter == NULL ? 0 : filter->n_clauses; i > 0 && !filter->clauses[i - 1].is_or;
+         i--) {
+        const struct clause *clause = &filter->clauses[i - 1];
+
+        if (clause->negated == clause->differs && strcmp(clause->path, field) == 0 &&
+            is_one_address(clause->pattern.text, ret_ip)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether KEY is FULL with an abbreviated part before the first dot. */
 static bool abbreviates(const char *key, const char *full)
 {

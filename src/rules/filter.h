@@ -29,6 +29,7 @@
 #define LBSTATE_RULES_FILTER_H
 
 #include "base/error.h"
+#include "rules/ip.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -62,6 +63,11 @@ struct filter;
 MUST_CHECK int filter_parse(const char *text, const struct filter_field *fields,
                             struct filter **ret_filter, struct error *error);
 void filter_close(struct filter *filter);
+
+/* True: the string FIELD of a matching record can have only the address RET_IP, given that it has an
+ * address in canonical form. The record must still be checked with filter_match(). FILTER may be
+ * NULL. */
+bool filter_requires_address(const struct filter *filter, const char *field, struct ip *ret_ip);
 
 /* Decides whether the filter matches the record whose JSON is TEXT. */
 MUST_CHECK int filter_match(const struct filter *filter, const char *text, size_t size,

@@ -6,6 +6,7 @@
 #include "rules/normalise.h"
 #include "rules/text.h"
 
+#include <limits.h>
 #include <string.h>
 
 const char *frontend_kind_name(enum frontend_kind kind)
@@ -106,22 +107,21 @@ bool frontend_equal(const struct network_frontend *a, const struct network_front
            text_equal(a->description, b->description) && string_map_equal(&a->config, &b->config);
 }
 
-int frontend_compare(const void *a, const void *b)
+struct frontend_key frontend_key_of(int64_t id, const char *listen_address)
 {
-    /* Records of both kinds begin with a struct network_frontend. */
-    const char *first = ((const struct network_frontend *)a)->listen_address;
-    const char *second = ((const struct network_frontend *)b)->listen_address;
-    struct ip first_ip;
-    struct ip second_ip;
-    bool first_valid = ip_parse(first, &first_ip);
-    bool second_valid = ip_parse(second, &second_ip);
+    struct frontend_key key = {.id = id};
 
-    if (first_valid && second_valid) {
-        return ip_compare(&first_ip, &second_ip);
+    if (!ip_parse(listen_address, &key.ip)) {
+        key.ip = (struct ip){.family = INT_MAX};
     }
-    /* Stored addresses are valid; this only makes the order total. */
-    if (first_valid != second_valid) {
-        return first_valid ? -1 : 1;
-    }
-    return strcmp(first, second);
+    return key;
+}
+
+int frontend_key_compare(const void *a, const void *b)
+{
+    const struct frontend_key *first = a;
+    const struct frontend_key *second = b;
+    int order = ip_compare(&first->ip, &second->ip);
+
+    return order != 0 ? order : (first->id > second->id) - (first->id < second->id);
 }

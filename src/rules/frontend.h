@@ -53,7 +53,15 @@ MUST_CHECK int frontend_target_subnet(const struct network *network, int family,
 /* Whether listen address, description and config are the same for clients. */
 bool frontend_equal(const struct network_frontend *a, const struct network_frontend *b);
 
-/* Orders by listen address, numerically, IPv4 first; for qsort() with records of one kind. */
-int frontend_compare(const void *a, const void *b);
+/* The place of a frontend in lists. */
+struct frontend_key {
+    int64_t id;
+    struct ip ip;
+};
+struct frontend_key frontend_key_of(int64_t id, const char *listen_address);
+
+/* Orders keys by listen address, numerically, IPv4 first; for qsort(). Texts that aren't addresses,
+ * which only an administrator's SQL can store, come last, by id. */
+int frontend_key_compare(const void *a, const void *b);
 
 #endif

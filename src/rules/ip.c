@@ -42,6 +42,11 @@ bool ip_parse(const char *text, struct ip *ret_ip)
     return parse(text, ret_ip) != 0;
 }
 
+static unsigned group_at(const uint8_t *bytes, size_t i)
+{
+    return (unsigned)bytes[2 * i] << 8 | bytes[2 * i + 1];
+}
+
 /* Writes an IPv6 address in canonical form. inet_ntop(3) isn't used, because it would write
  * ::102:304 as ::1.2.3.4. RFC 5952 allows that for addresses that are known to have an embedded
  * IPv4 address, but Go never does it. */
@@ -53,7 +58,7 @@ static void format_v6(const uint8_t bytes[16], char out[IP_TEXT_SIZE])
     size_t used = 0;
 
     for (int i = 0; i < 8; i++) {
-        groups[i] = (unsigned)bytes[2 * i] << 8 | bytes[2 * i + 1];
+        groups[i] = group_at(bytes, (size_t)i);
     }
     for (int i = 0, run = 0; i < 8; i++) {
         run = groups[i] == 0 ? run + 1 : 0;
@@ -240,6 +245,48 @@ bool ip_subnet_has_host(const struct ip_subnet *subnet, const struct ip *ip)
 {
     return ip_subnet_contains(subnet, ip) && !ip_subnet_is_network_id(subnet, ip) &&
            !ip_subnet_is_broadcast(subnet, ip);
+}
+
+/* One prefix for each value of the last octet that the subnet restricts, or of the third one. */
+static bool text_prefix_v4(const uint8_t *first, unsigned n_bits, unsigned i,
+                           char out[IP_TEXT_SIZE])
+{
+    unsigned n_octets = n_bits > 16 ? 3 : n_bits > 8 ? 2 : 1;
+    unsigned n_free_bits = n_bits < 8 * n_octets ? 8 * n_octets - n_bits : 0;
+    size_t used = 0;
+
+    for (unsigned octet = 0; octet < n_octets; octet++) {
+        used += (size_t)snprintf(out + used, IP_TEXT_SIZE - used, "%u.",
+                                 first[octet] + (octet == n_octets - 1 ? i : 0));
+    }
+    return i < 1U << n_free_bits;
+}
+
+/* The whole groups of the subnet, up to the first one that may be written either as "0" or as part
+ * of "::". */
+static bool text_prefix_v6(const uint8_t *first, unsigned n_bits, unsigned i,
+                           char out[IP_TEXT_SIZE])
+{
+    size_t n_groups = n_bits < 128 ? n_bits / 16 : 7; /* No colon follows the last group. */
+    size_t used = 0;
+
+    out[0] = '\0';
+    for (size_t g = 0; g < n_groups; g++) {
+        if (group_at(first, g) == 0 && group_at(first, g + 1) == 0) {
+            snprintf(out + used, IP_TEXT_SIZE - used, "%s", i == 0 ? "0:" : ":");
+            return i < 2;
+        }
+        used += (size_t)snprintf(out + used, IP_TEXT_SIZE - used, "%x:", group_at(first, g));
+    }
+    return i < 1;
+}
+
+bool ip_subnet_text_prefix(const struct ip_subnet *subnet, unsigned i, char out[IP_TEXT_SIZE])
+{
+    struct ip first = ip_subnet_first(subnet);
+
+    return first.family == 4 ? text_prefix_v4(first.bytes, subnet->prefix, i, out)
+                             : text_prefix_v6(first.bytes, subnet->prefix, i, out);
 }
 
 bool ip_range_parse(const char *text, struct ip_range *ret_range)

@@ -57,6 +57,11 @@ bool ip_subnet_is_broadcast(const struct ip_subnet *subnet, const struct ip *ip)
 /* True: IP is in SUBNET, and a host can have it. */
 bool ip_subnet_has_host(const struct ip_subnet *subnet, const struct ip *ip);
 
+/* Writes prefix number I, from 0, of the addresses in SUBNET: the canonical text of each of them
+ * begins with one of the prefixes. Texts of nearby addresses may do so, too. So an index of texts
+ * finds the addresses of a subnet. False: there are only I prefixes; there are at most 256. */
+bool ip_subnet_text_prefix(const struct ip_subnet *subnet, unsigned i, char out[IP_TEXT_SIZE]);
+
 /* Parses "192.0.2.100-192.0.2.254", or a single address. */
 bool ip_range_parse(const char *text, struct ip_range *ret_range);
 bool ip_range_contains(const struct ip_range *range, const struct ip *ip);

@@ -397,14 +397,13 @@ int store_dependents_check_removal(struct store_tx *tx, const struct network *ne
                                    const char *in_use, struct error *error)
 {
     struct obstacles obstacles = {.n = 0};
-    struct store_user *users;
-    size_t n_users;
-    int rv = store_find_network_users(tx, network, &users, &n_users, error);
+    bool is_used;
+    int rv = store_network_is_used(tx, network, &is_used, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    if (n_users > 0) {
+    if (is_used) {
         return error_set(error, ERROR_INVALID, "%s", in_use);
     }
     if (network->type != NETWORK_OVN) {

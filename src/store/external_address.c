@@ -11,11 +11,12 @@ static const struct db_stmt get_one = {
     .n_columns = N_COLUMNS,
 };
 
-static const struct db_stmt get_by_uplink = {
-    .name = "networks_external_addresses.get_by_uplink",
+/* '~' comes after all characters of addresses. */
+static const struct db_stmt get_by_prefix = {
+    .name = "networks_external_addresses.get_by_prefix",
     .sql = "SELECT " COLUMNS " FROM networks_external_addresses"
-           " WHERE uplink_id = ? ORDER BY address",
-    .n_params = 1,
+           " WHERE uplink_id = ?1 AND address >= ?2 AND address < ?2 || '~' ORDER BY address",
+    .n_params = 2,
     .n_columns = N_COLUMNS,
 };
 
@@ -107,12 +108,12 @@ int external_address_get(struct store_tx *tx, int64_t uplink_id, const char *add
     return ERROR_NONE;
 }
 
-int external_address_of_uplink(struct store_tx *tx, int64_t uplink_id,
+int external_address_of_uplink(struct store_tx *tx, int64_t uplink_id, const char *prefix,
                                struct external_address_list *ret_list, struct error *error)
 {
-    const struct db_value params[] = {db_integer(uplink_id)};
+    const struct db_value params[] = {db_integer(uplink_id), db_text(prefix)};
 
-    return query(tx, &get_by_uplink, params, ret_list, error);
+    return query(tx, &get_by_prefix, params, ret_list, error);
 }
 
 int external_address_own(struct store_tx *tx, int64_t network_id,

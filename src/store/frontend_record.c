@@ -17,6 +17,35 @@ int frontend_record_get(struct store_tx *tx, int64_t network_id, const char *add
                                          error);
 }
 
+int frontend_record_get_by_id(struct store_tx *tx, int64_t id, struct arena *arena,
+                              struct frontend_record *record, struct error *error)
+{
+    int rv;
+
+    if (record->kind == FRONTEND_FORWARD) {
+        struct network_forward_selector selector = network_forward_by_id(id);
+        struct network_forward_list list;
+
+        rv = network_forward_get_many(tx->db, &selector, 1, arena, &list, error);
+        if (rv == ERROR_NONE && list.n_objects == 1) {
+            record->forward = list.objects[0];
+            return ERROR_NONE;
+        }
+    } else {
+        struct network_load_balancer_selector selector = network_load_balancer_by_id(id);
+        struct network_load_balancer_list list;
+
+        rv = network_load_balancer_get_many(tx->db, &selector, 1, arena, &list, error);
+        if (rv == ERROR_NONE && list.n_objects == 1) {
+            record->lb = list.objects[0];
+            return ERROR_NONE;
+        }
+    }
+    return rv != ERROR_NONE ? rv
+                            : error_set(error, ERROR_NOT_FOUND, "Network %s not found",
+                                        frontend_kind_name(record->kind));
+}
+
 int frontend_record_exists(struct store_tx *tx, enum frontend_kind kind, int64_t network_id,
                            const char *address, bool *ret_exists, struct error *error)
 {

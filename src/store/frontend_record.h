@@ -27,6 +27,10 @@ MUST_CHECK int frontend_record_exists(struct store_tx *tx, enum frontend_kind ki
 MUST_CHECK int frontend_record_delete(struct store_tx *tx, const struct frontend_record *record,
                                       struct error *error);
 
+/* Reads the record of RECORD's kind with ID into ARENA. ERROR_NOT_FOUND. */
+MUST_CHECK int frontend_record_get_by_id(struct store_tx *tx, int64_t id, struct arena *arena,
+                                         struct frontend_record *record, struct error *error);
+
 /* Both functions set the record's revision to that of the request. */
 MUST_CHECK int frontend_record_create(struct store_tx *tx, struct frontend_record *record,
                                       int64_t *ret_id, struct error *error);

@@ -1,13 +1,11 @@
 #include "store/frontends.h"
 
-#include "entity/network_frontend.mapper.h"
 #include "rules/config_key.h"
 #include "rules/network.h"
 #include "store/frontend_address.h"
 #include "store/frontend_record.h"
 #include "store/uplink.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 static struct store_frontend_request *from_base(struct store_request *base)
@@ -60,43 +58,6 @@ static int find_record(const struct store_frontend_request *r, struct store_tx *
     return frontend_record_get(tx, network->id, address, ret_record, error);
 }
 
-static int list_load_balancers(struct store_frontend_request *r, struct store_tx *tx,
-                               const struct network *network, struct error *error)
-{
-    struct network_load_balancer_selector selector =
-        network_load_balancer_by_network_id(network->id);
-    struct network_load_balancer_list list;
-    int rv = network_load_balancer_get_many(tx->db, &selector, 1, tx->arena, &list, error);
-
-    if (rv != ERROR_NONE) {
-        return error_prefix(error, "Failed loading network load balancers: ");
-    }
-    if (list.n_objects > 1) {
-        qsort(list.objects, list.n_objects, sizeof list.objects[0], frontend_compare);
-    }
-    r->load_balancers = list.objects;
-    r->n_frontends = list.n_objects;
-    return ERROR_NONE;
-}
-
-static int list_forwards(struct store_frontend_request *r, struct store_tx *tx,
-                         const struct network *network, struct error *error)
-{
-    struct network_forward_selector selector = network_forward_by_network_id(network->id);
-    struct network_forward_list list;
-    int rv = network_forward_get_many(tx->db, &selector, 1, tx->arena, &list, error);
-
-    if (rv != ERROR_NONE) {
-        return error_prefix(error, "Failed loading network forwards: ");
-    }
-    if (list.n_objects > 1) {
-        qsort(list.objects, list.n_objects, sizeof list.objects[0], frontend_compare);
-    }
-    r->forwards = list.objects;
-    r->n_frontends = list.n_objects;
-    return ERROR_NONE;
-}
-
 int store_frontend_list(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct store_frontend_request *r = from_base(request);
@@ -107,8 +68,8 @@ int store_frontend_list(struct store_request *request, struct store_tx *tx, stru
     if (rv != ERROR_NONE) {
         return rv;
     }
-    return r->kind == FRONTEND_FORWARD ? list_forwards(r, tx, &network, error)
-                                       : list_load_balancers(r, tx, &network, error);
+    r->network_id = network.id;
+    return ERROR_NONE;
 }
 
 int store_frontend_get(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -132,11 +93,10 @@ int store_frontend_get(struct store_request *request, struct store_tx *tx, struc
         return rv;
     }
     if (r->kind == FRONTEND_FORWARD) {
-        r->forwards = &record->forward;
+        r->forward = &record->forward;
     } else {
-        r->load_balancers = &record->lb;
+        r->load_balancer = &record->lb;
     }
-    r->n_frontends = 1;
     return ERROR_NONE;
 }
 

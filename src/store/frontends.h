@@ -20,10 +20,10 @@ struct store_frontend_request {
 
     /* Outputs, in base.arena. */
     union {
-        struct network_load_balancer *load_balancers; /* Ordered by address; get: one. */
-        struct network_forward *forwards;
+        struct network_load_balancer *load_balancer; /* Get. */
+        struct network_forward *forward;
     };
-    size_t n_frontends;
+    int64_t network_id; /* List: for frontend_index.h. The caller reads the records one by one. */
     /* Changes: base.result is the project that owns the network. */
 };
 

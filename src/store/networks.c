@@ -51,7 +51,7 @@ static int return_networks(struct store_network_request *r, struct store_tx *tx,
     if (n_networks > 1) {
         qsort(result, n_networks, sizeof *result, compare_networks);
     }
-    for (size_t i = 0; i < n_networks; i++) {
+    for (size_t i = 0; r->with_users && i < n_networks; i++) {
         int rv = store_find_network_users(tx, &result[i].network, &result[i].used_by,
                                           &result[i].n_used_by, error);
 

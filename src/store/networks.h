@@ -19,6 +19,7 @@ struct store_network_request {
     /* Inputs; borrowed until DONE. */
     const char *project;
     bool all_projects;               /* List only. */
+    bool with_users;                 /* Reads: find USED_BY, which can be long. */
     const char *network;             /* Unused by create and list. */
     const char *target;              /* Create: the member named by ?target=, or NULL. */
     const struct network_body *body; /* Create, update, rename (its name). */

@@ -1,5 +1,5 @@
 /* The threads for requests that compute for long or wait for their client: STORE_QUERY,
- * STORE_REHEARSAL and STORE_STREAM. They work on a snapshot, so no other request waits for them. */
+ * STORE_REHEARSAL, STORE_STREAM and STORE_LIST. They work on a snapshot, so no other request waits for them. */
 #include "db/copy.h"
 #include "db/heap.h"
 #include "store/internal.h"
@@ -33,6 +33,7 @@ static void run(struct store_request *request, struct db_conn *conn)
     struct db_tx db;
     struct store_tx tx = {.db = &db, .arena = &request->arena, .request = request};
 
+    request->snapshot_number = db_snapshot_number(request->snapshot);
     if (db_tx_begin(&db, conn, DB_READ, &request->context, &request->error) == ERROR_NONE) {
         if (journal_get_revision(&db, &request->revision, &request->error) == ERROR_NONE) {
             worker_run(request, &tx);
@@ -46,7 +47,8 @@ void *querier_main(void *arg)
     struct worker *worker = arg;
     struct store_request *request;
 
-    if (worker->crew == &worker->store->workers[QUERIERS]) {
+    if (worker->crew == &worker->store->workers[QUERIERS] ||
+        worker->crew == &worker->store->workers[LISTERS]) {
         (void)setpriority(PRIO_PROCESS, 0, NICE_OF_QUERIES); /* On Linux this concerns only the
                                                               * calling thread. */
     }

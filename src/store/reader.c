@@ -103,6 +103,19 @@ static int renew(struct worker *worker, struct reading *reading, struct error *e
     return rv;
 }
 
+int store_tx_count(struct store_tx *tx, size_t n_records, struct error *error)
+{
+    struct store_request *request = tx->request;
+
+    tx->n_records += n_records;
+    if (!request->is_brief || tx->n_records <= STORE_BRIEF_RECORDS) {
+        return ERROR_NONE;
+    }
+    request->snapshot = db_snapshot_ref(db_copy_snapshot(tx->db->conn));
+    return error_set(error, ERROR_BUSY, "%s reads too many records for a brief read",
+                     request->name);
+}
+
 static void run(struct worker *worker, struct reading *reading, struct store_request *request)
 {
     struct db_tx db;

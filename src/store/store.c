@@ -31,6 +31,8 @@ static struct worker *worker_of(struct store *store, const struct store_request 
         return &store->workers[REHEARSER];
     case STORE_STREAM:
         return &store->workers[STREAMERS];
+    case STORE_LIST:
+        return &store->workers[LISTERS];
     case STORE_READ:
     default:
         return &store->workers[READERS];
@@ -432,6 +434,7 @@ static void init_workers(struct store *store)
     init_crew(store, REHEARSER, 1, "lb-rehearsal", true);
     init_crew(store, QUERIERS, STORE_QUERIES_MAX, "lb-query", true);
     init_crew(store, STREAMERS, STORE_STREAMS_MAX, "lb-stream", true);
+    init_crew(store, LISTERS, STORE_LISTS_MAX, "lb-list", true);
 }
 
 static int start_threads(struct store *store, struct error *error)

@@ -42,6 +42,8 @@
 #define STORE_RESULT_SIZE_MAX  65536 /* Bytes of a result that is stored with an id. */
 #define STORE_READERS          3     /* Threads for STORE_READ, and as many for STORE_READ_LOCAL. */
 #define STORE_QUERIES_MAX      3     /* STORE_QUERY requests at once; others wait. */
+#define STORE_LISTS_MAX        2     /* STORE_LIST requests at once; others wait. */
+#define STORE_BRIEF_RECORDS    1024  /* Records that a brief read may read. */
 #define STORE_STREAMS_MAX      4     /* STORE_STREAM requests at once; others wait. */
 
 /* Bytes of memory that SQLite may use for one query or stream: for sorting, joining and temporary
@@ -62,6 +64,7 @@ struct store_tx {
     struct store_request *request; /* Private. */
     struct store_batch *batch;     /* Private: NULL in a read. */
     int64_t revision;              /* Private: 0 until store_tx_revision() was called. */
+    size_t n_records;              /* Private: see store_tx_count(). */
     bool has_tombstone;            /* Private. */
 };
 
@@ -73,6 +76,11 @@ MUST_CHECK int store_tx_revision(struct store_tx *tx, int64_t *ret_revision, str
 /* Writes a tombstone with this request's revision. At most one a request, else ERROR_INTERNAL. */
 MUST_CHECK int store_tx_tombstone(struct store_tx *tx, const char *kind, const char *project,
                                   const char *network, const char *name, struct error *error);
+
+/* To be called by a transaction whose work grows with the number of records, for N_RECORDS more of
+ * them. ERROR_BUSY, which RUN must return: the request is brief, and would read more than
+ * STORE_BRIEF_RECORDS. */
+MUST_CHECK int store_tx_count(struct store_tx *tx, size_t n_records, struct error *error);
 
 enum store_kind {
     /* Sees all writes that were acknowledged before it was submitted. Served on the leader only. */
@@ -87,11 +95,13 @@ enum store_kind {
     /* These run on request->snapshot, whichever member leads, until the request's deadline.
      * STORE_QUERY computes for long. STORE_REHEARSAL computes for a moment, on a thread of its own
      * so that it doesn't wait for queries. STORE_STREAM waits for a client that takes the output.
+     * STORE_LIST reads many records; it doesn't wait for queries or streams.
      * The transaction's connection is a copy (db/copy.h) with the limits above: ERROR_TOO_LARGE
      * over them. */
     STORE_QUERY,
     STORE_REHEARSAL,
     STORE_STREAM,
+    STORE_LIST,
 };
 
 /* Runs on a thread of the store. It may run more than once, each time from the start (after a lost
@@ -111,7 +121,10 @@ struct store_request {
     uint64_t deadline_us;         /* Monotonic. */
     int64_t min_revision;         /* STORE_READ_LOCAL: wait until the copy has this revision. */
     bool is_hasty;                /* STORE_READ_LOCAL: don't wait for this node's first copy. */
-    struct db_snapshot *snapshot; /* STORE_QUERY, _REHEARSAL, _STREAM: borrowed until DONE. */
+    struct db_snapshot *snapshot; /* For the kinds that run on one; borrowed until DONE. */
+    /* STORE_READ, STORE_READ_LOCAL: don't keep other reads waiting. A read of many records ends with
+     * ERROR_BUSY, and SNAPSHOT is then the caller's reference, for a STORE_LIST. */
+    bool is_brief;
     char id[STORE_REQUEST_ID_MAX + 1]; /* Writes only. Printable ASCII; "": the store makes one. */
     bool on_engine;   /* A write with statements that aren't part of the program: run it on the
                        * engine. */
@@ -121,8 +134,7 @@ struct store_request {
     /* Read-only in DONE. */
     struct error error;       /* Code ERROR_NONE: success. */
     int64_t revision;         /* Of the change, or of the database that was read; 0 on error. */
-    uint64_t snapshot_number; /* Of the snapshot that a STORE_READ or STORE_READ_LOCAL runs on;
-                               * also valid in RUN. */
+    uint64_t snapshot_number; /* Of the snapshot that a read runs on; also valid in RUN. */
     bool changed;             /* RUN changed something; if replayed, in an earlier try. */
     bool replayed;            /* The id was known: RUN's outputs aren't set, or belong to an earlier
                          * try and their memory is gone; there is only RESULT. */

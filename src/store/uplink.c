@@ -159,42 +159,41 @@ static void choose_hwaddr(uint64_t seed, char out[HWADDR_SIZE])
              (unsigned)(seed >> 8 & 0xff), (unsigned)(seed & 0xff));
 }
 
-/* The addresses and subnets that networks hold on an uplink. */
-struct held {
-    struct external_address_list addresses;
-    struct network_external_subnet_list subnets;
-};
-
-static int find_held(struct store_tx *tx, int64_t uplink_id, struct held *ret_held,
-                     struct error *error)
+/* Finds the subnets that networks hold on an uplink. */
+static int find_subnets(struct store_tx *tx, int64_t uplink_id,
+                        struct network_external_subnet_list *ret_subnets, struct error *error)
 {
-    struct network_external_subnet_selector subnets_selector =
+    struct network_external_subnet_selector selector =
         network_external_subnet_by_uplink_id(uplink_id);
-    int rv;
 
-    rv = external_address_of_uplink(tx, uplink_id, &ret_held->addresses, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    return network_external_subnet_get_many(tx->db, &subnets_selector, 1, tx->arena,
-                                            &ret_held->subnets, error);
+    return network_external_subnet_get_many(tx->db, &selector, 1, tx->arena, ret_subnets, error);
 }
+
+/* The search for a free address on an uplink. */
+struct search {
+    struct store_tx *tx;
+    int64_t uplink_id;
+    struct network_external_subnet_list subnets;
+    struct error error; /* Of a look-up. It ends the search, whose result is then invalid. */
+};
 
 static bool is_taken(const struct ip *ip, void *data)
 {
-    const struct held *held = data;
+    struct search *search = data;
+    struct external_address held;
     char text[IP_TEXT_SIZE];
+    int rv;
 
     ip_format(ip, text);
-    for (size_t i = 0; i < held->addresses.n_objects; i++) {
-        if (strcmp(held->addresses.objects[i].address, text) == 0) {
-            return true;
-        }
+    rv = external_address_get(search->tx, search->uplink_id, text, &held, &search->error);
+    if (rv != ERROR_NOT_FOUND) {
+        return rv == ERROR_NONE;
     }
-    for (size_t i = 0; i < held->subnets.n_objects; i++) {
+    error_clear(&search->error);
+    for (size_t i = 0; i < search->subnets.n_objects; i++) {
         struct ip_subnet subnet;
 
-        if (ip_subnet_parse(held->subnets.objects[i].subnet, &subnet) &&
+        if (ip_subnet_parse(search->subnets.objects[i].subnet, &subnet) &&
             ip_subnet_contains(&subnet, ip)) {
             return true;
         }
@@ -245,20 +244,24 @@ static int choose_address(struct store_tx *tx, struct network *network,
                           const struct network *uplink, uint64_t seed, size_t i,
                           struct error *error)
 {
-    struct held held;
+    struct search search = {.tx = tx, .uplink_id = uplink->id};
     char hwaddr[HWADDR_SIZE];
     char text[IP_TEXT_SIZE];
     struct ip ip;
     char *copy;
     int rv;
 
-    rv = find_held(tx, uplink->id, &held, error);
+    rv = find_subnets(tx, uplink->id, &search.subnets, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
     choose_hwaddr(seed, hwaddr);
-    rv = network_choose_uplink_address(uplink, families[i].family, hwaddr, is_taken, &held, &ip,
+    rv = network_choose_uplink_address(uplink, families[i].family, hwaddr, is_taken, &search, &ip,
                                        error);
+    if (search.error.code != ERROR_NONE) {
+        *error = search.error;
+        return (int)error->code;
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -360,13 +363,11 @@ int store_uplink_find_subnet(struct store_tx *tx, const struct network *network,
                              const struct ip *ip, struct network_external_subnet *ret_subnet,
                              struct error *error)
 {
-    struct network_external_subnet_selector selector =
-        network_external_subnet_by_uplink_id(network->uplink_id.value);
     struct network_external_subnet found = {.subnet = NULL};
     struct network_external_subnet_list list;
     int rv;
 
-    rv = network_external_subnet_get_many(tx->db, &selector, 1, tx->arena, &list, error);
+    rv = find_subnets(tx, network->uplink_id.value, &list, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -484,22 +485,44 @@ int store_uplink_take_back(struct store_tx *tx, const struct network *network, c
     return ERROR_NONE;
 }
 
-/* Checks that SUBNET, which NETWORK is about to hold, has no address of another network and doesn't
- * overlap with a subnet of one. TEXT is SUBNET as text. */
-static int check_subnet(struct store_tx *tx, const struct network *network, const struct held *held,
-                        const struct ip_subnet *subnet, const char *text, struct error *error)
+/* Checks that SUBNET, which NETWORK is about to hold, has no address of another network. TEXT is
+ * SUBNET as text. */
+static int check_addresses_in(struct store_tx *tx, const struct network *network,
+                              const struct ip_subnet *subnet, const char *text, struct error *error)
 {
-    for (size_t i = 0; i < held->addresses.n_objects; i++) {
-        const struct external_address *other = &held->addresses.objects[i];
-        struct ip ip;
+    char prefix[IP_TEXT_SIZE];
+    int rv = ERROR_NONE;
 
-        if (other->network_id != network->id && ip_parse(other->address, &ip) &&
-            ip_subnet_contains(subnet, &ip)) {
-            return overlap(tx, text, other->address, other->network_id, error);
+    for (unsigned i = 0; rv == ERROR_NONE && ip_subnet_text_prefix(subnet, i, prefix); i++) {
+        struct external_address_list near;
+
+        rv = external_address_of_uplink(tx, network->uplink_id.value, prefix, &near, error);
+        for (size_t j = 0; rv == ERROR_NONE && j < near.n_objects; j++) {
+            const struct external_address *other = &near.objects[j];
+            struct ip ip;
+
+            if (other->network_id != network->id && ip_parse(other->address, &ip) &&
+                ip_subnet_contains(subnet, &ip)) {
+                rv = overlap(tx, text, other->address, other->network_id, error);
+            }
         }
     }
-    for (size_t i = 0; i < held->subnets.n_objects; i++) {
-        const struct network_external_subnet *other = &held->subnets.objects[i];
+    return rv;
+}
+
+/* As check_addresses_in(), and checks that SUBNET overlaps with no subnet in HELD of another
+ * network. */
+static int check_subnet(struct store_tx *tx, const struct network *network,
+                        const struct network_external_subnet_list *held,
+                        const struct ip_subnet *subnet, const char *text, struct error *error)
+{
+    int rv = check_addresses_in(tx, network, subnet, text, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    for (size_t i = 0; i < held->n_objects; i++) {
+        const struct network_external_subnet *other = &held->objects[i];
         struct ip_subnet parsed;
 
         if (other->network_id != network->id && ip_subnet_parse(other->subnet, &parsed) &&
@@ -510,18 +533,20 @@ static int check_subnet(struct store_tx *tx, const struct network *network, cons
     return ERROR_NONE;
 }
 
-static bool holds_subnet(const struct held *held, const struct network *network, const char *text)
+static bool holds_subnet(const struct network_external_subnet_list *held,
+                         const struct network *network, const char *text)
 {
-    for (size_t i = 0; i < held->subnets.n_objects; i++) {
-        if (held->subnets.objects[i].network_id == network->id &&
-            strcmp(held->subnets.objects[i].subnet, text) == 0) {
+    for (size_t i = 0; i < held->n_objects; i++) {
+        if (held->objects[i].network_id == network->id &&
+            strcmp(held->objects[i].subnet, text) == 0) {
             return true;
         }
     }
     return false;
 }
 
-static int hold_subnet(struct store_tx *tx, const struct network *network, const struct held *held,
+static int hold_subnet(struct store_tx *tx, const struct network *network,
+                       const struct network_external_subnet_list *held,
                        const struct ip_subnet *subnet, struct error *error)
 {
     char text[IP_TEXT_SIZE];
@@ -544,12 +569,12 @@ static int hold_subnets(struct store_tx *tx, const struct network *network, stru
 {
     struct ip_subnet subnets[2];
     size_t n_subnets = network->uplink_id.set ? external_subnets_untranslated(network, subnets) : 0;
-    struct held held;
+    struct network_external_subnet_list held;
     uint64_t deleted;
     int rv = ERROR_NONE;
 
     if (n_subnets > 0) {
-        rv = find_held(tx, network->uplink_id.value, &held, error);
+        rv = find_subnets(tx, network->uplink_id.value, &held, error);
     }
     if (rv == ERROR_NONE) {
         rv =

@@ -2,6 +2,7 @@
 
 #include "entity/network.mapper.h"
 #include "entity/network_frontend.mapper.h"
+#include "store/frontend_index.h"
 
 /* Returns the networks that SELECTOR finds as users. */
 static int find_networks(struct store_tx *tx, const struct network_selector *selector,
@@ -81,9 +82,28 @@ int store_find_network_users(struct store_tx *tx, const struct network *network,
                              struct error *error)
 {
     struct network_selector selector = network_by_uplink_id(network->id);
+    size_t n;
+    int rv;
 
-    if (network->type == NETWORK_OVN) {
-        return find_frontends(tx, network, ret_users, ret_n_users, error);
+    if (network->type != NETWORK_OVN) {
+        return find_networks(tx, &selector, ret_users, ret_n_users, error);
     }
-    return find_networks(tx, &selector, ret_users, ret_n_users, error);
+    rv = frontend_index_count(tx, network->id, STORE_BRIEF_RECORDS + 1, &n, error);
+    if (rv == ERROR_NONE) {
+        rv = store_tx_count(tx, n, error);
+    }
+    return rv != ERROR_NONE ? rv : find_frontends(tx, network, ret_users, ret_n_users, error);
+}
+
+int store_network_is_used(struct store_tx *tx, const struct network *network, bool *ret_used,
+                          struct error *error)
+{
+    struct store_user *users;
+    size_t n = 0;
+    int rv = network->type == NETWORK_OVN
+                 ? frontend_index_count(tx, network->id, 1, &n, error)
+                 : store_find_network_users(tx, network, &users, &n, error);
+
+    *ret_used = n > 0;
+    return rv;
 }

@@ -15,10 +15,14 @@ struct store_user {
 };
 
 /* For an ovn network: its forwards and load balancers. For others: the networks that use it as
- * their uplink. */
+ * their uplink. Calls store_tx_count() and returns its error. */
 MUST_CHECK int store_find_network_users(struct store_tx *tx, const struct network *network,
                                         struct store_user **ret_users, size_t *ret_n_users,
                                         struct error *error);
+
+/* Whether the network has users. Doesn't read its frontends. */
+MUST_CHECK int store_network_is_used(struct store_tx *tx, const struct network *network,
+                                     bool *ret_used, struct error *error);
 
 /* The users of a project are its networks. */
 MUST_CHECK int store_find_project_users(struct store_tx *tx, const struct project *project,

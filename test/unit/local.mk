@@ -54,6 +54,7 @@ test_unit_test_api_failover_SOURCES = test/unit/test_api_failover.c $(api_cluste
 test_unit_test_api_forward_SOURCES = test/unit/test_api_forward.c $(api_cluster_sources)
 test_unit_test_api_forward_memory_SOURCES = test/unit/test_api_forward_memory.c $(api_cluster_sources)
 test_unit_test_api_forward_memory_LINK = $(LINK) $(wrap_allocations)
+test_unit_test_api_long_lists_SOURCES = test/unit/test_api_long_lists.c $(api_cluster_sources)
 test_unit_test_api_read_revision_SOURCES = test/unit/test_api_read_revision.c $(api_cluster_sources)
 test_unit_test_api_sql_SOURCES = test/unit/test_api_sql.c $(api_cluster_sources)
 test_unit_test_api_requests_SOURCES = test/unit/test_api_requests.c $(api_cluster_world_sources)

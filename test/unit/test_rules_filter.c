@@ -281,6 +281,44 @@ static void long_texts_fit_no_regular_expression(void **state)
     filter_close(filter);
 }
 
+static void required_address_is_found(void **state)
+{
+    static const struct {
+        const char *filter;
+        const char *address; /* "": other addresses can match, too. */
+    } cases[] = {
+        {"name eq 10.0.0.1", "10.0.0.1"},
+        {"name eq \"2001:DB8::1\"", "2001:db8::1"},
+        {"not name ne 10.0.0.1", "10.0.0.1"},
+        {"name eq 10.0.0.1 and weight eq 1", "10.0.0.1"},
+        {"weight eq 1 or weight eq 2 and name eq 10.0.0.1", "10.0.0.1"},
+        {"", ""},
+        {"name ne 10.0.0.1", ""},
+        {"not name eq 10.0.0.1", ""},
+        {"description eq 10.0.0.1", ""},
+        {"name eq 10.0.0.1 or weight eq 1", ""},
+        {"weight eq 1 or name eq 10.0.0.1", ""},
+        {"name eq 10.0.0.1.*", ""},
+        {"name eq 10.0.0.1,10.0.0.2", ""},
+        {"name eq ::1.2.3.4", ""}, /* Matches ::1:2:3:4. */
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char text[IP_TEXT_SIZE] = "";
+        struct filter *filter;
+        struct error error;
+        struct ip ip;
+
+        assert_int_equal(filter_parse(cases[i].filter, fields, &filter, &error), ERROR_NONE);
+        if (filter_requires_address(filter, "name", &ip)) {
+            ip_format(&ip, text);
+        }
+        assert_string_equal(text, cases[i].address);
+        filter_close(filter);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -289,6 +327,7 @@ int main(void)
         cmocka_unit_test(wrong_filters_are_told_as_incus_does),
         cmocka_unit_test(limits_hold),
         cmocka_unit_test(long_texts_fit_no_regular_expression),
+        cmocka_unit_test(required_address_is_found),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

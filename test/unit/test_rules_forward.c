@@ -308,19 +308,19 @@ static void each_field_makes_a_difference(void **state)
 
 static void lists_are_in_the_order_of_addresses(void **state)
 {
-    struct network_forward forwards[] = {
-        {.frontend.listen_address = "2001:db8::2"},
-        {.frontend.listen_address = "198.51.100.10"},
-        {.frontend.listen_address = "198.51.100.9"},
-        {.frontend.listen_address = "2001:db8::1"},
+    struct frontend_key keys[] = {
+        frontend_key_of(1, "2001:db8::2"),
+        frontend_key_of(2, "198.51.100.10"),
+        frontend_key_of(3, "198.51.100.9"),
+        frontend_key_of(4, "2001:db8::1"),
     };
 
     (void)state;
-    qsort(forwards, 4, sizeof forwards[0], frontend_compare);
-    assert_string_equal(forwards[0].frontend.listen_address, "198.51.100.9");
-    assert_string_equal(forwards[1].frontend.listen_address, "198.51.100.10");
-    assert_string_equal(forwards[2].frontend.listen_address, "2001:db8::1");
-    assert_string_equal(forwards[3].frontend.listen_address, "2001:db8::2");
+    qsort(keys, 4, sizeof keys[0], frontend_key_compare);
+    assert_int_equal(keys[0].id, 3);
+    assert_int_equal(keys[1].id, 2);
+    assert_int_equal(keys[2].id, 4);
+    assert_int_equal(keys[3].id, 1);
 }
 
 static void bodies_are_read(void **state)

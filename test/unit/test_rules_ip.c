@@ -350,6 +350,59 @@ static void ranges_overlap(void **state)
     }
 }
 
+static unsigned count_prefixes_of(const struct ip_subnet *subnet, const char *address)
+{
+    char prefix[IP_TEXT_SIZE];
+    unsigned n = 0;
+
+    for (unsigned i = 0; ip_subnet_text_prefix(subnet, i, prefix); i++) {
+        assert_in_range(i, 0, 255);
+        n += strncmp(address, prefix, strlen(prefix)) == 0;
+    }
+    return n;
+}
+
+/* All lengths of subnets, with all patterns of groups that are zero. */
+static void each_address_of_a_subnet_has_one_of_its_prefixes(void **state)
+{
+    char text[IP_TEXT_SIZE];
+
+    (void)state;
+    for (unsigned pattern = 0; pattern < 256; pattern++) {
+        struct ip_subnet v4 = {.address = {.family = 4}};
+        struct ip_subnet v6 = {.address = {.family = 6}};
+
+        for (unsigned i = 0; i < 8; i++) {
+            v4.address.bytes[i / 2] = (uint8_t)(pattern * (i | 1));
+            v6.address.bytes[2 * i + i % 2] = (pattern >> i & 1) != 0 ? 0x1a : 0;
+        }
+        ip_format(&v4.address, text);
+        for (; v4.prefix <= 32; v4.prefix++) {
+            assert_int_equal(count_prefixes_of(&v4, text), 1);
+        }
+        ip_format(&v6.address, text);
+        for (; v6.prefix <= 128; v6.prefix++) {
+            assert_int_equal(count_prefixes_of(&v6, text), 1);
+        }
+    }
+}
+
+static void addresses_of_other_subnets_have_other_prefixes(void **state)
+{
+    static const char *const cases[][2] = {
+        {"10.1.1.0/24", "10.1.10.1"},           {"10.1.16.0/20", "10.1.32.0"},
+        {"10.1.16.0/20", "10.1.15.255"},        {"2001:db8:0:1::/64", "2001:db8:0:10::1"},
+        {"2001:db8:5::/64", "2001:db8:5:1::1"},
+    };
+    struct ip_subnet subnet;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        assert_true(ip_subnet_parse(cases[i][0], &subnet));
+        assert_int_equal(count_prefixes_of(&subnet, cases[i][1]), 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -362,6 +415,8 @@ int main(void)
         cmocka_unit_test(subnets_contain_and_overlap),
         cmocka_unit_test(ranges_are_read),
         cmocka_unit_test(ranges_overlap),
+        cmocka_unit_test(each_address_of_a_subnet_has_one_of_its_prefixes),
+        cmocka_unit_test(addresses_of_other_subnets_have_other_prefixes),
     };
 
     return cmocka_run_group_tests_name("lb ip", tests, NULL, NULL);

@@ -763,15 +763,17 @@ static void records_are_sorted_by_number(void **state)
     static const char *const sorted[] = {"192.0.2.105",   "198.51.100.5",   "198.51.100.10",
                                          "2001:db8:5::9", "2001:db8:5::10", "bad",
                                          "worse"};
-    struct network_load_balancer lbs[7] = {0};
+    struct frontend_key keys[7];
 
     (void)state;
-    for (size_t i = 0; i < 7; i++) {
-        lbs[i].frontend.listen_address = sorted[(i * 3 + 2) % 7];
+    for (int64_t i = 0; i < 7; i++) {
+        int64_t id = (i * 3 + 2) % 7;
+
+        keys[i] = frontend_key_of(id, sorted[id]);
     }
-    qsort(lbs, 7, sizeof lbs[0], frontend_compare);
+    qsort(keys, 7, sizeof keys[0], frontend_key_compare);
     for (size_t i = 0; i < 7; i++) {
-        assert_string_equal(lbs[i].frontend.listen_address, sorted[i]);
+        assert_string_equal(sorted[keys[i].id], sorted[i]);
     }
 }
 

@@ -1,6 +1,8 @@
 /* Reads of this node's own copy: that they give what the leader's give, on the records of a real
  * server; what they do without a copy, under load, and when the store closes. */
 #include "base/clock.h"
+#include "store/frontend_index.h"
+#include "store/frontend_record.h"
 #include "store/frontends.h"
 #include "store/networks.h"
 #include "store/projects.h"
@@ -166,23 +168,46 @@ static void run_request(struct store_fixture *f, struct store_request *request,
         arena_close(&(B)->base.arena);                                                             \
     } while (0)
 
+struct list_request {
+    struct store_frontend_request request;
+    struct frontend_record *records;
+    struct frontend_ids found;
+};
+
+static int run_list(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    struct list_request *l = (struct list_request *)request;
+    int rv = store_frontend_list(request, tx, error);
+
+    if (rv == ERROR_NONE) {
+        rv =
+            frontend_index_find(tx, l->request.kind, l->request.network_id, NULL, &l->found, error);
+        l->records = arena_calloc(tx->arena, l->found.n_ids, sizeof *l->records);
+    }
+    for (size_t i = 0; rv == ERROR_NONE && i < l->found.n_ids; i++) {
+        l->records[i].kind = l->request.kind;
+        rv = frontend_record_get_by_id(tx, l->found.ids[i], tx->arena, &l->records[i], error);
+    }
+    return rv;
+}
+
 /* Returns how many there are; compares each of them, one by one as well. */
 static size_t compare_load_balancers(struct store_fixture *f, const char *project,
                                      const char *network)
 {
-    struct store_frontend_request a = {
-        .kind = FRONTEND_LOAD_BALANCER, .project = project, .network = network};
-    struct store_frontend_request b = a;
-    struct store_frontend_request one = a;
-    struct store_frontend_request other = a;
+    struct list_request a = {
+        .request = {.kind = FRONTEND_LOAD_BALANCER, .project = project, .network = network}};
+    struct list_request b = a;
+    struct store_frontend_request one = a.request;
+    struct store_frontend_request other = a.request;
     size_t n;
 
-    BOTH_WAYS(store_frontend_list, &a, &b);
-    n = a.n_frontends;
-    assert_int_equal(b.n_frontends, n);
+    BOTH_WAYS(run_list, &a.request, &b.request);
+    n = a.found.n_ids;
+    assert_int_equal(b.found.n_ids, n);
     for (size_t i = 0; i < n; i++) {
-        const struct network_load_balancer *x = &a.load_balancers[i];
-        const struct network_load_balancer *y = &b.load_balancers[i];
+        const struct network_load_balancer *x = &a.records[i].lb;
+        const struct network_load_balancer *y = &b.records[i].lb;
 
         assert_int_equal(x->frontend.id, y->frontend.id);
         assert_string_equal(x->frontend.listen_address, y->frontend.listen_address);
@@ -199,36 +224,37 @@ static size_t compare_load_balancers(struct store_fixture *f, const char *projec
         assert_true(string_map_equal(&x->frontend.config, &y->frontend.config));
         one.listen_address = other.listen_address = x->frontend.listen_address;
         BOTH_WAYS(store_frontend_get, &one, &other);
-        assert_int_equal(one.n_frontends, other.n_frontends);
+        assert_int_equal(one.load_balancer->frontend.id, other.load_balancer->frontend.id);
         CLOSE_BOTH(&one, &other);
     }
-    CLOSE_BOTH(&a, &b);
+    CLOSE_BOTH(&a.request, &b.request);
     return n;
 }
 
 static size_t compare_forwards(struct store_fixture *f, const char *project, const char *network)
 {
-    struct store_frontend_request a = {
-        .kind = FRONTEND_FORWARD, .project = project, .network = network};
-    struct store_frontend_request b = a;
+    struct list_request a = {
+        .request = {.kind = FRONTEND_FORWARD, .project = project, .network = network}};
+    struct list_request b = a;
     size_t n;
 
-    BOTH_WAYS(store_frontend_list, &a, &b);
-    n = a.n_frontends;
-    assert_int_equal(b.n_frontends, n);
+    BOTH_WAYS(run_list, &a.request, &b.request);
+    n = a.found.n_ids;
+    assert_int_equal(b.found.n_ids, n);
     for (size_t i = 0; i < n; i++) {
-        assert_string_equal(a.forwards[i].frontend.listen_address,
-                            b.forwards[i].frontend.listen_address);
-        assert_string_equal(a.forwards[i].frontend.description, b.forwards[i].frontend.description);
+        assert_string_equal(a.records[i].frontend.listen_address,
+                            b.records[i].frontend.listen_address);
+        assert_string_equal(a.records[i].frontend.description, b.records[i].frontend.description);
     }
-    CLOSE_BOTH(&a, &b);
+    CLOSE_BOTH(&a.request, &b.request);
     return n;
 }
 
 static void copy_reads_what_the_leader_reads(void **state)
 {
     struct store_fixture *f = *state;
-    struct store_network_request nets = {.project = "default", .all_projects = true};
+    struct store_network_request nets = {
+        .project = "default", .all_projects = true, .with_users = true};
     struct store_network_request own_nets = nets;
     struct store_project_request projects = {.name = NULL};
     struct store_project_request own_projects = projects;

@@ -303,6 +303,38 @@ static void what_the_engine_ends_harms_no_neighbour(void **state)
     assert_int_equal(store_fixture_integer(f, "SELECT revision FROM store_revision"), 2);
 }
 
+static int count_too_many(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    int rv = store_tx_count(tx, STORE_BRIEF_RECORDS, error);
+
+    (void)request;
+    return rv != ERROR_NONE ? error_set(error, ERROR_INTERNAL, "Refused at the limit")
+                            : store_tx_count(tx, 1, error);
+}
+
+static void brief_read_leaves_many_records_to_a_list(void **state)
+{
+    struct store_fixture *f = *state;
+    struct query read;
+    struct query list;
+
+    store_fixture_open(f);
+    prepare(&read, STORE_READ, count_too_many, "", TIMEOUT_MS);
+    read.sql.base.is_brief = true;
+    store_submit(f->store, &read.sql.base);
+    await(f, &read);
+    assert_int_equal(read.sql.base.error.code, ERROR_BUSY);
+    assert_non_null(read.sql.base.snapshot);
+
+    prepare(&list, STORE_LIST, count_too_many, "", TIMEOUT_MS);
+    list.sql.base.snapshot = read.sql.base.snapshot;
+    store_submit(f->store, &list.sql.base);
+    await(f, &list);
+    assert_int_equal(list.sql.base.error.code, ERROR_NONE);
+    assert_int_equal(list.sql.base.snapshot_number, read.sql.base.snapshot_number);
+    db_snapshot_unref(read.sql.base.snapshot);
+}
+
 int main(void)
 {
 #define TEST(NAME)                                                                                 \
@@ -313,6 +345,7 @@ int main(void)
         TEST(queries_hold_up_nobody),
         TEST(a_copy_has_the_revision_that_is_asked_for),
         TEST(what_the_engine_ends_harms_no_neighbour),
+        TEST(brief_read_leaves_many_records_to_a_list),
     };
 
     return cmocka_run_group_tests_name("store queries", tests, NULL, NULL);
