@@ -27,6 +27,8 @@ same_everywhere() {
 # -- Forming ----------------------------------------------------------------------
 
 "$top/contrib/cluster" start -n 3 --loopback "$dir" >"$work/out" 2>&1 || die "$(cat "$work/out")"
+[[ $(lb 1 cluster list --format csv --columns r | grep -c 'database"\?$') -eq 3 ]] ||
+    fail "contrib/cluster returned before three members voted"
 await 'Survives 1 more failure' lb 3 cluster list
 [[ $(lb 2 cluster list --format csv | grep -c ONLINE) -eq 3 ]] || fail "three members aren't online"
 make_networks 2

@@ -48,6 +48,8 @@ written=()
 "$top/contrib/cluster" start -n 5 --voters 3 --loopback "$dir" >"$work/out" 2>&1 || die "$(cat "$work/out")"
 make_networks 1
 await_voters 1 1 2 3
+await node4,database-standby lb 1 cluster list --format csv --columns nr
+await node5,database-standby lb 1 cluster list --format csv --columns nr
 [[ $(nodes_with 1 database-standby | xargs) == "4 5" ]] || fail "4 and 5 don't stand by: $(lb 1 cluster list)"
 
 # -- A voter dies: another failure domain has its vote -----------------------------------------
