@@ -33,7 +33,8 @@ static void limit_log(struct engine_control *control, sqlite3_vfs *vfs, const ch
         n_pages = 0;
     }
     limits = log_size_limits(&control->log_size, logSnapshotIndex(control->log),
-                             raft_last_applied(control->raft) + 1, (uint64_t)n_pages * PAGE_SIZE);
+                             raft_last_applied(control->raft) + 1,
+                             engine_entries_lacking(control->raft), (uint64_t)n_pages * PAGE_SIZE);
     control->snapshot_threshold = limits.threshold;
 #if !defined(LBSTATE_ENGINE_COWSQL)
     raft_set_snapshot_threshold(control->raft, control->snapshot_threshold);

@@ -15,6 +15,7 @@ if ENGINE_CORRECTED
 engine_wrapped = $(srcdir)/src/engine/wrapped-$(ENGINE_PREFIX)
 libcorrections_a_SOURCES += \
 	src/engine/apply.c \
+	src/engine/catch_up.c \
 	src/engine/checksum.c \
 	src/engine/clock.c \
 	src/engine/committed.c \

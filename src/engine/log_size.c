@@ -8,6 +8,9 @@
  * that are up to date. */
 #define TRAILING_ENTRIES_MIN 16
 
+/* For a member that catches up the log may be so many times as long as usual. */
+#define CATCH_UP_FACTOR 8
+
 /* Returns the bytes of the entries from size->first to INDEX. The total for INDEX must be
  * stored. */
 static uint64_t total(const struct log_size *size, uint64_t index)
@@ -59,7 +62,7 @@ unsigned log_size_fitting(const struct log_size *size, uint64_t bytes, unsigned 
 /* A snapshot writes the whole database. It waits for a log of at least half that size, so the bytes that are
  * written for an entry don't grow with the database. A longer log would cost memory. */
 struct log_limits log_size_limits(const struct log_size *size, uint64_t snapshot, uint64_t applied,
-                                  uint64_t database_bytes)
+                                  uint64_t n_lacking, uint64_t database_bytes)
 {
     uint64_t n_entries = applied - snapshot;
     uint64_t bytes = log_size_since(size, snapshot);
@@ -69,6 +72,11 @@ struct log_limits log_size_limits(const struct log_size *size, uint64_t snapshot
         .trailing = log_size_fitting(size, kept_bytes, TRAILING_ENTRIES_MIN, LOG_ENTRIES_MAX),
     };
 
+    if (n_lacking > limits.trailing) {
+        limits.trailing =
+            log_size_fitting(size, CATCH_UP_FACTOR * kept_bytes, limits.trailing,
+                             n_lacking < LOG_ENTRIES_MAX ? (unsigned)n_lacking : LOG_ENTRIES_MAX);
+    }
     if (bytes <= database_bytes / 2) {
         limits.threshold = LOG_ENTRIES_MAX;
     } else if (bytes > LOG_BYTES_MIN && bytes > database_bytes && n_entries > 0 &&

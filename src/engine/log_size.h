@@ -41,8 +41,8 @@ struct log_limits {
 };
 
 /* Returns the limits for a database of DATABASE_BYTES. SNAPSHOT is the index of the last entry in
- * the last snapshot, APPLIED that of the last applied entry. */
+ * the last snapshot, APPLIED that of the last applied entry. A member lacks the last N_LACKING entries. */
 struct log_limits log_size_limits(const struct log_size *size, uint64_t snapshot, uint64_t applied,
-                                  uint64_t database_bytes);
+                                  uint64_t n_lacking, uint64_t database_bytes);
 
 #endif

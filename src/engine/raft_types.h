@@ -36,6 +36,21 @@ int __real_recvInstallSnapshot(struct raft *raft, raft_id id, const char *addres
                                struct raft_install_snapshot *message);
 int __wrap_recvInstallSnapshot(struct raft *raft, raft_id id, const char *address,
                                struct raft_install_snapshot *message);
+int __real_UvSnapshotGet(struct raft_io *io, struct raft_io_snapshot_get *request,
+                         raft_io_snapshot_get_cb done);
+int __wrap_UvSnapshotGet(struct raft_io *io, struct raft_io_snapshot_get *request,
+                         raft_io_snapshot_get_cb done);
+bool __real_progressMaybeDecrement(struct raft *raft, unsigned i, raft_index rejected,
+                                   raft_index last_index);
+bool __wrap_progressMaybeDecrement(struct raft *raft, unsigned i, raft_index rejected,
+                                   raft_index last_index);
+void __real_progressToProbe(struct raft *raft, unsigned i);
+void __wrap_progressToProbe(struct raft *raft, unsigned i);
+void __real_progressAbortSnapshot(struct raft *raft, unsigned i);
+void __wrap_progressAbortSnapshot(struct raft *raft, unsigned i);
+int progressState(struct raft *raft, unsigned i);
+bool progressIsOnline(struct raft *raft, unsigned i);
+raft_index progressMatchIndex(const struct raft *raft, unsigned i);
 int MessageEnqueue(struct raft *raft, struct raft_message *message);
 
 static inline bool engine_layout_is_known(struct raft *raft)

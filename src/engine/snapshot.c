@@ -61,13 +61,18 @@ int __wrap_recvInstallSnapshot(struct raft *raft, raft_id id, const char *addres
     bool of_leader = raft->state == RAFT_FOLLOWER && message->term == raft->current_term;
     raft_index index = message->last_index;
 
-    if (!of_leader ||
+    if (message->term < raft->current_term ||
         (!raft->snapshot.installing && !(raft->legacy.snapshot_taking && is_news(raft, message)))) {
         return __real_recvInstallSnapshot(raft, id, address, message);
     }
-    raft->election_timer_start = raft->now; /* The message shows that there is a leader. */
     raft_configuration_close(&message->conf);
     raft_free(message->data.base);
+    if (!of_leader) {
+        /* A node gets no heartbeat while a large snapshot arrives, so it may be a candidate by now. It
+         * follows the leader again at the next heartbeat, which it rejects. */
+        return 0;
+    }
+    raft->election_timer_start = raft->now; /* The message shows that there is a leader. */
     return raft->snapshot.installing ? 0 : reject(raft, id, address, index);
 }
 

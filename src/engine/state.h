@@ -46,6 +46,10 @@ struct engine_control {
 /* snapshot.c, for cowsql only. True: the engine may make a snapshot now. */
 bool engine_may_snapshot(const struct raft *raft, bool has_started);
 
+/* catch_up.c: the number of applied entries that the slowest running member lacks. 0: none, this node
+ * doesn't lead, or the engine doesn't tell. */
+uint64_t engine_entries_lacking(struct raft *raft);
+
 /* Returns the state of the node that the calling thread runs; NULL: it has none. */
 struct engine_control *engine_state(void);
 

@@ -25,7 +25,7 @@ test_unit_test_engine_disk_LDADD = $(open_engine)
 test_unit_test_engine_disk_LINK = $(LINK) -Wl,--wrap=sync_file_range
 test_unit_test_engine_writes_LDADD = $(open_engine)
 test_unit_test_engine_node_LINK = $(LINK) -Wl,--wrap=sqlite3_open_v2 \
-	-Wl,--wrap=sqlite3_wal_checkpoint_v2,--wrap=uv_timer_start,--wrap=syscall
+	-Wl,--wrap=sqlite3_wal_checkpoint_v2,--wrap=uv_timer_start,--wrap=syscall,--wrap=uv_fs_open
 endif
 
 # What fails on demand, or has a stand-in, is called through the linker's --wrap.

@@ -426,6 +426,26 @@ static void snapshot_is_refused_while_another_is_written(void **state)
     raft_close(&raft, NULL);
 }
 
+/* The engine would first follow the sender, and then take the snapshot. */
+static void snapshot_is_dropped_by_a_node_that_doesnt_follow_yet(void **state)
+{
+    struct raft raft;
+    struct raft_update update;
+
+    (void)state;
+    init_follower(&raft);
+    raft.legacy.snapshot_taking = true;
+    raft.state = RAFT_CANDIDATE;
+    receive_snapshot(&raft, &update);
+    assert_int_equal(update.flags & RAFT_UPDATE_SNAPSHOT, 0);
+    raft.state = RAFT_FOLLOWER;
+    raft.current_term = 0;
+    receive_snapshot(&raft, &update);
+    assert_int_equal(update.flags & RAFT_UPDATE_SNAPSHOT, 0);
+    logClose(raft.legacy.log);
+    raft_close(&raft, NULL);
+}
+
 /* Configurations 7 and 9 are among the entries that were applied; 9 isn't adopted yet. */
 static void no_snapshot_is_taken_with_an_old_configuration(void **state)
 {
@@ -498,6 +518,57 @@ static void acknowledge(struct raft *raft, raft_time now, raft_index index)
     struct raft_update update;
 
     assert_int_equal(raft_step(raft, &event, &update), 0);
+}
+
+/* Returns the number of entries that the leader sends at this tick. */
+static unsigned count_sent_at_tick(struct raft *raft, raft_time now)
+{
+    struct raft_event event = {.type = RAFT_TIMEOUT, .time = now};
+    struct raft_update update;
+
+    assert_int_equal(raft_step(raft, &event, &update), 0);
+    assert_true(update.flags & RAFT_UPDATE_MESSAGES);
+    return update.messages.batch[0].append_entries.n_entries;
+}
+
+static void entries_are_repeated_only_after_an_election_timeout(void **state)
+{
+    struct raft raft;
+
+    (void)state;
+    init_leader(&raft);
+    raft_set_heartbeat_timeout(&raft, 15);
+    acknowledge(&raft, 1010, 1);
+    submit(&raft, 1010);
+    raft.last_applied = 2;
+    for (raft_time now = 1025; now < 1160; now += 15) {
+        assert_int_equal(count_sent_at_tick(&raft, now), 0);
+        assert_int_equal(engine_entries_lacking(&raft), 1);
+    }
+    assert_int_equal(count_sent_at_tick(&raft, 1160), 1);
+    assert_int_equal(engine_entries_lacking(&raft), 0);
+    logClose(raft.legacy.log);
+    raft_close(&raft, NULL);
+}
+
+void progressToSnapshot(struct raft *raft, unsigned i);
+void TrailRestore(struct raft_trail *trail, raft_index last_index, raft_term last_term);
+
+/* The snapshot up to 10 was sent. Heartbeats name the next one, up to 20, and the log begins at 11. */
+static void lost_snapshot_is_noticed_after_a_newer_one(void **state)
+{
+    struct raft raft;
+
+    (void)state;
+    init_leader(&raft);
+    TrailRestore(&raft.trail, 10, 1);
+    progressToSnapshot(&raft, 1);
+    logStart(raft.legacy.log, 10, 1, 11);
+    assert_int_equal(append(logAppend, raft.legacy.log, raft_malloc(8), NULL), 0);
+    assert_false(__wrap_progressMaybeDecrement(&raft, 1, 20, 10));
+    assert_true(__wrap_progressMaybeDecrement(&raft, 1, 20, 3));
+    logClose(raft.legacy.log);
+    raft_close(&raft, NULL);
 }
 
 /* Its rounds take 2 s, and there is always more: with timeouts of 150 ms the engine by itself would
@@ -757,6 +828,9 @@ int main(void)
 #if defined(LBSTATE_ENGINE_COWSQL)
         cmocka_unit_test(snapshot_is_refused_while_another_is_written),
         cmocka_unit_test(no_snapshot_is_taken_with_an_old_configuration),
+        cmocka_unit_test(snapshot_is_dropped_by_a_node_that_doesnt_follow_yet),
+        cmocka_unit_test(entries_are_repeated_only_after_an_election_timeout),
+        cmocka_unit_test(lost_snapshot_is_noticed_after_a_newer_one),
         cmocka_unit_test(slow_member_gets_a_vote),
         cmocka_unit_test(idle_node_ticks_seldom),
         cmocka_unit_test(elections_follow_the_latency),

@@ -83,7 +83,7 @@ static uint64_t entries_until_snapshot(size_t entry_size, size_t database_size)
     assert_non_null(size);
     do {
         log_size_add(size, ++n, entry_size);
-    } while (n < log_size_limits(size, 0, n, database_size).threshold);
+    } while (n < log_size_limits(size, 0, n, 0, database_size).threshold);
     free(size);
     return n;
 }
@@ -99,12 +99,27 @@ static void larger_databases_have_fewer_snapshots(void **state)
     assert_int_equal(entries_until_snapshot(MIB, 64 * MIB), 65);
 }
 
+static void log_is_kept_for_a_member_that_catches_up(void **state)
+{
+    static struct log_size size;
+
+    (void)state;
+    for (uint64_t i = 1; i <= 2000; i++) {
+        log_size_add(&size, i, MIB);
+    }
+    assert_int_equal(log_size_limits(&size, 0, 2000, 0, MIB).trailing, 32);
+    assert_int_equal(log_size_limits(&size, 0, 2000, 5, 200 * MIB).trailing, 100);
+    assert_int_equal(log_size_limits(&size, 0, 2000, 70, MIB).trailing, 70);
+    assert_int_equal(log_size_limits(&size, 0, 2000, 1999, MIB).trailing, 256);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(snapshot_is_written_in_pieces),
         cmocka_unit_test(error_of_the_disk_is_returned),
         cmocka_unit_test(larger_databases_have_fewer_snapshots),
+        cmocka_unit_test(log_is_kept_for_a_member_that_catches_up),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

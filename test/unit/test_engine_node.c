@@ -14,6 +14,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -322,6 +323,51 @@ static void node_without_a_leader_has_its_records(void **state)
     nodes_close(&nodes);
 }
 
+/* Reads of a snapshot's file, in libuv's thread pool. */
+static atomic_bool reads_are_slow;
+static atomic_uint n_slow_reads;
+
+int __real_uv_fs_open(uv_loop_t *loop, uv_fs_t *request, const char *path, int flags, int mode,
+                      uv_fs_cb done);
+int __wrap_uv_fs_open(uv_loop_t *loop, uv_fs_t *request, const char *path, int flags, int mode,
+                      uv_fs_cb done);
+int __wrap_uv_fs_open(uv_loop_t *loop, uv_fs_t *request, const char *path, int flags, int mode,
+                      uv_fs_cb done)
+{
+    if (atomic_load(&reads_are_slow) && (flags & O_ACCMODE) == O_RDONLY &&
+        strstr(path, "/snapshot-") != NULL && strstr(path, ".meta") == NULL) {
+        atomic_fetch_add(&n_slow_reads, 1);
+        uv_sleep(500);
+    }
+    return __real_uv_fs_open(loop, request, path, flags, mode, done);
+}
+
+/* Many heartbeats overtake the snapshot. The election timeout is longer than the test's limit, so a
+ * slow machine gives no reason for a second copy. */
+static void snapshot_is_sent_once(void **state)
+{
+    struct nodes nodes;
+    struct db_conn *conn;
+
+    (void)state;
+    nodes_open(&nodes, NODE_LATENCY_MS_MIN);
+    nodes_start(&nodes, 0);
+    conn = connect_to(&nodes, 0);
+    node_set_latency(nodes.nodes[0].node, TIMEOUT_MS / 10);
+    engine_exec(conn, "CREATE TABLE t (a BLOB)", "INSERT INTO t VALUES (0)", NULL);
+    for (unsigned i = 0; i < 100; i++) {
+        engine_exec(conn, "UPDATE t SET a = randomblob(900000)", NULL);
+    }
+    db_conn_close(conn);
+    nodes_start(&nodes, 1);
+    atomic_store(&reads_are_slow, true);
+    add_voter(&nodes, 1);
+    atomic_store(&reads_are_slow, false);
+    assert_int_equal(atomic_load(&n_slow_reads), 1);
+    assert_int_equal(count_rows(&nodes, 1), 1);
+    nodes_close(&nodes);
+}
+
 /* The latency that determines the election timeout: given at the start, or set later. */
 #define SLOW_MS 60
 
@@ -380,6 +426,7 @@ int main(void)
         cmocka_unit_test(raft_doesnt_wait_for_the_end_of_a_segment),
         cmocka_unit_test(an_idle_node_hurries_when_there_is_work),
         cmocka_unit_test(node_without_a_leader_has_its_records),
+        cmocka_unit_test(snapshot_is_sent_once),
         cmocka_unit_test(leadership_ends_with_the_timeout_of_the_latency),
     };
 
