@@ -1,5 +1,6 @@
 # Included by the Makefile.am at the top.
-EXTRA_DIST += bench/README.md bench/report.py bench/results bench/run bench/systems.py
+EXTRA_DIST += bench/README.md bench/growth.py bench/report.py bench/results bench/run \
+	bench/systems.py
 
 # make bench builds what bench/run needs; make check builds it, too, so that it stays in order.
 check_PROGRAMS += bench/load

@@ -11,6 +11,7 @@ OPERATIONS = {
     "get-local": "get, local",
     "get-changing": "get, local, while one client updates",
     "list": "list of 1,000",
+    "list-changing": "list of 1,000, while one client updates",
 }
 
 # How the other figures are told: text, unit. Less of them is better.
@@ -19,11 +20,20 @@ COSTS = {
     "written": ("written by each node for a create, {} clients", "KB"),
     "memory": ("memory of a node, {} records", "MB"),
     "disk": ("disk of a node, {} records", "MB"),
+    "idle": ("processor use of the busiest idle node, {} records", "%"),
+    "list-pause": ("longest wait for a get beside lists and metrics, {} records", "ms"),
     "read-pause": ("longest wait for a local read, {} records", "ms"),
     "write-pause": ("longest wait for an update, {} records", "ms"),
     "restart": ("restart of a follower to its first write, {} records", "s"),
     "failover": ("kill of the leader to the next write, {} records", "s"),
     "restart-all": ("restart of all to the first write, {} records", "s"),
+    "catch-up": ("catching up while 64 clients update, {} records", "s"),
+    "filter": ("list with a filter for one address, {} records", "ms"),
+    "networks": ("list of the networks' URLs, {} records", "ms"),
+    "in-use": ("refusal to delete a network in use, {} records", "ms"),
+    "routed": ("create of a routed network, {} records", "ms"),
+    "describe": ("change of its description, {} records", "ms"),
+    "import": ("import without a change, for each 1,000 of {} records", "ms"),
 }
 
 # What lbstate is to reach: so many times the figure of etcd, or a figure with its unit.
@@ -43,6 +53,9 @@ GOALS = {
     ("memory", 100000): (1, "etcd"),
     ("restart-all", 100000): (2, "s"),
     ("read-pause", 100000): (50, "ms"),
+    ("write-pause", 100000): (50, "ms"),
+    ("list-pause", 100000): (50, "ms"),
+    ("idle", 100000): (0.5, "%"),
 }
 
 
@@ -137,7 +150,7 @@ class Results:
         rates = [rate for rate in medians.values() if rate]
         low = math.floor(math.log10(min(rates, default=1)))
         high = max(low + 1, math.ceil(math.log10(max(rates, default=10))))
-        left, top, width, bar, group = 200, 64, 520, 11, 42
+        left, top, width, bar, group = 320, 64, 520, 11, 42
         bottom = top + group * len(keys)
 
         def x(value):

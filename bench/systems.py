@@ -196,6 +196,15 @@ class Cluster:
                 ticks += sum(map(int, stat.read().rsplit(")", 1)[1].split()[11:13]))
         return ticks / os.sysconf("SC_CLK_TCK")
 
+    def idle(self, seconds):
+        """Percent of a processor that the busiest node uses in the next SECONDS."""
+        def used():  # Linux derives the id of a process's clock from its pid: clock_getcpuclockid().
+            return [time.clock_gettime(~process.pid << 3 | 2) for process in self.processes]
+
+        before = used()
+        time.sleep(seconds)
+        return max(end - begin for begin, end in zip(before, used())) / seconds * 100
+
     def written(self):
         """Bytes that a node has had written to its disk, on the average."""
         return statistics.mean(self._of_processes("io", "write_bytes:"))
