@@ -8,7 +8,8 @@ integration_scripts = \
 	test/integration/metrics_address.sh \
 	test/integration/moves.sh \
 	test/integration/queries.sh \
-	test/integration/settings.sh
+	test/integration/settings.sh \
+	test/integration/upgrade.sh
 # Not for sanitizers: they can't be loaded behind kill_at.la, and examples.sh, votes.sh and
 # test_both_clients run code that other tests run as well.
 integration_source_scripts = \
@@ -46,4 +47,4 @@ $(integration_long_scripts:.sh=.log) test/integration/enter_kill.log: \
 	lbctl$(EXEEXT) lbstated$(EXEEXT) test/lib/kill_at.la test/integration/listen$(EXEEXT)
 
 EXTRA_DIST += test/integration/README.md test/integration/cluster_common.bash \
-	test/data/README.md test/data/real test/lsan.supp test/tsan.supp
+	test/data/README.md test/data/format-1.tar.xz test/data/real test/lsan.supp test/tsan.supp
