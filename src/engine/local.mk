@@ -19,6 +19,7 @@ libcorrections_a_SOURCES += \
 	src/engine/checksum.c \
 	src/engine/clock.c \
 	src/engine/committed.c \
+	src/engine/configuration.c \
 	src/engine/control.c \
 	src/engine/disk_pauses.c \
 	src/engine/log_memory.c \

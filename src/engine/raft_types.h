@@ -48,6 +48,10 @@ void __real_progressToProbe(struct raft *raft, unsigned i);
 void __wrap_progressToProbe(struct raft *raft, unsigned i);
 void __real_progressAbortSnapshot(struct raft *raft, unsigned i);
 void __wrap_progressAbortSnapshot(struct raft *raft, unsigned i);
+int __real_replicationAppend(struct raft *raft, const struct raft_append_entries *message,
+                             raft_index *ret_rejected, bool *ret_async);
+int __wrap_replicationAppend(struct raft *raft, const struct raft_append_entries *message,
+                             raft_index *ret_rejected, bool *ret_async);
 int progressState(struct raft *raft, unsigned i);
 bool progressIsOnline(struct raft *raft, unsigned i);
 raft_index progressMatchIndex(const struct raft *raft, unsigned i);

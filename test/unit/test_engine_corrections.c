@@ -464,6 +464,39 @@ static void no_snapshot_is_taken_with_an_old_configuration(void **state)
 
 int configurationEncode(const struct raft_configuration *configuration, struct raft_buffer *buffer);
 
+static void configuration_behind_other_entries_is_committed(void **state)
+{
+    static char text[8];
+    struct raft_entry entries[] = {
+        {.term = 1, .type = RAFT_COMMAND, .buf = {text, sizeof text}, .batch = text},
+        {.term = 1, .type = RAFT_CHANGE, .batch = text},
+        {.term = 1, .type = RAFT_COMMAND, .buf = {text, sizeof text}, .batch = text},
+    };
+    struct raft_message message = {
+        .type = RAFT_APPEND_ENTRIES,
+        .server_id = 1,
+        .server_address = "1",
+        .append_entries = {.term = 1, .entries = entries, .n_entries = 3},
+    };
+    struct raft_event receive = {.type = RAFT_RECEIVE, .time = 1001, .receive.message = &message};
+    struct raft_event commit = {.type = RAFT_CONFIGURATION, .time = 1002, .configuration.index = 2};
+    struct raft_update update;
+    struct raft raft;
+
+    (void)state;
+    init_follower(&raft);
+    raft_configuration_init(&commit.configuration.conf);
+    assert_int_equal(raft_configuration_add(&commit.configuration.conf, 1, "1", RAFT_VOTER), 0);
+    assert_int_equal(configurationEncode(&commit.configuration.conf, &entries[1].buf), 0);
+    assert_int_equal(raft_step(&raft, &receive, &update), 0);
+    assert_int_equal(raft_step(&raft, &commit, &update), 0);
+    assert_int_equal(raft.configuration_uncommitted_index, 0);
+    assert_int_equal(raft.configuration_committed_index, 2);
+    raft_free(entries[1].buf.base);
+    logClose(raft.legacy.log);
+    raft_close(&raft, NULL);
+}
+
 /* Leads alone, with one entry; server 2 stands by. */
 static void init_leader(struct raft *raft)
 {
@@ -831,6 +864,7 @@ int main(void)
         cmocka_unit_test(snapshot_is_dropped_by_a_node_that_doesnt_follow_yet),
         cmocka_unit_test(entries_are_repeated_only_after_an_election_timeout),
         cmocka_unit_test(lost_snapshot_is_noticed_after_a_newer_one),
+        cmocka_unit_test(configuration_behind_other_entries_is_committed),
         cmocka_unit_test(slow_member_gets_a_vote),
         cmocka_unit_test(idle_node_ticks_seldom),
         cmocka_unit_test(elections_follow_the_latency),

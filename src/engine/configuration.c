@@ -1,0 +1,28 @@
+/* Gives a change of Raft's configuration its right index on a follower. For cowsql only.
+ *
+ * If the change arrives behind other entries in one message, the engine notes the index of the first
+ * of them. It then never finds the change committed. Until its next start the node makes no snapshot,
+ * and as the leader it refuses all further changes. Nor does it undo the change if a new leader
+ * replaces that entry. */
+#include "engine/raft_types.h"
+
+#if defined(LBSTATE_ENGINE_COWSQL)
+
+int __wrap_replicationAppend(struct raft *raft, const struct raft_append_entries *message,
+                             raft_index *ret_rejected, bool *ret_async)
+{
+    const struct raft_update *update = raft->update;
+    int rv = __real_replicationAppend(raft, message, ret_rejected, ret_async);
+
+    if (rv != 0 || (update->flags & RAFT_UPDATE_ENTRIES) == 0) {
+        return rv;
+    }
+    for (unsigned i = 0; i < update->entries.n; i++) {
+        if (update->entries.batch[i].type == RAFT_CHANGE) {
+            raft->configuration_uncommitted_index = update->entries.index + i;
+        }
+    }
+    return 0;
+}
+
+#endif
