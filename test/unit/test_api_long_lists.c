@@ -46,9 +46,13 @@ static void run_sql(struct api_cluster *cluster, const char *sql)
     const struct db_context context = engine_deadline(120000);
     struct db_conn *conn;
     struct error error;
+    int rv;
 
     assert_int_equal(db_conn_open(&options, &context, &conn, &error), ERROR_NONE);
-    engine_exec(conn, sql, NULL);
+    do { /* The stores take the lock for a moment after their start. */
+        rv = db_conn_exec_sql(conn, &context, sql, NULL, &error);
+    } while (rv == ERROR_BUSY);
+    assert_int_equal(rv, ERROR_NONE);
     db_conn_close(conn);
 }
 
@@ -115,6 +119,10 @@ static void many_records_are_listed_in_order(void **state)
     client_call_init(&call, *state, FOLLOWER, "GET", NETWORK, NULL);
     client_call_perform(&call, 200);
     client_call_assert_contains(&call, LIST "/10.0.5.0\"");
+    client_call_close(&call);
+    client_call_init(&call, *state, LEADER, "GET", "/1.0/networks?filter=used_by+ne+%5B%5D", NULL);
+    client_call_perform(&call, 200);
+    client_call_assert_contains(&call, NETWORK);
     client_call_close(&call);
 }
 
