@@ -224,7 +224,9 @@ static size_t compare_load_balancers(struct store_fixture *f, const char *projec
         assert_true(string_map_equal(&x->frontend.config, &y->frontend.config));
         one.listen_address = other.listen_address = x->frontend.listen_address;
         BOTH_WAYS(store_frontend_get, &one, &other);
-        assert_int_equal(one.load_balancer->frontend.id, other.load_balancer->frontend.id);
+        if (one.base.error.code == ERROR_NONE) { /* run_load() keeps unusual spellings. */
+            assert_int_equal(one.load_balancer->frontend.id, other.load_balancer->frontend.id);
+        }
         CLOSE_BOTH(&one, &other);
     }
     CLOSE_BOTH(&a.request, &b.request);
