@@ -159,6 +159,18 @@ static uint64_t last_snapshot(const char *path)
     return last;
 }
 
+/* A snapshot is written in the background, and a node that stops discards an unfinished one. */
+static void await_snapshot(const char *path)
+{
+    const struct db_context context = engine_deadline(TIMEOUT_MS);
+    struct error error = ERROR_INIT;
+
+    while (last_snapshot(path) == 0) {
+        assert_int_equal(db_context_check(&context, &error), ERROR_NONE);
+        uv_sleep(1);
+    }
+}
+
 /* After the first 32 MB the log since the last snapshot is never larger than the database. With a
  * fixed limit, a large one would be written again for every 32 MB. */
 static void large_database_is_written_seldom(void **state)
@@ -172,12 +184,15 @@ static void large_database_is_written_seldom(void **state)
     nodes_start(&nodes, 0);
     conn = connect_to(&nodes, 0);
     engine_exec(conn, "CREATE TABLE t (a BLOB)", NULL);
+    snprintf(folder, sizeof folder, "%s/engine", nodes.nodes[0].dir);
     for (unsigned i = 0; i < 80; i++) {
         engine_exec(conn, "INSERT INTO t VALUES (zeroblob(900000))", NULL);
+        if (i == 60) {
+            await_snapshot(folder);
+        }
     }
     db_conn_close(conn);
     nodes_stop(&nodes, 0);
-    snprintf(folder, sizeof folder, "%s/engine", nodes.nodes[0].dir);
     assert_in_range(last_snapshot(folder), 30, 60);
     nodes_close(&nodes);
 }
