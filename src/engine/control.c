@@ -140,6 +140,7 @@ int __wrap_raft_step(struct raft *raft, struct raft_event *event, struct raft_up
         report_leader(own);
     }
     if (own != NULL && event->type == RAFT_TIMEOUT) {
+        engine_retry_first_segment(event->time);
         engine_clock_ticked(own);
     }
     if (rv == 0 && own != NULL && own->log != NULL && event->type == RAFT_START &&

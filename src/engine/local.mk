@@ -22,6 +22,7 @@ libcorrections_a_SOURCES += \
 	src/engine/configuration.c \
 	src/engine/control.c \
 	src/engine/disk_pauses.c \
+	src/engine/first_segment.c \
 	src/engine/log_memory.c \
 	src/engine/log_size.c \
 	src/engine/promotion.c \

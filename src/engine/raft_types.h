@@ -52,6 +52,17 @@ int __real_replicationAppend(struct raft *raft, const struct raft_append_entries
                              raft_index *ret_rejected, bool *ret_async);
 int __wrap_replicationAppend(struct raft *raft, const struct raft_append_entries *message,
                              raft_index *ret_rejected, bool *ret_async);
+
+struct uv;
+struct uvPrepare;
+
+void __real_UvPrepareStart(struct uv *uv);
+void __wrap_UvPrepareStart(struct uv *uv);
+int __real_UvPrepare(struct uv *uv, uv_file *ret_fd, unsigned long long *ret_counter,
+                     struct uvPrepare *request, void (*done)(struct uvPrepare *, int));
+int __wrap_UvPrepare(struct uv *uv, uv_file *ret_fd, unsigned long long *ret_counter,
+                     struct uvPrepare *request, void (*done)(struct uvPrepare *, int));
+unsigned UvPrepareCount(struct uv *uv);
 int progressState(struct raft *raft, unsigned i);
 bool progressIsOnline(struct raft *raft, unsigned i);
 raft_index progressMatchIndex(const struct raft *raft, unsigned i);

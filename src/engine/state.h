@@ -46,6 +46,9 @@ struct engine_control {
 /* snapshot.c, for cowsql only. True: the engine may make a snapshot now. */
 bool engine_may_snapshot(const struct raft *raft, bool has_started);
 
+/* first_segment.c, for cowsql only. To be called at each tick, with Raft's time. */
+void engine_retry_first_segment(uint64_t now_ms);
+
 /* catch_up.c: the number of applied entries that the slowest running member lacks. 0: none, this node
  * doesn't lead, or the engine doesn't tell. */
 uint64_t engine_entries_lacking(struct raft *raft);

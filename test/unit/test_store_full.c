@@ -1,7 +1,9 @@
 /* The store when the disk is full: writes fail with a clear error and change
  * nothing, reads go on, and all is well once there is space again. Needs the
  * right to mount a small file system; is skipped without it. */
+#include "base/clock.h"
 #include "store/store.h"
+#include "test/lib/engine.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/store_fixture.h"
 
@@ -12,10 +14,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* The engine keeps some segments of 8 MiB at hand. */
 #define DISK_OPTIONS "size=64m,mode=0700"
+
+/* Ends the test of a node that never heals. */
+#define HEAL_US (60 * UINT64_C(1000000))
 
 /* What `make check` takes for "skipped". */
 #define EXIT_SKIPPED 77
@@ -90,6 +96,39 @@ static void full_disk_stops_writes_and_heals(void **state)
     free(value);
 }
 
+/* The disk has room for the node's small files, but not for a segment. */
+static void node_that_starts_on_a_full_disk_heals(void **state)
+{
+    struct store_fixture *f = *state;
+    uint64_t give_up_us;
+    enum error_code code;
+    struct error error;
+    struct stat status;
+    char path[600];
+
+    store_fixture_open(f);
+    assert_int_equal(insert(f, "before", "x"), ERROR_NONE);
+    store_fixture_close(f, 0);
+    proxy_stop(f->proxy);
+    node_stop(f->node, ENGINE_STOP_MS);
+    snprintf(path, sizeof path, "%s/fill", f->dir);
+    fill_disk(path);
+    assert_int_equal(stat(path, &status), 0);
+    assert_int_equal(truncate(path, status.st_size - (1 << 20)), 0);
+    assert_int_equal(node_start(&(struct node_options){.state_dir = f->dir}, &f->node, &error),
+                     ERROR_NONE);
+    f->proxy = proxy_start(node_address(f->node));
+
+    assert_int_equal(unlink(path), 0);
+    store_fixture_open(f);
+    give_up_us = clock_monotonic_us() + HEAL_US;
+    do {
+        code = insert(f, "healed", "x");
+    } while (code == ERROR_NO_SPACE && clock_monotonic_us() < give_up_us);
+    assert_int_equal(code, ERROR_NONE);
+    assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM config"), 2);
+}
+
 /* Gives this process a small /tmp that no other one sees. */
 static int mount_small_disk(void)
 {
@@ -104,6 +143,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(full_disk_stops_writes_and_heals, store_fixture_set_up,
+                                        store_fixture_tear_down),
+        cmocka_unit_test_setup_teardown(node_that_starts_on_a_full_disk_heals, store_fixture_set_up,
                                         store_fixture_tear_down),
     };
 
