@@ -88,6 +88,7 @@ static void report_leader(struct engine_control *control)
 void engine_control_free(struct engine_control *control)
 {
     if (control != NULL) {
+        engine_finish_deletions();
         close(control->committed_fd);
         free(control);
     }

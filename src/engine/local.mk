@@ -21,6 +21,7 @@ libcorrections_a_SOURCES += \
 	src/engine/committed.c \
 	src/engine/configuration.c \
 	src/engine/control.c \
+	src/engine/deletion.c \
 	src/engine/disk_pauses.c \
 	src/engine/first_segment.c \
 	src/engine/log_memory.c \

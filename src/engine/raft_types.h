@@ -182,6 +182,8 @@ int __real_uv_timer_start(uv_timer_t *timer, uv_timer_cb tick, uint64_t timeout,
 int __wrap_uv_timer_start(uv_timer_t *timer, uv_timer_cb tick, uint64_t timeout, uint64_t repeat);
 int __real_UvOsWrite(uv_file fd, const uv_buf_t buffers[], unsigned n_buffers, int64_t offset);
 int __wrap_UvOsWrite(uv_file fd, const uv_buf_t buffers[], unsigned n_buffers, int64_t offset);
+int __real_UvOsUnlink(const char *path);
+int __wrap_UvOsUnlink(const char *path);
 int __real_UvOsIoDestroy(aio_context_t context);
 int __wrap_UvOsIoDestroy(aio_context_t context);
 int __real_sqlite3_step(sqlite3_stmt *statement);

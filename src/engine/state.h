@@ -75,6 +75,14 @@ void engine_keep_committed(struct engine_control *control, uint64_t index);
  * changed, because the file is invalid, doesn't match the log or has no higher index. */
 bool engine_restore_committed(struct engine_control *control);
 
+/* -- deletion.c -- */
+
+/* The most deleted files that still take space. With one more, the oldest is freed at once. */
+#define DELETED_FILES_MAX 16
+
+/* Frees all deleted files now. May be called on any thread. */
+void engine_finish_deletions(void);
+
 /* -- statement.c -- */
 
 /* A statement that takes more CPU time, in milliseconds, is interrupted. Time in which the thread
