@@ -1,6 +1,6 @@
 /* latency.h - measures the network and the disk, and chooses Raft's timeouts from them.
  *
- * The engine has one parameter, the network's latency L. An idle leader sends a heartbeat every 3
+ * The engine has one parameter, the network's latency L. An idle leader sends a heartbeat every 4
  * L. A voter that hears nothing for 15 L to 30 L (random each time) starts an election. A small L
  * replaces a dead leader sooner, but each heartbeat wakes all members, and a delayed one must not
  * start an election. Heartbeats are delayed by:
@@ -12,8 +12,8 @@
  *   the machine  On a busy one the engine's thread may wait some 10 ms, rarely 50 or 100.
  *
  * L is chosen so that 15 L = 10 * (round trip + 2 flushes): the shortest timeout allows ten usual
- * rounds. L is at least 30: an idle member then uses about half a percent of a processor, a dead
- * leader is replaced after 450 to 900 ms, and four heartbeats in a row may be late. L is at most
+ * rounds. L is at least 30: an idle member then uses less than half a percent of a processor, a dead
+ * leader is replaced after 450 to 900 ms, and a heartbeat may be 330 ms late. L is at most
  * 200, a timeout of 3 to 6 s: a disk or network that needs more is broken.
  *
  * Each member has its own L, from its own disk and its own round trips. The leader's heartbeats

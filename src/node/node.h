@@ -43,7 +43,7 @@ struct node_options {
 
 /* The interval between the heartbeats of an idle leader. LATENCY_MS is the smallest latency of all
  * members. */
-#define NODE_HEARTBEAT_MS(LATENCY_MS) (3 * (LATENCY_MS))
+#define NODE_HEARTBEAT_MS(LATENCY_MS) (4 * (LATENCY_MS))
 
 /* Locks STATE_DIR and reads the node's identity. The engine doesn't run yet: see node_run() and
  * node_halt(). To be closed with node_close(). ERROR_CONFLICT: another process, named in the

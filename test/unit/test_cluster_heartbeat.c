@@ -496,29 +496,29 @@ static void heartbeats_go_by_the_shortest_latency(void **state)
     (void)state;
     world_open(&w, 3);
     world_pass(&w, 2000);
-    assert_int_equal(w.heartbeat_ms, 90);
+    assert_int_equal(w.heartbeat_ms, 120);
     w.peers[2].latency_ms = 20;
     w.peers[3].latency_ms = 7;
     world_pass(&w, 2000);
-    assert_int_equal(w.heartbeat_ms, 21);
+    assert_int_equal(w.heartbeat_ms, 28);
     w.peers[3].is_old = true;
     world_pass(&w, 2000);
-    assert_int_equal(w.heartbeat_ms, 30);
+    assert_int_equal(w.heartbeat_ms, 40);
     w.peers[3].is_old = false;
     w.peers[3].latency_ms = 1000;
     world_pass(&w, 2000);
-    assert_int_equal(w.heartbeat_ms, 60);
+    assert_int_equal(w.heartbeat_ms, 80);
 
     /* Those that don't lead send none: their clock goes by their own latency. A new leader
      * doesn't know yet what the others have. */
     world_set_leader(&w, 2);
-    assert_int_equal(w.heartbeat_ms, 90);
+    assert_int_equal(w.heartbeat_ms, 120);
     w.peers[2].answer = ANSWER_NONE;
     world_set_leader(&w, 1);
-    assert_int_equal(w.heartbeat_ms, 30);
+    assert_int_equal(w.heartbeat_ms, 40);
     w.peers[2].answer = ANSWER_GOOD;
     world_pass(&w, 4000);
-    assert_int_equal(w.heartbeat_ms, 60);
+    assert_int_equal(w.heartbeat_ms, 80);
     world_close(&w);
 }
 
