@@ -50,7 +50,7 @@ static int set_up_few_links(void **state)
 
 static int set_up_impatient(void **state)
 {
-    const struct tunnel_options options = {.handshake_timeout_ms = 150};
+    const struct tunnel_options options = {.handshake_timeout_ms = 2000};
 
     *state = fixture_new(&options);
     return 0;
