@@ -30,6 +30,7 @@
 #define API_PARAMS_MAX 3 /* Variable segments of a path. */
 
 struct answer_cache;
+struct text_cache;
 struct collection;
 struct relay;
 struct leadership;
@@ -45,6 +46,7 @@ struct api {
     struct observer *observer;    /* Metrics of SQL statements. */
     struct observer *requests;    /* Metrics of requests to the store, by name. */
     struct answer_cache *answers; /* NULL: answers aren't kept. */
+    struct text_cache *texts;     /* NULL: the texts of records aren't kept. */
     struct http_server *http;     /* The server of this API; set once it listens. */
     uv_loop_t *loop;
     const char *engine;    /* For example "cowsql 1.15.8". */

@@ -62,8 +62,12 @@ static int write_one(struct api_call *call, struct store_request *done, struct s
 void collection_get(struct api_call *call)
 {
     call->reads_records = true;
-    call->write = write_one;
     call->is_kept = true;
+    if (call->collection->submit_get != NULL) {
+        call->collection->submit_get(call);
+        return;
+    }
+    call->write = write_one;
     submit(call, STORE_READ, &call->collection->get, response_send_written);
 }
 

@@ -4,46 +4,52 @@
 #include "api/response.h"
 #include "api/url.h"
 #include "base/log.h"
-#include "entity/network_frontend.mapper.h"
-#include "store/frontend_index.h"
-#include "store/frontend_record.h"
+#include "api/frontend_text.h"
 #include "store/frontends.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-/* A large record counts as one more (store_tx_count()) for each so many bytes of its memory. */
-#define RECORD_SIZE_USUAL 8192
 
 /* The content of a list. */
 struct items {
     enum frontend_kind kind;
     const char *network;
     bool recursive;
-    struct frontend_ids records;
+    struct text_cache *texts;
+    struct frontend_versions records;
 };
 
-static void write_record(struct json_writer *w, const struct frontend_record *record)
+static struct frontend_reader reader_of(const struct items *items, struct store_tx *tx)
 {
-    if (record->kind == FRONTEND_FORWARD) {
-        network_forward_to_json(w, &record->forward);
-    } else {
-        network_load_balancer_to_json(w, &record->lb);
-    }
+    return (struct frontend_reader){.tx = tx, .cache = items->texts, .kind = items->kind};
+}
+
+static int read_text(struct frontend_reader *reader, const struct frontend_version *version,
+                     enum frontend_form form, struct error *error)
+{
+    return frontend_text_read(reader, version, form, error) == ERROR_NONE
+               ? ERROR_NONE
+               : error_prefix(error,
+                              "Failed loading network %ss: ", frontend_kind_name(reader->kind));
 }
 
 /* URLs in lists have no project, as in Incus. */
 static int write_item(struct json_writer *w, const struct items *items,
-                      const struct frontend_record *record, struct error *error)
+                      struct frontend_reader *reader, const struct frontend_version *version,
+                      struct error *error)
 {
     struct buffer url = {0};
     bool failed;
+    int rv = read_text(reader, version,
+                       items->recursive ? FRONTEND_FORM_JSON : FRONTEND_FORM_ADDRESS, error);
 
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
     if (items->recursive) {
-        write_record(w, record);
+        json_write_raw(w, reader->text.data, reader->text.size);
     } else {
-        url_append_frontend(&url, items->kind, NULL, items->network,
-                            record->frontend.listen_address);
+        url_append_frontend(&url, items->kind, NULL, items->network, reader->text.data);
         json_write_string_n(w, url.data, url.size);
     }
     failed = buffer_failed(&url) || buffer_failed(w->buffer);
@@ -51,43 +57,20 @@ static int write_item(struct json_writer *w, const struct items *items,
     return failed ? error_no_memory(error) : ERROR_NONE;
 }
 
-static int match(const struct filter *filter, const struct frontend_record *record,
-                 bool *ret_matches, struct error *error)
+/* FILTER may be NULL. */
+static int match(const struct filter *filter, struct frontend_reader *reader,
+                 const struct frontend_version *version, bool *ret_matches, struct error *error)
 {
-    struct buffer text = {0};
-    struct json_writer w;
     int rv;
 
-    json_writer_init(&w, &text, false);
-    write_record(&w, record);
-    rv = buffer_failed(&text) ? error_no_memory(error)
-                              : filter_match(filter, text.data, text.size, ret_matches, error);
-    buffer_close(&text);
-    return rv;
-}
-
-/* Reads record ID, and writes it if it matches FILTER, which may be NULL. */
-static int add_item(struct json_writer *w, const struct items *items, struct store_tx *tx,
-                    int64_t id, const struct filter *filter, struct error *error)
-{
-    struct frontend_record record = {.kind = items->kind};
-    struct arena arena = {0};
-    bool matches = true;
-    int rv = frontend_record_get_by_id(tx, id, &arena, &record, error);
-
-    if (rv != ERROR_NONE) {
-        error_prefix(error, "Failed loading network %ss: ", frontend_kind_name(items->kind));
-    } else {
-        rv = store_tx_count(tx, arena.size / RECORD_SIZE_USUAL, error);
+    if (filter == NULL) {
+        *ret_matches = true;
+        return ERROR_NONE;
     }
-    if (rv == ERROR_NONE && filter != NULL) {
-        rv = match(filter, &record, &matches, error);
-    }
-    if (rv == ERROR_NONE && matches) {
-        rv = write_item(w, items, &record, error);
-    }
-    arena_close(&arena);
-    return rv;
+    rv = read_text(reader, version, FRONTEND_FORM_JSON, error);
+    return rv != ERROR_NONE
+               ? rv
+               : filter_match(filter, reader->text.data, reader->text.size, ret_matches, error);
 }
 
 /* -- The second pass ------------------------------------------------------- */
@@ -119,7 +102,8 @@ static void free_stream(struct stream *stream)
 static int write_part(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct stream *stream = request->data;
-    const struct frontend_ids *records = &stream->items.records;
+    const struct frontend_versions *records = &stream->items.records;
+    struct frontend_reader reader = reader_of(&stream->items, tx);
     struct json_writer *w = &stream->part.json;
     struct buffer *body = &stream->part.body;
     size_t i = stream->n_sent;
@@ -133,10 +117,11 @@ static int write_part(struct store_request *request, struct store_tx *tx, struct
         json_writer_init(w, body, false);
         buffer_append_char(body, ',');
     }
-    for (; rv == ERROR_NONE && i < records->n_ids && body->size < LIST_PART_SIZE; i++) {
-        rv = add_item(w, &stream->items, tx, records->ids[i], NULL, error);
+    for (; rv == ERROR_NONE && i < records->n_versions && body->size < LIST_PART_SIZE; i++) {
+        rv = write_item(w, &stream->items, &reader, &records->versions[i], error);
     }
-    if (i == records->n_ids) {
+    buffer_close(&reader.text);
+    if (i == records->n_versions) {
         json_write_array_end(w);
         buffer_append_string(body, RESPONSE_END);
     }
@@ -203,9 +188,10 @@ static struct stream *new_stream(struct store *store, struct db_snapshot *snapsh
     stream->snapshot = db_snapshot_ref(snapshot);
     stream->items = *items;
     stream->items.network = arena_strdup(&stream->arena, items->network);
-    stream->items.records.ids = (void *)arena_memdup(&stream->arena, items->records.ids,
-                                                     items->records.n_ids * sizeof(int64_t));
-    if (stream->items.network == NULL || stream->items.records.ids == NULL) {
+    stream->items.records.versions =
+        (void *)arena_memdup(&stream->arena, items->records.versions,
+                             items->records.n_versions * sizeof(struct frontend_version));
+    if (stream->items.network == NULL || stream->items.records.versions == NULL) {
         free_stream(stream);
         return NULL;
     }
@@ -231,14 +217,10 @@ struct list_call {
 static int find_records(struct list_call *l, struct store_tx *tx, const struct filter *filter,
                         struct error *error)
 {
-    char address[IP_TEXT_SIZE];
     struct ip ip;
     bool is_one = filter_requires_address(filter, "listen_address", &ip);
 
-    if (is_one) {
-        ip_format(&ip, address);
-    }
-    return frontend_index_find(tx, l->items.kind, l->request.network_id, is_one ? address : NULL,
+    return frontend_index_find(tx, l->items.kind, l->request.network_id, is_one ? &ip : NULL,
                                &l->items.records, error);
 }
 
@@ -246,17 +228,19 @@ static int find_records(struct list_call *l, struct store_tx *tx, const struct f
 static int write_matches(struct list_call *l, struct json_writer *w, struct store_tx *tx,
                          const struct filter *filter, struct error *error)
 {
-    struct frontend_ids *records = &l->items.records;
+    struct frontend_versions *records = &l->items.records;
+    struct frontend_reader reader = reader_of(&l->items, tx);
     size_t n_matches = 0;
     int rv = ERROR_NONE;
 
     json_write_array_begin(w);
-    for (size_t i = 0; rv == ERROR_NONE && i < records->n_ids; i++) {
-        size_t size_before = w->buffer->size;
+    for (size_t i = 0; rv == ERROR_NONE && i < records->n_versions; i++) {
+        bool matches = false;
 
-        rv = add_item(w, &l->items, tx, records->ids[i], filter, error);
-        if (w->buffer->size > size_before) {
-            records->ids[n_matches++] = records->ids[i];
+        rv = match(filter, &reader, &records->versions[i], &matches, error);
+        if (rv == ERROR_NONE && matches) {
+            rv = write_item(w, &l->items, &reader, &records->versions[i], error);
+            records->versions[n_matches++] = records->versions[i];
         }
         if (rv == ERROR_NONE && w->buffer->size > LIST_WHOLE_MAX) {
             l->n_dropped += w->buffer->size;
@@ -266,7 +250,8 @@ static int write_matches(struct list_call *l, struct json_writer *w, struct stor
         }
     }
     json_write_array_end(w);
-    records->n_ids = n_matches;
+    buffer_close(&reader.text);
+    records->n_versions = n_matches;
     return rv == ERROR_NONE && buffer_failed(w->buffer) ? error_no_memory(error) : rv;
 }
 
@@ -321,8 +306,12 @@ void frontend_list_submit(struct api_call *call, enum frontend_kind kind)
     l->request.kind = kind;
     l->request.project = call->project;
     l->request.network = call->params[0];
-    l->items =
-        (struct items){.kind = kind, .network = call->params[0], .recursive = call->recursive};
+    l->items = (struct items){
+        .kind = kind,
+        .network = call->params[0],
+        .recursive = call->recursive,
+        .texts = call->api->texts,
+    };
     call->write = write_list;
     api_submit(call, &l->request.base, STORE_READ, step->name, step->run, finish_list);
 }

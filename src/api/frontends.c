@@ -5,11 +5,13 @@
 #include "api/frontend_list.h"
 #include "api/response.h"
 #include "api/url.h"
-#include "entity/network_frontend.mapper.h"
+#include "api/frontend_text.h"
 #include "rules/body.h"
 #include "rules/etag.h"
 #include "rules/health.h"
 #include "store/frontends.h"
+
+#include <string.h>
 
 /* -- Both kinds ------------------------------------------------------------ */
 
@@ -55,6 +57,43 @@ static void append_url(struct buffer *url, const struct store_request *done, con
     url_append_frontend(url, r->kind, done->result, r->network, name);
 }
 
+static int write_one(struct api_call *call, struct store_request *done, struct store_tx *tx,
+                     struct error *error)
+{
+    const struct store_frontend_request *r = (const struct store_frontend_request *)done;
+    struct frontend_reader reader = {.tx = tx, .cache = call->api->texts, .kind = r->kind};
+    int rv = frontend_text_read(&reader, &r->version, FRONTEND_FORM_ETAG, error);
+
+    if (rv == ERROR_NONE) {
+        memcpy(call->etag, reader.text.data, ETAG_SIZE);
+        rv = frontend_text_read(&reader, &r->version, FRONTEND_FORM_JSON, error);
+    }
+    if (rv == ERROR_NONE) {
+        json_write_raw(&call->response.json, reader.text.data, reader.text.size);
+    }
+    buffer_close(&reader.text);
+    return rv;
+}
+
+static void submit_get(struct api_call *call)
+{
+    struct store_request *request = call->collection->begin(call);
+
+    if (request != NULL) {
+        call->write = write_one;
+        api_submit(call, request, STORE_READ, call->collection->get.name, store_frontend_find,
+                   response_send_written);
+    }
+}
+
+static int etag(const struct store_request *done, char out[ETAG_SIZE], struct error *error)
+{
+    const struct store_frontend_request *r = (const struct store_frontend_request *)done;
+
+    return r->kind == FRONTEND_FORWARD ? etag_forward(r->forward, out, error)
+                                       : etag_load_balancer(r->load_balancer, out, error);
+}
+
 /* -- Load balancers -------------------------------------------------------- */
 
 static struct store_request *begin_load_balancer(struct api_call *call)
@@ -72,22 +111,6 @@ static int read_load_balancer(struct api_call *call, struct store_request *reque
 {
     return body_load_balancer(call->http->body, call->http->body_size, &call->http->arena,
                               &((struct frontend_call *)request)->body, error);
-}
-
-static const struct network_load_balancer *load_balancers(const struct store_request *done)
-{
-    return ((const struct store_frontend_request *)done)->load_balancer;
-}
-
-static void write_load_balancer(struct json_writer *w, const struct store_request *done, size_t i)
-{
-    network_load_balancer_to_json(w, &load_balancers(done)[i]);
-}
-
-static int load_balancer_etag(const struct store_request *done, char out[ETAG_SIZE],
-                              struct error *error)
-{
-    return etag_load_balancer(load_balancers(done), out, error);
 }
 
 static const struct filter_field backend_fields[] = {
@@ -132,8 +155,9 @@ const struct collection api_load_balancers = {
                .event = "network-load-balancer-deleted"},
     .begin = begin_load_balancer,
     .submit_list = list_load_balancers,
-    .format = {.fields = load_balancer_fields, .write_record = write_load_balancer},
-    .etag = load_balancer_etag,
+    .format = {.fields = load_balancer_fields},
+    .submit_get = submit_get,
+    .etag = etag,
     .new_name = new_name,
     .append_url = append_url,
 };
@@ -141,8 +165,10 @@ const struct collection api_load_balancers = {
 static int write_state(struct api_call *call, struct store_request *done, struct store_tx *tx,
                        struct error *error)
 {
+    const struct store_frontend_request *r = (const struct store_frontend_request *)done;
+
     (void)tx;
-    return load_balancer_health_to_json(&call->response.json, load_balancers(done), error);
+    return load_balancer_health_to_json(&call->response.json, r->load_balancer, error);
 }
 
 void handle_load_balancer_state_get(struct api_call *call)
@@ -173,21 +199,6 @@ static int read_forward(struct api_call *call, struct store_request *request, st
 {
     return body_forward(call->http->body, call->http->body_size, &call->http->arena,
                         &((struct frontend_call *)request)->body, error);
-}
-
-static const struct network_forward *forwards(const struct store_request *done)
-{
-    return ((const struct store_frontend_request *)done)->forward;
-}
-
-static void write_forward(struct json_writer *w, const struct store_request *done, size_t i)
-{
-    network_forward_to_json(w, &forwards(done)[i]);
-}
-
-static int forward_etag(const struct store_request *done, char out[ETAG_SIZE], struct error *error)
-{
-    return etag_forward(forwards(done), out, error);
 }
 
 static const struct filter_field forward_port_fields[] = {
@@ -225,8 +236,9 @@ const struct collection api_forwards = {
                .event = "network-forward-deleted"},
     .begin = begin_forward,
     .submit_list = list_forwards,
-    .format = {.fields = forward_fields, .write_record = write_forward},
-    .etag = forward_etag,
+    .format = {.fields = forward_fields},
+    .submit_get = submit_get,
+    .etag = etag,
     .new_name = new_name,
     .append_url = append_url,
 };

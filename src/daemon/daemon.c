@@ -2,6 +2,7 @@
 
 #include "api/api.h"
 #include "api/answer_cache.h"
+#include "api/text_cache.h"
 #include "api/metrics_listener.h"
 #include "base/clock.h"
 #include "base/log.h"
@@ -43,6 +44,7 @@ struct daemon {
     struct observer *observer; /* Observes statements. */
     struct observer *requests;
     struct answer_cache *answers;
+    struct text_cache *texts;
     struct store *store;
     struct cluster *cluster;
     struct cluster_task transfer;     /* Moves leadership before this node stops. */
@@ -433,6 +435,7 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
         .observer = d->observer,
         .requests = d->requests,
         .answers = d->answers,
+        .texts = d->texts,
         .loop = &d->loop,
         .state_dir = settings->state_dir,
         .started_us = d->started_us,
@@ -491,7 +494,8 @@ static int run(const struct daemon_settings *settings, bool *ret_again, struct e
     d.observer = observer_new();
     d.requests = observer_new();
     d.answers = answer_cache_new();
-    if (d.observer == NULL || d.requests == NULL || d.answers == NULL) {
+    d.texts = text_cache_new();
+    if (d.observer == NULL || d.requests == NULL || d.answers == NULL || d.texts == NULL) {
         rv = error_no_memory(error);
         goto err_after_observer_new;
     }
@@ -527,6 +531,7 @@ static int run(const struct daemon_settings *settings, bool *ret_again, struct e
     *ret_again = d.restarting && !d.restart_canceled;
 
 err_after_observer_new:
+    text_cache_free(d.texts);
     answer_cache_free(d.answers);
     observer_free(d.requests);
     observer_free(d.observer);

@@ -418,24 +418,29 @@ int copy_query_sql(struct db_conn *conn, const struct db_context *context, const
     return rv;
 }
 
-/* Passes the rows of a query to the reader of db_copy_each(). */
+/* Passes the rows of a query to a reader. */
 struct each {
     const struct db_copy_reader *reader;
     struct db_value *values; /* The current row. */
     size_t n_columns;
+    uint64_t n_rows;
+    bool was_refused; /* The reader ended the query; the statement didn't fail. */
 };
 
 static int pass_row(sqlite3_stmt *stmt, void *data, struct error *error)
 {
-    const struct each *each = data;
+    struct each *each = data;
     int rv = ERROR_NONE;
 
+    each->n_rows++;
     for (size_t i = 0; rv == ERROR_NONE && i < each->n_columns; i++) {
         rv = get_value(stmt, (int)i, &each->values[i], error);
     }
-    return rv == ERROR_NONE
-               ? each->reader->row(each->reader->data, each->values, each->n_columns, error)
-               : rv;
+    if (rv == ERROR_NONE) {
+        rv = each->reader->row(each->reader->data, each->values, each->n_columns, error);
+        each->was_refused = rv != ERROR_NONE;
+    }
+    return rv;
 }
 
 static int pass_columns(sqlite3_stmt *stmt, struct arena *arena, struct each *each,
@@ -478,6 +483,32 @@ int db_copy_each(struct db_conn *conn, const struct db_context *context, const c
         sqlite3_finalize(stmt);
     }
     conn_observe(conn, what, rv, 0, start_us);
+    arena_close(&arena);
+    return rv;
+}
+
+int db_copy_query_each(struct db_tx *tx, const struct db_stmt *stmt, const struct db_value *params,
+                       const struct db_copy_reader *reader, struct error *error)
+{
+    uint64_t start_us = clock_monotonic_us();
+    struct copy *copy = tx->conn->copy;
+    struct each each = {.reader = reader};
+    struct arena arena = {0};
+    struct statement *statement;
+    int rv;
+
+    assert(copy != NULL && tx->mode == DB_READ);
+    rv = get_statement(tx->conn, stmt, &statement, error);
+    if (rv == ERROR_NONE) {
+        rv = pass_columns(statement->stmt, &arena, &each, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = bind(copy, statement->stmt, stmt->name, params, stmt->n_params, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = run(copy, tx->context, statement->stmt, stmt->name, pass_row, &each, error);
+    }
+    conn_observe(tx->conn, stmt->name, each.was_refused ? ERROR_NONE : rv, each.n_rows, start_us);
     arena_close(&arena);
     return rv;
 }

@@ -9,6 +9,7 @@
 #include "db/conn.h"
 #include "db/recording.h"
 #include "db/snapshot.h"
+#include "db/tx.h"
 
 /* Takes ownership of the memory of FILES, also on errors. OBSERVER may be NULL; it outlives the
  * connection. ERROR_CORRUPT: FILES aren't a database and its log; damage inside them is reported by
@@ -47,5 +48,11 @@ struct db_copy_reader {
  * db_conn_query_sql(), and ERROR_TOO_LARGE if this thread's heap (heap.h) is full. */
 MUST_CHECK int db_copy_each(struct db_conn *conn, const struct db_context *context, const char *sql,
                             const struct db_copy_reader *reader, struct error *error);
+
+/* Like db_query(), but passes the rows to READER without copying them. TX is a read on a copy. READER
+ * must not use TX. */
+MUST_CHECK int db_copy_query_each(struct db_tx *tx, const struct db_stmt *stmt,
+                                  const struct db_value *params,
+                                  const struct db_copy_reader *reader, struct error *error);
 
 #endif

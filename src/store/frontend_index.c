@@ -1,29 +1,43 @@
 #include "store/frontend_index.h"
 
 #include "base/buffer.h"
+#include "base/crc32.h"
+#include "db/copy.h"
 
 #include <stdlib.h>
-#include <string.h>
 
-/* Rows that are taken from one query. */
-#define PAGE_ROWS 256
+/* A large record counts as one more (store_tx_count()) for each so many bytes. */
+#define RECORD_SIZE_USUAL 2048
 
-#define KEYS_OF(TABLE)                                                                             \
-    "SELECT id, listen_address FROM " TABLE                                                        \
-    " WHERE network_id = ? AND listen_address >= ? ORDER BY listen_address LIMIT ?"
+/* The stamp covers the columns from the address on. They must include all that clients see. */
+enum { COLUMN_ID, COLUMN_REVISION, COLUMN_ADDRESS };
 
-static const struct db_stmt load_balancer_keys = {
-    .name = "network_load_balancer.keys",
-    .sql = KEYS_OF("networks_load_balancers"),
-    .n_params = 3,
-    .n_columns = 2,
+#define COLUMNS "id, revision, listen_address, description, config, ports"
+#define LOAD_BALANCERS                                                                             \
+    "SELECT " COLUMNS ", backends FROM networks_load_balancers WHERE network_id = ?"
+#define FORWARDS     "SELECT " COLUMNS " FROM networks_forwards WHERE network_id = ?"
+#define WITH_ADDRESS " AND listen_address = ?"
+
+static const struct db_stmt select_all[] = {
+    [FRONTEND_LOAD_BALANCER] = {.name = "network_load_balancer.versions",
+                                .sql = LOAD_BALANCERS,
+                                .n_params = 1,
+                                .n_columns = 7},
+    [FRONTEND_FORWARD] = {.name = "network_forward.versions",
+                          .sql = FORWARDS,
+                          .n_params = 1,
+                          .n_columns = 6},
 };
 
-static const struct db_stmt forward_keys = {
-    .name = "network_forward.keys",
-    .sql = KEYS_OF("networks_forwards"),
-    .n_params = 3,
-    .n_columns = 2,
+static const struct db_stmt select_one[] = {
+    [FRONTEND_LOAD_BALANCER] = {.name = "network_load_balancer.version",
+                                .sql = LOAD_BALANCERS WITH_ADDRESS,
+                                .n_params = 2,
+                                .n_columns = 7},
+    [FRONTEND_FORWARD] = {.name = "network_forward.version",
+                          .sql = FORWARDS WITH_ADDRESS,
+                          .n_params = 2,
+                          .n_columns = 6},
 };
 
 static const struct db_stmt count = {
@@ -34,110 +48,93 @@ static const struct db_stmt count = {
     .n_columns = 1,
 };
 
-struct search {
-    struct store_tx *tx;
-    const struct db_stmt *stmt;
-    int64_t network_id;
-    struct buffer keys; /* Of struct frontend_key. */
+struct match {
+    struct frontend_key key; /* First, for frontend_key_compare(). */
+    uint64_t stamp;
 };
 
-/* Reads id and address of at most MAX_ROWS frontends, from the address FROM on. */
-static int read_rows(const struct search *search, const char *from, size_t max_rows,
-                     struct arena *arena, struct db_rows *ret_rows, struct error *error)
-{
-    const struct db_value params[] = {db_integer(search->network_id), db_text(from),
-                                      db_integer((int64_t)max_rows)};
-    int rv = db_query(search->tx->db, search->stmt, params, arena, ret_rows, error);
+struct search {
+    struct store_tx *tx;
+    struct buffer matches; /* Of struct match. */
+};
 
-    for (size_t i = 0; rv == ERROR_NONE && i < ret_rows->n_rows; i++) {
-        if (ret_rows->values[2 * i + 1].type != DB_TEXT) {
-            rv = error_set(error, ERROR_CORRUPT, "The listen address of row %lld isn't a text",
-                           (long long)ret_rows->values[2 * i].integer);
+/* Returns the stamp of ROW, and the bytes of its texts. A column of another type makes the record
+ * unreadable, whatever its value. */
+static uint64_t stamp_of(const struct db_value *row, size_t n_columns, size_t *ret_size)
+{
+    const struct db_value *revision = &row[COLUMN_REVISION];
+    uint32_t crc = 0;
+
+    *ret_size = 0;
+    for (size_t i = COLUMN_ADDRESS; i < n_columns; i++) {
+        if (row[i].type == DB_TEXT) {
+            /* With the NUL, which separates the columns. */
+            crc = crc32_add(crc, row[i].bytes.data, row[i].bytes.size + 1);
+            *ret_size += row[i].bytes.size;
         }
     }
-    return rv;
+    return (revision->type == DB_INTEGER ? (uint64_t)revision->integer << 32 : 0) | crc;
 }
 
-static int add_key(struct search *search, const struct db_value *row, struct error *error)
+static int add_match(void *data, const struct db_value *row, size_t n_columns, struct error *error)
 {
-    struct frontend_key key = frontend_key_of(row[0].integer, row[1].bytes.data);
+    struct search *search = data;
+    struct match match;
+    size_t size;
 
-    buffer_append(&search->keys, &key, sizeof key);
-    return buffer_failed(&search->keys) ? error_no_memory(error)
-                                        : store_tx_count(search->tx, 1, error);
-}
-
-static int find_one(struct search *search, const char *address, struct error *error)
-{
-    struct db_rows rows;
-    int rv = read_rows(search, address, 1, search->tx->arena, &rows, error);
-
-    if (rv == ERROR_NONE && rows.n_rows == 1 && strcmp(rows.values[1].bytes.data, address) == 0) {
-        rv = add_key(search, rows.values, error);
+    if (row[COLUMN_ADDRESS].type != DB_TEXT) {
+        return error_set(error, ERROR_CORRUPT, "The listen address of row %lld isn't a text",
+                         (long long)row[COLUMN_ID].integer);
     }
-    return rv;
-}
-
-static int find_all(struct search *search, struct error *error)
-{
-    struct arena arena = {0};
-    const char *from = "";
-    int rv = ERROR_NONE;
-
-    while (rv == ERROR_NONE && from != NULL) {
-        struct arena before = arena; /* Has FROM. */
-        struct db_rows rows;
-
-        arena_init(&arena);
-        rv = read_rows(search, from, PAGE_ROWS + 1, &arena, &rows, error);
-        arena_close(&before);
-        from = NULL;
-        for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-            if (i < PAGE_ROWS) {
-                rv = add_key(search, &rows.values[2 * i], error);
-            } else {
-                from = rows.values[2 * i + 1].bytes.data;
-            }
-        }
-    }
-    arena_close(&arena);
-    return rv;
+    match.key = frontend_key_of(row[COLUMN_ID].integer, row[COLUMN_ADDRESS].bytes.data);
+    match.stamp = stamp_of(row, n_columns, &size);
+    buffer_append(&search->matches, &match, sizeof match);
+    return buffer_failed(&search->matches)
+               ? error_no_memory(error)
+               : store_tx_count(search->tx, 1 + size / RECORD_SIZE_USUAL, error);
 }
 
 /* The index has the order of texts, in which 10.0.0.10 comes before 10.0.0.9. */
-static int sort(struct search *search, struct frontend_ids *ret_ids, struct error *error)
+static int sort(struct search *search, struct frontend_versions *ret_found, struct error *error)
 {
-    struct frontend_key *keys = (struct frontend_key *)(void *)search->keys.data;
-    size_t n = search->keys.size / sizeof *keys;
-    int64_t *ids = arena_calloc(search->tx->arena, n, sizeof *ids);
+    struct match *matches = (struct match *)(void *)search->matches.data;
+    size_t n = search->matches.size / sizeof *matches;
+    struct frontend_version *versions = arena_calloc(search->tx->arena, n, sizeof *versions);
 
-    if (ids == NULL) {
+    if (versions == NULL) {
         return error_no_memory(error);
     }
     if (n > 1) {
-        qsort(keys, n, sizeof *keys, frontend_key_compare);
+        qsort(matches, n, sizeof *matches, frontend_key_compare);
     }
     for (size_t i = 0; i < n; i++) {
-        ids[i] = keys[i].id;
+        versions[i] = (struct frontend_version){.id = matches[i].key.id, .stamp = matches[i].stamp};
     }
-    *ret_ids = (struct frontend_ids){.ids = ids, .n_ids = n};
+    *ret_found = (struct frontend_versions){.versions = versions, .n_versions = n};
     return ERROR_NONE;
 }
 
 int frontend_index_find(struct store_tx *tx, enum frontend_kind kind, int64_t network_id,
-                        const char *address, struct frontend_ids *ret_ids, struct error *error)
+                        const struct ip *address, struct frontend_versions *ret_found,
+                        struct error *error)
 {
-    struct search search = {
-        .tx = tx,
-        .stmt = kind == FRONTEND_FORWARD ? &forward_keys : &load_balancer_keys,
-        .network_id = network_id,
-    };
-    int rv = address != NULL ? find_one(&search, address, error) : find_all(&search, error);
+    struct search search = {.tx = tx};
+    const struct db_copy_reader reader = {.data = &search, .row = add_match};
+    const struct db_stmt *stmt = &select_all[kind];
+    struct db_value params[2] = {db_integer(network_id)};
+    char text[IP_TEXT_SIZE];
+    int rv;
 
-    if (rv == ERROR_NONE) {
-        rv = sort(&search, ret_ids, error);
+    if (address != NULL) {
+        ip_format(address, text);
+        params[1] = db_text(text);
+        stmt = &select_one[kind];
     }
-    buffer_close(&search.keys);
+    rv = db_copy_query_each(tx->db, stmt, params, &reader, error);
+    if (rv == ERROR_NONE) {
+        rv = sort(&search, ret_found, error);
+    }
+    buffer_close(&search.matches);
     return rv;
 }
 

@@ -41,6 +41,11 @@ static int find_network(const struct store_frontend_request *r, struct store_tx 
     return ERROR_NONE;
 }
 
+static int not_found(const struct store_frontend_request *r, struct error *error)
+{
+    return error_set(error, ERROR_NOT_FOUND, "Network %s not found", frontend_kind_name(r->kind));
+}
+
 /* Finds the record by its address in any spelling. */
 static int find_record(const struct store_frontend_request *r, struct store_tx *tx,
                        const struct network *network, struct frontend_record *ret_record,
@@ -50,8 +55,7 @@ static int find_record(const struct store_frontend_request *r, struct store_tx *
     struct ip ip;
 
     if (!ip_parse(r->listen_address, &ip)) {
-        return error_set(error, ERROR_NOT_FOUND, "Network %s not found",
-                         frontend_kind_name(r->kind));
+        return not_found(r, error);
     }
     ip_format(&ip, address);
     ret_record->kind = r->kind;
@@ -97,6 +101,26 @@ int store_frontend_get(struct store_request *request, struct store_tx *tx, struc
     } else {
         r->load_balancer = &record->lb;
     }
+    return ERROR_NONE;
+}
+
+int store_frontend_find(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    struct store_frontend_request *r = from_base(request);
+    struct frontend_versions found = {0};
+    struct ip ip;
+    int rv = store_frontend_list(request, tx, error);
+
+    if (rv == ERROR_NONE && ip_parse(r->listen_address, &ip)) {
+        rv = frontend_index_find(tx, r->kind, r->network_id, &ip, &found, error);
+    }
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (found.n_versions == 0) {
+        return not_found(r, error);
+    }
+    r->version = found.versions[0];
     return ERROR_NONE;
 }
 

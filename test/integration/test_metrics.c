@@ -82,8 +82,7 @@ static void metrics_tell_what_happened(void **state)
 /* The number of statements that read load balancers. */
 static double n_reads(void)
 {
-    static const char *const statements[] = {READ("objects_by_id"),
-                                             READ("objects_by_network_id_and_listen_address")};
+    static const char *const statements[] = {READ("version"), READ("versions")};
     char *text = scrape();
     double sum = 0;
 

@@ -1,6 +1,7 @@
 #include "test/lib/api_cluster.h"
 
 #include "api/answer_cache.h"
+#include "api/text_cache.h"
 #include "base/clock.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/engine.h"
@@ -138,6 +139,7 @@ static void member_start(struct member *member, struct api_cluster *cluster, uin
                                .observer = observer_new(),
                                .requests = observer_new(),
                                .answers = answer_cache_new(),
+                               .texts = text_cache_new(),
                                .timeout_ms = TIMEOUT_MS};
     events_init(&member->api.events, "none");
     store_options.observer = member->api.observer;
@@ -207,6 +209,7 @@ static void member_stop(struct member *member)
     await_flag(cluster, &member->store_closed);
     db_replica_free(member->no_replica);
     fake_leadership_close(&member->leadership);
+    text_cache_free(member->api.texts);
     answer_cache_free(member->api.answers);
     observer_free(member->api.requests);
     observer_free(member->api.observer);

@@ -1,4 +1,4 @@
-/* Lists of many or large records, and the cost of other requests beside them. */
+/* Lists of many or large records, the texts that they keep, and the cost of other requests beside them. */
 #include "api/frontend_list.h"
 #include "test/lib/api_cluster.h"
 #include "test/lib/cmocka_all.h"
@@ -257,6 +257,79 @@ static void requests_read_no_unrelated_records(void **state)
     }
 }
 
+static void add_decoded(const struct observer_metrics *metrics, void *data)
+{
+    if (strcmp(metrics->name, "network_load_balancer.objects_by_id") == 0) {
+        add_rows(metrics, data);
+    }
+}
+
+/* The answer to TARGET has TEXT. Returns how often a load balancer was decoded for it. */
+static uint64_t get_with(struct api_cluster *cluster, const char *target, const char *text)
+{
+    struct observer *observer = cluster->members[LEADER].api.observer;
+    struct client_call call;
+    uint64_t before = 0;
+    uint64_t after = 0;
+
+    observer_each(observer, add_decoded, &before);
+    client_call_init(&call, cluster, LEADER, "GET", target, NULL);
+    client_call_perform(&call, 200);
+    client_call_assert_contains(&call, text);
+    client_call_close(&call);
+    observer_each(observer, add_decoded, &after);
+    return after - before;
+}
+
+static void text_of_a_record_is_made_once_for_each_change(void **state)
+{
+    fill(*state, N_MANY, 0);
+    assert_int_equal(get_with(*state, LIST "?recursion=1", "10.0.0.9"), N_MANY);
+    assert_int_equal(get_with(*state, LIST "/10.0.0.9", "10.0.0.9"), 1); /* For the ETag. */
+    api_cluster_call(*state, LEADER, "PATCH", LIST "/10.0.0.7", "{\"description\":\"changed\"}",
+                     200);
+    assert_int_equal(get_with(*state, LIST "?recursion=1", "changed"), 1);
+    assert_int_equal(
+        get_with(*state, LIST "?recursion=1&filter=description+eq+changed", "10.0.0.7"), 0);
+    assert_int_equal(get_with(*state, LIST "/10.0.0.9", "10.0.0.9"), 0);
+}
+
+static void assert_sql_is_seen(struct api_cluster *cluster, const char *table, const char *list,
+                               const char *change, const char *text)
+{
+    char sql[256];
+
+    api_cluster_call(cluster, LEADER, "GET", list, NULL, 200);
+    snprintf(sql, sizeof sql, "UPDATE %s SET %s", table, change);
+    run_sql(cluster, sql);
+    get_with(cluster, list, text);
+}
+
+static void change_without_a_new_revision_is_seen(void **state)
+{
+    static const char *const changes[][2] = {
+        {"description = 'one'", "one"},
+        {"config = '{\"user.a\":\"two\"}'", "two"},
+        {"ports = '[{\"description\":\"three\"}]'", "three"},
+        {"listen_address = '10.0.0.4'", "10.0.0.4"},
+        {"listen_address = '10.0.0.4o', description = 'ne'", "10.0.0.4o"},
+    };
+
+    fill(*state, 1, 0);
+    api_cluster_call(*state, LEADER, "POST", NETWORK "/forwards",
+                     "{\"listen_address\":\"10.0.0.1\"}", 201);
+    for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
+        assert_sql_is_seen(*state, "networks_load_balancers", LIST "?recursion=1", changes[i][0],
+                           changes[i][1]);
+        assert_sql_is_seen(*state, "networks_forwards", NETWORK "/forwards?recursion=1",
+                           changes[i][0], changes[i][1]);
+    }
+    assert_sql_is_seen(*state, "networks_load_balancers", LIST "?recursion=1",
+                       "backends = '[{\"name\":\"five\"}]'", "five");
+    run_sql(*state, "UPDATE networks_load_balancers SET ports = CAST(ports AS BLOB)");
+    api_cluster_call(*state, LEADER, "GET", LIST "?recursion=1", NULL, 500);
+}
+
 int main(void)
 {
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, api_cluster_tear_down)
@@ -265,6 +338,8 @@ int main(void)
         TEST(large_list_is_an_answer_like_others),
         cmocka_unit_test_setup(slow_clients_hold_one_part_and_see_one_moment, set_up),
         TEST(requests_read_no_unrelated_records),
+        TEST(text_of_a_record_is_made_once_for_each_change),
+        TEST(change_without_a_new_revision_is_seen),
     };
 
     return cmocka_run_group_tests_name("long lists", tests, NULL, NULL);

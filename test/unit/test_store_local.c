@@ -171,7 +171,7 @@ static void run_request(struct store_fixture *f, struct store_request *request,
 struct list_request {
     struct store_frontend_request request;
     struct frontend_record *records;
-    struct frontend_ids found;
+    struct frontend_versions found;
 };
 
 static int run_list(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -182,11 +182,12 @@ static int run_list(struct store_request *request, struct store_tx *tx, struct e
     if (rv == ERROR_NONE) {
         rv =
             frontend_index_find(tx, l->request.kind, l->request.network_id, NULL, &l->found, error);
-        l->records = arena_calloc(tx->arena, l->found.n_ids, sizeof *l->records);
+        l->records = arena_calloc(tx->arena, l->found.n_versions, sizeof *l->records);
     }
-    for (size_t i = 0; rv == ERROR_NONE && i < l->found.n_ids; i++) {
+    for (size_t i = 0; rv == ERROR_NONE && i < l->found.n_versions; i++) {
         l->records[i].kind = l->request.kind;
-        rv = frontend_record_get_by_id(tx, l->found.ids[i], tx->arena, &l->records[i], error);
+        rv = frontend_record_get_by_id(tx, l->found.versions[i].id, tx->arena, &l->records[i],
+                                       error);
     }
     return rv;
 }
@@ -203,8 +204,8 @@ static size_t compare_load_balancers(struct store_fixture *f, const char *projec
     size_t n;
 
     BOTH_WAYS(run_list, &a.request, &b.request);
-    n = a.found.n_ids;
-    assert_int_equal(b.found.n_ids, n);
+    n = a.found.n_versions;
+    assert_int_equal(b.found.n_versions, n);
     for (size_t i = 0; i < n; i++) {
         const struct network_load_balancer *x = &a.records[i].lb;
         const struct network_load_balancer *y = &b.records[i].lb;
@@ -241,8 +242,8 @@ static size_t compare_forwards(struct store_fixture *f, const char *project, con
     size_t n;
 
     BOTH_WAYS(run_list, &a.request, &b.request);
-    n = a.found.n_ids;
-    assert_int_equal(b.found.n_ids, n);
+    n = a.found.n_versions;
+    assert_int_equal(b.found.n_versions, n);
     for (size_t i = 0; i < n; i++) {
         assert_string_equal(a.records[i].frontend.listen_address,
                             b.records[i].frontend.listen_address);
