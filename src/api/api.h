@@ -32,6 +32,8 @@
 struct answer_cache;
 struct text_cache;
 struct collection;
+struct collection_step;
+struct lifecycle_change;
 struct relay;
 struct leadership;
 struct peer_request;
@@ -83,6 +85,7 @@ struct api_call {
     const char *params[API_PARAMS_MAX];  /* Percent-decoded. */
     const char *project;                 /* "default" if the query names none. */
     const struct collection *collection; /* Of the route; NULL if it has none. */
+    const struct collection_step *step;  /* Of COLLECTION, once it is submitted. */
     struct relay *relay; /* Set while the store or the leader carries the call out. */
     /* Set by a handler before api_submit() if the request may crash the member that carries it out,
      * as an administrator's SQL may. Once one member may have begun, no other member tries. */
@@ -102,6 +105,10 @@ struct api_call {
     /* Set by a handler before api_submit(): the answer to this read, which WRITE writes, depends only
      * on the database and the request's target. It is kept (answer_cache.h), unless WRITE clears this. */
     bool is_kept;
+    /* Set by a handler before api_submit() of a write: fills CHANGE, which is zeroed, after the transaction
+     * succeeded. May run on the store's thread. NULL: the event is lost if the leader fails before it has sent it. */
+    void (*describe)(const struct api_call *call, const struct store_request *done,
+                     struct lifecycle_change *change);
     bool recursive;     /* For a list; see list.h. */
     const char *filter; /* For a list; NULL: none. */
     void (*finish)(struct api_call *call, struct store_request *done);

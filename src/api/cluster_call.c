@@ -106,15 +106,19 @@ void cluster_call_run_on_leader(struct api_call *call, struct cluster_call_task 
 void cluster_call_changed(struct api_call *call, const struct store_request *done,
                           const char *action, struct buffer *source, const char *old_name)
 {
+    struct lifecycle_change change = {
+        .action = action, .project = PROJECT_DEFAULT, .source = *source, .old_name = old_name};
     struct requestor requestor;
 
+    buffer_init(source);
     requestor_get(call->http, &requestor);
     cluster_refresh(call->api->cluster);
-    log_event(LOG_LEVEL_INFO, "api", "Changed the cluster", LOG_TEXT("action", action),
-              LOG_TEXT("user", requestor.username),
-              LOG_TEXT("source", buffer_failed(source) ? "" : buffer_string(source)),
-              LOG_TEXT("old_name", old_name == NULL ? "" : old_name));
-    lifecycle_publish(call, done, action, PROJECT_DEFAULT, source, old_name);
+    log_event(
+        LOG_LEVEL_INFO, "api", "Changed the cluster", LOG_TEXT("action", action),
+        LOG_TEXT("user", requestor.username),
+        LOG_TEXT("source", buffer_failed(&change.source) ? "" : buffer_string(&change.source)),
+        LOG_TEXT("old_name", old_name == NULL ? "" : old_name));
+    lifecycle_publish(call, done, &change);
 }
 
 void cluster_call_operation(struct api_call *call, const char *description, int64_t revision)

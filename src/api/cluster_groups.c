@@ -4,6 +4,8 @@
 
 #include "api/cluster_call.h"
 #include "api/collection.h"
+#include "api/lifecycle.h"
+#include "rules/project.h"
 #include "api/url.h"
 #include "entity/cluster_group.mapper.h"
 #include "entity/cluster_member.mapper.h"
@@ -456,11 +458,16 @@ static void append_url(struct buffer *url, const struct store_request *done, con
     url_append(url, NULL, "/1.0/cluster/groups/{}", name);
 }
 
-static void publish(struct api_call *call, const struct store_request *done, const char *event,
-                    const char *name, struct buffer *url, const char *old_name)
+static const char *project_of(const char *name)
 {
     (void)name;
-    cluster_call_changed(call, done, event, url, old_name);
+    return PROJECT_DEFAULT;
+}
+
+static void publish(struct api_call *call, const struct store_request *done,
+                    struct lifecycle_change *change)
+{
+    cluster_call_changed(call, done, change->action, &change->source, change->old_name);
 }
 
 const struct collection api_cluster_groups = {
@@ -488,5 +495,6 @@ const struct collection api_cluster_groups = {
     .etag = etag,
     .new_name = new_name,
     .append_url = append_url,
+    .project_of = project_of,
     .publish = publish,
 };

@@ -3,6 +3,31 @@
 #include "api/lifecycle.h"
 #include "api/response.h"
 
+/* Returns the name of the record in the path. */
+static const char *own_name(const struct api_call *call)
+{
+    size_t i = API_PARAMS_MAX - 1;
+
+    while (i > 0 && call->params[i] == NULL) {
+        i--;
+    }
+    return call->params[i];
+}
+
+static void describe(const struct api_call *call, const struct store_request *done,
+                     struct lifecycle_change *change)
+{
+    const struct collection *collection = call->collection;
+    bool is_rename = call->step == &collection->rename;
+    const char *name = is_rename || call->step == &collection->create ? collection->new_name(done)
+                                                                      : own_name(call);
+
+    change->action = call->step->event;
+    change->project = collection->project_of != NULL ? collection->project_of(name) : done->result;
+    change->old_name = is_rename ? own_name(call) : NULL;
+    collection->append_url(&change->source, done, name);
+}
+
 static void submit(struct api_call *call, enum store_kind kind, const struct collection_step *step,
                    void (*finish)(struct api_call *call, struct store_request *done))
 {
@@ -16,6 +41,8 @@ static void submit(struct api_call *call, enum store_kind kind, const struct col
         response_error(call, &error);
         return;
     }
+    call->step = step;
+    call->describe = kind == STORE_WRITE ? describe : NULL;
     api_submit(call, request, kind, step->name, step->run, finish);
 }
 
@@ -71,18 +98,15 @@ void collection_get(struct api_call *call)
     submit(call, STORE_READ, &call->collection->get, response_send_written);
 }
 
-/* Publishes the event of a change. OLD_NAME is NULL unless the record was renamed. */
-static void publish(struct api_call *call, const struct store_request *done, const char *event,
-                    const char *name, const char *old_name)
+static void publish(struct api_call *call, const struct store_request *done)
 {
-    const struct collection *collection = call->collection;
-    struct buffer url = {0};
+    struct lifecycle_change change = {0};
 
-    collection->append_url(&url, done, name);
-    if (collection->publish != NULL) {
-        collection->publish(call, done, event, name, &url, old_name);
+    describe(call, done, &change);
+    if (call->collection->publish != NULL) {
+        call->collection->publish(call, done, &change);
     } else {
-        lifecycle_publish(call, done, event, done->result, &url, old_name);
+        lifecycle_publish(call, done, &change);
     }
 }
 
@@ -98,9 +122,7 @@ static void answer_created(struct api_call *call, const struct store_request *do
 
 static void finish_create(struct api_call *call, struct store_request *done)
 {
-    const struct collection *collection = call->collection;
-
-    publish(call, done, collection->create.event, collection->new_name(done), NULL);
+    publish(call, done);
     answer_created(call, done);
 }
 
@@ -109,22 +131,11 @@ void collection_create(struct api_call *call)
     submit(call, STORE_WRITE, &call->collection->create, finish_create);
 }
 
-/* Returns the name of the record in the path. */
-static const char *own_name(const struct api_call *call)
-{
-    size_t i = API_PARAMS_MAX - 1;
-
-    while (i > 0 && call->params[i] == NULL) {
-        i--;
-    }
-    return call->params[i];
-}
-
 static void finish_rename(struct api_call *call, struct store_request *done)
 {
     const struct collection *collection = call->collection;
 
-    publish(call, done, collection->rename.event, collection->new_name(done), own_name(call));
+    publish(call, done);
     if (collection->answer_rename != NULL) {
         collection->answer_rename(call, done->revision);
     } else {
@@ -137,24 +148,18 @@ void collection_rename(struct api_call *call)
     submit(call, STORE_WRITE, &call->collection->rename, finish_rename);
 }
 
-static void finish_update(struct api_call *call, struct store_request *done)
+static void finish_change(struct api_call *call, struct store_request *done)
 {
-    publish(call, done, call->collection->update.event, own_name(call), NULL);
+    publish(call, done);
     response_empty(call, done->revision);
 }
 
 void collection_update(struct api_call *call)
 {
-    submit(call, STORE_WRITE, &call->collection->update, finish_update);
-}
-
-static void finish_delete(struct api_call *call, struct store_request *done)
-{
-    publish(call, done, call->collection->delete.event, own_name(call), NULL);
-    response_empty(call, done->revision);
+    submit(call, STORE_WRITE, &call->collection->update, finish_change);
 }
 
 void collection_delete(struct api_call *call)
 {
-    submit(call, STORE_WRITE, &call->collection->delete, finish_delete);
+    submit(call, STORE_WRITE, &call->collection->delete, finish_change);
 }

@@ -51,11 +51,11 @@ struct collection {
      * create and rename only. */
     const char *(*new_name)(const struct store_request *done);
     void (*append_url)(struct buffer *url, const struct store_request *done, const char *name);
-    /* Publishes the event of a change, and closes URL. If it is NULL, lifecycle_publish() is called
-     * instead, with DONE's result as the project. OLD_NAME is NULL unless the record was
-     * renamed. */
-    void (*publish)(struct api_call *call, const struct store_request *done, const char *event,
-                    const char *name, struct buffer *url, const char *old_name);
+    /* Returns the project of the events of record NAME. NULL: it is DONE's result. */
+    const char *(*project_of)(const char *name);
+    /* Replaces lifecycle_publish(). May be NULL. */
+    void (*publish)(struct api_call *call, const struct store_request *done,
+                    struct lifecycle_change *change);
     /* Answers a rename. NULL: a rename is answered like a creation. */
     void (*answer_rename)(struct api_call *call, int64_t revision);
 };

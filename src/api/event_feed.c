@@ -88,6 +88,11 @@ void event_feed_init(struct event_feed *feed, uv_loop_t *loop, struct events *hu
     events_add(hub, &feed->subscriber);
 }
 
+static void expect_readers(struct event_feed *feed)
+{
+    feed->read_until_us = clock_monotonic_us() + EVENT_FEED_READER_MS * UINT64_C(1000);
+}
+
 void event_feed_update(struct event_feed *feed, struct api *api)
 {
     struct leadership_view view;
@@ -102,7 +107,25 @@ void event_feed_update(struct event_feed *feed, struct api *api)
     if (view.epoch != feed->epoch) {
         feed->epoch = view.epoch;
         feed->lead_first = feed->next;
+        expect_readers(feed);
     }
+}
+
+bool event_feed_reserve_stored(struct api *api)
+{
+    struct event_feed *feed = &api->event_sockets.feed;
+    uint64_t now_us = clock_monotonic_us();
+
+    event_feed_update(feed, api);
+    if (now_us >= feed->count_until_us) {
+        feed->count_until_us = now_us + STORE_REQUEST_KEPT_S * UINT64_C(1000000);
+        feed->n_stored = 0;
+    }
+    if (now_us >= feed->read_until_us || feed->n_stored == EVENT_FEED_STORED_MAX) {
+        return false;
+    }
+    feed->n_stored++;
+    return true;
 }
 
 /* -- Answering ------------------------------------------------------------- */
@@ -152,6 +175,7 @@ static void answer(struct api_call *call, int64_t next)
 {
     static const struct http_header headers[] = {{"Content-Type", "application/json"}};
     const struct event_feed *feed = &call->api->event_sockets.feed;
+    const struct store *store = call->api->store;
     struct buffer body = {0};
     struct json_writer w;
     struct error error;
@@ -170,6 +194,9 @@ static void answer(struct api_call *call, int64_t next)
     write_integer(&w, "next", next);
     json_write_key(&w, "more");
     json_write_bool(&w, next < feed->next);
+    write_integer(&w, "revision",
+                  next < feed->next || store_has_writes(store) ? 0
+                                                               : store_answered_revision(store));
     json_write_object_end(&w);
     if (buffer_failed(&body)) {
         buffer_close(&body);
@@ -291,6 +318,7 @@ void handle_internal_cluster_events_get(struct api_call *call)
     }
     feed->id &= INT64_MAX;
     event_feed_update(feed, call->api);
+    expect_readers(feed);
     next = find_next(call, feed);
     /* A member's first request (FROM) only asks where to continue, and never waits. */
     if (next == feed->next && from == NULL && has_more_to_come(call->api) && !call->api->stopping) {

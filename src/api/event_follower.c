@@ -19,6 +19,9 @@
  * reserve for a busy machine. */
 #define ANSWER_MS (EVENT_FEED_WAIT_MS + 10000)
 
+/* Time limit of a request for stored events. */
+#define FETCH_MS 3000
+
 /* A WebSocket's close frame has room for 123 bytes of text. */
 #define REASON_SIZE 124
 
@@ -43,10 +46,33 @@ static void report_missed(struct event_follower *f, const char *reason)
 
 static void report_missed_of_source(struct event_follower *f, const char *what)
 {
-    char text[REASON_SIZE];
+    char text[sizeof f->name + REASON_SIZE];
 
     snprintf(text, sizeof text, "%s %s", f->name, what);
     report_missed(f, text);
+}
+
+static bool has_gap(const struct event_follower *f)
+{
+    return f->gap.reason[0] != '\0';
+}
+
+/* WHO and WHAT are the reason for subscribers, if the gap can't be filled. */
+static void open_gap(struct event_follower *f, const char *who, const char *what)
+{
+    if (*f->options.n_subscribers > 0) {
+        snprintf(f->gap.reason, sizeof f->gap.reason, "%s %s", who, what);
+        f->gap.failing_us = 0;
+        f->gap.is_wider = true;
+    }
+}
+
+/* Notes that the feed has brought all events up to REVISION. */
+static void advance(struct event_follower *f, int64_t revision)
+{
+    if (!has_gap(f) && revision > f->revision) {
+        f->revision = revision;
+    }
 }
 
 /* Makes member ID the source. All events of the previous source must have been passed on, or
@@ -104,6 +130,7 @@ static bool pass_on(struct event_follower *f, json_t *item)
     text[size] = '\n'; /* Replaces the NUL. */
     events_pass_on(&f->options.api->events, &event, text, size + 1);
     free(text);
+    advance(f, event.revision);
     return true;
 }
 
@@ -138,11 +165,11 @@ static void take_answer(struct event_follower *f, const struct peer_request *ans
         return;
     }
     if (lost) {
-        report_missed_of_source(f,
-                                "has dropped events that weren't read in time, or was restarted");
+        open_gap(f, f->name, "has dropped events that weren't read in time, or was restarted");
     } else if (!take_events(f, events)) {
         report_missed_of_source(f, "sent an invalid event");
     }
+    advance(f, json_integer_value(json_object_get(root, "revision")));
     /* The first answer has no events. It only tells where to continue, so the next request follows
      * at once. */
     f->was_empty = f->known && json_array_size(events) == 0;
@@ -157,8 +184,17 @@ static void take_answer(struct event_follower *f, const struct peer_request *ans
 
 static void advance_closing(struct event_follower *f)
 {
-    if (f->timer_closed && !f->asking) {
+    if (f->timer_closed && !f->asking && !f->gap.fetching) {
         f->closed(f->closed_data);
+    }
+}
+
+static void resume(struct event_follower *f)
+{
+    if (f->closing) {
+        advance_closing(f);
+    } else {
+        update(f);
     }
 }
 
@@ -182,11 +218,7 @@ static void on_answered(struct peer_request *request)
         }
     }
     arena_close(&request->arena);
-    if (f->closing) {
-        advance_closing(f);
-    } else {
-        update(f);
-    }
+    resume(f);
 }
 
 static void ask(struct event_follower *f)
@@ -212,6 +244,88 @@ static void ask(struct event_follower *f)
     peers_submit(f->options.api->peers, &f->request);
 }
 
+/* -- Gaps ------------------------------------------------------------------ */
+
+static void close_gap(struct event_follower *f, bool is_filled)
+{
+    if (!is_filled) {
+        report_missed(f, f->gap.reason);
+    }
+    f->gap.reason[0] = '\0';
+}
+
+/* Passes on the stored events that this member hasn't published. False: one of them is lost. */
+static bool take_stored_events(struct event_follower *f, const json_t *events)
+{
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        json_t *item = json_array_get(events, i);
+        int order = events_compare_revision(&f->options.api->events,
+                                            json_integer_value(json_object_get(item, "revision")));
+
+        if (order > 0 || (order < 0 && !pass_on(f, item))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void fail_fetch(struct event_follower *f, const char *reason)
+{
+    f->gap.retry_us = clock_monotonic_us() + CHECK_MS * UINT64_C(1000);
+    if (f->gap.failing_us == 0) {
+        f->gap.failing_us = clock_monotonic_us();
+    } else if (ms_since(f->gap.failing_us) > f->options.patience_ms) {
+        log_event(LOG_LEVEL_INFO, "api", "The leader doesn't send its stored events",
+                  LOG_TEXT("reason", reason));
+        close_gap(f, false);
+    }
+}
+
+static void on_fetched(struct stored_events_fetch *fetch, json_t *answer, const char *reason)
+{
+    struct event_follower *f = fetch->data;
+    json_int_t revision;
+    json_t *events;
+    int more;
+
+    f->gap.fetching = false;
+    if (!has_gap(f) || f->gap.is_wider) {
+        /* The follower has stopped, or must ask again. */
+    } else if (answer == NULL || json_unpack(answer, "{s:I, s:b, s:o}", "revision", &revision,
+                                             "more", &more, "events", &events) != 0) {
+        fail_fetch(f, reason);
+    } else if (!take_stored_events(f, events)) {
+        close_gap(f, false);
+    } else {
+        f->revision = revision;
+        f->gap.failing_us = 0;
+        if (!more) {
+            close_gap(f, true);
+        }
+    }
+    resume(f);
+}
+
+static void fill_gap(struct event_follower *f, const struct leadership_view *view)
+{
+    uint64_t now_us = clock_monotonic_us();
+
+    if (f->gap.fetching || now_us < f->gap.retry_us || view->place == LEADERSHIP_NOWHERE ||
+        f->options.api->stopping) {
+        return;
+    }
+    f->gap.fetching = true;
+    f->gap.is_wider = false;
+    f->gap.fetch = (struct stored_events_fetch){
+        .data = f,
+        .api = f->options.api,
+        .after = f->revision,
+        .deadline_us = now_us + FETCH_MS * UINT64_C(1000),
+        .done = on_fetched,
+    };
+    stored_events_fetch(&f->gap.fetch, view);
+}
+
 /* -- Changes of the leader ------------------------------------------------- */
 
 /* Records the current leader. leadership_watch() reports each change, so no leader is missed. */
@@ -228,7 +342,7 @@ static void note_leader(struct event_follower *f, const struct leadership_view *
     if (f->leader_id != 0 && f->leader_id != f->source_id &&
         f->leader_id != cluster_own_id(f->options.api->cluster) &&
         f->leader_id != view->member_id) {
-        report_missed(f, "a member was the leader only for a moment");
+        open_gap(f, "a member", "was the leader only for a moment");
     }
     f->leader_id = view->member_id;
 }
@@ -239,13 +353,13 @@ static void finish_source(struct event_follower *f)
 {
     if (f->drained) {
         f->source_id = 0;
-    } else if (f->failing_us != 0 || ms_since(f->change_us) > f->options.patience_ms) {
+    } else if (f->failing_us != 0 || ms_since(f->change_us) > f->options.patience_ms / 10) {
         if (f->asking) {
             /* The source may be disconnected from the network, and the connection may stay open
              * nevertheless. */
             peer_cancel(f->options.api->peers, &f->request);
         } else {
-            report_missed_of_source(f, "was the leader, and doesn't answer any more");
+            open_gap(f, f->name, "was the leader, and doesn't answer any more");
             f->source_id = 0;
         }
     }
@@ -263,6 +377,9 @@ static void check_source(struct event_follower *f)
 
 static bool may_subscribe(const struct event_follower *f, const struct leadership_view *view)
 {
+    if (has_gap(f)) {
+        return false;
+    }
     return view->place == LEADERSHIP_HERE ||
            (view->place == LEADERSHIP_MEMBER && view->member_id == f->source_id && f->known &&
             f->caught_up && f->failing_us == 0);
@@ -349,6 +466,10 @@ static void start(struct event_follower *f)
 static void stop(struct event_follower *f)
 {
     f->runs = false;
+    close_gap(f, true);
+    if (f->gap.fetching) {
+        stored_events_cancel(&f->gap.fetch);
+    }
     uv_timer_stop(&f->timer);
     if (f->watching) {
         leadership_forget(f->options.api->leadership, &f->watch);
@@ -386,6 +507,9 @@ static void update(struct event_follower *f)
     if (f->source_id == 0 && !f->asking && view.place == LEADERSHIP_MEMBER) {
         begin_source(f, view.member_id);
     }
+    if (f->source_id == 0 && view.place == LEADERSHIP_HERE && !f->options.api->stopping) {
+        advance(f, store_answered_revision(f->options.api->store));
+    }
     end_waiters(f, &view);
     if (*f->options.n_subscribers > 0 || !queue_empty(&f->waiters)) {
         f->needed_us = clock_monotonic_us();
@@ -394,7 +518,9 @@ static void update(struct event_follower *f)
         return;
     }
     watch_leader(f);
-    if (may_ask(f)) {
+    if (has_gap(f)) {
+        fill_gap(f, &view);
+    } else if (may_ask(f)) {
         ask(f);
     }
 }

@@ -3,12 +3,14 @@
  * While this member has subscribers, the follower fetches the leader's events (event_feed.h) and
  * publishes them in this member's hub. After a change of the leader it first fetches the remaining
  * events of the old leader, then all events of the new one since its election, so that subscribers
- * miss nothing. Events may be lost if the leader died, was unreachable for too long, or has a
- * version without this request. Then the follower calls MISSED, which disconnects the subscribers:
+ * miss nothing. If a leader died or has dropped events, there is a gap, which the follower fills from the
+ * database (stored_events.h). Events are lost if they weren't stored, if no leader answers for too long, or if
+ * its version lacks these requests. Then the follower calls MISSED, which disconnects the subscribers:
  * clients connect again and read the records. */
 #ifndef LBSTATE_API_EVENT_FOLLOWER_H
 #define LBSTATE_API_EVENT_FOLLOWER_H
 
+#include "api/stored_events.h"
 #include "base/error.h"
 #include "cluster/leadership.h"
 #include "http/peers.h"
@@ -16,8 +18,9 @@
 #include <uv.h>
 
 /* The follower stops this long after the last subscriber has left. */
-#define EVENT_FOLLOWER_LINGER_MS   10000
-#define EVENT_FOLLOWER_PATIENCE_MS 3000 /* Default of patience_ms. */
+#define EVENT_FOLLOWER_LINGER_MS 10000
+#define EVENT_FOLLOWER_PATIENCE_MS                                                                 \
+    10000 /* Default of patience_ms: more than the slowest election. */
 
 struct api;
 
@@ -36,7 +39,7 @@ struct event_follower_options {
     struct api *api;
     /* Number of subscribers. A subscriber that DONE adds must be counted when DONE returns. */
     const unsigned *n_subscribers;
-    /* Time limit for a leader that doesn't answer, and for a cluster without a leader. */
+    /* Time limit for a leader that doesn't answer, and for a cluster without a leader. A former leader gets a tenth of it. */
     unsigned patience_ms;
     /* Called when subscribers may have missed events. REASON has at most 123 bytes. */
     void (*missed)(void *data, const char *reason);
@@ -59,6 +62,18 @@ struct event_follower {
     uint64_t epoch;     /* The epoch of leadership at the last update. */
     uint64_t leader_id; /* The last known leader, which may be this member; 0: none yet. */
     uint64_t change_us; /* When the epoch began, with a leader or without. */
+
+    int64_t revision; /* Subscribers have all events up to this change, or came later. */
+
+    /* Events after REVISION that no feed has. The feed isn't asked until they are passed on. */
+    struct {
+        char reason[160]; /* "": there is no gap. */
+        bool fetching;
+        struct stored_events_fetch fetch;
+        bool is_wider;       /* Further events were missed since FETCH began. */
+        uint64_t failing_us; /* Time of the first failed fetch in a row; 0: none. */
+        uint64_t retry_us;   /* No fetch begins earlier. */
+    } gap;
 
     /* The member whose events are requested. */
     uint64_t source_id; /* 0: none. */

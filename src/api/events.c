@@ -64,7 +64,7 @@ bool events_are_wanted(const struct events *events, enum event_type type, const 
     return false;
 }
 
-static void write_event(struct buffer *out, const struct event *event)
+void event_write(struct buffer *out, const struct event *event)
 {
     struct json_writer w;
 
@@ -80,6 +80,13 @@ static void write_event(struct buffer *out, const struct event *event)
     }
     json_write_object_end(&w);
     buffer_append_char(out, '\n');
+}
+
+int events_compare_revision(const struct events *events, int64_t revision)
+{
+    int64_t latest = events->revisions[(uint64_t)revision % EVENTS_REVISIONS_MAX];
+
+    return (latest > revision) - (latest < revision);
 }
 
 /* Records that the change REVISION was published. Returns false if it was published before, or is
@@ -135,7 +142,7 @@ void events_publish(struct events *events, const struct event *event)
         whole.timestamp = now;
     }
     if (whole.metadata != NULL) {
-        write_event(&text, &whole);
+        event_write(&text, &whole);
     }
     if (whole.metadata == NULL || buffer_failed(&text)) {
         deliver(events, &whole, NULL, 0);

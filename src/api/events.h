@@ -8,6 +8,7 @@
 #ifndef LBSTATE_API_EVENTS_H
 #define LBSTATE_API_EVENTS_H
 
+#include "base/buffer.h"
 #include "base/queue.h"
 
 #include <stdbool.h>
@@ -47,6 +48,9 @@ struct event {
     bool is_foreign; /* Set by the hub: another member published the event. */
 };
 
+/* Appends EVENT as subscribers get it. Timestamp, location and metadata must be set. On any thread. */
+void event_write(struct buffer *out, const struct event *event);
+
 /* Embedded in the subscriber's struct. */
 struct events_subscriber {
     unsigned types; /* A set of EVENT_TYPE_BIT(). */
@@ -81,6 +85,9 @@ void events_remove(struct events_subscriber *subscriber);
 /* True: a subscriber would get an event of TYPE and PROJECT. If not, the caller needn't write the
  * metadata. */
 bool events_are_wanted(const struct events *events, enum event_type type, const char *project);
+
+/* Returns 0 if REVISION was published, and less if it wasn't. More: it is too old to tell, and would be dropped. */
+int events_compare_revision(const struct events *events, int64_t revision);
 
 /* Delivers EVENT to its subscribers, in the order in which they were added. Does nothing if an
  * event with its revision was published before, because a repeated write publishes its event

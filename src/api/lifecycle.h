@@ -3,11 +3,34 @@
 #define LBSTATE_API_LIFECYCLE_H
 
 #include "api/api.h"
+#include "api/requestor.h"
 
-/* Publishes ACTION ("network-created") for DONE, which succeeded. Does nothing if DONE changed
- * nothing. SOURCE is the record's URL, and is closed; OLD_NAME is NULL unless the record was
- * renamed. Must be called before the call is answered. */
-void lifecycle_publish(struct api_call *call, const struct store_request *done, const char *action,
-                       const char *project, struct buffer *source, const char *old_name);
+/* What a write did. */
+struct lifecycle_change {
+    const char *action; /* "network-created"; NULL: the write has no event. */
+    const char *project;
+    struct buffer source; /* The record's URL. */
+    const char *old_name; /* NULL unless the record was renamed. */
+};
+
+/* Who sent a write, and to which member. */
+struct lifecycle_origin {
+    struct requestor requestor;
+    char location[MEMBER_NAME_MAX + 1];
+};
+
+/* On the loop. The result is valid as long as CALL. */
+void lifecycle_get_origin(const struct api_call *call, struct lifecycle_origin *ret_origin);
+
+/* Stores the event of call->describe with the change (stored_events.h). To be called at the end of the
+ * transaction of REQUEST. ERROR_NO_MEMORY. */
+MUST_CHECK int lifecycle_store(const struct api_call *call, const struct lifecycle_origin *origin,
+                               const struct store_request *request, struct store_tx *tx,
+                               struct error *error);
+
+/* Publishes CHANGE for DONE, which succeeded, and closes its source. Publishes nothing if DONE changed
+ * nothing. Must be called before the call is answered. */
+void lifecycle_publish(struct api_call *call, const struct store_request *done,
+                       struct lifecycle_change *change);
 
 #endif

@@ -2,7 +2,6 @@
 #include "api/handlers.h"
 
 #include "api/collection.h"
-#include "api/lifecycle.h"
 #include "api/relay.h"
 #include "api/response.h"
 #include "api/url.h"
@@ -104,10 +103,9 @@ static void append_url(struct buffer *url, const struct store_request *done, con
     url_append(url, NULL, "/1.0/projects/{}", name);
 }
 
-static void publish(struct api_call *call, const struct store_request *done, const char *event,
-                    const char *name, struct buffer *url, const char *old_name)
+static const char *project_of(const char *name)
 {
-    lifecycle_publish(call, done, event, name, url, old_name);
+    return name;
 }
 
 static void answer_rename(struct api_call *call, int64_t revision)
@@ -161,7 +159,7 @@ const struct collection api_projects = {
     .etag = etag,
     .new_name = new_name,
     .append_url = append_url,
-    .publish = publish,
+    .project_of = project_of,
     .answer_rename = answer_rename,
 };
 

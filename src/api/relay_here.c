@@ -139,8 +139,11 @@ static int begin(struct store_request *request, struct store_tx *tx, struct erro
     if (rv != ERROR_NONE) {
         return rv;
     }
-    return r->call->write != NULL ? read_and_write(r, request, tx, error)
-                                  : r->run(request, tx, error);
+    rv =
+        r->call->write != NULL ? read_and_write(r, request, tx, error) : r->run(request, tx, error);
+    return rv == ERROR_NONE && r->stores_event
+               ? lifecycle_store(r->call, &r->origin, request, tx, error)
+               : rv;
 }
 
 /* SNAPSHOT is NULL, or for a STORE_LIST a reference that on_stored() releases. */
@@ -169,6 +172,10 @@ static void submit(struct relay *r, enum store_kind kind, struct db_snapshot *sn
     if (r->kind == STORE_WRITE) {
         snprintf(request->id, sizeof request->id, "%s", r->terms.id);
         request->id_is_fresh = r->terms.id_is_fresh && !r->may_be_applied;
+    }
+    r->stores_event = r->call->describe != NULL && event_feed_reserve_stored(r->call->api);
+    if (r->stores_event) {
+        lifecycle_get_origin(r->call, &r->origin);
     }
     store_submit(r->call->api->store, request);
 }

@@ -5,6 +5,7 @@
 #ifndef LBSTATE_API_RELAY_INTERNAL_H
 #define LBSTATE_API_RELAY_INTERNAL_H
 
+#include "api/lifecycle.h"
 #include "api/relay.h"
 #include "api/requestor.h"
 #include "cluster/leadership.h"
@@ -36,11 +37,13 @@ struct relay {
     bool is_repeated;
     /* The supposed leader refused the request, or was unreachable, at least once. */
     bool has_failed;
-    bool watching;   /* WATCH is active: it reports another leader. */
-    bool deposed;    /* Another member leads; PEER is being canceled. */
-    bool has_begun;  /* This node called RUN. */
-    bool reads_copy; /* This node reads its own database, once that has REVISION. */
-    bool copy_lags;  /* This node's database lags: the leader reads. */
+    bool watching;     /* WATCH is active: it reports another leader. */
+    bool deposed;      /* Another member leads; PEER is being canceled. */
+    bool has_begun;    /* This node called RUN. */
+    bool reads_copy;   /* This node reads its own database, once that has REVISION. */
+    bool copy_lags;    /* This node's database lags: the leader reads. */
+    bool stores_event; /* The transaction also stores the event, which has ORIGIN. */
+    struct lifecycle_origin origin;
     struct read_revision_waiter revision;
     struct leadership_view view;
     struct leadership_waiter waiter;

@@ -4,6 +4,7 @@
 #include "api/export.h"
 #include "api/handlers.h"
 #include "api/route.h"
+#include "api/stored_events.h"
 
 // clang-format off
 /* The routes for a collection, and for a record in it. */
@@ -66,6 +67,8 @@ const struct route api_routes[] = {
         .post = handle_sql_post,
     },
     {.pattern = "/internal/cluster/events", .get = handle_internal_cluster_events_get},
+    {.pattern = "/internal/cluster/events/stored",
+     .get = handle_internal_cluster_stored_events_get},
     {.pattern = "/internal/cluster/heartbeat", .post = handle_internal_cluster_heartbeat},
     {.pattern = "/internal/cluster/join", .post = handle_internal_cluster_join},
     {.pattern = "/internal/cluster/leader", .post = handle_internal_cluster_leader},

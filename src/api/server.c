@@ -204,15 +204,25 @@ void handle_server_get(struct api_call *call)
     }
 }
 
+static void describe(const struct api_call *call, const struct store_request *done,
+                     struct lifecycle_change *change)
+{
+    (void)call;
+    (void)done;
+    change->action = "config-updated";
+    change->project = PROJECT_DEFAULT;
+    buffer_append_string(&change->source, "/1.0");
+}
+
 static void finish_change(struct api_call *call, struct store_request *done)
 {
-    struct buffer url = {0};
+    struct lifecycle_change change = {0};
 
     if (call->api->cluster != NULL) {
         cluster_refresh(call->api->cluster); /* The cluster's settings may have changed. */
     }
-    buffer_append_string(&url, "/1.0");
-    lifecycle_publish(call, done, "config-updated", PROJECT_DEFAULT, &url, NULL);
+    describe(call, done, &change);
+    lifecycle_publish(call, done, &change);
     response_empty(call, done->revision);
 }
 
@@ -234,6 +244,7 @@ static void change(struct api_call *call, bool patch)
     r->changes = config;
     r->if_match = http_header_get(call->http, "If-Match");
     r->patch = patch;
+    call->describe = describe;
     api_submit(call, &r->base, STORE_WRITE, "server_update", store_server_update, finish_change);
 }
 

@@ -30,12 +30,14 @@ CREATE INDEX store_tombstones_deleted_at ON store_tombstones (deleted_at);
 
 -- The requests of the last minutes. A request that is sent again is answered from here and not
 -- applied twice. There is no index on ids, because every change would write one more page; the
--- leader has an index in memory (src/store/request_ids.h).
+-- leader has an index in memory (src/store/request_ids.h). The event is for members that missed it
+-- (src/api/stored_events.h): '' if the change has none, NULL if it wasn't stored.
 CREATE TABLE store_requests (
     revision INTEGER PRIMARY KEY NOT NULL,
     id TEXT NOT NULL,
     result TEXT NOT NULL,
-    committed_at INTEGER NOT NULL
+    committed_at INTEGER NOT NULL,
+    event TEXT
 );
 
 CREATE TABLE config (

@@ -123,7 +123,8 @@ static int apply(struct store_batch *batch, struct store_request *request, struc
         rv = strlen(result) > STORE_RESULT_SIZE_MAX
                  ? error_set(error, ERROR_TOO_LARGE, "The result of %s has more than %d bytes",
                              request->name, STORE_RESULT_SIZE_MAX)
-                 : journal_add_request(&batch->tx, request->id, tx->revision, result, error);
+                 : journal_add_request(&batch->tx, request->id, tx->revision, result, tx->event,
+                                       error);
     }
     if (rv == ERROR_NONE) {
         rv = db_tx_flush(&batch->tx, error);

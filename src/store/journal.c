@@ -71,8 +71,16 @@ static const struct db_stmt get_oldest_request = {
 
 static const struct db_stmt add_request = {
     .name = "store_requests.create",
-    .sql = "INSERT INTO store_requests (id, revision, result, committed_at) VALUES (?, ?, ?, ?)",
-    .n_params = 4,
+    .sql = "INSERT INTO store_requests (id, revision, result, committed_at, event)"
+           " VALUES (?, ?, ?, ?, ?)",
+    .n_params = 5,
+};
+
+static const struct db_stmt get_event = {
+    .name = "store_requests.get_event",
+    .sql = "SELECT event FROM store_requests WHERE revision = ?",
+    .n_params = 1,
+    .n_columns = 1,
 };
 
 /* The oldest ids have the lowest revisions. Ids with a time in the future come from a wrong clock;
@@ -218,12 +226,27 @@ int journal_get_oldest_request(struct db_tx *tx, int64_t *ret_revision, struct e
 }
 
 int journal_add_request(struct db_tx *tx, const char *id, int64_t revision, const char *result,
-                        struct error *error)
+                        const char *event, struct error *error)
 {
     const struct db_value params[] = {db_text(id), db_integer(revision), db_text(result),
-                                      db_integer(clock_wall_s())};
+                                      db_integer(clock_wall_s()),
+                                      event == NULL ? db_null() : db_text(event)};
 
     return db_exec_deferred(tx, &add_request, params, error);
+}
+
+int journal_get_event(struct db_tx *tx, int64_t revision, struct arena *arena,
+                      const char **ret_event, struct error *error)
+{
+    const struct db_value param = db_integer(revision);
+    struct db_rows rows;
+    int rv = db_query(tx, &get_event, &param, arena, &rows, error);
+
+    if (rv == ERROR_NONE) {
+        *ret_event =
+            rows.n_rows == 1 && rows.values[0].type == DB_TEXT ? rows.values[0].bytes.data : NULL;
+    }
+    return rv;
 }
 
 int journal_prune(struct db_tx *tx, int64_t now_s, int64_t max, struct error *error)

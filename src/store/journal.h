@@ -1,6 +1,6 @@
 /* journal.h - the store's own tables: revision, tombstones, request ids.
  *
- * All functions run in the transaction of a batch. Writes are deferred: an error comes with the
+ * Functions that write run in the transaction of a batch. Writes are deferred: an error comes with the
  * next call that waits. */
 #ifndef LBSTATE_STORE_JOURNAL_H
 #define LBSTATE_STORE_JOURNAL_H
@@ -55,8 +55,13 @@ MUST_CHECK int journal_get_requests(struct db_tx *tx, int64_t after, size_t max,
 MUST_CHECK int journal_get_oldest_request(struct db_tx *tx, int64_t *ret_revision,
                                           struct error *error);
 
+/* EVENT may be NULL. */
 MUST_CHECK int journal_add_request(struct db_tx *tx, const char *id, int64_t revision,
-                                   const char *result, struct error *error);
+                                   const char *result, const char *event, struct error *error);
+
+/* Gets the event that was stored with REVISION, in ARENA. NULL: none was stored, or it was pruned. */
+MUST_CHECK int journal_get_event(struct db_tx *tx, int64_t revision, struct arena *arena,
+                                 const char **ret_event, struct error *error);
 
 /* Removes request ids older than STORE_REQUEST_KEPT_S, among the MAX oldest, and up to MAX
  * tombstones older than STORE_TOMBSTONE_KEPT_S. NOW_S is the current time. */

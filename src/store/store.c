@@ -307,6 +307,10 @@ static void report_finished(struct store *store)
 
         queue_remove(&request->outstanding);
         store->n_writes -= request->kind == STORE_WRITE;
+        if ((request->kind == STORE_READ || request->kind == STORE_WRITE) &&
+            request->revision > store->answered_revision) {
+            store->answered_revision = request->revision;
+        }
         request->done(request);
     }
 }
@@ -612,6 +616,11 @@ void store_close(struct store *store, unsigned drain_ms, store_closed closed, vo
     set_timer(store, store->drain_us);
     /* on_async() continues in the loop's next turn, so that CLOSED isn't called from here. */
     uv_async_send(&store->async);
+}
+
+int64_t store_answered_revision(const struct store *store)
+{
+    return store->answered_revision;
 }
 
 bool store_has_writes(const struct store *store)

@@ -59,8 +59,9 @@ struct store_request;
  * outstanding: call db_tx_flush() before db_conn_exec_sql() or db_conn_query_sql() on its
  * connection. */
 struct store_tx {
-    struct db_tx *db;              /* For the generated functions. */
-    struct arena *arena;           /* The request's own; its owner closes it. */
+    struct db_tx *db;    /* For the generated functions. */
+    struct arena *arena; /* The request's own; its owner closes it. */
+    const char *event;   /* RUN of a write may set it: a text that is stored with the change. */
     struct store_request *request; /* Private. */
     struct store_batch *batch;     /* Private: NULL in a read. */
     int64_t revision;              /* Private: 0 until store_tx_revision() was called. */
@@ -227,6 +228,9 @@ void store_close(struct store *store, unsigned drain_ms, store_closed closed, vo
  * recovered from an incomplete log, has another one. "" until this node has read it. */
 #define STORE_HISTORY_SIZE 33
 void store_history(struct store *store, char ret_history[STORE_HISTORY_SIZE]);
+
+/* The highest revision of a STORE_READ or STORE_WRITE whose DONE was called; 0: none. */
+int64_t store_answered_revision(const struct store *store);
 
 /* True: a write was submitted, and its DONE hasn't been called. */
 bool store_has_writes(const struct store *store);

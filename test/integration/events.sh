@@ -1,6 +1,6 @@
 #!/bin/bash
 # Events of a cluster of three real daemons on the loopback network: each change is told once on
-# each member, whoever leads, and whom it can't be told is told so.
+# each member, whoever leads, and also if the leader dies during writes.
 set -u
 top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=test/integration/cluster_common.bash
@@ -30,15 +30,9 @@ await_said() {
     die "the listener of node$2 hasn't $1 times \"$3\": $(cat "$work/heard$2")"
 }
 
-# heard K PROJECT: node K's listener hears once that it was created, or is told that it missed it.
+# heard K PROJECT: node K's listener hears that it was created.
 heard() {
-    local i
-    for ((i = 0; i < 1200; i++)); do
-        [[ $(said "$1" "/1.0/projects/$2\"") -eq 0 && $(said "$1" '^closed 1011 Events may be missing: ') -eq 0 ]] || break
-        sleep 0.05
-    done
-    [[ $i -lt 1200 && $(said "$1" "/1.0/projects/$2\"") -le 1 ]] ||
-        fail "the listener of node$1 doesn't hear of $2 once: $(cat "$work/heard$1")"
+    await_said 1 "$1" "/1.0/projects/$2\""
 }
 
 "$top/contrib/cluster" start -n 3 --loopback "$dir" >"$work/out" 2>&1 || die "$(cat "$work/out")"
@@ -64,9 +58,9 @@ for k in 1 2 3; do
     done
 done
 
+first=$(leader 1)
 if command -v incus >/dev/null; then
-    follower=$(($(leader 1) % 3 + 1))
-    INCUS_CONF=$work/incus INCUS_SOCKET=$dir/node$follower/unix.socket \
+    INCUS_CONF=$work/incus INCUS_SOCKET=$dir/node$first/unix.socket \
         incus monitor --all-projects --format=json >"$work/monitor" 2>&1 &
     listeners+=($!)
     # Until it listens: what it then hears of it hears of once.
@@ -75,41 +69,47 @@ if command -v incus >/dev/null; then
         grep -q 'project-updated' "$work/monitor" && break
     done
     grep -q '"location":"node1"' "$work/monitor" ||
-        fail "incus monitor on a follower hears nothing: $(cat "$work/monitor")"
+        fail "incus monitor hears nothing: $(cat "$work/monitor")"
 fi
 
 # -- Another member leads -----------------------------------------------------------------
 
-first=$(leader 1)
 lb "$first" cluster transfer >/dev/null || fail "node$first can't give leadership away"
 lb "$first" project create after-transfer >/dev/null || fail "no write after the leader changed"
 for k in 1 2 3; do
     heard $k after-transfer
 done
 
+# -- The leader dies during writes --------------------------------------------------------
+
 second=$(leader "$first")
+writers=()
+for k in 1 2 3; do
+    for ((i = 0; i < 5000; i++)); do
+        [[ ! -e $work/killed ]] || break
+        # Errors are expected on the node that dies. The records show what was applied.
+        lb $k project create "during-$k-$i" >/dev/null 2>&1
+    done &
+    writers+=($!)
+done
+listeners+=("${writers[@]}")
+await_said 30 "$first" during-
 "$top/contrib/kill" --quiet kill9 "$second" "$dir" || die "node$second isn't killed"
+touch "$work/killed"
+wait "${writers[@]}"
+lb "$first" project create after-kill >/dev/null || fail "no write after the leader died"
+lb "$first" query /1.0/projects | grep -o 'projects/[a-z0-9-]*' | grep -v /default | sort >"$work/created"
 for k in 1 2 3; do
-    [[ $k -eq $second ]] || await_said 1 $k '^closed 1011 Events may be missing: '
+    [[ $k -ne $second ]] || continue
+    await_said 1 $k 'after-kill\|^closed'
+    [[ $(said $k '^closed') -eq 0 ]] || die "node$k: $(grep '^closed' "$work/heard$k")"
+    await_said "$(wc -l <"$work/created")" $k project-created
+    grep project-created "$work/heard$k" | grep -o 'projects/[a-z0-9-]*' | sort | diff "$work/created" - ||
+        fail "node$k doesn't tell each change once"
 done
-for k in 1 2 3; do
-    if [[ $k -ne $second ]]; then
-        # It listens again: what comes from then on is heard.
-        for ((i = 0; i < 1200; i++)); do
-            [[ $(grep -v '^{' "$work/heard$k" | tail -n 1) != listening ]] || break
-            sleep 0.05
-        done
-        lb $k project create "after-kill-$k" >/dev/null || fail "no write after the leader died"
-        await_said 1 $k "/1.0/projects/after-kill-$k\""
-    fi
-done
-
-# -- Nothing twice ------------------------------------------------------------------------
-
-for k in 1 2 3; do
-    twice=$(grep '"action":"project-created"' "$work/heard$k" | sort | uniq -d)
-    [[ -z $twice ]] || fail "node$k tells twice: $twice"
-done
+if [[ -e $work/monitor ]]; then
+    await after-kill cat "$work/monitor"
+fi
 
 [[ $n_failed -eq 0 ]] || exit 1
 echo "each change is told on each member"

@@ -67,7 +67,7 @@ static void assert_found(struct db_conn *conn, struct request_ids *ids, int64_t 
 
     assert_int_equal(db_tx_begin(&tx, conn, DB_WRITE, &context, &error), ERROR_NONE);
     request_ids_begin(ids, committed);
-    assert_int_equal(journal_add_request(&tx, id, revision, "", &error), ERROR_NONE);
+    assert_int_equal(journal_add_request(&tx, id, revision, "", NULL, &error), ERROR_NONE);
     assert_int_equal(
         request_ids_find(ids, &tx, &arena, id, &found, &found_revision, &result, &error),
         ERROR_NONE);
