@@ -88,9 +88,13 @@ void event_feed_init(struct event_feed *feed, uv_loop_t *loop, struct events *hu
     events_add(hub, &feed->subscriber);
 }
 
-static void expect_readers(struct event_feed *feed)
+void event_feed_expect_readers(struct event_feed *feed, unsigned ms)
 {
-    feed->read_until_us = clock_monotonic_us() + EVENT_FEED_READER_MS * UINT64_C(1000);
+    uint64_t until_us = clock_monotonic_us() + ms * UINT64_C(1000);
+
+    if (until_us > feed->read_until_us) {
+        feed->read_until_us = until_us;
+    }
 }
 
 void event_feed_update(struct event_feed *feed, struct api *api)
@@ -107,7 +111,7 @@ void event_feed_update(struct event_feed *feed, struct api *api)
     if (view.epoch != feed->epoch) {
         feed->epoch = view.epoch;
         feed->lead_first = feed->next;
-        expect_readers(feed);
+        event_feed_expect_readers(feed, EVENT_FEED_FIRST_READER_MS);
     }
 }
 
@@ -318,7 +322,7 @@ void handle_internal_cluster_events_get(struct api_call *call)
     }
     feed->id &= INT64_MAX;
     event_feed_update(feed, call->api);
-    expect_readers(feed);
+    event_feed_expect_readers(feed, EVENT_FEED_READER_MS);
     next = find_next(call, feed);
     /* A member's first request (FROM) only asks where to continue, and never waits. */
     if (next == feed->next && from == NULL && has_more_to_come(call->api) && !call->api->stopping) {

@@ -24,8 +24,10 @@
 #define EVENT_FEED_ANSWER_MAX (256 * 1024) /* The event that exceeds this size ends an answer. */
 #define EVENT_FEED_WAIT_MS    10000        /* How long a request waits for an event. */
 
-/* A member with subscribers asks again within this time, and asks a new leader within it. */
+/* A member with subscribers asks again within this time. */
 #define EVENT_FEED_READER_MS (EVENT_FEED_WAIT_MS + 5000)
+/* It asks a new leader within this time. */
+#define EVENT_FEED_FIRST_READER_MS 3000
 
 /* Writes within STORE_REQUEST_KEPT_S that store their event, of about 300 bytes each. */
 #define EVENT_FEED_STORED_MAX 100000
@@ -61,6 +63,9 @@ void event_feed_init(struct event_feed *feed, uv_loop_t *loop, struct events *hu
 /* Updates whether this member is in a cluster, and since when it leads. Must be called before an
  * event is published. */
 void event_feed_update(struct event_feed *feed, struct api *api);
+
+/* Notes that another member may have subscribers for the next MS. */
+void event_feed_expect_readers(struct event_feed *feed, unsigned ms);
 
 /* True: the next write must store its event, because another member may have subscribers. Counts that write. */
 bool event_feed_reserve_stored(struct api *api);

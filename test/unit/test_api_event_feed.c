@@ -1,4 +1,5 @@
 /* The answers of a member that another one asks for events. */
+#include "base/clock.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/event_fixture.h"
 
@@ -181,11 +182,14 @@ static void events_are_stored_only_for_readers(void **state)
     struct event_fixture *f = *state;
     struct event_feed *feed = &f->cluster->members[1].api.event_sockets.feed;
 
-    create_project(f, 1, "p1"); /* A new leader expects readers. */
+    create_project(f, 1, "p1"); /* A new leader expects readers, for a moment. */
+    assert_true(feed->read_until_us <=
+                clock_monotonic_us() + EVENT_FEED_FIRST_READER_MS * UINT64_C(1000));
     ask_stored(f, "?after=0", 200, "/1.0/projects/p1");
     feed->read_until_us = 0;
     create_project(f, 1, "p2");
     ask_stored(f, "?after=1", 200, "{\"revision\":2,\"more\":false,\"events\":[{\"revision\":2}]}");
+    feed->read_until_us = 0;
     ask(f, 1, "?from=now");
     create_project(f, 1, "p3");
     ask_stored(f, "?after=2", 200, "/1.0/projects/p3");
