@@ -88,13 +88,10 @@ void event_feed_init(struct event_feed *feed, uv_loop_t *loop, struct events *hu
     events_add(hub, &feed->subscriber);
 }
 
-void event_feed_expect_readers(struct event_feed *feed, unsigned ms)
+void event_feed_expect_readers(struct event_feed *feed)
 {
-    uint64_t until_us = clock_monotonic_us() + ms * UINT64_C(1000);
-
-    if (until_us > feed->read_until_us) {
-        feed->read_until_us = until_us;
-    }
+    feed->read_until_us = clock_monotonic_us() + EVENT_FEED_READER_MS * UINT64_C(1000);
+    feed->n_unasked = 0;
 }
 
 void event_feed_update(struct event_feed *feed, struct api *api)
@@ -111,7 +108,8 @@ void event_feed_update(struct event_feed *feed, struct api *api)
     if (view.epoch != feed->epoch) {
         feed->epoch = view.epoch;
         feed->lead_first = feed->next;
-        event_feed_expect_readers(feed, EVENT_FEED_FIRST_READER_MS);
+        feed->read_until_us = clock_monotonic_us() + EVENT_FEED_FIRST_READER_MS * UINT64_C(1000);
+        feed->n_unasked = EVENT_FEED_FIRST_READER_WRITES;
     }
 }
 
@@ -127,6 +125,9 @@ bool event_feed_reserve_stored(struct api *api)
     }
     if (now_us >= feed->read_until_us || feed->n_stored == EVENT_FEED_STORED_MAX) {
         return false;
+    }
+    if (feed->n_unasked > 0 && --feed->n_unasked == 0) {
+        feed->read_until_us = 0;
     }
     feed->n_stored++;
     return true;
@@ -322,7 +323,7 @@ void handle_internal_cluster_events_get(struct api_call *call)
     }
     feed->id &= INT64_MAX;
     event_feed_update(feed, call->api);
-    event_feed_expect_readers(feed, EVENT_FEED_READER_MS);
+    event_feed_expect_readers(feed);
     next = find_next(call, feed);
     /* A member's first request (FROM) only asks where to continue, and never waits. */
     if (next == feed->next && from == NULL && has_more_to_come(call->api) && !call->api->stopping) {

@@ -26,8 +26,9 @@
 
 /* A member with subscribers asks again within this time. */
 #define EVENT_FEED_READER_MS (EVENT_FEED_WAIT_MS + 5000)
-/* It asks a new leader within this time. */
-#define EVENT_FEED_FIRST_READER_MS 3000
+/* It asks a new leader within this time, and within this number of writes. */
+#define EVENT_FEED_FIRST_READER_MS     3000
+#define EVENT_FEED_FIRST_READER_WRITES 8192
 
 /* Writes within STORE_REQUEST_KEPT_S that store their event, of about 300 bytes each. */
 #define EVENT_FEED_STORED_MAX 100000
@@ -49,6 +50,7 @@ struct event_feed {
     size_t size;             /* Bytes of EVENTS. */
     struct queue pending;    /* Requests that wait for an event. */
     uint64_t read_until_us;  /* Until then other members may have subscribers. */
+    unsigned n_unasked;      /* Writes after which that time ends; 0: a member has asked. */
     unsigned n_stored;       /* Since the count began. */
     uint64_t count_until_us; /* When it begins anew. */
     bool has_timer;
@@ -64,8 +66,8 @@ void event_feed_init(struct event_feed *feed, uv_loop_t *loop, struct events *hu
  * event is published. */
 void event_feed_update(struct event_feed *feed, struct api *api);
 
-/* Notes that another member may have subscribers for the next MS. */
-void event_feed_expect_readers(struct event_feed *feed, unsigned ms);
+/* Notes that another member may have subscribers now. */
+void event_feed_expect_readers(struct event_feed *feed);
 
 /* True: the next write must store its event, because another member may have subscribers. Counts that write. */
 bool event_feed_reserve_stored(struct api *api);

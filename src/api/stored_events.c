@@ -99,7 +99,7 @@ void handle_internal_cluster_stored_events_get(struct api_call *call)
         api_fail(call, ERROR_INVALID, "The parameter \"after\" must be a revision");
         return;
     }
-    event_feed_expect_readers(&call->api->event_sockets.feed, EVENT_FEED_READER_MS);
+    event_feed_expect_readers(&call->api->event_sockets.feed);
     call->write = write_answer;
     api_submit(call, &e->request, STORE_READ, "stored_events", find_newest, response_send_written);
 }

@@ -195,18 +195,26 @@ static void events_are_stored_only_for_readers(void **state)
     ask_stored(f, "?after=2", 200, "/1.0/projects/p3");
 }
 
+static unsigned reserve_all(struct api *api)
+{
+    unsigned n = 0;
+
+    api->event_sockets.feed.read_until_us = UINT64_MAX;
+    while (n <= EVENT_FEED_STORED_MAX && event_feed_reserve_stored(api)) {
+        n++;
+    }
+    return n;
+}
+
 static void stored_events_have_a_limit(void **state)
 {
     struct event_fixture *f = *state;
     struct api *api = &f->cluster->members[1].api;
-    unsigned n = 0;
 
     create_project(f, 1, "p1");
-    api->event_sockets.feed.read_until_us = UINT64_MAX;
-    for (unsigned i = 0; i < EVENT_FEED_STORED_MAX; i++) {
-        n += event_feed_reserve_stored(api);
-    }
-    assert_int_equal(n, EVENT_FEED_STORED_MAX - 1);
+    assert_int_equal(reserve_all(api), EVENT_FEED_FIRST_READER_WRITES - 1);
+    ask(f, 1, "?from=now");
+    assert_int_equal(reserve_all(api), EVENT_FEED_STORED_MAX - EVENT_FEED_FIRST_READER_WRITES);
     create_project(f, 1, "p2");
     api->event_sockets.feed.count_until_us = 0;
     create_project(f, 1, "p3");
