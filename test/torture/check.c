@@ -1,6 +1,7 @@
 #include "test/torture/check.h"
 
 #include "test/torture/check_record.h"
+#include "test/torture/nodes.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -11,9 +12,9 @@
 #define STATES_SIZE      512
 
 static const char *const rule_names[CHECK_RULES] = {
-    [CHECK_RECORD] = "record", [CHECK_ORIGIN] = "origin",     [CHECK_REVISION] = "revision",
-    [CHECK_ORDER] = "order",   [CHECK_SNAPSHOT] = "snapshot", [CHECK_CONVERGED] = "converged",
-    [CHECK_ANSWER] = "answer", [CHECK_COMPLETE] = "complete",
+    [CHECK_RECORD] = "record",       [CHECK_ORIGIN] = "origin",       [CHECK_REVISION] = "revision",
+    [CHECK_ORDER] = "order",         [CHECK_MONOTONIC] = "monotonic", [CHECK_SNAPSHOT] = "snapshot",
+    [CHECK_CONVERGED] = "converged", [CHECK_ANSWER] = "answer",       [CHECK_COMPLETE] = "complete",
 };
 
 /* Pointers into a history, in an order of their own. */
@@ -208,6 +209,17 @@ static bool has_revision(const struct operation *o)
     return (is_applied_write(o) || is_read(o)) && o->revision > 0;
 }
 
+static void went_back(struct checker *c, enum check_rule rule, const struct operation *o,
+                      const struct operation *before)
+{
+    char text[DESCRIPTION_SIZE];
+    char other[DESCRIPTION_SIZE];
+
+    history_describe(o, text, sizeof text);
+    history_describe(before, other, sizeof other);
+    violation(c, rule, "%s: but before it was invoked, this had its answer: %s", text, other);
+}
+
 /* Goes through invocations and keeps, of all that had returned before, the one with the
  * highest revision. */
 static void check_order(struct checker *c)
@@ -219,8 +231,6 @@ static void check_order(struct checker *c)
 
     for (size_t i = 0; i < invoked.n_operations; i++) {
         const struct operation *o = invoked.operations[i];
-        char text[DESCRIPTION_SIZE];
-        char other[DESCRIPTION_SIZE];
 
         while (n_returned < returned.n_operations &&
                returned.operations[n_returned]->returned_us < o->invoked_us) {
@@ -234,10 +244,42 @@ static void check_order(struct checker *c)
             (o->revision == highest->revision && !history_is_write(o->kind))) {
             continue;
         }
-        history_describe(o, text, sizeof text);
-        history_describe(highest, other, sizeof other);
-        violation(c, CHECK_ORDER, "%s: but before it was invoked, this had its answer: %s", text,
-                  other);
+        went_back(c, CHECK_ORDER, o, highest);
+    }
+    free(invoked.operations);
+    free(returned.operations);
+}
+
+static bool is_local_read(const struct operation *o)
+{
+    return o->kind == HISTORY_LOCAL && has_revision(o);
+}
+
+/* As check_order(), for the local reads of each node. */
+static void check_monotonic(struct checker *c)
+{
+    struct view invoked = view_make(c->history, is_local_read, compare_invoked);
+    struct view returned = view_make(c->history, is_local_read, compare_returned);
+    const struct operation *highest[NODES_MAX] = {NULL};
+    size_t n_returned = 0;
+
+    for (size_t i = 0; i < invoked.n_operations; i++) {
+        const struct operation *o = invoked.operations[i];
+        const struct operation *before;
+
+        while (n_returned < returned.n_operations &&
+               returned.operations[n_returned]->returned_us < o->invoked_us) {
+            const struct operation *r = returned.operations[n_returned++];
+
+            before = highest[r->node % NODES_MAX];
+            if (before == NULL || r->revision > before->revision) {
+                highest[r->node % NODES_MAX] = r;
+            }
+        }
+        before = highest[o->node % NODES_MAX];
+        if (before != NULL && o->revision < before->revision) {
+            went_back(c, CHECK_MONOTONIC, o, before);
+        }
     }
     free(invoked.operations);
     free(returned.operations);
@@ -432,6 +474,7 @@ bool check_history(const struct history *history, struct check_report *ret_repor
     check_origin(&c);
     check_revisions(&c);
     check_order(&c);
+    check_monotonic(&c);
     check_snapshots(&c);
     check_converged(&c);
     check_answers(&c);

@@ -11,6 +11,7 @@ enum check_rule {
     CHECK_ORIGIN,    /* What is read was written, by a request that wasn't refused. */
     CHECK_REVISION,  /* Every change has a revision, and no other change has it. */
     CHECK_ORDER,     /* Revisions follow real time, over all records. */
+    CHECK_MONOTONIC, /* Local reads of a node never go back. */
     CHECK_SNAPSHOT,  /* A read shows what its revision holds; also one of an earlier state. */
     CHECK_CONVERGED, /* All nodes end with the same records. */
     CHECK_ANSWER,    /* No client is told of an error. */

@@ -254,19 +254,13 @@ static void note_list(struct client *client, struct operation *o, const uint64_t
     }
 }
 
-/* A node that was started again has an early state until the leader tells it how much of its log
- * counts: one of an earlier run, or one without the network, say, which was there from the start. */
-static bool is_older_than_run(const struct client_plan *plan, const struct operation *o)
-{
-    return o->outcome == HISTORY_OK ? o->revision < plan->first_revision : o->status == 404;
-}
-
 static void work(struct client *client, enum history_kind kind, unsigned node, unsigned key,
                  int timeout_ms)
 {
     const struct client_plan *plan = client->plan;
     struct operation o = {.kind = kind, .client = client->number, .node = node, .key = key};
     uint64_t values[CLIENT_KEYS_MAX] = {0};
+    unsigned replaced = atomic_load(&plan->nodes->replaced);
     struct call call;
 
     make_call(client, &o, &call);
@@ -274,7 +268,9 @@ static void work(struct client *client, enum history_kind kind, unsigned node, u
     call.deadline_us = o.invoked_us + (int64_t)timeout_ms * 1000;
     carry_out(client, &o, &call, values);
     o.returned_us = nodes_now_us();
-    if (kind == HISTORY_LOCAL && is_older_than_run(plan, &o)) {
+    /* A new member begins with an empty database, whatever its predecessor has shown. */
+    if (kind == HISTORY_LOCAL &&
+        (o.node == replaced || o.node == atomic_load(&plan->nodes->replaced))) {
         return;
     }
     if (history_is_write(kind) && o.outcome == HISTORY_OK) {
@@ -420,9 +416,9 @@ int client_prepare(struct client_plan *plan)
             return -1;
         }
     }
-    plan->first_revision = read_revision(plan, 1, RECORD_LIST);
-    if (plan->first_revision < 0) {
-        fprintf(stderr, "client: node1 doesn't tell the revision of %s\n", RECORD_LIST);
+    /* The history can't explain a local read of an earlier state. */
+    if (!client_wait_caught_up(plan, CLIENT_CATCH_UP_MS)) {
+        fprintf(stderr, "client: some node lacks the latest revision of %s\n", RECORD_LIST);
         return -1;
     }
     return 0;

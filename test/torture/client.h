@@ -14,8 +14,9 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#define CLIENT_KEYS_MAX  64
-#define CLIENT_ETAG_SIZE 160
+#define CLIENT_CATCH_UP_MS 300000
+#define CLIENT_KEYS_MAX    64
+#define CLIENT_ETAG_SIZE   160
 
 /* The same for all clients of a run; not changed while they run. */
 struct client_plan {
@@ -25,7 +26,6 @@ struct client_plan {
     unsigned keyed_percent; /* Of writes: those with an Idempotency-Key. */
     int timeout_ms;         /* Of most requests; a few have much less. */
     uint64_t run;           /* Sets the values and keys of this run apart from others'. */
-    int64_t first_revision; /* Of a read of an own copy before it nobody knows what is right. */
     atomic_bool finished;
     atomic_uint_fast64_t n_acknowledged; /* Writes, of all clients. */
     atomic_size_t n_operations;          /* In the histories of all clients. */

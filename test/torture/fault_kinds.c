@@ -141,6 +141,7 @@ static int run_replace(struct faults *faults, const struct fault *fault,
 
     atomic_store(&faults->nodes->excused[k], true);
     nodes_note(faults->nodes, fault->name, k, order->leader);
+    atomic_store(&faults->nodes->replaced, k);
     return nodes_replace(faults->nodes, k);
 }
 

@@ -13,7 +13,6 @@
 #define LONG_MS_MAX  15000
 #define STEP_MS      20
 #define SURVEY_US    (300 * INT64_C(1000000))
-#define CATCH_UP_MS  300000
 #define RARE_ONE_IN  4
 
 int faults_init(struct faults *faults, struct client_plan *plan, const char *list)
@@ -155,13 +154,15 @@ static struct faults_span *add_span(struct faults *faults)
 static int catch_up(struct faults *faults, const struct fault *fault,
                     const struct fault_order *order)
 {
-    if (client_wait_caught_up(faults->plan, CATCH_UP_MS)) {
+    if (client_wait_caught_up(faults->plan, CLIENT_CATCH_UP_MS)) {
+        atomic_store(&faults->nodes->replaced, 0);
         return 0;
     }
     fault_wrong(faults, "%s of nodes %s: %d s later some node still lacks changes; restarting them",
-                fault->name, order->targets, CATCH_UP_MS / 1000);
+                fault->name, order->targets, CLIENT_CATCH_UP_MS / 1000);
     if (nodes_kill(faults->nodes, "restart", order->targets) != 0 ||
-        nodes_heal(faults->nodes) != 0 || !client_wait_caught_up(faults->plan, CATCH_UP_MS)) {
+        nodes_heal(faults->nodes) != 0 ||
+        !client_wait_caught_up(faults->plan, CLIENT_CATCH_UP_MS)) {
         fault_wrong(faults, "a restart doesn't help");
         return -1;
     }

@@ -27,6 +27,8 @@ struct nodes {
     char sockets[NODES_MAX + 1][NODES_PATH_SIZE]; /* By number, from 1. */
     /* The node is being stopped or started, so it may turn requests away. */
     atomic_bool excused[NODES_MAX + 1];
+    /* The node that is being replaced, until the new one has caught up; 0: none. */
+    atomic_uint replaced;
     /* Until then some disk may be full: the engine notices only after a while that it isn't. */
     atomic_int_fast64_t full_until_us;
     unsigned n_kills[NODES_MAX + 1]; /* How often each was sent SIGKILL. */

@@ -11,6 +11,7 @@
 #define RECORD    BIT(CHECK_RECORD)
 #define ORIGIN    BIT(CHECK_ORIGIN)
 #define REVISION  BIT(CHECK_REVISION)
+#define MONOTONIC BIT(CHECK_MONOTONIC)
 #define ORDER     BIT(CHECK_ORDER)
 #define SNAPSHOT  BIT(CHECK_SNAPSHOT)
 #define CONVERGED BIT(CHECK_CONVERGED)
@@ -165,6 +166,10 @@ static const struct example examples[] = {
     {"create 1 0-1 r1 | update 2 2-3 ? | local 2 4-5 r2 | get 1 6-7", RECORD},
     {"create 1 5-6 r1 | local 1 0-1", ORIGIN},
     {"local 9 0-1", ORIGIN},
+    {"create 1 0-1 r1 | update 2 2-3 r2 | local 2 4-5 r2 | local 1 6-7 r1", MONOTONIC},
+    {"create 1 0-1 r1 | update 2 2-3 r2 | local 2 4-5 r2 | local 1 6-7 r1 n2", 0},
+    {"create 1 0-1 r1 | update 2 2-3 r2 | local 2 4-6 r2 | local 1 6-7 r1", 0},
+    {"create 1 0-1 r1 | local 1 4-5 r1 | local 1 6-7 r1", 0},
 
     /* The end. */
     {"create 1 0-1 r1 | final 1 2-3 n1 | final 1 2-3 n2 | final absent 2-3 n3", CONVERGED | RECORD},
