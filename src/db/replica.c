@@ -20,8 +20,10 @@ struct watcher {
 };
 
 struct db_replica {
-    pthread_mutex_t mutex;        /* Guards SNAPSHOT. */
-    struct db_snapshot *snapshot; /* Only the engine's thread replaces it. */
+    pthread_mutex_t mutex;     /* Guards SHOWN. */
+    struct db_snapshot *shown; /* SNAPSHOT, or NULL if it is hidden. */
+    bool is_hidden;
+    struct db_snapshot *snapshot; /* Only the engine's thread uses it and IS_HIDDEN. */
     pthread_mutex_t watch_mutex;  /* Guards the watchers, and is held while they are called. */
     struct watcher watchers[DB_REPLICA_WATCHERS_MAX];
 };
@@ -55,6 +57,7 @@ static void replace(struct db_replica *replica, struct db_snapshot *snapshot)
     pthread_mutex_lock(&replica->mutex);
     before = replica->snapshot;
     replica->snapshot = snapshot;
+    replica->shown = replica->is_hidden ? NULL : snapshot;
     pthread_mutex_unlock(&replica->mutex);
     db_snapshot_unref(before);
     pthread_mutex_lock(&replica->watch_mutex);
@@ -133,8 +136,15 @@ void db_replica_load(struct db_replica *replica, const void *data, size_t size)
     replace(replica, snapshot);
 }
 
+void db_replica_hide(struct db_replica *replica, bool is_hidden)
+{
+    replica->is_hidden = is_hidden;
+    replace(replica, replica->snapshot == NULL ? NULL : db_snapshot_ref(replica->snapshot));
+}
+
 void db_replica_clear(struct db_replica *replica)
 {
+    replica->is_hidden = false;
     replace(replica, NULL);
 }
 
@@ -143,7 +153,7 @@ struct db_snapshot *db_replica_take(struct db_replica *replica)
     struct db_snapshot *snapshot;
 
     pthread_mutex_lock(&replica->mutex);
-    snapshot = replica->snapshot == NULL ? NULL : db_snapshot_ref(replica->snapshot);
+    snapshot = replica->shown == NULL ? NULL : db_snapshot_ref(replica->shown);
     pthread_mutex_unlock(&replica->mutex);
     return snapshot;
 }
@@ -153,7 +163,7 @@ uint64_t db_replica_number(struct db_replica *replica)
     uint64_t number;
 
     pthread_mutex_lock(&replica->mutex);
-    number = replica->snapshot == NULL ? 0 : db_snapshot_number(replica->snapshot);
+    number = replica->shown == NULL ? 0 : db_snapshot_number(replica->shown);
     pthread_mutex_unlock(&replica->mutex);
     return number;
 }
@@ -163,7 +173,7 @@ bool db_replica_is(struct db_replica *replica, const struct db_snapshot *snapsho
     bool is_newest;
 
     pthread_mutex_lock(&replica->mutex);
-    is_newest = replica->snapshot == snapshot;
+    is_newest = replica->shown == snapshot;
     pthread_mutex_unlock(&replica->mutex);
     return is_newest;
 }

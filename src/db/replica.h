@@ -28,6 +28,9 @@ bool db_replica_change(struct db_replica *replica, const unsigned long *numbers,
  * the replica is empty. */
 void db_replica_load(struct db_replica *replica, const void *data, size_t size);
 
+/* A hidden replica takes changes, but looks empty to the functions below. */
+void db_replica_hide(struct db_replica *replica, bool is_hidden);
+
 void db_replica_clear(struct db_replica *replica);
 
 /* -- To be called on any thread -- */

@@ -55,10 +55,11 @@ int __wrap_VfsApply(sqlite3_vfs *vfs, const char *filename, unsigned n, unsigned
             limit_log(control, vfs, filename);
             engine_keep_committed(control, raft_last_applied(control->raft) + 1);
         }
+        engine_pages_changed(control, vfs, filename, n, pages, frames);
         if (control != NULL) {
             engine_clock_hurry(control);
+            engine_end_hiding(control, raft_last_applied(control->raft) + 1, 0);
         }
-        engine_pages_changed(control, vfs, filename, n, pages, frames);
     }
     return rv;
 }

@@ -3,7 +3,11 @@
  * Raft learns only from a leader which entries are committed. So a node that starts without a
  * leader would show the state of its last snapshot. A committed entry stays committed, so the node
  * may apply entries up to this index at its start. The file isn't flushed: after a power failure
- * the index may be too low, and the node shows an older state until there is a leader. */
+ * the index may be too low, and the node shows an older state until there is a leader.
+ *
+ * The engine may apply an entry before its own disk has it, if the others have. After a kill the log
+ * then ends before the index, and the node has an older state than it has shown. That state is hidden
+ * until the node has caught up, or for HIDDEN_MS_MAX. */
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
@@ -35,9 +39,31 @@ void engine_keep_committed(struct engine_control *control, uint64_t index)
     struct record record = {.magic = MAGIC, .index = index, .term = logTermOf(control->log, index)};
     ssize_t n;
 
+    if (index < control->shown_index) {
+        return;
+    }
     record.check = compute_check(&record);
     n = pwrite(control->committed_fd, &record, sizeof record, 0);
     (void)n; /* If the disk is full, the file keeps the older record, which is still valid. */
+}
+
+static void set_hidden(const struct engine_control *control, bool is_hidden)
+{
+    if (control->follower.hide != NULL) {
+        control->follower.hide(control->follower.data, is_hidden);
+    }
+}
+
+void engine_end_hiding(struct engine_control *control, uint64_t applied, unsigned passed_ms)
+{
+    if (control->shown_index == 0) {
+        return;
+    }
+    control->hidden_ms += passed_ms;
+    if (applied >= control->shown_index || control->hidden_ms >= HIDDEN_MS_MAX) {
+        control->shown_index = 0;
+        set_hidden(control, false);
+    }
 }
 
 bool engine_restore_committed(struct engine_control *control)
@@ -47,8 +73,13 @@ bool engine_restore_committed(struct engine_control *control)
 
     if (pread(control->committed_fd, &record, sizeof record, 0) != (ssize_t)sizeof record ||
         record.magic != MAGIC || record.check != compute_check(&record) ||
-        record.index <= raft->commit_index || record.index > raft->last_stored ||
-        logTermOf(control->log, record.index) != record.term) {
+        record.index <= raft->commit_index) {
+        return false;
+    }
+    if (record.index > raft->last_stored || logTermOf(control->log, record.index) != record.term) {
+        control->shown_index = record.index;
+        control->hidden_ms = 0;
+        set_hidden(control, true);
         return false;
     }
     raft->commit_index = record.index;

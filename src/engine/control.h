@@ -32,6 +32,9 @@ struct engine_follower {
     /* DATABASE is the whole database: the content of its file, followed by its write-ahead log.
      * SIZE counts the bytes of both. */
     void (*loaded)(void *data, const void *database, size_t size);
+
+    /* While IS_HIDDEN, the database is older than before the node's start, and shouldn't be read. May be NULL. */
+    void (*hide)(void *data, bool is_hidden);
 };
 
 /* Creates the state of a node before its engine starts. Copies FOLLOWER. FOLDER_FD is the folder

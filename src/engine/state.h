@@ -35,6 +35,11 @@ struct engine_control {
     struct engine_leader *leader; /* See engine_control_watch_leader(); NULL: nobody watches. */
     uint64_t leader_id;           /* The leader reported last; 0: none. */
 
+    /* Used by committed.c only. */
+    uint64_t
+        shown_index; /* Applied before the start, but missing in the log; 0: nothing is hidden. */
+    unsigned hidden_ms;
+
     /* Used by clock.c only. */
     struct uv_timer_s *clock; /* The timer of Raft's clock; NULL until the engine starts. */
     void (*tick)(struct uv_timer_s *clock);
@@ -74,6 +79,13 @@ void engine_keep_committed(struct engine_control *control, uint64_t index);
 /* Sets Raft's commit index from the file. To be called when Raft has loaded its log. False: nothing
  * changed, because the file is invalid, doesn't match the log or has no higher index. */
 bool engine_restore_committed(struct engine_control *control);
+
+/* A node that can't catch up shows its older state after this time, so that reads need no majority. */
+#define HIDDEN_MS_MAX 10000
+
+/* Shows the database again if that is due. To be called after each entry and at each tick. APPLIED is the last
+ * entry that the follower has, PASSED_MS the time since the last tick, or 0. */
+void engine_end_hiding(struct engine_control *control, uint64_t applied, unsigned passed_ms);
 
 /* -- deletion.c -- */
 

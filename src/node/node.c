@@ -221,10 +221,15 @@ static void on_loaded(void *data, const void *database, size_t size)
     db_replica_load(data, database, size);
 }
 
+static void on_hide(void *data, bool is_hidden)
+{
+    db_replica_hide(data, is_hidden);
+}
+
 static int make_control(struct node *node, struct error *error)
 {
     const struct engine_follower follower = {
-        .data = node->replica, .changed = on_changed, .loaded = on_loaded};
+        .data = node->replica, .changed = on_changed, .loaded = on_loaded, .hide = on_hide};
     int folder_fd = openat(node->dir.fd, ENGINE_FOLDER, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int rv = ERROR_NONE;
 

@@ -99,9 +99,51 @@ static void only_what_is_there_is_committed(void **state)
     temp_dir_remove(path);
 }
 
+static void on_hide(void *data, bool is_hidden)
+{
+    *(bool *)data = is_hidden;
+}
+
+static void older_state_is_hidden_for_a_time(void **state)
+{
+    char *path = temp_dir_new();
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    static bool is_hidden;
+
+    (void)state;
+    memset(&control, 0, sizeof control);
+    control.raft = &raft;
+    control.follower = (struct engine_follower){.data = &is_hidden, .hide = on_hide};
+    control.committed_fd = engine_open_committed(fd);
+    make_log(2);
+    engine_keep_committed(&control, 3);
+    assert_int_equal(restored(3), 3);
+    assert_false(is_hidden);
+
+    assert_int_equal(restored(1), 0);
+    engine_keep_committed(&control, 2);
+    engine_end_hiding(&control, 2, HIDDEN_MS_MAX - 1);
+    assert_true(is_hidden);
+    engine_end_hiding(&control, 2, 1);
+    assert_false(is_hidden);
+
+    assert_int_equal(restored(2), 0); /* The file still names entry 3. */
+    assert_true(is_hidden);
+    engine_end_hiding(&control, 3, 0);
+    assert_false(is_hidden);
+
+    logClose(control.log);
+    close(control.committed_fd);
+    close(fd);
+    temp_dir_remove(path);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_what_is_there_is_committed)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_what_is_there_is_committed),
+        cmocka_unit_test(older_state_is_hidden_for_a_time),
+    };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,6 +9,8 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <glob.h>
+#include <unistd.h>
 #include <poll.h>
 #include <sqlite3.h>
 #include <stdatomic.h>
@@ -338,6 +340,48 @@ static void node_without_a_leader_has_its_records(void **state)
     nodes_close(&nodes);
 }
 
+/* The end of the log didn't reach the disk. The node starts with its snapshot, which has one row less. */
+static void node_never_shows_less_than_before(void **state)
+{
+    const struct db_context context = engine_deadline(TIMEOUT_MS);
+    struct error error = ERROR_INIT;
+    char pattern[600];
+    struct nodes nodes;
+    struct db_conn *conn;
+    glob_t segments;
+    int64_t n_rows;
+
+    (void)state;
+    nodes_open(&nodes, 50);
+    nodes_start(&nodes, 0);
+    node_set_latency(nodes.nodes[0].node, TIMEOUT_MS / 10); /* It stays the leader. */
+    conn = connect_to(&nodes, 0);
+    engine_exec(conn, "CREATE TABLE t (a BLOB)", "INSERT INTO t VALUES (0)", NULL);
+    nodes_start(&nodes, 1);
+    add_voter(&nodes, 1);
+    for (unsigned i = 0; i < 60; i++) {
+        engine_exec(conn, "UPDATE t SET a = randomblob(900000)", NULL);
+    }
+    engine_exec(conn, "INSERT INTO t VALUES (1)", NULL);
+    db_conn_close(conn);
+    for (unsigned i = 0; i < 2; i++) {
+        nodes_stop(&nodes, i);
+    }
+    snprintf(pattern, sizeof pattern, "%s/engine/0*", nodes.nodes[0].dir);
+    assert_int_equal(glob(pattern, 0, NULL, &segments), 0);
+    assert_int_equal(unlink(segments.gl_pathv[segments.gl_pathc - 1]), 0);
+    globfree(&segments);
+
+    nodes_start(&nodes, 0);
+    assert_int_equal(count_rows(&nodes, 0), -1);
+    nodes_start(&nodes, 1);
+    do {
+        assert_int_equal(db_context_check(&context, &error), ERROR_NONE);
+        n_rows = count_rows(&nodes, 0);
+    } while (n_rows != 2);
+    nodes_close(&nodes);
+}
+
 /* Reads of a snapshot's file, in libuv's thread pool. */
 static atomic_bool reads_are_slow;
 static atomic_uint n_slow_reads;
@@ -441,6 +485,7 @@ int main(void)
         cmocka_unit_test(raft_doesnt_wait_for_the_end_of_a_segment),
         cmocka_unit_test(an_idle_node_hurries_when_there_is_work),
         cmocka_unit_test(node_without_a_leader_has_its_records),
+        cmocka_unit_test(node_never_shows_less_than_before),
         cmocka_unit_test(snapshot_is_sent_once),
         cmocka_unit_test(leadership_ends_with_the_timeout_of_the_latency),
     };
