@@ -96,17 +96,19 @@ struct api_call {
     bool reads_records;
     /* Set by a handler before api_submit() if the answer to a read may be large: it is then written
      * on the store's thread, and doesn't hold up the loop. Writes one value to RESPONSE, which
-     * FINISH sends. Must use only DONE, its transaction TX and data that doesn't change. May be called again, with a
-     * new RESPONSE. */
+     * FINISH sends. Must use only DONE, its transaction TX and data that doesn't change. May be
+     * called again, with a new RESPONSE. */
     int (*write)(struct api_call *call, struct store_request *done, struct store_tx *tx,
                  struct error *error);
     struct response response;
     char etag[ETAG_SIZE]; /* Set by WRITE; "": none. */
-    /* Set by a handler before api_submit(): the answer to this read, which WRITE writes, depends only
-     * on the database and the request's target. It is kept (answer_cache.h), unless WRITE clears this. */
+    /* Set by a handler before api_submit(): the answer to this read, which WRITE writes, depends
+     * only on the database and the request's target. It is kept (answer_cache.h), unless WRITE
+     * clears this. */
     bool is_kept;
-    /* Set by a handler before api_submit() of a write: fills CHANGE, which is zeroed, after the transaction
-     * succeeded. May run on the store's thread. NULL: the event is lost if the leader fails before it has sent it. */
+    /* Set by a handler before api_submit() of a write: fills CHANGE, which is zeroed, after the
+     * transaction succeeded. May run on the store's thread. NULL: the event is lost if the leader
+     * fails before it has sent it. */
     void (*describe)(const struct api_call *call, const struct store_request *done,
                      struct lifecycle_change *change);
     bool recursive;     /* For a list; see list.h. */

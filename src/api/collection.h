@@ -32,11 +32,12 @@ struct collection {
      * call has been answered. */
     struct store_request *(*begin)(struct api_call *call);
 
-    /* For records that are too many to be read at once: submits LIST, whose query has been read. COUNT
-     * and the functions of FORMAT are then unused. Else NULL. */
+    /* For records that are too many to be read at once: submits LIST, whose query has been read.
+     * COUNT and the functions of FORMAT are then unused. Else NULL. */
     void (*submit_list)(struct api_call *call);
 
-    /* For records whose texts are kept: submits a get. GET's transaction and ETAG then serve only the conditions of writes. Else NULL. */
+    /* For records whose texts are kept: submits a get. GET's transaction and ETAG then serve only
+     * the conditions of writes. Else NULL. */
     void (*submit_get)(struct api_call *call);
 
     /* DONE is a finished list or get, here and in the next functions. Returns the number of

@@ -69,7 +69,8 @@ void event_feed_update(struct event_feed *feed, struct api *api);
 /* Notes that another member may have subscribers now. */
 void event_feed_expect_readers(struct event_feed *feed);
 
-/* True: the next write must store its event, because another member may have subscribers. Counts that write. */
+/* True: the next write must store its event, because another member may have subscribers. Counts
+ * that write. */
 bool event_feed_reserve_stored(struct api *api);
 
 /* There must be no waiting request. CLOSED is called on the loop, maybe before the function

@@ -3,10 +3,10 @@
  * While this member has subscribers, the follower fetches the leader's events (event_feed.h) and
  * publishes them in this member's hub. After a change of the leader it first fetches the remaining
  * events of the old leader, then all events of the new one since its election, so that subscribers
- * miss nothing. If a leader died or has dropped events, there is a gap, which the follower fills from the
- * database (stored_events.h). Events are lost if they weren't stored, if no leader answers for too long, or if
- * its version lacks these requests. Then the follower calls MISSED, which disconnects the subscribers:
- * clients connect again and read the records. */
+ * miss nothing. If a leader died or has dropped events, there is a gap, which the follower fills
+ * from the database (stored_events.h). Events are lost if they weren't stored, if no leader answers
+ * for too long, or if its version lacks these requests. Then the follower calls MISSED, which
+ * disconnects the subscribers: clients connect again and read the records. */
 #ifndef LBSTATE_API_EVENT_FOLLOWER_H
 #define LBSTATE_API_EVENT_FOLLOWER_H
 
@@ -19,8 +19,8 @@
 
 /* The follower stops this long after the last subscriber has left. */
 #define EVENT_FOLLOWER_LINGER_MS 10000
-#define EVENT_FOLLOWER_PATIENCE_MS                                                                 \
-    10000 /* Default of patience_ms: more than the slowest election. */
+/* Default of patience_ms: more than the slowest election. */
+#define EVENT_FOLLOWER_PATIENCE_MS 10000
 
 struct api;
 
@@ -39,7 +39,8 @@ struct event_follower_options {
     struct api *api;
     /* Number of subscribers. A subscriber that DONE adds must be counted when DONE returns. */
     const unsigned *n_subscribers;
-    /* Time limit for a leader that doesn't answer, and for a cluster without a leader. A former leader gets a tenth of it. */
+    /* Time limit for a leader that doesn't answer, and for a cluster without a leader. A former
+     * leader gets a tenth of it. */
     unsigned patience_ms;
     /* Called when subscribers may have missed events. REASON has at most 123 bytes. */
     void (*missed)(void *data, const char *reason);

@@ -48,7 +48,8 @@ struct event {
     bool is_foreign; /* Set by the hub: another member published the event. */
 };
 
-/* Appends EVENT as subscribers get it. Timestamp, location and metadata must be set. On any thread. */
+/* Appends EVENT as subscribers get it. Timestamp, location and metadata must be set. On any
+ * thread. */
 void event_write(struct buffer *out, const struct event *event);
 
 /* Embedded in the subscriber's struct. */
@@ -86,7 +87,8 @@ void events_remove(struct events_subscriber *subscriber);
  * metadata. */
 bool events_are_wanted(const struct events *events, enum event_type type, const char *project);
 
-/* Returns 0 if REVISION was published, and less if it wasn't. More: it is too old to tell, and would be dropped. */
+/* Returns 0 if REVISION was published, and less if it wasn't. More: it is too old to tell, and
+ * would be dropped. */
 int events_compare_revision(const struct events *events, int64_t revision);
 
 /* Delivers EVENT to its subscribers, in the order in which they were added. Does nothing if an

@@ -1,10 +1,10 @@
 #include "api/frontend_list.h"
 
 #include "api/collection.h"
+#include "api/frontend_text.h"
 #include "api/response.h"
 #include "api/url.h"
 #include "base/log.h"
-#include "api/frontend_text.h"
 #include "store/frontends.h"
 
 #include <stdlib.h>

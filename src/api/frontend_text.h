@@ -1,7 +1,7 @@
 /* frontend_text.h - the texts of load balancers and forwards in answers.
  *
- * The first read after a change of a record decodes it and makes the text. Later gets and lists copy
- * that text. Runs on a thread of the store. */
+ * The first read after a change of a record decodes it and makes the text. Later gets and lists
+ * copy that text. Runs on a thread of the store. */
 #ifndef LBSTATE_API_FRONTEND_TEXT_H
 #define LBSTATE_API_FRONTEND_TEXT_H
 

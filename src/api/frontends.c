@@ -3,9 +3,9 @@
 
 #include "api/collection.h"
 #include "api/frontend_list.h"
+#include "api/frontend_text.h"
 #include "api/response.h"
 #include "api/url.h"
-#include "api/frontend_text.h"
 #include "rules/body.h"
 #include "rules/etag.h"
 #include "rules/health.h"

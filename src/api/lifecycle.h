@@ -22,14 +22,14 @@ struct lifecycle_origin {
 /* On the loop. The result is valid as long as CALL. */
 void lifecycle_get_origin(const struct api_call *call, struct lifecycle_origin *ret_origin);
 
-/* Stores the event of call->describe with the change (stored_events.h). To be called at the end of the
- * transaction of REQUEST. ERROR_NO_MEMORY. */
+/* Stores the event of call->describe with the change (stored_events.h). To be called at the end of
+ * the transaction of REQUEST. ERROR_NO_MEMORY. */
 MUST_CHECK int lifecycle_store(const struct api_call *call, const struct lifecycle_origin *origin,
                                const struct store_request *request, struct store_tx *tx,
                                struct error *error);
 
-/* Publishes CHANGE for DONE, which succeeded, and closes its source. Publishes nothing if DONE changed
- * nothing. Must be called before the call is answered. */
+/* Publishes CHANGE for DONE, which succeeded, and closes its source. Publishes nothing if DONE
+ * changed nothing. Must be called before the call is answered. */
 void lifecycle_publish(struct api_call *call, const struct store_request *done,
                        struct lifecycle_change *change);
 

@@ -106,7 +106,8 @@ void handle_internal_cluster_stored_events_get(struct api_call *call)
 
 /* -- Fetching -------------------------------------------------------------- */
 
-/* Releases ROOT, of which ANSWER is a part. ERROR is a copy, because DONE may use its request again. */
+/* Releases ROOT, of which ANSWER is a part. ERROR is a copy, because DONE may use its request
+ * again. */
 static void end_fetch(struct stored_events_fetch *fetch, json_t *root, json_t *answer,
                       struct error error)
 {

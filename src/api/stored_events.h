@@ -1,7 +1,9 @@
-/* stored_events.h - reads events from the database, for a member that didn't get them from the feed.
+/* stored_events.h - reads events from the database, for a member that didn't get them from the
+ * feed.
  *
- * The feed (event_feed.h) is lost with its leader. So a change also stores its event, in the row of its
- * request's id. That costs no further page, but memory, so it is done only while the feed has readers.
+ * The feed (event_feed.h) is lost with its leader. So a change also stores its event, in the row of
+ * its request's id. That costs no further page, but memory, so it is done only while the feed has
+ * readers.
  *
  *     GET /internal/cluster/events/stored?after=6
  *     {..., "metadata":{"revision":9,"more":false,
@@ -43,7 +45,8 @@ struct stored_events_fetch {
     char target[64];
 };
 
-/* Asks the leader of VIEW, which may be this member. DONE is called once, after this function has returned. */
+/* Asks the leader of VIEW, which may be this member. DONE is called once, after this function has
+ * returned. */
 void stored_events_fetch(struct stored_events_fetch *fetch, const struct leadership_view *view);
 
 /* DONE is still called. */

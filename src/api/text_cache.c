@@ -7,8 +7,8 @@
 /* Ids are consecutive, so they need no hash function. */
 #define N_BUCKETS 65536
 
-/* The distance between two buckets that are emptied; odd, so that each gets its turn. If the oldest texts
- * went first, a list that is larger than the cache would find none of its own. */
+/* The distance between two buckets that lose an entry; odd, so that each gets its turn. If the
+ * oldest texts went first, a list that is larger than the cache would find none of its own. */
 #define VICTIM_STEP 40503
 
 struct entry {

@@ -1,7 +1,7 @@
 /* text_cache.h - texts that were made from records, each kept until its record changes.
  *
- * Nothing has to tell the cache about a change: a reader asks for the version of the record that its
- * snapshot has. */
+ * Nothing has to tell the cache about a change: a reader asks for the version of the record that
+ * its snapshot has. */
 #ifndef LBSTATE_API_TEXT_CACHE_H
 #define LBSTATE_API_TEXT_CACHE_H
 
@@ -10,8 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Bytes of all texts and their keys: the JSON of about 65,000 usual records. A text for which no room is left
- * replaces arbitrary others. */
+/* Bytes of all texts and their keys: the JSON of about 65,000 usual records. A text for which no
+ * room is left replaces arbitrary others. */
 #define TEXT_CACHE_SIZE_MAX ((size_t)32 * 1024 * 1024)
 
 /* Bytes. Longer texts aren't kept, which limits the time for which a call holds the lock. */

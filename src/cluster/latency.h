@@ -12,8 +12,8 @@
  *   the machine  On a busy one the engine's thread may wait some 10 ms, rarely 50 or 100.
  *
  * L is chosen so that 15 L = 10 * (round trip + 2 flushes): the shortest timeout allows ten usual
- * rounds. L is at least 30: an idle member then uses less than half a percent of a processor, a dead
- * leader is replaced after 450 to 900 ms, and a heartbeat may be 330 ms late. L is at most
+ * rounds. L is at least 30: an idle member then uses less than half a percent of a processor, a
+ * dead leader is replaced after 450 to 900 ms, and a heartbeat may be 330 ms late. L is at most
  * 200, a timeout of 3 to 6 s: a disk or network that needs more is broken.
  *
  * Each member has its own L, from its own disk and its own round trips. The leader's heartbeats

@@ -49,8 +49,8 @@ struct db_copy_reader {
 MUST_CHECK int db_copy_each(struct db_conn *conn, const struct db_context *context, const char *sql,
                             const struct db_copy_reader *reader, struct error *error);
 
-/* Like db_query(), but passes the rows to READER without copying them. TX is a read on a copy. READER
- * must not use TX. */
+/* Like db_query(), but passes the rows to READER without copying them. TX is a read on a copy.
+ * READER must not use TX. */
 MUST_CHECK int db_copy_query_each(struct db_tx *tx, const struct db_stmt *stmt,
                                   const struct db_value *params,
                                   const struct db_copy_reader *reader, struct error *error);

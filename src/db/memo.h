@@ -30,8 +30,9 @@ struct memo {
 bool memo_find(struct memo *memo, const struct db_value *params, unsigned n_params,
                struct arena *arena, struct db_rows *ret_rows);
 
-/* Copies ROWS, the result for PARAMS, in place of the least recently used one. Without memory, or over the limits,
- * nothing is kept. While no result is found again, as in a list, most aren't kept either. */
+/* Copies ROWS, the result for PARAMS, in place of the least recently used one. Without memory, or
+ * over the limits, nothing is kept. While no result is found again, as in a list, most aren't kept
+ * either. */
 void memo_set(struct memo *memo, const struct db_value *params, unsigned n_params,
               const struct db_rows *rows);
 

@@ -1,14 +1,14 @@
 /* Lets a member that lags catch up while clients write. For cowsql only.
  *
- * The leader takes a member for unreachable if it hasn't answered since the last tick, 15 ms ago. It
- * then repeats the same entries at each tick. The copies delay the member's answers, so that this
- * never ends. The correction waits for an election timeout.
+ * The leader takes a member for unreachable if it hasn't answered since the last tick, 15 ms ago.
+ * It then repeats the same entries at each tick. The copies delay the member's answers, so that
+ * this never ends. The correction waits for an election timeout.
  *
  * The leader reads a snapshot from its disk before it sends it. Heartbeats overtake it meanwhile.
  * The member rejects them, the leader takes each rejection for that of the snapshot, and reads and
- * sends another copy. With 100,000 records the copies take gigabytes of memory, and the member never
- * gets the entries that wait behind them. The correction ignores such rejections. If the snapshot is
- * really lost, the member also rejects later heartbeats.
+ * sends another copy. With 100,000 records the copies take gigabytes of memory, and the member
+ * never gets the entries that wait behind them. The correction ignores such rejections. If the
+ * snapshot is really lost, the member also rejects later heartbeats.
  *
  * The leader also cuts entries off its log that a member is about to get, which then needs another
  * snapshot. engine_entries_lacking() tells how many to keep. */
@@ -19,8 +19,8 @@
 
 #define PROGRESS_SNAPSHOT 2 /* A result of progressState(): the member is being sent a snapshot. */
 
-/* These two replace the calls for a silent member. The calls after a rejection are within one object
- * of the engine, so they stay. */
+/* These two replace the calls for a silent member. The calls after a rejection are within one
+ * object of the engine, so they stay. */
 void __wrap_progressToProbe(struct raft *raft, unsigned i)
 {
     if (!progressIsOnline(raft, i)) {
@@ -63,8 +63,8 @@ int __wrap_UvSnapshotGet(struct raft_io *io, struct raft_io_snapshot_get *reques
     return rv;
 }
 
-/* Handles a rejection by server I. True: the engine sends again. The answer to a heartbeat takes less
- * than an election timeout. */
+/* Handles a rejection by server I. True: the engine sends again. The answer to a heartbeat takes
+ * less than an election timeout. */
 bool __wrap_progressMaybeDecrement(struct raft *raft, unsigned i, raft_index rejected,
                                    raft_index last_index)
 {

@@ -5,9 +5,9 @@
  * may apply entries up to this index at its start. The file isn't flushed: after a power failure
  * the index may be too low, and the node shows an older state until there is a leader.
  *
- * The engine may apply an entry before its own disk has it, if the others have. After a kill the log
- * then ends before the index, and the node has an older state than it has shown. That state is hidden
- * until the node has caught up, or for HIDDEN_MS_MAX. */
+ * The engine may apply an entry before its own disk has it, if the others have. After a kill the
+ * log then ends before the index, and the node has an older state than it has shown. That state is
+ * hidden until the node has caught up, or for HIDDEN_MS_MAX. */
 #include "engine/raft_types.h"
 #include "engine/state.h"
 

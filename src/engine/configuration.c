@@ -1,9 +1,9 @@
 /* Gives a change of Raft's configuration its right index on a follower. For cowsql only.
  *
- * If the change arrives behind other entries in one message, the engine notes the index of the first
- * of them. It then never finds the change committed. Until its next start the node makes no snapshot,
- * and as the leader it refuses all further changes. Nor does it undo the change if a new leader
- * replaces that entry. */
+ * If the change arrives behind other entries in one message, the engine notes the index of the
+ * first of them. It then never finds the change committed. Until its next start the node makes no
+ * snapshot, and as the leader it refuses all further changes. Nor does it undo the change if a new
+ * leader replaces that entry. */
 #include "engine/raft_types.h"
 
 #if defined(LBSTATE_ENGINE_COWSQL)

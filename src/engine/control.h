@@ -33,7 +33,8 @@ struct engine_follower {
      * SIZE counts the bytes of both. */
     void (*loaded)(void *data, const void *database, size_t size);
 
-    /* While IS_HIDDEN, the database is older than before the node's start, and shouldn't be read. May be NULL. */
+    /* While IS_HIDDEN, the database is older than before the node's start, and shouldn't be read.
+     * May be NULL. */
     void (*hide)(void *data, bool is_hidden);
 };
 

@@ -1,8 +1,9 @@
 /* Frees the blocks of deleted snapshots and segments piece by piece.
  *
- * After a snapshot the engine deletes an older one and a part of the log: 100 MB at 100,000 records. A file
- * system with the option `discard` passes that to the disk at once, and the log's next write waits behind
- * it for 100 ms. So this file keeps a deleted file open, and a thread shortens it step by step.
+ * After a snapshot the engine deletes an older one and a part of the log: 100 MB at 100,000
+ * records. A file system with the option `discard` passes that to the disk at once, and the log's
+ * next write waits behind it for 100 ms. So this file keeps a deleted file open, and a thread
+ * shortens it step by step.
  *
  * The name is always gone when the engine's call returns. If a later step fails, the file is
  * closed, which frees the rest at once. */
@@ -77,8 +78,9 @@ static void pass_to_thread(int fd)
     pthread_mutex_unlock(&deleted.mutex);
 }
 
-/* A backup may have a hard link to the file, or be reading it. The kernel grants the lease only if nobody else has the
- * file open. The signal for a broken lease is set to one that doesn't end the process. */
+/* A backup may have a hard link to the file, or be reading it. The kernel grants the lease only if
+ * nobody else has the file open. The signal for a broken lease is set to one that doesn't end the
+ * process. */
 static bool is_large_and_unused(int fd)
 {
     struct stat status;
@@ -102,7 +104,8 @@ static bool flush_folder_of(const char *path)
     return is_flushed;
 }
 
-/* Runs on any thread. The engine's own thread deletes files only when it starts and stops. Returns 0 or a code of libuv. */
+/* Runs on any thread. The engine's own thread deletes files only when it starts and stops. Returns
+ * 0 or a code of libuv. */
 int __wrap_UvOsUnlink(const char *path)
 {
     int fd = engine_state() == NULL ? open(path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC) : -1;

@@ -16,8 +16,9 @@
 #define PIECE_SIZE    ((size_t)1024 * 1024)
 #define PIECE_BUFFERS 256 /* A snapshot has a buffer for each page. */
 
-/* After each piece of its own snapshot the node leaves the disk to the log for this time. A snapshot
- * from the leader, which is one buffer, is written without pauses: the log waits for it. */
+/* After each piece of its own snapshot the node leaves the disk to the log for this time. A
+ * snapshot from the leader, which is one buffer, is written without pauses: the log waits for
+ * it. */
 #define PAUSE_MS 10
 
 /* All pauses of a snapshot together. The log grows meanwhile, and a node that stops waits. */

@@ -1,8 +1,8 @@
 /* Lets a node that starts on a full disk write once there is space. For cowsql only.
  *
  * The engine allocates the first segments of its log at the start, and further ones when it appends
- * entries. But a leader refuses all entries unless a majority has a segment. So if the first allocation
- * fails, there is never another one. This file repeats it. */
+ * entries. But a leader refuses all entries unless a majority has a segment. So if the first
+ * allocation fails, there is never another one. This file repeats it. */
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
@@ -21,8 +21,8 @@ void __wrap_UvPrepareStart(struct uv *uv)
     retry.uv = UvPrepareCount(uv) == 0 ? uv : NULL;
 }
 
-/* A follower got entries. The engine now allocates in the background until it succeeds. Segments from
- * another allocation beside that would be used in the wrong order. */
+/* A follower got entries. The engine now allocates in the background until it succeeds. Segments
+ * from another allocation beside that would be used in the wrong order. */
 int __wrap_UvPrepare(struct uv *uv, uv_file *ret_fd, unsigned long long *ret_counter,
                      struct uvPrepare *request, void (*done)(struct uvPrepare *, int))
 {

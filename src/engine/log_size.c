@@ -59,8 +59,8 @@ unsigned log_size_fitting(const struct log_size *size, uint64_t bytes, unsigned 
     return low;
 }
 
-/* A snapshot writes the whole database. It waits for a log of at least half that size, so the bytes that are
- * written for an entry don't grow with the database. A longer log would cost memory. */
+/* A snapshot writes the whole database. It waits for a log of at least half that size, so the bytes
+ * that are written for an entry don't grow with the database. A longer log would cost memory. */
 struct log_limits log_size_limits(const struct log_size *size, uint64_t snapshot, uint64_t applied,
                                   uint64_t n_lacking, uint64_t database_bytes)
 {

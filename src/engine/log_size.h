@@ -1,4 +1,5 @@
-/* log_size.h - the sizes of the last entries of a Raft log, in bytes, and the limits that follow from them. */
+/* log_size.h - the sizes of the last entries of a Raft log, in bytes, and the limits that follow
+ * from them. */
 #ifndef LBSTATE_ENGINE_LOG_SIZE_H
 #define LBSTATE_ENGINE_LOG_SIZE_H
 
@@ -41,7 +42,8 @@ struct log_limits {
 };
 
 /* Returns the limits for a database of DATABASE_BYTES. SNAPSHOT is the index of the last entry in
- * the last snapshot, APPLIED that of the last applied entry. A member lacks the last N_LACKING entries. */
+ * the last snapshot, APPLIED that of the last applied entry. A member lacks the last N_LACKING
+ * entries. */
 struct log_limits log_size_limits(const struct log_size *size, uint64_t snapshot, uint64_t applied,
                                   uint64_t n_lacking, uint64_t database_bytes);
 

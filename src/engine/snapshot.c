@@ -68,8 +68,8 @@ int __wrap_recvInstallSnapshot(struct raft *raft, raft_id id, const char *addres
     raft_configuration_close(&message->conf);
     raft_free(message->data.base);
     if (!of_leader) {
-        /* A node gets no heartbeat while a large snapshot arrives, so it may be a candidate by now. It
-         * follows the leader again at the next heartbeat, which it rejects. */
+        /* A node gets no heartbeat while a large snapshot arrives, so it may be a candidate by now.
+         * It follows the leader again at the next heartbeat, which it rejects. */
         return 0;
     }
     raft->election_timer_start = raft->now; /* The message shows that there is a leader. */

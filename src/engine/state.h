@@ -54,8 +54,8 @@ bool engine_may_snapshot(const struct raft *raft, bool has_started);
 /* first_segment.c, for cowsql only. To be called at each tick, with Raft's time. */
 void engine_retry_first_segment(uint64_t now_ms);
 
-/* catch_up.c: the number of applied entries that the slowest running member lacks. 0: none, this node
- * doesn't lead, or the engine doesn't tell. */
+/* catch_up.c: the number of applied entries that the slowest running member lacks. 0: none, this
+ * node doesn't lead, or the engine doesn't tell. */
 uint64_t engine_entries_lacking(struct raft *raft);
 
 /* Returns the state of the node that the calling thread runs; NULL: it has none. */
@@ -76,15 +76,17 @@ int engine_open_committed(int folder_fd);
 /* Stores INDEX in the file. */
 void engine_keep_committed(struct engine_control *control, uint64_t index);
 
-/* Sets Raft's commit index from the file. To be called when Raft has loaded its log. False: nothing
- * changed, because the file is invalid, doesn't match the log or has no higher index. */
+/* Sets Raft's commit index from the file. To be called when Raft has loaded its log. False: the
+ * index stays, because the file is invalid, has no higher index or doesn't match the log. The last
+ * case hides the database. */
 bool engine_restore_committed(struct engine_control *control);
 
-/* A node that can't catch up shows its older state after this time, so that reads need no majority. */
+/* A node that can't catch up shows its older state after this time, so that reads need no
+ * majority. */
 #define HIDDEN_MS_MAX 10000
 
-/* Shows the database again if that is due. To be called after each entry and at each tick. APPLIED is the last
- * entry that the follower has, PASSED_MS the time since the last tick, or 0. */
+/* Shows the database again if that is due. To be called after each entry and at each tick. APPLIED
+ * is the last entry that the follower has, PASSED_MS the time since the last tick, or 0. */
 void engine_end_hiding(struct engine_control *control, uint64_t applied, unsigned passed_ms);
 
 /* -- deletion.c -- */

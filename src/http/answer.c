@@ -159,8 +159,8 @@ static void fail_without_memory(struct http_connection *connection, const char *
     }
 }
 
-/* Ends REQUEST and makes the head of its answer, whose *STATUS may change. False: nothing remains to
- * be done, because the client is gone or has got an error. */
+/* Ends REQUEST and makes the head of its answer, whose *STATUS may change. False: nothing remains
+ * to be done, because the client is gone or has got an error. */
 static bool begin_answer(struct http_request *request, unsigned *status,
                          const struct http_header *headers, size_t n_headers, size_t body_size)
 {

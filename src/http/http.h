@@ -132,8 +132,8 @@ struct http_source {
     struct http_connection *connection; /* Private. */
 };
 
-/* As http_respond(), but the body comes from SOURCE. Its on_end() may be called before this function
- * returns. */
+/* As http_respond(), but the body comes from SOURCE. Its on_end() may be called before this
+ * function returns. */
 void http_respond_from(struct http_request *request, unsigned status,
                        const struct http_header *headers, size_t n_headers,
                        struct http_source *source);
@@ -142,7 +142,8 @@ void http_respond_from(struct http_request *request, unsigned status,
  * afterwards. May call on_end(). */
 void http_source_send(struct http_source *source, struct buffer *part);
 
-/* Closes the connection and calls on_end(). The client gets fewer bytes than Content-Length says. */
+/* Closes the connection and calls on_end(). The client gets fewer bytes than Content-Length
+ * says. */
 void http_source_fail(struct http_source *source);
 
 /* Takes the connection's socket from the server, for another protocol. The request ends as if it

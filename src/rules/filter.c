@@ -377,8 +377,8 @@ void filter_close(struct filter *filter)
 }
 
 /* The dots of a value match any character. An IPv4 address still matches no other address: another
- * IPv4 address would need its dots in the same places, and an IPv6 address "::" or seven colons. That
- * doesn't hold for a value like ::1.2.3.4. */
+ * IPv4 address would need its dots in the same places, and an IPv6 address "::" or seven colons.
+ * That doesn't hold for a value like ::1.2.3.4. */
 static bool is_one_address(const char *value, struct ip *ret_ip)
 {
     return (strchr(value, '.') == NULL || strchr(value, ':') == NULL) && ip_parse(value, ret_ip);

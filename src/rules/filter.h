@@ -64,8 +64,8 @@ MUST_CHECK int filter_parse(const char *text, const struct filter_field *fields,
                             struct filter **ret_filter, struct error *error);
 void filter_close(struct filter *filter);
 
-/* True: the string FIELD of a matching record can have only the address RET_IP, given that it has an
- * address in canonical form. The record must still be checked with filter_match(). FILTER may be
+/* True: the string FIELD of a matching record can have only the address RET_IP, given that it has
+ * an address in canonical form. The record must still be checked with filter_match(). FILTER may be
  * NULL. */
 bool filter_requires_address(const struct filter *filter, const char *field, struct ip *ret_ip);
 

@@ -30,7 +30,8 @@ bool external_address_is_own(const struct external_address *address);
 MUST_CHECK int external_address_get(struct store_tx *tx, int64_t uplink_id, const char *address,
                                     struct external_address *ret_address, struct error *error);
 
-/* The addresses on an uplink whose text begins with PREFIX; a network's own addresses. Ordered by uplink and address. */
+/* The addresses on an uplink whose text begins with PREFIX; a network's own addresses. Ordered by
+ * uplink and address. */
 MUST_CHECK int external_address_of_uplink(struct store_tx *tx, int64_t uplink_id,
                                           const char *prefix,
                                           struct external_address_list *ret_list,

@@ -1,7 +1,7 @@
 /* journal.h - the store's own tables: revision, tombstones, request ids.
  *
- * Functions that write run in the transaction of a batch. Writes are deferred: an error comes with the
- * next call that waits. */
+ * Functions that write run in the transaction of a batch. Writes are deferred: an error comes with
+ * the next call that waits. */
 #ifndef LBSTATE_STORE_JOURNAL_H
 #define LBSTATE_STORE_JOURNAL_H
 
@@ -59,7 +59,8 @@ MUST_CHECK int journal_get_oldest_request(struct db_tx *tx, int64_t *ret_revisio
 MUST_CHECK int journal_add_request(struct db_tx *tx, const char *id, int64_t revision,
                                    const char *result, const char *event, struct error *error);
 
-/* Gets the event that was stored with REVISION, in ARENA. NULL: none was stored, or it was pruned. */
+/* Gets the event that was stored with REVISION, in ARENA. NULL: none was stored, or it was
+ * pruned. */
 MUST_CHECK int journal_get_event(struct db_tx *tx, int64_t revision, struct arena *arena,
                                  const char **ret_event, struct error *error);
 

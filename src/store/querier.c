@@ -1,5 +1,6 @@
 /* The threads for requests that compute for long or wait for their client: STORE_QUERY,
- * STORE_REHEARSAL, STORE_STREAM and STORE_LIST. They work on a snapshot, so no other request waits for them. */
+ * STORE_REHEARSAL, STORE_STREAM and STORE_LIST. They work on a snapshot, so no other request waits
+ * for them. */
 #include "db/copy.h"
 #include "db/heap.h"
 #include "store/internal.h"

@@ -123,8 +123,8 @@ struct store_request {
     int64_t min_revision;         /* STORE_READ_LOCAL: wait until the copy has this revision. */
     bool is_hasty;                /* STORE_READ_LOCAL: don't wait for this node's first copy. */
     struct db_snapshot *snapshot; /* For the kinds that run on one; borrowed until DONE. */
-    /* STORE_READ, STORE_READ_LOCAL: don't keep other reads waiting. A read of many records ends with
-     * ERROR_BUSY, and SNAPSHOT is then the caller's reference, for a STORE_LIST. */
+    /* STORE_READ, STORE_READ_LOCAL: don't keep other reads waiting. A read of many records ends
+     * with ERROR_BUSY, and SNAPSHOT is then the caller's reference, for a STORE_LIST. */
     bool is_brief;
     char id[STORE_REQUEST_ID_MAX + 1]; /* Writes only. Printable ASCII; "": the store makes one. */
     bool on_engine;   /* A write with statements that aren't part of the program: run it on the

@@ -1,8 +1,8 @@
 /* Copies the bytes of an open link. A step that returns false must wait for an event, which it has
  * added to WANTS.
  *
- * After a read that didn't fill the buffer, the next one would most likely find nothing. So the flow
- * waits for the loop instead, which reports a socket as long as it has bytes. */
+ * After a read that didn't fill the buffer, the next one would most likely find nothing. So the
+ * flow waits for the loop instead, which reports a socket as long as it has bytes. */
 #include "tunnel/internal.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
-/* event_fixture.h - the members of api_cluster.h, each with a feed of events and a listener. Functions that
- * wait run the loop. */
+/* event_fixture.h - the members of api_cluster.h, each with a feed of events and a listener.
+ * Functions that wait run the loop. */
 #ifndef LBSTATE_TEST_LIB_EVENT_FIXTURE_H
 #define LBSTATE_TEST_LIB_EVENT_FIXTURE_H
 

@@ -1,4 +1,5 @@
-/* The results that a copy keeps while its transaction writes: never one that a write has outdated. */
+/* The results that a copy keeps while its transaction writes: never one that a write has
+ * outdated. */
 #include "db/copy.h"
 #include "db/table_use.h"
 #include "db/tx.h"

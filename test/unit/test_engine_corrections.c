@@ -448,7 +448,8 @@ static void entries_are_repeated_only_after_an_election_timeout(void **state)
 void progressToSnapshot(struct raft *raft, unsigned i);
 void TrailRestore(struct raft_trail *trail, raft_index last_index, raft_term last_term);
 
-/* The snapshot up to 10 was sent. Heartbeats name the next one, up to 20, and the log begins at 11. */
+/* The snapshot up to 10 was sent. Heartbeats name the next one, up to 20, and the log begins at
+ * 11. */
 static void lost_snapshot_is_noticed_after_a_newer_one(void **state)
 {
     struct raft raft;

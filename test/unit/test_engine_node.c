@@ -8,9 +8,8 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <glob.h>
-#include <unistd.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <sqlite3.h>
 #include <stdatomic.h>
@@ -20,6 +19,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>
+#include <unistd.h>
 #include <uv.h>
 
 #define TIMEOUT_MS 120000
@@ -340,7 +340,8 @@ static void node_without_a_leader_has_its_records(void **state)
     nodes_close(&nodes);
 }
 
-/* The end of the log didn't reach the disk. The node starts with its snapshot, which has one row less. */
+/* The end of the log didn't reach the disk. The node starts with its snapshot, which has one row
+ * less. */
 static void node_never_shows_less_than_before(void **state)
 {
     const struct db_context context = engine_deadline(TIMEOUT_MS);

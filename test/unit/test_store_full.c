@@ -3,8 +3,8 @@
  * right to mount a small file system; is skipped without it. */
 #include "base/clock.h"
 #include "store/store.h"
-#include "test/lib/engine.h"
 #include "test/lib/cmocka_all.h"
+#include "test/lib/engine.h"
 #include "test/lib/store_fixture.h"
 
 #include <errno.h>
