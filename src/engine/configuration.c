@@ -1,9 +1,12 @@
-/* Gives a change of Raft's configuration its right index on a follower. For cowsql only.
+/* Corrects two faults in changes of Raft's configuration. For cowsql only.
  *
- * If the change arrives behind other entries in one message, the engine notes the index of the
+ * If a change arrives behind other entries in one message, the engine notes the index of the
  * first of them. It then never finds the change committed. Until its next start the node makes no
  * snapshot, and as the leader it refuses all further changes. Nor does it undo the change if a new
- * leader replaces that entry. */
+ * leader replaces that entry.
+ *
+ * If a leader refuses the entry for a new role, for example because disks are full, the caller frees
+ * its request. But the engine keeps it, and crashes when the leadership ends. */
 #include "engine/raft_types.h"
 
 #if defined(LBSTATE_ENGINE_COWSQL)
@@ -23,6 +26,17 @@ int __wrap_replicationAppend(struct raft *raft, const struct raft_append_entries
         }
     }
     return 0;
+}
+
+int __wrap_raft_assign(struct raft *raft, struct raft_change *request, raft_id id, int role,
+                       raft_change_cb done)
+{
+    int rv = __real_raft_assign(raft, request, id, role, done);
+
+    if (rv != 0 && raft->legacy.change == request) {
+        raft->legacy.change = NULL;
+    }
+    return rv;
 }
 
 #endif

@@ -52,6 +52,10 @@ int __real_replicationAppend(struct raft *raft, const struct raft_append_entries
                              raft_index *ret_rejected, bool *ret_async);
 int __wrap_replicationAppend(struct raft *raft, const struct raft_append_entries *message,
                              raft_index *ret_rejected, bool *ret_async);
+int __real_raft_assign(struct raft *raft, struct raft_change *request, raft_id id, int role,
+                       raft_change_cb done);
+int __wrap_raft_assign(struct raft *raft, struct raft_change *request, raft_id id, int role,
+                       raft_change_cb done);
 
 struct uv;
 struct uvPrepare;

@@ -703,6 +703,48 @@ static void a_new_leader_is_reported_once(void **state)
     raft_close(&raft, NULL);
 }
 
+static raft_time no_time(struct raft_io *io)
+{
+    (void)io;
+    return 0;
+}
+
+/* Returns whether Raft still has the request. It runs in a child, because the engine doesn't free the
+ * refused entry. */
+static bool keeps_refused_role(__typeof__(raft_assign) *assign)
+{
+    uint64_t progress[64] = {0}; /* The type is private. */
+    char address[] = "a";
+    struct raft_server servers[] = {{1, address, RAFT_VOTER}, {2, address, RAFT_SPARE}};
+    struct raft_io io = {.time = no_time, .capacity = 0};
+    struct raft_tracer tracer = {0};
+    struct raft raft = {
+        .id = 1, .state = RAFT_LEADER, .io = &io, .tracer = &tracer, .configuration = {servers, 2}};
+    struct raft_change request;
+    int status;
+    pid_t child;
+
+    raft.leader_state.progress = (void *)progress;
+    raft_set_capacity_threshold(&raft, 1);
+    child = fork();
+    if (child == 0) {
+        _exit(assign(&raft, &request, 2, RAFT_STANDBY, NULL) != RAFT_NOSPACE
+                  ? 2
+                  : raft.legacy.change != NULL);
+    }
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_true(WIFEXITED(status));
+    assert_in_range(WEXITSTATUS(status), 0, 1);
+    return WEXITSTATUS(status) == 1;
+}
+
+static void role_that_is_refused_on_a_full_disk_is_forgotten(void **state)
+{
+    (void)state;
+    assert_true(keeps_refused_role(raft_assign));
+    assert_false(keeps_refused_role(__wrap_raft_assign));
+}
+
 #endif
 
 int main(void)
@@ -726,6 +768,7 @@ int main(void)
         cmocka_unit_test(elections_follow_the_latency),
         cmocka_unit_test(clock_is_found_at_the_start),
         cmocka_unit_test(a_new_leader_is_reported_once),
+        cmocka_unit_test(role_that_is_refused_on_a_full_disk_is_forgotten),
 #endif
     };
 
