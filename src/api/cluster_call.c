@@ -63,7 +63,7 @@ static void on_done(struct cluster_task *done)
 
     if (done->error.code == ERROR_NONE ||
         (task->ends_absent && done->error.code == ERROR_NOT_FOUND &&
-         relay_is_repeated(task->call->http))) {
+         (task->call->is_repeated || relay_is_repeated(task->call->http)))) {
         task->finish(task->call);
         return;
     }

@@ -35,7 +35,7 @@ struct cluster_call_task {
     struct store_member_request members; /* Private. */
     struct cluster_task task;            /* The caller sets its name, address and force. */
     /* Set by the caller if success means that the object is gone. If the answer to an earlier try
-     * got lost, a relayed retry that finds no object has succeeded, too. */
+     * got lost, a retry that finds no object has succeeded, too. */
     bool ends_absent;
     struct api_call *call;
     void (*start)(struct cluster *cluster, struct cluster_task *task);

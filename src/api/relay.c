@@ -243,6 +243,7 @@ void relay_submit(struct api_call *call, struct store_request *request, enum sto
     r->name = name;
     r->run = run;
     call->relay = r;
+    call->is_repeated = false; /* A call can submit several requests. */
     call->http->on_gone = on_gone;
     if (call->runs_once && r->terms.is_relayed && !r->terms.id_is_fresh) {
         /* Members of older versions relay such a request a second time. */

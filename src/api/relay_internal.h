@@ -33,8 +33,6 @@ struct relay {
     enum relay_step step;
     bool gone;           /* The client closed its connection. */
     bool may_be_applied; /* The answer to an earlier try got lost. */
-    /* The request was sent at least once, and can't be looked up by its id (cluster_call.h). */
-    bool is_repeated;
     /* The supposed leader refused the request, or was unreachable, at least once. */
     bool has_failed;
     bool watching;     /* WATCH is active: it reports another leader. */

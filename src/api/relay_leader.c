@@ -78,7 +78,7 @@ static void on_answered(struct peer_request *peer)
         r->may_be_applied = true;
     }
     if (r->kind != STORE_WRITE && peer->sent && !r->call->runs_once) {
-        r->is_repeated = true;
+        r->call->is_repeated = true;
     }
     if (r->call->runs_once && !r->gone && peer->sent &&
         (error->code != ERROR_NONE || r->may_be_applied)) {
@@ -149,7 +149,7 @@ void relay_send_to_leader(struct relay *r)
     add_header(r, "If-Match", r->terms.if_match);
     add_header(r, "If-None-Match", r->terms.if_none_match);
     add_header(r, "Lbstate-Request-Id", r->terms.id);
-    if (r->terms.id_is_fresh && !r->may_be_applied && !r->is_repeated) {
+    if (r->terms.id_is_fresh && !r->may_be_applied && !r->call->is_repeated) {
         add_header(r, "Lbstate-Request-Fresh", "1");
         /* A GET may be sent again. */
         peer->send_once = r->call->runs_once || strcmp(http->method, "GET") != 0;

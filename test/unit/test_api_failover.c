@@ -3,6 +3,7 @@
  * says. */
 #include "test/lib/api_cluster.h"
 #include "test/lib/cmocka_all.h"
+#include "test/lib/fake_cluster.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -94,6 +95,31 @@ static void write_in_doubt_is_found_by_the_member_that_was_asked(void **state)
     assert_int_equal(cluster->members[3].n_accepted, 0);
     assert_int_equal(api_cluster_integer(cluster, COUNT_P1), 1);
     assert_int_equal(api_cluster_integer(cluster, "SELECT revision FROM store_revision"), 1);
+}
+
+/* The old leader got the request, so it may have removed the member. */
+static void removal_in_doubt_succeeds_on_the_member_that_was_asked(void **state)
+{
+    struct api_cluster *cluster = *state;
+    static struct cluster members;
+    struct client_call call;
+
+    fake_cluster_open(&members, &cluster->loop, CLUSTER_SIZE);
+    error_set(&members.outcome, ERROR_NOT_FOUND, "Cluster member not found");
+    cluster->members[1].api.cluster = cluster->members[2].api.cluster = &members;
+    client_call_init(&call, cluster, 2, "DELETE", "/1.0/cluster/members/n3", NULL);
+    client_call_submit(&call);
+    while (members.task == NULL) {
+        api_cluster_turn(cluster);
+    }
+    member_cut(&cluster->members[1]);
+    api_cluster_lead(cluster, 2);
+    client_call_await(&call);
+    assert_int_equal(call.request.status, 200);
+    client_call_close(&call);
+    api_cluster_call(cluster, 2, "DELETE", "/1.0/cluster/members/n3", NULL, 404);
+    cluster->members[1].api.cluster = cluster->members[2].api.cluster = NULL;
+    fake_cluster_close(&members);
 }
 
 /* It is cut off, and keeps its connections: nobody waits until it is back. */
@@ -586,6 +612,7 @@ int main(void)
         failover_test(first_try_is_not_looked_up),
         failover_test(write_in_doubt_is_found_by_the_next_leader),
         failover_test(write_in_doubt_is_found_by_the_member_that_was_asked),
+        failover_test(removal_in_doubt_succeeds_on_the_member_that_was_asked),
         failover_test(leader_that_is_silent_is_not_awaited),
         failover_test(second_try_at_the_same_leader_is_not_the_first),
         failover_test(leader_that_is_deposed_tells_what_it_does_not_know),
