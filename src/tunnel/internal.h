@@ -101,7 +101,8 @@ struct link_answer {
 
 struct link {
     struct tunnel *tunnel;
-    struct queue queue; /* In tunnel->links or tunnel->new_links. */
+    struct queue queue;   /* In tunnel->links or tunnel->new_links. */
+    struct queue waiting; /* In remote->waiting or tunnel->handshake_steps. */
     enum link_state state;
     enum tunnel_protocol protocol;
     bool outgoing;
@@ -122,8 +123,7 @@ struct link {
     struct certificate *certificate;     /* The certificate to show; NULL: the tunnel's. */
     struct link_answer *answer;          /* NULL: no thread waits, or the result was set. */
     unsigned timeout_ms;
-    int plain_fd;         /* -1 once PLAIN watches it. */
-    struct queue waiting; /* In remote->waiting. */
+    int plain_fd; /* -1 once PLAIN watches it. */
     uv_getaddrinfo_t resolver;
     bool resolving;
     bool restart; /* TARGET has changed: resolve again. */
@@ -290,7 +290,9 @@ struct tunnel {
     uv_timer_t tick;
     struct watch *listener;
     struct queue links;
-    unsigned n_handshakes; /* Incoming links whose handshake isn't complete. */
+    unsigned n_handshakes;        /* Incoming links whose handshake isn't complete. */
+    struct queue handshake_steps; /* Links whose handshake can continue. */
+    uv_idle_t turn;               /* Continues the first of them. */
     struct remote remotes[MEMBERS_MAX];
 
     /* Used by any thread. */

@@ -328,6 +328,30 @@ static void continue_handshake(struct link *link)
     read_greeting(link);
 }
 
+static void on_turn(uv_idle_t *idle)
+{
+    struct tunnel *tunnel = idle->data;
+    struct queue *entry = queue_pop(&tunnel->handshake_steps);
+
+    if (entry == NULL) {
+        uv_idle_stop(idle);
+    } else {
+        continue_handshake(queue_object(entry, struct link, waiting));
+    }
+}
+
+/* A step of a handshake computes for about a millisecond. After an election each waiting request
+ * opens a link to the new leader. If Raft's messages waited for all these steps, the leader would
+ * hear no majority and step down. So the loop takes one step in each iteration. */
+static void await_turn(struct link *link)
+{
+    struct tunnel *tunnel = link->tunnel;
+
+    watch_set(link->tcp, 0);
+    queue_push(&tunnel->handshake_steps, &link->waiting);
+    uv_idle_start(&tunnel->turn, on_turn);
+}
+
 void link_handshake(struct link *link)
 {
     link->state = LINK_HANDSHAKE;
@@ -335,7 +359,7 @@ void link_handshake(struct link *link)
         link_fail(link, ERROR_NO_MEMORY, "Out of memory");
         return;
     }
-    continue_handshake(link);
+    await_turn(link);
 }
 
 void link_ready(void *owner)
@@ -347,7 +371,7 @@ void link_ready(void *owner)
         connect_ready(link);
         break;
     case LINK_HANDSHAKE:
-        continue_handshake(link);
+        await_turn(link);
         break;
     case LINK_GREETING:
         read_greeting(link);

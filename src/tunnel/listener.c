@@ -83,7 +83,13 @@ static void accept_up_to(struct tunnel *tunnel, unsigned n)
 
 static void accept_some(void *owner)
 {
-    accept_up_to(owner, ACCEPTS_AT_ONCE);
+    struct tunnel *tunnel = owner;
+
+    /* Begun handshakes come first. The kernel keeps the other connections meanwhile, so that they
+     * don't count against TUNNEL_HANDSHAKES_MAX. */
+    if (queue_empty(&tunnel->handshake_steps)) {
+        accept_up_to(tunnel, ACCEPTS_AT_ONCE);
+    }
 }
 
 bool listener_set(struct tunnel *tunnel, int fd)

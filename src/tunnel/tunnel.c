@@ -62,6 +62,7 @@ static void stop(struct tunnel *tunnel)
     for (size_t i = 0; i < MEMBERS_MAX; i++) {
         remote_close(&tunnel->remotes[i]);
     }
+    uv_close((uv_handle_t *)&tunnel->turn, NULL);
     uv_close((uv_handle_t *)&tunnel->tick, NULL);
     uv_close((uv_handle_t *)&tunnel->wake, NULL);
 }
@@ -164,6 +165,7 @@ static void init(struct tunnel *tunnel, const struct tunnel_options *options)
     tunnel->listen_fd = -1;
     tunnel->directory_changed = true;
     queue_init(&tunnel->links);
+    queue_init(&tunnel->handshake_steps);
     queue_init(&tunnel->new_links);
     pthread_mutex_init(&tunnel->listen_lock, NULL);
     pthread_mutex_init(&tunnel->lock, NULL);
@@ -195,6 +197,8 @@ static int start_loop(struct tunnel *tunnel, struct error *error)
         return error_errno(error, ERROR_IO, -rv, "Failed starting a loop");
     }
     tunnel->wake.data = tunnel;
+    uv_idle_init(&tunnel->loop, &tunnel->turn);
+    tunnel->turn.data = tunnel;
     uv_timer_init(&tunnel->loop, &tunnel->tick);
     tunnel->tick.data = tunnel;
     uv_timer_start(&tunnel->tick, on_tick, TUNNEL_TICK_MS, TUNNEL_TICK_MS);

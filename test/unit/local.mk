@@ -139,6 +139,7 @@ test_unit_test_store_pages_LINK = $(LINK) -Wl,--wrap=db_replica_change
 test_unit_test_store_schema_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top_srcdir)/src/schema\"
 test_unit_test_store_update_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top_srcdir)/src/schema\"
 test_unit_test_state_dir_LINK = $(LINK) -Wl,--wrap=fsync,--wrap=write
+test_unit_test_tunnel_handshakes_LINK = $(LINK) -Wl,--wrap=SSL_do_handshake
 test_unit_test_tunnel_lasting_LINK = $(LINK) -Wl,--wrap=log_write
 test_unit_test_tunnel_memory_LINK = $(LINK) $(wrap_allocations)
 test_unit_test_tunnel_names_LINK = $(LINK) -Wl,--wrap=uv_getaddrinfo
