@@ -18,6 +18,29 @@
 
 static void submit(struct relay *r, enum store_kind kind, struct db_snapshot *snapshot);
 
+static void send_result(struct relay *r)
+{
+    if (r->request->error.code != ERROR_NONE) {
+        relay_end_with_error(r, &r->request->error);
+    } else {
+        relay_detach(r);
+        r->call->finish(r->call, r->request);
+    }
+}
+
+/* True for a write that was refused, or had nothing to change. It committed nothing, so nothing
+ * proves that this node still leads. Another leader may have changed the records that it has read. */
+static bool needs_confirmation(const struct relay *r)
+{
+    const struct store_request *request = r->request;
+
+    if (r->kind != STORE_WRITE || !relay_is_clustered(r) || r->gone) {
+        return false;
+    }
+    return request->error.code == ERROR_NONE ? !request->changed && !request->replayed
+                                             : error_http_status(request->error.code) < 499;
+}
+
 static void handle_result(struct store_request *request)
 {
     struct relay *r = request->data;
@@ -54,11 +77,11 @@ static void handle_result(struct store_request *request)
     }
     /* The results of the transaction live as long as the call. */
     arena_take(&call->http->arena, &request->arena);
-    if (code != ERROR_NONE) {
-        relay_end_with_error(r, &request->error);
+    if (needs_confirmation(r)) {
+        r->has_begun = false; /* It has ended without harm, so another leader may run it. */
+        relay_confirm_lead(r);
     } else {
-        relay_detach(r);
-        call->finish(call, request);
+        send_result(r);
     }
 }
 
@@ -189,7 +212,7 @@ void relay_run_here(struct relay *r)
     }
 }
 
-/* -- Reads as fresh as the leader's ------------------------------------------ */
+/* -- Answers as fresh as the leader's ---------------------------------------- */
 
 /* The voters and the leader have one second to answer. A request with less time than GUARDED_US is
  * guarded: it ends at its own deadline. */
@@ -243,11 +266,15 @@ void relay_unguard(struct relay *r)
 static void on_confirmed(struct leadership_waiter *waiter)
 {
     struct relay *r = waiter->data;
+    struct leadership_view view;
 
     relay_unguard(r);
     r->step = STEP_NONE;
-    if (waiter->error.code == ERROR_NONE) {
+    leadership_get(r->call->api->leadership, &view);
+    if (waiter->error.code == ERROR_NONE && r->kind != STORE_WRITE) {
         relay_run_here(r);
+    } else if (waiter->error.code == ERROR_NONE && view.epoch == r->view.epoch) {
+        send_result(r);
     } else if (waiter->error.code == ERROR_NO_MEMORY) {
         relay_end_with_error(r, &waiter->error);
     } else {

@@ -87,9 +87,11 @@ void relay_end_as_begun(struct relay *r, const char *reason);
 
 void relay_run_here(struct relay *r);
 
-/* Prepare a linearizable read. The first function asks a majority whether this node still leads;
- * the second one asks the leader for its revision. */
+/* Asks a majority whether this node still leads. Then runs a read, or sends the result of a write
+ * that changed nothing. */
 void relay_confirm_lead(struct relay *r);
+
+/* Asks the leader for its revision, then runs a read. */
 void relay_ask_revision(struct relay *r);
 
 /* Stops the guard of such a wait: the call no longer ends at its deadline. */

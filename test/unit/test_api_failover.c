@@ -543,6 +543,72 @@ static void read_that_is_not_confirmed_is_tried_again(void **state)
     assert_int_equal(leader->leadership.n_confirms, 6);
 }
 
+/* Member 1 was replaced and doesn't know it. It finds that p1 exists, which member 3 then deletes. */
+static void refusal_by_a_replaced_leader_is_not_sent(void **state)
+{
+    struct api_cluster *cluster = *state;
+    struct leadership *leadership = &cluster->members[1].leadership;
+
+    api_cluster_call(cluster, 1, "POST", "/1.0/projects", create_p1, 201);
+    for (int leads_again = 0; leads_again <= 1; leads_again++) {
+        struct client_call call;
+
+        api_cluster_lead(cluster, 1);
+        leadership->holds = true;
+        client_call_init(&call, cluster, 1, "POST", "/1.0/projects", create_p1);
+        client_call_submit(&call);
+        while (leadership->n_waiters == 0 && !call.done) {
+            api_cluster_turn(cluster);
+        }
+        api_cluster_lead(cluster, 3);
+        api_cluster_call(cluster, 3, "DELETE", "/1.0/projects/p1", NULL, 200);
+        if (leads_again) {
+            api_cluster_lead(cluster, 1);
+        } else {
+            leadership->confirmation = ERROR_NOT_LEADER;
+            leadership->n_unconfirmed = 1;
+        }
+        leadership->holds = false;
+        client_call_await(&call);
+        assert_int_equal(call.request.status, 201);
+        client_call_close(&call);
+    }
+}
+
+/* The commit of a change is a confirmation by itself. */
+static void write_without_a_change_needs_a_majority(void **state)
+{
+    static const struct {
+        const char *method;
+        const char *target;
+        const char *body;
+        unsigned status;
+    } cases[] = {
+        {"POST", "/1.0/projects", create_p1, 409},
+        {"DELETE", "/1.0/projects/none", NULL, 404},
+        {"PATCH", "/1.0/projects/p1", "{}", 200},
+    };
+    struct api_cluster *cluster = *state;
+    struct leadership *leadership = &cluster->members[1].leadership;
+
+    api_cluster_call(cluster, 1, "POST", "/1.0/projects", create_p1, 201);
+    assert_int_equal(leadership->n_confirms, 0);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct client_call call;
+
+        leadership->holds = true;
+        client_call_init(&call, cluster, 1, cases[i].method, cases[i].target, cases[i].body);
+        client_call_header(&call, "Lbstate-Timeout-Ms", "200");
+        client_call_perform(&call, 503);
+        assert_string_equal(client_call_answer_header(&call, "Lbstate-Outcome"), "");
+        client_call_close(&call);
+        leadership->holds = false;
+        api_cluster_call(cluster, 2, cases[i].method, cases[i].target, cases[i].body,
+                         cases[i].status);
+        assert_int_equal(leadership->n_confirms, i + 1);
+    }
+}
+
 /* The voters have a second for their answers, but the client hasn't. */
 static void silent_voters_cost_no_more_than_the_timeout(void **state)
 {
@@ -633,6 +699,8 @@ int main(void)
         failover_test(refusals_of_one_request_are_told_once),
         failover_test(store_that_was_deposed_sends_its_requests_elsewhere),
         failover_test(read_that_is_not_confirmed_is_tried_again),
+        failover_test(refusal_by_a_replaced_leader_is_not_sent),
+        failover_test(write_without_a_change_needs_a_majority),
         failover_test(silent_voters_cost_no_more_than_the_timeout),
         failover_test(unreachable_leader_did_nothing),
         failover_test(requests_do_not_go_round),
