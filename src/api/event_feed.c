@@ -180,7 +180,7 @@ static void answer(struct api_call *call, int64_t next)
 {
     static const struct http_header headers[] = {{"Content-Type", "application/json"}};
     const struct event_feed *feed = &call->api->event_sockets.feed;
-    const struct store *store = call->api->store;
+    const struct store_progress progress = store_get_progress(call->api->store);
     struct buffer body = {0};
     struct json_writer w;
     struct error error;
@@ -199,9 +199,8 @@ static void answer(struct api_call *call, int64_t next)
     write_integer(&w, "next", next);
     json_write_key(&w, "more");
     json_write_bool(&w, next < feed->next);
-    write_integer(&w, "revision",
-                  next < feed->next || store_has_writes(store) ? 0
-                                                               : store_answered_revision(store));
+    write_integer(&w, "revision", next < feed->next ? 0 : progress.revision);
+    write_integer(&w, "inherited", progress.inherited);
     json_write_object_end(&w);
     if (buffer_failed(&body)) {
         buffer_close(&body);

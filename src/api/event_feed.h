@@ -9,10 +9,10 @@
  *                                 ?from=lead             all events since this member leads
  *                                 ?from=now              no events, but NEXT
  *     {"feed":FEED,"next":NEXT,"leads":true,"lost":false,"more":false,"revision":7,
- *      "events":[{"revision":7,"event":{...}}]}
+ *      "inherited":4,"events":[{"revision":7,"event":{...}}]}
  *
  * FEED is another number after each start of the daemon. "more": the answer doesn't hold all
- * events. "revision": no later answer has an event up to it; 0 or missing: unknown. */
+ * events. "revision": no later answer has a new event up to it. "inherited": the last change whose event this feed lacks, usually that of an earlier leader. Both are 0 or missing if they are unknown. */
 #ifndef LBSTATE_API_EVENT_FEED_H
 #define LBSTATE_API_EVENT_FEED_H
 
@@ -49,7 +49,7 @@ struct event_feed {
     struct queue events;     /* The events FIRST to NEXT - 1. */
     size_t size;             /* Bytes of EVENTS. */
     struct queue pending;    /* Requests that wait for an event. */
-    uint64_t read_until_us;  /* Until then other members may have subscribers. */
+    uint64_t read_until_us;  /* Until then members may have subscribers. */
     unsigned n_unasked;      /* Writes after which that time ends; 0: a member has asked. */
     unsigned n_stored;       /* Since the count began. */
     uint64_t count_until_us; /* When it begins anew. */
@@ -66,10 +66,10 @@ void event_feed_init(struct event_feed *feed, uv_loop_t *loop, struct events *hu
  * event is published. */
 void event_feed_update(struct event_feed *feed, struct api *api);
 
-/* Notes that another member may have subscribers now. */
+/* Notes that a member may have subscribers now. */
 void event_feed_expect_readers(struct event_feed *feed);
 
-/* True: the next write must store its event, because another member may have subscribers. Counts
+/* True: the next write must store its event, because a member may have subscribers. Counts
  * that write. */
 bool event_feed_reserve_stored(struct api *api);
 

@@ -64,6 +64,16 @@ static void open_gap(struct event_follower *f, const char *who, const char *what
         snprintf(f->gap.reason, sizeof f->gap.reason, "%s %s", who, what);
         f->gap.failing_us = 0;
         f->gap.is_wider = true;
+        f->gap.last = INT64_MAX;
+    }
+}
+
+/* Opens a gap if subscribers lack changes that the leader's feed doesn't have (store_progress). This member may have been stopped or cut off while another one led. */
+static void check_inherited(struct event_follower *f, int64_t inherited)
+{
+    if (!has_gap(f) && f->revision != 0 && inherited > f->revision) {
+        open_gap(f, "a leader", "made a change without sending its event");
+        f->gap.last = inherited;
     }
 }
 
@@ -164,6 +174,12 @@ static void take_answer(struct event_follower *f, const struct peer_request *ans
         json_decref(root);
         return;
     }
+    check_inherited(f, json_integer_value(json_object_get(root, "inherited")));
+    if (has_gap(f)) {
+        /* The question is repeated after the gap, so that the events stay in order. */
+        json_decref(root);
+        return;
+    }
     if (lost) {
         open_gap(f, f->name, "has dropped events that weren't read in time, or was restarted");
     } else if (!take_events(f, events)) {
@@ -259,9 +275,12 @@ static bool take_stored_events(struct event_follower *f, const json_t *events)
 {
     for (size_t i = 0; i < json_array_size(events); i++) {
         json_t *item = json_array_get(events, i);
-        int order = events_compare_revision(&f->options.api->events,
-                                            json_integer_value(json_object_get(item, "revision")));
+        int64_t revision = json_integer_value(json_object_get(item, "revision"));
+        int order = events_compare_revision(&f->options.api->events, revision);
 
+        if (revision > f->gap.last) {
+            break;
+        }
         if (order > 0 || (order < 0 && !pass_on(f, item))) {
             return false;
         }
@@ -297,9 +316,9 @@ static void on_fetched(struct stored_events_fetch *fetch, json_t *answer, const 
     } else if (!take_stored_events(f, events)) {
         close_gap(f, false);
     } else {
-        f->revision = revision;
+        f->revision = revision < f->gap.last ? revision : f->gap.last;
         f->gap.failing_us = 0;
-        if (!more) {
+        if (!more || f->revision == f->gap.last) {
             close_gap(f, true);
         }
     }
@@ -328,7 +347,7 @@ static void fill_gap(struct event_follower *f, const struct leadership_view *vie
 
 /* -- Changes of the leader ------------------------------------------------- */
 
-/* Records the current leader. leadership_watch() reports each change, so no leader is missed. */
+/* Records the current leader. leadership_watch() reports each change that this member sees. */
 static void note_leader(struct event_follower *f, const struct leadership_view *view)
 {
     if (view->epoch == f->epoch) {
@@ -336,6 +355,9 @@ static void note_leader(struct event_follower *f, const struct leadership_view *
     }
     f->epoch = view->epoch;
     f->change_us = clock_monotonic_us();
+    if (*f->options.n_subscribers == 0) {
+        f->revision = 0;
+    }
     if (view->place == LEADERSHIP_NOWHERE) {
         return;
     }
@@ -372,6 +394,26 @@ static void check_source(struct event_follower *f)
             f, f->too_old ? "is the leader, and its version doesn't send events to other members"
                           : "is the leader, and doesn't answer");
         f->known = false;
+    }
+}
+
+/* The events of this member's own changes reach its subscribers without a feed. */
+static void follow_own_changes(struct event_follower *f, const struct leadership_view *view)
+{
+    struct api *api = f->options.api;
+    struct store_progress progress = store_get_progress(api->store);
+    bool leads = view->place == LEADERSHIP_HERE && f->source_id == 0;
+    bool has_all_before = f->revision != 0 && f->revision >= progress.inherited;
+
+    if (leads) {
+        check_inherited(f, progress.inherited);
+    }
+    if (leads || has_all_before) {
+        advance(f, progress.revision);
+    }
+    if (leads && *f->options.n_subscribers > 0 && cluster_call_is_clustered(api)) {
+        /* The leadership may end before a commit is answered. */
+        event_feed_expect_readers(&api->event_sockets.feed);
     }
 }
 
@@ -507,8 +549,8 @@ static void update(struct event_follower *f)
     if (f->source_id == 0 && !f->asking && view.place == LEADERSHIP_MEMBER) {
         begin_source(f, view.member_id);
     }
-    if (f->source_id == 0 && view.place == LEADERSHIP_HERE && !f->options.api->stopping) {
-        advance(f, store_answered_revision(f->options.api->store));
+    if (!f->options.api->stopping) {
+        follow_own_changes(f, &view);
     }
     end_waiters(f, &view);
     if (*f->options.n_subscribers > 0 || !queue_empty(&f->waiters)) {

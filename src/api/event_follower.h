@@ -3,7 +3,7 @@
  * While this member has subscribers, the follower fetches the leader's events (event_feed.h) and
  * publishes them in this member's hub. After a change of the leader it first fetches the remaining
  * events of the old leader, then all events of the new one since its election, so that subscribers
- * miss nothing. If a leader died or has dropped events, there is a gap, which the follower fills
+ * miss nothing. If a leader died, went unnoticed or has dropped events, there is a gap, which the follower fills
  * from the database (stored_events.h). Events are lost if they weren't stored, if no leader answers
  * for too long, or if its version lacks these requests. Then the follower calls MISSED, which
  * disconnects the subscribers: clients connect again and read the records. */
@@ -64,11 +64,13 @@ struct event_follower {
     uint64_t leader_id; /* The last known leader, which may be this member; 0: none yet. */
     uint64_t change_us; /* When the epoch began, with a leader or without. */
 
-    int64_t revision; /* Subscribers have all events up to this change, or came later. */
+    /* Subscribers have all events up to this change, or came later. 0: unknown. */
+    int64_t revision;
 
     /* Events after REVISION that no feed has. The feed isn't asked until they are passed on. */
     struct {
         char reason[160]; /* "": there is no gap. */
+        int64_t last; /* The gap ends with this revision, or with the newest if that is lower. */
         bool fetching;
         struct stored_events_fetch fetch;
         bool is_wider;       /* Further events were missed since FETCH began. */

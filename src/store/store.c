@@ -188,7 +188,9 @@ void store_set_leads(struct store *store, bool leads)
         store->serving = false; /* Another leader may have changed the schema. */
         store->history[0] = '\0';
         error_clear(&store->failure);
-        if (!leads) {
+        if (leads) {
+            store->is_progress_old = true;
+        } else {
             store_refuse_waiting_locked(store);
         }
         wake_workers_locked(store);
@@ -293,6 +295,24 @@ static void free_store(struct store *store)
     free(store);
 }
 
+/* A read may see a change before its write is answered, so reads count only between writes. */
+static void note_progress(struct store *store, const struct store_request *done)
+{
+    struct store_progress *progress = &store->progress;
+    int64_t found = done->changed ? done->revision - 1 : done->revision;
+    bool counts = done->kind == STORE_WRITE ? !done->replayed
+                                            : done->kind == STORE_READ && store->n_writes == 0;
+
+    if (!counts || done->error.code != ERROR_NONE || done->revision < progress->revision) {
+        return;
+    }
+    if (found > progress->revision) {
+        progress->inherited = found;
+    }
+    progress->revision = done->revision;
+    store->is_progress_old = false;
+}
+
 static void report_finished(struct store *store)
 {
     struct queue finished;
@@ -307,10 +327,7 @@ static void report_finished(struct store *store)
 
         queue_remove(&request->outstanding);
         store->n_writes -= request->kind == STORE_WRITE;
-        if ((request->kind == STORE_READ || request->kind == STORE_WRITE) &&
-            request->revision > store->answered_revision) {
-            store->answered_revision = request->revision;
-        }
+        note_progress(store, request);
         request->done(request);
     }
 }
@@ -618,9 +635,9 @@ void store_close(struct store *store, unsigned drain_ms, store_closed closed, vo
     uv_async_send(&store->async);
 }
 
-int64_t store_answered_revision(const struct store *store)
+struct store_progress store_get_progress(const struct store *store)
 {
-    return store->answered_revision;
+    return store->is_progress_old ? (struct store_progress){0} : store->progress;
 }
 
 bool store_has_writes(const struct store *store)

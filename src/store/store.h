@@ -229,8 +229,15 @@ void store_close(struct store *store, unsigned drain_ms, store_closed closed, vo
 #define STORE_HISTORY_SIZE 33
 void store_history(struct store *store, char ret_history[STORE_HISTORY_SIZE]);
 
-/* The highest revision of a STORE_READ or STORE_WRITE whose DONE was called; 0: none. */
-int64_t store_answered_revision(const struct store *store);
+/* What the STORE_READ and STORE_WRITE requests whose DONE was called have shown. Both numbers are 0
+ * from this node's election to the first of these requests. */
+struct store_progress {
+    int64_t revision; /* The highest one. No write of this store will make a change up to it. */
+    /* The last change that DONE didn't report as made: another leader made it, or the answer to its
+     * commit was lost. 0: none. */
+    int64_t inherited;
+};
+struct store_progress store_get_progress(const struct store *store);
 
 /* True: a write was submitted, and its DONE hasn't been called. */
 bool store_has_writes(const struct store *store);

@@ -371,6 +371,56 @@ static void events_of_a_short_lead_are_fetched(void **state)
     assert_int_equal(f->ears[2].n_missed, 0);
 }
 
+/* Member 3 creates p1 as the leader, and the others don't learn that it leads. NEXT leads then. */
+static void lead_unnoticed(struct event_fixture *f, uint64_t next, bool stores_event)
+{
+    struct member *third = &f->cluster->members[3];
+
+    listen_on(f, 2);
+    create_project(f, 1, "p0");
+    await_heard(f, 2, 1);
+    fake_leadership_set(&third->leadership, LEADERSHIP_HERE, 3);
+    store_set_leads(third->api.store, true);
+    event_feed_update(&third->api.event_sockets.feed, &third->api);
+    third->api.event_sockets.feed.read_until_us = stores_event ? UINT64_MAX : 0;
+    create_project(f, 3, "p1");
+    api_cluster_lead(f->cluster, next);
+}
+
+static void events_of_an_unnoticed_leader_are_fetched(void **state)
+{
+    struct event_fixture *f = *state;
+
+    lead_unnoticed(f, 1, true);
+    /* The event of p2 isn't stored. That is no loss, because the feed has it. */
+    f->cluster->members[1].api.event_sockets.feed.n_stored = EVENT_FEED_STORED_MAX;
+    create_project(f, 1, "p2");
+    await_heard(f, 2, 3);
+    expect_event(f, 2, 1, "/1.0/projects/p1", own_user(), "n3");
+    expect_event(f, 2, 2, "/1.0/projects/p2", own_user(), "n1");
+    assert_int_equal(f->ears[2].n_missed, 0);
+}
+
+static void new_leader_fetches_events_of_an_unnoticed_one(void **state)
+{
+    struct event_fixture *f = *state;
+
+    lead_unnoticed(f, 2, true);
+    api_cluster_call(f->cluster, 2, "GET", "/1.0/projects", NULL, 200);
+    await_heard(f, 2, 2);
+    expect_event(f, 2, 1, "/1.0/projects/p1", own_user(), "n3");
+    assert_int_equal(f->ears[2].n_missed, 0);
+}
+
+static void unstored_event_of_an_unnoticed_leader_is_missed(void **state)
+{
+    struct event_fixture *f = *state;
+
+    lead_unnoticed(f, 1, false);
+    create_project(f, 1, "p2");
+    await_missed(f, 2, "Events may be missing: a leader made a change without sending its event");
+}
+
 /* It answers nothing, and its connections stay. */
 static void leader_that_is_cut_off_is_not_awaited(void **state)
 {
@@ -462,6 +512,9 @@ int main(void)
         member_test(what_a_restarted_leader_forgot_is_fetched),
         member_test(old_leader_tells_all_that_it_has),
         member_test(events_of_a_short_lead_are_fetched),
+        member_test(events_of_an_unnoticed_leader_are_fetched),
+        member_test(new_leader_fetches_events_of_an_unnoticed_one),
+        member_test(unstored_event_of_an_unnoticed_leader_is_missed),
         member_test(leader_that_is_cut_off_is_not_awaited),
         member_test(member_without_a_leader_hears_nothing),
         member_test(leader_of_an_older_version_is_named),
