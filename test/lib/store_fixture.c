@@ -277,3 +277,72 @@ struct store_metrics store_fixture_metrics(struct store_fixture *f)
     store_metrics(f->store, &metrics);
     return metrics;
 }
+
+struct task *task_new_insert(struct store_fixture *f, const char *key, const char *value)
+{
+    struct task *task = calloc(1, sizeof *task);
+
+    assert_non_null(task);
+    task_init(task, f, STORE_WRITE, task_insert);
+    task->key = key;
+    task->value = value;
+    return task;
+}
+
+void task_free(struct task *task)
+{
+    task_close(task);
+    free(task);
+}
+
+void task_hold(struct task *gate, struct store_fixture *f, enum store_kind kind)
+{
+    task_init(gate, f, kind, task_gate);
+    task_submit(gate, GUARD_MS);
+    sem_wait(&gate->entered);
+}
+
+void task_let_go(struct task *gate)
+{
+    sem_post(&gate->leave);
+    task_await(gate);
+    assert_int_equal(gate->request.error.code, ERROR_NONE);
+    task_close(gate);
+}
+
+int task_insert_and_regret(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    int code = task_insert(request, tx, error);
+
+    return code == ERROR_NONE ? error_set(error, ERROR_PRECONDITION, "Not like this") : code;
+}
+
+void store_fixture_assert_value(struct store_fixture *f, const char *key, const char *value)
+{
+    struct task task;
+
+    task_init(&task, f, STORE_READ, task_read);
+    task.key = key;
+    task_perform(&task, value == NULL ? ERROR_NOT_FOUND : ERROR_NONE);
+    if (value != NULL) {
+        assert_string_equal(task.value, value);
+    }
+    task_close(&task);
+}
+
+int64_t store_fixture_revision(struct store_fixture *f)
+{
+    return store_fixture_integer(f, "SELECT revision FROM store_revision");
+}
+
+void store_fixture_assert_applied(struct store_fixture *f, int64_t n)
+{
+    assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM config"), n);
+    assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM store_requests"), n);
+    assert_int_equal(store_fixture_integer(f, "SELECT revision FROM store_revision"), n);
+}
+
+const char *store_fixture_commit_sql(const struct store_fixture *f)
+{
+    return f->no_replica != NULL ? "COMMIT" : STORE_COMMIT;
+}

@@ -60,6 +60,10 @@ void task_init(struct task *task, struct store_fixture *f, enum store_kind kind,
 /* Frees the outputs. */
 void task_close(struct task *task);
 
+/* A write with task_insert(). task_free() closes and frees it. */
+struct task *task_new_insert(struct store_fixture *f, const char *key, const char *value);
+void task_free(struct task *task);
+
 void task_submit(struct task *task, unsigned timeout_ms);
 
 /* Runs the loop until DONE. */
@@ -72,8 +76,15 @@ void task_perform(struct task *task, enum error_code code);
 int task_insert(struct store_request *request, struct store_tx *tx, struct error *error);
 int task_read(struct store_request *request, struct store_tx *tx, struct error *error);
 
+/* Writes its key, then fails with ERROR_PRECONDITION. */
+int task_insert_and_regret(struct store_request *request, struct store_tx *tx, struct error *error);
+
 /* Holds its thread until LEAVE is posted; changes nothing. */
 int task_gate(struct store_request *request, struct store_tx *tx, struct error *error);
+
+/* Holds the executor or a reader with task_gate(), so that further requests wait. */
+void task_hold(struct task *gate, struct store_fixture *f, enum store_kind kind);
+void task_let_go(struct task *gate);
 
 /* The statement of task_insert and task_read, for faults. */
 extern const struct db_stmt task_insert_stmt;
@@ -81,6 +92,17 @@ extern const struct db_stmt task_read_stmt;
 
 /* What a query of one integer gives now. */
 int64_t store_fixture_integer(struct store_fixture *f, const char *sql);
+
+int64_t store_fixture_revision(struct store_fixture *f);
+
+/* VALUE is NULL if KEY must be missing. */
+void store_fixture_assert_value(struct store_fixture *f, const char *key, const char *value);
+
+/* There must be N keys, N ids of requests and N revisions. */
+void store_fixture_assert_applied(struct store_fixture *f, int64_t n);
+
+/* The statement with which this store commits, for faults. */
+const char *store_fixture_commit_sql(const struct store_fixture *f);
 
 struct store_metrics store_fixture_metrics(struct store_fixture *f);
 

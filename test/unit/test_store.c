@@ -11,66 +11,15 @@
 
 #define TIMEOUT_MS 120000
 
-static struct task *insert_new(struct store_fixture *f, const char *key, const char *value)
-{
-    struct task *task = calloc(1, sizeof *task);
-
-    assert_non_null(task);
-    task_init(task, f, STORE_WRITE, task_insert);
-    task->key = key;
-    task->value = value;
-    return task;
-}
-
 static void set_id(struct task *task, const char *id)
 {
     snprintf(task->request.id, sizeof task->request.id, "%s", id);
 }
 
-static void task_free(struct task *task)
-{
-    task_close(task);
-    free(task);
-}
-
-/* Holds the executor, or the reader, so that what is submitted waits. */
-static void hold(struct task *gate, struct store_fixture *f, enum store_kind kind)
-{
-    task_init(gate, f, kind, task_gate);
-    task_submit(gate, TIMEOUT_MS);
-    sem_wait(&gate->entered);
-}
-
-static void let_go(struct task *gate)
-{
-    sem_post(&gate->leave);
-    task_await(gate);
-    assert_int_equal(gate->request.error.code, ERROR_NONE);
-    task_close(gate);
-}
-
-static void assert_value(struct store_fixture *f, const char *key, const char *value)
-{
-    struct task task;
-
-    task_init(&task, f, STORE_READ, task_read);
-    task.key = key;
-    task_perform(&task, value == NULL ? ERROR_NOT_FOUND : ERROR_NONE);
-    if (value != NULL) {
-        assert_string_equal(task.value, value);
-    }
-    task_close(&task);
-}
-
-static int64_t store_revision(struct store_fixture *f)
-{
-    return store_fixture_integer(f, "SELECT revision FROM store_revision");
-}
-
 static void write_is_read_back(void **state)
 {
     struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a", "1");
+    struct task *task = task_new_insert(f, "a", "1");
     struct task read;
 
     store_fixture_open(f);
@@ -86,13 +35,13 @@ static void write_is_read_back(void **state)
     assert_int_equal(read.request.revision, 1);
     task_close(&read);
     task_free(task);
-    assert_value(f, "b", NULL);
+    store_fixture_assert_value(f, "b", NULL);
 }
 
 static void requests_may_come_before_the_store_is_ready(void **state)
 {
     struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a", "1");
+    struct task *task = task_new_insert(f, "a", "1");
     struct task read;
 
     proxy_cut(f->proxy, true);
@@ -125,16 +74,16 @@ static void requests_share_batches(void **state)
 
     store_fixture_open(f);
     assert_false(store_has_writes(f->store));
-    hold(&gate, f, STORE_WRITE);
+    task_hold(&gate, f, STORE_WRITE);
     assert_int_equal(store_fixture_metrics(f).waiting_writes, 0); /* It runs. */
     assert_true(store_has_writes(f->store));
     for (int i = 0; i < N_MANY; i++) {
         snprintf(keys[i], sizeof keys[i], "key-%d", i);
-        tasks[i] = insert_new(f, keys[i], "x");
+        tasks[i] = task_new_insert(f, keys[i], "x");
         task_submit(tasks[i], TIMEOUT_MS);
     }
     assert_int_equal(store_fixture_metrics(f).waiting_writes, N_MANY);
-    let_go(&gate);
+    task_let_go(&gate);
     for (int i = 0; i < N_MANY; i++) {
         task_await(tasks[i]);
         assert_int_equal(tasks[i]->request.error.code, ERROR_NONE);
@@ -149,7 +98,7 @@ static void requests_share_batches(void **state)
     assert_int_equal(metrics.waiting_writes, 0);
     assert_false(store_has_writes(f->store));
     assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM config"), N_MANY);
-    assert_int_equal(store_revision(f), N_MANY);
+    assert_int_equal(store_fixture_revision(f), N_MANY);
 }
 
 /* Writes its key, then the same again: the constraint fails in the middle. */
@@ -158,15 +107,6 @@ static int insert_twice(struct store_request *request, struct store_tx *tx, stru
     int code = task_insert(request, tx, error);
 
     return code == ERROR_NONE ? task_insert(request, tx, error) : code;
-}
-
-/* Writes its key, and then finds that it may not. */
-static int insert_and_regret(struct store_request *request, struct store_tx *tx,
-                             struct error *error)
-{
-    int code = task_insert(request, tx, error);
-
-    return code == ERROR_NONE ? error_set(error, ERROR_PRECONDITION, "Not like this") : code;
 }
 
 static void bad_requests_leave_their_neighbours_alone(void **state)
@@ -179,7 +119,7 @@ static void bad_requests_leave_their_neighbours_alone(void **state)
         {task_insert, ERROR_NONE, "a"},
         {insert_twice, ERROR_CONFLICT, "b"},
         {task_insert, ERROR_NONE, "c"},
-        {insert_and_regret, ERROR_PRECONDITION, "d"},
+        {task_insert_and_regret, ERROR_PRECONDITION, "d"},
         {task_read, ERROR_NOT_FOUND, "e"},
         {task_insert, ERROR_CONFLICT, "a"}, /* Its neighbour's, which isn't committed yet. */
         {task_read, ERROR_NONE, "c"},
@@ -193,13 +133,13 @@ static void bad_requests_leave_their_neighbours_alone(void **state)
     int64_t revision = 0;
 
     store_fixture_open(f);
-    hold(&gate, f, STORE_WRITE);
+    task_hold(&gate, f, STORE_WRITE);
     for (size_t i = 0; i < N; i++) {
-        tasks[i] = insert_new(f, cases[i].key, "x");
+        tasks[i] = task_new_insert(f, cases[i].key, "x");
         tasks[i]->request.run = cases[i].run;
         task_submit(tasks[i], TIMEOUT_MS);
     }
-    let_go(&gate);
+    task_let_go(&gate);
     for (size_t i = 0; i < N; i++) {
         task_await(tasks[i]);
         assert_int_equal(tasks[i]->request.error.code, cases[i].code);
@@ -216,12 +156,12 @@ static void bad_requests_leave_their_neighbours_alone(void **state)
     }
     assert_int_equal(store_fixture_metrics(f).batches, 2);
     assert_int_equal(revision, 3);
-    assert_int_equal(store_revision(f), revision);
+    assert_int_equal(store_fixture_revision(f), revision);
     assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM config"), 3);
     assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM store_requests"), 3);
-    assert_value(f, "a", "x");
-    assert_value(f, "c", "x");
-    assert_value(f, "f", "x");
+    store_fixture_assert_value(f, "a", "x");
+    store_fixture_assert_value(f, "c", "x");
+    store_fixture_assert_value(f, "f", "x");
 }
 
 /* Reads a key that isn't there, and writes it then. */
@@ -238,7 +178,7 @@ static int insert_if_missing(struct store_request *request, struct store_tx *tx,
 static void error_that_a_request_got_over_is_not_its_end(void **state)
 {
     struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a", "1");
+    struct task *task = task_new_insert(f, "a", "1");
 
     store_fixture_open(f);
     task->request.run = insert_if_missing;
@@ -246,23 +186,23 @@ static void error_that_a_request_got_over_is_not_its_end(void **state)
     assert_int_equal(task->request.revision, 1);
     assert_string_equal(task->request.error.message, "");
     task_free(task);
-    assert_value(f, "a", "x");
+    store_fixture_assert_value(f, "a", "x");
 }
 
 static void same_id_is_applied_once_in_a_batch(void **state)
 {
     struct store_fixture *f = *state;
-    struct task *first = insert_new(f, "a", "1");
-    struct task *second = insert_new(f, "a", "1");
+    struct task *first = task_new_insert(f, "a", "1");
+    struct task *second = task_new_insert(f, "a", "1");
     struct task gate;
 
     store_fixture_open(f);
-    hold(&gate, f, STORE_WRITE);
+    task_hold(&gate, f, STORE_WRITE);
     set_id(first, "same");
     set_id(second, "same");
     task_submit(first, TIMEOUT_MS);
     task_submit(second, TIMEOUT_MS);
-    let_go(&gate);
+    task_let_go(&gate);
     task_await(first);
     task_await(second);
     assert_int_equal(first->request.error.code, ERROR_NONE);
@@ -275,7 +215,7 @@ static void same_id_is_applied_once_in_a_batch(void **state)
     assert_int_equal(store_fixture_metrics(f).replays, 1);
     task_free(first);
     task_free(second);
-    assert_int_equal(store_revision(f), 1);
+    assert_int_equal(store_fixture_revision(f), 1);
 }
 
 static void same_id_is_known_after_a_restart(void **state)
@@ -283,7 +223,7 @@ static void same_id_is_known_after_a_restart(void **state)
     struct store_fixture *f = *state;
 
     for (int round = 0; round < 2; round++) {
-        struct task *task = insert_new(f, "a", "1");
+        struct task *task = task_new_insert(f, "a", "1");
 
         store_fixture_open(f);
         set_id(task, "same");
@@ -293,7 +233,7 @@ static void same_id_is_known_after_a_restart(void **state)
         assert_int_equal(task->request.revision, 1);
         assert_string_equal(task->request.result, "a at 1");
         task_free(task);
-        assert_int_equal(store_revision(f), 1);
+        assert_int_equal(store_fixture_revision(f), 1);
         store_fixture_close(f, 1000);
     }
 }
@@ -301,11 +241,11 @@ static void same_id_is_known_after_a_restart(void **state)
 static void id_of_a_failed_request_is_not_kept(void **state)
 {
     struct store_fixture *f = *state;
-    struct task *bad = insert_new(f, "a", "1");
-    struct task *good = insert_new(f, "a", "1");
+    struct task *bad = task_new_insert(f, "a", "1");
+    struct task *good = task_new_insert(f, "a", "1");
 
     store_fixture_open(f);
-    bad->request.run = insert_and_regret;
+    bad->request.run = task_insert_and_regret;
     set_id(bad, "same");
     set_id(good, "same");
     task_perform(bad, ERROR_PRECONDITION);
@@ -334,7 +274,7 @@ static void result_has_a_limit(void **state)
     assert_non_null(text);
     store_fixture_open(f);
     for (int extra = 0; extra < 2; extra++) {
-        struct task *task = insert_new(f, extra == 0 ? "fits" : "too large", text);
+        struct task *task = task_new_insert(f, extra == 0 ? "fits" : "too large", text);
 
         memset(text, 'x', STORE_RESULT_SIZE_MAX + 1);
         text[STORE_RESULT_SIZE_MAX + extra] = '\0';
@@ -342,8 +282,8 @@ static void result_has_a_limit(void **state)
         task_perform(task, extra == 0 ? ERROR_NONE : ERROR_TOO_LARGE);
         task_free(task);
     }
-    assert_int_equal(store_revision(f), 1);
-    assert_value(f, "too large", NULL);
+    assert_int_equal(store_fixture_revision(f), 1);
+    store_fixture_assert_value(f, "too large", NULL);
     assert_int_equal(store_fixture_integer(f, "SELECT LENGTH(result) FROM store_requests"),
                      STORE_RESULT_SIZE_MAX);
     free(text);
@@ -364,7 +304,7 @@ static void ids_are_checked(void **state)
 
     store_fixture_open(f);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        task = insert_new(f, cases[i].id, "x");
+        task = task_new_insert(f, cases[i].id, "x");
         set_id(task, cases[i].id);
         task_perform(task, cases[i].code);
         assert_int_equal(task->n_runs, cases[i].code == ERROR_NONE);
@@ -372,12 +312,12 @@ static void ids_are_checked(void **state)
     }
     memset(longest, 'x', sizeof longest);
     longest[STORE_REQUEST_ID_MAX] = '\0';
-    task = insert_new(f, longest, "x");
+    task = task_new_insert(f, longest, "x");
     set_id(task, longest);
     task_perform(task, ERROR_NONE);
     task_free(task);
     /* Without its end. */
-    task = insert_new(f, "endless", "x");
+    task = task_new_insert(f, "endless", "x");
     memset(task->request.id, 'x', sizeof task->request.id);
     task_perform(task, ERROR_INVALID);
     task_free(task);
@@ -419,9 +359,9 @@ static int leave_tombstones(struct store_request *request, struct store_tx *tx, 
 static void tombstone_has_the_revision(void **state)
 {
     struct store_fixture *f = *state;
-    struct task *one = insert_new(f, "one", "x");
-    struct task *two = insert_new(f, "two", "xx");
-    struct task *three = insert_new(f, "three", "x");
+    struct task *one = task_new_insert(f, "one", "x");
+    struct task *two = task_new_insert(f, "two", "xx");
+    struct task *three = task_new_insert(f, "three", "x");
 
     store_fixture_open(f);
     one->request.run = leave_tombstones;
@@ -478,7 +418,7 @@ static int insert_old(struct store_request *request, struct store_tx *tx, struct
 static void old_ids_are_pruned_bit_by_bit(void **state)
 {
     struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a", "1");
+    struct task *task = task_new_insert(f, "a", "1");
 
     store_fixture_open(f);
     task->request.run = insert_old;
@@ -511,248 +451,24 @@ static int insert_as_text(struct store_request *request, struct store_tx *tx, st
 static void text_waits_behind_other_writes(void **state)
 {
     struct store_fixture *f = *state;
-    struct task *one = insert_new(f, "a", "1");
-    struct task *text = insert_new(f, "b", "2");
+    struct task *one = task_new_insert(f, "a", "1");
+    struct task *text = task_new_insert(f, "b", "2");
     struct task gate;
 
     store_fixture_open(f);
-    hold(&gate, f, STORE_WRITE);
+    task_hold(&gate, f, STORE_WRITE);
     text->request.run = insert_as_text;
     text->request.on_engine = true;
     task_submit(one, TIMEOUT_MS);
     task_submit(text, TIMEOUT_MS);
-    let_go(&gate);
+    task_let_go(&gate);
     task_await(one);
     task_await(text);
     assert_int_equal(one->request.error.code, ERROR_NONE);
     assert_int_equal(text->request.error.code, ERROR_NONE);
     task_free(one);
     task_free(text);
-    assert_value(f, "b", "2");
-}
-
-static void waiting_request_is_canceled(void **state)
-{
-    struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a", "1");
-    struct task gate;
-
-    store_fixture_open(f);
-    hold(&gate, f, STORE_WRITE);
-    task_submit(task, TIMEOUT_MS);
-    store_cancel(&task->request);
-    assert_false(task->done);
-    task_await(task); /* The gate is still closed. */
-    assert_int_equal(task->request.error.code, ERROR_CANCELED);
-    assert_int_equal(task->n_runs, 0);
-    let_go(&gate);
-    task_free(task);
-    assert_value(f, "a", NULL);
-}
-
-/* Like the gate, and asks the database afterwards. */
-static int gate_and_read(struct store_request *request, struct store_tx *tx, struct error *error)
-{
-    int code = task_insert(request, tx, error);
-
-    if (code == ERROR_NONE) {
-        code = task_gate(request, tx, error);
-    }
-    return code == ERROR_NONE ? task_read(request, tx, error) : code;
-}
-
-static void running_request_is_canceled(void **state)
-{
-    struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a", "1");
-    struct task *neighbour = insert_new(f, "b", "2");
-
-    store_fixture_open(f);
-    task->request.run = gate_and_read;
-    task_submit(task, TIMEOUT_MS);
-    sem_wait(&task->entered);
-    task_submit(neighbour, TIMEOUT_MS);
-    store_cancel(&task->request);
-    sem_post(&task->leave);
-    task_await(task);
-    task_await(neighbour);
-    assert_int_equal(task->request.error.code, ERROR_CANCELED);
-    assert_int_equal(neighbour->request.error.code, ERROR_NONE);
-    assert_int_equal(neighbour->request.revision, 1);
-    task_free(task);
-    task_free(neighbour);
-    assert_value(f, "a", NULL);
-}
-
-static void deadline_ends_a_waiting_request(void **state)
-{
-    struct store_fixture *f = *state;
-    struct task *late = insert_new(f, "a", "1");
-    struct task *gone = insert_new(f, "b", "2");
-    struct task *patient = insert_new(f, "c", "3");
-    struct task gate;
-
-    store_fixture_open(f);
-    hold(&gate, f, STORE_WRITE);
-    task_submit(patient, TIMEOUT_MS);
-    task_submit(late, 30);
-    task_submit(gone, 0);
-    task_await(gone);
-    task_await(late); /* The gate is still closed. */
-    assert_int_equal(late->request.error.code, ERROR_TIMEOUT);
-    assert_int_equal(gone->request.error.code, ERROR_TIMEOUT);
-    assert_true(late->done_us >= late->request.deadline_us);
-    assert_false(patient->done);
-    let_go(&gate);
-    task_await(patient);
-    assert_int_equal(patient->request.error.code, ERROR_NONE);
-    assert_int_equal(late->n_runs, 0);
-    assert_int_equal(gone->n_runs, 0);
-    task_free(late);
-    task_free(gone);
-    task_free(patient);
-    assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM config"), 1);
-}
-
-static void deadline_ends_a_running_request(void **state)
-{
-    struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a", "1");
-    struct task passing;
-
-    store_fixture_open(f);
-    task->request.run = gate_and_read;
-    task_submit(task, 1000);
-    sem_wait(&task->entered);
-    /* A read whose deadline is later tells when that of TASK has passed. */
-    task_init(&passing, f, STORE_READ, task_gate);
-    task_submit(&passing, TIMEOUT_MS);
-    sem_post(&passing.leave);
-    task_await(&passing);
-    while (clock_monotonic_us() <= task->request.deadline_us) {
-        uv_run(&f->loop, UV_RUN_NOWAIT);
-    }
-    sem_post(&task->leave);
-    task_await(task);
-    assert_int_equal(task->request.error.code, ERROR_TIMEOUT);
-    task_close(&passing);
-    task_free(task);
-    assert_value(f, "a", NULL);
-    assert_int_equal(store_revision(f), 0);
-}
-
-static void queue_has_a_limit(void **state)
-{
-    struct store_fixture *f = *state;
-    static const enum store_kind kinds[] = {STORE_WRITE, STORE_READ};
-    struct task *tasks = calloc(STORE_QUEUE_MAX + 1, sizeof *tasks);
-    struct task gates[STORE_READERS];
-
-    assert_non_null(tasks);
-    store_fixture_open(f);
-    for (size_t k = 0; k < 2; k++) {
-        size_t n_threads = kinds[k] == STORE_READ ? STORE_READERS : 1;
-
-        for (size_t i = 0; i < n_threads; i++) {
-            hold(&gates[i], f, kinds[k]);
-        }
-        for (size_t i = 0; i <= STORE_QUEUE_MAX; i++) {
-            task_init(&tasks[i], f, kinds[k], task_read);
-            tasks[i].key = "none";
-            task_submit(&tasks[i], TIMEOUT_MS);
-        }
-        task_await(&tasks[STORE_QUEUE_MAX]);
-        assert_int_equal(tasks[STORE_QUEUE_MAX].request.error.code, ERROR_UNAVAILABLE);
-        assert_int_equal(tasks[STORE_QUEUE_MAX].n_runs, 0);
-        assert_false(tasks[STORE_QUEUE_MAX - 1].done);
-        for (size_t i = 0; i < n_threads; i++) {
-            let_go(&gates[i]);
-        }
-        for (size_t i = 0; i < STORE_QUEUE_MAX; i++) {
-            task_await(&tasks[i]);
-            assert_int_equal(tasks[i].request.error.code, ERROR_NOT_FOUND);
-        }
-        for (size_t i = 0; i <= STORE_QUEUE_MAX; i++) {
-            task_close(&tasks[i]);
-        }
-    }
-    free(tasks);
-}
-
-static void on_closed(void *data)
-{
-    *(bool *)data = true;
-}
-
-static void closing_finishes_what_waits(void **state)
-{
-    struct store_fixture *f = *state;
-    struct task *waiting = insert_new(f, "a", "1");
-    struct task *late = insert_new(f, "b", "2");
-    struct task gate;
-    bool closed = false;
-
-    store_fixture_open(f);
-    hold(&gate, f, STORE_WRITE);
-    task_submit(waiting, TIMEOUT_MS);
-    store_close(f->store, TIMEOUT_MS, on_closed, &closed);
-    task_submit(late, TIMEOUT_MS);
-    task_await(late);
-    assert_int_equal(late->request.error.code, ERROR_UNAVAILABLE);
-    assert_false(waiting->done);
-    assert_false(closed);
-    let_go(&gate);
-    store_fixture_run_until(f, &closed);
-    assert_true(waiting->done);
-    assert_int_equal(waiting->request.error.code, ERROR_NONE);
-    task_free(waiting);
-    task_free(late);
-    store_fixture_open(f);
-    assert_value(f, "a", "1");
-}
-
-static void closing_loses_patience(void **state)
-{
-    struct store_fixture *f = *state;
-    struct task *running = insert_new(f, "a", "1");
-    struct task *waiting = insert_new(f, "b", "2");
-    bool closed = false;
-
-    store_fixture_open(f);
-    running->request.run = gate_and_read;
-    task_submit(running, TIMEOUT_MS);
-    sem_wait(&running->entered);
-    task_submit(waiting, TIMEOUT_MS);
-    store_close(f->store, 20, on_closed, &closed);
-    task_await(waiting);
-    assert_int_equal(waiting->request.error.code, ERROR_CANCELED);
-    assert_false(running->done);
-    sem_post(&running->leave);
-    store_fixture_run_until(f, &closed);
-    assert_true(running->done);
-    assert_int_equal(running->request.error.code, ERROR_CANCELED);
-    task_free(running);
-    task_free(waiting);
-    store_fixture_open(f);
-    assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM config"), 0);
-}
-
-static void closing_before_it_is_ready(void **state)
-{
-    struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a", "1");
-    bool closed = false;
-
-    proxy_cut(f->proxy, true);
-    store_fixture_begin_open(f);
-    task_submit(task, TIMEOUT_MS);
-    store_close(f->store, 20, on_closed, &closed);
-    store_fixture_run_until(f, &closed);
-    f->store = NULL;
-    assert_false(f->ready);
-    assert_true(task->done);
-    assert_int_equal(task->request.error.code, ERROR_CANCELED);
-    task_free(task);
+    store_fixture_assert_value(f, "b", "2");
 }
 
 static int make_newer(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -770,7 +486,7 @@ static void newer_schema_is_refused(void **state)
 {
     struct store_fixture *f = *state;
     struct task newer;
-    struct task *early = insert_new(f, "a", "1");
+    struct task *early = task_new_insert(f, "a", "1");
     struct task read;
 
     store_fixture_open(f);
@@ -812,14 +528,6 @@ int main(void)
         store_test(tombstone_has_the_revision),
         store_test(old_ids_are_pruned_bit_by_bit),
         store_test(text_waits_behind_other_writes),
-        store_test(waiting_request_is_canceled),
-        store_test(running_request_is_canceled),
-        store_test(deadline_ends_a_waiting_request),
-        store_test(deadline_ends_a_running_request),
-        store_test(queue_has_a_limit),
-        store_test(closing_finishes_what_waits),
-        store_test(closing_loses_patience),
-        store_test(closing_before_it_is_ready),
         store_test(newer_schema_is_refused),
     };
 

@@ -27,14 +27,6 @@ static const struct answer {
 };
 enum { N_ANSWERS = sizeof answers / sizeof answers[0] };
 
-/* The keys are there as often as the revisions say, each with its id. */
-static void assert_applied(struct store_fixture *f, int64_t n)
-{
-    assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM config"), n);
-    assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM store_requests"), n);
-    assert_int_equal(store_fixture_integer(f, "SELECT revision FROM store_revision"), n);
-}
-
 /* Three writes in one batch behind a gate. */
 struct batch {
     struct task gate;
@@ -134,7 +126,7 @@ static void passing_answer_to_any_statement_harms_nobody(void **state)
                 }
             }
             batch_close(&batch);
-            assert_applied(f, n_applied);
+            store_fixture_assert_applied(f, n_applied);
         }
     }
 }
@@ -205,7 +197,7 @@ static void answer_that_stays_ends_each_at_its_deadline(void **state)
                 assert_in_range(n_decided, n_applied + 1, n_applied + 1 + n_in_doubt);
                 n_applied = n_decided;
             }
-            assert_applied(f, n_applied);
+            store_fixture_assert_applied(f, n_applied);
             batch_close(&batch);
         }
     }
@@ -266,7 +258,7 @@ static void tries_are_farther_and_farther_apart(void **state)
             pause_us = pause_us * 2 < LAST_US ? pause_us * 2 : LAST_US;
         }
         task_close(&timed.task);
-        assert_applied(f, n_applied);
+        store_fixture_assert_applied(f, n_applied);
     }
 }
 

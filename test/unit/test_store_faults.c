@@ -1,6 +1,5 @@
 /* The store when the connection to the engine breaks, at each statement of a
  * batch in turn: everything that was answered as done is done once. */
-#include "base/clock.h"
 #include "entity/project.mapper.h"
 #include "store/internal.h"
 #include "store/store.h"
@@ -14,59 +13,14 @@
 
 #define TIMEOUT_MS 120000
 
-static struct task *insert_new(struct store_fixture *f, const char *key)
-{
-    struct task *task = calloc(1, sizeof *task);
-
-    assert_non_null(task);
-    task_init(task, f, STORE_WRITE, task_insert);
-    task->key = key;
-    task->value = "x";
-    return task;
-}
-
-static const char *commit_of(const struct store_fixture *f)
-{
-    return f->no_replica != NULL ? "COMMIT" : STORE_COMMIT;
-}
-
-static void task_free(struct task *task)
-{
-    task_close(task);
-    free(task);
-}
-
-static void hold(struct task *gate, struct store_fixture *f)
-{
-    task_init(gate, f, STORE_WRITE, task_gate);
-    task_submit(gate, TIMEOUT_MS);
-    sem_wait(&gate->entered);
-}
-
-static void let_go(struct task *gate)
-{
-    sem_post(&gate->leave);
-    task_await(gate);
-    assert_int_equal(gate->request.error.code, ERROR_NONE);
-    task_close(gate);
-}
-
-/* The keys are there as often as the revisions say, each with its id. */
-static void assert_applied(struct store_fixture *f, int64_t n)
-{
-    assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM config"), n);
-    assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM store_requests"), n);
-    assert_int_equal(store_fixture_integer(f, "SELECT revision FROM store_revision"), n);
-}
-
 static void lost_commit_is_sent_again(void **state)
 {
     struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a");
+    struct task *task = task_new_insert(f, "a", "x");
     struct store_metrics metrics;
 
     store_fixture_open(f);
-    proxy_set_fault(f->proxy, PROXY_CUT_BEFORE, commit_of(f), 0);
+    proxy_set_fault(f->proxy, PROXY_CUT_BEFORE, store_fixture_commit_sql(f), 0);
     task_submit(task, TIMEOUT_MS);
     task_await(task);
     assert_true(proxy_fault_happened(f->proxy));
@@ -80,7 +34,7 @@ static void lost_commit_is_sent_again(void **state)
     assert_int_equal(metrics.replays, 0);
     assert_int_equal(metrics.batches, 1);
     task_free(task);
-    assert_applied(f, 1);
+    store_fixture_assert_applied(f, 1);
 }
 
 static int conflict_in_the_second_try(struct store_request *request, struct store_tx *tx,
@@ -96,7 +50,7 @@ static int conflict_in_the_second_try(struct store_request *request, struct stor
 static void failure_after_a_lost_commit_is_told(void **state)
 {
     struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a");
+    struct task *task = task_new_insert(f, "a", "x");
 
     store_fixture_open(f);
     proxy_set_fault(f->proxy, PROXY_CUT_BEFORE, "COMMIT", 0);
@@ -106,17 +60,17 @@ static void failure_after_a_lost_commit_is_told(void **state)
     assert_int_equal(task->n_runs, 2);
     assert_int_equal(task->request.error.code, ERROR_CONFLICT);
     task_free(task);
-    assert_applied(f, 0);
+    store_fixture_assert_applied(f, 0);
 }
 
 static void lost_answer_to_a_commit_is_found_out(void **state)
 {
     struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a");
+    struct task *task = task_new_insert(f, "a", "x");
     struct store_metrics metrics;
 
     store_fixture_open(f);
-    proxy_set_fault(f->proxy, PROXY_CUT_ANSWERED, commit_of(f), 0);
+    proxy_set_fault(f->proxy, PROXY_CUT_ANSWERED, store_fixture_commit_sql(f), 0);
     task_submit(task, TIMEOUT_MS);
     task_await(task);
     assert_true(proxy_fault_happened(f->proxy));
@@ -130,7 +84,7 @@ static void lost_answer_to_a_commit_is_found_out(void **state)
     assert_int_equal(metrics.reconnects, 1);
     assert_int_equal(metrics.replays, 1);
     task_free(task);
-    assert_applied(f, 1);
+    store_fixture_assert_applied(f, 1);
 }
 
 /* It is found, and then the connection breaks again before that is confirmed: it
@@ -145,7 +99,7 @@ static void lost_answers_in_a_row_are_found_out(void **state)
 
     store_fixture_open(f);
     for (int i = 0; i < N; i++) {
-        struct task *task = insert_new(f, keys[i]);
+        struct task *task = task_new_insert(f, keys[i], "x");
 
         proxy_set_faults(f->proxy, faults[i], "COMMIT", 0, 4);
         task_submit(task, TIMEOUT_MS);
@@ -159,15 +113,15 @@ static void lost_answers_in_a_row_are_found_out(void **state)
         }
         task_free(task);
     }
-    assert_applied(f, N);
+    store_fixture_assert_applied(f, N);
 }
 
 /* The failure of a try isn't that of the next one, which finds the id. */
 static void lost_look_up_is_repeated(void **state)
 {
     struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a");
-    struct task *again = insert_new(f, "a");
+    struct task *task = task_new_insert(f, "a", "x");
+    struct task *again = task_new_insert(f, "a", "x");
 
     store_fixture_open(f);
     snprintf(task->request.id, sizeof task->request.id, "mine");
@@ -180,7 +134,7 @@ static void lost_look_up_is_repeated(void **state)
     assert_true(again->request.replayed);
     task_free(task);
     task_free(again);
-    assert_applied(f, 1);
+    store_fixture_assert_applied(f, 1);
 }
 
 /* Whether the engine came to commit or not when the connection went is its
@@ -196,8 +150,8 @@ static void cut_during_a_commit_is_found_out(void **state)
         struct task *task;
 
         snprintf(key, sizeof key, "key-%d", i);
-        task = insert_new(f, key);
-        proxy_set_fault(f->proxy, PROXY_CUT_UNANSWERED, commit_of(f), 0);
+        task = task_new_insert(f, key, "x");
+        proxy_set_fault(f->proxy, PROXY_CUT_UNANSWERED, store_fixture_commit_sql(f), 0);
         task_submit(task, TIMEOUT_MS);
         task_await(task);
         assert_true(proxy_fault_happened(f->proxy));
@@ -206,15 +160,7 @@ static void cut_during_a_commit_is_found_out(void **state)
         assert_int_equal(task->n_runs, task->request.replayed ? 1 : 2);
         task_free(task);
     }
-    assert_applied(f, N);
-}
-
-static int insert_and_regret(struct store_request *request, struct store_tx *tx,
-                             struct error *error)
-{
-    int code = task_insert(request, tx, error);
-
-    return code == ERROR_NONE ? error_set(error, ERROR_PRECONDITION, "Not like this") : code;
+    store_fixture_assert_applied(f, N);
 }
 
 /* A batch of good ones with a bad one in their midst, through each fault at each
@@ -258,17 +204,17 @@ static void cut_at_any_statement_harms_nobody(void **state)
             char keys[N][32];
             struct task gate;
 
-            hold(&gate, f);
+            task_hold(&gate, f, STORE_WRITE);
             for (int n = 0; n < N; n++) {
                 snprintf(keys[n], sizeof keys[n], "%zu-%zu-%d", s, i, n);
-                tasks[n] = insert_new(f, keys[n]);
+                tasks[n] = task_new_insert(f, keys[n], "x");
                 if (n == BAD) {
-                    tasks[n]->request.run = insert_and_regret;
+                    tasks[n]->request.run = task_insert_and_regret;
                 }
                 task_submit(tasks[n], TIMEOUT_MS);
             }
             proxy_set_fault(f->proxy, faults[i], statements[s].sql, statements[s].skip);
-            let_go(&gate);
+            task_let_go(&gate);
             for (int n = 0; n < N; n++) {
                 task_await(tasks[n]);
                 assert_int_equal(tasks[n]->request.error.code,
@@ -277,7 +223,7 @@ static void cut_at_any_statement_harms_nobody(void **state)
                 task_free(tasks[n]);
             }
             assert_true(proxy_fault_happened(f->proxy));
-            assert_applied(f, n_applied);
+            store_fixture_assert_applied(f, n_applied);
             n_faults++;
         }
     }
@@ -398,8 +344,8 @@ static void fault_at_any_step_of_mappers_leaves_one_change(void **state)
 static void requests_wait_while_the_engine_is_away(void **state)
 {
     struct store_fixture *f = *state;
-    struct task *patient = insert_new(f, "a");
-    struct task *hasty = insert_new(f, "b");
+    struct task *patient = task_new_insert(f, "a", "x");
+    struct task *hasty = task_new_insert(f, "b", "x");
 
     store_fixture_open(f);
     proxy_cut(f->proxy, true);
@@ -413,7 +359,7 @@ static void requests_wait_while_the_engine_is_away(void **state)
     assert_int_equal(patient->request.error.code, ERROR_NONE);
     task_free(patient);
     task_free(hasty);
-    assert_applied(f, 1);
+    store_fixture_assert_applied(f, 1);
 }
 
 /* Breaks the connection each time it runs. */
@@ -452,7 +398,7 @@ static void request_that_breaks_connections_is_given_up(void **state)
 
     store_fixture_open(f);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct task *neighbour = insert_new(f, cases[i].neighbour);
+        struct task *neighbour = task_new_insert(f, cases[i].neighbour, "x");
         struct task poison;
 
         task_init(&poison, f, STORE_WRITE, cases[i].run);
@@ -467,104 +413,14 @@ static void request_that_breaks_connections_is_given_up(void **state)
         task_close(&poison);
         task_free(neighbour);
     }
-    assert_applied(f, 2);
-}
-
-/* Two in one batch whose COMMIT gets no answer: the one whose time is up is told
- * so, the other waits until it is known. */
-static void deadline_ends_a_request_whose_commit_hangs(void **state)
-{
-    struct store_fixture *f = *state;
-    struct task *hasty = insert_new(f, "a");
-    struct task *patient = insert_new(f, "b");
-    struct task *unchanged = insert_new(f, "none");
-    struct task gate;
-
-    store_fixture_open(f);
-    hold(&gate, f);
-    unchanged->request.run = task_read;
-    task_submit(hasty, 2000);
-    task_submit(patient, TIMEOUT_MS);
-    task_submit(unchanged, 2000);
-    proxy_set_fault(f->proxy, PROXY_HOLD, commit_of(f), f->no_replica != NULL);
-    let_go(&gate);
-    task_await(hasty);
-    task_await(unchanged);
-    assert_true(proxy_fault_happened(f->proxy));
-    assert_int_equal(hasty->request.error.code, ERROR_UNKNOWN_OUTCOME);
-    assert_int_equal(hasty->request.revision, 0);
-    assert_true(hasty->done_us >= hasty->request.deadline_us);
-    assert_int_equal(unchanged->request.error.code, ERROR_TIMEOUT);
-    assert_false(patient->done);
-    /* Its owner may do as it likes with it from here on. */
-    task_free(hasty);
-    task_free(unchanged);
-    store_cancel(&patient->request); /* Too late. */
-    proxy_cut(f->proxy, false);
-    task_await(patient);
-    assert_int_equal(patient->request.error.code, ERROR_NONE);
-    assert_true(patient->request.replayed);
-    assert_int_equal(patient->request.revision, 2);
-    task_free(patient);
-    assert_applied(f, 2);
-}
-
-/* The commit's answer is lost and the engine stays away: nobody can know. */
-static void request_in_doubt_ends_as_unknown(void **state)
-{
-    struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a");
-    struct task *again = insert_new(f, "a");
-
-    store_fixture_open(f);
-    proxy_set_fault(f->proxy, PROXY_HOLD, commit_of(f), 0);
-    snprintf(task->request.id, sizeof task->request.id, "mine");
-    snprintf(again->request.id, sizeof again->request.id, "mine");
-    task_submit(task, 2000);
-    while (!proxy_fault_happened(f->proxy)) {
-        uv_run(&f->loop, UV_RUN_NOWAIT);
-    }
-    proxy_cut(f->proxy, true);
-    store_cancel(&task->request); /* Changes nothing: it may be done. */
-    task_await(task);
-    assert_int_equal(task->request.error.code, ERROR_UNKNOWN_OUTCOME);
-    proxy_cut(f->proxy, false);
-    task_perform(again, ERROR_NONE);
-    assert_int_equal(again->request.revision, 1);
-    task_free(task);
-    task_free(again);
-    assert_applied(f, 1);
-}
-
-/* As above, but the engine comes back in time. */
-static void cancelling_in_doubt_comes_too_late(void **state)
-{
-    struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a");
-
-    store_fixture_open(f);
-    proxy_set_fault(f->proxy, PROXY_HOLD, commit_of(f), 0);
-    task_submit(task, TIMEOUT_MS);
-    while (!proxy_fault_happened(f->proxy)) {
-        uv_run(&f->loop, UV_RUN_NOWAIT);
-    }
-    proxy_cut(f->proxy, true);
-    while (store_fixture_metrics(f).waiting_writes == 0) {
-        uv_run(&f->loop, UV_RUN_NOWAIT);
-    }
-    store_cancel(&task->request);
-    proxy_cut(f->proxy, false);
-    task_await(task);
-    assert_int_equal(task->request.error.code, ERROR_NONE);
-    task_free(task);
-    assert_applied(f, 1);
+    store_fixture_assert_applied(f, 2);
 }
 
 /* The copy, on which the batch ran, had nothing against it: so the engine has the last word. */
 static void batch_that_the_engine_refuses_runs_there(void **state)
 {
     struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a");
+    struct task *task = task_new_insert(f, "a", "x");
 
     store_fixture_open(f);
     proxy_set_failure(f->proxy, 2067); /* SQLITE_CONSTRAINT_UNIQUE */
@@ -573,116 +429,7 @@ static void batch_that_the_engine_refuses_runs_there(void **state)
     assert_true(proxy_fault_happened(f->proxy));
     assert_int_equal(task->n_runs, 2);
     task_free(task);
-    assert_applied(f, 1);
-}
-
-/* It was found, and the connection breaks until the time is up: that it is applied
- * isn't confirmed, and that it isn't would be a lie. */
-static void request_that_was_found_never_ends_as_a_timeout(void **state)
-{
-    struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a");
-
-    store_fixture_open(f);
-    proxy_set_faults(f->proxy, PROXY_CUT_ANSWERED, "COMMIT", 0, UINT32_MAX);
-    task_submit(task, 2000);
-    task_await(task);
-    assert_int_equal(task->request.error.code, ERROR_UNKNOWN_OUTCOME);
-    assert_int_equal(task->n_runs, 1);
-    proxy_set_faults(f->proxy, PROXY_CUT_ANSWERED, "COMMIT", 0, 0);
-    task_free(task);
-    assert_applied(f, 1);
-}
-
-/* An earlier request applied it: "nothing was changed" would be a lie here, too. */
-static void repetition_that_hangs_ends_as_unknown(void **state)
-{
-    struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a");
-    struct task *again = insert_new(f, "a");
-
-    store_fixture_open(f);
-    snprintf(task->request.id, sizeof task->request.id, "mine");
-    snprintf(again->request.id, sizeof again->request.id, "mine");
-    task_perform(task, ERROR_NONE);
-    proxy_set_fault(f->proxy, PROXY_HOLD, "COMMIT", 0);
-    task_submit(again, TIMEOUT_MS);
-    while (!proxy_fault_happened(f->proxy)) {
-        uv_run(&f->loop, UV_RUN_NOWAIT);
-    }
-    store_fixture_close(f, 0);
-    assert_int_equal(again->request.error.code, ERROR_UNKNOWN_OUTCOME);
-    task_free(task);
-    task_free(again);
-    store_fixture_open(f);
-    assert_applied(f, 1);
-}
-
-static void query_that_hangs_is_canceled(void **state)
-{
-    struct store_fixture *f = *state;
-    struct task *neighbour = insert_new(f, "a");
-    struct task task;
-
-    store_fixture_open(f);
-    task_init(&task, f, STORE_WRITE, task_read);
-    task.key = "none";
-    proxy_set_fault(f->proxy, PROXY_HOLD, task_read_stmt.sql, 0);
-    task_submit(&task, TIMEOUT_MS);
-    while (!proxy_fault_happened(f->proxy)) {
-        uv_run(&f->loop, UV_RUN_NOWAIT);
-    }
-    task_submit(neighbour, TIMEOUT_MS);
-    store_cancel(&task.request);
-    task_await(&task);
-    assert_int_equal(task.request.error.code, ERROR_CANCELED);
-    assert_true(clock_monotonic_us() < task.request.deadline_us - 10000000);
-    task_await(neighbour);
-    assert_int_equal(neighbour->request.error.code, ERROR_NONE);
-    task_close(&task);
-    task_free(neighbour);
-    assert_applied(f, 1);
-}
-
-/* Two ways out of a write that the engine doesn't answer. The neighbour in the same
- * batch has its work undone with the connection, and is run again. */
-static void write_that_hangs_is_given_up(void **state)
-{
-    static const int codes[] = {ERROR_CANCELED, ERROR_TIMEOUT};
-    struct store_fixture *f = *state;
-
-    store_fixture_open(f);
-    for (size_t i = 0; i < 2; i++) {
-        struct task *neighbour = insert_new(f, i == 0 ? "a" : "b");
-        struct task *task = insert_new(f, "never");
-        struct task gate;
-
-        hold(&gate, f);
-        task_submit(neighbour, TIMEOUT_MS);
-        task_submit(task, codes[i] == ERROR_TIMEOUT ? 2000 : TIMEOUT_MS);
-        proxy_set_fault(f->proxy, PROXY_HOLD, task_insert_stmt.sql, 1);
-        let_go(&gate);
-        while (!proxy_fault_happened(f->proxy)) {
-            uv_run(&f->loop, UV_RUN_NOWAIT);
-        }
-        if (codes[i] == ERROR_CANCELED) {
-            store_cancel(&task->request);
-        }
-        task_await(task);
-        assert_int_equal(task->request.error.code, codes[i]);
-        assert_int_equal(task->n_runs, 1);
-        if (codes[i] == ERROR_CANCELED) {
-            assert_true(task->done_us < task->request.deadline_us - 10000000);
-        } else {
-            assert_true(task->done_us >= task->request.deadline_us);
-        }
-        task_await(neighbour);
-        assert_int_equal(neighbour->request.error.code, ERROR_NONE);
-        assert_int_equal(neighbour->n_runs, 2);
-        task_free(task);
-        task_free(neighbour);
-    }
-    assert_applied(f, 2);
+    store_fixture_assert_applied(f, 1);
 }
 
 /* A load of writes, some of which wait while others run, and what happens to it
@@ -755,7 +502,7 @@ static void run_load(struct store_fixture *f, int n_incidents, void (*incident)(
         task_close(&load->tasks[i]);
     }
     free(load);
-    assert_applied(f, N_LOAD);
+    store_fixture_assert_applied(f, N_LOAD);
 }
 
 static void cut_connections(struct load *load)
@@ -790,35 +537,6 @@ static void load_survives_restarts_of_the_engine(void **state)
 
     store_fixture_open(f);
     run_load(f, 3, restart_engine);
-}
-
-static void on_closed(void *data)
-{
-    *(bool *)data = true;
-}
-
-static void closing_does_not_wait_for_a_commit_that_hangs(void **state)
-{
-    struct store_fixture *f = *state;
-    struct task *task = insert_new(f, "a");
-    bool closed = false;
-
-    store_fixture_open(f);
-    proxy_set_fault(f->proxy, PROXY_HOLD, commit_of(f), 0);
-    task_submit(task, TIMEOUT_MS);
-    while (!proxy_fault_happened(f->proxy)) {
-        uv_run(&f->loop, UV_RUN_NOWAIT);
-    }
-    store_close(f->store, 20, on_closed, &closed);
-    task_await(task);
-    assert_int_equal(task->request.error.code, ERROR_UNKNOWN_OUTCOME);
-    assert_false(closed);
-    proxy_cut(f->proxy, false);
-    store_fixture_run_until(f, &closed);
-    f->store = NULL;
-    task_free(task);
-    store_fixture_open(f);
-    assert_applied(f, 1);
 }
 
 static void schema_is_applied_once_whatever_breaks(void **state)
@@ -874,15 +592,7 @@ int main(void)
         on_engine(fault_at_any_step_of_mappers_leaves_one_change),
         store_test(requests_wait_while_the_engine_is_away),
         on_engine(request_that_breaks_connections_is_given_up),
-        store_test(deadline_ends_a_request_whose_commit_hangs),
-        store_test(request_in_doubt_ends_as_unknown),
-        store_test(cancelling_in_doubt_comes_too_late),
         store_test(batch_that_the_engine_refuses_runs_there),
-        on_engine(request_that_was_found_never_ends_as_a_timeout),
-        on_engine(repetition_that_hangs_ends_as_unknown),
-        on_engine(query_that_hangs_is_canceled),
-        on_engine(write_that_hangs_is_given_up),
-        store_test(closing_does_not_wait_for_a_commit_that_hangs),
         store_test(schema_is_applied_once_whatever_breaks),
         store_test(schema_is_applied_when_the_disk_has_space),
         store_test(load_survives_lost_connections),

@@ -95,14 +95,6 @@ static bool failed_allocation(void)
     return atomic_exchange(&n_left, NEVER) == NEVER;
 }
 
-/* The keys are there as often as the revisions say, each with its id. */
-static void assert_applied(struct store_fixture *f, int64_t n)
-{
-    assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM config"), n);
-    assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM store_requests"), n);
-    assert_int_equal(store_fixture_integer(f, "SELECT revision FROM store_revision"), n);
-}
-
 /* A batch of three, which begins while the gate holds the thread. Each key is new.
  * Returns how many were applied. */
 static unsigned run_batch(struct store_fixture *f, int n, bool lose_answer, bool *ret_failed)
@@ -170,7 +162,7 @@ static void fail_each_of_batch(struct store_fixture *f, bool lose_answer)
         assert_true(n < ALLOCATIONS_MAX);
         last = run_batch(f, n, lose_answer, &failed);
         n_applied += last;
-        assert_applied(f, n_applied);
+        store_fixture_assert_applied(f, n_applied);
         assert_true(n > 0 || failed);
     }
     assert_int_equal(last, 3);
@@ -221,7 +213,7 @@ static void read_lacks_memory_at_each_step(void **state)
         task_close(&task);
         assert_true(n > 0 || failed);
     }
-    assert_applied(f, 1);
+    store_fixture_assert_applied(f, 1);
 }
 
 /* The schema is applied although memory lacks for a moment. */
@@ -277,7 +269,7 @@ static void loop_lacks_memory_at_each_step(void **state)
     task_await(&task);
     assert_int_equal(task.request.error.code, ERROR_NONE);
     task_close(&task);
-    assert_applied(f, 1);
+    store_fixture_assert_applied(f, 1);
 }
 
 #define store_test(TEST)                                                                           \
