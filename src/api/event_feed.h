@@ -12,7 +12,9 @@
  *      "inherited":4,"events":[{"revision":7,"event":{...}}]}
  *
  * FEED is another number after each start of the daemon. "more": the answer doesn't hold all
- * events. "revision": no later answer has a new event up to it. "inherited": the last change whose event this feed lacks, usually that of an earlier leader. Both are 0 or missing if they are unknown. */
+ * events. "revision": no later answer has a new event up to it. "inherited": the last change whose
+ * event this feed lacks, usually that of an earlier leader. Both are 0 or missing if they are
+ * unknown. */
 #ifndef LBSTATE_API_EVENT_FEED_H
 #define LBSTATE_API_EVENT_FEED_H
 

@@ -68,7 +68,8 @@ static void open_gap(struct event_follower *f, const char *who, const char *what
     }
 }
 
-/* Opens a gap if subscribers lack changes that the leader's feed doesn't have (store_progress). This member may have been stopped or cut off while another one led. */
+/* Opens a gap if subscribers lack changes that the leader's feed doesn't have (store_progress).
+ * This member may have been stopped or cut off while another one led. */
 static void check_inherited(struct event_follower *f, int64_t inherited)
 {
     if (!has_gap(f) && f->revision != 0 && inherited > f->revision) {

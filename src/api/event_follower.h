@@ -3,10 +3,10 @@
  * While this member has subscribers, the follower fetches the leader's events (event_feed.h) and
  * publishes them in this member's hub. After a change of the leader it first fetches the remaining
  * events of the old leader, then all events of the new one since its election, so that subscribers
- * miss nothing. If a leader died, went unnoticed or has dropped events, there is a gap, which the follower fills
- * from the database (stored_events.h). Events are lost if they weren't stored, if no leader answers
- * for too long, or if its version lacks these requests. Then the follower calls MISSED, which
- * disconnects the subscribers: clients connect again and read the records. */
+ * miss nothing. If a leader died, went unnoticed or has dropped events, there is a gap, which the
+ * follower fills from the database (stored_events.h). Events are lost if they weren't stored, if no
+ * leader answers for too long, or if its version lacks these requests. Then the follower calls
+ * MISSED, which disconnects the subscribers: clients connect again and read the records. */
 #ifndef LBSTATE_API_EVENT_FOLLOWER_H
 #define LBSTATE_API_EVENT_FOLLOWER_H
 

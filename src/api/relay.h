@@ -2,8 +2,9 @@
  *
  * A request that needs the store is carried out where the leader is. If that fails, it is tried
  * again with the same id, maybe by another leader, until it has an answer or its time is up. A read
- * of this node's store is answered only after a majority confirmed that this node leads. So is a write that changes nothing. Without a
- * cluster (api->leadership is NULL) all requests go to this node's store.
+ * of this node's store is answered only after a majority confirmed that this node leads. So is a
+ * write that changes nothing. Without a cluster (api->leadership is NULL) all requests go to this
+ * node's store.
  *
  * After a try that may have been applied, all later tries look their id up. If none of them finds
  * out whether it was applied, the client learns that the outcome is unknown. */

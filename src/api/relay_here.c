@@ -29,7 +29,8 @@ static void send_result(struct relay *r)
 }
 
 /* True for a write that was refused, or had nothing to change. It committed nothing, so nothing
- * proves that this node still leads. Another leader may have changed the records that it has read. */
+ * proves that this node still leads. Another leader may have changed the records that it has
+ * read. */
 static bool needs_confirmation(const struct relay *r)
 {
     const struct store_request *request = r->request;

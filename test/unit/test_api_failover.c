@@ -543,7 +543,8 @@ static void read_that_is_not_confirmed_is_tried_again(void **state)
     assert_int_equal(leader->leadership.n_confirms, 6);
 }
 
-/* Member 1 was replaced and doesn't know it. It finds that p1 exists, which member 3 then deletes. */
+/* Member 1 was replaced and doesn't know it. It finds that p1 exists, which member 3 then
+ * deletes. */
 static void refusal_by_a_replaced_leader_is_not_sent(void **state)
 {
     struct api_cluster *cluster = *state;

@@ -1,4 +1,5 @@
-/* Requests that end early: by cancellation, by their deadline, at a full queue, or because the store closes. */
+/* Requests that end early: by cancellation, by their deadline, at a full queue, or because the
+ * store closes. */
 #include "store/store.h"
 
 #include "base/clock.h"

@@ -1,4 +1,5 @@
-/* The store when the engine doesn't answer: each request ends, and tells whether it may be applied. */
+/* The store when the engine doesn't answer: each request ends, and tells whether it may be
+ * applied. */
 #include "base/clock.h"
 #include "store/store.h"
 #include "test/lib/cmocka_all.h"
