@@ -154,6 +154,7 @@ void cluster_settle(struct cluster *cluster, struct cluster_task *task);
 
 /* Moves leadership to the named member, which must be a voter; "": to any other voter that is
  * online. A daemon does this before it stops, so that its clients notice nothing.
+ * Succeeds at once if the named member is this leader.
  * ERROR_NOT_LEADER. ERROR_NOT_FOUND: no such member. ERROR_UNAVAILABLE: no voter takes over. */
 void cluster_transfer(struct cluster *cluster, struct cluster_task *task);
 

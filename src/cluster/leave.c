@@ -75,6 +75,8 @@ static int find_successor(struct cluster *c, const struct transfer *t, uint64_t 
     server = member == NULL ? NULL : reconcile_server(c, member->id);
     if (member == NULL) {
         rv = error_set(error, ERROR_NOT_FOUND, "Cluster member not found");
+    } else if (member->id == c->options.own_id) {
+        *ret_id = member->id;
     } else if (was_tried(t, member->id)) {
         rv = error_set(error, ERROR_UNAVAILABLE, "Member \"%s\" didn't take over leadership", name);
     } else if (server == NULL || !can_lead(c, server)) {
@@ -106,6 +108,10 @@ static void advance_transfer(struct task_state *state)
     }
     if (find_successor(c, t, &id, &error) != ERROR_NONE) {
         task_end(state, &error);
+    } else if (id == c->options.own_id) {
+        /* A member that relays a transfer repeats it on the new leader if it hears of that one
+         * before it has the answer. */
+        task_end(state, NULL);
     } else if (reconcile_order(c, RAFT_TRANSFER, id)) {
         t->tried[t->n_tried++] = id;
         snprintf(state->waits_for, sizeof state->waits_for, "Leadership couldn't be moved in time");

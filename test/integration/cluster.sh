@@ -101,6 +101,9 @@ done
 lb $first lb create ovn0 192.0.2.162 >/dev/null || fail "no write after all came back"
 same_everywhere
 
+# A member that relays a transfer may repeat it on the new leader.
+lb 1 cluster transfer "node$(leader 1)" >/dev/null || fail "a transfer to the leader fails"
+
 # A clean stop moves leadership first.
 now=$(leader 1)
 "$top/contrib/kill" --quiet term "$now" "$dir" || die "node$now doesn't stop"
