@@ -208,6 +208,10 @@ expect 1 cluster replace-node 2 "$dir"
 says 'no longer the leader'
 [ "$(cat "$work/elections")" = 4 ] || fail "a removal isn't tried three times"
 expect 0 cluster replace-node 2 "$dir"
+# No answer doesn't mean that the member was removed: it keeps its state.
+expect 0 break_it --quiet --no-probe kill9 1 "$dir"
+expect 1 cluster replace-node 2 "$dir"
+[ -e "$dir/node2/state/node.json" ] || fail "a node that is still a member is wiped"
 expect 0 cluster stop "$dir"
 
 # A start that fails leaves nothing.
