@@ -48,12 +48,12 @@ refused 1 'already exists' lb 2 lb create ovn0 192.0.2.151
 
 # A leader that reaches nobody may have been replaced, and so can't know that a record still exists.
 alone=$(leader 1)
-followers=$(cat "$dir/node$((alone % 3 + 1))/pid" "$dir/node$(((alone + 1) % 3 + 1))/pid")
-xargs kill -STOP <<<"$followers" || die "the followers aren't stopped"
+mapfile -t followers < <(cat "$dir/node$((alone % 3 + 1))/pid" "$dir/node$(((alone + 1) % 3 + 1))/pid")
+kill -STOP "${followers[@]}" || die "the followers aren't stopped"
 code=$(curl -s -o "$work/answer" -w '%{http_code}' -H 'Lbstate-Timeout-Ms: 300' \
     --unix-socket "$dir/node$alone/unix.socket" -d '{"listen_address":"192.0.2.151"}' \
     http://x/1.0/networks/ovn0/load-balancers)
-xargs kill -CONT <<<"$followers"
+kill -CONT "${followers[@]}"
 [[ $code -eq 503 ]] || fail "a leader without a majority answers: $(cat "$work/answer")"
 refused 1 'already exists' lb "$alone" lb create ovn0 192.0.2.151
 
