@@ -242,7 +242,7 @@ static void test_back_pressure(void **state)
 
     fixture_open_http(f, 0, 1, &out, &in);
     assert_int_equal(setsockopt(out, SOL_SOCKET, SO_SNDTIMEO, &stuck, sizeof stuck), 0);
-    while ((n = send(out, data, sizeof data, MSG_NOSIGNAL)) > 0) {
+    while ((n = TEMP_FAILURE_RETRY(send(out, data, sizeof data, MSG_NOSIGNAL))) > 0) {
         sent += (uint64_t)n;
         /* The kernel's buffers take some megabytes. */
         assert_true(sent < 64 * 1024 * 1024);
