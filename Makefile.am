@@ -83,6 +83,11 @@ include test/integration/local.mk
 include test/conformance/local.mk
 include test/fuzz/local.mk
 include test/torture/local.mk
+include test/simulation/local.mk
+include test/upgrade/local.mk
+include test/procedures/local.mk
+include test/drills/local.mk
+include test/health/local.mk
 include test/shell/local.mk
 include bench/local.mk
 include contrib/local.mk
