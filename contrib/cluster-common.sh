@@ -19,10 +19,13 @@
 # DIR/nodeK/disk         with --disk: the image of the file system that is mounted at state/
 # DIR/nodeK/impair-link  the pid of the process that delays or drops its frames; with a .log
 # DIR/nodeK/evacuated    exists if contrib/kill has evacuated it
+# DIR/nodeK/frozen       exists while its disk may be frozen
+# DIR/nodeK/power-failed exists from a power failure until its disk is mounted again
 
 marker=lbstate-cluster
 # The path of a Unix socket is at most 107 bytes long, and /node1/unix.socket takes 18 of them.
 max_path=88
+stop_s=30
 
 fail() {
     echo "$me: $*" >&2
@@ -144,6 +147,79 @@ mend_link() {
 # True if the state directory of node $1 is a mounted disk image.
 has_disk_mounted() {
     mountpoint -q "$dir/node$1/state" 2>/dev/null
+}
+
+# Mounts the disk image of node $1 at its state directory, unless it is mounted. Creates a missing
+# image. After a power failure the disk is mounted anew, which replays the journal of ext4.
+mount_disk() {
+    if [ -e "$dir/node$1/power-failed" ]; then
+        wait_for "$stop_s" release_disk "$1" ||
+            fail "the disk of node$1 can't be mounted again, because a process uses it: end that process, then run contrib/kill heal $dir"
+        rm "$dir/node$1/power-failed"
+    fi
+    if has_disk_mounted "$1"; then
+        return
+    fi
+    image=$dir/node$1/disk
+    if [ ! -e "$image" ]; then
+        rm -f "$image.new"
+        truncate -s "${disk}M" "$image.new"
+        mkfs.ext4 -q -F -b 4096 -m 0 "$image.new" || fail "can't create a file system in $image"
+        mv "$image.new" "$image"
+    fi
+    mkdir -p "$dir/node$1/state"
+    mount -o loop "$image" "$dir/node$1/state" || fail "can't mount the disk of node$1"
+    # A node can join only with an empty state directory.
+    rmdir "$dir/node$1/state/lost+found" 2>/dev/null || true
+    chmod 700 "$dir/node$1/state"
+}
+
+unmount_disk() {
+    ! has_disk_mounted "$1" || umount "$dir/node$1/state" 2>/dev/null
+}
+
+# Prints MAJOR:MINOR of the loop device that has the disk image of node $1, or nothing.
+loop_device_of() {
+    losetup --noheadings --output MAJ:MIN --associated "$dir/node$1/disk" | tr -d ' '
+}
+
+# Unmounts the disk of node $1. True once the kernel has dropped the file system and its cache. A
+# mount namespace that was created meanwhile has a copy of the mount; rmdir removes such copies.
+release_disk() {
+    unmount_disk "$1" || return
+    [ ! -d "$dir/node$1/state" ] || rmdir "$dir/node$1/state" || return
+    [ -z "$(loop_device_of "$1")" ]
+}
+
+# on_own_disk NODE COMMAND...: runs the command with the node's state directory as its standard
+# input. Ends the script unless that descriptor is on the loop device of the node's image: freezing
+# or shutting down another file system could halt the machine.
+on_own_disk() {
+    {
+        own_device=$(loop_device_of "$1")
+        if [ -z "$own_device" ] || [ "$(stat --format %Hd:%Ld -)" != "$own_device" ]; then
+            fail "$dir/node$1/state isn't the file system in $dir/node$1/disk: unmount it, then start the node again"
+        fi
+        shift
+        "$@"
+    } <"$dir/node$1/state"
+}
+
+is_frozen() {
+    [ -e "$dir/node$1/frozen" ]
+}
+
+# Thaws the disk of node $1 if it is frozen. EINVAL means that it wasn't frozen.
+thaw_disk() {
+    is_frozen "$1" || return 0
+    if has_disk_mounted "$1" &&
+        ! thaw_error=$(on_own_disk "$1" env LC_ALL=C fsfreeze --unfreeze /dev/stdin 2>&1); then
+        case $thaw_error in
+        *'Invalid argument') ;;
+        *) fail "can't thaw the disk of node$1: $thaw_error" ;;
+        esac
+    fi
+    rm -f "$dir/node$1/frozen"
 }
 
 # True if the command line of process $1 contains the text $2 and has the argument $3. The pid alone
