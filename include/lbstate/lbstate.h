@@ -91,7 +91,7 @@ struct lbstate_options {
 
 struct lbstate_client;
 
-/* "0.1.0": the version of the library. */
+/* The version of the library, such as "0.2.0". */
 LBSTATE_PUBLIC const char *lbstate_version(void);
 
 /* Creates a client of the daemon that listens on SOCKET_PATH. NULL stands for $LBSTATE_SOCKET or,

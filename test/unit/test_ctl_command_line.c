@@ -1,4 +1,5 @@
 /* lbctl's command line: usage, help, exit codes, and what all verbs share. */
+#include "config.h"
 #include "ctl/ctl.h"
 #include "lbstate/lbstate.h"
 #include "test/lib/cmocka_all.h"
@@ -171,7 +172,8 @@ static void output_that_is_lost_is_an_error(void **state)
     assert_string_equal(text, "Error: Can't write the output: No space left on device\n");
     free(text);
     assert_int_equal(lbctl(fake_daemon_socket(incus.daemon), "version"), 0);
-    assert_string_equal(ctl_printed.out, "Client version: 0.1.0\nServer version: \"9.9\"\n");
+    assert_string_equal(ctl_printed.out,
+                        "Client version: " PACKAGE_VERSION "\nServer version: \"9.9\"\n");
     stop(&incus);
 }
 
