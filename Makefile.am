@@ -93,9 +93,14 @@ include bench/local.mk
 include contrib/local.mk
 include doc/local.mk
 
-# Finds what compilers don't warn of (.clang-tidy).
-CLANG_TIDY = clang-tidy-14
+# Finds what compilers don't warn of (.clang-tidy). contrib/lint passes new files and further checks.
+# Tests get paths as macros, whose values don't matter here.
+CLANG_TIDY = clang-tidy
+TIDY_FILES = $$(find $(srcdir)/src -name '*.c' ! -name 'llhttp_*' ! -name '*.mapper.c' ! -name schema_sql.c)
+TIDY_CHECKS =
+tidy_paths = $$(grep -hoE -e '-D[A-Z_]+=.?"' $(srcdir)/test/*/local.mk | sed 's/=.*/="path"/')
 tidy: $(BUILT_SOURCES)
-	ls $(srcdir)/src/*/*.c | grep -v /llhttp_ | \
-	xargs -P 4 -n 4 sh -c 'exec $(CLANG_TIDY) --quiet "$$@" -- -std=gnu11 $(AM_CPPFLAGS) $(CPPFLAGS)' tidy
+	printf '%s\n' $(TIDY_FILES) | xargs -P "$$(nproc)" -I {} \
+		$(CLANG_TIDY) --quiet --config-file=$(srcdir)/.clang-tidy --checks='$(TIDY_CHECKS)' {} -- \
+		-std=gnu11 -fno-caret-diagnostics $(AM_CPPFLAGS) $(CPPFLAGS) $(tidy_paths)
 .PHONY: tidy

@@ -7,8 +7,11 @@ EXTRA_DIST += \
 	contrib/cluster \
 	contrib/cluster-common.sh \
 	contrib/debian \
+	contrib/debian-root.sh \
 	contrib/demo \
+	contrib/dqlite \
 	contrib/kill \
+	contrib/lint \
 	contrib/package \
 	contrib/package-steps \
 	contrib/package-test \

@@ -9,4 +9,14 @@
 
 #include <cmocka.h>
 
+/* A failed assertion doesn't return, but cmocka 1.1 doesn't tell the static analyzer. */
+#ifdef __clang_analyzer__
+#define ANALYZER_ASSUME(condition)       ((condition) ? (void)0 : __builtin_abort())
+#define _assert_true(result, ...)        ANALYZER_ASSUME(result)
+#define _assert_int_equal(a, b, ...)     ANALYZER_ASSUME((a) == (b))
+#define _assert_int_not_equal(a, b, ...) ANALYZER_ASSUME((a) != (b))
+#define _fail(...)                       __builtin_abort()
+#define _skip(...)                       __builtin_abort()
+#endif
+
 #endif
