@@ -8,24 +8,28 @@
  * If a leader refuses the entry for a new role, for example because disks are full, the caller frees
  * its request. But the engine keeps it, and crashes when the leadership ends. */
 #include "engine/raft_types.h"
+#include "engine/state.h"
 
 #if defined(LBSTATE_ENGINE_COWSQL)
 
-int __wrap_replicationAppend(struct raft *raft, const struct raft_append_entries *message,
-                             raft_index *ret_rejected, bool *ret_async)
+void engine_index_configurations(struct raft *raft)
 {
     const struct raft_update *update = raft->update;
-    int rv = __real_replicationAppend(raft, message, ret_rejected, ret_async);
+    bool is_first = true;
 
-    if (rv != 0 || (update->flags & RAFT_UPDATE_ENTRIES) == 0) {
-        return rv;
+    if ((update->flags & RAFT_UPDATE_ENTRIES) == 0) {
+        return;
     }
     for (unsigned i = 0; i < update->entries.n; i++) {
-        if (update->entries.batch[i].type == RAFT_CHANGE) {
-            raft->configuration_uncommitted_index = update->entries.index + i;
+        if (update->entries.batch[i].type != RAFT_CHANGE) {
+            continue;
         }
+        if (!is_first) { /* rollback.c has made the previous one the committed one. */
+            raft->configuration_committed_index = raft->configuration_uncommitted_index;
+        }
+        raft->configuration_uncommitted_index = update->entries.index + i;
+        is_first = false;
     }
-    return 0;
 }
 
 int __wrap_raft_assign(struct raft *raft, struct raft_change *request, raft_id id, int role,

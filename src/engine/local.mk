@@ -6,6 +6,7 @@ engine_libraries = libengine.a $(ENGINE_LIBS) $(UV_LIBS) $(SQLITE_LIBS) $(base_l
 noinst_LIBRARIES += libcorrections.a
 libcorrections_a_SOURCES = \
 	src/engine/control.h \
+	src/engine/dqlite_types.h \
 	src/engine/log_size.h \
 	src/engine/pages.c \
 	src/engine/raft_types.h \
@@ -14,6 +15,7 @@ libcorrections_a_SOURCES = \
 if ENGINE_CORRECTED
 engine_wrapped = $(srcdir)/src/engine/wrapped-$(ENGINE_PREFIX)
 libcorrections_a_SOURCES += \
+	src/engine/append.c \
 	src/engine/apply.c \
 	src/engine/catch_up.c \
 	src/engine/checksum.c \
@@ -23,10 +25,13 @@ libcorrections_a_SOURCES += \
 	src/engine/control.c \
 	src/engine/deletion.c \
 	src/engine/disk_pauses.c \
+	src/engine/election.c \
 	src/engine/first_segment.c \
 	src/engine/log_memory.c \
 	src/engine/log_size.c \
+	src/engine/new_leader.c \
 	src/engine/promotion.c \
+	src/engine/rollback.c \
 	src/engine/snapshot.c \
 	src/engine/statement.c
 else

@@ -60,7 +60,7 @@ static int append_copy(ENTRY_PARAMETERS)
     copy.base = raft_malloc(copy.len == 0 ? 1 : copy.len);
     if (copy.base == NULL || !keep_block(batch)) {
         raft_free(copy.base);
-        return ENGINE_NO_MEMORY;
+        return RAFT_NOMEM;
     }
     memcpy(copy.base, ENTRY_BUFFER.base, copy.len);
     rv = __real_logAppend(ENTRY_ARGUMENTS(copy, NULL));

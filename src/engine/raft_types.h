@@ -3,7 +3,7 @@
  * __real_NAME is the engine's own function. __wrap_NAME is the correction, which the rest of the
  * engine calls instead (the linker's option --wrap). wrapped-cowsql and wrapped-dqlite list the
  * replaced functions. For cowsql the types come from Raft's public header. dqlite has no such
- * header, so this file declares the parts of the types that the corrections need. */
+ * header, so dqlite_types.h declares the parts of the types that the corrections need. */
 #ifndef LBSTATE_ENGINE_RAFT_TYPES_H
 #define LBSTATE_ENGINE_RAFT_TYPES_H
 
@@ -15,6 +15,11 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>
+
+/* Declares __real_NAME and __wrap_NAME. */
+#define WRAPPED(RESULT, NAME, ...)                                                                 \
+    RESULT __real_##NAME(__VA_ARGS__);                                                             \
+    RESULT __wrap_##NAME(__VA_ARGS__)
 
 #if defined(LBSTATE_ENGINE_COWSQL)
 
@@ -48,10 +53,6 @@ void __real_progressToProbe(struct raft *raft, unsigned i);
 void __wrap_progressToProbe(struct raft *raft, unsigned i);
 void __real_progressAbortSnapshot(struct raft *raft, unsigned i);
 void __wrap_progressAbortSnapshot(struct raft *raft, unsigned i);
-int __real_replicationAppend(struct raft *raft, const struct raft_append_entries *message,
-                             raft_index *ret_rejected, bool *ret_async);
-int __wrap_replicationAppend(struct raft *raft, const struct raft_append_entries *message,
-                             raft_index *ret_rejected, bool *ret_async);
 int __real_raft_assign(struct raft *raft, struct raft_change *request, raft_id id, int role,
                        raft_change_cb done);
 int __wrap_raft_assign(struct raft *raft, struct raft_change *request, raft_id id, int role,
@@ -69,7 +70,12 @@ int __wrap_UvPrepare(struct uv *uv, uv_file *ret_fd, unsigned long long *ret_cou
 unsigned UvPrepareCount(struct uv *uv);
 int progressState(struct raft *raft, unsigned i);
 bool progressIsOnline(struct raft *raft, unsigned i);
-raft_index progressMatchIndex(const struct raft *raft, unsigned i);
+int ClientSubmit(struct raft *raft, struct raft_entry *entries, unsigned n);
+int configurationCopy(const struct raft_configuration *from, struct raft_configuration *to);
+raft_term TrailTermOf(const struct raft_trail *trail, raft_index index);
+WRAPPED(int, convertToLeader, struct raft *raft);
+WRAPPED(int, membershipUncommittedChange, struct raft *raft, raft_index index,
+        const struct raft_entry *entry);
 int MessageEnqueue(struct raft *raft, struct raft_message *message);
 
 static inline bool engine_layout_is_known(struct raft *raft)
@@ -80,48 +86,8 @@ static inline bool engine_layout_is_known(struct raft *raft)
 
 #else
 
-typedef unsigned long long raft_term;
-typedef unsigned long long raft_id;
-typedef unsigned long long raft_index;
+#include "engine/dqlite_types.h"
 
-struct raft_buffer {
-    void *base;
-    size_t len;
-};
-
-/* Only the first member. */
-struct raft_io {
-    void *data;
-};
-
-/* Only the first members, as in dqlite 1.18. engine_layout_is_known() checks whether the linked
- * version has the same layout. */
-struct raft {
-    void *data;
-    void *tracer;
-    struct raft_io *io;
-    void *fsm;
-    raft_id id;
-    char *address;
-    raft_term current_term;
-    raft_id voted_for;
-    struct raft_log *log;
-    struct {
-        void *servers;
-        unsigned n;
-    } configuration, configuration_last_snapshot;
-    raft_index configuration_committed_index;
-    raft_index configuration_uncommitted_index;
-    unsigned election_timeout;
-    unsigned heartbeat_timeout;
-    unsigned install_snapshot_timeout;
-    raft_index commit_index;
-    raft_index last_applied;
-    raft_index last_stored;
-};
-
-#define RAFT_FOLLOWER  1
-#define RAFT_CANDIDATE 2
 int raft_state(struct raft *raft);
 
 #define ENTRY_PARAMETERS                                                                           \
@@ -134,6 +100,12 @@ int VfsDatabaseNumPages(sqlite3_vfs *vfs, const char *filename, bool use_wal, ui
 #define DATABASE_PAGES(VFS, FILENAME, N) VfsDatabaseNumPages(VFS, FILENAME, true, N)
 
 void *raft_malloc(size_t size);
+void *raft_calloc(size_t n, size_t size);
+raft_index raft_last_index(struct raft *raft);
+int raft_barrier(struct raft *raft, struct raft_barrier *request,
+                 void (*done)(struct raft_barrier *, int));
+const struct raft_entry *logGet(struct raft_log *log, raft_index index);
+WRAPPED(int, membershipRollback, struct raft *raft);
 void raft_free(void *memory);
 raft_index raft_last_applied(struct raft *raft);
 void raft_leader(struct raft *raft, raft_id *id, const char **address);
@@ -152,14 +124,32 @@ void __wrap_tickCb(struct raft_io *io);
 
 #endif
 
-#define ENGINE_NO_MEMORY 1 /* RAFT_NOMEM */
-
 struct db;
 
 raft_index logLastIndex(struct raft_log *log);
 raft_index logSnapshotIndex(struct raft_log *log);
 raft_term logTermOf(struct raft_log *log, raft_index index);
+raft_index progressMatchIndex(const struct raft *raft, unsigned i);
+unsigned configurationVoterCount(const struct raft_configuration *configuration);
+unsigned configurationIndexOf(const struct raft_configuration *configuration, raft_id id);
 
+/* Returns the term of the entry at INDEX; 0: the log doesn't have it. */
+static inline raft_term engine_term_of(const struct raft *raft, raft_index index)
+{
+#if defined(LBSTATE_ENGINE_COWSQL)
+    return TrailTermOf(&raft->trail, index);
+#else
+    return logTermOf(raft->log, index);
+#endif
+}
+
+WRAPPED(int, convertToCandidate, struct raft *raft, bool disrupt_leader);
+WRAPPED(int, membershipCanChangeConfiguration, struct raft *raft);
+WRAPPED(int, recvRequestVote, struct raft *raft, raft_id id, const char *address,
+        const struct raft_request_vote *message);
+WRAPPED(int, replicationAppend, struct raft *raft, const struct raft_append_entries *message,
+        raft_index *ret_rejected, bool *ret_async);
+WRAPPED(int, replicationHeartbeat, struct raft *raft);
 bool __real_membershipUpdateCatchUpRound(struct raft *raft);
 bool __wrap_membershipUpdateCatchUpRound(struct raft *raft);
 int __real_raft_start(struct raft *raft);

@@ -2,7 +2,8 @@
  *
  * Taking: a snapshot contains Raft's configuration as of its last entry. The engine applies entries
  * first, and adopts the configurations among them afterwards, one by one. A snapshot taken in
- * between keeps an old configuration. Also, the engine tries to take snapshots while it starts,
+ * between keeps an old configuration. One taken before the committed configuration is applied would be
+ * ahead of its entries. Also, the engine tries to take snapshots while it starts,
  * when it can't write them.
  *
  * Receiving: if a snapshot arrives from the leader while the node writes its own, the engine loses
@@ -16,8 +17,9 @@
 
 bool engine_may_snapshot(const struct raft *raft, bool has_started)
 {
-    return has_started && (raft->configuration_uncommitted_index == 0 ||
-                           raft->configuration_uncommitted_index > raft->last_applied);
+    return has_started && raft->configuration_committed_index <= raft->last_applied &&
+           (raft->configuration_uncommitted_index == 0 ||
+            raft->configuration_uncommitted_index > raft->last_applied);
 }
 
 /* The format version of Raft's answer, and the flag that says that CAPACITY is set. */

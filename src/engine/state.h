@@ -51,6 +51,9 @@ struct engine_control {
 /* snapshot.c, for cowsql only. True: the engine may make a snapshot now. */
 bool engine_may_snapshot(const struct raft *raft, bool has_started);
 
+/* configuration.c, for cowsql only. To be called when a follower has accepted entries. */
+void engine_index_configurations(struct raft *raft);
+
 /* first_segment.c, for cowsql only. To be called at each tick, with Raft's time. */
 void engine_retry_first_segment(uint64_t now_ms);
 

@@ -15,16 +15,6 @@
 
 #define COMMAND 1 /* A type of entry. */
 
-#if defined(LBSTATE_ENGINE_DQLITE)
-struct raft_entry {
-    raft_term term;
-    unsigned short type;
-    bool is_local;
-    struct raft_buffer buf;
-    void *batch;
-};
-#endif
-
 struct raft_log *logInit(void);
 void logClose(struct raft_log *log);
 void logStart(struct raft_log *log, raft_index snapshot_index, raft_term snapshot_term,

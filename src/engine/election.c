@@ -1,0 +1,80 @@
+/* Corrects three faults of elections. */
+#include "engine/raft_types.h"
+
+static int begin_term(struct raft *raft)
+{
+#if defined(LBSTATE_ENGINE_COWSQL)
+    raft->update->flags |= RAFT_UPDATE_CURRENT_TERM | RAFT_UPDATE_VOTED_FOR;
+#else
+    int rv = raft->io->set_term(raft->io, raft->current_term + 1);
+
+    if (rv == 0) {
+        rv = raft->io->set_vote(raft->io, raft->id);
+    }
+    if (rv != 0) {
+        return rv;
+    }
+#endif
+    raft->current_term++;
+    raft->voted_for = raft->id;
+    return 0;
+}
+
+/* A sole voter becomes the leader without a new term. But a stand-by may have an entry that the
+ * voter lost in a crash. The voter's next entry then gets the same index and term, and the stand-by
+ * takes the two for equal. A single server keeps its term, so that it can start on a full disk. */
+int __wrap_convertToCandidate(struct raft *raft, bool disrupt_leader)
+{
+    bool is_single = raft->configuration.n == 1 && raft->follower_state.current_leader.id == 0;
+
+    if (!is_single && configurationVoterCount(&raft->configuration) == 1) {
+        int rv = begin_term(raft);
+
+        if (rv != 0) {
+            return rv;
+        }
+    }
+    return __real_convertToCandidate(raft, disrupt_leader);
+}
+
+/* A member that missed the entry with its promotion refuses to vote, and never gives up its last
+ * leader. The others may need its vote, and only a leader can send it the entry. Raft lets the
+ * candidate's configuration decide whose vote counts. A candidate that missed this member's
+ * demotion is still refused, because its log is older. */
+int __wrap_recvRequestVote(struct raft *raft, raft_id id, const char *address,
+                           const struct raft_request_vote *message)
+{
+    unsigned i = configurationIndexOf(&raft->configuration, raft->id);
+    struct raft_request_vote request = *message;
+    int role;
+    int rv;
+
+    if (raft->state != RAFT_FOLLOWER || i == raft->configuration.n ||
+        raft->configuration.servers[i].role == RAFT_VOTER) {
+        return __real_recvRequestVote(raft, id, address, message);
+    }
+    request.disrupt_leader = true;
+    role = raft->configuration.servers[i].role;
+    raft->configuration.servers[i].role = RAFT_VOTER;
+    rv = __real_recvRequestVote(raft, id, address, &request);
+    raft->configuration.servers[i].role = role;
+    return rv;
+}
+
+#if defined(LBSTATE_ENGINE_COWSQL)
+
+/* A new leader with uncommitted entries appends an empty one. If that is refused because disks are
+ * nearly full, the engine abandons the step, and the node leads without being set up for it. The
+ * reserve of the log has room for this entry. */
+int __wrap_convertToLeader(struct raft *raft)
+{
+    unsigned short threshold = raft->capacity_threshold;
+    int rv;
+
+    raft->capacity_threshold = 0;
+    rv = __real_convertToLeader(raft);
+    raft->capacity_threshold = threshold;
+    return rv;
+}
+
+#endif
