@@ -10,6 +10,7 @@
 #include "api/sql_copy.h"
 #include "base/log.h"
 #include "rules/body.h"
+#include "rules/sql_config.h"
 #include "store/sql.h"
 
 #include <string.h>
@@ -41,7 +42,8 @@ static bool read_script(struct api_call *call, const struct sql_script **ret_scr
         error_set(&error, ERROR_INVALID, "No query provided");
         goto refuse;
     }
-    if (sql_guard(body.query, &call->http->arena, script, &error) != ERROR_NONE) {
+    if (sql_guard(body.query, &call->http->arena, script, &error) != ERROR_NONE ||
+        sql_config_redirect(script, &call->http->arena, &error) != ERROR_NONE) {
         goto refuse;
     }
     *ret_script = script;

@@ -77,16 +77,9 @@ static int convert_result(const struct rehearsal *r, int code, size_t number, st
 static int run_statement(struct rehearsal *r, const char *sql, size_t number, bool *ret_goes_on,
                          struct error *error)
 {
-    sqlite3_stmt *stmt = NULL;
-    int rv = sqlite3_prepare_v2(r->db, sql, -1, &stmt, NULL);
+    int rv = sqlite3_exec(r->db, sql, NULL, NULL, NULL);
 
-    if (rv == SQLITE_OK) {
-        do {
-            rv = sqlite3_step(stmt);
-        } while (rv == SQLITE_ROW);
-    }
-    sqlite3_finalize(stmt);
-    *ret_goes_on = rv == SQLITE_DONE;
+    *ret_goes_on = rv == SQLITE_OK;
     return convert_result(r, rv, number, error);
 }
 

@@ -19,7 +19,8 @@
 /* Bytes of a text, blob or row that a statement may produce. */
 #define DB_REHEARSAL_VALUE_MAX (16 * 1024 * 1024)
 
-/* Runs STATEMENTS one after the other in a transaction that is rolled back.
+/* Runs STATEMENTS one after the other in a transaction that is rolled back. An element that has
+ * several statements counts as one.
  *
  * ERROR_NONE: they are fast enough. *RET_COMPLETE is false if SQLite rejected a statement; on the
  * same data the engine will reject it, too, with its message.

@@ -61,6 +61,7 @@ struct guard {
     struct error *error;
     size_t number; /* Of the statement, from 1. */
     enum head head;
+    const char *verb;
     unsigned depth; /* Of parentheses. */
     bool is_create;
     bool returns_rows;
@@ -104,6 +105,7 @@ static int begin_statement(struct guard *guard, const struct sql_token *token)
     int rv = check_statement_word(guard, token);
 
     guard->head = HEAD_DONE;
+    guard->verb = token->text;
     if (sql_token_is(token, "SELECT") || sql_token_is(token, "VALUES")) {
         guard->returns_rows = true;
     } else if (sql_token_is(token, "EXPLAIN")) {
@@ -349,6 +351,7 @@ int sql_guard(const char *text, struct arena *arena, struct sql_script *ret_scri
         if (found[n].text == NULL) {
             return error_no_memory(error);
         }
+        found[n].verb_offset = (size_t)(guard.verb - start);
         found[n].returns_rows = guard.returns_rows;
         n++;
         writes = writes || !guard.returns_rows;

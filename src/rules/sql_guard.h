@@ -18,8 +18,9 @@
 #define SQL_TEXT_SIZE_MAX  (256 * 1024)
 
 struct sql_statement {
-    const char *text;  /* Without the semicolon. */
-    bool returns_rows; /* SELECT, VALUES, EXPLAIN, or WITH that ends in a SELECT. */
+    const char *text;   /* Without the semicolon. */
+    size_t verb_offset; /* Of the word in TEXT that names its kind, after any EXPLAIN or WITH. */
+    bool returns_rows;  /* SELECT, VALUES, EXPLAIN, or WITH that ends in a SELECT. */
 };
 
 struct sql_script {

@@ -123,6 +123,16 @@ bool sql_token_is_name(const struct sql_token *token, const char *name)
     return sql_token_is(token, name);
 }
 
+bool sql_token_is_same_name(const struct sql_token *a, const struct sql_token *b)
+{
+    size_t quote_a = a->type == SQL_QUOTED ? 1 : 0;
+    size_t quote_b = b->type == SQL_QUOTED ? 1 : 0;
+    size_t size = a->size - 2 * quote_a;
+
+    return size == b->size - 2 * quote_b &&
+           strncasecmp(a->text + quote_a, b->text + quote_b, size) == 0;
+}
+
 bool sql_token_has_prefix(const struct sql_token *token, const char *prefix)
 {
     size_t quote = token->type == SQL_QUOTED ? 1 : 0;

@@ -34,6 +34,9 @@ bool sql_token_is(const struct sql_token *token, const char *word);
  * token aren't decoded, because no name that is compared has a quote. */
 bool sql_token_is_name(const struct sql_token *token, const char *name);
 
+/* As sql_token_is_name(), for the name of another token. */
+bool sql_token_is_same_name(const struct sql_token *a, const struct sql_token *b);
+
 /* As sql_token_is_name(), for names that begin with PREFIX. */
 bool sql_token_has_prefix(const struct sql_token *token, const char *prefix);
 
