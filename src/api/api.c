@@ -5,6 +5,7 @@
 #include "api/response.h"
 #include "api/route.h"
 #include "api/url.h"
+#include "api/user_wait.h"
 #include "base/log.h"
 #include "rules/project.h"
 
@@ -216,9 +217,37 @@ static void dispatch(struct api_call *call)
             api_fail(call, ERROR_NOT_FOUND, "Method \"%s\" not found", http->method);
         }
         break;
+    case ROUTE_NO_MEMORY:
+        api_fail(call, ERROR_NO_MEMORY, "Out of memory");
+        break;
     case ROUTE_BAD_PATH:
         api_fail(call, ERROR_INVALID, "The path has an invalid percent-encoding");
         break;
+    }
+}
+
+/* Refuses the call, or passes it to its handler. */
+static void admit(struct api_call *call)
+{
+    struct http_request *http = call->http;
+    const struct api *api = call->api;
+
+    if (is_cross_site(http)) {
+        api_fail(call, ERROR_FORBIDDEN, "Forbidden Sec-Fetch-Site header value");
+    } else if (is_forbidden(http)) {
+        api_fail(call, ERROR_FORBIDDEN, "A join token can only be used to join");
+    } else if (strcmp(http->method, "OPTIONS") == 0) {
+        http_respond(http, 200, NULL, 0, NULL, 0);
+    } else if (redirect_to_clean_path(call)) {
+        return;
+    } else if (api->stopping && is_write(http->method)) {
+        respond_unavailable(call, "lbstate is shutting down");
+    } else if (!api->ready && needs_store(http->path)) {
+        respond_unavailable(call, "Daemon is starting up");
+    } else if (has_unknown_target(call)) {
+        api_fail(call, ERROR_NOT_FOUND, "Cluster member not found");
+    } else {
+        dispatch(call);
     }
 }
 
@@ -242,21 +271,10 @@ void api_handle(struct http_request *http, void *data)
     log_event(LOG_LEVEL_DEBUG, "api", "Request", LOG_TEXT("method", http->method),
               LOG_TEXT("path", http->path), LOG_INTEGER("uid", http->peer.uid),
               LOG_INTEGER("pid", http->peer.pid), LOG_TEXT("member", http->peer.name));
-    if (is_cross_site(http)) {
-        api_fail(call, ERROR_FORBIDDEN, "Forbidden Sec-Fetch-Site header value");
-    } else if (is_forbidden(http)) {
-        api_fail(call, ERROR_FORBIDDEN, "A join token can only be used to join");
-    } else if (strcmp(http->method, "OPTIONS") == 0) {
-        http_respond(http, 200, NULL, 0, NULL, 0);
-    } else if (redirect_to_clean_path(call)) {
-        return;
-    } else if (api->stopping && is_write(http->method)) {
-        respond_unavailable(call, "lbstate is shutting down");
-    } else if (!api->ready && needs_store(http->path)) {
-        respond_unavailable(call, "Daemon is starting up");
-    } else if (has_unknown_target(call)) {
-        api_fail(call, ERROR_NOT_FOUND, "Cluster member not found");
+    /* Events of writes and the server's description have the user's name. */
+    if (is_write(http->method) || strcmp(http->path, "/1.0") == 0) {
+        user_wait(call, admit);
     } else {
-        dispatch(call);
+        admit(call);
     }
 }

@@ -21,7 +21,7 @@ static void handle(struct http_request *http, void *data)
         refuse(http, 405, "Metrics can only be read\n");
     } else {
         http->path = "/1.0/metrics";
-        http->query = "";
+        http->n_parameters = 0;
         api_handle(http, data);
     }
 }

@@ -38,6 +38,7 @@ static bool parse(const char *text, struct requestor *requestor)
     }
     if (*rest == '\0') {
         user_name((uid_t)uid, requestor->username);
+        requestor->is_looked_up = true;
     } else if (rest[0] == ' ' && rest[1] != '\0' && strlen(rest + 1) < USER_NAME_SIZE &&
                is_printable(rest + 1)) {
         snprintf(requestor->username, sizeof requestor->username, "%s", rest + 1);
@@ -56,6 +57,7 @@ void requestor_get(const struct http_request *http, struct requestor *ret_reques
     if (peer->kind == HTTP_PEER_LOCAL) {
         user_name(peer->uid, ret_requestor->username);
         ret_requestor->uid = peer->uid;
+        ret_requestor->is_looked_up = true;
     } else if (peer->kind != HTTP_PEER_MEMBER ||
                !parse(http_header_get(http, "Lbstate-Requestor"), ret_requestor)) {
         snprintf(ret_requestor->username, sizeof ret_requestor->username, "%s", peer->name);
@@ -63,6 +65,14 @@ void requestor_get(const struct http_request *http, struct requestor *ret_reques
         ret_requestor->address = peer->address;
         ret_requestor->uid = -1;
     }
+}
+
+bool requestor_is_pending(const struct http_request *http)
+{
+    struct requestor requestor;
+
+    requestor_get(http, &requestor);
+    return requestor.is_looked_up && user_is_pending((uid_t)requestor.uid);
 }
 
 bool requestor_format(const struct http_request *http, char out[REQUESTOR_TEXT_SIZE])

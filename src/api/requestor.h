@@ -14,11 +14,15 @@ struct requestor {
     /* "@", which Go prints for the client of a Unix socket, or the member's address. Borrowed from
      * HTTP. */
     const char *address;
-    int64_t uid; /* The UID on the member that the user is connected to; -1: not a user. */
+    int64_t uid;       /* The UID on the member that the user is connected to; -1: not a user. */
+    bool is_looked_up; /* USERNAME is that of UID on this machine. */
 };
 
 /* A request of a member without a valid header is attributed to that member. */
 void requestor_get(const struct http_request *http, struct requestor *ret_requestor);
+
+/* True: the user's name is still being looked up (user_is_pending()). */
+bool requestor_is_pending(const struct http_request *http);
 
 /* The header's value: "unix UID NAME". The name identifies the user, because UIDs may differ
  * between members. */

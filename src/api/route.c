@@ -76,9 +76,12 @@ enum route_result route_find(const struct route *routes, size_t n_routes, const 
         }
         n_params = count_params(routes[i].pattern);
         for (size_t j = 0; j < n_params; j++) {
-            char *decoded = http_percent_decode(arena, starts[j], sizes[j], false);
+            char *decoded = arena_alloc(arena, sizes[j] + 1);
 
             if (decoded == NULL) {
+                return ROUTE_NO_MEMORY;
+            }
+            if (!http_percent_decode(starts[j], sizes[j], false, decoded)) {
                 return ROUTE_BAD_PATH;
             }
             params[j] = decoded;

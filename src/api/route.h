@@ -21,6 +21,7 @@ enum route_result {
     ROUTE_NOT_FOUND,       /* No pattern matches the path. */
     ROUTE_NOT_IMPLEMENTED, /* A pattern matches, but has no handler for the method. */
     ROUTE_BAD_PATH,        /* A segment can't be percent-decoded. */
+    ROUTE_NO_MEMORY,
 };
 
 /* Sets PARAMS to the segments in the places of {}, decoded, in ARENA. */

@@ -189,7 +189,7 @@ void sql_copy_begin(struct sql_copy *copy, struct api_call *call)
     copy->body_size = http->body_size;
     http->data = &copy->call;
     if (copy->pass_on != NULL) {
-        http->query = ""; /* consistency= is allowed for reads only. */
+        http->n_parameters = 0; /* consistency= is allowed for reads only. */
     }
     /* consistency= also applies to a query that is sent by POST. */
     http->method = "GET";

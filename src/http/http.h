@@ -74,11 +74,13 @@ struct http_request {
     void *data; /* For the handler. */
     struct arena arena;
     struct http_peer peer;
-    const char *method; /* As sent, known or not; but "GET" for HEAD. */
-    bool is_head;       /* A HEAD request: the answer is sent without its body. */
-    const char *target; /* "/1.0/networks?recursion=1"; without the "http://HOST" of a proxy. */
-    const char *path;   /* The part before '?', not decoded. */
-    const char *query;  /* The part after '?', or "". */
+    const char *method;     /* As sent, known or not; but "GET" for HEAD. */
+    bool is_head;           /* A HEAD request: the answer is sent without its body. */
+    const char *target;     /* "/1.0/networks?recursion=1"; without the "http://HOST" of a proxy. */
+    const char *path;       /* The part before '?', not decoded. */
+    const char *query;      /* The part after '?', or "". */
+    const char *parameters; /* QUERY, decoded: names and values in turn, each with its NUL. */
+    size_t n_parameters;
     const struct http_header *headers;
     size_t n_headers;
     const char *body; /* Never NULL; a NUL follows. */
@@ -97,12 +99,17 @@ typedef void (*http_handler)(struct http_request *request, void *data);
  * If-None-Match the values of all lines are joined. */
 const char *http_header_get(const struct http_request *request, const char *name);
 
+/* Sets the request's PARAMETERS from its QUERY. A parameter that can't be decoded is left out.
+ * Returns false if there is no memory. */
+bool http_query_decode(struct http_request *request);
+
 /* Returns the value of the first query parameter NAME, percent-decoded ('+' is a blank), in the
  * request's arena; NULL if there is none. */
-const char *http_query_get(struct http_request *request, const char *name);
+const char *http_query_get(const struct http_request *request, const char *name);
 
-/* Percent-decodes SIZE bytes. NULL: a bad escape, an encoded NUL, or no memory. */
-char *http_percent_decode(struct arena *arena, const char *text, size_t size, bool plus_is_blank);
+/* Percent-decodes SIZE bytes to OUT, which has room for SIZE + 1. Returns false for a bad escape or
+ * an encoded NUL. */
+bool http_percent_decode(const char *text, size_t size, bool plus_is_blank, char *out);
 
 /* Answers the request and frees it. May be called in the handler, or later. Date, Content-Length
  * and Connection are added after HEADERS, which may be NULL if N_HEADERS is 0. Headers and body are

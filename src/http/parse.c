@@ -284,7 +284,7 @@ static enum http_parse_result take_head(struct http_parser *parser, struct http_
     path_size = question == NULL ? strlen(request->target) : (size_t)(question - request->target);
     request->query = question == NULL ? "" : question + 1;
     request->path = arena_memdup(&request->arena, request->target, path_size);
-    if (request->path == NULL) {
+    if (request->path == NULL || !http_query_decode(request)) {
         return fail(parser, 503, "Out of memory");
     }
     if (!target_is_sound(request)) {

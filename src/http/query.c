@@ -26,14 +26,8 @@ static int hex_digit(char c)
     return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
 }
 
-char *http_percent_decode(struct arena *arena, const char *text, size_t size, bool plus_is_blank)
+bool http_percent_decode(const char *text, size_t size, bool plus_is_blank, char *out)
 {
-    char *decoded = size == SIZE_MAX ? NULL : arena_alloc(arena, size + 1);
-    char *out = decoded;
-
-    if (decoded == NULL) {
-        return NULL;
-    }
     for (size_t i = 0; i < size; i++) {
         char c = text[i];
 
@@ -42,7 +36,7 @@ char *http_percent_decode(struct arena *arena, const char *text, size_t size, bo
             int low = i + 2 < size ? hex_digit(text[i + 2]) : -1;
 
             if (high < 0 || low < 0) {
-                return NULL;
+                return false;
             }
             c = (char)(high * 16 + low);
             i += 2;
@@ -50,48 +44,61 @@ char *http_percent_decode(struct arena *arena, const char *text, size_t size, bo
             c = ' ';
         }
         if (c == '\0') {
-            return NULL;
+            return false;
         }
         *out++ = c;
     }
     *out = '\0';
-    return decoded;
+    return true;
 }
 
-/* Returns whether SIZE bytes of KEY, percent-decoded, equal NAME. */
-static bool key_is(struct arena *arena, const char *key, size_t size, const char *name)
+/* Decodes the SIZE bytes "NAME[=VALUE]" of PAIR to OUT. Returns the bytes that it has used there,
+ * SIZE + 2 at most; 0 if PAIR is empty or can't be decoded. */
+static size_t decode_pair(const char *pair, size_t size, char *out)
 {
-    const char *decoded;
+    size_t name_size = strcspn(pair, "=&");
+    size_t value_start = name_size < size ? name_size + 1 : size;
+    size_t used;
 
-    if (memchr(key, '%', size) == NULL && memchr(key, '+', size) == NULL) {
-        return strlen(name) == size && memcmp(key, name, size) == 0;
+    if (size == 0 || !http_percent_decode(pair, name_size, true, out)) {
+        return 0;
     }
-    decoded = http_percent_decode(arena, key, size, true);
-    return decoded != NULL && strcmp(decoded, name) == 0;
+    used = strlen(out) + 1;
+    if (!http_percent_decode(pair + value_start, size - value_start, true, out + used)) {
+        return 0;
+    }
+    return used + strlen(out + used) + 1;
 }
 
-const char *http_query_get(struct http_request *request, const char *name)
+bool http_query_decode(struct http_request *request)
 {
     const char *pair = request->query;
+    char *out = arena_alloc(&request->arena, 2 * strlen(pair) + 1);
 
-    for (;;) {
+    request->parameters = out;
+    request->n_parameters = 0;
+    while (out != NULL && *pair != '\0') {
         size_t size = strcspn(pair, "&");
-        const char *equals = memchr(pair, '=', size);
-        size_t key_size = equals == NULL ? size : (size_t)(equals - pair);
+        size_t used = decode_pair(pair, size, out);
 
-        if (size > 0 && key_is(&request->arena, pair, key_size, name)) {
-            const char *value = equals == NULL ? pair + size : equals + 1;
-            size_t value_size = size - (size_t)(value - pair);
-            const char *decoded = http_percent_decode(&request->arena, value, value_size, true);
-
-            /* A parameter that can't be decoded counts as absent. */
-            if (decoded != NULL) {
-                return decoded;
-            }
-        }
-        if (pair[size] == '\0') {
-            return NULL;
-        }
-        pair += size + 1;
+        out += used;
+        request->n_parameters += used > 0;
+        pair += size + (pair[size] == '&');
     }
+    return out != NULL;
+}
+
+const char *http_query_get(const struct http_request *request, const char *name)
+{
+    const char *key = request->parameters;
+
+    for (size_t i = 0; i < request->n_parameters; i++) {
+        const char *value = key + strlen(key) + 1;
+
+        if (strcmp(key, name) == 0) {
+            return value;
+        }
+        key = value + strlen(value) + 1;
+    }
+    return NULL;
 }

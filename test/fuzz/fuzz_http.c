@@ -78,7 +78,8 @@ static void check_request(struct http_request *request)
         CHECK(http_header_get(request, request->headers[i].name) != NULL);
     }
     http_query_get(request, "a");
-    http_percent_decode(&request->arena, request->path, strlen(request->path), false);
+    http_percent_decode(request->path, strlen(request->path), false,
+                        arena_strdup(&request->arena, request->path));
 }
 
 static void check_equal(const struct outcome *a, const struct outcome *b)

@@ -208,6 +208,9 @@ const char *own_user(void)
 {
     static char name[USER_NAME_SIZE];
 
+    while (user_is_pending(getuid())) {
+        usleep(1000);
+    }
     user_name(getuid(), name);
     return name;
 }

@@ -63,6 +63,8 @@ test_unit_test_api_long_lists_SOURCES = test/unit/test_api_long_lists.c $(api_cl
 test_unit_test_api_read_revision_SOURCES = test/unit/test_api_read_revision.c $(api_cluster_sources)
 test_unit_test_api_sql_SOURCES = test/unit/test_api_sql.c $(api_cluster_sources)
 test_unit_test_api_requests_SOURCES = test/unit/test_api_requests.c $(api_cluster_world_sources)
+test_unit_test_api_user_SOURCES = test/unit/test_api_user.c $(api_cluster_sources)
+test_unit_test_api_user_LINK = $(LINK) -Wl,--wrap=getpwuid_r
 test_unit_test_client_SOURCES = test/unit/test_client.c src/base/buffer.c src/client/envelope.c
 test_unit_test_client_LINK = $(LIBTOOL_LINK)
 test_unit_test_client_LDADD = $(test_libraries) liblbstate.la $(CMOCKA_LIBS) $(JANSSON_LIBS)
@@ -132,6 +134,7 @@ test_unit_test_raft_threads_SOURCES = test/unit/test_raft_threads.c src/node/raf
 test_unit_test_raft_threads_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us,--wrap=thread_wait,--wrap=uv_async_send
 test_unit_test_raft_threads_LDADD = $(base_libraries) $(CMOCKA_LIBS) $(JANSSON_LIBS)
 test_unit_test_rules_memory_LINK = $(LINK) -Wl,--wrap=malloc,--wrap=realloc,--wrap=strdup
+test_unit_test_rules_sql_config_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top_srcdir)/src/schema\"
 test_unit_test_schema_updates_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top_srcdir)/src/schema\"
 test_unit_test_store_local_CPPFLAGS = $(AM_CPPFLAGS) -DTEST_DATA_DIR=\"$(abs_top_srcdir)/test/data\"
 test_unit_test_store_memory_LINK = $(LINK) $(wrap_allocations) -Wl,--wrap=executor_main,--wrap=reader_main

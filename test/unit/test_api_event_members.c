@@ -48,7 +48,7 @@ static void requestor_is_whom_the_member_names(void **state)
         {2, "unix 4000000000", "uid=4000000000"}, /* Of an older version. */
         {2, "unix 4294967296 alice", "n2"},
         {2, "unix -1 alice", "n2"},
-        {2, "unix 1 ", "uid"},
+        {2, "unix 1 ", "daemon"}, /* HTTP takes the blank away. */
         {2, "unix alice", "n2"},
         {2, "tls 1 alice", "n2"},
         {2, "", "n2"},
@@ -63,12 +63,6 @@ static void requestor_is_whom_the_member_names(void **state)
         char body[64];
         char path[64];
 
-        if (strcmp(user, "uid") == 0) {
-            static char name[USER_NAME_SIZE]; /* HTTP takes the blank away. */
-
-            user_name(1, name);
-            user = name;
-        }
         snprintf(body, sizeof body, "{\"name\":\"p%u\"}", i);
         snprintf(path, sizeof path, "/1.0/projects/p%u", i);
         member_call_init(&call, f->cluster, cases[i].from, 1, "POST", "/1.0/projects", body);

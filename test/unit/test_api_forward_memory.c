@@ -4,6 +4,7 @@
 #include "test/lib/api_cluster.h"
 #include "test/lib/cmocka_all.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -118,6 +119,36 @@ static void read_may_lack_any_memory(void **state)
     }
 }
 
+/* Appends the name of a missing project. The name is so long that decoding it needs memory of
+ * its own. Without that memory it must count neither as absent nor as malformed. */
+static void ask_for_long_name(struct api_cluster *cluster, const char *prefix)
+{
+    char target[16000];
+    struct client_call call;
+    bool failed = true;
+
+    snprintf(target, sizeof target, "%s%015000d", prefix, 0);
+    for (unsigned n = 1; failed; n++) {
+        assert_in_range(n, 1, ALLOCATIONS_MAX);
+        client_call_init(&call, cluster, 1, "GET", target, NULL);
+        failed = call_short_of_memory(&call, n);
+        if (call.request.error.code == ERROR_NONE && call.request.status != 503) {
+            assert_int_equal(call.request.status, 404);
+        }
+        client_call_close(&call);
+    }
+}
+
+static void query_may_lack_memory(void **state)
+{
+    ask_for_long_name(*state, "/1.0/networks?project=");
+}
+
+static void path_may_lack_memory(void **state)
+{
+    ask_for_long_name(*state, "/1.0/projects/");
+}
+
 #define forward_test(TEST)                                                                         \
     cmocka_unit_test_setup_teardown(TEST, api_cluster_set_up, api_cluster_tear_down)
 
@@ -126,6 +157,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         forward_test(write_may_lack_any_memory),
         forward_test(read_may_lack_any_memory),
+        forward_test(query_may_lack_memory),
+        forward_test(path_may_lack_memory),
     };
 
     return cmocka_run_group_tests_name("api_forward_memory", tests, NULL, NULL);

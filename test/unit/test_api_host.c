@@ -1,6 +1,5 @@
-/* What the system says of this process, of a directory and of users. */
+/* What the system says of this process and of a directory. */
 #include "api/host.h"
-#include "api/user.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/temp_dir.h"
 
@@ -118,21 +117,6 @@ static void resident_memory_grows_with_what_is_used(void **state)
     free(memory);
 }
 
-static void users_are_named(void **state)
-{
-    char name[USER_NAME_SIZE];
-
-    (void)state;
-    for (unsigned i = 0; i < 2; i++) {
-        user_name(0, name);
-        assert_string_equal(name, "root");
-        user_name(4000000000, name);
-        assert_string_equal(name, "uid=4000000000");
-        user_name(4000000001, name);
-        assert_string_equal(name, "uid=4000000001");
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -140,7 +124,6 @@ int main(void)
         cmocka_unit_test(what_is_missing_is_unknown),
         cmocka_unit_test(open_files_are_counted),
         cmocka_unit_test(resident_memory_grows_with_what_is_used),
-        cmocka_unit_test(users_are_named),
     };
 
     return cmocka_run_group_tests_name("host", tests, NULL, NULL);

@@ -117,24 +117,22 @@ static void escapes_are_decoded(void **state)
         {"%0g", false, NULL},
         {"a%00b", false, NULL},
     };
-    struct arena arena = {0};
+    char decoded[32];
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        const char *decoded = http_percent_decode(&arena, cases[i].text, strlen(cases[i].text),
-                                                  cases[i].plus_is_blank);
+        bool is_valid = http_percent_decode(cases[i].text, strlen(cases[i].text),
+                                            cases[i].plus_is_blank, decoded);
 
-        if (cases[i].decoded == NULL) {
-            assert_null(decoded);
-        } else {
-            assert_non_null(decoded);
+        assert_int_equal(is_valid, cases[i].decoded != NULL);
+        if (is_valid) {
             assert_string_equal(decoded, cases[i].decoded);
         }
     }
     /* SIZE ends the text, not a NUL. */
-    assert_string_equal(http_percent_decode(&arena, "ab%41", 2, false), "ab");
-    assert_null(http_percent_decode(&arena, "ab%41", 4, false));
-    arena_close(&arena);
+    assert_true(http_percent_decode("ab%41", 2, false, decoded));
+    assert_string_equal(decoded, "ab");
+    assert_false(http_percent_decode("ab%41", 4, false, decoded));
 }
 
 static void query_parameters_are_found(void **state)
@@ -166,8 +164,10 @@ static void query_parameters_are_found(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct http_request request = {.query = cases[i].query};
-        const char *value = http_query_get(&request, cases[i].name);
+        const char *value;
 
+        assert_true(http_query_decode(&request));
+        value = http_query_get(&request, cases[i].name);
         if (cases[i].value == NULL) {
             assert_null(value);
         } else {
