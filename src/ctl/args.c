@@ -133,7 +133,33 @@ static int parse_number(const struct arguments *arguments, enum option_id id, un
     return LBSTATE_OK;
 }
 
-/* Parses FORMAT[,header|,noheader]. */
+/* Moves *TEXT behind WORD if it begins with WORD. */
+static bool take_word(const char **text, const char *word)
+{
+    bool found = strncmp(*text, word, strlen(word)) == 0;
+
+    *text += found ? strlen(word) : 0;
+    return found;
+}
+
+/* Parses what follows the name of a format. Returns false for an unknown or repeated option. */
+static bool parse_format_options(struct arguments *arguments, const char *text)
+{
+    while (*text != '\0') {
+        if (arguments->headers == HEADERS_DEFAULT && take_word(&text, ",header")) {
+            arguments->headers = HEADERS_ON;
+        } else if (arguments->headers == HEADERS_DEFAULT && take_word(&text, ",noheader")) {
+            arguments->headers = HEADERS_OFF;
+        } else if (arguments->format == FORMAT_CSV && !arguments->raw && take_word(&text, ",raw")) {
+            arguments->raw = true;
+        } else {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Parses FORMAT[,OPTION...]. */
 static int parse_format(struct arguments *arguments, const char *text, struct lbstate_error *error)
 {
     static const struct {
@@ -144,24 +170,18 @@ static int parse_format(struct arguments *arguments, const char *text, struct lb
         {"csv", FORMAT_CSV},     {"compact", FORMAT_COMPACT}, {"markdown", FORMAT_MARKDOWN},
     };
     size_t size = strcspn(text, ",");
-    const char *suffix = text + size;
 
     for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
         if (strlen(formats[i].name) == size && memcmp(formats[i].name, text, size) == 0) {
             arguments->format = formats[i].format;
         }
     }
-    if (strcmp(suffix, ",header") == 0) {
-        arguments->headers = HEADERS_ON;
-    } else if (strcmp(suffix, ",noheader") == 0) {
-        arguments->headers = HEADERS_OFF;
-    }
-    if (arguments->format == FORMAT_DEFAULT ||
-        (suffix[0] != '\0' && arguments->headers == HEADERS_DEFAULT)) {
-        return ctl_fail(error, LBSTATE_INVALID,
-                        "--format must be table, compact, csv, markdown, json or yaml, optionally "
-                        "followed by \",header\" or \",noheader\", not \"%s\"",
-                        text);
+    if (arguments->format == FORMAT_DEFAULT || !parse_format_options(arguments, text + size)) {
+        return ctl_fail(
+            error, LBSTATE_INVALID,
+            "--format must be table, compact, csv, markdown, json or yaml, optionally "
+            "followed by \",header\" or \",noheader\" (csv also by \",raw\"), not \"%s\"",
+            text);
     }
     return LBSTATE_OK;
 }

@@ -37,6 +37,7 @@ struct arguments {
     const char *values[OPTION_MAX]; /* As given. "" for a flag; NULL: not given. */
     enum format format;
     enum headers headers;
+    bool raw;                            /* --format csv,raw. */
     const char *configs[ARGS_PAIRS_MAX]; /* The values of --config, which may be repeated. */
     size_t n_configs;
     unsigned timeout_ms;  /* 0: not given. */

@@ -114,6 +114,7 @@ void format_table_init(const struct ctl *ctl, struct table *table, const char *c
     switch (arguments->format) {
     case FORMAT_CSV:
         table->style = TABLE_CSV;
+        table->allows_formulas = arguments->raw;
         table->raw = !ctl_is_terminal(ctl->out);
         break;
     case FORMAT_COMPACT:

@@ -3,6 +3,7 @@
 #include "ctl/format.h"
 #include "ctl/import.h"
 #include "ctl/json_text.h"
+#include "ctl/port_list.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -76,21 +77,13 @@ static json_t *canonical_address(const json_t *value)
     return json_string(canonical);
 }
 
-/* Removes blanks, signs and leading zeros from a list of ports. */
 static json_t *canonical_ports(const json_t *value)
 {
     const char *text = json_string_value(value);
     struct buffer out = {0};
     json_t *ports = NULL;
 
-    for (; text != NULL && *text != '\0'; text++) {
-        bool starts = out.size == 0 || strchr(",-", out.data[out.size - 1]) != NULL;
-        bool pads = *text == '+' || (*text == '0' && isdigit((unsigned char)text[1]));
-
-        if (!isspace((unsigned char)*text) && !(starts && pads)) {
-            buffer_append_char(&out, *text);
-        }
-    }
+    port_list_append(&out, text != NULL ? text : "");
     if (!buffer_failed(&out)) {
         ports = json_stringn(out.size > 0 ? out.data : "", out.size);
     }

@@ -1,5 +1,7 @@
 #include "ctl/record_parts.h"
 
+#include "ctl/port_list.h"
+
 #include <string.h>
 
 json_t *record_part_list(json_t *record, const char *member)
@@ -29,7 +31,7 @@ static bool port_matches(const struct ctl *ctl, const json_t *port)
     const char *listen_port = arguments_word(ctl->arguments, 3);
 
     return (protocol == NULL || strcmp(member_text(port, "protocol"), protocol) == 0) &&
-           (listen_port == NULL || strcmp(member_text(port, "listen_port"), listen_port) == 0);
+           (listen_port == NULL || port_list_equal(member_text(port, "listen_port"), listen_port));
 }
 
 int record_ports_remove(struct ctl *ctl, json_t *record, struct lbstate_error *error)

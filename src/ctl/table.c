@@ -199,14 +199,15 @@ static void draw_csv_row(const struct table *table, struct buffer *out, const st
 {
     for (size_t i = 0; i < table->n_columns; i++) {
         const struct table_cell *cell = &row->cells[i];
+        bool is_guarded = !table->allows_formulas && is_formula(cell);
 
         buffer_append_string(out, i > 0 ? "," : "");
         if (!needs_quotes(cell)) {
-            buffer_append_string(out, is_formula(cell) ? "'" : "");
+            buffer_append_string(out, is_guarded ? "'" : "");
             buffer_append(out, cell->text, cell->size);
             continue;
         }
-        buffer_append_string(out, is_formula(cell) ? "\"'" : "\"");
+        buffer_append_string(out, is_guarded ? "\"'" : "\"");
         for (size_t j = 0; j < cell->size; j++) {
             if (cell->text[j] == '"') {
                 buffer_append_char(out, '"');

@@ -31,8 +31,9 @@ struct table_row {
 struct table {
     enum table_style style;
     bool with_headers;
-    bool raw;         /* Texts are written as they are; not for a terminal. */
-    size_t width_max; /* Width of the terminal. A grid is folded to fit; 0: no limit. */
+    bool raw;             /* Texts are written as they are; not for a terminal. */
+    bool allows_formulas; /* CSV has no apostrophe before a formula. */
+    size_t width_max;     /* Width of the terminal. A grid is folded to fit; 0: no limit. */
 
     const char *const *headers; /* Borrowed. */
     size_t n_columns;

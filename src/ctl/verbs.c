@@ -23,7 +23,8 @@ const struct option_info option_table[OPTION_MAX] = {
                                                 "(default: 60)"},
     [OPTION_FORMAT] = {"format", 'f', "FORMAT",
                        "table, compact, csv, markdown, json or yaml, with\n"
-                       "\",header\" or \",noheader\" appended if needed"},
+                       "\",header\" or \",noheader\" appended if needed;\n"
+                       "csv,raw doesn't guard against formulas"},
     [OPTION_DESCRIPTION] = {"description", '\0', "TEXT", "A description of the record"},
     [OPTION_TYPE] = {"type", 't', "TYPE", "ovn, physical or bridge (default: the daemon's)"},
     [OPTION_PROPERTY] = {"property", 'p', NULL,

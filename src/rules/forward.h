@@ -14,8 +14,10 @@
 
 /* Trims description, protocol and the ports' target_address, makes target addresses canonical,
  * removes blanks, signs and leading zeros from port lists, and replaces NULL strings by "". Changes
- * FORWARD and its lists in place, but not the listen address. ERROR_NO_MEMORY only. */
-MUST_CHECK int forward_normalise(struct network_forward *forward, struct arena *arena,
+ * FORWARD and its lists in place, but not the listen address. ERROR_NO_MEMORY only.
+ * CURRENT is the stored record, or NULL; its port lists keep their spelling. */
+MUST_CHECK int forward_normalise(const struct network_forward *current,
+                                 struct network_forward *forward, struct arena *arena,
                                  struct error *error);
 
 /* Checks config and ports of a normalised forward with the listen address LISTEN on NETWORK, whose

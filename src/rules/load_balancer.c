@@ -7,39 +7,58 @@
 
 #include <string.h>
 
-static bool normalise_port(struct network_load_balancer_port *port, struct arena *arena)
+static bool normalise_port(struct network_load_balancer_port *port, const struct string_map *stored,
+                           struct arena *arena)
 {
     for (size_t i = 0; i < port->n_target_backend; i++) {
         normalise_or_empty(&port->target_backend[i]);
     }
     return normalise_text(&port->description, arena) && normalise_text(&port->protocol, arena) &&
-           normalise_ports(&port->listen_port, arena);
+           normalise_ports(&port->listen_port, stored, arena);
 }
 
-static bool normalise_backend(struct network_load_balancer_backend *backend, struct arena *arena)
+static bool normalise_backend(struct network_load_balancer_backend *backend,
+                              const struct string_map *stored, struct arena *arena)
 {
     normalise_or_empty(&backend->name);
     return normalise_text(&backend->description, arena) &&
            normalise_address(&backend->target_address, arena) &&
-           normalise_ports(&backend->target_port, arena);
+           normalise_ports(&backend->target_port, stored, arena);
 }
 
-int load_balancer_normalise(struct network_load_balancer *lb, struct arena *arena,
+static bool note_stored_ports(struct string_map *stored,
+                              const struct network_load_balancer *current, struct arena *arena)
+{
+    bool ok = true;
+
+    for (size_t i = 0; ok && i < current->n_backends; i++) {
+        ok = normalise_note_stored_ports(stored, current->backends[i].target_port, arena);
+    }
+    for (size_t i = 0; ok && i < current->n_ports; i++) {
+        ok = normalise_note_stored_ports(stored, current->ports[i].listen_port, arena);
+    }
+    return ok;
+}
+
+int load_balancer_normalise(const struct network_load_balancer *current,
+                            struct network_load_balancer *lb, struct arena *arena,
                             struct error *error)
 {
+    struct string_map stored = {0};
     struct string_map *config = &lb->frontend.config;
     size_t n = 0;
 
-    if (!frontend_normalise(&lb->frontend, arena)) {
+    if ((current != NULL && !note_stored_ports(&stored, current, arena)) ||
+        !frontend_normalise(&lb->frontend, arena)) {
         return error_no_memory(error);
     }
     for (size_t i = 0; i < lb->n_backends; i++) {
-        if (!normalise_backend(&lb->backends[i], arena)) {
+        if (!normalise_backend(&lb->backends[i], &stored, arena)) {
             return error_no_memory(error);
         }
     }
     for (size_t i = 0; i < lb->n_ports; i++) {
-        if (!normalise_port(&lb->ports[i], arena)) {
+        if (!normalise_port(&lb->ports[i], &stored, arena)) {
             return error_no_memory(error);
         }
     }

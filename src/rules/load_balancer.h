@@ -18,8 +18,10 @@
  * signs and leading zeros from port lists, and replaces NULL strings by "". Removes config keys
  * that an empty value unsets (user.*, healthcheck); load_balancer_validate() refuses an empty value
  * of other keys, as Incus does. Changes LB and its lists in place, but not the listen address.
- * ERROR_NO_MEMORY only. */
-MUST_CHECK int load_balancer_normalise(struct network_load_balancer *lb, struct arena *arena,
+ * ERROR_NO_MEMORY only.
+ * CURRENT is the stored record, or NULL; its port lists keep their spelling. */
+MUST_CHECK int load_balancer_normalise(const struct network_load_balancer *current,
+                                       struct network_load_balancer *lb, struct arena *arena,
                                        struct error *error);
 
 /* Checks config, backends and ports of a normalised load balancer with the listen address LISTEN on

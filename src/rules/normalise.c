@@ -92,12 +92,15 @@ static const char *skip_padding(const char *text)
     return is_digit(*p) ? p : text;
 }
 
-bool normalise_ports(const char **text, struct arena *arena)
+bool normalise_ports(const char **text, const struct string_map *stored, struct arena *arena)
 {
     char *copy = NULL; /* Allocated when the first number changes. */
     const char *p;
     size_t used = 0;
 
+    if (*text != NULL && string_map_get(stored, *text) != NULL) {
+        return true;
+    }
     if (!normalise_list(text, arena)) {
         return false;
     }
@@ -124,6 +127,14 @@ bool normalise_ports(const char **text, struct arena *arena)
         *text = copy;
     }
     return true;
+}
+
+bool normalise_note_stored_ports(struct string_map *stored, const char *text, struct arena *arena)
+{
+    const char *canonical = text;
+
+    return text == NULL || (normalise_ports(&canonical, stored, arena) &&
+                            (canonical == text || string_map_set(stored, arena, text, "")));
 }
 
 void normalise_or_empty(const char **text)

@@ -6,6 +6,7 @@
 #define LBSTATE_RULES_NORMALISE_H
 
 #include "base/arena.h"
+#include "base/string_map.h"
 
 #include <stdbool.h>
 
@@ -16,8 +17,12 @@ bool normalise_text(const char **text, struct arena *arena);
 bool normalise_address(const char **text, struct arena *arena);
 
 /* Removes white space around the elements of a list of ports and ranges, plus signs and leading
- * zeros: " +80, 0443" becomes "80,443". */
-bool normalise_ports(const char **text, struct arena *arena);
+ * zeros: " +80, 0443" becomes "80,443". A list that is a key of STORED stays as it is. */
+bool normalise_ports(const char **text, const struct string_map *stored, struct arena *arena);
+
+/* Adds the port list TEXT of a stored record to STORED, unless it is canonical. The first release
+ * stored lists as clients spelled them, and a change of another field must not respell them. */
+bool normalise_note_stored_ports(struct string_map *stored, const char *text, struct arena *arena);
 
 /* Replaces NULL by "". */
 void normalise_or_empty(const char **text);

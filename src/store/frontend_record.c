@@ -118,6 +118,8 @@ static void *copy_array(struct arena *arena, const void *from, size_t n, size_t 
 static int merge_forward(const struct frontend_body *body, bool patch, struct arena *arena,
                          struct network_forward *forward, struct error *error)
 {
+    const struct network_forward current = *forward;
+
     if (!patch || body->has_ports) {
         forward->n_ports = body->forward.n_ports;
         forward->ports =
@@ -126,12 +128,14 @@ static int merge_forward(const struct frontend_body *body, bool patch, struct ar
             return error_no_memory(error);
         }
     }
-    return forward_normalise(forward, arena, error);
+    return forward_normalise(&current, forward, arena, error);
 }
 
 static int merge_load_balancer(const struct frontend_body *body, bool patch, struct arena *arena,
                                struct network_load_balancer *lb, struct error *error)
 {
+    const struct network_load_balancer current = *lb;
+
     if (!patch || body->has_backends) {
         lb->n_backends = body->lb.n_backends;
         lb->backends = copy_array(arena, body->lb.backends, lb->n_backends, sizeof *lb->backends);
@@ -146,7 +150,7 @@ static int merge_load_balancer(const struct frontend_body *body, bool patch, str
             return error_no_memory(error);
         }
     }
-    return load_balancer_normalise(lb, arena, error);
+    return load_balancer_normalise(&current, lb, arena, error);
 }
 
 int frontend_record_merge(const struct frontend_body *body, bool patch, struct arena *arena,

@@ -59,7 +59,7 @@ static void check_load_balancer(struct network_load_balancer *lb, struct arena *
     struct ip listen;
     int rv;
 
-    CHECK(load_balancer_normalise(lb, arena, &error) == ERROR_NONE);
+    CHECK(load_balancer_normalise(NULL, lb, arena, &error) == ERROR_NONE);
     for (size_t i = 0; i < lb->n_backends; i++) {
         check_text(lb->backends[i].name);
         check_text(lb->backends[i].description);
@@ -85,7 +85,7 @@ static void check_load_balancer(struct network_load_balancer *lb, struct arena *
         return;
     }
     again = *lb;
-    CHECK(load_balancer_normalise(&again, arena, &error) == ERROR_NONE);
+    CHECK(load_balancer_normalise(NULL, &again, arena, &error) == ERROR_NONE);
     CHECK(load_balancer_equal(lb, &again));
     CHECK(load_balancer_validate(NULL, &again, &listen, &network, &error) == ERROR_NONE);
 }
@@ -98,7 +98,7 @@ static void check_forward(struct network_forward *forward, struct arena *arena)
     struct ip listen;
     int rv;
 
-    CHECK(forward_normalise(forward, arena, &error) == ERROR_NONE);
+    CHECK(forward_normalise(NULL, forward, arena, &error) == ERROR_NONE);
     for (size_t i = 0; i < forward->n_ports; i++) {
         check_text(forward->ports[i].description);
         check_text(forward->ports[i].protocol);
@@ -117,7 +117,7 @@ static void check_forward(struct network_forward *forward, struct arena *arena)
         return;
     }
     again = *forward;
-    CHECK(forward_normalise(&again, arena, &error) == ERROR_NONE);
+    CHECK(forward_normalise(NULL, &again, arena, &error) == ERROR_NONE);
     CHECK(forward_equal(forward, &again));
     CHECK(forward_validate(NULL, &again, &listen, &network, &error) == ERROR_NONE);
 }

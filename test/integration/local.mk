@@ -3,6 +3,7 @@
 integration_scripts = \
 	test/integration/events.sh \
 	test/integration/export_local.sh \
+	test/integration/first_release.sh \
 	test/integration/incus_cluster.sh \
 	test/integration/join_settings.sh \
 	test/integration/metrics_address.sh \

@@ -40,10 +40,10 @@ static void wrong_usage_sends_nothing(void **state)
          "--format must be yaml or json for a single record"},
         {{"lbctl", "network", "list", "--format", "xml"},
          "--format must be table, compact, csv, markdown, json or yaml, optionally followed by "
-         "\",header\" or \",noheader\", not \"xml\""},
+         "\",header\" or \",noheader\" (csv also by \",raw\"), not \"xml\""},
         {{"lbctl", "network", "list", "--format", "csv,headers"},
          "--format must be table, compact, csv, markdown, json or yaml, optionally followed by "
-         "\",header\" or \",noheader\", not \"csv,headers\""},
+         "\",header\" or \",noheader\" (csv also by \",raw\"), not \"csv,headers\""},
         {{"lbctl", "network", "list", "-c", "nx"},
          "--columns must be 1 to 64 of the letters entm46dus, not \"nx\""},
         {{"lbctl", "network", "list", "-c", ""},

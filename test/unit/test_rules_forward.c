@@ -25,7 +25,7 @@ static void expect_on(const struct network *network, struct network_forward *for
     struct ip listen;
     int rv;
 
-    assert_int_equal(forward_normalise(forward, &arena, &error), ERROR_NONE);
+    assert_int_equal(forward_normalise(NULL, forward, &arena, &error), ERROR_NONE);
     assert_int_equal(frontend_parse_listen_address(
                          FRONTEND_FORWARD, forward->frontend.listen_address, &listen, &error),
                      ERROR_NONE);
@@ -241,7 +241,7 @@ static void fields_are_normalised(void **state)
     struct error error = ERROR_INIT;
 
     (void)state;
-    assert_int_equal(forward_normalise(&forward, &arena, &error), ERROR_NONE);
+    assert_int_equal(forward_normalise(NULL, &forward, &arena, &error), ERROR_NONE);
     assert_string_equal(forward.frontend.listen_address, "");
     assert_string_equal(forward.frontend.location, "");
     assert_string_equal(forward.frontend.description, "x");
@@ -255,7 +255,7 @@ static void fields_are_normalised(void **state)
     assert_string_equal(ports[1].target_address, "");
     assert_string_equal(ports[1].target_port, "");
     again = forward;
-    assert_int_equal(forward_normalise(&again, &arena, &error), ERROR_NONE);
+    assert_int_equal(forward_normalise(NULL, &again, &arena, &error), ERROR_NONE);
     assert_true(forward_equal(&forward, &again));
     arena_close(&arena);
 }

@@ -39,7 +39,7 @@ static void expect(struct network_load_balancer *lb, const struct network *netwo
     struct ip listen;
     int rv;
 
-    assert_int_equal(load_balancer_normalise(lb, &arena, &error), ERROR_NONE);
+    assert_int_equal(load_balancer_normalise(NULL, lb, &arena, &error), ERROR_NONE);
     assert_int_equal(frontend_parse_listen_address(FRONTEND_LOAD_BALANCER,
                                                    lb->frontend.listen_address, &listen, &error),
                      ERROR_NONE);
@@ -612,7 +612,7 @@ static void ports_are_written_in_one_way(void **state)
             .backends = &backend, .n_backends = 1, .ports = &port, .n_ports = 1};
         struct error error = ERROR_INIT;
 
-        assert_int_equal(load_balancer_normalise(&lb, &arena, &error), ERROR_NONE);
+        assert_int_equal(load_balancer_normalise(NULL, &lb, &arena, &error), ERROR_NONE);
         assert_string_equal(backend.target_port, cases[i].after);
         assert_string_equal(port.listen_port, cases[i].after);
     }
@@ -646,7 +646,7 @@ static void records_are_normalised(void **state)
         .n_ports = 2};
 
     (void)state;
-    assert_int_equal(load_balancer_normalise(&lb, &arena, &error), ERROR_NONE);
+    assert_int_equal(load_balancer_normalise(NULL, &lb, &arena, &error), ERROR_NONE);
     assert_string_equal(lb.frontend.listen_address, " 2001:DB8::1");
     assert_string_equal(lb.frontend.description, "full lb");
     assert_string_equal(lb.frontend.location, "");

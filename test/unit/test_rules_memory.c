@@ -78,7 +78,7 @@ static int make_load_balancer(struct arena *arena, struct error *error)
 
     rv = body_load_balancer(text, sizeof text - 1, arena, &body, error);
     if (rv == ERROR_NONE) {
-        rv = load_balancer_normalise(&body.lb, arena, error);
+        rv = load_balancer_normalise(NULL, &body.lb, arena, error);
     }
     if (rv == ERROR_NONE) {
         rv = frontend_parse_listen_address(FRONTEND_LOAD_BALANCER, body.lb.frontend.listen_address,
@@ -115,7 +115,7 @@ static int make_forward(struct arena *arena, struct error *error)
 
     rv = body_forward(text, sizeof text - 1, arena, &body, error);
     if (rv == ERROR_NONE) {
-        rv = forward_normalise(&body.forward, arena, error);
+        rv = forward_normalise(NULL, &body.forward, arena, error);
     }
     if (rv == ERROR_NONE) {
         rv = frontend_parse_listen_address(FRONTEND_FORWARD, body.forward.frontend.listen_address,

@@ -1,0 +1,15 @@
+/* port_list.h - lists of ports and ranges, such as "80,8000-8010", in any spelling. */
+#ifndef LBSTATE_CTL_PORT_LIST_H
+#define LBSTATE_CTL_PORT_LIST_H
+
+#include "base/buffer.h"
+
+#include <stdbool.h>
+
+/* Appends LIST as the daemon stores it: without blanks, plus signs and leading zeros. */
+void port_list_append(struct buffer *out, const char *list);
+
+/* True: the lists differ in spelling at most. */
+bool port_list_equal(const char *a, const char *b);
+
+#endif
