@@ -346,6 +346,7 @@ static void close_handles(struct cluster *c)
 {
     uv_close((uv_handle_t *)&c->heartbeat_timer, on_handle_closed);
     uv_close((uv_handle_t *)&c->tasks.next_turn, on_handle_closed);
+    uv_close((uv_handle_t *)&c->tasks.timer, on_handle_closed);
 }
 
 int cluster_open(const struct cluster_options *options, struct cluster **ret_cluster,
@@ -377,7 +378,9 @@ int cluster_open(const struct cluster_options *options, struct cluster **ret_clu
     c->heartbeat_timer.data = c;
     uv_idle_init(options->loop, &c->tasks.next_turn);
     c->tasks.next_turn.data = c;
-    c->n_open = 2;
+    uv_timer_init(options->loop, &c->tasks.timer);
+    c->tasks.timer.data = c;
+    c->n_open = 3;
     rv = peers_open(&peers, &c->peers, error);
     if (rv != ERROR_NONE) {
         goto err_after_timer;
@@ -428,7 +431,8 @@ static void close_parts(struct cluster *c)
  * before the parts are closed. */
 void cluster_advance_closing(struct cluster *c)
 {
-    if (c->closing && !c->parts_closing && queue_empty(&c->tasks.active) && !c->refresh.running) {
+    if (c->closing && !c->parts_closing && queue_empty(&c->tasks.active) && !c->refresh.running &&
+        c->n_file_jobs == 0) {
         c->parts_closing = true;
         close_parts(c);
     }

@@ -4,6 +4,7 @@
 
 #include "base/buffer.h"
 #include "cluster/cluster.h"
+#include "cluster/directory_writer.h"
 #include "store/members.h"
 
 /* heartbeat.c: the leader's last heartbeat to a member. */
@@ -112,9 +113,12 @@ struct cluster_record {
 struct refresh {
     bool valid; /* The records were read since this node leads, and the last read succeeded. */
     bool running;
-    bool again;       /* Another read was requested and follows this one. */
-    uint64_t n_begun; /* Number of reads begun, including the current one. */
-    uint64_t n_done;  /* The number of the last successful read. */
+    bool again;              /* Another read was requested and follows this one. */
+    uint64_t n_begun;        /* Number of reads begun, including the current one. */
+    uint64_t n_done;         /* The number of the last successful read. */
+    bool saving;             /* The read has ended; its member directory is being written. */
+    uint64_t write_number;   /* Of that write. */
+    uint64_t leads_since_us; /* That of struct leader_sources when the read ended. */
     struct store_member_request request;
     struct cluster_record *records; /* The parts of the records that the member directory lacks. */
     size_t n_records;
@@ -136,11 +140,19 @@ struct raft_config {
     bool reported_waiting;      /* Logged that a change of votes waits for silent members. */
 };
 
+/* disk.c */
+struct disk_space {
+    struct file_job job;
+    uint64_t free_size; /* The job's result. */
+};
+
 /* tasks.c */
 struct task_list {
     struct queue active; /* struct task_state, in the order of arrival. */
     struct queue failed; /* struct cluster_task, for which there was no memory. */
     uv_idle_t next_turn; /* Advances the tasks in the loop's next turn. */
+    uv_timer_t timer;    /* Advances them at due_us. */
+    uint64_t due_us;     /* Monotonic; 0: the timer doesn't run. */
 };
 
 struct cluster {
@@ -164,6 +176,10 @@ struct cluster {
     struct raft_config raft_config;
     struct roll_call roll_call;
     struct task_list tasks;
+    struct disk_space disk_space;
+    struct directory_writer directory_writer;
+    struct task_state *rotation; /* own_record.c: the running change of key, or NULL. */
+    unsigned n_file_jobs;        /* Running jobs of file_job.h. */
 
     /* Closing. */
     bool closing;
@@ -288,6 +304,9 @@ bool probe_found_key_unknown(struct cluster *cluster);
  * current one. */
 uint64_t refresh_start(struct cluster *cluster);
 
+/* To be called when a write of the member directory has ended. */
+void refresh_continue(struct cluster *cluster);
+
 /* reconcile.c */
 
 /* Makes the next change of Raft's configuration, if this node leads and one is due. */
@@ -330,5 +349,9 @@ void task_read_answer(const struct peer_request *request, struct error *error);
  * closing. */
 void tasks_advance(struct cluster *cluster);
 void tasks_advance_soon(struct cluster *cluster);
+
+/* Advances the tasks at DUE_US (monotonic) or earlier. A task that is advanced too early calls this
+ * again. */
+void tasks_advance_at(struct cluster *cluster, uint64_t due_us);
 
 #endif

@@ -4,6 +4,7 @@
 #include "cluster/cluster_internal.h"
 #include "node/state_dir.h"
 
+#include <errno.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -14,18 +15,42 @@
 #define FULL_BELOW    SEGMENT_SIZE
 #define NOT_FULL_FROM (2 * SEGMENT_SIZE)
 
-void disk_check(struct cluster *c)
+#define EXT4_OWN_BLOCKS_MAX 4096
+
+/* Root may use the blocks that a file system reserves for it. But f_bfree also counts blocks that
+ * ext4 keeps for its own metadata and gives to nobody: 2% of all, and 4096 at most. */
+static uint64_t count_usable_blocks(const struct statvfs *status)
 {
-    struct member_state *own = cluster_find(c, c->options.own_id);
+    if (geteuid() == 0 && status->f_bfree > status->f_bavail + EXT4_OWN_BLOCKS_MAX) {
+        return status->f_bfree - EXT4_OWN_BLOCKS_MAX;
+    }
+    return status->f_bavail;
+}
+
+static int measure(void *data, struct error *error)
+{
+    struct cluster *c = data;
     struct statvfs status;
-    uint64_t free_size;
-    bool full;
 
     if (fstatvfs(c->options.state_dir->fd, &status) != 0) {
+        return error_errno(error, ERROR_IO, errno, "fstatvfs");
+    }
+    c->disk_space.free_size = count_usable_blocks(&status) * status.f_frsize;
+    return ERROR_NONE;
+}
+
+static void on_measured(void *data, const struct error *error)
+{
+    struct cluster *c = data;
+    struct member_state *own = cluster_find(c, c->options.own_id);
+    uint64_t free_size = c->disk_space.free_size;
+    bool full;
+
+    if (error->code != ERROR_NONE) {
+        log_event(LOG_LEVEL_DEBUG, "cluster", "Failed measuring the free space",
+                  LOG_TEXT("reason", error->message));
         return; /* The last result stays. */
     }
-    /* The file system reserves some blocks for root. */
-    free_size = (uint64_t)(geteuid() == 0 ? status.f_bfree : status.f_bavail) * status.f_frsize;
     full = free_size < (c->disk_full ? NOT_FULL_FROM : FULL_BELOW);
     if (full && !c->disk_full) {
         log_event(LOG_LEVEL_ERROR, "cluster",
@@ -41,5 +66,15 @@ void disk_check(struct cluster *c)
     c->disk_full = full;
     if (own != NULL) {
         own->disk_full = full;
+    }
+}
+
+void disk_check(struct cluster *c)
+{
+    struct file_job *job = &c->disk_space.job;
+
+    if (!job->running) {
+        *job = (struct file_job){.data = c, .run = measure, .done = on_measured};
+        file_job_start(c, job);
     }
 }

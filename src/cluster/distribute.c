@@ -5,14 +5,14 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Rounds of heartbeats without a pause, per second. */
-#define ROUNDS_AT_ONCE 3
+/* The pause after the first round of heartbeats. Each further pause is twice as long. */
+#define FIRST_PAUSE_MS 4
 
 struct distribution {
     struct task_state base;
     uint64_t refresh_number; /* A refresh begun after the task, which must end first; 0: none. */
-    unsigned n_rounds;
-    uint64_t window_end_us; /* When n_rounds starts again from 0. */
+    unsigned pause_ms;       /* After the last round; 0: none was sent. */
+    uint64_t next_round_us;
 };
 
 /* Writes the names of the members whose directory is older than DIRECTORY. Leaves out the member
@@ -39,21 +39,21 @@ static bool list_outdated(struct cluster *c, const struct directory *directory, 
     return out[0] != '\0';
 }
 
-/* Sends the next heartbeats without a pause, because a member may just have answered with an older
- * directory. The number of rounds is limited, because each answer of a member calls this function
- * while another member is silent. */
+/* A member responds before it has written the directory, and confirms it in a later response. So
+ * extra heartbeats are sent, until their pauses reach those of the regular ones. */
 static void send_round(struct cluster *c, struct distribution *s)
 {
     uint64_t now_us = clock_monotonic_us();
 
-    if (now_us >= s->window_end_us) {
-        s->n_rounds = 0;
-        s->window_end_us = now_us + CLUSTER_HEARTBEAT_MS * UINT64_C(1000);
+    if (s->pause_ms >= CLUSTER_HEARTBEAT_MS) {
+        return;
     }
-    if (s->n_rounds < ROUNDS_AT_ONCE) {
-        s->n_rounds++;
+    if (now_us >= s->next_round_us) {
+        s->pause_ms = s->pause_ms == 0 ? FIRST_PAUSE_MS : 2 * s->pause_ms;
+        s->next_round_us = now_us + s->pause_ms * UINT64_C(1000);
         heartbeat_send_all(c);
     }
+    tasks_advance_at(c, s->next_round_us);
 }
 
 static void advance(struct task_state *state)

@@ -264,10 +264,11 @@ void heartbeat_stop(struct cluster *c)
 
 /* -- A member's side -------------------------------------------------------- */
 
+/* The directory is written in the background, and the leader sends it until a response confirms it.
+ * So the error of one write is returned for the next heartbeat. */
 static int store_directory(struct cluster *c, const json_t *json, struct error *error)
 {
     struct directory *directory;
-    bool changed = false;
     char *text = json_dumps(json, JSON_COMPACT);
     int rv;
 
@@ -277,10 +278,11 @@ static int store_directory(struct cluster *c, const json_t *json, struct error *
     rv = directory_decode(text, strlen(text), &directory, error);
     free(text);
     if (rv == ERROR_NONE) {
-        rv = directory_holder_set(c->options.directory, directory, &changed, error);
+        directory_writer_set(c, directory);
     }
-    if (rv == ERROR_NONE && changed) {
-        cluster_adopt_directory(c);
+    if (rv == ERROR_NONE && directory_writer_pending(c) != 0) {
+        *error = c->directory_writer.error;
+        rv = (int)error->code;
     }
     return rv;
 }

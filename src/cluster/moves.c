@@ -23,31 +23,15 @@
 
 /* -- Stored addresses ----------------------------------------------------------- */
 
-static int set_address(struct cluster *c, uint64_t id, const char *address, struct error *error)
-{
-    bool changed = false;
-    int rv = directory_holder_move(c->options.directory, id, address, &changed, error);
-
-    if (rv == ERROR_NONE && changed) {
-        cluster_adopt_directory(c);
-    }
-    return rv;
-}
-
-int cluster_set_own_address(struct cluster *c, const char *address, struct error *error)
-{
-    return set_address(c, c->options.own_id, address, error);
-}
-
 int cluster_receive_address(struct cluster *c, uint64_t id, const char *address,
                             struct error *error)
 {
-    return set_address(c, id, address, error);
+    return directory_writer_move(c, id, address, error);
 }
 
 void cluster_encode_not_leader(struct cluster *c, struct buffer *out)
 {
-    const struct directory *directory = directory_get(c->options.directory);
+    const struct directory *directory = directory_writer_latest(c);
     struct json_writer w;
 
     json_writer_init(&w, out, false);
@@ -80,7 +64,7 @@ static void store_move(struct cluster *c, const struct directory *own,
         strcmp(known->address, received->address) == 0 || is_connected(c, received->id)) {
         return;
     }
-    if (set_address(c, received->id, received->address, &error) != ERROR_NONE) {
+    if (directory_writer_move(c, received->id, received->address, &error) != ERROR_NONE) {
         log_event(LOG_LEVEL_WARNING, "cluster", "Failed saving the new address of a member",
                   LOG_TEXT("member", received->name), LOG_TEXT("reason", error.message));
     }
@@ -90,18 +74,14 @@ static int merge_directory(struct cluster *c, const char *text, size_t size, str
 {
     const struct directory *own;
     struct directory *received;
-    bool changed = false;
     int rv = directory_decode(text, size, &received, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    own = directory_get(c->options.directory);
+    own = directory_writer_latest(c);
     if (received->revision > own->revision) {
-        rv = directory_holder_set(c->options.directory, received, &changed, error);
-        if (rv == ERROR_NONE && changed) {
-            cluster_adopt_directory(c);
-        }
+        directory_writer_set(c, received);
     } else {
         for (size_t i = 0; i < received->n_members; i++) {
             store_move(c, own, &received->members[i]);
@@ -263,12 +243,13 @@ static void advance_announcement(struct task_state *state)
     /* Stores the address on which this member listens, because the records may come from a backup
      * and hold an old one. */
     tunnel_get_address(c->options.tunnel, address);
-    if (address[0] != '\0' && cluster_set_own_address(c, address, &error) != ERROR_NONE &&
+    if (address[0] != '\0' &&
+        directory_writer_move(c, c->options.own_id, address, &error) != ERROR_NONE &&
         error.code != ERROR_NOT_FOUND) {
         log_event(LOG_LEVEL_WARNING, "cluster", "Failed saving the address of this member",
                   LOG_TEXT("reason", error.message));
     }
-    directory = directory_get(c->options.directory);
+    directory = directory_writer_latest(c);
     own = directory_by_id(directory, c->options.own_id);
     if (own != NULL && own->record_address[0] != '\0') {
         log_move(a, own);
@@ -323,6 +304,8 @@ struct meeting_call {
 struct meeting {
     struct task_state base;
     struct meeting_call *call;
+    bool saving;
+    uint64_t write_number;
 };
 
 static void run_meeting(struct blocking *base)
@@ -373,7 +356,7 @@ static int begin_meeting(struct cluster *c, struct meeting *m, struct error *err
 
 static int store_met_member(struct cluster *c, const struct meeting_call *call, struct error *error)
 {
-    const struct directory *directory = directory_get(c->options.directory);
+    const struct directory *directory = directory_writer_latest(c);
     const struct directory_member *member = NULL;
     const struct directory_token *token = NULL;
     uint64_t id = 0;
@@ -388,7 +371,7 @@ static int store_met_member(struct cluster *c, const struct meeting_call *call, 
                                  : "%s is the address of this member itself",
                          call->address);
     }
-    return set_address(c, id, call->address, error);
+    return directory_writer_move(c, id, call->address, error);
 }
 
 static void advance_meeting(struct task_state *state)
@@ -401,11 +384,18 @@ static void advance_meeting(struct task_state *state)
         if (begin_meeting(c, m, &error) != ERROR_NONE) {
             task_end(state, &error);
         }
-    } else if (m->call->base.returned) {
+        return;
+    }
+    if (m->call->base.returned && !m->saving) {
         error = m->call->error;
-        if (error.code == ERROR_NONE) {
-            store_met_member(c, m->call, &error);
+        if (error.code != ERROR_NONE || store_met_member(c, m->call, &error) != ERROR_NONE) {
+            task_end(state, &error);
+            return;
         }
+        m->saving = true;
+        m->write_number = directory_writer_pending(c);
+    }
+    if (m->saving && directory_writer_has_ended(c, m->write_number, &error)) {
         task_end(state, &error);
     }
 }

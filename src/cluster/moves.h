@@ -19,13 +19,10 @@ void cluster_announce_address(struct cluster *cluster, struct cluster_task *task
  * no answer. ERROR_FORBIDDEN: the member there doesn't know this member's key. */
 void cluster_meet(struct cluster *cluster, struct cluster_task *task);
 
-/* Stores ADDRESS as this member's current address. */
-MUST_CHECK int cluster_set_own_address(struct cluster *cluster, const char *address,
-                                       struct error *error);
-
 /* -- Requests of other members, called by the handlers ------------------------------- */
 
-/* Stores ADDRESS, which member ID has sent, as its current address. */
+/* Stores ADDRESS, which member ID has sent, as its current address. Doesn't wait for the disk.
+ * Errors: those of directory_with_move(). */
 MUST_CHECK int cluster_receive_address(struct cluster *cluster, uint64_t id, const char *address,
                                        struct error *error);
 

@@ -4,7 +4,6 @@
 #include "base/json_writer.h"
 #include "base/log.h"
 #include "cluster/cluster_internal.h"
-#include "cluster/moves.h"
 #include "cluster/names.h"
 #include "tunnel/certificate.h"
 
@@ -26,6 +25,8 @@ struct own_change {
     char address[MEMBER_ADDRESS_MAX + 1];     /* For a move: the new address. */
     char old_address[MEMBER_ADDRESS_MAX + 1]; /* For a move. */
     struct certificate *certificate;          /* For a rotation: the new certificate. */
+    uint64_t write_number;   /* For a move without a leader: see directory_writer.h. */
+    struct file_job key_job; /* For a rotation: saves the certificate. */
     struct buffer body;
     struct peer_request request;
     struct leadership_waiter waiter;
@@ -146,7 +147,7 @@ static bool check_enabled(struct task_state *state)
 
 /* -- Change of address -------------------------------------------------------- */
 
-enum { MOVE_BEGIN, MOVE_DONE };
+enum { MOVE_BEGIN, MOVE_SAVING, MOVE_DONE };
 
 static void on_moved(struct own_change *change)
 {
@@ -160,16 +161,30 @@ static bool move_without_leader(struct own_change *change)
     struct cluster *c = change->base.task->cluster;
     struct error error;
 
-    if (cluster_set_own_address(c, change->address, &error) != ERROR_NONE) {
+    if (directory_writer_move(c, c->options.own_id, change->address, &error) != ERROR_NONE) {
         log_event(LOG_LEVEL_ERROR, "cluster", "Failed saving the new address",
                   LOG_TEXT("address", change->address), LOG_TEXT("reason", error.message));
         return false;
     }
-    log_event(LOG_LEVEL_INFO, "cluster",
-              "The address of this member has changed while no member leads",
-              LOG_TEXT("address", change->address));
-    change->step = MOVE_DONE;
+    change->write_number = directory_writer_pending(c);
+    change->step = MOVE_SAVING;
     return true;
+}
+
+static void end_move_if_saved(struct own_change *change)
+{
+    struct error error;
+
+    if (!directory_writer_has_ended(change->base.task->cluster, change->write_number, &error)) {
+        return;
+    }
+    if (error.code == ERROR_NONE) {
+        log_event(LOG_LEVEL_INFO, "cluster",
+                  "The address of this member has changed while no member leads",
+                  LOG_TEXT("address", change->address));
+        change->step = MOVE_DONE;
+    }
+    task_end(&change->base, &error);
 }
 
 /* The clean_up function of a move. If the move failed, listens on the old address again. */
@@ -216,6 +231,8 @@ static void advance_move(struct task_state *state)
     }
     if (change->step == MOVE_DONE) {
         task_end(state, NULL);
+    } else if (change->step == MOVE_SAVING) {
+        end_move_if_saved(change);
     } else if (begin_move(change, &error) != ERROR_NONE) {
         task_end(state, &error);
     } else {
@@ -239,7 +256,7 @@ void cluster_move(struct cluster *c, struct cluster_task *task)
 
 /* Steps: make the new key known to all members; use it; remove the old key from the record. An
  * interrupted rotation starts again with another new key. */
-enum { ROTATE_BEGIN, ROTATE_KNOWN, ROTATE_DONE };
+enum { ROTATE_BEGIN, ROTATE_KNOWN, ROTATE_SAVED, ROTATE_DONE };
 
 static void on_rotated(struct own_change *change)
 {
@@ -250,6 +267,7 @@ static int begin_rotation(struct own_change *change, struct error *error)
 {
     uint8_t pin[PIN_SIZE];
     char text[PIN_TEXT_SIZE];
+    char current[PIN_TEXT_SIZE];
     int rv = certificate_new(change->base.task->cluster->name, &change->certificate, error);
 
     if (rv != ERROR_NONE) {
@@ -257,35 +275,81 @@ static int begin_rotation(struct own_change *change, struct error *error)
     }
     certificate_pin(change->certificate, pin);
     pin_format(pin, text);
-    return set_body(change, "next_key_pin", text, NULL, NULL, error);
+    /* After an interrupted rotation the record may have the key in use only as its next key. */
+    cluster_own_pin(change->base.task->cluster, pin);
+    pin_format(pin, current);
+    return set_body(change, "next_key_pin", text, "key_pin", current, error);
 }
 
-static int use_new_key(struct own_change *change, struct error *error)
+static int save_key(void *data, struct error *error)
 {
-    struct cluster *c = change->base.task->cluster;
-    uint8_t pin[PIN_SIZE];
-    char text[PIN_TEXT_SIZE];
-    int rv = certificate_save(c->options.state_dir, MEMBER_KEY_FILE, change->certificate, error);
+    const struct own_change *change = data;
 
-    if (rv != ERROR_NONE) {
-        return rv;
+    return certificate_save(change->base.task->cluster->options.state_dir, MEMBER_KEY_FILE,
+                            change->certificate, error);
+}
+
+/* Uses the key even if the task's deadline has passed, because the next start would. */
+static void on_key_saved(void *data, const struct error *error)
+{
+    struct own_change *change = data;
+    struct cluster *c = change->base.task->cluster;
+
+    change->base.busy = false;
+    if (error->code != ERROR_NONE) {
+        task_end(&change->base, error);
+        return;
     }
     tunnel_set_certificate(c->options.tunnel, change->certificate);
     certificate_free(c->options.certificate);
     c->options.certificate = certificate_ref(change->certificate);
+    change->step = ROTATE_SAVED;
+}
+
+static void begin_saving_key(struct own_change *change)
+{
+    struct cluster *c = change->base.task->cluster;
+
+    change->base.busy = true;
+    change->key_job = (struct file_job){.data = change, .run = save_key, .done = on_key_saved};
+    file_job_start(c, &change->key_job);
+}
+
+static int drop_old_key(struct own_change *change, struct error *error)
+{
+    uint8_t pin[PIN_SIZE];
+    char text[PIN_TEXT_SIZE];
+
     certificate_pin(change->certificate, pin);
     pin_format(pin, text);
     return set_body(change, "key_pin", text, "next_key_pin", "", error);
 }
 
+static void end_rotation(struct task_state *state)
+{
+    struct cluster *c = state->task->cluster;
+
+    if (c->rotation == state) {
+        c->rotation = NULL;
+        tasks_advance_soon(c);
+    }
+    clean_up(state);
+}
+
 static void advance_rotation(struct task_state *state)
 {
+    struct cluster *c = state->task->cluster;
     struct own_change *change = (struct own_change *)state;
     struct error error;
 
     if (!check_enabled(state)) {
         return;
     }
+    /* A second rotation waits. Its key would replace the one that the first is saving. */
+    if (c->rotation != NULL && c->rotation != state) {
+        return;
+    }
+    c->rotation = state;
     change->answered = on_rotated;
     switch (change->step) {
     case ROTATE_BEGIN:
@@ -296,7 +360,10 @@ static void advance_rotation(struct task_state *state)
         }
         break;
     case ROTATE_KNOWN:
-        if (use_new_key(change, &error) != ERROR_NONE) {
+        begin_saving_key(change);
+        break;
+    case ROTATE_SAVED:
+        if (drop_old_key(change, &error) != ERROR_NONE) {
             task_end(state, &error);
         } else {
             ask_leader(change);
@@ -313,6 +380,6 @@ void cluster_rotate_key(struct cluster *c, struct cluster_task *task)
     struct task_state *state = task_begin(c, task, sizeof(struct own_change), advance_rotation);
 
     if (state != NULL) {
-        state->clean_up = clean_up;
+        state->clean_up = end_rotation;
     }
 }

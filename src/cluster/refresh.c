@@ -5,6 +5,7 @@
 #include "cluster/cluster_internal.h"
 #include "cluster/member_directory.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,49 +63,24 @@ static int apply_records(struct cluster *c, const struct store_member_request *r
     return ERROR_NONE;
 }
 
-static int apply(struct cluster *c, const struct store_member_request *r, struct error *error)
+static void report_failure(const struct error *error)
 {
-    struct directory *directory;
-    bool changed = false;
-    int rv = apply_records(c, r, error);
-
-    if (rv != ERROR_NONE) {
-        return rv;
+    if (error->code != ERROR_NOT_LEADER && error->code != ERROR_CANCELED &&
+        error->code != ERROR_UNAVAILABLE) {
+        log_event(LOG_LEVEL_WARNING, "cluster", "Failed reading the records of the members",
+                  LOG_TEXT("reason", error->message));
     }
-    apply_settings(c, &r->config);
-    c->refresh.valid = true;
-    if (r->n_members == 0) {
-        return ERROR_NONE; /* A standalone node. */
-    }
-    rv = member_directory_new(r, &directory, error);
-    if (rv == ERROR_NONE) {
-        rv = directory_holder_set(c->options.directory, directory, &changed, error);
-    }
-    if (rv == ERROR_NONE && changed) {
-        cluster_adopt_directory(c);
-        heartbeat_send_all(c);
-    }
-    return rv;
 }
 
-static void on_read(struct store_request *done)
+static void finish(struct cluster *c, bool succeeded)
 {
-    struct cluster *c = done->data;
     struct refresh *refresh = &c->refresh;
-    struct error error = done->error;
 
     refresh->running = false;
-    if (error.code != ERROR_NONE) {
-        refresh->valid = false; /* reconcile() reads the records again. */
-    } else if (apply(c, &refresh->request, &error) == ERROR_NONE) {
+    if (succeeded) {
         refresh->n_done = refresh->n_begun;
     }
-    if (error.code != ERROR_NONE && error.code != ERROR_NOT_LEADER &&
-        error.code != ERROR_CANCELED && error.code != ERROR_UNAVAILABLE) {
-        log_event(LOG_LEVEL_WARNING, "cluster", "Failed reading the records of the members",
-                  LOG_TEXT("reason", error.message));
-    }
-    arena_close(&done->arena);
+    arena_close(&refresh->request.base.arena);
     if (c->closing) {
         tasks_advance_soon(c); /* Closing waits for this read. */
         return;
@@ -112,10 +88,58 @@ static void on_read(struct store_request *done)
     if (refresh->again) {
         refresh->again = false;
         refresh_start(c);
-    } else if (error.code == ERROR_NONE && cluster_leads(c)) {
+    } else if (succeeded && cluster_leads(c)) {
         reconcile(c);
     }
     tasks_advance(c);
+}
+
+/* The records take effect together with their directory, because reconcile() compares the two. They
+ * also do if the write has failed: a leader with a full disk needs them to give up its vote. */
+void refresh_continue(struct cluster *c)
+{
+    struct refresh *refresh = &c->refresh;
+    struct error written;
+    struct error error;
+
+    if (!refresh->saving || !directory_writer_has_ended(c, refresh->write_number, &written)) {
+        return;
+    }
+    assert(refresh->running);
+    refresh->saving = false;
+    /* Another leader may have changed the records during the write. */
+    refresh->valid = refresh->leads_since_us == c->leader.leads_since_us;
+    if (apply_records(c, &refresh->request, &error) == ERROR_NONE) {
+        apply_settings(c, &refresh->request.config);
+    } else {
+        report_failure(&error);
+        refresh->valid = false;
+    }
+    finish(c, refresh->valid && written.code == ERROR_NONE);
+}
+
+static void on_read(struct store_request *done)
+{
+    struct cluster *c = done->data;
+    struct refresh *refresh = &c->refresh;
+    struct error error = done->error;
+    struct directory *directory;
+
+    /* A standalone node has no members, and needs no directory. */
+    if (error.code == ERROR_NONE && refresh->request.n_members > 0 &&
+        member_directory_new(&refresh->request, &directory, &error) == ERROR_NONE) {
+        directory_writer_set(c, directory);
+    }
+    if (error.code != ERROR_NONE) {
+        report_failure(&error);
+        refresh->valid = false; /* reconcile() reads the records again. */
+        finish(c, false);
+        return;
+    }
+    refresh->saving = true;
+    refresh->write_number = directory_writer_pending(c);
+    refresh->leads_since_us = c->leader.leads_since_us;
+    refresh_continue(c);
 }
 
 uint64_t refresh_start(struct cluster *c)

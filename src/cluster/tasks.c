@@ -75,6 +75,25 @@ void tasks_advance_soon(struct cluster *c)
     }
 }
 
+static void on_due(uv_timer_t *timer)
+{
+    struct cluster *c = timer->data;
+
+    c->tasks.due_us = 0;
+    tasks_advance(c);
+}
+
+void tasks_advance_at(struct cluster *c, uint64_t due_us)
+{
+    uint64_t now_us = clock_monotonic_us();
+
+    if (c->tasks.due_us == 0 || due_us < c->tasks.due_us) {
+        c->tasks.due_us = due_us;
+        uv_timer_start(&c->tasks.timer, on_due,
+                       1 + (due_us > now_us ? (due_us - now_us) / 1000 : 0), 0);
+    }
+}
+
 void *task_begin(struct cluster *c, struct cluster_task *task, size_t size,
                  void (*advance)(struct task_state *state))
 {

@@ -14,8 +14,7 @@
 
 struct directory_holder {
     const struct state_dir *dir;
-    pthread_mutex_t set_lock; /* Serializes changes; held while the file is written. */
-    pthread_mutex_t lock;     /* Protects CURRENT; held only briefly. Taken after set_lock. */
+    pthread_mutex_t lock; /* Protects CURRENT. Never held during file work. */
     const struct directory *current;
 };
 
@@ -54,6 +53,12 @@ int directory_new(size_t n_members, size_t n_tokens, struct directory **ret_dire
 static atomic_uint *ref_count(const struct directory *directory)
 {
     return &((struct directory *)directory)->refs;
+}
+
+const struct directory *directory_ref(const struct directory *directory)
+{
+    atomic_fetch_add_explicit(ref_count(directory), 1, memory_order_relaxed);
+    return directory;
 }
 
 void directory_free(const struct directory *directory)
@@ -163,7 +168,6 @@ int directory_holder_open(const struct state_dir *dir, struct directory_holder *
     }
     holder->dir = dir;
     holder->current = directory;
-    pthread_mutex_init(&holder->set_lock, NULL);
     pthread_mutex_init(&holder->lock, NULL);
     *ret_holder = holder;
     return ERROR_NONE;
@@ -176,7 +180,6 @@ void directory_holder_close(struct directory_holder *holder)
     }
     directory_free(holder->current);
     pthread_mutex_destroy(&holder->lock);
-    pthread_mutex_destroy(&holder->set_lock);
     free(holder);
 }
 
@@ -185,14 +188,13 @@ const struct directory *directory_get(struct directory_holder *holder)
     const struct directory *directory;
 
     pthread_mutex_lock(&holder->lock);
-    directory = holder->current;
-    atomic_fetch_add_explicit(ref_count(directory), 1, memory_order_relaxed);
+    directory = directory_ref(holder->current);
     pthread_mutex_unlock(&holder->lock);
     return directory;
 }
 
-static int write_file(const struct state_dir *dir, const struct directory *directory,
-                      struct error *error)
+int directory_holder_write(const struct directory_holder *holder, const struct directory *directory,
+                           struct error *error)
 {
     struct buffer json = {0};
     int rv;
@@ -201,30 +203,36 @@ static int write_file(const struct state_dir *dir, const struct directory *direc
     buffer_append_char(&json, '\n');
     rv = buffer_failed(&json)
              ? error_no_memory(error)
-             : state_file_replace(dir, DIRECTORY_FILE, json.data, json.size, error);
+             : state_file_replace(holder->dir, DIRECTORY_FILE, json.data, json.size, error);
     buffer_close(&json);
     return rv;
 }
 
-/* Always takes over DIRECTORY. Needs set_lock. */
+void directory_holder_publish(struct directory_holder *holder, const struct directory *directory)
+{
+    const struct directory *previous;
+
+    pthread_mutex_lock(&holder->lock);
+    previous = holder->current;
+    holder->current = directory_ref(directory);
+    pthread_mutex_unlock(&holder->lock);
+    directory_free(previous);
+}
+
+/* Always takes over DIRECTORY. */
 static int replace(struct directory_holder *holder, const struct directory *directory,
                    struct error *error)
 {
-    const struct directory *unused = directory;
-    int rv = write_file(holder->dir, directory, error);
+    int rv = directory_holder_write(holder, directory, error);
 
     if (rv == ERROR_NONE) {
-        pthread_mutex_lock(&holder->lock);
-        unused = holder->current;
-        holder->current = directory;
-        pthread_mutex_unlock(&holder->lock);
+        directory_holder_publish(holder, directory);
     }
-    directory_free(unused);
+    directory_free(directory);
     return rv;
 }
 
-/* The addresses that members have announced stay valid until their records change. */
-static void keep_moves(const struct directory *from, struct directory *to)
+void directory_keep_moves(const struct directory *from, struct directory *to)
 {
     for (size_t i = 0; i < to->n_members; i++) {
         struct directory_member *member = &to->members[i];
@@ -244,15 +252,13 @@ int directory_holder_set(struct directory_holder *holder, struct directory *dire
     bool newer;
     int rv = ERROR_NONE;
 
-    pthread_mutex_lock(&holder->set_lock);
     newer = directory->revision > holder->current->revision;
     if (newer) {
-        keep_moves(holder->current, directory);
+        directory_keep_moves(holder->current, directory);
         rv = replace(holder, directory, error);
     } else {
         directory_free(directory);
     }
-    pthread_mutex_unlock(&holder->set_lock);
     if (rv == ERROR_NONE && ret_changed != NULL) {
         *ret_changed = newer;
     }
@@ -285,33 +291,42 @@ static void move(struct directory_member *member, const char *address)
     }
 }
 
-int directory_holder_move(struct directory_holder *holder, uint64_t id, const char *address,
-                          bool *ret_changed, struct error *error)
+int directory_with_move(const struct directory *directory, uint64_t id, const char *address,
+                        struct directory **ret_moved, struct error *error)
 {
-    const struct directory_member *member;
-    struct directory *directory;
+    const struct directory_member *member = directory_by_id(directory, id);
     char host[ADDRESS_HOST_SIZE];
     char port[ADDRESS_PORT_SIZE];
-    bool changes = false;
-    int rv = ERROR_NONE;
+    int rv;
 
     if (strlen(address) > MEMBER_ADDRESS_MAX || !address_split(address, host, port)) {
         return error_set(error, ERROR_INVALID, "\"%.80s\" is not host:port", address);
     }
-    pthread_mutex_lock(&holder->set_lock);
-    member = directory_by_id(holder->current, id);
     if (member == NULL) {
-        rv = error_set(error, ERROR_NOT_FOUND, "There is no member with the id %llu",
-                       (unsigned long long)id);
-    } else if (strcmp(member->address, address) != 0) {
-        changes = true;
-        rv = copy(holder->current, &directory, error);
-        if (rv == ERROR_NONE) {
-            move((struct directory_member *)directory_by_id(directory, id), address);
-            rv = replace(holder, directory, error);
-        }
+        return error_set(error, ERROR_NOT_FOUND, "There is no member with the id %llu",
+                         (unsigned long long)id);
     }
-    pthread_mutex_unlock(&holder->set_lock);
+    if (strcmp(member->address, address) == 0) {
+        *ret_moved = NULL;
+        return ERROR_NONE;
+    }
+    rv = copy(directory, ret_moved, error);
+    if (rv == ERROR_NONE) {
+        move(&(*ret_moved)->members[member - directory->members], address);
+    }
+    return rv;
+}
+
+int directory_holder_move(struct directory_holder *holder, uint64_t id, const char *address,
+                          bool *ret_changed, struct error *error)
+{
+    struct directory *moved = NULL;
+    int rv = directory_with_move(holder->current, id, address, &moved, error);
+    bool changes = moved != NULL;
+
+    if (changes) {
+        rv = replace(holder, moved, error);
+    }
     if (rv == ERROR_NONE && ret_changed != NULL) {
         *ret_changed = changes;
     }

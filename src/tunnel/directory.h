@@ -11,7 +11,8 @@
  * A member that has moved sends its new address to the others, even while there is no leader to
  * change its record. The new address is used until the record changes.
  *
- * A struct directory is immutable and has a reference count. The holder is thread-safe. */
+ * A struct directory is immutable and has a reference count. Any thread may read the holder; one
+ * thread at a time may change it. While the cluster is open, only cluster/directory_writer.h does. */
 #ifndef LBSTATE_TUNNEL_DIRECTORY_H
 #define LBSTATE_TUNNEL_DIRECTORY_H
 
@@ -65,6 +66,7 @@ struct directory {
  * over the limits above. To be freed with directory_free(), or given to directory_holder_set(). */
 MUST_CHECK int directory_new(size_t n_members, size_t n_tokens, struct directory **ret_directory,
                              struct error *error);
+const struct directory *directory_ref(const struct directory *directory); /* Adds a reference. */
 void directory_free(const struct directory *directory); /* Drops one reference. May be NULL. */
 
 /* Find a member. NULL: there is no such member. */
@@ -78,6 +80,16 @@ const struct directory_member *directory_by_raft_address(const struct directory 
 bool directory_by_pin(const struct directory *directory, const uint8_t pin[PIN_SIZE],
                       const struct directory_member **ret_member,
                       const struct directory_token **ret_token);
+
+/* Makes a copy of DIRECTORY, with the same revision, in which ADDRESS ("host:port") is the current
+ * address of member ID. *RET_MOVED is NULL if the member has that address already. ERROR_NOT_FOUND:
+ * there is no such member. ERROR_INVALID: ADDRESS is malformed. ERROR_NO_MEMORY. */
+MUST_CHECK int directory_with_move(const struct directory *directory, uint64_t id,
+                                   const char *address, struct directory **ret_moved,
+                                   struct error *error);
+
+/* Copies the announced addresses of the members whose records haven't changed since FROM. */
+void directory_keep_moves(const struct directory *from, struct directory *to);
 
 /* JSON, as in cluster.json and between members. Decoding checks everything, also that members
  * are ordered by id, and that ids, names, Raft addresses and pins are unique. Unknown JSON keys
@@ -98,16 +110,21 @@ void directory_holder_close(struct directory_holder *holder);
 /* Returns a reference, to be freed with directory_free(). */
 const struct directory *directory_get(struct directory_holder *holder);
 
+/* Writes DIRECTORY to cluster.json and flushes it. Blocks. Errors: those of state_file_replace(). */
+MUST_CHECK int directory_holder_write(const struct directory_holder *holder,
+                                      const struct directory *directory, struct error *error);
+
+/* Makes DIRECTORY, which was written, the current one. Takes a reference. */
+void directory_holder_publish(struct directory_holder *holder, const struct directory *directory);
+
 /* Replaces the current directory if DIRECTORY is newer. DIRECTORY is then on disk when this
  * returns. An older directory is ignored, which is no error. Always takes over DIRECTORY. After an
  * error the current directory stays. RET_CHANGED, which may be NULL: the directory was replaced. */
 MUST_CHECK int directory_holder_set(struct directory_holder *holder, struct directory *directory,
                                     bool *ret_changed, struct error *error);
 
-/* Stores ADDRESS ("host:port") as the current address of member ID. The address is on disk when
- * this returns. The directory's revision doesn't change. RET_CHANGED, which may be NULL: the member
- * had another address before. ERROR_NOT_FOUND: there is no such member. ERROR_INVALID: ADDRESS is
- * malformed. */
+/* Writes and publishes the result of directory_with_move(), whose errors it returns, too.
+ * RET_CHANGED, which may be NULL: the member had another address before. */
 MUST_CHECK int directory_holder_move(struct directory_holder *holder, uint64_t id,
                                      const char *address, bool *ret_changed, struct error *error);
 

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "cluster/cluster_internal.h"
 #include "cluster/latency.h"
 #include "node/state_dir.h"
 #include "node/state_file.h"
@@ -150,10 +151,20 @@ unsigned world_count_logged(const char *message)
 
 /* -- The whole ----------------------------------------------------------------------------------- */
 
+/* File work runs on real threads, but takes no simulated time. */
+static bool await_file_job(void)
+{
+    if (world->cluster == NULL || world->cluster->n_file_jobs == 0) {
+        return false;
+    }
+    uv_run(&world->loop, UV_RUN_ONCE);
+    return true;
+}
+
 static bool work(void)
 {
-    return world_store_answer() || world_engine_answer() || world_members_answer() || fire_one() ||
-           world_members_close() || world_engine_close();
+    return await_file_job() || world_store_answer() || world_engine_answer() ||
+           world_members_answer() || fire_one() || world_members_close() || world_engine_close();
 }
 
 void world_settle(struct world *w)
@@ -162,7 +173,8 @@ void world_settle(struct world *w)
         /* Twice: what a turn begins may be due in the next one. */
         uv_run(&w->loop, UV_RUN_NOWAIT);
         uv_run(&w->loop, UV_RUN_NOWAIT);
-    } while (work());
+    } while (work() ||
+             (w->cluster != NULL && uv_is_active((uv_handle_t *)&w->cluster->tasks.next_turn)));
 }
 
 void world_pass(struct world *w, unsigned ms)

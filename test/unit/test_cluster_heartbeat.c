@@ -294,6 +294,7 @@ static int receive(struct world *w, uint64_t sender_id, const char *body)
         json_decref(root);
     }
     buffer_close(&answer);
+    world_settle(w);
     return code;
 }
 
@@ -367,6 +368,7 @@ static void a_directory_that_has_no_space_is_no_error(void **state)
     directory = cluster_directory(w.cluster);
     directory_body(directory, directory->revision + 1, 3, &newer);
     w.free_size = 0;
+    assert_int_equal(receive(&w, 2, buffer_string(&newer)), ERROR_NONE);
     assert_int_equal(receive(&w, 2, buffer_string(&newer)), -1);
     assert_int_equal(receive(&w, 2, "{\"leader\":2,\"votes\":true}"), ERROR_NONE);
     directory_free(directory);
