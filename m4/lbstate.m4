@@ -39,6 +39,27 @@ AC_DEFUN([LBSTATE_WSLAY], [
   AC_SUBST([WSLAY_LIBS])
 ])
 
+# LBSTATE_CHECKED(PACKAGE, VERSIONS): sets lbstate_unchecked unless PACKAGE has one of VERSIONS.
+AC_DEFUN([LBSTATE_CHECKED], [
+  lbstate_version=`$PKG_CONFIG --modversion $1 2>/dev/null || echo "(missing)"`
+  AS_CASE([" $2 "], [*" $lbstate_version "*], [], [lbstate_unchecked="$1 $lbstate_version"])
+])
+
+# LBSTATE_ENGINE_VERSION: refuses a version of $lbstate_engine that wasn't checked.
+#
+# src/engine replaces private functions of the engine. The linker doesn't notice if another
+# version has changed their arguments, as dqlite 1.18.2 and 1.18.3 have. Before you add a version,
+# compare its source with the declarations in src/engine. dqlite 1.18.1 calls itself 1.18.0.
+AC_DEFUN([LBSTATE_ENGINE_VERSION], [
+  lbstate_unchecked=""
+  AS_IF([test "$lbstate_engine" = cowsql],
+    [LBSTATE_CHECKED([raft], [0.22.1])
+     LBSTATE_CHECKED([cowsql], [1.15.8])],
+    [LBSTATE_CHECKED([dqlite], [1.11.1 1.18.0 1.18.1])])
+  AS_IF([test -n "$lbstate_unchecked"],
+    [AC_MSG_ERROR([lbstate wasn't checked with $lbstate_unchecked: use dqlite 1.18.1 (Debian 13), or cowsql 1.15.8 with raft 0.22.1 (Debian 12 backports), and choose with --with-engine])])
+])
+
 # LBSTATE_ENGINE: chooses dqlite or cowsql, sets ENGINE_CFLAGS and ENGINE_LIBS.
 #
 # dqlite before 1.18 comes with a Raft that commits entries of old terms by
@@ -47,7 +68,7 @@ AC_DEFUN([LBSTATE_WSLAY], [
 AC_DEFUN([LBSTATE_ENGINE], [
   AC_ARG_WITH([engine],
     [AS_HELP_STRING([--with-engine=auto|dqlite|cowsql],
-      [the replication engine; auto takes dqlite >= 1.18, else cowsql >= 1.15.8])],
+      [the replication engine; auto takes dqlite 1.18.1, else cowsql 1.15.8])],
     [], [with_engine=auto])
   lbstate_engine=""
   lbstate_raft="built in"
@@ -55,7 +76,7 @@ AC_DEFUN([LBSTATE_ENGINE], [
     [auto],
       [PKG_CHECK_EXISTS([dqlite >= 1.18], [lbstate_engine=dqlite],
         [PKG_CHECK_EXISTS([cowsql >= 1.15.8 raft >= 0.22.1], [lbstate_engine=cowsql],
-          [AC_MSG_ERROR([no engine with a sound Raft was found: install the Debian packages libcowsql-dev and libraft-dev (Debian 12: from its backports suite) or libdqlite-dev >= 1.18 (Debian 13)])])])],
+          [AC_MSG_ERROR([no engine with a sound Raft was found: install the Debian packages libcowsql-dev and libraft-dev (Debian 12: from its backports suite) or libdqlite-dev (Debian 13)])])])],
     [dqlite],
       [PKG_CHECK_EXISTS([dqlite], [lbstate_engine=dqlite],
         [AC_MSG_ERROR([dqlite was not found: install the Debian package libdqlite-dev])])],
@@ -63,6 +84,7 @@ AC_DEFUN([LBSTATE_ENGINE], [
       [PKG_CHECK_EXISTS([cowsql], [lbstate_engine=cowsql],
         [AC_MSG_ERROR([cowsql was not found: install the Debian packages libcowsql-dev and libraft-dev])])],
     [AC_MSG_ERROR([--with-engine=$with_engine is unknown: use auto, dqlite or cowsql])])
+  LBSTATE_ENGINE_VERSION
   PKG_CHECK_MODULES([ENGINE], [$lbstate_engine], [],
     [AC_MSG_ERROR([$lbstate_engine was found but can't be used: $ENGINE_PKG_ERRORS])])
   lbstate_engine_version=`$PKG_CONFIG --modversion $lbstate_engine`

@@ -35,11 +35,24 @@ refused no_dqlite "install the Debian package libdqlite-dev" --with-engine=dqlit
 refused unknown_engine "--with-engine=etcd is unknown: use auto, dqlite or cowsql" --with-engine=etcd
 refused sanitize_without_list "--enable-sanitize wants a list" --enable-sanitize
 
+# provide PACKAGE VERSION
+provide() {
+    printf 'libdir=%s\nName: %s\nDescription: for a test\nVersion: %s\n' "$scratch/packages" \
+        "$1" "$2" >"packages/$1.pc"
+}
+
+provide dqlite 1.18.2
+refused newer_dqlite "wasn't checked with dqlite 1.18.2: use dqlite 1.18.1"
+rm packages/dqlite.pc
+provide cowsql 1.15.7
+provide raft 0.22.1
+refused older_cowsql "wasn't checked with cowsql 1.15.7" --with-engine=cowsql
+provide cowsql 1.15.8
+provide raft 0.23.0
+refused newer_raft "wasn't checked with raft 0.23.0"
+
 # An engine that is there, and nothing else is.
-for package in cowsql raft; do
-    printf 'libdir=%s\nName: %s\nDescription: for a test\nVersion: 99\n' "$scratch/packages" \
-        $package >"packages/$package.pc"
-done
+provide raft 0.22.1
 refused no_static_library "install the Debian package libcowsql-dev, which has the static library"
 touch packages/libcowsql.a packages/libraft.a
 refused no_libuv "install the Debian package libuv1-dev"
