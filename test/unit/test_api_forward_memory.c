@@ -119,15 +119,15 @@ static void read_may_lack_any_memory(void **state)
     }
 }
 
-/* Appends the name of a missing project. The name is so long that decoding it needs memory of
+/* Appends the name of a missing project. At some lengths, decoding it needs memory of
  * its own. Without that memory it must count neither as absent nor as malformed. */
-static void ask_for_long_name(struct api_cluster *cluster, const char *prefix)
+static void ask_for_long_name(struct api_cluster *cluster, const char *prefix, int length)
 {
     char target[16000];
     struct client_call call;
     bool failed = true;
 
-    snprintf(target, sizeof target, "%s%015000d", prefix, 0);
+    snprintf(target, sizeof target, "%s%0*d", prefix, length, 0);
     for (unsigned n = 1; failed; n++) {
         assert_in_range(n, 1, ALLOCATIONS_MAX);
         client_call_init(&call, cluster, 1, "GET", target, NULL);
@@ -141,12 +141,16 @@ static void ask_for_long_name(struct api_cluster *cluster, const char *prefix)
 
 static void query_may_lack_memory(void **state)
 {
-    ask_for_long_name(*state, "/1.0/networks?project=");
+    for (int length = 1000; length <= 15000; length += 1000) {
+        ask_for_long_name(*state, "/1.0/networks?project=", length);
+    }
 }
 
 static void path_may_lack_memory(void **state)
 {
-    ask_for_long_name(*state, "/1.0/projects/");
+    for (int length = 1000; length <= 15000; length += 1000) {
+        ask_for_long_name(*state, "/1.0/projects/", length);
+    }
 }
 
 #define forward_test(TEST)                                                                         \
