@@ -5,6 +5,8 @@ dist_check_SCRIPTS += test/shell/completion.sh test/shell/man.sh test/shell/syst
 	test/shell/readme.sh test/shell/bench.sh test/shell/package.sh
 SOURCE_TESTS += test/shell/man.sh test/shell/completion.sh test/shell/systemd.sh \
 	test/shell/readme.sh test/shell/bench.sh test/shell/package.sh
+# contrib/check runs it, so that `make check` needs no linters.
+dist_check_SCRIPTS += test/shell/lint.sh
 test/shell/completion.log: lbctl$(EXEEXT)
 test/shell/man.log: lbctl$(EXEEXT) lbstated$(EXEEXT) src/generate/generate-database$(EXEEXT)
 test/shell/systemd.log: lbstated$(EXEEXT)
