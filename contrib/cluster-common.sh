@@ -4,7 +4,7 @@
 # including script sets $me (its name) and $top (the source folder).
 #
 # DIR/lbstate-cluster    marks DIR as a test cluster and holds its settings, NAME=VALUE
-# DIR/lock               locked while contrib/cluster starts or stops nodes
+# DIR/lock               locked while contrib/cluster starts or stops nodes; see also nodeK/lock
 # DIR/faults             the faults that contrib/kill has caused, as JSON lines
 # DIR/nodeK/unix.socket  the API of node K
 # DIR/nodeK/state/       its state directory

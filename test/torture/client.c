@@ -260,7 +260,7 @@ static void work(struct client *client, enum history_kind kind, unsigned node, u
     const struct client_plan *plan = client->plan;
     struct operation o = {.kind = kind, .client = client->number, .node = node, .key = key};
     uint64_t values[CLIENT_KEYS_MAX] = {0};
-    unsigned replaced = atomic_load(&plan->nodes->replaced);
+    unsigned rewound = atomic_load(&plan->nodes->rewound);
     struct call call;
 
     make_call(client, &o, &call);
@@ -268,9 +268,10 @@ static void work(struct client *client, enum history_kind kind, unsigned node, u
     call.deadline_us = o.invoked_us + (int64_t)timeout_ms * 1000;
     carry_out(client, &o, &call, values);
     o.returned_us = nodes_now_us();
-    /* A new member begins with an empty database, whatever its predecessor has shown. */
-    if (kind == HISTORY_LOCAL &&
-        (o.node == replaced || o.node == atomic_load(&plan->nodes->replaced))) {
+    /* A new member begins with an empty database. After a power failure local reads may go back, too
+     * (doc/api.md). */
+    rewound |= atomic_load(&plan->nodes->rewound);
+    if (kind == HISTORY_LOCAL && (rewound & 1U << o.node) != 0) {
         return;
     }
     if (history_is_write(kind) && o.outcome == HISTORY_OK) {

@@ -1,6 +1,7 @@
 #include "test/torture/fault_kinds.h"
 
 #include "test/torture/query.h"
+#include "test/torture/replacement.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -80,6 +81,13 @@ static int run_kill_all(struct faults *faults, const struct fault *fault,
     return nodes_kill(faults->nodes, "kill9", order->targets);
 }
 
+static int run_blackout(struct faults *faults, const struct fault *fault,
+                        const struct fault_order *order)
+{
+    (void)fault;
+    return nodes_kill(faults->nodes, "power", order->targets);
+}
+
 /* -- SQL that computes for long ----------------------------------------------- */
 
 /* ACKNOWLEDGED: how many writes of clients were, while it ran. */
@@ -133,16 +141,39 @@ static int run_query(struct faults *faults, const struct fault *fault,
 
 /* -- Members that go and come ------------------------------------------------- */
 
-/* Node 1 can't be replaced. */
-static int run_replace(struct faults *faults, const struct fault *fault,
-                       const struct fault_order *order)
+/* Returns the node to be replaced. Node 1 can't be. */
+static unsigned announce_replacement(struct faults *faults, const struct fault *fault,
+                                     const struct fault_order *order)
 {
     unsigned k = order->target == 1 ? 2 : order->target;
 
     atomic_store(&faults->nodes->excused[k], true);
     nodes_note(faults->nodes, fault->name, k, order->leader);
-    atomic_store(&faults->nodes->replaced, k);
-    return nodes_replace(faults->nodes, k);
+    atomic_fetch_or(&faults->nodes->rewound, 1U << k);
+    return k;
+}
+
+static int run_replace(struct faults *faults, const struct fault *fault,
+                       const struct fault_order *order)
+{
+    return nodes_replace(faults->nodes, announce_replacement(faults, fault, order));
+}
+
+/* The victim is the leader half of the time, unless the leader is replaced. */
+static int run_mixed(struct faults *faults, const struct fault *fault,
+                     const struct fault_order *order)
+{
+    static const char *const names[] = {"power", "freeze", "oneway-out", "oneway-in"};
+    const char *name = names[rng_below(&faults->rng, sizeof names / sizeof names[0])];
+    unsigned n_nodes = faults->nodes->n_nodes;
+    unsigned k = announce_replacement(faults, fault, order);
+    unsigned victim = (k + rng_below(&faults->rng, n_nodes - 1)) % n_nodes + 1;
+
+    if (rng_below(&faults->rng, 2) == 0 && order->leader != k) {
+        victim = order->leader;
+    }
+    atomic_store(&faults->nodes->excused[victim], strcmp(name, "power") == 0);
+    return replacement_run(faults, k, name, victim);
 }
 
 /* Waits until as many entries were written as a node is to lack. */
@@ -218,10 +249,16 @@ const struct fault fault_kinds[FAULT_KINDS] = {
     {"partition", FAULT_OF_LEADER | FAULT_OF_MANY, run_kill},
     {"delay", FAULT_OF_LEADER, run_kill},
     {"loss", FAULT_OF_LEADER, run_kill},
-    {"fill", FAULT_OF_LEADER | FAULT_OF_MANY | FAULT_IS_LONG, run_kill},
+    {"fill", FAULT_OF_LEADER | FAULT_OF_MANY | FAULT_IS_LONG | FAULT_OF_DISK, run_kill},
     {"evacuate", FAULT_OF_LEADER | FAULT_WITH_DOWN | FAULT_OF_THREE, run_kill},
     {"query", FAULT_OF_LEADER | FAULT_WITH_DOWN, run_query},
     {"replace", FAULT_TURNS_AWAY | FAULT_OF_THREE, run_replace},
     {"lag", FAULT_TURNS_AWAY | FAULT_IS_RARE | FAULT_OF_THREE, run_lag},
     {"all9", FAULT_OF_ALL | FAULT_TURNS_AWAY, run_kill_all},
+    {"power", FAULT_OF_LEADER | FAULT_OF_MANY | FAULT_TURNS_AWAY | FAULT_OF_DISK, run_kill},
+    {"blackout", FAULT_OF_ALL | FAULT_TURNS_AWAY | FAULT_OF_DISK, run_blackout},
+    {"freeze", FAULT_OF_LEADER | FAULT_OF_MANY | FAULT_IS_LONG | FAULT_OF_DISK, run_kill},
+    {"oneway-out", FAULT_OF_LEADER | FAULT_OF_MANY | FAULT_IS_LONG, run_kill},
+    {"oneway-in", FAULT_OF_LEADER | FAULT_OF_MANY | FAULT_IS_LONG, run_kill},
+    {"mixed", FAULT_OF_THREE | FAULT_OF_DISK, run_mixed},
 };

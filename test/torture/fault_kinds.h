@@ -4,7 +4,7 @@
 
 #include "test/torture/faults.h"
 
-#define FAULT_KINDS        15
+#define FAULT_KINDS        21
 #define FAULT_TARGETS_SIZE 32
 
 enum fault_flag {
@@ -15,7 +15,9 @@ enum fault_flag {
     FAULT_WITH_DOWN = 16, /* Half of the time while another node is down. */
     FAULT_IS_RARE = 32,   /* It takes long. */
     FAULT_OF_THREE = 64,  /* It needs three nodes. */
-    FAULT_IS_LONG = 128,  /* The engine has room in reserve, and notices a full disk later. */
+    FAULT_IS_LONG =
+        128, /* It outlasts the timeouts of links, and the room that the engine has in reserve. */
+    FAULT_OF_DISK = 256, /* The nodes need disks of their own. */
 };
 
 /* What is to be broken. */

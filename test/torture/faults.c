@@ -43,6 +43,16 @@ int faults_init(struct faults *faults, struct client_plan *plan, const char *lis
     return 0;
 }
 
+bool faults_need_disks(const struct faults *faults)
+{
+    for (size_t i = 0; i < FAULT_KINDS; i++) {
+        if ((faults->kinds & 1U << i) != 0 && (fault_kinds[i].flags & FAULT_OF_DISK) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Waits until somebody leads and N_VOTERS vote. */
 static int wait_survey(struct faults *faults, unsigned n_voters, struct nodes_survey *ret_survey)
 {
@@ -155,7 +165,7 @@ static int catch_up(struct faults *faults, const struct fault *fault,
                     const struct fault_order *order)
 {
     if (client_wait_caught_up(faults->plan, CLIENT_CATCH_UP_MS)) {
-        atomic_store(&faults->nodes->replaced, 0);
+        atomic_store(&faults->nodes->rewound, 0);
         return 0;
     }
     fault_wrong(faults, "%s of nodes %s: %d s later some node still lacks changes; restarting them",
@@ -223,7 +233,7 @@ static int break_and_mend(struct faults *faults, unsigned kind, int64_t end_us)
     if (rv == NODES_CANNOT) {
         fprintf(stderr, "faults: going on without %s\n", fault->name);
         faults->kinds &= ~(1U << kind);
-        return nodes_heal(faults->nodes);
+        return nodes_heal(faults->nodes) == 0 ? catch_up(faults, fault, &order) : -1;
     }
     faults->n_refused += rv == NODES_REFUSED;
     if (rv == 0 && faults->leader_kills == 0) {

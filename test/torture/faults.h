@@ -1,6 +1,6 @@
 /* faults.h - breaks a cluster by chance, and mends it.
  *
- * A minority of the nodes is broken at a time, but by "all9". What isn't as it should be is told on
+ * A minority of the nodes is broken at a time, but by "all9", "blackout" and "mixed". What isn't as it should be is told on
  * standard output; the run goes on if the cluster does. */
 #ifndef LBSTATE_TEST_TORTURE_FAULTS_H
 #define LBSTATE_TEST_TORTURE_FAULTS_H
@@ -11,7 +11,8 @@
 #include <stdatomic.h>
 
 #define FAULTS_NAMES                                                                               \
-    "kill9,crash,term,restart,stop,isolate,partition,delay,loss,fill,evacuate,query,replace,lag"
+    "kill9,crash,term,restart,stop,isolate,partition,delay,loss,fill,evacuate,query,replace,lag,"  \
+    "power,blackout,freeze,oneway-out,oneway-in,mixed"
 
 /* From a fault until the next one, so that what it leaves behind counts, too. */
 struct faults_span {
@@ -41,6 +42,9 @@ struct faults {
 /* LIST: names of FAULTS_NAMES and "all9" (kill -9 of all nodes at once) with commas between
  * them, or "none". -1: one is unknown. */
 int faults_init(struct faults *faults, struct client_plan *plan, const char *list);
+
+/* True: a chosen fault needs nodes with disks of their own. */
+bool faults_need_disks(const struct faults *faults);
 
 /* To be called once the nodes serve. */
 int faults_open(struct faults *faults);

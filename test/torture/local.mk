@@ -64,6 +64,8 @@ test_torture_torture_SOURCES = \
 	test/torture/query.h \
 	test/torture/record.c \
 	test/torture/record.h \
+	test/torture/replacement.c \
+	test/torture/replacement.h \
 	test/torture/report.c \
 	test/torture/report.h \
 	test/torture/rng.h \

@@ -124,8 +124,14 @@ int nodes_kill(struct nodes *nodes, const char *fault, const char *targets)
 {
     const char *const with_targets[] = {KILL, "--quiet", fault, targets, nodes->dir, NULL};
     const char *const without[] = {KILL, "--quiet", fault, nodes->dir, NULL};
+    bool is_power = strcmp(fault, "power") == 0;
     int code;
 
+    for (unsigned k = 1; is_power && k <= nodes->n_nodes; k++) {
+        if (strchr(targets, (int)('0' + k)) != NULL) {
+            atomic_fetch_or(&nodes->rewound, 1U << k);
+        }
+    }
     if (strcmp(fault, "fill") == 0) {
         atomic_store(&nodes->full_until_us, INT64_MAX);
     }
@@ -133,7 +139,7 @@ int nodes_kill(struct nodes *nodes, const char *fault, const char *targets)
     if (strcmp(fault, "heal") == 0 && atomic_load(&nodes->full_until_us) == INT64_MAX) {
         atomic_store(&nodes->full_until_us, nodes_now_us() + FULL_AFTER_US);
     }
-    if (code == 0 && (strcmp(fault, "kill9") == 0 || strcmp(fault, "crash") == 0)) {
+    if (code == 0 && (is_power || strcmp(fault, "kill9") == 0 || strcmp(fault, "crash") == 0)) {
         for (unsigned k = 1; k <= nodes->n_nodes; k++) {
             nodes->n_kills[k] += strchr(targets, (int)('0' + k)) != NULL;
         }

@@ -1,7 +1,7 @@
 /* nodes.h - the cluster that is tortured, as contrib/cluster runs it.
  *
- * Functions that can fail return 0 or -1 and say why on standard error. Programs are run
- * from the main thread only; the rest may be used by any. */
+ * Functions that can fail return 0 or -1 and say why on standard error. nodes_kill() and
+ * nodes_heal() are for the main thread; the rest may be used by any. */
 #ifndef LBSTATE_TEST_TORTURE_NODES_H
 #define LBSTATE_TEST_TORTURE_NODES_H
 
@@ -27,8 +27,9 @@ struct nodes {
     char sockets[NODES_MAX + 1][NODES_PATH_SIZE]; /* By number, from 1. */
     /* The node is being stopped or started, so it may turn requests away. */
     atomic_bool excused[NODES_MAX + 1];
-    /* The node that is being replaced, until the new one has caught up; 0: none. */
-    atomic_uint replaced;
+    /* Bit K: node K may show an older state than it has shown before, because it was replaced or lost
+     * its power. Cleared when it has caught up. */
+    atomic_uint rewound;
     /* Until then some disk may be full: the engine notices only after a while that it isn't. */
     atomic_int_fast64_t full_until_us;
     unsigned n_kills[NODES_MAX + 1]; /* How often each was sent SIGKILL. */

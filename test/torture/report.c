@@ -200,7 +200,7 @@ static void print_pauses(FILE *file, struct report *report)
         while (i + n < report->n_pauses && compare_faults(&first[n], first) == 0) {
             n++;
         }
-        fprintf(file, "  %-10s%-8s%-7s%6zu%8.0f%8.0f%8.0f%8.0f\n", first->name,
+        fprintf(file, "  %-11s%-7s%-7s%6zu%8.0f%8.0f%8.0f%8.0f\n", first->name,
                 first->of_leader ? "leader" : "", first->with_down ? "1 down" : "", n,
                 percentile_ms(first, n, 50), percentile_ms(first, n, 90),
                 percentile_ms(first, n, 99), percentile_ms(first, n, 100));

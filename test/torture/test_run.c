@@ -66,7 +66,7 @@ static void windows_add_up(void **state)
     fclose(file);
     assert_non_null(strstr(text, "9 operations in 0.1 s, 90 a second\n"));
     assert_non_null(
-        strstr(text, "  kill9     leader  1 down      1      39      39      39      39\n"));
+        strstr(text, "  kill9      leader 1 down      1      39      39      39      39\n"));
     free(text);
     report_close(&report);
     history_close(&history);

@@ -204,8 +204,7 @@ static int start_nodes(const struct options *o, struct nodes *nodes, const char 
     if (o->disk_mb != OPTIONS_DISK_AUTO) {
         return nodes_start(nodes, dir, o->start, o->disk_mb) == 0 ? 0 : -1;
     }
-    rv = nodes_start(nodes, dir, o->start,
-                     o->leader_kills == 0 && strstr(o->faults, "fill") != NULL ? DISK_MB : 0);
+    rv = nodes_start(nodes, dir, o->start, faults_need_disks(&faults) ? DISK_MB : 0);
     return rv == NODES_CANNOT ? nodes_start(nodes, dir, o->start, 0) : rv;
 }
 
