@@ -96,6 +96,9 @@ struct api_call {
      * other state. A member that doesn't lead then reads its own database, as fresh as the
      * leader's. */
     bool reads_records;
+    /* Set by a handler before api_submit() if the request uses what a schema version added. The
+     * response is 503 until the cluster has that version. */
+    int64_t min_schema;
     /* Set by a handler before api_submit() if the answer to a read may be large: it is then written
      * on the store's thread, and doesn't hold up the loop. Writes one value to RESPONSE, which
      * FINISH sends. Must use only DONE, its transaction TX and data that doesn't change. May be

@@ -7,6 +7,7 @@
 #include "cluster/moves.h"
 #include "rules/cluster_body.h"
 #include "store/schema.h"
+#include "store/upgrade.h"
 
 #include <stdio.h>
 #include <sys/utsname.h>
@@ -132,6 +133,7 @@ static void finish_polled(struct api_call *call, const struct store_request *don
     struct cluster *cluster = call->api->cluster;
     const struct directory *directory = cluster_directory(cluster);
     int64_t newest = newest_revision(cluster, directory, done->revision);
+    char update[ERROR_MESSAGE_SIZE];
     struct response response;
 
     response_begin(&response);
@@ -144,6 +146,8 @@ static void finish_polled(struct api_call *call, const struct store_request *don
     json_write_array_end(&response.json);
     json_write_key(&response.json, "health");
     write_health(&response.json, cluster);
+    store_explain_update(call->api->store, update);
+    json_write_member(&response.json, "schema_update", update);
     json_write_object_end(&response.json);
     directory_free(directory);
     response_send(&response, call, NULL, done->revision);

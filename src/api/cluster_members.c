@@ -67,7 +67,7 @@ static void explain_silence(const struct cluster_status *status, char *out, size
 }
 
 static const char *judge(const struct cluster_member *member, const struct cluster_status *status,
-                         int64_t schema_version, char *message, size_t size)
+                         char *message, size_t size)
 {
     if (strcmp(member->state, CLUSTER_MEMBER_EVACUATED) == 0) {
         snprintf(message, size, "Unavailable due to maintenance");
@@ -81,7 +81,7 @@ static const char *judge(const struct cluster_member *member, const struct clust
         explain_silence(status, message, size);
         return "Offline";
     }
-    if (status->schema_version != 0 && status->schema_version < schema_version) {
+    if (status->outdated) {
         snprintf(message, size, "Needs updating to newer version");
         return "Blocked";
     }
@@ -105,7 +105,7 @@ static void complete_own(struct cluster_status *status)
 }
 
 static void write_member(struct json_writer *w, struct cluster *cluster,
-                         const struct cluster_member *member, int64_t schema_version)
+                         const struct cluster_member *member)
 {
     struct cluster_raft_roles roles;
     struct cluster_status status;
@@ -118,7 +118,7 @@ static void write_member(struct json_writer *w, struct cluster *cluster,
         complete_own(&status);
     }
     cluster_call_raft_roles(&status, &roles);
-    state = judge(member, &status, schema_version, message, sizeof message);
+    state = judge(member, &status, message, sizeof message);
     snprintf(url, sizeof url, "https://%s", member->address);
     json_write_object_begin(w);
     cluster_member_write_changeable(w, member, roles.names, roles.n_names);
@@ -132,20 +132,6 @@ static void write_member(struct json_writer *w, struct cluster *cluster,
     json_write_object_end(w);
 }
 
-/* Returns the newest version of the schema on any member. */
-static int64_t newest_schema(struct cluster *cluster, const struct store_member_request *r)
-{
-    int64_t newest = 0;
-
-    for (size_t i = 0; i < r->n_members; i++) {
-        struct cluster_status status;
-
-        cluster_get_status(cluster, (uint64_t)r->members[i].id, &status);
-        newest = status.schema_version > newest ? status.schema_version : newest;
-    }
-    return newest;
-}
-
 /* -- Reading --------------------------------------------------------------- */
 
 static void write_record(struct json_writer *w, const struct store_request *done, size_t i)
@@ -153,7 +139,7 @@ static void write_record(struct json_writer *w, const struct store_request *done
     const struct members_call *m = (const struct members_call *)done;
     struct cluster *cluster = m->call->api->cluster;
 
-    write_member(w, cluster, &m->request.members[i], newest_schema(cluster, &m->request));
+    write_member(w, cluster, &m->request.members[i]);
 }
 
 static void append_url(struct buffer *url, const struct store_request *done, size_t i)
@@ -231,7 +217,7 @@ static void finish_get(struct api_call *call, struct store_request *done)
         return;
     }
     response_begin(&response);
-    write_member(&response.json, cluster, member, newest_schema(cluster, &m->request));
+    write_member(&response.json, cluster, member);
     response_send(&response, call, etag, done->revision);
 }
 

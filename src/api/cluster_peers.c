@@ -10,6 +10,7 @@
 #include "cluster/names.h"
 #include "store/members.h"
 #include "store/schema.h"
+#include "store/upgrade.h"
 
 #include <openssl/crypto.h>
 #include <stdio.h>
@@ -58,6 +59,23 @@ void handle_internal_cluster_heartbeat(struct api_call *call)
         buffer_close(&body);
         response_error(call, &error);
     }
+}
+
+void handle_internal_cluster_version_get(struct api_call *call)
+{
+    struct buffer body = {0};
+
+    if (!cluster_call_check_peer(call, HTTP_PEER_MEMBER)) {
+        return;
+    }
+    if (call->api->stopping) { /* It may come back with an older program. */
+        api_fail(call, ERROR_UNAVAILABLE, "lbstate is shutting down");
+        return;
+    }
+    buffer_printf(&body, "{\"schema\":%lld,\"database_schema\":%lld}",
+                  (long long)schema_of_program.version,
+                  (long long)store_schema_version(call->api->store));
+    answer(call, &body);
 }
 
 /* -- The leader that this member's engine follows -------------------------- */
@@ -247,12 +265,6 @@ static int prepare_join(const struct api_call *call, struct joining *j, struct e
     if (rv != ERROR_NONE) {
         return rv;
     }
-    if (j->body.schema_version != schema_of_program.version) {
-        return error_set(error, ERROR_INVALID,
-                         "The cluster has schema version %lld, but the joining server has %lld: "
-                         "install the same version of lbstate",
-                         (long long)schema_of_program.version, (long long)j->body.schema_version);
-    }
     pin_format(call->http->peer.pin, j->token_pin);
     j->token.key_pin = j->token_pin;
     j->member = (struct cluster_member){
@@ -266,6 +278,20 @@ static int prepare_join(const struct api_call *call, struct joining *j, struct e
     j->request.fingerprint = j->body.fingerprint;
     j->request.now_s = clock_wall_s();
     return ERROR_NONE;
+}
+
+/* The versions are compared in the transaction, because an update of the schema may precede it. */
+static int run_join(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    const struct join_request *body = &((struct joining *)request)->body;
+
+    if (tx->schema < body->oldest_schema || tx->schema > body->schema_version) {
+        return error_set(error, ERROR_INVALID,
+                         "The cluster has schema version %lld, but the joining server has %lld: "
+                         "install the same version of lbstate",
+                         (long long)tx->schema, (long long)body->schema_version);
+    }
+    return store_member_join(request, tx, error);
 }
 
 void handle_internal_cluster_join(struct api_call *call)
@@ -289,7 +315,6 @@ void handle_internal_cluster_join(struct api_call *call)
     if (prepare_join(call, j, &error) != ERROR_NONE) {
         response_error(call, &error);
     } else {
-        api_submit(call, &j->request.base, STORE_WRITE, "cluster_join", store_member_join,
-                   finish_join);
+        api_submit(call, &j->request.base, STORE_WRITE, "cluster_join", run_join, finish_join);
     }
 }

@@ -47,6 +47,7 @@ void handle_cluster_members_post(struct api_call *call);
 void handle_internal_cluster_heartbeat(struct api_call *call);
 void handle_internal_cluster_leader(struct api_call *call);
 void handle_internal_cluster_removed(struct api_call *call);
+void handle_internal_cluster_version_get(struct api_call *call);
 void handle_internal_cluster_join(struct api_call *call);
 
 /* cluster_log.c: requests between members. */

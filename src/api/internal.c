@@ -2,16 +2,18 @@
 #include "api/handlers.h"
 
 #include "api/response.h"
+#include "store/upgrade.h"
 
 void handle_ready_get(struct api_call *call)
 {
     struct error error;
 
-    if (call->api->ready && !call->api->stopping) {
-        response_empty(call, 0);
-    } else {
-        error_set(&error, ERROR_UNAVAILABLE, "Daemon not ready yet");
+    if (!call->api->ready || call->api->stopping) {
+        api_fail(call, ERROR_UNAVAILABLE, "Daemon not ready yet");
+    } else if (store_check_schema(call->api->store, &error) != ERROR_NONE) {
         response_error(call, &error);
+    } else {
+        response_empty(call, 0);
     }
 }
 

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/random.h"
+#include "store/upgrade.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -232,6 +233,10 @@ void relay_submit(struct api_call *call, struct store_request *request, enum sto
     rv = relay_read_terms(call, kind, &r->terms, &error);
     if (rv == ERROR_NONE && r->terms.id[0] == '\0' && call->api->leadership != NULL) {
         rv = make_id(call->api, &r->terms, &error);
+    }
+    if (rv == ERROR_NONE && call->min_schema > 0) {
+        /* This can't be left to the leader: an old one would ignore what it doesn't know. */
+        rv = store_require_schema(call->api->store, call->min_schema, &error);
     }
     if (rv != ERROR_NONE) {
         response_error(call, &error);

@@ -4,6 +4,8 @@
 #include "api/answer_cache.h"
 #include "api/response.h"
 #include "base/clock.h"
+#include "store/schema.h"
+#include "store/upgrade.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -15,6 +17,10 @@
  * relayed to the leader. For the next LAG_US_ASSUMED all reads are relayed at once. */
 #define LAG_US_MAX     UINT64_C(200000)
 #define LAG_US_ASSUMED UINT64_C(2000000)
+
+/* A request stops waiting for a leader that can serve the schema this long before its deadline, so
+ * that the client gets the reason and not a timeout. A spare tries only once a heartbeat. */
+#define SCHEMA_MARGIN_US UINT64_C(1500000)
 
 static void submit(struct relay *r, enum store_kind kind, struct db_snapshot *snapshot);
 
@@ -42,6 +48,17 @@ static bool needs_confirmation(const struct relay *r)
                                              : error_http_status(request->error.code) < 499;
 }
 
+/* True: the request failed because this leader can't serve the schema, and can wait until another
+ * member leads or the schema is updated. */
+static bool can_await_successor(const struct relay *r)
+{
+    struct error reason;
+
+    return r->request->error.code == ERROR_UNAVAILABLE &&
+           relay_time_left_us(r) > SCHEMA_MARGIN_US &&
+           (r->lacks_schema || store_check_schema(r->call->api->store, &reason) != ERROR_NONE);
+}
+
 static void handle_result(struct store_request *request)
 {
     struct relay *r = request->data;
@@ -67,7 +84,7 @@ static void handle_result(struct store_request *request)
         return;
     }
     if (relay_is_clustered(r) && !r->gone && relay_time_left_us(r) > 0 &&
-        (code == ERROR_NOT_LEADER || code == ERROR_UNKNOWN_OUTCOME)) {
+        (code == ERROR_NOT_LEADER || code == ERROR_UNKNOWN_OUTCOME || can_await_successor(r))) {
         arena_close(&request->arena);
         if (r->call->runs_once && r->has_begun) {
             relay_end_as_begun(r, request->error.message);
@@ -150,12 +167,31 @@ static bool answer_again(struct relay *r, enum store_kind kind)
     return true;
 }
 
+/* Returns the oldest schema version on which R can run. Reads work on all (store/schema_views.h).
+ * So do changes of members, because an update may wait for the removal of a dead member. */
+static int64_t needed_schema(const struct relay *r)
+{
+    static const char members[] = "/1.0/cluster/members/";
+    const char *path = r->call->http->path;
+    int64_t oldest = schema_oldest_served(schema_of_program.version);
+
+    if (r->kind != STORE_WRITE || strncmp(path, members, strlen(members)) == 0 ||
+        strcmp(path, "/internal/cluster/member") == 0) {
+        oldest = 0;
+    }
+    return r->call->min_schema > oldest ? r->call->min_schema : oldest;
+}
+
 /* Runs the transaction, on a thread of the store. HAS_BEGUN is read after the request is done. */
 static int begin(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct relay *r = request->data;
-    int rv = ERROR_NONE;
+    int rv = store_tx_require_schema(tx, needed_schema(r), error);
 
+    if (rv != ERROR_NONE) {
+        r->lacks_schema = true;
+        return rv;
+    }
     r->has_begun = true;
     if (r->terms.if_match != NULL || r->terms.if_none_match != NULL) {
         rv = relay_check_condition(&r->terms, r->call->collection, r->run, request, tx, error);
@@ -176,6 +212,7 @@ static void submit(struct relay *r, enum store_kind kind, struct db_snapshot *sn
     struct store_request *request = r->request;
 
     r->step = STEP_STORE;
+    r->lacks_schema = false;
     store_request_init(request);
     request->data = r;
     request->kind = kind;

@@ -38,6 +38,7 @@ struct relay {
     bool watching;     /* WATCH is active: it reports another leader. */
     bool deposed;      /* Another member leads; PEER is being canceled. */
     bool has_begun;    /* This node called RUN. */
+    bool lacks_schema; /* The last try found a schema that is too old for RUN. */
     bool reads_copy;   /* This node reads its own database, once that has REVISION. */
     bool copy_lags;    /* This node's database lags: the leader reads. */
     bool stores_event; /* The transaction also stores the event, which has ORIGIN. */

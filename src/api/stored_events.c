@@ -4,6 +4,7 @@
 #include "api/response.h"
 #include "base/json_read.h"
 #include "store/journal.h"
+#include "store/schema.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -15,8 +16,10 @@
 static int write_event(struct json_writer *w, struct store_tx *tx, int64_t revision,
                        struct error *error)
 {
-    const char *event;
-    int rv = journal_get_event(tx->db, revision, tx->arena, &event, error);
+    const char *event = NULL;
+    int rv = tx->schema < SCHEMA_WITH_EVENTS
+                 ? ERROR_NONE
+                 : journal_get_event(tx->db, revision, tx->arena, &event, error);
 
     if (rv != ERROR_NONE || (event != NULL && event[0] == '\0')) {
         return rv;

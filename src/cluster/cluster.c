@@ -255,6 +255,7 @@ void cluster_get_status(struct cluster *c, uint64_t member_id, struct cluster_st
     ret_status->clock_skew_ms = member->clock_skew_ms;
     ret_status->revision = member->revision;
     ret_status->schema_version = member->schema_version;
+    ret_status->outdated = versions_is_outdated(c, member);
     memcpy(ret_status->version, member->version, sizeof ret_status->version);
     memcpy(ret_status->engine, member->engine, sizeof ret_status->engine);
     memcpy(ret_status->architecture, member->architecture, sizeof ret_status->architecture);

@@ -98,6 +98,7 @@ struct cluster_status {
      * member has no copy, or didn't answer. */
     int64_t revision;
     int64_t schema_version;
+    bool outdated;    /* The program is older than the schema of the database. */
     char version[32]; /* Of lbstate. */
     char engine[32];
     char architecture[16];

@@ -5,6 +5,7 @@
 #include "base/buffer.h"
 #include "cluster/cluster.h"
 #include "cluster/directory_writer.h"
+#include "cluster/versions.h"
 #include "store/members.h"
 
 /* heartbeat.c: the leader's last heartbeat to a member. */
@@ -176,6 +177,7 @@ struct cluster {
     struct raft_config raft_config;
     struct roll_call roll_call;
     struct task_list tasks;
+    struct versions versions;
     struct disk_space disk_space;
     struct directory_writer directory_writer;
     struct task_state *rotation; /* own_record.c: the running change of key, or NULL. */

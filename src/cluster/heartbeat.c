@@ -241,6 +241,7 @@ static void on_timer(uv_timer_t *timer)
 
     disk_check(c);
     timing_check(c);
+    versions_check(c);
     if (cluster_leads(c)) {
         heartbeat_send_all(c);
         reconcile(c);

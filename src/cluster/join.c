@@ -47,17 +47,19 @@ int join_request_decode(const char *body, size_t size, struct join_request *ret_
     const char *raft_address;
     const char *key_pin;
     json_int_t schema;
+    json_int_t oldest = 0;
     int rv;
 
-    if (root == NULL ||
-        json_unpack_ex(root, &reason, 0, "{s:s, s:s, s:s, s:s, s:s, s:I}", "name", &name,
-                       "fingerprint", &fingerprint, "address", &address, "raft_address",
-                       &raft_address, "key_pin", &key_pin, "schema", &schema) != 0) {
+    if (root == NULL || json_unpack_ex(root, &reason, 0, "{s:s, s:s, s:s, s:s, s:s, s:I, s?I}",
+                                       "name", &name, "fingerprint", &fingerprint, "address",
+                                       &address, "raft_address", &raft_address, "key_pin", &key_pin,
+                                       "schema", &schema, "oldest_schema", &oldest) != 0) {
         rv = error_set(error, ERROR_INVALID, "The request to join doesn't decode: %s", reason.text);
         json_decref(root);
         return rv;
     }
     request.schema_version = schema;
+    request.oldest_schema = oldest > 0 ? oldest : schema;
     rv = member_name_check(name, error);
     if (rv == ERROR_NONE && address[0] != '\0') {
         rv = member_address_complete(address, request.address, error);
@@ -108,6 +110,8 @@ static int encode_request(const struct join_token *token, const struct join_opti
     json_write_member(&w, "key_pin", pin_text);
     json_write_key(&w, "schema");
     json_write_integer(&w, schema_of_program.version);
+    json_write_key(&w, "oldest_schema");
+    json_write_integer(&w, schema_oldest_served(schema_of_program.version));
     json_write_object_end(&w);
     return buffer_string(out) == NULL ? error_no_memory(error) : ERROR_NONE;
 }

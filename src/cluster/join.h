@@ -84,6 +84,7 @@ struct join_request {
     char raft_address[IDENTITY_ADDRESS_SIZE];
     char key_pin[PIN_TEXT_SIZE];
     int64_t schema_version;
+    int64_t oldest_schema; /* The node serves the versions from this one to SCHEMA_VERSION. */
 };
 MUST_CHECK int join_request_decode(const char *body, size_t size, struct join_request *ret_request,
                                    struct error *error);

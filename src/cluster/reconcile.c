@@ -62,7 +62,8 @@ size_t reconcile_roles(struct cluster *c, struct roles_member *members)
             .disk_full = member != NULL && member->disk_full,
             .evacuated = record != NULL && record->evacuated,
             .leaving = server->id == config->leaving_id || is_removed(c, directory, server->id),
-            .client_only = record != NULL && record->client_only,
+            .client_only =
+                (record != NULL && record->client_only) || versions_forbid_vote(c, member),
             .failure_domain = record == NULL ? "default" : record->failure_domain,
         };
     }
@@ -244,6 +245,17 @@ static void report_waiting(struct cluster *c, const struct roles_change *wanted)
     }
 }
 
+/* A leader that is older than the schema can't read the records, so it only finds a successor. */
+static struct roles_change choose_change(struct cluster *c, const struct roles_member *members,
+                                         size_t n_members)
+{
+    struct roles_change change = versions_choose_successor(c, members, n_members);
+
+    return change.action != ROLES_NOTHING || !c->refresh.valid
+               ? change
+               : roles_choose(members, n_members, c->options.own_id, &c->settings.roles);
+}
+
 /* Orders the next change of roles. A roll call precedes each change of votes, for two reasons. A
  * vote for a member that has just died would block all other changes for 50 s, while the engine
  * tries to bring it up to date. And taking a vote away while another voter is dead may cost the
@@ -252,8 +264,7 @@ static void order_roles(struct cluster *c)
 {
     struct roles_member members[MEMBERS_MAX];
     size_t n_members = reconcile_roles(c, members);
-    struct roles_change change =
-        roles_choose(members, n_members, c->options.own_id, &c->settings.roles);
+    struct roles_change change = choose_change(c, members, n_members);
 
     if (roles_need_answers(&change, members, n_members)) {
         struct roles_change wanted = change;
@@ -263,7 +274,7 @@ static void order_roles(struct cluster *c)
         }
         c->raft_config.awaited_roll_call = 0;
         roll_call_mark(c, members, n_members);
-        change = roles_choose(members, n_members, c->options.own_id, &c->settings.roles);
+        change = choose_change(c, members, n_members);
         if (change.action == ROLES_NOTHING) {
             report_waiting(c, &wanted);
             return;
@@ -295,6 +306,7 @@ void reconcile(struct cluster *c)
         ask_servers(c);
     } else if (!c->refresh.valid) {
         refresh_start(c); /* The records may have changed before this node led. */
+        order_roles(c);
     } else if (!order_membership(c)) {
         order_roles(c);
     }

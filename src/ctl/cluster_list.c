@@ -91,6 +91,52 @@ static void write_clock_skew(struct buffer *out, const json_t *member)
     }
 }
 
+/* Returns "" if the leader hasn't heard from the member. */
+static const char *version_of(const json_t *member)
+{
+    return member_text(json_object_get(member, DETAILS), "version");
+}
+
+static json_int_t schema_of(const json_t *member)
+{
+    return json_integer_value(json_object_get(json_object_get(member, DETAILS), "schema_version"));
+}
+
+/* The schema tells apart the releases that are all numbered 0.1.0. */
+static void write_version(struct buffer *out, const json_t *member)
+{
+    if (version_of(member)[0] != '\0') {
+        buffer_printf(out, "%s (schema %" JSON_INTEGER_FORMAT ")", version_of(member),
+                      schema_of(member));
+    }
+}
+
+static bool versions_differ(const json_t *members)
+{
+    const json_t *previous = NULL;
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+
+        if (version_of(member)[0] == '\0') {
+            continue;
+        }
+        if (previous != NULL && (strcmp(version_of(member), version_of(previous)) != 0 ||
+                                 schema_of(member) != schema_of(previous))) {
+            return true;
+        }
+        previous = member;
+    }
+    return false;
+}
+
+/* Scripts rely on the columns of CSV, so these never vary. */
+static const char *default_columns(const struct ctl *ctl, const json_t *members)
+{
+    return ctl->arguments->format != FORMAT_CSV && versions_differ(members) ? "nur(afd)smcl(k)v"
+                                                                            : "nur(afd)smcl(k)";
+}
+
 static const struct list_column columns[] = {
     {'n', "NAME", write_server_name},
     {'u', "URL", write_url},
@@ -103,6 +149,7 @@ static const struct list_column columns[] = {
     {'c', "LAST CONTACT", write_last_contact},
     {'l', "LAG", write_lag},
     {'k', "CLOCK SKEW", write_clock_skew},
+    {'v', "VERSION", write_version},
     {'\0', NULL, NULL},
 };
 
@@ -132,12 +179,15 @@ static int print_health(struct ctl *ctl, const json_t *status, struct lbstate_er
 {
     enum format format = ctl->arguments->format;
     const char *health = member_text(json_object_get(status, "health"), "message");
+    const char *update = member_text(status, "schema_update");
+    int rv;
 
     if (format == FORMAT_JSON || format == FORMAT_YAML || format == FORMAT_CSV ||
         health[0] == '\0') {
         return LBSTATE_OK;
     }
-    return format_done(ctl, "", health, "", error);
+    rv = format_done(ctl, "", health, "", error);
+    return rv == LBSTATE_OK && update[0] != '\0' ? format_done(ctl, "", update, ".", error) : rv;
 }
 
 int verb_cluster_list(struct ctl *ctl, struct lbstate_error *error)
@@ -154,7 +204,7 @@ int verb_cluster_list(struct ctl *ctl, struct lbstate_error *error)
         rv = add_details(members, status, error);
     }
     if (rv == LBSTATE_OK) {
-        rv = list_print(ctl, members, columns, "nur(afd)smcl(k)", error);
+        rv = list_print(ctl, members, columns, default_columns(ctl, members), error);
     }
     if (rv == LBSTATE_OK) {
         rv = print_health(ctl, status, error);

@@ -173,8 +173,8 @@ const struct verb verbs_cluster[] = {
      .notes =
          "Columns: n name, u URL, r roles, a architecture, f failure domain, d description,\n"
          "s state, m message, c last contact, l lag (number of changes that the member doesn't\n"
-         "have yet), k clock skew; all by default. The line below the table says how many\n"
-         "failures the cluster survives.",
+         "have yet), k clock skew; all by default. Tables also have v version if the members'\n"
+         "versions differ. The line below the table says how many failures the cluster survives.",
      .example = "lbctl cluster list"},
     {.name = "list-tokens",
      .summary = "List the unused join tokens",

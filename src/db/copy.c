@@ -513,6 +513,14 @@ int db_copy_query_each(struct db_tx *tx, const struct db_stmt *stmt, const struc
     return rv;
 }
 
+int db_copy_define(struct db_tx *tx, const char *sql, struct error *error)
+{
+    struct copy *copy = tx->conn->copy;
+    int rv = sqlite3_exec(copy->db, sql, NULL, NULL, NULL);
+
+    return rv == SQLITE_OK ? ERROR_NONE : set_error(copy, rv, "copy.define", error);
+}
+
 void db_copy_limit_values(struct db_conn *conn, int size_max)
 {
     sqlite3_limit(conn->copy->db, SQLITE_LIMIT_LENGTH, size_max);

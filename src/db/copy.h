@@ -33,6 +33,10 @@ void db_copy_move(struct db_conn *conn, struct db_snapshot *snapshot);
  * be rolled back in the end, because a snapshot never changes. */
 void db_copy_record(struct db_conn *conn, struct db_recording *recording);
 
+/* Runs SQL, which creates temporary views, within TX on a copy. The rollback of TX removes them.
+ * Errors as of db_conn_query_sql(). */
+MUST_CHECK int db_copy_define(struct db_tx *tx, const char *sql, struct error *error);
+
 /* Limits the bytes of a text, blob or row of CONN, which is a copy: ERROR_TOO_LARGE. */
 void db_copy_limit_values(struct db_conn *conn, int size_max);
 

@@ -16,13 +16,15 @@ struct store_batch {
     int64_t revision;        /* The same after the requests that ran so far. */
 
     /* Kept from batch to batch. */
-    bool disk_full;       /* The last commit failed because the disk was full. */
-    int64_t pruned_s;     /* Time of the last pruning. */
-    int64_t n_kept;       /* Request ids committed since then. */
-    int64_t n_kept_batch; /* Request ids written in this batch. */
-    bool disagreed;       /* The engine refused writes that succeeded on the copy: run the next
+    int64_t schema;          /* The version that the database has. */
+    uint64_t next_update_us; /* No update of the schema is tried before this time. */
+    bool disk_full;          /* The last commit failed because the disk was full. */
+    int64_t pruned_s;        /* Time of the last pruning. */
+    int64_t n_kept;          /* Request ids committed since then. */
+    int64_t n_kept_batch;    /* Request ids written in this batch. */
+    bool disagreed;          /* The engine refused writes that succeeded on the copy: run the next
                            * batch on the engine. */
-    struct db_conn *copy; /* NULL until it is needed. */
+    struct db_conn *copy;    /* NULL until it is needed. */
     struct db_recording recording;
     struct request_ids ids;
 };
@@ -38,5 +40,18 @@ void batch_requeue(struct store_batch *batch, bool in_doubt);
 /* True: a batch that failed with CODE may succeed if it is run again. CODE can also mean a lost
  * connection, so the caller must know that the batch isn't committed. */
 bool batch_may_pass(int code);
+
+/* -- executor_schema.c. After an error the executor should pause. -- */
+
+/* Starts serving, or calls store_fail(). Creates the schema first, or updates it if there is no
+ * other member. Called each time this node becomes the leader. */
+MUST_CHECK int executor_prepare(struct store_batch *batch, struct error *error);
+
+/* Uses up the permit of store_update_schema(). False: there is no valid one. */
+bool executor_take_permit(struct store_batch *batch, uint64_t *ret_last_member_id);
+
+/* Updates the schema, unless a member has joined after LAST_MEMBER_ID. */
+MUST_CHECK int executor_update(struct store_batch *batch, uint64_t last_member_id,
+                               struct error *error);
 
 #endif

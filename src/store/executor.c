@@ -123,8 +123,8 @@ static int apply(struct store_batch *batch, struct store_request *request, struc
         rv = strlen(result) > STORE_RESULT_SIZE_MAX
                  ? error_set(error, ERROR_TOO_LARGE, "The result of %s has more than %d bytes",
                              request->name, STORE_RESULT_SIZE_MAX)
-                 : journal_add_request(&batch->tx, request->id, tx->revision, result, tx->event,
-                                       error);
+                 : journal_add_request(&batch->tx, request->id, tx->revision, result,
+                                       tx->schema >= SCHEMA_WITH_EVENTS ? tx->event : NULL, error);
     }
     if (rv == ERROR_NONE) {
         rv = db_tx_flush(&batch->tx, error);
@@ -168,8 +168,11 @@ static void put_back(struct store_batch *batch, struct store_request *request, i
 static int run_request(struct store_batch *batch, struct store_request *request,
                        struct error *error)
 {
-    struct store_tx tx = {
-        .db = &batch->tx, .arena = &request->arena, .request = request, .batch = batch};
+    struct store_tx tx = {.db = &batch->tx,
+                          .arena = &request->arena,
+                          .schema = batch->schema,
+                          .request = request,
+                          .batch = batch};
     size_t n_recorded = batch->recording.writes.size;
     int rollback_rv;
     int rv;
@@ -316,6 +319,14 @@ static int run_batch(struct store_batch *batch, struct error *error)
     if (rv != ERROR_NONE) {
         return rv;
     }
+    if (batch->schema < schema_of_program.version) {
+        /* An update whose outcome was unknown may have been committed. */
+        rv = schema_read_version(&batch->tx, &batch->schema, error);
+    }
+    if (rv != ERROR_NONE) {
+        db_tx_rollback(&batch->tx);
+        return rv;
+    }
     batch->disagreed = false;
     while (n_left-- > 0 && (request = worker_take(worker)) != NULL) {
         if (batch->on_copy && must_run_on_engine(request)) {
@@ -335,40 +346,6 @@ static int run_batch(struct store_batch *batch, struct error *error)
     return batch_commit(batch, error);
 }
 
-static int read_history(struct worker *worker, char ret_history[STORE_HISTORY_SIZE],
-                        struct error *error)
-{
-    struct db_tx db;
-    int rv = db_tx_begin(&db, worker->conn, DB_READ, &worker->context, error);
-
-    if (rv == ERROR_NONE) {
-        rv = journal_get_history(&db, ret_history, error);
-        db_tx_rollback(&db);
-    }
-    return rv;
-}
-
-/* Updates the schema. Called once each time this node becomes the leader. */
-static int prepare(struct worker *worker, struct error *error)
-{
-    char history[STORE_HISTORY_SIZE];
-    int rv;
-
-    worker_renew(worker);
-    rv = schema_apply(worker->conn, &worker->context, &schema_of_program, error);
-    if (rv == ERROR_NONE) {
-        rv = read_history(worker, history, error);
-    }
-    if (rv == ERROR_NONE) {
-        store_serve(worker->store, worker->epoch, history);
-    } else if (!batch_may_pass(rv) && rv != ERROR_UNKNOWN_OUTCOME && rv != ERROR_NO_SPACE &&
-               rv != ERROR_NO_MEMORY) {
-        store_fail(worker->store, worker->epoch, error);
-        rv = ERROR_NONE; /* Another try wouldn't help. */
-    }
-    return rv;
-}
-
 /* Removes a part of the tables that schema updates left, and sets the time for the next part. */
 static int clean(struct worker *worker, struct error *error)
 {
@@ -384,14 +361,18 @@ static int clean(struct worker *worker, struct error *error)
 /* Does one step: updates the schema, removes old tables or runs a batch. */
 static int work(struct worker *worker, struct store_batch *batch, struct error *error)
 {
+    uint64_t last_member_id;
     int rv;
 
     if (!store_is_serving(worker->store)) {
         worker->chore_us = CLOCK_NEVER_US;
-        rv = prepare(worker, error);
+        rv = executor_prepare(batch, error);
         if (rv == ERROR_NONE && store_is_serving(worker->store)) {
             worker->chore_us = clock_monotonic_us() + CLEANING_PAUSE_US;
         }
+    } else if (executor_take_permit(batch, &last_member_id)) {
+        rv = executor_update(batch, last_member_id, error);
+        worker->chore_us = clock_monotonic_us() + CLEANING_PAUSE_US;
     } else if (clock_monotonic_us() >= worker->chore_us) {
         rv = clean(worker, error);
     } else {

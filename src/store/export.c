@@ -6,6 +6,7 @@
 #include "rules/network.h"
 #include "rules/project.h"
 #include "store/server.h"
+#include "store/schema_views.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -205,8 +206,11 @@ int store_export(struct store_request *request, struct store_tx *tx, struct erro
 {
     struct json_writer *w = ((struct store_export_request *)request)->json;
     struct network_list networks;
-    int rv = network_get_many(tx->db, NULL, 0, tx->arena, &networks, error);
+    int rv = schema_views_create(tx, error);
 
+    if (rv == ERROR_NONE) {
+        rv = network_get_many(tx->db, NULL, 0, tx->arena, &networks, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }

@@ -19,6 +19,7 @@
 #define LBSTATE_STORE_INTERNAL_H
 
 #include "store/store.h"
+#include "store/upgrade.h"
 
 #include <pthread.h>
 
@@ -76,6 +77,25 @@ enum {
     N_WORKERS = LISTERS + STORE_LISTS_MAX
 };
 
+/* The arguments of store_update_schema(). */
+struct update_permit {
+    uint64_t last_member_id;
+    uint64_t until_us; /* 0: there is no permit. */
+};
+
+/* The state of upgrade.h. */
+struct store_upgrade {
+    /* Used by the loop only. */
+    uint32_t cookie; /* db_snapshot_schema() of the snapshot that had COPY_VERSION. */
+    int64_t copy_version;
+    int64_t reported_version;
+
+    /* Under store->mutex. */
+    char awaited[STORE_AWAITED_SIZE];
+    struct update_permit permit;
+    struct error failure; /* Of the last update that failed for a lasting reason. */
+};
+
 struct store {
     struct observer *observer;
     struct db_replica *replica;
@@ -116,6 +136,7 @@ struct store {
 
     atomic_bool stopping; /* Set under the mutex: the threads must end. */
 
+    struct store_upgrade upgrade;
     struct worker workers[N_WORKERS];
 };
 

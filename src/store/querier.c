@@ -5,6 +5,8 @@
 #include "db/heap.h"
 #include "store/internal.h"
 #include "store/journal.h"
+#include "store/schema.h"
+#include "store/schema_views.h"
 
 #include <sys/resource.h>
 
@@ -29,6 +31,17 @@ static struct store_request *await_request(struct worker *worker)
     return request;
 }
 
+static int prepare(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    int rv = journal_get_revision(tx->db, &request->revision, error);
+
+    if (rv == ERROR_NONE) {
+        rv = schema_read_version(tx->db, &tx->schema, error);
+    }
+    /* An administrator's SQL and dumps see the tables as they are. */
+    return rv == ERROR_NONE && request->kind == STORE_LIST ? schema_views_create(tx, error) : rv;
+}
+
 static void run(struct store_request *request, struct db_conn *conn)
 {
     struct db_tx db;
@@ -36,7 +49,7 @@ static void run(struct store_request *request, struct db_conn *conn)
 
     request->snapshot_number = db_snapshot_number(request->snapshot);
     if (db_tx_begin(&db, conn, DB_READ, &request->context, &request->error) == ERROR_NONE) {
-        if (journal_get_revision(&db, &request->revision, &request->error) == ERROR_NONE) {
+        if (prepare(request, &tx, &request->error) == ERROR_NONE) {
             worker_run(request, &tx);
         }
         db_tx_rollback(&db);

@@ -8,6 +8,7 @@
 #include "store/internal.h"
 #include "store/journal.h"
 #include "store/schema.h"
+#include "store/schema_views.h"
 
 /* Longest wait of a request for this node's first snapshot. A node that has just started has none
  * until the leader tells it what is committed. */
@@ -24,7 +25,8 @@ struct reading {
     struct db_snapshot *snapshot; /* The one that CONN reads; NULL: none. */
     int64_t revision;             /* Of SNAPSHOT. */
     char history[STORE_HISTORY_SIZE];
-    uint32_t schema; /* Of the last snapshot that had the schema of this program. */
+    int64_t schema;  /* The version of the last snapshot. */
+    uint32_t cookie; /* db_snapshot_schema() of that snapshot. */
 };
 
 static void release_snapshot(struct reading *reading)
@@ -40,24 +42,43 @@ static void release_snapshot(struct reading *reading)
     reading->snapshot = NULL;
 }
 
-/* Reads revision and history of a new snapshot. Checks its schema, unless the last snapshot had the
- * same one. ERROR_UNAVAILABLE: it hasn't the schema of this program. */
+/* ERROR_UNAVAILABLE: the snapshot has no schema, or a newer one than this program. */
+static int read_schema(struct worker *worker, struct reading *reading, struct error *error)
+{
+    uint32_t cookie = db_snapshot_schema(reading->snapshot);
+
+    if (cookie != reading->cookie) {
+        int rv = schema_get_version(reading->conn, &worker->context, &reading->schema, error);
+
+        if (rv != ERROR_NONE) {
+            return rv;
+        }
+        reading->cookie = cookie;
+    }
+    if (reading->schema == 0) {
+        return error_set(error, ERROR_UNAVAILABLE,
+                         "This node's copy of the database is still empty");
+    }
+    if (reading->schema > schema_of_program.version) {
+        return schema_refuse_newer(&schema_of_program, reading->schema, ERROR_UNAVAILABLE, error);
+    }
+    return ERROR_NONE;
+}
+
+/* Reads schema version, revision and history of a new snapshot. Errors of read_schema(). */
 static int read_revision(struct worker *worker, struct reading *reading, struct error *error)
 {
     struct db_tx db;
-    int rv = ERROR_NONE;
+    int rv;
 
     worker->context.deadline_us = clock_monotonic_us() + READ_REVISION_US;
-    if (db_snapshot_schema(reading->snapshot) != reading->schema) {
-        rv = schema_check(reading->conn, &worker->context, &schema_of_program, error);
-    }
+    rv = read_schema(worker, reading, error);
     if (rv == ERROR_NONE) {
-        reading->schema = db_snapshot_schema(reading->snapshot);
         rv = db_tx_begin(&db, reading->conn, DB_READ, &worker->context, error);
     }
     if (rv == ERROR_NONE) {
         rv = journal_get_revision(&db, &reading->revision, error);
-        if (rv == ERROR_NONE) {
+        if (rv == ERROR_NONE && reading->schema >= SCHEMA_WITH_HISTORY) {
             rv = journal_get_history(&db, reading->history, error);
         }
         db_tx_rollback(&db);
@@ -119,14 +140,17 @@ int store_tx_count(struct store_tx *tx, size_t n_records, struct error *error)
 static void run(struct worker *worker, struct reading *reading, struct store_request *request)
 {
     struct db_tx db;
-    struct store_tx tx = {.db = &db, .arena = &request->arena, .request = request};
+    struct store_tx tx = {
+        .db = &db, .arena = &request->arena, .schema = reading->schema, .request = request};
 
     store_set_history(worker->store, reading->history);
     request->revision = reading->revision;
     request->snapshot_number = db_snapshot_number(reading->snapshot);
     if (db_tx_begin(&db, reading->conn, DB_READ, &request->context, &request->error) ==
         ERROR_NONE) {
-        worker_run(request, &tx);
+        if (schema_views_create(&tx, &request->error) == ERROR_NONE) {
+            worker_run(request, &tx);
+        }
         db_tx_rollback(&db);
     }
     worker_finish(worker, request);
@@ -169,6 +193,7 @@ static void serve(struct worker *worker, struct reading *reading, struct store_r
         run(worker, reading, request);
     } else if (!worker->is_local || (request->is_hasty && rv != ERROR_NONE) ||
                (rv != ERROR_NONE && rv != ERROR_UNAVAILABLE) ||
+               reading->schema > schema_of_program.version ||
                !wait_for_newer(worker, reading, request)) {
         request->error = error;
         worker_finish(worker, request);

@@ -67,11 +67,7 @@ static int bring_up(struct db_tx *tx, const struct schema *schema, int64_t *vers
     int rv;
 
     if (from > schema->version) {
-        return error_set(error, ERROR_INVALID,
-                         "The database has schema version %" PRId64
-                         ", but this version of lbstated knows only versions up to %" PRId64
-                         ": install a newer one",
-                         from, schema->version);
+        return schema_refuse_newer(schema, from, ERROR_INVALID, error);
     }
     if (from > 0) {
         rv = update(tx, schema, version, error);
@@ -157,25 +153,25 @@ int schema_clean(struct db_conn *conn, const struct db_context *context, bool *r
     return schema_job_clean(&job, ret_done, error);
 }
 
-int schema_check(struct db_conn *conn, const struct db_context *context,
-                 const struct schema *schema, struct error *error)
+int schema_get_version(struct db_conn *conn, const struct db_context *context, int64_t *ret_version,
+                       struct error *error)
 {
     struct db_tx tx;
-    int64_t version;
     int rv = db_tx_begin(&tx, conn, DB_READ, context, error);
 
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    rv = schema_read_version(&tx, &version, error);
-    db_tx_rollback(&tx);
-    if (rv == ERROR_NONE && version == 0) {
-        rv = error_set(error, ERROR_UNAVAILABLE, "This node's copy of the database is still empty");
-    } else if (rv == ERROR_NONE && version != schema->version) {
-        rv = error_set(error, ERROR_UNAVAILABLE,
-                       "This node's copy of the database has schema version %" PRId64
-                       ", but this version of lbstated needs %" PRId64,
-                       version, schema->version);
+    if (rv == ERROR_NONE) {
+        rv = schema_read_version(&tx, ret_version, error);
+        db_tx_rollback(&tx);
     }
     return rv;
+}
+
+int schema_refuse_newer(const struct schema *schema, int64_t version, enum error_code code,
+                        struct error *error)
+{
+    return error_set(error, code,
+                     "The database has schema version %" PRId64
+                     ", but this version of lbstated knows only versions up to %" PRId64
+                     ": install a newer one",
+                     version, schema->version);
 }

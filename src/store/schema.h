@@ -3,9 +3,19 @@
 #define LBSTATE_STORE_SCHEMA_H
 
 #include "base/error.h"
-#include "db/conn.h"
+#include "db/tx.h"
 
 #include <stdint.h>
+
+/* The versions that added something that the program must do without in an older database. */
+#define SCHEMA_WITH_HISTORY 2 /* store_revision.history */
+#define SCHEMA_WITH_EVENTS  3 /* store_requests.event */
+
+/* Returns the oldest version that a program with schema VERSION serves in full. */
+static inline int64_t schema_oldest_served(int64_t version)
+{
+    return version - 1;
+}
 
 /* Updates a database from VERSION - 1 to VERSION. */
 struct schema_update {
@@ -40,9 +50,14 @@ int schema_apply(struct db_conn *conn, const struct db_context *context,
 MUST_CHECK int schema_clean(struct db_conn *conn, const struct db_context *context, bool *ret_done,
                             struct error *error);
 
-/* Checks, without writing, that the database has SCHEMA. ERROR_UNAVAILABLE: it has no schema yet,
- * or another version. */
-MUST_CHECK int schema_check(struct db_conn *conn, const struct db_context *context,
-                            const struct schema *schema, struct error *error);
+/* Get the version of the database, within TX or in a transaction of its own; 0: it has no schema
+ * yet. ERROR_CORRUPT: the table `schema` has no version. Errors of the connection. */
+MUST_CHECK int schema_read_version(struct db_tx *tx, int64_t *ret_version, struct error *error);
+MUST_CHECK int schema_get_version(struct db_conn *conn, const struct db_context *context,
+                                  int64_t *ret_version, struct error *error);
+
+/* Sets and returns CODE, for a database whose VERSION is newer than SCHEMA. */
+int schema_refuse_newer(const struct schema *schema, int64_t version, enum error_code code,
+                        struct error *error);
 
 #endif

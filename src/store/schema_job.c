@@ -203,7 +203,17 @@ int schema_write_version(struct db_tx *tx, int64_t version, struct error *error)
 {
     char now[CLOCK_TEXT_SIZE];
     struct db_value params[2];
+    uint64_t n_rows;
+    /* Readers notice a new version by SQLite's schema cookie. An update that only changes rows
+     * wouldn't change the cookie. */
+    int rv = schema_run(tx,
+                        "CREATE VIEW lbstate_update_mark AS SELECT 1;\n"
+                        "DROP VIEW lbstate_update_mark;\n",
+                        &n_rows, error);
 
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
     clock_wall_text(now);
     params[0] = db_integer(version);
     params[1] = db_text(now);

@@ -28,8 +28,6 @@ MUST_CHECK int schema_job_end(struct db_tx *tx, int rv, struct error *error);
 
 /* -- Within a transaction -- */
 
-/* Read and write the version of the database; 0: a new database. */
-MUST_CHECK int schema_read_version(struct db_tx *tx, int64_t *ret_version, struct error *error);
 MUST_CHECK int schema_write_version(struct db_tx *tx, int64_t version, struct error *error);
 
 /* RET_N_ROWS: the number of rows that the last statement wrote. */

@@ -171,8 +171,11 @@ void store_fail(struct store *store, uint64_t epoch, const struct error *error)
     pthread_mutex_lock(&store->mutex);
     if (epoch == store->epoch) {
         store->failure = *error;
-        fail_waiting_locked(&store->workers[EXECUTOR], error);
-        fail_waiting_locked(&store->workers[READERS], error);
+        if (store->told && error->code == ERROR_INVALID) {
+            store->failure.code = ERROR_UNAVAILABLE; /* Another member may serve the requests. */
+        }
+        fail_waiting_locked(&store->workers[EXECUTOR], &store->failure);
+        fail_waiting_locked(&store->workers[READERS], &store->failure);
         uv_async_send(&store->async);
     }
     pthread_mutex_unlock(&store->mutex);

@@ -61,6 +61,7 @@ struct store_request;
 struct store_tx {
     struct db_tx *db;    /* For the generated functions. */
     struct arena *arena; /* The request's own; its owner closes it. */
+    int64_t schema;      /* The version that the database has; see upgrade.h. */
     const char *event;   /* RUN of a write may set it: a text that is stored with the change. */
     struct store_request *request; /* Private. */
     struct store_batch *batch;     /* Private: NULL in a read. */
@@ -90,8 +91,8 @@ enum store_kind {
     /* Reads this node's own copy of the database, whichever member leads. So it works without a
      * majority, and may be behind the leader. request->revision becomes the revision of the copy; a
      * caller that needs only the revision submits a RUN that does nothing. ERROR_UNAVAILABLE: there
-     * is no copy (nothing was replicated yet, or this node is a spare), or it hasn't the schema of
-     * this program. */
+     * is no copy (nothing was replicated yet, or this node is a spare), or its schema is newer
+     * than this program. */
     STORE_READ_LOCAL,
     /* These run on request->snapshot, whichever member leads, until the request's deadline.
      * STORE_QUERY computes for long. STORE_REHEARSAL computes for a moment, on a thread of its own

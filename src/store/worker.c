@@ -47,7 +47,7 @@ static bool has_work_locked(const struct worker *worker)
     const struct store *store = worker->store;
 
     if (store->serving) {
-        return !queue_empty(&worker->waiting);
+        return !queue_empty(&worker->waiting) || store->upgrade.permit.until_us != 0;
     }
     return worker->prepares && store->failure.code == ERROR_NONE;
 }

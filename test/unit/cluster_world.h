@@ -85,10 +85,13 @@ struct world {
     const char *max_voters;
     const char *max_standbys;      /* NULL: not set. */
     const char *offline_threshold; /* NULL: not set. */
-    bool hold_store;  /* What the store was asked is done, and isn't answered before this ends. */
-    int store_error;  /* What changes of the records end with. */
-    int read_error;   /* What reads of the records end with. */
-    bool store_leads; /* Whether it was told that it may write. */
+    bool hold_store;   /* What the store was asked is done, and isn't answered before this ends. */
+    int store_error;   /* What changes of the records end with. */
+    int read_error;    /* What reads of the records end with. */
+    bool store_leads;  /* Whether it was told that it may write. */
+    int n_updates_due; /* The program's schema version minus that of the database. */
+    char awaited[256]; /* From store_set_reports(). */
+    uint64_t permitted_id; /* From store_update_schema(). */
 
     /* Raft. An order is carried out at once, or stays in ORDER while HOLD_ORDERS is set, until its
      * time is up. */

@@ -3,6 +3,8 @@
 
 #include "cluster/member_directory.h"
 #include "store/members.h"
+#include "store/schema.h"
+#include "store/upgrade.h"
 #include "test/lib/cmocka_all.h"
 
 #include <stdio.h>
@@ -28,6 +30,26 @@ void store_set_leads(struct store *store, bool leads)
 {
     (void)store;
     world->store_leads = leads;
+}
+
+int64_t store_schema_version(struct store *store)
+{
+    (void)store;
+    return schema_of_program.version - world->n_updates_due;
+}
+
+void store_set_reports(struct store *store, int64_t version, const char *awaited)
+{
+    (void)store;
+    (void)version;
+    snprintf(world->awaited, sizeof world->awaited, "%s", awaited);
+}
+
+void store_update_schema(struct store *store, uint64_t last_member_id, uint64_t until_us)
+{
+    (void)store;
+    (void)until_us;
+    world->permitted_id = last_member_id;
 }
 
 void store_submit(struct store *store, struct store_request *request)

@@ -187,7 +187,7 @@ static void members_look_as_they_are(void **state)
     assert_string_equal(json_text_at(member, "status"), "Blocked");
     assert_string_equal(json_text_at(member, "message"), "Disk full: can't store changes");
     json_decref(member);
-    w.cluster.statuses[1].schema_version = 2;
+    w.cluster.statuses[2].outdated = true;
     member = world_fetch(&w, "GET", "/1.0/cluster/members/n2", NULL, 200);
     assert_string_equal(json_text_at(member, "status"), "Blocked");
     assert_string_equal(json_text_at(member, "message"), "Needs updating to newer version");

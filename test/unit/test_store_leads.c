@@ -426,8 +426,8 @@ static void newer_schema_fails_the_leader_only(void **state)
     assert_non_null(strstr(task.request.error.message, "has schema version 1000"));
     task_close(&task);
     store_set_leads(f->store, true);
-    write_key(f, "b", ERROR_INVALID);
-    read_key(f, "a", ERROR_INVALID);
+    write_key(f, "b", ERROR_UNAVAILABLE);
+    read_key(f, "a", ERROR_UNAVAILABLE);
     store_set_leads(f->store, false);
     write_key(f, "b", ERROR_NOT_LEADER);
     engine_value(f, "SELECT MAX(version) FROM schema", "DELETE FROM schema WHERE version = 1000");

@@ -488,14 +488,14 @@ static void newer_database_is_refused(void **state)
     struct store_fixture *f = *state;
     struct db_conn *conn = connect_to_leader(f);
     struct error error = ERROR_INIT;
+    int64_t version;
 
     apply(conn, &third, ERROR_NONE, "");
     apply(conn, &first, ERROR_INVALID,
           "has schema version 3, but this version of lbstated knows only versions up to 1: install "
           "a newer one");
-    assert_int_equal(schema_check(conn, &context, &third, &error), ERROR_NONE);
-    assert_int_equal(schema_check(conn, &context, &first, &error), ERROR_UNAVAILABLE);
-    assert_int_equal(integer(conn, "SELECT MAX(version) FROM schema"), 3);
+    assert_int_equal(schema_get_version(conn, &context, &version, &error), ERROR_NONE);
+    assert_int_equal(version, 3);
     db_conn_close(conn);
 }
 

@@ -1,0 +1,138 @@
+/* The executor's work on the schema: finds it when this node begins to lead, and updates it. */
+#include "base/clock.h"
+#include "base/log.h"
+#include "store/batch.h"
+#include "store/journal.h"
+#include "store/schema.h"
+
+/* Pause after an update has failed for a lasting reason. Writes wait during each attempt. */
+#define RETRY_PAUSE_US (10 * UINT64_C(1000000))
+
+static const struct db_stmt count_members = {
+    .name = "schema.count_members",
+    .sql = "SELECT COUNT(*) FROM cluster_members WHERE id > ?",
+    .n_params = 1,
+    .n_columns = 1,
+};
+
+/* Counts the members that joined after member ID. Ids only grow. */
+static int count_members_after(struct worker *worker, uint64_t id, int64_t *ret_n,
+                               struct error *error)
+{
+    const struct db_value param = db_integer((int64_t)id);
+    struct arena arena = {0};
+    struct db_rows rows;
+    struct db_tx db;
+    int rv = db_tx_begin(&db, worker->conn, DB_READ, &worker->context, error);
+
+    if (rv == ERROR_NONE) {
+        rv = db_query(&db, &count_members, &param, &arena, &rows, error);
+        db_tx_rollback(&db);
+    }
+    if (rv == ERROR_NONE) {
+        *ret_n = rows.values[0].integer;
+    }
+    arena_close(&arena);
+    return rv;
+}
+
+static int serve(struct store_batch *batch, struct error *error)
+{
+    struct worker *worker = batch->worker;
+    char history[STORE_HISTORY_SIZE] = "";
+    struct db_tx db;
+    int rv = ERROR_NONE;
+
+    worker_renew(worker);
+    if (batch->schema >= SCHEMA_WITH_HISTORY) {
+        rv = db_tx_begin(&db, worker->conn, DB_READ, &worker->context, error);
+        if (rv == ERROR_NONE) {
+            rv = journal_get_history(&db, history, error);
+            db_tx_rollback(&db);
+        }
+    }
+    if (rv == ERROR_NONE) {
+        store_serve(worker->store, worker->epoch, history);
+    }
+    return rv;
+}
+
+static int apply_and_serve(struct store_batch *batch, struct error *error)
+{
+    struct worker *worker = batch->worker;
+    int rv;
+
+    worker_renew(worker);
+    rv = schema_apply(worker->conn, &worker->context, &schema_of_program, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    batch->schema = schema_of_program.version;
+    return serve(batch, error);
+}
+
+/* True: CODE is a failure that another attempt would have, too. */
+static bool is_lasting(int code)
+{
+    return code != ERROR_NONE && !batch_may_pass(code) && code != ERROR_UNKNOWN_OUTCOME &&
+           code != ERROR_NO_SPACE && code != ERROR_NO_MEMORY;
+}
+
+int executor_prepare(struct store_batch *batch, struct error *error)
+{
+    struct worker *worker = batch->worker;
+    int64_t n_members = 0;
+    int rv;
+
+    worker_renew(worker);
+    rv = schema_get_version(worker->conn, &worker->context, &batch->schema, error);
+    if (rv == ERROR_NONE && batch->schema > 0 && batch->schema < schema_of_program.version) {
+        rv = count_members_after(worker, 0, &n_members, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = n_members > 1 ? serve(batch, error) : apply_and_serve(batch, error);
+    }
+    if (is_lasting(rv)) {
+        store_fail(worker->store, worker->epoch, error);
+        rv = ERROR_NONE;
+    }
+    return rv;
+}
+
+bool executor_take_permit(struct store_batch *batch, uint64_t *ret_last_member_id)
+{
+    struct store *store = batch->worker->store;
+    uint64_t now_us = clock_monotonic_us();
+    struct update_permit permit;
+
+    pthread_mutex_lock(&store->mutex);
+    permit = store->upgrade.permit;
+    store->upgrade.permit.until_us = 0;
+    pthread_mutex_unlock(&store->mutex);
+    *ret_last_member_id = permit.last_member_id;
+    return now_us < permit.until_us && now_us >= batch->next_update_us;
+}
+
+int executor_update(struct store_batch *batch, uint64_t last_member_id, struct error *error)
+{
+    struct store *store = batch->worker->store;
+    int64_t n_unasked = 0;
+    int rv;
+
+    /* Joins run on this thread, too, so none comes between this count and the update. */
+    worker_renew(batch->worker);
+    rv = count_members_after(batch->worker, last_member_id, &n_unasked, error);
+    if (rv == ERROR_NONE && n_unasked == 0) {
+        rv = apply_and_serve(batch, error);
+    }
+    if (!is_lasting(rv)) {
+        return rv;
+    }
+    log_event(LOG_LEVEL_ERROR, "store", "The schema can't be updated: serving the previous one",
+              LOG_TEXT("reason", error->message));
+    batch->next_update_us = clock_monotonic_us() + RETRY_PAUSE_US;
+    pthread_mutex_lock(&store->mutex);
+    store->upgrade.failure = *error;
+    pthread_mutex_unlock(&store->mutex);
+    return ERROR_NONE;
+}

@@ -1,0 +1,123 @@
+#include "store/upgrade.h"
+
+#include "base/clock.h"
+#include "db/copy.h"
+#include "store/internal.h"
+#include "store/schema.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+static int read_version(struct db_snapshot *snapshot, int64_t *ret_version, struct error *error)
+{
+    const struct db_context context = {.deadline_us = CLOCK_NEVER_US};
+    struct db_conn *conn;
+    int rv = db_copy_open_snapshot(snapshot, NULL, &conn, error);
+
+    if (rv == ERROR_NONE) {
+        rv = schema_get_version(conn, &context, ret_version, error);
+        db_conn_close(conn);
+    }
+    return rv;
+}
+
+int64_t store_schema_version(struct store *store)
+{
+    struct store_upgrade *upgrade = &store->upgrade;
+    struct db_snapshot *snapshot = db_replica_take(store->replica);
+    struct error error;
+
+    /* The loop can afford this read: it uses memory only, and happens once for each change of the
+     * schema. After a failure the previous version stands until the next call. */
+    if (snapshot != NULL && db_snapshot_schema(snapshot) != upgrade->cookie &&
+        read_version(snapshot, &upgrade->copy_version, &error) == ERROR_NONE) {
+        upgrade->cookie = db_snapshot_schema(snapshot);
+    }
+    db_snapshot_unref(snapshot);
+    return upgrade->copy_version > upgrade->reported_version ? upgrade->copy_version
+                                                             : upgrade->reported_version;
+}
+
+void store_set_reports(struct store *store, int64_t version, const char *awaited)
+{
+    struct store_upgrade *upgrade = &store->upgrade;
+
+    upgrade->reported_version = version;
+    pthread_mutex_lock(&store->mutex);
+    snprintf(upgrade->awaited, sizeof upgrade->awaited, "%s", awaited);
+    pthread_mutex_unlock(&store->mutex);
+}
+
+void store_update_schema(struct store *store, uint64_t last_member_id, uint64_t until_us)
+{
+    pthread_mutex_lock(&store->mutex);
+    store->upgrade.permit = (struct update_permit){last_member_id, until_us};
+    pthread_cond_signal(&store->workers[EXECUTOR].wake_up);
+    pthread_mutex_unlock(&store->mutex);
+}
+
+/* May be called on any thread. */
+static void explain(struct store *store, char ret_text[ERROR_MESSAGE_SIZE])
+{
+    const struct store_upgrade *upgrade = &store->upgrade;
+
+    pthread_mutex_lock(&store->mutex);
+    if (upgrade->awaited[0] != '\0') {
+        snprintf(ret_text, ERROR_MESSAGE_SIZE,
+                 "The update to schema version %" PRId64
+                 " waits until these members run the new version or are removed: %s",
+                 schema_of_program.version, upgrade->awaited);
+    } else if (upgrade->failure.code != ERROR_NONE) {
+        snprintf(ret_text, ERROR_MESSAGE_SIZE, "%s", upgrade->failure.message);
+    } else {
+        snprintf(ret_text, ERROR_MESSAGE_SIZE,
+                 "The update to schema version %" PRId64 " isn't complete yet",
+                 schema_of_program.version);
+    }
+    pthread_mutex_unlock(&store->mutex);
+}
+
+void store_explain_update(struct store *store, char ret_text[ERROR_MESSAGE_SIZE])
+{
+    int64_t version = store_schema_version(store);
+
+    ret_text[0] = '\0';
+    if (version > 0 && version < schema_of_program.version) {
+        explain(store, ret_text);
+    }
+}
+
+/* Sets ERROR_UNAVAILABLE for SUBJECT, which needs a newer schema. */
+static int refuse(struct store *store, const char *subject, struct error *error)
+{
+    char reason[ERROR_MESSAGE_SIZE];
+
+    explain(store, reason);
+    return error_set(error, ERROR_UNAVAILABLE, "%s needs a newer schema than the cluster has. %s",
+                     subject, reason);
+}
+
+int store_check_schema(struct store *store, struct error *error)
+{
+    int64_t version = store_schema_version(store);
+
+    if (version > schema_of_program.version) {
+        return schema_refuse_newer(&schema_of_program, version, ERROR_UNAVAILABLE, error);
+    }
+    /* Only the loop writes store->leads. */
+    if (store->leads && version > 0 && version < schema_oldest_served(schema_of_program.version)) {
+        return refuse(store, "As the leader, this member", error);
+    }
+    return ERROR_NONE;
+}
+
+int store_require_schema(struct store *store, int64_t version, struct error *error)
+{
+    return store_schema_version(store) >= version ? ERROR_NONE
+                                                  : refuse(store, "The request", error);
+}
+
+int store_tx_require_schema(struct store_tx *tx, int64_t version, struct error *error)
+{
+    return tx->schema >= version ? ERROR_NONE : refuse(tx->request->store, "The request", error);
+}
