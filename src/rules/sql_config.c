@@ -25,6 +25,9 @@ static const struct config_view views[] = {
     " WHERE id = " row ".@O;"
 #define COUNT "INSERT INTO @V_changes VALUES (1);"
 
+/* The usual UPDATE can't violate a constraint, so it needn't load rows. */
+#define SETS_VALUE "((NEW.@O, NEW.key) IS (OLD.@O, OLD.key) AND NEW.value NOT NULL)"
+
 /* INSERT goes to the table @V_rows. UPDATE and DELETE must see all rows, so they go to the view
  * @V_all. The UPDATE in its trigger inherits the OR clause of the administrator's statement. */
 /* clang-format off */
@@ -33,7 +36,8 @@ static const char create_objects[] =
         " key TEXT NOT NULL, value TEXT NOT NULL, PRIMARY KEY (@O, key)) WITHOUT ROWID;"
     "CREATE TABLE @V_changes (one INTEGER);"
     "CREATE VIEW @V_all AS SELECT * FROM @V;"
-    "CREATE TRIGGER @V_inserting BEFORE INSERT ON @V_rows WHEN NEW.id IS NOT -1 BEGIN "
+    "CREATE TRIGGER @V_inserting BEFORE INSERT ON @V_rows"
+        " WHEN NEW.id IS NOT -1 AND EXISTS (SELECT 1 FROM @V WHERE " IS("NEW") ") BEGIN "
         LOAD("NEW") "END;"
     "CREATE TRIGGER @V_inserted AFTER INSERT ON @V_rows WHEN NEW.id IS NOT -1 BEGIN "
         STORE("NEW", "NEW.value") COUNT "END;"
@@ -42,7 +46,9 @@ static const char create_objects[] =
         LOAD("NEW") "END;"
     "CREATE TRIGGER @V_updated AFTER UPDATE ON @V_rows BEGIN "
         STORE("OLD", "NULL") STORE("NEW", "NEW.value") COUNT "END;"
-    "CREATE TRIGGER @V_all_update INSTEAD OF UPDATE ON @V_all BEGIN "
+    "CREATE TRIGGER @V_all_set INSTEAD OF UPDATE ON @V_all WHEN " SETS_VALUE " BEGIN "
+        STORE("NEW", "CAST(NEW.value AS TEXT)") COUNT "END;"
+    "CREATE TRIGGER @V_all_update INSTEAD OF UPDATE ON @V_all WHEN NOT " SETS_VALUE " BEGIN "
         LOAD("OLD")
         "UPDATE @V_rows SET @O = NEW.@O, key = NEW.key, value = NEW.value WHERE " IS("OLD") ";"
         "END;"
