@@ -1,4 +1,8 @@
-/* Lets a member that lags catch up while clients write. For cowsql only.
+/* Lets a member that lags catch up while clients write.
+ *
+ * The leader never lowers the index that a member has acknowledged. If the member was restored from
+ * a copy, the leader takes its rejections for stale, and counts it for entries that it lacks. The
+ * other faults are cowsql's only.
  *
  * The leader takes a member for unreachable if it hasn't answered since the last tick, 15 ms ago.
  * It then repeats the same entries at each tick. The copies delay the member's answers, so that
@@ -15,9 +19,48 @@
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
-#if defined(LBSTATE_ENGINE_COWSQL)
+#include <assert.h>
 
-#define PROGRESS_SNAPSHOT 2 /* A result of progressState(): the member is being sent a snapshot. */
+/* The engine's private record of a member. */
+struct raft_progress {
+    unsigned short state;
+#if defined(LBSTATE_ENGINE_COWSQL)
+    unsigned short catch_up, features, capacity;
+#endif
+    raft_index next_index;
+    raft_index match_index;
+#if defined(LBSTATE_ENGINE_COWSQL)
+    raft_time last_send, last_recv;
+    raft_index snapshot_index;
+    raft_time snapshot_last_send;
+#else
+    raft_index snapshot_index;
+    raft_time last_send, snapshot_last_send;
+    bool recent_recv;
+    uint64_t features;
+#endif
+};
+
+/* Handles a rejection like the engine, unless server I lacks entries that it has acknowledged. Then
+ * the leader forgets the acknowledgement and asks again, which is harmless if the rejection was
+ * only late. */
+static bool handle_rejection(struct raft *raft, unsigned i, raft_index rejected,
+                             raft_index last_index)
+{
+    struct raft_progress *progress = &raft->leader_state.progress[i];
+
+    assert(progress->match_index == progressMatchIndex(raft, i));
+    if (progress->state == PROGRESS_SNAPSHOT ||
+        (rejected > progress->match_index && last_index >= progress->match_index)) {
+        return __real_progressMaybeDecrement(raft, i, rejected, last_index);
+    }
+    progress->state = PROGRESS_PROBE;
+    progress->next_index = progress->match_index + 1;
+    progress->match_index = 0;
+    return true;
+}
+
+#if defined(LBSTATE_ENGINE_COWSQL)
 
 /* These two replace the calls for a silent member. The calls after a rejection are within one
  * object of the engine, so they stay. */
@@ -35,34 +78,6 @@ void __wrap_progressAbortSnapshot(struct raft *raft, unsigned i)
     }
 }
 
-static __thread struct {
-    unsigned n_running;
-    raft_io_snapshot_get_cb done; /* The engine's callback, which is always the same. */
-    raft_time ended_ms;           /* Of the last one, by Raft's clock. */
-} reads;
-
-static void on_read(struct raft_io_snapshot_get *request, struct raft_snapshot *snapshot,
-                    int status)
-{
-    reads.n_running--;
-    reads.ended_ms = engine_state()->raft->now;
-    reads.done(request, snapshot, status);
-}
-
-int __wrap_UvSnapshotGet(struct raft_io *io, struct raft_io_snapshot_get *request,
-                         raft_io_snapshot_get_cb done)
-{
-    int rv;
-
-    if (engine_state() == NULL) {
-        return __real_UvSnapshotGet(io, request, done);
-    }
-    reads.done = done;
-    rv = __real_UvSnapshotGet(io, request, on_read);
-    reads.n_running += rv == 0;
-    return rv;
-}
-
 /* Handles a rejection by server I. True: the engine sends again. The answer to a heartbeat takes
  * less than an election timeout. */
 bool __wrap_progressMaybeDecrement(struct raft *raft, unsigned i, raft_index rejected,
@@ -70,8 +85,7 @@ bool __wrap_progressMaybeDecrement(struct raft *raft, unsigned i, raft_index rej
 {
     bool awaits_snapshot = progressState(raft, i) == PROGRESS_SNAPSHOT;
 
-    if (awaits_snapshot &&
-        (reads.n_running > 0 || raft->now - reads.ended_ms < raft->election_timeout)) {
+    if (awaits_snapshot && engine_snapshot_is_recent(raft)) {
         return false;
     }
     if (awaits_snapshot && logTermOf(raft->legacy.log, last_index + 1) == 0) {
@@ -80,7 +94,7 @@ bool __wrap_progressMaybeDecrement(struct raft *raft, unsigned i, raft_index rej
         __real_progressAbortSnapshot(raft, i);
         return true;
     }
-    return __real_progressMaybeDecrement(raft, i, rejected, last_index);
+    return handle_rejection(raft, i, rejected, last_index);
 }
 
 uint64_t engine_entries_lacking(struct raft *raft)
@@ -96,6 +110,12 @@ uint64_t engine_entries_lacking(struct raft *raft)
 }
 
 #else
+
+bool __wrap_progressMaybeDecrement(struct raft *raft, unsigned i, raft_index rejected,
+                                   raft_index last_index)
+{
+    return handle_rejection(raft, i, rejected, last_index);
+}
 
 uint64_t engine_entries_lacking(struct raft *raft)
 {

@@ -162,6 +162,8 @@ int __wrap_raft_start(struct raft *raft)
     own = starting;
     if (own != NULL) {
         own->raft = raft;
+        engine_guard_term(raft);
+        engine_guard_database(raft);
     }
     log_memory_load_begin();
     rv = __real_raft_start(raft);
@@ -208,6 +210,8 @@ int __wrap_raft_start(struct raft *raft)
     own = starting;
     if (own != NULL) {
         own->raft = raft;
+        engine_guard_term(raft);
+        engine_guard_database(raft);
     }
     log_memory_load_begin();
     rv = __real_raft_start(raft);

@@ -9,6 +9,7 @@
 typedef unsigned long long raft_term;
 typedef unsigned long long raft_id;
 typedef unsigned long long raft_index;
+typedef unsigned long long raft_time;
 
 /* States of a node. */
 #define RAFT_UNAVAILABLE 0
@@ -30,6 +31,7 @@ typedef unsigned long long raft_index;
 #define RAFT_SHUTDOWN   9
 #define RAFT_CANTCHANGE 11
 #define RAFT_CANCELED   13
+#define RAFT_NOTFOUND   19
 
 #define RAFT_ERRMSG_BUF_SIZE 256
 
@@ -81,15 +83,62 @@ struct raft_append_entries {
 struct raft_barrier;
 #define BARRIER_REQUEST_SIZE_MAX 1024
 
-/* Only the first members. */
+struct raft_snapshot {
+    raft_index index;
+    raft_term term;
+    struct raft_configuration configuration;
+    raft_index configuration_index;
+    struct raft_buffer *bufs;
+    unsigned n_bufs;
+};
+
+struct raft_io;
+struct raft_io_append;
+struct raft_io_send;
+struct raft_io_snapshot_get;
+struct raft_io_snapshot_put;
+struct raft_message;
+struct sm;
+
+typedef void (*raft_io_append_cb)(struct raft_io_append *request, int status);
+typedef void (*raft_io_recv_cb)(struct raft_io *io, struct raft_message *message);
+typedef void (*raft_io_send_cb)(struct raft_io_send *request, int status);
+typedef void (*raft_io_snapshot_get_cb)(struct raft_io_snapshot_get *request,
+                                        struct raft_snapshot *snapshot, int status);
+typedef void (*raft_io_snapshot_put_cb)(struct raft_io_snapshot_put *request, int status);
+typedef void (*raft_io_tick_cb)(struct raft_io *io);
+
+/* Stands for the type of a function that only the engine calls. */
+typedef void (*engine_function)(void);
+
 struct raft_io {
     int version;
     void *data;
     void *impl;
     char errmsg[RAFT_ERRMSG_BUF_SIZE];
-    void (*unused[6])(void);
+    engine_function init, close;
+    int (*load)(struct raft_io *io, raft_term *ret_term, raft_id *ret_vote,
+                struct raft_snapshot **ret_snapshot, raft_index *ret_start,
+                struct raft_entry *ret_entries[], size_t *ret_n_entries);
+    int (*start)(struct raft_io *io, unsigned ms, raft_io_tick_cb tick, raft_io_recv_cb receive);
+    engine_function bootstrap, recover;
     int (*set_term)(struct raft_io *io, raft_term term);
     int (*set_vote)(struct raft_io *io, raft_id id);
+    int (*send)(struct raft_io *io, struct raft_io_send *request,
+                const struct raft_message *message, raft_io_send_cb done);
+    engine_function append, truncate, snapshot_put, snapshot_get;
+    raft_time (*time)(struct raft_io *io);
+    engine_function random, async_work;
+};
+
+struct raft_fsm {
+    int version;
+    void *data;
+    int (*apply)(struct raft_fsm *fsm, const struct raft_buffer *entry, void **ret_result);
+    int (*snapshot)(struct raft_fsm *fsm, struct raft_buffer *ret_buffers[],
+                    unsigned *ret_n_buffers);
+    int (*restore)(struct raft_fsm *fsm, struct raft_buffer *snapshot);
+    engine_function snapshot_finalize, snapshot_async;
 };
 
 /* Only the first members. engine_layout_is_known() checks whether the linked version has the same

@@ -1,4 +1,4 @@
-/* Corrects three faults of elections. */
+/* Corrects faults of elections. */
 #include "engine/raft_types.h"
 
 static int begin_term(struct raft *raft)
@@ -37,6 +37,20 @@ int __wrap_convertToCandidate(struct raft *raft, bool disrupt_leader)
     return __real_convertToCandidate(raft, disrupt_leader);
 }
 
+/* True: this member and the candidate were the only voters, and the entry that took this member's
+ * vote isn't committed. If the candidate has lost that entry in a crash, it needs this vote although
+ * its log is shorter. That is safe, because nothing could be committed without the candidate. */
+static bool is_remaining_voter(const struct raft *raft, const struct raft_request_vote *request)
+{
+    const struct raft_configuration *configuration = &raft->configuration;
+    unsigned i = configurationIndexOf(configuration, request->candidate_id);
+
+    return raft->configuration_uncommitted_index > raft->commit_index &&
+           request->last_log_index >= raft->commit_index &&
+           configurationVoterCount(configuration) == 1 && i < configuration->n &&
+           configuration->servers[i].role == RAFT_VOTER;
+}
+
 /* A member that missed the entry with its promotion refuses to vote, and never gives up its last
  * leader. The others may need its vote, and only a leader can send it the entry. Raft lets the
  * candidate's configuration decide whose vote counts. A candidate that missed this member's
@@ -54,6 +68,9 @@ int __wrap_recvRequestVote(struct raft *raft, raft_id id, const char *address,
         return __real_recvRequestVote(raft, id, address, message);
     }
     request.disrupt_leader = true;
+    if (is_remaining_voter(raft, message)) {
+        request.last_log_term = raft->current_term + 1;
+    }
     role = raft->configuration.servers[i].role;
     raft->configuration.servers[i].role = RAFT_VOTER;
     rv = __real_recvRequestVote(raft, id, address, &request);

@@ -7,6 +7,8 @@ noinst_LIBRARIES += libcorrections.a
 libcorrections_a_SOURCES = \
 	src/engine/control.h \
 	src/engine/dqlite_types.h \
+	src/engine/events.c \
+	src/engine/events.h \
 	src/engine/log_size.h \
 	src/engine/pages.c \
 	src/engine/raft_types.h \
@@ -26,14 +28,19 @@ libcorrections_a_SOURCES += \
 	src/engine/deletion.c \
 	src/engine/disk_pauses.c \
 	src/engine/election.c \
+	src/engine/failure.c \
 	src/engine/first_segment.c \
 	src/engine/log_memory.c \
 	src/engine/log_size.c \
+	src/engine/memory.c \
 	src/engine/new_leader.c \
 	src/engine/promotion.c \
 	src/engine/rollback.c \
 	src/engine/snapshot.c \
-	src/engine/statement.c
+	src/engine/snapshot_read.c \
+	src/engine/statement.c \
+	src/engine/storage.c \
+	src/engine/term.c
 else
 engine_wrapped = $(srcdir)/src/engine/wrapped-uncorrected
 libcorrections_a_SOURCES += src/engine/uncorrected.c

@@ -41,14 +41,6 @@ int __real_recvInstallSnapshot(struct raft *raft, raft_id id, const char *addres
                                struct raft_install_snapshot *message);
 int __wrap_recvInstallSnapshot(struct raft *raft, raft_id id, const char *address,
                                struct raft_install_snapshot *message);
-int __real_UvSnapshotGet(struct raft_io *io, struct raft_io_snapshot_get *request,
-                         raft_io_snapshot_get_cb done);
-int __wrap_UvSnapshotGet(struct raft_io *io, struct raft_io_snapshot_get *request,
-                         raft_io_snapshot_get_cb done);
-bool __real_progressMaybeDecrement(struct raft *raft, unsigned i, raft_index rejected,
-                                   raft_index last_index);
-bool __wrap_progressMaybeDecrement(struct raft *raft, unsigned i, raft_index rejected,
-                                   raft_index last_index);
 void __real_progressToProbe(struct raft *raft, unsigned i);
 void __wrap_progressToProbe(struct raft *raft, unsigned i);
 void __real_progressAbortSnapshot(struct raft *raft, unsigned i);
@@ -59,6 +51,8 @@ int __wrap_raft_assign(struct raft *raft, struct raft_change *request, raft_id i
                        raft_change_cb done);
 
 struct uv;
+struct UvWriter;
+struct UvWriterReq;
 struct uvPrepare;
 
 void __real_UvPrepareStart(struct uv *uv);
@@ -68,11 +62,16 @@ int __real_UvPrepare(struct uv *uv, uv_file *ret_fd, unsigned long long *ret_cou
 int __wrap_UvPrepare(struct uv *uv, uv_file *ret_fd, unsigned long long *ret_counter,
                      struct uvPrepare *request, void (*done)(struct uvPrepare *, int));
 unsigned UvPrepareCount(struct uv *uv);
-int progressState(struct raft *raft, unsigned i);
 bool progressIsOnline(struct raft *raft, unsigned i);
 int ClientSubmit(struct raft *raft, struct raft_entry *entries, unsigned n);
 int configurationCopy(const struct raft_configuration *from, struct raft_configuration *to);
 raft_term TrailTermOf(const struct raft_trail *trail, raft_index index);
+WRAPPED(int, UvSend, struct raft_io *io, struct raft_io_send *request,
+        const struct raft_message *message, raft_io_send_cb done);
+WRAPPED(void, UvUnblock, struct uv *uv);
+WRAPPED(int, UvWriterSubmit, struct UvWriter *writer, struct UvWriterReq *request,
+        const uv_buf_t buffers[], unsigned n_buffers, size_t offset,
+        void (*done)(struct UvWriterReq *, int));
 WRAPPED(int, convertToLeader, struct raft *raft);
 WRAPPED(int, membershipUncommittedChange, struct raft *raft, raft_index index,
         const struct raft_entry *entry);
@@ -105,6 +104,12 @@ raft_index raft_last_index(struct raft *raft);
 int raft_barrier(struct raft *raft, struct raft_barrier *request,
                  void (*done)(struct raft_barrier *, int));
 const struct raft_entry *logGet(struct raft_log *log, raft_index index);
+const char *raft_errmsg(struct raft *raft);
+const char *raft_strerror(int code);
+void progressAbortSnapshot(struct raft *raft, unsigned i);
+WRAPPED(void, sm_done, struct sm *sm, int good_state, int bad_state, int status);
+WRAPPED(void, convertToUnavailable, struct raft *raft);
+WRAPPED(void, raft_close, struct raft *raft, void (*done)(struct raft *));
 WRAPPED(int, membershipRollback, struct raft *raft);
 void raft_free(void *memory);
 raft_index raft_last_applied(struct raft *raft);
@@ -126,6 +131,12 @@ void __wrap_tickCb(struct raft_io *io);
 
 struct db;
 
+/* Results of progressState(). */
+#define PROGRESS_PROBE    0 /* The leader looks for the last entry that the member has. */
+#define PROGRESS_SNAPSHOT 2 /* The member is being sent a snapshot. */
+
+int progressState(struct raft *raft, unsigned i);
+void snapshotDestroy(struct raft_snapshot *snapshot);
 raft_index logLastIndex(struct raft_log *log);
 raft_index logSnapshotIndex(struct raft_log *log);
 raft_term logTermOf(struct raft_log *log, raft_index index);
@@ -143,6 +154,31 @@ static inline raft_term engine_term_of(const struct raft *raft, raft_index index
 #endif
 }
 
+WRAPPED(void *, RaftHeapMalloc, size_t size);
+WRAPPED(void *, RaftHeapCalloc, size_t n, size_t size);
+WRAPPED(void *, raft_malloc, size_t size);
+WRAPPED(void *, raft_calloc, size_t n, size_t size);
+WRAPPED(void *, raft_realloc, void *memory, size_t size);
+WRAPPED(void *, raft_aligned_alloc, size_t alignment, size_t size);
+WRAPPED(void *, sqlite3_malloc, int size);
+WRAPPED(void *, sqlite3_malloc64, sqlite3_uint64 size);
+WRAPPED(void *, sqlite3_realloc, void *memory, int size);
+WRAPPED(void *, sqlite3_realloc64, void *memory, sqlite3_uint64 size);
+
+WRAPPED(int, UvAppend, struct raft_io *io, struct raft_io_append *request,
+        const struct raft_entry entries[], unsigned n_entries, raft_io_append_cb done);
+WRAPPED(int, UvFsTruncateAndRenameFile, const char *folder, size_t size, const char *from,
+        const char *to, char *message);
+WRAPPED(int, UvSnapshotGet, struct raft_io *io, struct raft_io_snapshot_get *request,
+        raft_io_snapshot_get_cb done);
+WRAPPED(int, UvSnapshotPut, struct raft_io *io, unsigned trailing,
+        struct raft_io_snapshot_put *request, const struct raft_snapshot *snapshot,
+        raft_io_snapshot_put_cb done);
+
+WRAPPED(bool, progressMaybeDecrement, struct raft *raft, unsigned i, raft_index rejected,
+        raft_index last_index);
+WRAPPED(int, recvAppendEntries, struct raft *raft, raft_id id, const char *address,
+        const struct raft_append_entries *message);
 WRAPPED(int, convertToCandidate, struct raft *raft, bool disrupt_leader);
 WRAPPED(int, membershipCanChangeConfiguration, struct raft *raft);
 WRAPPED(int, recvRequestVote, struct raft *raft, raft_id id, const char *address,

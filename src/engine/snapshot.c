@@ -1,4 +1,4 @@
-/* Corrects three faults of cowsql's snapshots.
+/* Corrects faults of cowsql's snapshots.
  *
  * Taking: a snapshot contains Raft's configuration as of its last entry. The engine applies entries
  * first, and adopts the configurations among them afterwards, one by one. A snapshot taken in
@@ -9,7 +9,8 @@
  * Receiving: if a snapshot arrives from the leader while the node writes its own, the engine loses
  * it and crashes with a null pointer. The correction rejects it, and the leader sends it again. If
  * a snapshot arrives while the engine installs another one, the engine ignores it, but doesn't free
- * its memory. */
+ * its memory. It answers a snapshot of an earlier term with success and an arbitrary index. The
+ * correction drops both. */
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
@@ -63,8 +64,8 @@ int __wrap_recvInstallSnapshot(struct raft *raft, raft_id id, const char *addres
     bool of_leader = raft->state == RAFT_FOLLOWER && message->term == raft->current_term;
     raft_index index = message->last_index;
 
-    if (message->term < raft->current_term ||
-        (!raft->snapshot.installing && !(raft->legacy.snapshot_taking && is_news(raft, message)))) {
+    if (message->term >= raft->current_term && !raft->snapshot.installing &&
+        !(raft->legacy.snapshot_taking && is_news(raft, message))) {
         return __real_recvInstallSnapshot(raft, id, address, message);
     }
     raft_configuration_close(&message->conf);

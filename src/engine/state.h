@@ -71,6 +71,25 @@ void engine_pages_changed(struct engine_control *control, sqlite3_vfs *vfs, cons
 /* writes.c: adds the function of db/recording_format.h to DB. Returns SQLite's error code. */
 int engine_add_functions(sqlite3 *db);
 
+/* snapshot_read.c, for cowsql only. True: a snapshot is being read for a member, or was within an
+ * election timeout. */
+bool engine_snapshot_is_recent(const struct raft *raft);
+
+/* term.c and storage.c: make errors in storing the term and in changing the database end the
+ * process. To be called once, before Raft starts. */
+void engine_guard_term(struct raft *raft);
+void engine_guard_database(struct raft *raft);
+
+/* -- failure.c -- */
+
+/* Logs that ACTION failed, and ends the process with status 75, after which systemd starts it
+ * again. May be called on any thread. */
+_Noreturn void engine_fail(const char *action, const char *reason);
+
+/* Logs that the node's log contradicts the leader's, and ends the process with status 1, after
+ * which systemd doesn't start it again. */
+_Noreturn void engine_fail_diverged(const struct raft *raft, uint64_t leader_id);
+
 /* -- committed.c -- */
 
 /* Opens the file with the index of the last committed entry. -1: see errno. */

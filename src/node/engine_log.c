@@ -435,6 +435,12 @@ static int read_metadata(struct engine_log *log, int folder_fd, const char *name
     return ERROR_NONE;
 }
 
+/* True: no file with a later vote is missing. A failed first write leaves metadata2 empty. */
+static bool no_metadata_is_lost(int folder_fd, const uint64_t versions[2])
+{
+    return versions[0] != 0 && faccessat(folder_fd, "metadata2", F_OK, 0) == 0;
+}
+
 static int check_metadata(struct engine_log *log, int folder_fd, struct error *error)
 {
     uint64_t versions[2];
@@ -456,6 +462,8 @@ static int check_metadata(struct engine_log *log, int folder_fd, struct error *e
         add_finding(log, LOG_LEVEL_ERROR, "metadata1", 0,
                     versions[0] == 0 ? "Raft's term and vote are missing"
                                      : "metadata1 and metadata2 have the same version");
+    } else if (log->term < log->last_term && no_metadata_is_lost(folder_fd, versions)) {
+        log->term = log->last_term; /* The engine's start stores it (engine/term.c). */
     } else if (log->term < log->last_term || log->term - log->last_term > TERMS_WITHOUT_ENTRY_MAX) {
         add_finding(log, LOG_LEVEL_ERROR, versions[0] > versions[1] ? "metadata1" : "metadata2", 0,
                     "Raft's term there is %" PRIu64 ", and that of the last entry %" PRIu64,

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "engine/control.h"
+#include "engine/events.h"
 #include "node/connect.h"
 #include "node/engine.h"
 #include "node/engine_log.h"
@@ -226,6 +227,13 @@ static void on_hide(void *data, bool is_hidden)
     db_replica_hide(data, is_hidden);
 }
 
+static void on_event(enum log_level level, const char *message, const struct log_field *fields)
+{
+    if (log_enabled(level)) {
+        log_write(level, "engine", message, fields);
+    }
+}
+
 static int make_control(struct node *node, struct error *error)
 {
     const struct engine_follower follower = {
@@ -252,6 +260,7 @@ static int run_engine(struct node *node)
 {
     int rv;
 
+    engine_control_on_event(on_event);
     engine_control_set_latency(node->control, node->latency_ms);
     engine_control_set_heartbeat(node->control, NODE_HEARTBEAT_MS(node->latency_ms));
     engine_control_watch_leader(node->control, &node->leader);

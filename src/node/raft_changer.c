@@ -6,6 +6,10 @@
 
 #include <stdio.h>
 
+/* A new leader is busy until it has committed an entry of its term, usually for one round trip. */
+#define BUSY_TRIES_MAX 25
+#define BUSY_PAUSE_MS  10
+
 /* Waits for an order, but at least until PAUSE_UNTIL_US. Returns a copy of the order and its
  * deadline. False: the thread must end. */
 static bool next_order(struct raft_worker *worker, uint64_t pause_until_us,
@@ -63,7 +67,8 @@ static int run_once(struct raft_worker *worker, const struct raft_order *order,
     return rv;
 }
 
-/* Like run_once(), but tries again if the connection is an old one that broke. */
+/* Like run_once(), but tries again if the connection is an old one that broke, or if the
+ * engine is busy. */
 static int run(struct raft_worker *worker, const struct raft_order *order, uint64_t deadline_us,
                struct error *error)
 {
@@ -73,6 +78,11 @@ static int run(struct raft_worker *worker, const struct raft_order *order, uint6
     if (rv == ERROR_IO && reused && worker->conn != NULL && raft_conn_broken(worker->conn)) {
         /* The engine closed the connection, probably before the order was sent. Repeating an
          * order does no harm. */
+        error_clear(error);
+        rv = run_once(worker, order, deadline_us, error);
+    }
+    for (unsigned i = 1; rv == ERROR_BUSY && i < BUSY_TRIES_MAX; i++) {
+        uv_sleep(BUSY_PAUSE_MS);
         error_clear(error);
         rv = run_once(worker, order, deadline_us, error);
     }

@@ -15,7 +15,8 @@ SOURCE_TESTS += $(unit_scripts)
 if ENGINE_CORRECTED
 engine_tests = test/unit/test_engine_committed test/unit/test_engine_corrections \
 	test/unit/test_engine_disk test/unit/test_engine_node test/unit/test_engine_statements \
-	test/unit/test_engine_deletion test/unit/test_engine_writes
+	test/unit/test_engine_deletion test/unit/test_engine_writes test/unit/test_engine_errors \
+	test/unit/test_engine_raft
 check_PROGRAMS += $(engine_tests)
 CODE_TESTS += $(engine_tests)
 open_engine = $(test_libraries) libengine-open.a $(ENGINE_LIBS) $(UV_LIBS) $(SQLITE_LIBS) \
@@ -26,6 +27,13 @@ test_unit_test_engine_deletion_LDADD = $(open_engine)
 test_unit_test_engine_deletion_LINK = $(LINK) -Wl,--wrap=uv_sleep
 test_unit_test_engine_disk_LDADD = $(open_engine)
 test_unit_test_engine_disk_LINK = $(LINK) -Wl,--wrap=sync_file_range
+raft_rig = test/unit/raft_rig.c test/unit/raft_rig.h test/unit/raft_rig_types.h
+test_unit_test_engine_errors_SOURCES = test/unit/test_engine_errors.c $(raft_rig)
+test_unit_test_engine_errors_LDADD = $(open_engine)
+test_unit_test_engine_errors_LINK = $(LINK) -Wl,--wrap=uv_fs_open,--wrap=uv_fs_rename \
+	-Wl,--wrap=linkat,--wrap=aligned_alloc
+test_unit_test_engine_raft_SOURCES = test/unit/test_engine_raft.c $(raft_rig)
+test_unit_test_engine_raft_LDADD = $(open_engine)
 test_unit_test_engine_statements_LDADD = $(open_engine)
 test_unit_test_engine_writes_LDADD = $(open_engine)
 test_unit_test_engine_node_LINK = $(LINK) -Wl,--wrap=sqlite3_open_v2 \

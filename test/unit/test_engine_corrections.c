@@ -589,12 +589,15 @@ static int fail_to_load(struct raft_io *io, raft_term *term, raft_id *vote,
 static void become(struct raft *raft, struct engine_control *control)
 {
     struct raft_io io = {.load = fail_to_load};
+    struct raft_fsm fsm = {.version = 1};
 
+    raft->fsm = &fsm;
     raft->io = &io;
     engine_control_start_begin(control);
     assert_int_equal(__wrap_raft_start(raft), RAFT_IOERR);
     engine_control_start_end();
     raft->io = NULL;
+    raft->fsm = NULL;
 }
 
 /* The network may become slower, and faster again, while the node runs. */

@@ -361,6 +361,9 @@ static void a_vote_that_is_forgotten_is_damage(void **state)
     make_segment(f, "engine/1-2", "23", "");
     make_metadata(f, "engine/metadata1", 5, 2);
     assert_log(f, 2, 3, DAMAGED);
+    /* Term 3 was never stored, so the node hasn't voted in it. */
+    make_metadata(f, "engine/metadata2", 4, 2);
+    assert_log(f, 2, 3, USABLE);
     make_metadata(f, "engine/metadata2", 5, 3);
     assert_log(f, 2, 3, DAMAGED);
     make_metadata(f, "engine/metadata2", 6, 3);

@@ -465,7 +465,11 @@ static void unreachable_member_gets_no_vote(void **state)
     /* Another leader begins anew. */
     perform(f, 0, RAFT_TRANSFER, 2, ERROR_NONE);
     run_until(f, second_leads_itself, f);
-    perform(f, 1, RAFT_REMOVE, 9, ERROR_NONE);
+    do { /* It is busy until an entry of its term is committed. */
+        submit(f, 1, &waiting, RAFT_REMOVE, 9, 60000);
+        run_until(f, is_true, &waiting.done);
+    } while (waiting.request.error.code == ERROR_BUSY);
+    await(f, &waiting, ERROR_NONE);
     assert_servers(f, 1, RAFT_SERVERS, "1V 2V 3V");
 }
 

@@ -1,0 +1,72 @@
+/* Ends the process after an error that the engine can't continue from.
+ *
+ * Raft's state in memory is then ahead of its files, or half changed. A regular stop would send
+ * messages and write files from that state. Raft survives a crash at any point, so the process ends
+ * at once, and the next start continues from the files. */
+#include "engine/events.h"
+#include "engine/raft_types.h"
+#include "engine/state.h"
+
+#include <stdlib.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+void engine_fail(const char *action, const char *reason)
+{
+    engine_event(
+        LOG_LEVEL_ERROR,
+        "The engine can't continue: ending the process. Check the memory, the disk and the "
+        "limit of open files, then start it again",
+        LOG_TEXT("action", action), LOG_TEXT("reason", reason));
+    _exit(EX_TEMPFAIL);
+}
+
+void engine_fail_diverged(const struct raft *raft, uint64_t leader_id)
+{
+    engine_event(
+        LOG_LEVEL_ERROR,
+        "This member's log contradicts the leader's: ending the process. A member was "
+        "probably restored from an old copy, so this one may have writes that the cluster "
+        "lacks. Keep a copy of its state directory (doc/recovery.md). Then remove the member "
+        "with --force, empty its state directory and join again",
+        LOG_INTEGER("leader", leader_id), LOG_INTEGER("term", raft->current_term),
+        LOG_INTEGER("committed", raft->commit_index));
+    _exit(EXIT_FAILURE);
+}
+
+#if defined(LBSTATE_ENGINE_COWSQL)
+
+/* After an error here the engine would skip the rest of its step, and free received entries twice.
+ * Raft allows for lost messages, so this counts as one. */
+int __wrap_UvSend(struct raft_io *io, struct raft_io_send *request,
+                  const struct raft_message *message, raft_io_send_cb done)
+{
+    int rv = __real_UvSend(io, request, message, done);
+
+    if (rv != 0) {
+        done(request, rv);
+    }
+    return 0;
+}
+
+#else
+
+static __thread bool is_closing;
+
+void __wrap_raft_close(struct raft *raft, void (*done)(struct raft *))
+{
+    is_closing = true;
+    __real_raft_close(raft, done);
+    is_closing = false;
+}
+
+/* After any error in a tick or a message, dqlite would silently ignore all further ones. */
+void __wrap_convertToUnavailable(struct raft *raft)
+{
+    if (!is_closing) {
+        engine_fail("running Raft", raft_errmsg(raft));
+    }
+    __real_convertToUnavailable(raft);
+}
+
+#endif

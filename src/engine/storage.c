@@ -1,0 +1,178 @@
+/* Ends the process if the log, a snapshot or the database can't follow Raft's state in memory.
+ *
+ * The engine ignores these errors, or only sets a flag that nothing reads. The node would then
+ * acknowledge entries that it doesn't have, or store them at the wrong index. Lack of space for a
+ * new segment or for the node's own snapshot isn't among them: the engine tries those again. */
+#include "engine/raft_types.h"
+#include "engine/state.h"
+
+#include <string.h>
+
+/* The engine cancels its requests when it stops. */
+static void check(int status, const char *action)
+{
+    if (status != 0 && status != RAFT_CANCELED) {
+        engine_fail(action, raft_strerror(status));
+    }
+}
+
+/* -- The database ------------------------------------------------------------- */
+
+static __thread struct raft_fsm real_fsm;
+
+static int apply(struct raft_fsm *fsm, const struct raft_buffer *entry, void **ret_result)
+{
+    if (real_fsm.apply(fsm, entry, ret_result) != 0) {
+        engine_fail("applying an entry", "out of memory, or the entry is malformed");
+    }
+    return 0;
+}
+
+/* At the start the log is still empty, and the engine reports the error. */
+static int restore(struct raft_fsm *fsm, struct raft_buffer *snapshot)
+{
+    int rv = real_fsm.restore(fsm, snapshot);
+
+    if (rv != 0 && raft_last_index(engine_state()->raft) > 0) {
+        engine_fail("loading the leader's snapshot", "out of memory, or the snapshot is malformed");
+    }
+    return rv;
+}
+
+void engine_guard_database(struct raft *raft)
+{
+    real_fsm = *raft->fsm;
+    raft->fsm->apply = apply;
+    raft->fsm->restore = restore;
+}
+
+/* -- Snapshots ---------------------------------------------------------------- */
+
+/* The engine writes one snapshot at a time. */
+static __thread struct {
+    raft_io_snapshot_put_cb done;
+    bool replaces_log; /* It is the leader's. The log in memory is already discarded. */
+} put;
+
+static int check_put(int status)
+{
+    if (put.replaces_log) {
+        check(status, "storing the leader's snapshot");
+    }
+    return status;
+}
+
+static void on_put(struct raft_io_snapshot_put *request, int status)
+{
+    put.done(request, check_put(status));
+}
+
+int __wrap_UvSnapshotPut(struct raft_io *io, unsigned trailing,
+                         struct raft_io_snapshot_put *request, const struct raft_snapshot *snapshot,
+                         raft_io_snapshot_put_cb done)
+{
+    put.done = done;
+    put.replaces_log = trailing == 0;
+    return check_put(__real_UvSnapshotPut(io, trailing, request, snapshot, on_put));
+}
+
+/* -- The log ------------------------------------------------------------------ */
+
+/* A segment that stays open before a closed one is a gap at the next start. This runs in the worker
+ * pool, except at the start, where the engine reports the error. */
+int __wrap_UvFsTruncateAndRenameFile(const char *folder, size_t size, const char *from,
+                                     const char *to, char *message)
+{
+    int rv = __real_UvFsTruncateAndRenameFile(folder, size, from, to, message);
+
+    if (rv != 0 && engine_state() == NULL) {
+        engine_fail("closing a segment of the log", message);
+    }
+    return rv;
+}
+
+#if defined(LBSTATE_ENGINE_COWSQL)
+
+/* The first members of the engine's private struct. */
+struct uv {
+    struct raft_io *io;
+    uv_loop_t *loop;
+    char dir[894];
+    void *transport;
+    void *tracer;
+    raft_id id;
+    int state;
+    bool errored;
+};
+
+/* The engine calls this after a snapshot or a truncation, to let waiting entries be written. */
+void __wrap_UvUnblock(struct uv *uv)
+{
+    if (uv->errored) {
+        engine_fail("removing replaced entries from the log", "the disk is full, or an I/O error");
+    }
+    __real_UvUnblock(uv);
+}
+
+/* The engine's callbacks, which are always the same. */
+static __thread raft_io_append_cb appended;
+static __thread void (*written)(struct UvWriterReq *request, int status);
+
+static void on_appended(struct raft_io_append *request, int status)
+{
+    check(status, "appending to the log");
+    appended(request, status);
+}
+
+static void on_written(struct UvWriterReq *request, int status)
+{
+    check(status, "writing the log");
+    written(request, status);
+}
+
+/* The engine would repeat a failed write with the wrong timer, and crash. */
+int __wrap_UvWriterSubmit(struct UvWriter *writer, struct UvWriterReq *request,
+                          const uv_buf_t buffers[], unsigned n_buffers, size_t offset,
+                          void (*done)(struct UvWriterReq *, int))
+{
+    int rv;
+
+    written = done;
+    rv = __real_UvWriterSubmit(writer, request, buffers, n_buffers, offset, on_written);
+    check(rv, "writing the log");
+    return rv;
+}
+
+#else
+
+/* The first members of a state machine, by which dqlite tracks an operation. */
+struct sm {
+    int status;
+    int state;
+    char name[];
+};
+
+/* After a failed truncation dqlite would abort here or go on, depending on the failed step. */
+void __wrap_sm_done(struct sm *sm, int good_state, int bad_state, int status)
+{
+    if (status != 0 && strcmp(sm->name, "trunc") == 0) {
+        check(status, "removing replaced entries from the log");
+    }
+    __real_sm_done(sm, good_state, bad_state, status);
+}
+
+#endif
+
+/* dqlite handles the errors that its callback gets. */
+int __wrap_UvAppend(struct raft_io *io, struct raft_io_append *request,
+                    const struct raft_entry entries[], unsigned n_entries, raft_io_append_cb done)
+{
+#if defined(LBSTATE_ENGINE_COWSQL)
+    appended = done;
+    done = on_appended;
+#endif
+    if (__real_UvAppend(io, request, entries, n_entries, done) != 0) {
+        engine_fail("appending to the log", io->errmsg);
+    }
+    return 0;
+}

@@ -1,0 +1,89 @@
+/* raft_rig_types.h - the declarations that raft_rig.c needs beyond those of the corrections. */
+#ifndef LBSTATE_TEST_UNIT_RAFT_RIG_TYPES_H
+#define LBSTATE_TEST_UNIT_RAFT_RIG_TYPES_H
+
+#include "engine/raft_types.h"
+
+#if defined(LBSTATE_ENGINE_COWSQL)
+
+#include <raft/uv.h>
+
+#else
+
+enum {
+    RAFT_APPEND_ENTRIES = 1,
+    RAFT_APPEND_ENTRIES_RESULT,
+    RAFT_REQUEST_VOTE,
+    RAFT_REQUEST_VOTE_RESULT,
+    RAFT_INSTALL_SNAPSHOT,
+};
+
+struct raft_message {
+    unsigned short type;
+    raft_id server_id;
+    const char *server_address;
+    union {
+        struct raft_request_vote request_vote;
+        struct raft_append_entries append_entries;
+        struct {
+            int version;
+            raft_term term;
+            bool vote_granted;
+            bool pre_vote;
+        } request_vote_result;
+        struct {
+            int version;
+            raft_term term;
+            raft_index rejected;
+            raft_index last_log_index;
+            uint64_t features;
+        } append_entries_result;
+        struct {
+            int version;
+            raft_term term;
+            raft_index last_index;
+            raft_term last_term;
+            struct raft_configuration conf;
+            raft_index conf_index;
+            struct raft_buffer data;
+        } install_snapshot;
+    };
+};
+
+struct raft_uv_transport {
+    int version;
+    void *data;
+    void *impl;
+    char errmsg[RAFT_ERRMSG_BUF_SIZE];
+    engine_function init, listen, connect, close;
+};
+
+struct raft_change;
+typedef void (*raft_change_cb)(struct raft_change *request, int status);
+
+int raft_uv_tcp_init(struct raft_uv_transport *transport, uv_loop_t *loop);
+void raft_uv_tcp_close(struct raft_uv_transport *transport);
+int raft_uv_init(struct raft_io *io, uv_loop_t *loop, const char *folder,
+                 struct raft_uv_transport *transport);
+void raft_uv_close(struct raft_io *io);
+void raft_uv_set_segment_size(struct raft_io *io, size_t size);
+int raft_init(struct raft *raft, struct raft_io *io, struct raft_fsm *fsm, raft_id id,
+              const char *address);
+int raft_bootstrap(struct raft *raft, const struct raft_configuration *configuration);
+void raft_set_heartbeat_timeout(struct raft *raft, unsigned ms);
+int raft_configuration_add(struct raft_configuration *configuration, raft_id id,
+                           const char *address, int role);
+int raft_configuration_encode(const struct raft_configuration *configuration,
+                              struct raft_buffer *ret_buffer);
+void raft_configuration_close(struct raft_configuration *configuration);
+int raft_add(struct raft *raft, struct raft_change *request, raft_id id, const char *address,
+             raft_change_cb done);
+int raft_assign(struct raft *raft, struct raft_change *request, raft_id id, int role,
+                raft_change_cb done);
+int raft_remove(struct raft *raft, struct raft_change *request, raft_id id, raft_change_cb done);
+
+#define raft_close __wrap_raft_close
+
+#endif
+
+#endif

@@ -1,0 +1,292 @@
+/* The engine's reaction to errors of the disk and to lack of memory: it tries again, or ends the
+ * process with a message. */
+#include "test/lib/cmocka_all.h"
+#include "test/unit/raft_rig.h"
+
+#include <errno.h>
+#include <glob.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+static const char *_Atomic unopenable; /* Files with this text in their path; NULL: none. */
+static atomic_bool folders_are_full;   /* No file gets a new name. */
+static atomic_bool lacks_memory;
+
+WRAPPED(int, uv_fs_open, uv_loop_t *loop, uv_fs_t *request, const char *path, int flags, int mode,
+        uv_fs_cb done);
+WRAPPED(int, uv_fs_rename, uv_loop_t *loop, uv_fs_t *request, const char *from, const char *to,
+        uv_fs_cb done);
+WRAPPED(int, linkat, int from_fd, const char *from, int to_fd, const char *to, int flags);
+WRAPPED(void *, aligned_alloc, size_t alignment, size_t size);
+
+int __wrap_uv_fs_open(uv_loop_t *loop, uv_fs_t *request, const char *path, int flags, int mode,
+                      uv_fs_cb done)
+{
+    const char *text = unopenable;
+
+    if (text != NULL && strstr(path + strlen(rig.folder), text) != NULL) {
+        return UV_EMFILE;
+    }
+    if (folders_are_full && (flags & O_CREAT) != 0) {
+        return UV_ENOSPC;
+    }
+    return __real_uv_fs_open(loop, request, path, flags, mode, done);
+}
+
+int __wrap_uv_fs_rename(uv_loop_t *loop, uv_fs_t *request, const char *from, const char *to,
+                        uv_fs_cb done)
+{
+    return folders_are_full ? UV_ENOSPC : __real_uv_fs_rename(loop, request, from, to, done);
+}
+
+int __wrap_linkat(int from_fd, const char *from, int to_fd, const char *to, int flags)
+{
+    if (folders_are_full) {
+        errno = ENOSPC;
+        return -1;
+    }
+    return __real_linkat(from_fd, from, to_fd, to, flags);
+}
+
+void *__wrap_aligned_alloc(size_t alignment, size_t size)
+{
+    return lacks_memory ? NULL : __real_aligned_alloc(alignment, size);
+}
+
+/* Renames the files that begin with FROM, so that they begin with TO. */
+static void rename_files(const char *from, const char *to)
+{
+    char text[256];
+    glob_t found;
+
+    assert_int_equal(chdir(rig.folder), 0);
+    (void)snprintf(text, sizeof text, "%s*", from);
+    assert_int_equal(glob(text, 0, NULL, &found), 0);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        (void)snprintf(text, sizeof text, "%s%s", to, found.gl_pathv[i] + strlen(from));
+        assert_int_equal(rename(found.gl_pathv[i], text), 0);
+    }
+    globfree(&found);
+}
+
+/* -- Term and vote -------------------------------------------------------------- */
+
+static void first_election_needs_no_new_file(void)
+{
+    rig_start("123");
+    folders_are_full = true;
+    rig_request_vote(2, 2, 1, 1);
+    assert_true(rig.sent[2].vote_granted);
+    folders_are_full = false;
+    rig_stop();
+    rig_start(NULL);
+    assert_int_equal(rig.raft->current_term, 2);
+    assert_int_equal(rig.raft->voted_for, 2);
+}
+
+static void term_cant_be_stored(void)
+{
+    rig_start("123");
+    unopenable = "metadata";
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1);
+}
+
+static void vote_cant_be_stored(void)
+{
+    rig_start("123");
+    unopenable = "metadata";
+    rig_request_vote(2, 1, 1, 1);
+}
+
+static void term_that_wasnt_stored_is_taken_from_the_log(void)
+{
+    rig_start("123");
+    rename_files("metadata", "old");
+    RIG_APPEND(.term = 3, .previous = 1, .previous_term = 1, .commit = 1, .entries = {{3, NULL}});
+    rig_stop();
+    rename_files("metadata", "new");
+    rename_files("old", "metadata");
+    rig_start(NULL);
+    assert_int_equal(rig.raft->current_term, 3);
+    rig_request_vote(3, 3, 2, 3);
+    assert_false(rig.sent[3].vote_granted);
+}
+
+/* -- The log and the database --------------------------------------------------- */
+
+static void replaced_entries_cant_be_removed(void)
+{
+    rig_start("123");
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1,
+               .entries = {{2, NULL}, {2, NULL}});
+    unopenable = "tmp-";
+    RIG_APPEND(.term = 3, .previous = 2, .previous_term = 2, .commit = 1, .entries = {{3, NULL}});
+}
+
+static void segment_cant_be_closed(void)
+{
+    rig_start("123");
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1, .entries = {{2, NULL}});
+    unopenable = "open-1";
+    rig_take_snapshots();
+    RIG_APPEND(.term = 2, .previous = 2, .previous_term = 2, .commit = 2);
+    rig_tick(1);
+}
+
+/* Writing to the segment after a snapshot takes a new descriptor. */
+static void descriptors_run_out(void)
+{
+    rig_start("123");
+    rig_take_snapshots();
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 2, .entries = {{2, NULL}});
+    rig_tick(1);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0}), 0);
+    RIG_APPEND(.term = 2, .previous = 2, .previous_term = 2, .commit = 2, .entries = {{2, NULL}});
+}
+
+#if defined(LBSTATE_ENGINE_COWSQL)
+/* The limit is less than a block of the log, and leaves room for the message. */
+static void log_cant_be_written(void)
+{
+    rig_start("123");
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1, .entries = {{2, NULL}});
+    (void)signal(SIGXFSZ, SIG_IGN);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){500, 500}), 0);
+    RIG_APPEND(.term = 2, .previous = 2, .previous_term = 2, .commit = 1, .entries = {{2, NULL}});
+}
+#endif
+
+static void memory_for_a_write_runs_out(void)
+{
+    rig_start("123");
+    lacks_memory = true;
+    rig_elect();
+}
+
+static void entry_cant_be_applied(void)
+{
+    rig_start("123");
+    rig.database_fails = true;
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 2, .entries = {{2, NULL}});
+}
+
+/* -- Snapshots ------------------------------------------------------------------ */
+
+static void leaders_snapshot_cant_be_stored(void)
+{
+    rig_start("123");
+    folders_are_full = true;
+    rig_install_snapshot(1, 20);
+}
+
+static void leaders_snapshot_cant_be_loaded(void)
+{
+    rig_start("123");
+    rig.database_fails = true;
+    rig_install_snapshot(2, 20);
+}
+
+/* The node leads in term 3, with a snapshot up to entry 20 and the committed entry 21. */
+static void lead_with_snapshot(void)
+{
+    rig_start("123");
+    rig_install_snapshot(2, 20);
+    rig_elect();
+    rig_respond(2, 0, 21);
+}
+
+/* Member 3 has only entry 1. */
+static void reject_heartbeat(void)
+{
+    rig_respond(2, 0, 21);
+    rig_tick(RIG_ELECTION_MS / 4);
+    rig_respond(3, rig.sent[3].previous, 1);
+}
+
+static void assert_snapshot_is_sent(raft_index index, raft_term term)
+{
+    for (unsigned i = 0; i < 10 && rig.sent[3].n_snapshots == 0; i++) {
+        reject_heartbeat();
+    }
+    assert_int_equal(rig.sent[3].snapshot_index, index);
+    assert_int_equal(rig.sent[3].snapshot_term, term);
+}
+
+/* The disk has a snapshot a moment before Raft knows of it. */
+static void newer_snapshot_is_sent_with_its_own_term(void)
+{
+    lead_with_snapshot();
+    rename_files("snapshot-2-20", "snapshot-3-21");
+    assert_snapshot_is_sent(21, 3);
+}
+
+static void unreadable_snapshot_is_read_again(void)
+{
+    lead_with_snapshot();
+    unopenable = "snapshot-";
+    reject_heartbeat();
+    unopenable = NULL;
+    assert_snapshot_is_sent(20, 2);
+}
+
+static void missing_snapshot_is_read_again(void)
+{
+    lead_with_snapshot();
+    rename_files("snapshot", "away");
+    reject_heartbeat();
+    rename_files("away", "snapshot");
+    assert_snapshot_is_sent(20, 2);
+}
+
+static void member_is_removed_while_its_snapshot_is_read(void)
+{
+    lead_with_snapshot();
+    rig.is_paused = true;
+    reject_heartbeat();
+    rig.is_paused = false;
+    assert_int_equal(rig_remove(3), 0);
+    assert_int_equal(rig.sent[3].n_snapshots, 0);
+}
+
+static void node_stops_while_a_snapshot_is_read(void)
+{
+    lead_with_snapshot();
+    rig.is_paused = true;
+    reject_heartbeat();
+    rig_stop();
+    assert_int_equal(rig.sent[3].n_snapshots, 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        RIG_TEST(first_election_needs_no_new_file, 0, ""),
+        RIG_TEST(term_cant_be_stored, EX_TEMPFAIL, "storing the term"),
+        RIG_TEST(vote_cant_be_stored, EX_TEMPFAIL, "storing the vote"),
+        RIG_TEST(term_that_wasnt_stored_is_taken_from_the_log, 0, "Raising the stored term"),
+        RIG_TEST(replaced_entries_cant_be_removed, EX_TEMPFAIL, "removing replaced entries"),
+        RIG_TEST(segment_cant_be_closed, EX_TEMPFAIL, "closing a segment"),
+        RIG_TEST(descriptors_run_out, EX_TEMPFAIL, "appending to the log"),
+#if defined(LBSTATE_ENGINE_COWSQL)
+        RIG_TEST(log_cant_be_written, EX_TEMPFAIL, "writing the log"),
+#endif
+        RIG_TEST(memory_for_a_write_runs_out, EX_TEMPFAIL, "allocating memory"),
+        RIG_TEST(entry_cant_be_applied, EX_TEMPFAIL, "applying an entry"),
+        RIG_TEST(leaders_snapshot_cant_be_stored, EX_TEMPFAIL, "storing the leader's snapshot"),
+        RIG_TEST(leaders_snapshot_cant_be_loaded, EX_TEMPFAIL, "loading the leader's snapshot"),
+        RIG_TEST(newer_snapshot_is_sent_with_its_own_term, 0, ""),
+        RIG_TEST(unreadable_snapshot_is_read_again, 0, "Failed reading the snapshot"),
+        RIG_TEST(missing_snapshot_is_read_again, 0, "Failed reading the snapshot"),
+        RIG_TEST(member_is_removed_while_its_snapshot_is_read, 0, ""),
+        RIG_TEST(node_stops_while_a_snapshot_is_read, 0, ""),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,221 @@
+/* The corrections of Raft's rules: elections, changes of membership, and logs that differ. */
+#include "test/lib/cmocka_all.h"
+#include "test/unit/raft_rig.h"
+
+#define DIVERGED "contradicts the leader's"
+
+static void new_leader_commits_an_entry_before_any_change(void)
+{
+    rig_start("123");
+    rig_elect();
+    assert_int_equal(rig_add(5), RAFT_CANTCHANGE);
+    assert_int_equal(rig_remove(3), RAFT_CANTCHANGE);
+    assert_int_equal(rig_assign(3, RAFT_STANDBY), RAFT_CANTCHANGE);
+    assert_int_equal(rig_assign(4, RAFT_VOTER), RAFT_CANTCHANGE);
+    assert_int_equal(raft_last_index(rig.raft), 2);
+    rig_respond(2, 0, 2);
+    assert_int_equal(rig_remove(3), 0);
+    assert_string_equal(rig_voters(), "12");
+}
+
+static void leader_elected_on_full_disks_commits_old_entries(void)
+{
+    rig_start("123");
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1, .entries = {{2, NULL}});
+    rig.others_are_full = true;
+    rig_elect();
+    rig_respond(2, 0, 3);
+    assert_int_equal(rig.raft->last_applied, 3);
+}
+
+static void idle_leader_elected_on_full_disks_changes_members_later(void)
+{
+    rig_start("123");
+    rig.others_are_full = true;
+    rig_elect();
+    rig_respond(2, 0, 1);
+    rig_tick(1);
+    rig_respond(2, 0, 2);
+    assert_int_equal(rig.raft->commit_index, 2);
+    assert_int_equal(rig_remove(3), 0);
+}
+
+static void sole_voter_begins_a_term_at_each_start(void)
+{
+    rig_start("1");
+    assert_int_equal(rig.raft->current_term, 2);
+    rig_stop();
+    rig_start(NULL);
+    assert_int_equal(rig.raft->current_term, 3);
+    rig_tick(1);
+    assert_int_equal(rig_remove(4), 0);
+}
+
+static void member_that_missed_its_promotion_votes(void)
+{
+    rig_start("2");
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 2, .entries = {{2, NULL}});
+    rig_request_vote(3, 3, 1, 1);
+    assert_false(rig.sent[3].vote_granted);
+    rig_request_vote(2, 3, 3, 2);
+    assert_true(rig.sent[2].vote_granted);
+    assert_string_equal(rig_voters(), "2");
+}
+
+static void replaced_configuration_gives_way_to_the_applied_one(void)
+{
+    rig_start("123");
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1, .entries = {{2, "1234"}});
+    RIG_APPEND(.term = 2, .previous = 2, .previous_term = 2, .commit = 2, .entries = {{2, "124"}});
+    RIG_APPEND(.term = 3, .previous = 2, .previous_term = 2, .commit = 2, .entries = {{3, NULL}});
+    assert_string_equal(rig_voters(), "1234");
+}
+
+/* A leader that was restarted may not know that the first one is committed. */
+static void replaced_configuration_gives_way_to_one_not_yet_applied(void)
+{
+    rig_start("123");
+    RIG_APPEND(.term = 3, .previous = 1, .previous_term = 1, .commit = 1,
+               .entries = {{2, NULL}, {2, "1234"}, {2, "124"}});
+    RIG_APPEND(.term = 4, .previous = 3, .previous_term = 2, .commit = 1, .entries = {{4, NULL}});
+    assert_string_equal(rig_voters(), "1234");
+    RIG_APPEND(.term = 4, .previous = 4, .previous_term = 4, .commit = 4);
+    assert_int_equal(rig.raft->configuration_committed_index, 3);
+    assert_int_equal(rig.raft->configuration_uncommitted_index, 0);
+}
+
+static void snapshot_between_two_configurations_has_the_first(void)
+{
+    rig_start("123");
+    rig_take_snapshots();
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 2,
+               .entries = {{2, "1234"}, {2, "124"}});
+    rig_tick(1);
+    rig_stop();
+    rig_start(NULL);
+    assert_int_equal(rig.raft->last_applied, 2);
+#if defined(LBSTATE_ENGINE_COWSQL)
+    assert_int_equal(rig.raft->configuration_last_snapshot_index, 2);
+#else
+    assert_int_equal(rig.raft->configuration_last_snapshot.servers[3].role, RAFT_VOTER);
+#endif
+}
+
+static void commit_index_never_falls(void)
+{
+    rig_start("123");
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 3,
+               .entries = {{2, NULL}, {2, NULL}});
+    RIG_APPEND(.term = 2, .previous = 2, .previous_term = 2, .commit = 9);
+    assert_int_equal(rig.raft->commit_index, 3);
+}
+
+static void entries_of_a_former_leader_arent_committed_or_acknowledged(void)
+{
+    rig_start("123");
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1,
+               .entries = {{2, NULL}, {2, NULL}});
+    RIG_APPEND(.term = 3, .previous = 2, .previous_term = 2, .commit = 9);
+    assert_int_equal(rig.raft->commit_index, 2);
+    assert_int_equal(rig.sent[2].acknowledged, 2);
+    assert_int_equal(rig.raft->last_stored, 3);
+}
+
+static void demoted_member_elects_the_voter_that_lost_the_entry(void)
+{
+    rig_start("12");
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .entries = {{2, NULL}, {2, "2"}});
+    rig_request_vote(3, 3, 2, 2);
+    assert_false(rig.sent[3].vote_granted);
+    rig_request_vote(2, 3, 2, 2);
+    assert_true(rig.sent[2].vote_granted);
+}
+
+static void messages_of_an_earlier_term_arent_acknowledged(void)
+{
+    rig_start("123");
+    rig_request_vote(2, 3, 1, 1);
+    RIG_APPEND(.term = 2, .entries = {{1, "123"}});
+    rig_install_snapshot(2, 20);
+    assert_int_equal(rig.sent[2].n_successes, 0);
+}
+
+static void first_entries_arent_appended_behind_a_snapshot(void)
+{
+    rig_start("123");
+    rig_install_snapshot(2, 20);
+    RIG_APPEND(.term = 2, .entries = {{1, "123"}, {2, NULL}});
+    assert_int_equal(raft_last_index(rig.raft), 20);
+    assert_int_equal(rig.sent[2].acknowledged, 20);
+    assert_int_equal(rig.sent[2].n_successes, 2);
+}
+
+static void restored_member_gets_entries_again(void)
+{
+    rig_start("123");
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1,
+               .entries = {{2, NULL}, {2, NULL}});
+    rig_elect();
+    rig_respond(3, 0, 4);
+    rig_respond(3, 4, 1);
+    assert_int_equal(progressMatchIndex(rig.raft, 2), 0);
+    rig_respond(3, 4, 1);
+    assert_int_equal(rig.sent[3].previous, 1);
+    rig_respond(3, 0, 4);
+    assert_int_equal(progressMatchIndex(rig.raft, 2), 4);
+}
+
+static void leader_replaces_a_committed_entry(void)
+{
+    rig_start("123");
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 3,
+               .entries = {{2, NULL}, {2, NULL}});
+    RIG_APPEND(.term = 3, .previous = 2, .previous_term = 2, .commit = 2, .entries = {{3, NULL}});
+}
+
+static void leader_has_an_older_entry_for_a_committed_one(void)
+{
+    rig_start("123");
+    RIG_APPEND(.term = 3, .previous = 1, .previous_term = 1, .commit = 2, .entries = {{3, NULL}});
+    RIG_APPEND(.term = 4, .previous = 2, .previous_term = 2, .commit = 2);
+}
+
+static void leader_contradicts_the_snapshot(void)
+{
+    rig_start("123");
+    rig_install_snapshot(2, 20);
+    RIG_APPEND(.term = 3, .previous = 5, .previous_term = 3, .commit = 5);
+}
+
+static void term_has_a_second_leader(void)
+{
+    rig_start("123");
+    rig_elect();
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        RIG_TEST(new_leader_commits_an_entry_before_any_change, 0, ""),
+        RIG_TEST(leader_elected_on_full_disks_commits_old_entries, 0, ""),
+        RIG_TEST(idle_leader_elected_on_full_disks_changes_members_later, 0, ""),
+        RIG_TEST(sole_voter_begins_a_term_at_each_start, 0, ""),
+        RIG_TEST(member_that_missed_its_promotion_votes, 0, ""),
+        RIG_TEST(replaced_configuration_gives_way_to_the_applied_one, 0, ""),
+        RIG_TEST(replaced_configuration_gives_way_to_one_not_yet_applied, 0, ""),
+        RIG_TEST(snapshot_between_two_configurations_has_the_first, 0, ""),
+        RIG_TEST(commit_index_never_falls, 0, ""),
+        RIG_TEST(entries_of_a_former_leader_arent_committed_or_acknowledged, 0, ""),
+        RIG_TEST(demoted_member_elects_the_voter_that_lost_the_entry, 0, ""),
+        RIG_TEST(messages_of_an_earlier_term_arent_acknowledged, 0, ""),
+        RIG_TEST(first_entries_arent_appended_behind_a_snapshot, 0, ""),
+        RIG_TEST(restored_member_gets_entries_again, 0, ""),
+        RIG_TEST(leader_replaces_a_committed_entry, 1, DIVERGED),
+        RIG_TEST(leader_has_an_older_entry_for_a_committed_one, 1, DIVERGED),
+        RIG_TEST(leader_contradicts_the_snapshot, 1, DIVERGED),
+        RIG_TEST(term_has_a_second_leader, 1, DIVERGED),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
