@@ -1,0 +1,67 @@
+#!/usr/bin/env -S python3 -B
+"""A rolling upgrade from this tree to a program with a further schema version."""
+import signal
+
+from checks import Workload, await_listed, await_program_schema, await_refusal, use_next_feature
+from cluster import CURRENT, LIMIT_S, NEXT, running_cluster, step, wait_for
+
+with running_cluster(CURRENT, CURRENT, NEXT) as cluster, Workload(cluster) as workload:
+    n1, n2, n3 = cluster.members
+    schema = n1.schema()
+
+    step("A new program has joined, and serves the previous schema")
+    for member in cluster.members:
+        member.take_lead()
+        workload.check()
+        await_refusal(n3, "n1 (older version), n2 (older version)")
+    listed = await_listed(n1, f"(schema {schema + 1})")
+    assert "Needs updating" not in listed, listed
+
+    step("The report of a member that died, or stepped back, doesn't count")
+    n2.restart(NEXT)
+    await_refusal(n3, "n1 (older version)")
+    n2.stop(signal.SIGKILL)
+    n1.restart(NEXT)
+    await_listed(n1, "are removed: n2 (no answer).")
+    n2.start(CURRENT)
+    await_refusal(n3, "n2 (older version)")
+    workload.kill_as_leader(n3, NEXT)
+    workload.check_with_each_leader()
+
+    step("An old member that joins holds the update back, also when it is dead")
+    n3.take_lead()
+    n4 = cluster.add(CURRENT)
+    n2.restart(NEXT)
+    await_refusal(n3, "n4 (older version)")
+    n4.stop(signal.SIGKILL)
+    await_listed(n2, "are removed: n4 (no answer).")
+    assert n1.schema() == schema
+
+    step("Its removal lets the update happen")
+    wait_for("the removal",
+             lambda: n1.request("DELETE", "/1.0/cluster/members/n4?force=1")[0] in (200, 404))
+    await_program_schema(n1)
+    for member in cluster.running():
+        wait_for("the new feature", lambda: use_next_feature(member)[0] == 200)
+    assert n1.count("SELECT COUNT(*) FROM next_notes") >= 3
+    workload.check_with_each_leader()
+    assert "schema" not in n1.lbctl("cluster", "list")
+
+    step("An old program can't join any more")
+    n5 = cluster.add(CURRENT, ready=False)
+    assert n5.process.wait(LIMIT_S) != 0
+    n5.process = None
+    assert f"The cluster has schema version {schema + 1}" in n5.log.read_text()
+
+    step("A member that steps back too late isn't ready, and doesn't stay leader")
+    n1.stop()
+    n1.start(CURRENT, ready=False)
+    wait_for("n1 not to be ready",
+             lambda: "install a newer one" in n1.request("GET", "/internal/ready")[1]["error"])
+    await_listed(n2, "Needs updating")
+    wait_for("n1 to hand over",
+             lambda: "can't serve the schema" in n1.log.read_text() or n1.ask_to_lead())
+    workload.await_writes()
+    assert not n1.leads()
+    n1.restart(NEXT)
+    workload.check()
