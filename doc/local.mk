@@ -11,6 +11,7 @@ EXTRA_DIST += \
 	doc/incus-compatibility.md \
 	doc/metrics.md \
 	doc/operations.md \
+	doc/upgrade.md \
 	doc/quick-start.md \
 	doc/recovery.md \
 	doc/threads.md
