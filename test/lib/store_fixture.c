@@ -1,6 +1,8 @@
 #include "test/lib/store_fixture.h"
 
 #include "base/clock.h"
+#include "base/buffer.h"
+#include "store/schema.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/engine.h"
 #include "test/lib/temp_dir.h"
@@ -73,6 +75,30 @@ static void on_ready(struct store *store, const struct error *error, void *data)
     if (error != NULL) {
         f->ready_error = *error;
     }
+}
+
+void store_fixture_create(struct store_fixture *f, int64_t version, const char *schema_sql,
+                          const char *contents)
+{
+    static const struct schema_update none = {0, NULL};
+    const struct db_context context = {.deadline_us = clock_monotonic_us() + 30000000};
+    const struct db_conn_options options = {.address = node_address(f->node)};
+    struct schema schema = {.version = version, .updates = &none};
+    struct buffer sql = {0};
+    struct error error;
+    struct db_conn *conn;
+    int code;
+
+    assert_non_null(schema_sql);
+    buffer_printf(&sql, "%s%s", schema_sql, contents);
+    schema.sql = buffer_string(&sql);
+    do { /* Until the node leads. */
+        assert_int_equal(db_conn_open(&options, &context, &conn, &error), ERROR_NONE);
+        code = schema_apply(conn, &context, &schema, &error);
+        db_conn_close(conn);
+    } while (code == ERROR_NOT_LEADER);
+    assert_int_equal(code, ERROR_NONE);
+    buffer_close(&sql);
 }
 
 void store_fixture_begin_open(struct store_fixture *f)

@@ -32,6 +32,11 @@ int store_fixture_tear_down(void **state);
  * read. */
 int store_fixture_set_up_on_engine(void **state);
 
+/* Creates the database of another program, before the store is opened: SCHEMA_SQL as VERSION, and
+ * then the statements of CONTENTS. */
+void store_fixture_create(struct store_fixture *f, int64_t version, const char *schema_sql,
+                          const char *contents);
+
 /* Opens the store on the engine, by way of the proxy; the second form also waits
  * until it is ready. */
 void store_fixture_begin_open(struct store_fixture *f);

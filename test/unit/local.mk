@@ -97,6 +97,8 @@ test_unit_test_cluster_records_SOURCES = test/unit/test_cluster_records.c $(clus
 test_unit_test_cluster_records_LINK = $(cluster_world_link)
 test_unit_test_cluster_spread_SOURCES = test/unit/test_cluster_spread.c $(cluster_world_sources)
 test_unit_test_cluster_spread_LINK = $(cluster_world_link)
+test_unit_test_cluster_versions_SOURCES = test/unit/test_cluster_versions.c $(cluster_world_sources)
+test_unit_test_cluster_versions_LINK = $(cluster_world_link)
 test_unit_test_cluster_votes_SOURCES = test/unit/test_cluster_votes.c $(cluster_world_sources)
 test_unit_test_cluster_votes_LINK = $(cluster_world_link)
 ctl_fixture = test/unit/ctl_fixture.c test/unit/ctl_fixture.h
@@ -148,6 +150,7 @@ test_unit_test_store_local_CPPFLAGS = $(AM_CPPFLAGS) -DTEST_DATA_DIR=\"$(abs_top
 test_unit_test_store_memory_LINK = $(LINK) $(wrap_allocations) -Wl,--wrap=executor_main,--wrap=reader_main
 test_unit_test_store_pages_LINK = $(LINK) -Wl,--wrap=db_replica_change
 test_unit_test_store_schema_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top_srcdir)/src/schema\"
+test_unit_test_store_upgrade_CPPFLAGS = $(test_unit_test_store_update_CPPFLAGS)
 test_unit_test_store_update_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top_srcdir)/src/schema\"
 test_unit_test_state_dir_LINK = $(LINK) -Wl,--wrap=fsync,--wrap=write
 test_unit_test_tunnel_handshakes_LINK = $(LINK) -Wl,--wrap=SSL_do_handshake

@@ -25,34 +25,11 @@ const struct schema schema_of_program = {
 /* The database that a program of the released version leaves. */
 static void make_released(struct store_fixture *f)
 {
-    static const struct schema_update none = {0, NULL};
-    const struct db_context context = {.deadline_us = clock_monotonic_us() + 30000000};
-    const struct db_conn_options options = {.address = node_address(f->node)};
     char *sql = schema_text_released(SCHEMA_DIR, 1);
-    const struct schema released = {.version = 1, .sql = sql, .updates = &none};
-    struct error error = ERROR_INIT;
-    struct db_conn *conn;
-    int code;
 
-    assert_non_null(sql);
-    do { /* Until the node leads. */
-        error_clear(&error);
-        assert_int_equal(db_conn_open(&options, &context, &conn, &error), ERROR_NONE);
-        code = schema_apply(conn, &context, &released, &error);
-        if (code == ERROR_NONE) {
-            assert_int_equal(
-                db_conn_exec_sql(conn, &context,
-                                 "INSERT INTO config (key, value) VALUES ('user.colour', 'red')",
-                                 NULL, &error),
-                ERROR_NONE);
-            assert_int_equal(db_conn_exec_sql(conn, &context,
-                                              "CREATE TABLE lbstate_update_old AS SELECT 1 AS a",
-                                              NULL, &error),
-                             ERROR_NONE);
-        }
-        db_conn_close(conn);
-    } while (code == ERROR_NOT_LEADER);
-    assert_int_equal(code, ERROR_NONE);
+    store_fixture_create(f, 1, sql,
+                         "INSERT INTO config (key, value) VALUES ('user.colour', 'red');\n"
+                         "CREATE TABLE lbstate_update_old AS SELECT 1 AS a;\n");
     free(sql);
 }
 

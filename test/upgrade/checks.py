@@ -27,9 +27,11 @@ class Workload:
     """Creates load balancers through all members in turn, while its with statement lasts.
 
     A refusal fails the test. So does a write that is applied twice, because it then conflicts.
+    EARLY_RELEASE is one that may lack the export, and sends events only as the leader.
     """
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, early_release=None):
+        self.early_release = early_release
         self.cluster = cluster
         self.members = itertools.cycle(list(cluster.members))
         self.acknowledged = []
@@ -71,7 +73,7 @@ class Workload:
             raise self.writer.exception()
         return list(self.acknowledged)
 
-    def check_reads(self, member, addresses, export=True):
+    def check_reads(self, member, addresses):
         def missing(records):
             return set(addresses) - {r["listen_address"] for r in records
                                      if r["config"] == {"user.address": r["listen_address"]}}
@@ -84,18 +86,19 @@ class Workload:
         assert forward["config"] == FORWARD["config"], forward
         assert member.count("SELECT COUNT(*) FROM networks_load_balancers") >= len(addresses)
         assert addresses[-1] in member.lbctl("sql", ".dump")
-        if export:
+        if member.release != self.early_release:
             (records,) = json.loads(member.lbctl("export"))["load_balancers"].values()
             assert not missing(records), f"the export of {member.name} lacks {missing(records)}"
 
-    def check(self, without_export=None):
-        """Checks all running members. WITHOUT_EXPORT is a release that has no such command."""
+    def check(self):
+        """Checks all running members."""
         addresses = self.await_writes()
         for member in self.cluster.running():
             wait_for(f"{member.name} to be ready", member.is_ready)
-            self.check_reads(member, addresses, export=member.release != without_export)
+            self.check_reads(member, addresses)
             check_sql_write(member)
-            wait_for(f"an event on {member.name}", lambda: receives_event(member))
+            wait_for(f"an event on {member.name}",
+                     lambda: (self.early_release and not member.leads()) or receives_event(member))
             if len(self.cluster.members) > 1:
                 wait_for(f"LAG 0 of {member.name}",
                          lambda: member.statuses()[member.name]["lag"] == 0)

@@ -10,7 +10,7 @@ if len(sys.argv) != 2:
     sys.exit(__doc__)
 OLD = build_release(sys.argv[1])
 
-with running_cluster(OLD, OLD, OLD, OLD) as cluster, Workload(cluster) as workload:
+with running_cluster(OLD, OLD, OLD, OLD) as cluster, Workload(cluster, OLD) as workload:
     *voters, standby = cluster.members
     schema = standby.schema()
 
@@ -19,7 +19,7 @@ with running_cluster(OLD, OLD, OLD, OLD) as cluster, Workload(cluster) as worklo
         member.restart(CURRENT)
         for leader in voters:
             leader.ask_to_lead()
-            workload.check(without_export=OLD)
+            workload.check()
     assert standby.schema() == schema
 
     step("The last member")
@@ -27,14 +27,14 @@ with running_cluster(OLD, OLD, OLD, OLD) as cluster, Workload(cluster) as worklo
     await_program_schema(standby)
     workload.check()
 
-with running_cluster(OLD, OLD, OLD) as cluster, Workload(cluster) as workload:
+with running_cluster(OLD, OLD, OLD) as cluster, Workload(cluster, OLD) as workload:
     n1, n2, n3 = cluster.members
 
     step("A step back")
     for member, release in (n1, CURRENT), (n1, OLD), (n2, CURRENT), (n1, CURRENT):
         member.restart(release, signal.SIGKILL)
         member.ask_to_lead()
-        workload.check(without_export=OLD)
+        workload.check()
 
     step("The last old member dies and is removed")
     n3.stop(signal.SIGKILL)
