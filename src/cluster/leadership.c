@@ -13,6 +13,7 @@ struct question {
     struct leadership *leadership;
     struct queue queue;   /* In leadership->questions. */
     struct queue waiters; /* Empty once the result is known. */
+    uint64_t epoch;       /* In which the question was sent. */
     size_t n_voters;
     size_t n_yes;
     size_t n_no;  /* Includes voters that didn't answer. */
@@ -157,6 +158,17 @@ static void end_waiters(struct queue *waiters, const struct error *error)
     }
 }
 
+/* ERROR_NOT_LEADER: this node hasn't led without a break since EPOCH. */
+static int check_term(const struct leadership *l, uint64_t epoch, struct error *error)
+{
+    if (l->view.epoch != epoch ||
+        (l->options.raft != NULL && !raft_term_is_current(l->options.raft))) {
+        return error_set(error, ERROR_NOT_LEADER,
+                         "The term of this member as the leader has ended");
+    }
+    return ERROR_NONE;
+}
+
 /* Counts the answer of one voter. YES is false if the voter didn't answer. Ends the waiters when
  * the result is certain. */
 static void count_answer(struct question *question, bool yes)
@@ -172,7 +184,8 @@ static void count_answer(struct question *question, bool yes)
     if (question->settled) {
         return;
     }
-    if (question->n_yes >= majority) {
+    if (check_term(question->leadership, question->epoch, &error) != ERROR_NONE ||
+        question->n_yes >= majority) {
         question->settled = true;
         end_waiters(&question->waiters, &error);
     } else if (question->n_no > question->n_voters - majority) {
@@ -276,6 +289,7 @@ static int ask_voters(struct leadership *l)
         return ERROR_NO_MEMORY;
     }
     question->leadership = l;
+    question->epoch = l->view.epoch;
     question->n_voters = l->n_voters;
     queue_init(&question->waiters);
     queue_move(&question->waiters, &l->confirming);
@@ -297,7 +311,8 @@ static bool is_confirmed(const struct leadership *l, const struct leadership_wai
 {
     size_t n_yes = 0;
 
-    if (waiter->follower_id == 0 || leadership_followed(l) != l->options.own_id) {
+    if (waiter->follower_id == 0 || leadership_followed(l) != l->options.own_id ||
+        !raft_term_is_current(l->options.raft)) {
         return false;
     }
     for (size_t i = 0; i < l->n_voters; i++) {
@@ -341,7 +356,8 @@ static void advance_confirming(struct leadership *l)
         error_set(&error, ERROR_NOT_LEADER, "This member doesn't lead");
     } else if (l->options.raft != NULL && !l->knows_voters) {
         error_set(&error, ERROR_NOT_LEADER, "This member has only just become the leader");
-    } else if (l->options.raft != NULL && (l->n_voters > 1 || l->voters[0] != l->options.own_id)) {
+    } else if (check_term(l, l->view.epoch, &error) == ERROR_NONE && l->options.raft != NULL &&
+               (l->n_voters > 1 || l->voters[0] != l->options.own_id)) {
         end_confirmed(l);
         if (queue_empty(&l->confirming) || ask_voters(l) == ERROR_NONE) {
             return;

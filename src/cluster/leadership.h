@@ -8,7 +8,10 @@
  * acknowledges an entry follows the leader that sent it. (Raft, extended paper, section 8; the
  * questions replace its round of heartbeats.) One question serves all reads that are waiting when
  * it is sent. A voter that asks for a read tells at once which leader it follows, so with three
- * voters no question is needed. */
+ * voters no question is needed.
+ *
+ * The voters name no term. So the engine must still be in the term in which this node learned that
+ * it leads. Otherwise the voters may mean a later term, and another member may have led between. */
 #ifndef LBSTATE_CLUSTER_LEADERSHIP_H
 #define LBSTATE_CLUSTER_LEADERSHIP_H
 

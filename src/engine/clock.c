@@ -8,6 +8,14 @@
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
+static void on_tick(uv_timer_t *timer)
+{
+    struct engine_control *control = engine_state();
+
+    engine_progress_update(control);
+    control->tick(timer);
+}
+
 /* Stores the timer of Raft's clock, which is the only repeating timer that raft_start() starts. */
 int __wrap_uv_timer_start(uv_timer_t *timer, uv_timer_cb tick, uint64_t timeout, uint64_t repeat)
 {
@@ -19,6 +27,7 @@ int __wrap_uv_timer_start(uv_timer_t *timer, uv_timer_cb tick, uint64_t timeout,
         control->tick = tick;
         control->quick_ms = (unsigned)repeat;
         control->pace_ms = (unsigned)repeat;
+        tick = on_tick;
     }
     return __real_uv_timer_start(timer, tick, timeout, repeat);
 }
@@ -28,7 +37,7 @@ static void set_pace(struct engine_control *control, unsigned ms)
     if (control->clock != NULL && control->pace_ms != ms &&
         !uv_is_closing((uv_handle_t *)control->clock)) {
         control->pace_ms = ms;
-        __real_uv_timer_start(control->clock, control->tick, ms, ms);
+        __real_uv_timer_start(control->clock, on_tick, ms, ms);
     }
 }
 

@@ -44,7 +44,7 @@ void engine_control_watch_leader(struct engine_control *control, struct engine_l
 }
 
 /* The messages of a step of cowsql's Raft are sent after the step, and so after this call. dqlite
- * sends them at once, and this is called at the next tick only. */
+ * sends them at once, and this is called afterwards. */
 static void set_leader(struct engine_leader *leader, raft_id leader_id)
 {
 #if defined(LBSTATE_ENGINE_COWSQL)
@@ -70,18 +70,19 @@ static raft_id leader_of(struct raft *raft)
     return leader_id;
 }
 
-/* Reports the leader if it has changed since the last call. */
+/* Reports the leader and the term if one of them has changed since the last call. */
 static void report_leader(struct engine_control *control)
 {
+    struct engine_leader *leader = control->leader;
     raft_id leader_id = leader_of(control->raft);
+    raft_term term = control->raft->current_term;
 
-    if (leader_id != control->leader_id) {
+    if (leader != NULL && (leader_id != control->leader_id || term != atomic_load(&leader->term))) {
         control->leader_id = leader_id;
-        if (control->leader != NULL) {
-            set_leader(control->leader, leader_id);
-            /* Fails only if the counter is full. The descriptor is readable then, too. */
-            (void)eventfd_write(control->leader->changed_fd, 1);
-        }
+        atomic_store(&leader->term, term);
+        set_leader(leader, leader_id);
+        /* Fails only if the counter is full. The descriptor is readable then, too. */
+        (void)eventfd_write(leader->changed_fd, 1);
     }
 }
 
@@ -189,6 +190,14 @@ bool engine_layout_is_known(struct raft *raft)
     known = known && raft_last_applied(raft) == last_applied + 1;
     raft->last_applied = last_applied;
     return known;
+}
+
+void __wrap_recvCb(struct raft_io *io, struct raft_message *message)
+{
+    __real_recvCb(io, message);
+    if (own != NULL) {
+        report_leader(own);
+    }
 }
 
 void __wrap_tickCb(struct raft_io *io)

@@ -7,6 +7,9 @@
 #ifndef LBSTATE_ENGINE_CONTROL_H
 #define LBSTATE_ENGINE_CONTROL_H
 
+#include "engine/progress.h"
+
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -44,15 +47,21 @@ struct engine_follower {
  * close it when this returns. NULL: see errno (ENOMEM, or an error of openat()). */
 struct engine_control *engine_control_new(int folder_fd, const struct engine_follower *follower);
 
-/* The leader that a node's engine knows. */
+/* The leader that a node's engine knows, and what the engine knows as the leader. */
 struct engine_leader {
-    /* An eventfd. The engine makes it readable after each change. */
+    /* An eventfd. The engine makes it readable after each change of leader or term. */
     int changed_fd;
     /* 0: it knows none. The engine sets it before it sends a message that follows from the change,
      * such as its vote or the acknowledgement of a new leader's entry. So a majority whose engines
      * name one leader has acknowledged no entry of a later one. ENGINE_LEADER_UNKNOWN: this engine
      * doesn't set it, or doesn't run; ask it. */
     atomic_uint_least64_t id;
+    /* Raft's term. The engine sets it before it counts another server's vote in that term. */
+    atomic_uint_least64_t term;
+
+    atomic_uint_least64_t n_probes_requested; /* Raised by any thread (progress.h). */
+    pthread_mutex_t mutex;                    /* Protects PROGRESS. */
+    struct engine_progress progress;
 };
 #define ENGINE_LEADER_UNKNOWN UINT64_MAX
 

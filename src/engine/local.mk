@@ -11,6 +11,7 @@ libcorrections_a_SOURCES = \
 	src/engine/events.h \
 	src/engine/log_size.h \
 	src/engine/pages.c \
+	src/engine/progress.h \
 	src/engine/raft_types.h \
 	src/engine/state.h \
 	src/engine/writes.c
@@ -34,6 +35,7 @@ libcorrections_a_SOURCES += \
 	src/engine/log_size.c \
 	src/engine/memory.c \
 	src/engine/new_leader.c \
+	src/engine/progress.c \
 	src/engine/promotion.c \
 	src/engine/rollback.c \
 	src/engine/snapshot.c \

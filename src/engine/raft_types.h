@@ -118,6 +118,10 @@ void raft_set_election_timeout(struct raft *raft, unsigned ms);
 void raft_set_snapshot_threshold(struct raft *raft, unsigned n);
 void raft_set_snapshot_trailing(struct raft *raft, unsigned n);
 int replicationApply(struct raft *raft);
+bool progressGetRecentRecv(const struct raft *raft, unsigned i);
+
+struct raft_message;
+WRAPPED(void, recvCb, struct raft_io *io, struct raft_message *message);
 
 /* True: the members of struct raft that the corrections use have the declared positions. dqlite
  * doesn't publish the struct, so this changes members and checks the effect with dqlite's
@@ -135,11 +139,11 @@ struct db;
 #define PROGRESS_PROBE    0 /* The leader looks for the last entry that the member has. */
 #define PROGRESS_SNAPSHOT 2 /* The member is being sent a snapshot. */
 
-int progressState(struct raft *raft, unsigned i);
 void snapshotDestroy(struct raft_snapshot *snapshot);
 raft_index logLastIndex(struct raft_log *log);
 raft_index logSnapshotIndex(struct raft_log *log);
 raft_term logTermOf(struct raft_log *log, raft_index index);
+int progressState(struct raft *raft, unsigned i);
 raft_index progressMatchIndex(const struct raft *raft, unsigned i);
 unsigned configurationVoterCount(const struct raft_configuration *configuration);
 unsigned configurationIndexOf(const struct raft_configuration *configuration, raft_id id);

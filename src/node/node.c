@@ -430,6 +430,7 @@ int node_open(const char *state_dir, struct node **ret_node, struct error *error
         goto err_after_alloc;
     }
     atomic_init(&node->leader.id, ENGINE_LEADER_UNKNOWN);
+    node->leader.mutex = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
     node->leader.changed_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (node->leader.changed_fd < 0) {
         rv = error_errno(error, ERROR_IO, errno, "Failed making an eventfd");

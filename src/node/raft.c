@@ -210,10 +210,19 @@ static void advance_closing(struct raft *raft)
 static void report_leader(struct raft *raft)
 {
     uint64_t leader_id;
+    uint64_t term;
 
     pthread_mutex_lock(&raft->mutex);
     leader_id = raft->leader_id;
+    term = raft->term;
     pthread_mutex_unlock(&raft->mutex);
+    if (term != raft->reported_term && leader_id == raft->own_id &&
+        raft->reported_leader_id == leader_id) {
+        /* Another node may have led between the two terms. */
+        raft->reported_leader_id = 0;
+        raft->on_leader(0, raft->data);
+    }
+    raft->reported_term = term;
     if (leader_id != raft->reported_leader_id) {
         raft->reported_leader_id = leader_id;
         raft->on_leader(leader_id, raft->data);
@@ -356,6 +365,27 @@ bool raft_leader_now(const struct raft *raft, uint64_t *ret_leader_id)
 
     *ret_leader_id = id == ENGINE_LEADER_UNKNOWN ? 0 : id;
     return id != ENGINE_LEADER_UNKNOWN;
+}
+
+bool raft_term_is_current(const struct raft *raft)
+{
+    return raft_term_now(raft) == raft->reported_term;
+}
+
+bool raft_get_progress(const struct raft *raft, struct engine_progress *ret_progress)
+{
+    if (raft->leader == NULL) {
+        return false;
+    }
+    pthread_mutex_lock(&raft->leader->mutex);
+    *ret_progress = raft->leader->progress;
+    pthread_mutex_unlock(&raft->leader->mutex);
+    return ret_progress->n_samples > 0 && ret_progress->term == raft->reported_term;
+}
+
+uint64_t raft_request_probe(struct raft *raft)
+{
+    return raft->leader == NULL ? 0 : atomic_fetch_add(&raft->leader->n_probes_requested, 1) + 1;
 }
 
 void raft_submit(struct raft *raft, struct raft_request *request)

@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "base/queue.h"
+#include "engine/progress.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -101,7 +102,8 @@ struct raft_options {
     struct engine_leader *leader; /* node_leader(); stays valid until CLOSED. May be NULL. */
     uint64_t own_id;
     /* Called on the loop after each change of leader. At the start no leader is known. LEADER_ID 0:
-     * the engine knows no leader, or can't be reached. */
+     * the engine knows no leader, or can't be reached. If this node leads again in a later term,
+     * 0 is reported in between. */
     void (*on_leader)(uint64_t leader_id, void *data);
     void *data;
 };
@@ -126,6 +128,17 @@ void raft_submit(struct raft *raft, struct raft_request *request);
 /* Returns the leader that the engine knows at this moment; 0: it knows none. False: the engine must
  * be asked (RAFT_ASK_LEADER). */
 bool raft_leader_now(const struct raft *raft, uint64_t *ret_leader_id);
+
+/* True: the engine is still in the term of the last call of on_leader(). */
+bool raft_term_is_current(const struct raft *raft);
+
+/* Copies the engine's last sample. False: it has taken none as the leader of the term of the last
+ * call of on_leader(). */
+bool raft_get_progress(const struct raft *raft, struct engine_progress *ret_progress);
+
+/* Makes the engine append a probe (engine/progress.h) at its next tick as the leader. Returns the
+ * number of the request; 0: this engine reports no progress. */
+uint64_t raft_request_probe(struct raft *raft);
 
 /* To be called when the leader doesn't answer. The asker then asks at once, and more often for
  * RAFT_ALERT_FOR_MS. */

@@ -10,6 +10,7 @@
 struct answer {
     struct error error; /* The question for the leader failed. Applies to all requests. */
     uint64_t leader_id;
+    uint64_t term;
     struct error servers_error;
     struct raft_server *servers; /* NULL: no request needs them, or servers_error is set. */
     size_t n_servers;
@@ -28,8 +29,13 @@ static int ask_once(struct raft_worker *worker, bool servers, struct answer *ans
                                        .canceled = &worker->raft->stopping};
     int rv = raft_worker_connect(worker, &context, &answer->error);
 
-    if (rv == ERROR_NONE) {
+    while (rv == ERROR_NONE) {
+        answer->leader_id = 0;
+        answer->term = raft_term_now(worker->raft);
         rv = raft_conn_leader(worker->conn, &context, &answer->leader_id, &answer->error);
+        if (answer->term == raft_term_now(worker->raft)) {
+            break; /* The leader is that of this term. */
+        }
     }
     if (rv == ERROR_NONE && servers) {
         rv = raft_conn_servers(worker->conn, &context, &answer->servers, &answer->n_servers,
@@ -91,11 +97,12 @@ static void report(struct raft_worker *worker, const struct answer *answer)
     struct queue *link;
 
     pthread_mutex_lock(&raft->mutex);
-    if (answer->leader_id != raft->leader_id) {
-        if (answer->leader_id == 0) {
+    if (answer->leader_id != raft->leader_id || answer->term != raft->term) {
+        if (answer->leader_id == 0 && raft->leader_id != 0) {
             raft->alert_until_us = clock_monotonic_us() + RAFT_ALERT_FOR_MS * UINT64_C(1000);
         }
         raft->leader_id = answer->leader_id;
+        raft->term = answer->term;
         uv_async_send(&raft->async);
     }
     while ((link = queue_pop(&worker->running)) != NULL) {

@@ -9,6 +9,7 @@
 #ifndef LBSTATE_NODE_RAFT_INTERNAL_H
 #define LBSTATE_NODE_RAFT_INTERNAL_H
 
+#include "engine/control.h"
 #include "node/raft.h"
 #include "node/raft_conn.h"
 
@@ -41,19 +42,20 @@ struct raft_worker {
 struct raft {
     uint64_t own_id;
     char *engine_address;
+    struct engine_leader *leader; /* NULL: the engine doesn't report it. */
     bool is_told; /* The engine reports changes of the leader, by means of LEADER. */
     void (*on_leader)(uint64_t leader_id, void *data);
     void *data;
 
     /* Used by the loop only. */
-    struct engine_leader *leader; /* NULL: the engine doesn't report it. */
-    uv_poll_t leader_poll;        /* Watches leader->changed_fd. Only used if is_told. */
+    uv_poll_t leader_poll; /* Watches leader->changed_fd. Only used if is_told. */
     uv_loop_t *loop;
     uv_async_t async;
     uv_timer_t timer;
     unsigned n_handles; /* Handles that aren't closed yet. */
     uint64_t timer_us;  /* When the timer fires; CLOCK_NEVER_US: it is stopped. */
     uint64_t reported_leader_id;
+    uint64_t reported_term;
     bool closing;
     bool failed_open; /* raft_open() failed: call no callback, only free the memory. */
     void (*closed)(void *data);
@@ -62,6 +64,7 @@ struct raft {
     pthread_mutex_t mutex;
     struct queue finished;
     uint64_t leader_id;      /* The asker's last result. */
+    uint64_t term;           /* The engine's term at that result. */
     uint64_t alert_until_us; /* The asker asks more often until then. */
     bool ask_now;            /* The asker should ask at once. */
 
@@ -100,6 +103,12 @@ void raft_worker_end(struct raft_worker *worker);
 /* raft.c: makes the loop call DONE of REQUEST. REQUEST is in no queue, and its error is set. The
  * caller holds raft->mutex. */
 void raft_finish_locked(struct raft *raft, struct raft_request *request);
+
+/* Returns the engine's term at this moment; 0: it doesn't report it. Thread-safe. */
+static inline uint64_t raft_term_now(const struct raft *raft)
+{
+    return raft->leader == NULL ? 0 : atomic_load(&raft->leader->term);
+}
 
 /* raft_asker.c, raft_changer.c */
 void *raft_asker_main(void *arg);

@@ -42,7 +42,15 @@ struct world_peer {
     bool turns_away;      /* It doesn't know this member's key. */
     const char *at;       /* An address at which it is found by whoever looks there. */
     const char *revision; /* Of its own copy of the records; NULL: it doesn't say. */
+    bool was_stalled;     /* It says that the previous leader found it stalled. */
 
+    /* In Raft. */
+    bool is_mute;       /* Its responses don't arrive. */
+    bool is_frozen;     /* It responds, but stores nothing. */
+    uint64_t n_lacking; /* It stays this number of entries behind. */
+    uint64_t stored_index;
+
+    bool is_told_stalled;   /* By the last heartbeat. */
     unsigned n_heartbeats;  /* That it got. */
     unsigned n_directories; /* With how many of them came the directory. */
     unsigned n_questions;   /* Whom it follows. */
@@ -98,6 +106,8 @@ struct world {
     struct raft_server servers[WORLD_MEMBERS_MAX];
     size_t n_servers;
     uint64_t leader_id;
+    struct engine_progress progress;
+    bool engine_hangs; /* It takes no samples. */
     bool hold_orders;
     struct raft_request *order;
     char orders[512]; /* All so far: "n3=S n2=V", "n2 leads", "-n3", "+n4". */

@@ -18,6 +18,7 @@ static void *on_closed_data;
 void world_engine_begin(void)
 {
     n_asked = 0;
+    world->progress.last_index = 100;
 }
 
 void world_engine_tell_leader(uint64_t leader_id)
@@ -61,6 +62,51 @@ bool raft_leader_now(const struct raft *raft, uint64_t *ret_leader_id)
     (void)raft;
     *ret_leader_id = 0;
     return false;
+}
+
+bool raft_term_is_current(const struct raft *raft)
+{
+    assert_ptr_equal(raft, world);
+    return true;
+}
+
+static void take_sample(struct engine_progress *sample)
+{
+    sample->n_samples++;
+    sample->n_servers = 0;
+    for (size_t i = 0; i < world->n_servers; i++) {
+        uint64_t id = world->servers[i].id;
+        struct world_peer *peer = &world->peers[id];
+        bool responds = id == 1 || (!peer->is_mute && peer->answer != ANSWER_NONE &&
+                                    peer->answer != ANSWER_REFUSED);
+
+        if (world->servers[i].role == RAFT_SPARE) {
+            continue;
+        }
+        if (responds && !peer->is_frozen &&
+            peer->stored_index + peer->n_lacking < sample->last_index) {
+            peer->stored_index = sample->last_index - peer->n_lacking;
+        }
+        sample->servers[sample->n_servers++] = (struct engine_server_progress){
+            .id = id, .stored_index = peer->stored_index, .responds = responds};
+    }
+}
+
+bool raft_get_progress(const struct raft *raft, struct engine_progress *ret_progress)
+{
+    assert_ptr_equal(raft, world);
+    if (!world->engine_hangs) {
+        take_sample(&world->progress);
+    }
+    *ret_progress = world->progress;
+    return world->leader_id == 1;
+}
+
+uint64_t raft_request_probe(struct raft *raft)
+{
+    assert_ptr_equal(raft, world);
+    world->progress.probe_index = ++world->progress.last_index;
+    return ++world->progress.n_probes;
 }
 
 void raft_suspect(struct raft *raft)

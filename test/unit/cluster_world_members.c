@@ -73,6 +73,8 @@ void peers_submit(struct peers *peers, struct peer_request *request)
     peer->n_directories += request->body != NULL && strstr(request->body, "\"directory\"") != NULL;
     peer->n_questions += is_question;
     if (is_heartbeat) {
+        peer->is_told_stalled = strstr(request->body, "\"stall\":") != NULL &&
+                                strstr(request->body, "\"stall\":\"\"") == NULL;
         peer->is_told_to_vote = strstr(request->body, "\"votes\":true") != NULL;
     }
     if (!is_heartbeat && !is_question) {
@@ -106,8 +108,8 @@ static void write_answer(const struct sent *s, const struct world_peer *peer, ch
     char more[64] = "";
 
     if (!peer->is_old) {
-        snprintf(more, sizeof more, ",\"disk_full\":%s,\"latency_ms\":%u",
-                 peer->disk_full ? "true" : "false",
+        snprintf(more, sizeof more, ",\"stalled\":%s,\"disk_full\":%s,\"latency_ms\":%u",
+                 peer->was_stalled ? "true" : "false", peer->disk_full ? "true" : "false",
                  peer->latency_ms == 0 ? LATENCY_MIN_MS : peer->latency_ms);
     }
 

@@ -22,6 +22,7 @@ struct world {
     size_t n_others;
     unsigned n_suspected;
     uint64_t followed; /* By this node's engine. */
+    bool has_new_term; /* The engine's term has changed, and the loop doesn't know yet. */
 };
 
 static struct world *world; /* The calls below have no other way to it. */
@@ -43,6 +44,12 @@ bool raft_leader_now(const struct raft *raft, uint64_t *ret_leader_id)
     assert_ptr_equal(raft, world);
     *ret_leader_id = world->followed;
     return world->followed != 0;
+}
+
+bool raft_term_is_current(const struct raft *raft)
+{
+    assert_ptr_equal(raft, world);
+    return !world->has_new_term;
 }
 
 void raft_suspect(struct raft *raft)
@@ -555,10 +562,38 @@ static void test_follower_confirms(void **state)
     assert_int_equal(w.n_done, 1);
 }
 
+/* The voters name this member, but mean a later term: another member may have led in between. */
+static void test_confirm_needs_the_same_term(void **state)
+{
+    struct waiting w;
+
+    (void)state;
+    form_cluster();
+    for (size_t i = 0; i < 2; i++) {
+        confirm(&w);
+        turn();
+        if (i == 0) {
+            form_cluster(); /* The loop has seen the change. */
+        } else {
+            world->has_new_term = true;
+        }
+        answer_own(i, OWN);
+        answer_other(2 * i, OWN);
+        answer_other((2 * i) + 1, OWN);
+        assert_int_equal(w.waiter.error.code, ERROR_NOT_LEADER);
+    }
+    world->followed = OWN;
+    confirm(&w);
+    w.waiter.follower_id = 2;
+    turn();
+    assert_int_equal(w.waiter.error.code, ERROR_NOT_LEADER);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_alone, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_confirm_needs_the_same_term, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_await_another_leader, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_await_same_leader_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_watch_ends_with_the_leader, set_up, tear_down),

@@ -76,12 +76,16 @@ struct fixture {
     struct engine_leader leader;
     uv_timer_t guard;
     bool closed;
+    char leaders[8]; /* Those that were reported, a digit each. */
+    size_t n_leaders;
 };
 
 static void on_leader(uint64_t leader_id, void *data)
 {
-    (void)leader_id;
-    (void)data;
+    struct fixture *f = data;
+
+    assert_true(f->n_leaders < sizeof f->leaders - 1);
+    f->leaders[f->n_leaders++] = (char)('0' + leader_id);
 }
 
 static void on_closed(void *data)
@@ -111,6 +115,7 @@ static int set_up(void **state)
     options.loop = &f.loop;
     options.leader = &f.leader;
     options.on_leader = on_leader;
+    options.data = &f;
     assert_int_equal(raft_open(&options, &f.raft, &error), ERROR_NONE);
     *state = &f;
     return 0;
@@ -224,6 +229,24 @@ static void each_order_ends_at_its_own_deadline(void **state)
     set_up(state);
 }
 
+static void a_new_term_interrupts_the_own_leadership(void **state)
+{
+    struct fixture *f = *state;
+
+    for (uint64_t term = 2; term <= 4; term += 2) {
+        atomic_store(&f->leader.term, term);
+        assert_false(raft_term_is_current(f->raft));
+        pthread_mutex_lock(&f->raft->mutex);
+        f->raft->leader_id = 1;
+        f->raft->term = term;
+        pthread_mutex_unlock(&f->raft->mutex);
+        uv_async_send(&f->raft->async);
+        uv_run(&f->loop, UV_RUN_ONCE);
+        assert_true(raft_term_is_current(f->raft));
+    }
+    assert_string_equal(f->leaders, "101");
+}
+
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
 
 int main(void)
@@ -231,6 +254,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(the_leader_is_asked_for_at_once),
         TEST(the_loop_knows_the_leader),
+        TEST(a_new_term_interrupts_the_own_leadership),
         TEST(each_order_ends_at_its_own_deadline),
     };
 
