@@ -90,8 +90,10 @@ struct api_call {
     /* Set by a handler before api_submit() if the request may crash the member that carries it out,
      * as an administrator's SQL may. Once one member may have begun, no other member tries. */
     bool runs_once;
-    /* This member has sent the request to a leader, and can't look it up by its id (cluster_call.h). */
+    /* A leader may have begun the request, which can't be looked up by its id (cluster_call.h). */
     bool is_repeated;
+    /* Set by a handler before api_submit() if the leader changes the cluster after this read. */
+    bool changes_cluster;
     /* Set by a handler before api_submit() if its read needs only the records, not the leader's
      * other state. A member that doesn't lead then reads its own database, as fresh as the
      * leader's. */

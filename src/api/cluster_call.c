@@ -57,15 +57,38 @@ uint64_t cluster_call_deadline_us(const struct api_call *call)
     return call->http->received_us + (uint64_t)call->api->timeout_ms * UINT64_C(1000);
 }
 
+static void submit(struct api_call *call, struct cluster_call_task *task);
+
+/* Passes a task on to the next leader. */
+static void repeat(struct cluster_call_task *task)
+{
+    struct api_call *call = task->call;
+
+    if (relay_is_relayed(call->http)) {
+        response_not_leader(call, task->task.has_begun);
+    } else {
+        call->is_repeated = task->task.has_begun;
+        submit(call, task);
+    }
+}
+
 static void on_done(struct cluster_task *done)
 {
     struct cluster_call_task *task = done->data;
 
     if (done->error.code == ERROR_NONE ||
-        (task->ends_absent && done->error.code == ERROR_NOT_FOUND &&
-         (task->call->is_repeated || relay_is_repeated(task->call->http)))) {
+        (task->ends_absent && done->error.code == ERROR_NOT_FOUND && done->has_begun)) {
         task->finish(task->call);
         return;
+    }
+    if (done->error.code == ERROR_NOT_LEADER && task->name != NULL) {
+        repeat(task);
+        return;
+    }
+    if (done->has_begun && error_http_status(done->error.code) > 500) {
+        /* These statuses promise that nothing was changed. */
+        error_prefix(&done->error, "The change was begun, but may be incomplete: ");
+        done->error.code = ERROR_UNKNOWN_OUTCOME;
     }
     log_event(LOG_LEVEL_WARNING, "api", "A change of the cluster failed",
               LOG_TEXT("path", task->call->http->path),
@@ -90,7 +113,15 @@ static void start_on_leader(struct api_call *call, struct store_request *done)
 {
     struct cluster_call_task *task = (struct cluster_call_task *)done;
 
+    task->task.has_begun = call->is_repeated || relay_is_repeated(call->http);
     cluster_call_run(call, task, task->start, task->finish);
+}
+
+static void submit(struct api_call *call, struct cluster_call_task *task)
+{
+    task->members = (struct store_member_request){0};
+    api_submit(call, &task->members.base, STORE_READ, task->name, store_member_get_all,
+               start_on_leader);
 }
 
 void cluster_call_run_on_leader(struct api_call *call, struct cluster_call_task *task,
@@ -100,7 +131,9 @@ void cluster_call_run_on_leader(struct api_call *call, struct cluster_call_task 
 {
     task->start = start;
     task->finish = finish;
-    api_submit(call, &task->members.base, STORE_READ, name, store_member_get_all, start_on_leader);
+    task->name = name;
+    call->changes_cluster = true;
+    submit(call, task);
 }
 
 void cluster_call_changed(struct api_call *call, const struct store_request *done,

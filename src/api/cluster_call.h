@@ -38,6 +38,7 @@ struct cluster_call_task {
      * got lost, a retry that finds no object has succeeded, too. */
     bool ends_absent;
     struct api_call *call;
+    const char *name; /* NULL unless it runs on the leader. */
     void (*start)(struct cluster *cluster, struct cluster_task *task);
     void (*finish)(struct api_call *call);
 };
@@ -48,7 +49,7 @@ void cluster_call_run(struct api_call *call, struct cluster_call_task *task,
                       void (*finish)(struct api_call *call));
 
 /* As cluster_call_run(), but on the leader. If another member leads, the call is relayed to it as a
- * read. NAME is for logs and metrics. */
+ * read. If the leader is replaced meanwhile, the next one runs START again. NAME is for logs and metrics. */
 void cluster_call_run_on_leader(struct api_call *call, struct cluster_call_task *task,
                                 const char *name,
                                 void (*start)(struct cluster *cluster, struct cluster_task *task),

@@ -89,6 +89,10 @@ static const char *judge(const struct cluster_member *member, const struct clust
         snprintf(message, size, "Disk full: can't store changes");
         return "Blocked";
     }
+    if (status->stall[0] != '\0') {
+        snprintf(message, size, "%s", status->stall);
+        return "Blocked";
+    }
     snprintf(message, size, "Fully operational");
     return "Online";
 }
@@ -510,6 +514,7 @@ void handle_cluster_member_state_post(struct api_call *call)
     m->request.change = &m->change;
     call->finish_relayed = evacuate ? finish_evacuate_relayed : finish_restore_relayed;
     if (evacuate) {
+        call->changes_cluster = true;
         api_submit(call, &m->request.base, STORE_READ, "cluster_member_spare", store_member_get_all,
                    begin_evacuation);
     } else {

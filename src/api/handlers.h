@@ -58,6 +58,7 @@ void handle_internal_cluster_member_patch(struct api_call *call);
 
 /* cluster_admin.c */
 void handle_internal_cluster_status_get(struct api_call *call);
+void handle_internal_cluster_view_get(struct api_call *call);
 void handle_internal_cluster_transfer(struct api_call *call);
 void handle_internal_cluster_rotate_key(struct api_call *call);
 void handle_internal_cluster_move(struct api_call *call);

@@ -1,16 +1,14 @@
 /* internal.c - /internal/ready and /internal/revision. */
 #include "api/handlers.h"
 
+#include "api/cluster_health.h"
 #include "api/response.h"
-#include "store/upgrade.h"
 
 void handle_ready_get(struct api_call *call)
 {
     struct error error;
 
-    if (!call->api->ready || call->api->stopping) {
-        api_fail(call, ERROR_UNAVAILABLE, "Daemon not ready yet");
-    } else if (store_check_schema(call->api->store, &error) != ERROR_NONE) {
+    if (api_check_ready(call->api, &error) != ERROR_NONE) {
         response_error(call, &error);
     } else {
         response_empty(call, 0);

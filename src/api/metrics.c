@@ -5,6 +5,7 @@
  * previous one. */
 #include "api/handlers.h"
 
+#include "api/cluster_health.h"
 #include "api/response.h"
 #include "base/clock.h"
 #include "http/prometheus.h"
@@ -232,9 +233,7 @@ static void write_server(struct buffer *out, const struct api *api)
     prometheus_family(out, build, PROMETHEUS_GAUGE, "The version of lbstate.");
     prometheus_sample(out, build, &version, 1, 1);
     write_engine(out, api->engine);
-    prometheus_single(out, "lbstate_ready", PROMETHEUS_GAUGE,
-                      "1 if the daemon serves requests, else 0.",
-                      api->ready && !api->stopping ? 1 : 0);
+    api_write_health_metrics(api, out);
     prometheus_family(out, uptime, PROMETHEUS_GAUGE, "Time since the start of the daemon.");
     prometheus_sample_us(out, uptime, NULL, 0, clock_monotonic_us() - api->started_us);
 }

@@ -54,11 +54,16 @@ bool relay_is_from_transaction(unsigned status)
     return status < 499 || status == error_http_status(ERROR_NO_SPACE);
 }
 
+static bool may_have_changed(const struct relay *r)
+{
+    return r->may_be_applied || (r->call->is_repeated && r->call->changes_cluster);
+}
+
 void relay_end_with_error(struct relay *r, const struct error *error)
 {
     struct error known = *error;
 
-    if (r->may_be_applied && !relay_is_from_transaction(error_http_status(error->code)) &&
+    if (may_have_changed(r) && !relay_is_from_transaction(error_http_status(error->code)) &&
         error->code != ERROR_UNKNOWN_OUTCOME) {
         error_set(&known, ERROR_UNKNOWN_OUTCOME,
                   "It couldn't be determined in time whether the request was applied: %s",
@@ -248,7 +253,8 @@ void relay_submit(struct api_call *call, struct store_request *request, enum sto
     r->name = name;
     r->run = run;
     call->relay = r;
-    call->is_repeated = false; /* A call can submit several requests. */
+    /* A call can submit several requests. Those for a change of the cluster count as one. */
+    call->is_repeated = call->is_repeated && call->changes_cluster;
     call->http->on_gone = on_gone;
     if (call->runs_once && r->terms.is_relayed && !r->terms.id_is_fresh) {
         /* Members of older versions relay such a request a second time. */

@@ -77,7 +77,8 @@ static void on_answered(struct peer_request *peer)
                                    (refused && peer_header_get(peer, "Lbstate-Outcome") != NULL))) {
         r->may_be_applied = true;
     }
-    if (r->kind != STORE_WRITE && peer->sent && !r->call->runs_once) {
+    if (r->kind != STORE_WRITE && peer->sent && !r->call->runs_once &&
+        (!refused || peer_header_get(peer, "Lbstate-Outcome") != NULL)) {
         r->call->is_repeated = true;
     }
     if (r->call->runs_once && !r->gone && peer->sent &&

@@ -79,6 +79,7 @@ const struct route api_routes[] = {
     {.pattern = "/internal/cluster/rotate-key", .post = handle_internal_cluster_rotate_key},
     {.pattern = "/internal/cluster/state", .get = handle_internal_cluster_state_get},
     {.pattern = "/internal/cluster/status", .get = handle_internal_cluster_status_get},
+    {.pattern = "/internal/cluster/view", .get = handle_internal_cluster_view_get},
     {.pattern = "/internal/cluster/transfer", .post = handle_internal_cluster_transfer},
     {.pattern = "/internal/cluster/version", .get = handle_internal_cluster_version_get},
     API_COLLECTIONS(ROUTES)};

@@ -54,6 +54,14 @@ bool cluster_leads(const struct cluster *c)
     return c->raft != NULL && c->leader.leads_since_us > 0;
 }
 
+uint64_t cluster_epoch(const struct cluster *c)
+{
+    struct leadership_view view;
+
+    leadership_get(c->leadership, &view);
+    return view.epoch;
+}
+
 struct member_state *cluster_find(struct cluster *c, uint64_t id)
 {
     for (struct queue *link = c->members.next; link != &c->members; link = link->next) {
@@ -148,6 +156,7 @@ static void change_leader(struct cluster *c, uint64_t leader_id)
               LOG_INTEGER("id", leader_id), LOG_TEXT("leader", leader == NULL ? "" : leader->name));
     directory_free((struct directory *)directory);
     c->leader.leads_since_us = leads ? clock_monotonic_us() : 0;
+    c->leader.none_since_us = leader_id == 0 ? clock_monotonic_us() : 0;
     reconcile_reset(c);
     for (struct queue *link = c->members.next; link != &c->members; link = link->next) {
         struct member_state *member = queue_object(link, struct member_state, queue);
@@ -156,6 +165,8 @@ static void change_leader(struct cluster *c, uint64_t leader_id)
         member->disk_full = member->id == c->options.own_id && c->disk_full;
         member->failure[0] = '\0';
         member->unreachable = false;
+        member->followed_id = 0;
+        member->replication = (struct member_replication){0};
     }
     store_set_leads(c->options.store, leads);
     leadership_set_leader(c->leadership, leader_id);
@@ -251,6 +262,9 @@ void cluster_get_status(struct cluster *c, uint64_t member_id, struct cluster_st
     if (member->heard_us > 0) {
         ret_status->silent_ms = (clock_monotonic_us() - member->heard_us) / 1000;
     }
+    replication_update(c);
+    snprintf(ret_status->stall, sizeof ret_status->stall, "%s", replication_describe(member));
+    ret_status->n_lacking = member->replication.n_lacking;
     ret_status->disk_full = member->disk_full;
     ret_status->clock_skew_ms = member->clock_skew_ms;
     ret_status->revision = member->revision;
@@ -271,6 +285,7 @@ void cluster_get_health(struct cluster *c, struct roles_health *ret_health, char
         const struct member_state *member = cluster_find(c, members[i].id);
 
         members[i].online = member != NULL && member_seems_online(c, member);
+        members[i].stalled = member != NULL && member->replication.is_stalled;
     }
     roles_judge(members, n_members, ret_health);
     roles_explain(members, n_members, &c->settings.roles, line, line_size);
@@ -301,6 +316,7 @@ int cluster_take_part(struct cluster *c, struct error *error)
     /* No leader is known until the engine names one. */
     leadership_enable(c->leadership, c->peers, c->raft);
     leadership_set_leader(c->leadership, 0);
+    c->leader.none_since_us = clock_monotonic_us();
     store_set_leads(c->options.store, false);
     heartbeat_start(c);
     return ERROR_NONE;
@@ -346,6 +362,8 @@ static void on_handle_closed(uv_handle_t *handle)
 static void close_handles(struct cluster *c)
 {
     uv_close((uv_handle_t *)&c->heartbeat_timer, on_handle_closed);
+    uv_timer_stop(&c->roll_call.timer);
+    uv_close((uv_handle_t *)&c->roll_call.timer, on_handle_closed);
     uv_close((uv_handle_t *)&c->tasks.next_turn, on_handle_closed);
     uv_close((uv_handle_t *)&c->tasks.timer, on_handle_closed);
 }
@@ -381,7 +399,9 @@ int cluster_open(const struct cluster_options *options, struct cluster **ret_clu
     c->tasks.next_turn.data = c;
     uv_timer_init(options->loop, &c->tasks.timer);
     c->tasks.timer.data = c;
-    c->n_open = 3;
+    uv_timer_init(options->loop, &c->roll_call.timer);
+    c->roll_call.timer.data = c;
+    c->n_open = 4;
     rv = peers_open(&peers, &c->peers, error);
     if (rv != ERROR_NONE) {
         goto err_after_timer;

@@ -33,6 +33,8 @@
 #define CLUSTER_OFFLINE_THRESHOLD_S_MAX 3600
 #define CLUSTER_JOIN_TOKEN_EXPIRY_S     10800 /* cluster.join_token_expiry: 3 hours, as in Incus. */
 
+#define CLUSTER_STALL_SIZE 96
+
 struct cluster;
 
 struct cluster_options {
@@ -103,6 +105,9 @@ struct cluster_status {
     char engine[32];
     char architecture[16];
     char failure[256]; /* Why the member can't be reached; "" if it can. */
+    /* Why the member doesn't keep up with the log, and what to do; "" if it does, or is a spare. */
+    char stall[CLUSTER_STALL_SIZE];
+    uint64_t n_lacking; /* Entries of the log that a voter or stand-by hasn't stored. */
 };
 void cluster_get_status(struct cluster *cluster, uint64_t member_id,
                         struct cluster_status *ret_status);
@@ -111,6 +116,10 @@ void cluster_get_status(struct cluster *cluster, uint64_t member_id,
  * do to survive more. */
 void cluster_get_health(struct cluster *cluster, struct roles_health *ret_health, char *line,
                         size_t line_size);
+
+/* ERROR_UNAVAILABLE, with the reason: this member doesn't keep up with the log, or has known no
+ * leader for longer than elections take. */
+MUST_CHECK int cluster_check_ready(struct cluster *cluster, struct error *error);
 
 /* A multi-step operation, partly on other nodes. DONE is called on the loop, never before the
  * function that starts the task returns. A task that failed at any step can be started again. */
@@ -122,6 +131,9 @@ struct cluster_task {
     const char *name;    /* The member concerned; for enable: this node's new name. */
     const char *address; /* For enable, move, enter and meet. */
     bool force;          /* For remove: the member needn't be reachable. */
+    /* For remove and transfer: an attempt may have taken effect, in part or in full. The caller sets
+     * it for an earlier attempt, the task for its own. */
+    bool has_begun;
 
     /* Read-only in DONE. */
     struct error error;
@@ -139,12 +151,12 @@ void cluster_enable(struct cluster *cluster, struct cluster_task *task);
 /* Leader only, else ERROR_NOT_LEADER. Takes away the member's vote, removes the member from Raft,
  * deletes its record and tells it to stop. ERROR_FORBIDDEN: it is the last member; or the others
  * would have no majority; or it can't be reached and FORCE isn't set. ERROR_BUSY: another removal
- * is under way. */
+ * is under way. After ERROR_NOT_LEADER the next leader can complete the removal. */
 void cluster_remove(struct cluster *cluster, struct cluster_task *task);
 
 /* To be called before a member is evacuated. Checks that the other members have a majority without
  * it. Waits some seconds for silent members. ERROR_FORBIDDEN: the others have no majority; nothing
- * was changed. Succeeds at once if there is no such member, or if this node doesn't lead, because
+ * was changed. Succeeds at once if there is no such member, or if another member leads, because
  * the leader makes the same check. */
 void cluster_spare(struct cluster *cluster, struct cluster_task *task);
 
@@ -153,8 +165,8 @@ void cluster_spare(struct cluster *cluster, struct cluster_task *task);
  * once if this node doesn't lead. */
 void cluster_settle(struct cluster *cluster, struct cluster_task *task);
 
-/* Moves leadership to the named member, which must be a voter; "": to any other voter that is
- * online. A daemon does this before it stops, so that its clients notice nothing.
+/* Moves leadership to the named member, which must be a voter; "": to the voter with the
+ * newest log. A daemon does this before it stops, so that its clients notice nothing.
  * Succeeds at once if the named member is this leader.
  * ERROR_NOT_LEADER. ERROR_NOT_FOUND: no such member. ERROR_UNAVAILABLE: no voter takes over. */
 void cluster_transfer(struct cluster *cluster, struct cluster_task *task);
@@ -173,6 +185,18 @@ void cluster_distribute(struct cluster *cluster, struct cluster_task *task);
 /* Asks each member for the revision of its copy of the database, for cluster_get_status(). Takes
  * a second at most. Does nothing if this node doesn't lead. */
 void cluster_poll_copies(struct cluster *cluster, struct cluster_task *task);
+
+/* Asks each member which leader it follows, for the next two functions. Needs no leader. Takes a
+ * second at most. */
+void cluster_survey(struct cluster *cluster, struct cluster_task *task);
+
+/* True: this member reaches no leader, and a running election won't change that. */
+bool cluster_is_cut_off(struct cluster *cluster);
+
+/* Like cluster_get_status(), but sets only whether the member answered the last survey, its role in
+ * this node's log, and whether it is a leader from which this member is cut off. */
+void cluster_get_own_view(struct cluster *cluster, uint64_t member_id,
+                          struct cluster_status *ret_status);
 
 /* Reads the records of members and tokens and the server's settings again. The leader's handlers
  * call this after a transaction that changed them. */

@@ -17,6 +17,38 @@ struct heartbeat {
     struct buffer body;
 };
 
+/* replication.c: how a voter or stand-by keeps up with the leader's log. Zero for a spare. */
+struct member_replication {
+    uint64_t target_index;  /* The entry that the member must store next; 0: not set yet. */
+    uint64_t checked_index; /* The last entry that it had stored at the last check. */
+    uint64_t n_lacking;     /* Entries that it hasn't stored. */
+    uint64_t n_missed;      /* Checks at which it lacked the target, or didn't respond to Raft. */
+    uint64_t n_stalled;     /* Checks since IS_STALLED was set. */
+    bool is_stalled;
+    bool is_logged; /* The value of IS_STALLED that was logged last. */
+    bool responds;
+    bool is_advancing;
+};
+
+/* replication.c */
+struct replication {
+    /* On the leader: the engine's sample at the last check. */
+    uint64_t n_samples;
+    uint64_t last_index;
+    uint64_t n_idle; /* Checks since the log has grown. */
+
+    /* On the others: the leader's last replication_verdict() on this member, and its time. */
+    char verdict[CLUSTER_STALL_SIZE];
+    uint64_t verdict_us;
+};
+
+/* own_view.c: one question to each other member. */
+struct survey {
+    uint64_t n_done; /* Number of surveys that have ended. */
+    size_t n_out;    /* Questions that haven't ended. */
+    struct peer_request requests[MEMBERS_MAX];
+};
+
 /* What this node knows about a member. Up to date only on the leader, except for the node
  * itself. */
 struct member_state {
@@ -37,10 +69,16 @@ struct member_state {
     char version[32];
     char engine[32];
     char architecture[16];
-    char failure[256]; /* Why the last heartbeat failed; "" if it was answered. */
-    bool unreachable;  /* The last heartbeat's connection failed. */
+    char failure[256];    /* Why the last heartbeat failed; "" if it was answered. */
+    bool unreachable;     /* The last heartbeat's connection failed. */
+    uint64_t returned_us; /* The first answer after a failure; 0: there was none. */
+
+    /* From the last survey, on any member. */
+    bool is_reached;
+    uint64_t followed_id; /* The leader that the member named; 0: none. */
 
     struct heartbeat heartbeat;
+    struct member_replication replication;
 };
 
 /* One question of a roll call, to a server in Raft's configuration. */
@@ -48,15 +86,21 @@ struct roll_question {
     struct cluster *cluster;
     struct peer_request request;
     bool answered;
+    bool has_stored; /* The server has the roll call's probe, or is a spare. */
 };
 
 /* roll_call.c */
 struct roll_call {
     bool running;
-    bool again;       /* Another roll call was requested and follows this one. */
-    bool fresh;       /* Set while reconcile() and the tasks use the results. */
-    uint64_t n_begun; /* Number of roll calls begun, including the current one. */
-    uint64_t n_done;  /* The number of the last roll call that has ended. */
+    bool again;           /* Another roll call was requested and follows this one. */
+    bool fresh;           /* Set while reconcile() and the tasks use the results. */
+    uint64_t n_begun;     /* Number of roll calls begun, including the current one. */
+    uint64_t n_done;      /* The number of the last roll call that has ended. */
+    uint64_t epoch;       /* Of the leadership in which the roll call began. */
+    uint64_t probe;       /* From raft_request_probe(). */
+    uint64_t deadline_us; /* For storing the probe. */
+    bool leader_has_stored;
+    uv_timer_t timer; /* Polls the engine's progress. */
     size_t n_questions;
     size_t n_out; /* Questions that haven't ended. */
     struct roll_question questions[MEMBERS_MAX];
@@ -73,6 +117,7 @@ struct cluster_settings {
  * heartbeats. */
 struct leader_sources {
     uint64_t leads_since_us;   /* 0: this node doesn't lead. */
+    uint64_t none_since_us;    /* 0: a leader is known, or the node is standalone. */
     uint64_t engine_leader;    /* 0: none. */
     uint64_t heartbeat_leader; /* Sender of the last heartbeat; 0: none arrived lately. */
     uint64_t heartbeat_us;     /* Monotonic time of the last heartbeat. */
@@ -131,6 +176,7 @@ struct raft_config {
     struct raft_server *servers;
     size_t n_servers;
     bool asking;
+    uint64_t asked_epoch; /* Of the leadership in which REQUEST was sent. */
     struct raft_request request;
 
     bool ordering; /* A change is under way. */
@@ -176,6 +222,8 @@ struct cluster {
     struct refresh refresh;
     struct raft_config raft_config;
     struct roll_call roll_call;
+    struct replication replication;
+    struct survey survey;
     struct task_list tasks;
     struct versions versions;
     struct disk_space disk_space;
@@ -207,6 +255,7 @@ struct task_state {
 /* cluster.c */
 struct member_state *cluster_find(struct cluster *cluster, uint64_t id);
 bool cluster_leads(const struct cluster *cluster);
+uint64_t cluster_epoch(const struct cluster *cluster); /* See struct leadership_view. */
 
 /* Updates the list of members from the current member directory. */
 void cluster_adopt_directory(struct cluster *cluster);
@@ -248,8 +297,7 @@ void timing_set_heartbeat(struct cluster *cluster);
 
 /* quorum.c */
 
-/* Reads Raft's configuration from this node's log for quorum_explain(). To be called once a second
- * while this node doesn't lead. */
+/* Reads Raft's configuration from this node's log for quorum_explain() and own_view.c. */
 void quorum_update(struct cluster *cluster);
 
 /* The "explain" callback of struct leadership_options. */
@@ -260,20 +308,51 @@ void quorum_explain(void *data, struct error *error);
 /* Checks the free space for the state directory. To be called once a second on each member. */
 void disk_check(struct cluster *cluster);
 
+/* own_view.c */
+
+/* Starts a survey unless one is running. To be called once a second while no leader is known. */
+void own_view_update(struct cluster *cluster);
+
+/* Returns the leader from which this member is cut off; 0: it knows of none. */
+uint64_t own_view_distant_leader(struct cluster *cluster);
+
+/* replication.c */
+
+/* Judges each member by the engine's progress. To be called once a second on the leader. */
+void replication_check(struct cluster *cluster);
+
+/* Notices members that have caught up since the last check. May be called at any time. */
+void replication_update(struct cluster *cluster);
+
+/* Returns a string literal that says why MEMBER is stalled and what to do; "": it isn't stalled. */
+const char *replication_describe(const struct member_state *member);
+
+/* The same for a heartbeat to MEMBER. NULL: it is too early to tell. */
+const char *replication_verdict(const struct member_state *member);
+
+/* True: MEMBER answers heartbeats, but hasn't kept up for cluster.offline_threshold. */
+bool replication_costs_vote(const struct cluster *cluster, const struct member_state *member);
+
+/* Store and return the leader's verdict on this member. */
+void replication_receive_verdict(struct cluster *cluster, const char *verdict);
+const char *replication_own_verdict(struct cluster *cluster);
+
 /* roll_call.c */
 
-/* Asks all servers in Raft's configuration for an answer, for a second at most. Returns the
+/* Asks all servers in Raft's configuration for an answer, and to store a new entry. Returns the
  * number of the roll call: a new one, or the one after the current one. When it ends,
  * reconcile() and tasks_advance() are called with roll_call.fresh set. */
 uint64_t roll_call_start(struct cluster *cluster);
 
-/* Sets "silent" of each of MEMBERS from the last roll call. */
+/* Sets "silent" of each of MEMBERS from the last roll call, and "stalled" if the leader itself
+ * failed it. */
 void roll_call_mark(const struct cluster *cluster, struct roles_member *members, size_t n_members);
 
 /* spare.c: checks whether the cluster can do without a member. */
 struct spare_check {
     uint64_t id;
     bool leaving;             /* The member leaves for good; false: it is evacuated. */
+    bool has_begun;           /* An earlier attempt may have moved votes. */
     uint64_t silent_until_us; /* Silent members have until then to answer or to lose their votes. */
 
     /* Private, zeroed. */
@@ -283,7 +362,7 @@ struct spare_check {
 enum spare_result { SPARE_PENDING, SPARE_POSSIBLE, SPARE_REFUSED };
 
 /* Takes the next step of the check. To be called on the leader each time the task is advanced.
- * SPARE_REFUSED: sets ERROR_FORBIDDEN with the reason; nothing was changed. */
+ * SPARE_REFUSED: sets ERROR_FORBIDDEN with the reason. */
 enum spare_result spare_check_advance(struct cluster *c, struct spare_check *s,
                                       struct error *error);
 

@@ -105,6 +105,9 @@ static int decode_answer(struct member_state *member, const char *body, size_t s
         uint64_t now_us = clock_monotonic_us();
         int64_t half_way_ms = (int64_t)(now_us - member->heartbeat.sent_us) / 2000;
 
+        if (member->heard_us == 0 && json_is_true(json_object_get(root, "stalled"))) {
+            member->replication.is_stalled = true; /* The previous leader has found that. */
+        }
         member->heard_us = now_us;
         member->clock_skew_ms = (int64_t)time_ms - (int64_t)member->heartbeat.wall_ms - half_way_ms;
         member->directory_revision = directory;
@@ -133,6 +136,7 @@ static void record_failure(struct member_state *member, const struct error *erro
 static void record_success(struct member_state *member)
 {
     if (member->failure[0] != '\0') {
+        member->returned_us = clock_monotonic_us();
         log_event(LOG_LEVEL_INFO, "cluster", "A member answers again",
                   LOG_INTEGER("id", member->id));
     }
@@ -179,6 +183,7 @@ static int encode(const struct cluster *c, struct member_state *member,
                   const struct directory *directory)
 {
     const struct raft_server *server = reconcile_server(c, member->id);
+    const char *verdict = replication_verdict(member);
     struct json_writer w;
 
     buffer_close(&member->heartbeat.body);
@@ -188,6 +193,9 @@ static int encode(const struct cluster *c, struct member_state *member,
     write_integer(&w, "time_ms", (int64_t)member->heartbeat.wall_ms);
     json_write_key(&w, "votes");
     json_write_bool(&w, server != NULL && server->role == RAFT_VOTER);
+    if (verdict != NULL) {
+        json_write_member(&w, "stall", verdict);
+    }
     if (member->heard_us == 0 || member->directory_revision < directory->revision) {
         json_write_key(&w, "directory");
         directory_encode(directory, &member->heartbeat.body);
@@ -243,12 +251,15 @@ static void on_timer(uv_timer_t *timer)
     timing_check(c);
     versions_check(c);
     if (cluster_leads(c)) {
+        replication_check(c);
         heartbeat_send_all(c);
         reconcile(c);
     } else {
         cluster_expire_leader(c);
         probe_membership(c);
-        quorum_update(c);
+        if (c->leader.none_since_us != 0) {
+            own_view_update(c);
+        }
     }
     tasks_advance(c);
 }
@@ -307,6 +318,8 @@ static void encode_answer(struct cluster *c, bool disk_full, struct buffer *out)
     json_write_member(&w, "architecture", system.machine);
     json_write_key(&w, "disk_full");
     json_write_bool(&w, disk_full);
+    json_write_key(&w, "stalled");
+    json_write_bool(&w, replication_own_verdict(c)[0] != '\0');
     write_integer(&w, "latency_ms", c->options.latency_ms);
     json_write_object_end(&w);
     directory_free((struct directory *)directory);
@@ -317,6 +330,7 @@ int cluster_receive_heartbeat(struct cluster *c, uint64_t sender_id, const char 
 {
     json_error_t reason;
     json_t *root = json_read(body, size, 0, &reason);
+    const char *verdict = json_string_value(json_object_get(root, "stall"));
     json_t *directory = NULL;
     json_int_t leader;
     bool disk_full = c->disk_full;
@@ -339,6 +353,9 @@ int cluster_receive_heartbeat(struct cluster *c, uint64_t sender_id, const char 
             error_clear(error);
             rv = ERROR_NONE;
         }
+    }
+    if (rv == ERROR_NONE && verdict != NULL) {
+        replication_receive_verdict(c, verdict);
     }
     json_decref(root);
     if (rv == ERROR_NONE) {

@@ -8,6 +8,9 @@
 
 /* -- Leadership -------------------------------------------------------------- */
 
+/* A leader of this age at most takes a repeated transfer for the one that made it the leader. */
+#define NEW_LEADER_US (10 * UINT64_C(1000000))
+
 struct transfer {
     struct task_state base;
     uint64_t tried[MEMBERS_MAX]; /* Members that didn't take over. */
@@ -19,7 +22,8 @@ static bool can_lead(struct cluster *c, const struct raft_server *server)
     const struct member_state *member = cluster_find(c, server->id);
 
     return server->role == RAFT_VOTER && server->id != c->options.own_id && member != NULL &&
-           member->heard_us > 0 && member_is_online(c, member);
+           member->heard_us > 0 && member_is_online(c, member) && !member->disk_full &&
+           !member->replication.is_stalled;
 }
 
 static bool was_tried(const struct transfer *t, uint64_t id)
@@ -32,25 +36,45 @@ static bool was_tried(const struct transfer *t, uint64_t id)
     return false;
 }
 
-/* Returns the voter that answered last, except those that were tried before; 0: none is suitable.
- * Several may have to be tried: a voter that has just returned may lack too much of the log, and
- * the engine doesn't tell this in advance. */
+/* True: A should lead rather than B. Criteria, in this order: the last heartbeat was answered;
+ * fewer missed checks of replication; the longer log; the later answer. */
+static bool is_better_leader(const struct member_state *a, const struct member_state *b)
+{
+    if ((a->failure[0] == '\0') != (b->failure[0] == '\0')) {
+        return a->failure[0] == '\0';
+    }
+    if (a->replication.n_missed != b->replication.n_missed) {
+        return a->replication.n_missed < b->replication.n_missed;
+    }
+    if (a->replication.n_lacking != b->replication.n_lacking) {
+        return a->replication.n_lacking < b->replication.n_lacking;
+    }
+    return a->heard_us > b->heard_us;
+}
+
+/* Returns the best voter, except those that were tried before; 0: none is suitable. Several may
+ * have to be tried, because a voter may have failed a moment ago. */
 static uint64_t choose_leader(struct cluster *c, const struct transfer *t)
 {
     struct raft_config *config = &c->raft_config;
-    uint64_t heard_us = 0;
-    uint64_t id = 0;
+    const struct member_state *best = NULL;
 
     for (size_t i = 0; i < config->n_servers; i++) {
         const struct member_state *member = cluster_find(c, config->servers[i].id);
 
         if (can_lead(c, &config->servers[i]) && !was_tried(t, config->servers[i].id) &&
-            member->heard_us > heard_us) {
-            heard_us = member->heard_us;
-            id = member->id;
+            (best == NULL || is_better_leader(member, best))) {
+            best = member;
         }
     }
-    return id;
+    return best == NULL ? 0 : best->id;
+}
+
+/* True: an earlier attempt, whose answer was lost, has moved leadership to this member. */
+static bool is_complete(const struct cluster *c, const struct transfer *t)
+{
+    return t->base.task->has_begun && t->n_tried == 0 &&
+           clock_monotonic_us() - c->leader.leads_since_us < NEW_LEADER_US;
 }
 
 static int find_successor(struct cluster *c, const struct transfer *t, uint64_t *ret_id,
@@ -59,11 +83,13 @@ static int find_successor(struct cluster *c, const struct transfer *t, uint64_t 
     const char *name = t->base.task->name;
     const struct directory *directory;
     const struct directory_member *member;
+    const struct member_state *state;
     const struct raft_server *server;
     int rv = ERROR_NONE;
 
+    replication_update(c);
     if (name == NULL || name[0] == '\0') {
-        *ret_id = choose_leader(c, t);
+        *ret_id = is_complete(c, t) ? c->options.own_id : choose_leader(c, t);
         return *ret_id != 0
                    ? ERROR_NONE
                    : error_set(error, ERROR_UNAVAILABLE,
@@ -72,6 +98,7 @@ static int find_successor(struct cluster *c, const struct transfer *t, uint64_t 
     }
     directory = directory_get(c->options.directory);
     member = directory_by_name(directory, name);
+    state = member == NULL ? NULL : cluster_find(c, member->id);
     server = member == NULL ? NULL : reconcile_server(c, member->id);
     if (member == NULL) {
         rv = error_set(error, ERROR_NOT_FOUND, "Cluster member not found");
@@ -79,6 +106,9 @@ static int find_successor(struct cluster *c, const struct transfer *t, uint64_t 
         *ret_id = member->id;
     } else if (was_tried(t, member->id)) {
         rv = error_set(error, ERROR_UNAVAILABLE, "Member \"%s\" didn't take over leadership", name);
+    } else if (state != NULL && member_is_online(c, state) && state->replication.is_stalled) {
+        rv = error_set(error, ERROR_UNAVAILABLE, "Member \"%s\" can't lead. %s", name,
+                       replication_describe(state));
     } else if (server == NULL || !can_lead(c, server)) {
         rv = error_set(error, ERROR_UNAVAILABLE,
                        "Member \"%s\" can't lead: it isn't a voter, or isn't online", name);
@@ -107,6 +137,9 @@ static void advance_transfer(struct task_state *state)
         return; /* Advanced again when that changes. */
     }
     if (find_successor(c, t, &id, &error) != ERROR_NONE) {
+        if (t->n_tried > 0) {
+            state->task->has_begun = false; /* This member still leads. */
+        }
         task_end(state, &error);
     } else if (id == c->options.own_id) {
         /* A member that relays a transfer repeats it on the new leader if it hears of that one
@@ -114,6 +147,7 @@ static void advance_transfer(struct task_state *state)
         task_end(state, NULL);
     } else if (reconcile_order(c, RAFT_TRANSFER, id)) {
         t->tried[t->n_tried++] = id;
+        state->task->has_begun = true;
         snprintf(state->waits_for, sizeof state->waits_for, "Leadership couldn't be moved in time");
     }
 }
@@ -180,6 +214,7 @@ static int begin_removal(struct cluster *c, struct removal *r, struct error *err
         r->check =
             (struct spare_check){.id = entry->id,
                                  .leaving = true,
+                                 .has_begun = task->has_begun,
                                  .silent_until_us = clock_monotonic_us() + SILENT_TIMEOUT_US};
     }
     directory_free((struct directory *)directory);
@@ -195,9 +230,10 @@ static int begin_leaving(struct cluster *c, struct removal *r, struct error *err
         return error_set(error, ERROR_BUSY, "Another member is being removed");
     }
     config->leaving_id = r->id;
+    r->base.task->has_begun = true;
     snprintf(r->base.waits_for, sizeof r->base.waits_for,
              "The vote of member \"%s\" couldn't be removed in time, because too few other members "
-             "answer. It is still a member",
+             "store changes. It is still a member",
              r->base.task->name);
     reconcile_discard_answers(c);
     reconcile(c);
@@ -228,6 +264,9 @@ static void on_record(struct store_request *done)
 
     arena_close(&done->arena);
     r->base.busy = false;
+    if (error.code == ERROR_UNKNOWN_OUTCOME) {
+        error.code = ERROR_NOT_LEADER; /* The next leader deletes the record, or finds none. */
+    }
     if (error.code != ERROR_NONE && error.code != ERROR_NOT_FOUND) {
         task_end(&r->base, &error);
         return;
@@ -307,9 +346,10 @@ static void on_relayed(struct peer_request *request)
     r->base.busy = false;
     if (lost_leadership) {
         tasks_advance_soon(c); /* Asks the new leader. */
-    } else {
+    } else if (request->error.code == ERROR_NONE || c->removed) {
         task_end(&r->base, &error); /* Also frees REQUEST. */
     }
+    /* Otherwise the leader has failed. The next event asks again. */
 }
 
 /* Asks the new leader to remove this member, which led when the removal began and has handed over
@@ -342,6 +382,10 @@ static void advance_removal(struct task_state *state)
         if (view.place == LEADERSHIP_MEMBER) {
             relay_to_leader(c, r, view.member_id);
         }
+        return;
+    }
+    if (r->step == REMOVAL_NOTIFY) {
+        notify(c, r); /* Any member may do this. */
         return;
     }
     if (!cluster_leads(c)) {
@@ -388,7 +432,6 @@ static void advance_removal(struct task_state *state)
         delete_record(c, r);
         break;
     case REMOVAL_NOTIFY:
-        notify(c, r);
         break;
     }
 }

@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-#define KNOWN_TIMEOUT_US (2 * UINT64_C(1000000))
+#define KNOWN_TIMEOUT_US UINT64_C(1000000)
 
 static void on_known(struct raft_request *request)
 {
@@ -19,15 +19,14 @@ static void on_known(struct raft_request *request)
         quorum->servers = request->servers;
         quorum->n_servers = request->n_servers;
     }
+    tasks_advance_soon(c);
 }
 
 void quorum_update(struct cluster *c)
 {
     struct quorum *quorum = &c->quorum;
-    struct leadership_view view;
 
-    leadership_get(c->leadership, &view);
-    if (view.place != LEADERSHIP_NOWHERE || c->raft == NULL || quorum->running || c->closing) {
+    if (c->raft == NULL || quorum->running || c->closing) {
         return;
     }
     quorum->running = true;
@@ -100,6 +99,23 @@ static void write_others(struct cluster *c, struct buffer *out)
     directory_free((struct directory *)directory);
 }
 
+static void write_cause(struct cluster *c, struct buffer *out)
+{
+    const struct directory *directory = directory_get(c->options.directory);
+    const struct directory_member *leader = directory_by_id(directory, own_view_distant_leader(c));
+
+    if (leader != NULL) {
+        buffer_printf(out,
+                      "Member %s is cut off from the leader, %s: use another member, and check the "
+                      "disk of %s and the firewall in both directions",
+                      c->name, leader->name, c->name);
+    } else {
+        buffer_printf(out, "No member of the cluster leads, as far as %s knows: ", c->name);
+        write_voters(c, out);
+    }
+    directory_free(directory);
+}
+
 void quorum_explain(void *data, struct error *error)
 {
     struct cluster *c = data;
@@ -110,8 +126,7 @@ void quorum_explain(void *data, struct error *error)
         error_set(error, ERROR_UNAVAILABLE, "%s", PROBE_KEY_UNKNOWN);
         return;
     }
-    buffer_printf(&text, "No member of the cluster leads: ");
-    write_voters(c, &text);
+    write_cause(c, &text);
     write_others(c, &text);
     message = buffer_string(&text);
     error_set(error, ERROR_UNAVAILABLE, "%s", message == NULL ? "No member leads" : message);

@@ -49,6 +49,7 @@ size_t reconcile_roles(struct cluster *c, struct roles_member *members)
     const struct directory *directory = directory_get(c->options.directory);
     size_t n = 0;
 
+    replication_update(c);
     for (size_t i = 0; i < config->n_servers && n < MEMBERS_MAX; i++) {
         const struct raft_server *server = &config->servers[i];
         const struct member_state *member = cluster_find(c, server->id);
@@ -60,6 +61,7 @@ size_t reconcile_roles(struct cluster *c, struct roles_member *members)
             .role = server->role,
             .online = member != NULL && member_is_online(c, member),
             .disk_full = member != NULL && member->disk_full,
+            .stalled = member != NULL && replication_costs_vote(c, member),
             .evacuated = record != NULL && record->evacuated,
             .leaving = server->id == config->leaving_id || is_removed(c, directory, server->id),
             .client_only =
@@ -98,6 +100,11 @@ static void on_servers(struct raft_request *request)
     struct raft_config *config = &c->raft_config;
 
     config->asking = false;
+    if (config->asked_epoch != cluster_epoch(c)) {
+        free(request->servers); /* Another leader may have changed them since. */
+        reconcile(c);
+        return;
+    }
     if (request->error.code != ERROR_NONE || !cluster_leads(c)) {
         free(request->servers);
     } else {
@@ -121,6 +128,7 @@ static void ask_servers(struct cluster *c)
         return;
     }
     config->asking = true;
+    config->asked_epoch = cluster_epoch(c);
     raft_request_init(&config->request);
     config->request.data = c;
     config->request.kind = RAFT_SERVERS;
@@ -256,6 +264,26 @@ static struct roles_change choose_change(struct cluster *c, const struct roles_m
                : roles_choose(members, n_members, c->options.own_id, &c->settings.roles);
 }
 
+/* A spare gets no entries, so a roll call can't tell whether it would store them. It becomes a
+ * stand-by before it gets a vote, and stays one while it catches up. */
+static void try_as_standby(const struct roles_member *members, size_t n_members,
+                           struct roles_change *change)
+{
+    for (size_t i = 0; i < n_members && change->action == ROLES_ASSIGN; i++) {
+        const struct roles_member *member = &members[i];
+
+        if (member->id != change->id) {
+            continue;
+        }
+        if (member->role == RAFT_SPARE) {
+            change->role = RAFT_STANDBY;
+        } else if (member->role == RAFT_STANDBY && member->online && member->silent &&
+                   !member->leaving) {
+            change->action = ROLES_NOTHING;
+        }
+    }
+}
+
 /* Orders the next change of roles. A roll call precedes each change of votes, for two reasons. A
  * vote for a member that has just died would block all other changes for 50 s, while the engine
  * tries to bring it up to date. And taking a vote away while another voter is dead may cost the
@@ -275,6 +303,7 @@ static void order_roles(struct cluster *c)
         c->raft_config.awaited_roll_call = 0;
         roll_call_mark(c, members, n_members);
         change = choose_change(c, members, n_members);
+        try_as_standby(members, n_members, &change);
         if (change.action == ROLES_NOTHING) {
             report_waiting(c, &wanted);
             return;

@@ -18,7 +18,7 @@ struct census {
     unsigned n_free;     /* Online and eligible members without a vote. */
     unsigned n_eligible; /* Members with a vote or without. */
 
-    unsigned n_standbys;
+    unsigned n_standbys;      /* Without those that are recovering. */
     unsigned n_good_standbys; /* Online and eligible. */
 
     /* Wanted voters. */
@@ -40,7 +40,13 @@ static bool can_return(const struct roles_member *member)
 
 static bool is_online(const struct census *census, const struct roles_member *member)
 {
-    return (member->online || member->id == census->leader_id) && !member->disk_full;
+    return (member->online || member->id == census->leader_id) && roles_can_store(member);
+}
+
+/* True: the member needs the log to recover, whatever the number of stand-bys. */
+static bool is_recovering(const struct roles_member *member)
+{
+    return member->stalled && member->online && !member->disk_full && is_eligible(member);
 }
 
 static bool is_answering(const struct census *census, const struct roles_member *member)
@@ -93,7 +99,7 @@ static void count(struct census *census)
         census->n_evacuated += votes && can_return(member);
         census->n_free += !votes && online && eligible;
         census->n_eligible += eligible;
-        census->n_standbys += member->role == RAFT_STANDBY;
+        census->n_standbys += member->role == RAFT_STANDBY && !is_recovering(member);
         census->n_good_standbys += member->role == RAFT_STANDBY && online && eligible;
     }
 }
@@ -200,6 +206,7 @@ static const struct roles_member *find_demotable(const struct census *census, en
         const struct roles_member *member = &census->members[i];
 
         if (member->role == role && member->id != census->leader_id &&
+            (role == RAFT_VOTER || !is_recovering(member)) &&
             (is_online(census, member) || !is_eligible(member) || drop_offline) &&
             (best == NULL || is_better_to_demote(census, role, member, best))) {
             best = member;
@@ -235,7 +242,7 @@ static bool leader_must_go(const struct census *census)
 {
     for (size_t i = 0; i < census->n_members; i++) {
         if (census->members[i].id == census->leader_id) {
-            return !is_eligible(&census->members[i]) || census->members[i].disk_full;
+            return !is_eligible(&census->members[i]) || !roles_can_store(&census->members[i]);
         }
     }
     return false;
@@ -249,6 +256,9 @@ static const char *reason_to_demote(const struct census *census, const struct ro
     if (member->disk_full) {
         return "the disk of a voter is full";
     }
+    if (member->stalled) {
+        return "a voter doesn't keep up with the log";
+    }
     return is_online(census, member) ? "there are more voters than wanted"
                                      : "a voter is offline and isn't needed";
 }
@@ -256,7 +266,7 @@ static const char *reason_to_demote(const struct census *census, const struct ro
 static const char *reason_to_promote(const struct census *census)
 {
     if (census->n_offline > 0) {
-        return "a voter is offline, or its disk is full";
+        return "a voter is offline, or can't store changes";
     }
     return census->n_voters > census->n_staying ? "a voter has to give up its vote"
                                                 : "there are fewer voters than wanted";
@@ -277,8 +287,9 @@ static bool choose_demotion(const struct census *census, unsigned max_standbys,
     }
     stands_by = is_online(census, demotable) && is_eligible(demotable) &&
                 census->n_good_standbys < max_standbys;
-    *ret_change = assign(demotable, stands_by ? RAFT_STANDBY : RAFT_SPARE,
-                         reason_to_demote(census, demotable));
+    *ret_change =
+        assign(demotable, stands_by || is_recovering(demotable) ? RAFT_STANDBY : RAFT_SPARE,
+               reason_to_demote(census, demotable));
     return true;
 }
 
@@ -340,11 +351,11 @@ struct roles_change roles_choose(const struct roles_member *members, size_t n_me
     set_wanted(&census, config);
     successor = find_successor(&census);
     if (leader_must_go(&census) && successor != NULL) {
-        return (struct roles_change){.action = ROLES_TRANSFER,
-                                     .id = successor->id,
-                                     .role = RAFT_VOTER,
-                                     .reason =
-                                         "the leader has to give up its role, or its disk is full"};
+        return (struct roles_change){
+            .action = ROLES_TRANSFER,
+            .id = successor->id,
+            .role = RAFT_VOTER,
+            .reason = "the leader has to give up its role, or can't store changes"};
     }
     if (!choose_demotion(&census, config->max_standbys, &change) &&
         !choose_promotion(&census, &change) && !choose_rebalancing(&census, &change)) {

@@ -6,11 +6,13 @@
  * that is online. Without a replacement no vote is taken away, except a surplus one: two voters for
  * two members, else an odd number, because an even number survives no more failures and each write
  * needs one more member. The functions choose one change at a time, and are called again with its
- * result. A member with a full disk can't agree to a write and counts as offline.
+ * result. A member that is stalled or has a full disk can't agree to a write and counts as offline.
+ * A stalled member stays a stand-by beside the wanted ones: as a spare it would get no entries, and
+ * nothing would show when it has recovered.
  *
  * A change of votes must not cost the cluster its majority. Raft commits a change of the
  * configuration with a majority of the *new* voters. So before each change of votes the caller asks
- * all members anew (cluster/roll_call.c), and marks those that don't answer as silent. A change is
+ * all members anew (cluster/roll_call.c), and marks those that don't store a new entry as silent. A change is
  * chosen only if the new voters have a majority without the silent ones. A member can still die
  * after its answer. The effect depends on the number of voters in the new configuration:
  *
@@ -53,12 +55,18 @@ struct roles_member {
     enum raft_role role; /* The current role. */
     bool online;
     bool disk_full;   /* The member can't store what it agrees to. */
-    bool silent;      /* The member didn't answer the last roll call: no change may depend on it. */
+    bool stalled;     /* The member doesn't keep up with the leader's log. */
+    bool silent;      /* The member failed the last roll call: no change may depend on it. */
     bool evacuated;   /* Gets no role, and loses its current one. */
     bool leaving;     /* Like evacuated, but for good. */
     bool client_only; /* Has the role "database-client" and becomes a spare. */
     const char *failure_domain; /* Members with equal text share a domain. */
 };
+
+static inline bool roles_can_store(const struct roles_member *member)
+{
+    return !member->disk_full && !member->stalled;
+}
 
 struct roles_config {
     unsigned max_voters; /* An even number counts as the next lower odd one; 0 as 1. */
@@ -75,7 +83,7 @@ struct roles_change {
 };
 
 /* LEADER_ID is the leader, which counts as online. ROLES_TRANSFER: leadership must move to ID
- * first, because the leader is evacuated, leaving or client_only, or its disk is full.
+ * first, because the leader is evacuated, leaving or client_only, or can't store changes.
  * ROLES_NOTHING: the roles are as wanted, or no change is possible: each needs a majority of voters
  * that answer, and none may cost the majority.
  *

@@ -9,7 +9,7 @@
 
 static bool is_serving(const struct roles_member *member)
 {
-    return member->online && !member->disk_full;
+    return member->online && roles_can_store(member);
 }
 
 void roles_judge(const struct roles_member *members, size_t n_members,
@@ -63,7 +63,12 @@ static bool is_lost_voter(const struct roles_member *member)
 
 static bool is_full_voter(const struct roles_member *member)
 {
-    return is_lost_voter(member) && member->online;
+    return is_lost_voter(member) && member->online && member->disk_full;
+}
+
+static bool is_stalled_voter(const struct roles_member *member)
+{
+    return is_lost_voter(member) && member->online && !member->disk_full;
 }
 
 static bool is_offline_voter(const struct roles_member *member)
@@ -94,6 +99,11 @@ static bool is_offline_and_can_vote(const struct roles_member *member)
 static bool is_full_and_can_vote(const struct roles_member *member)
 {
     return member->online && member->disk_full && can_vote(member);
+}
+
+static bool is_stalled_and_can_vote(const struct roles_member *member)
+{
+    return member->online && member->stalled && !member->disk_full && can_vote(member);
 }
 
 static bool is_evacuated(const struct roles_member *member)
@@ -157,6 +167,7 @@ struct remedy {
 static const struct remedy remedies_of_loss[] = {
     {"start ", is_offline_voter},
     {"free space on the disk of ", is_full_voter},
+    {"unblock ", is_stalled_voter},
     {"restore ", is_evacuated_without_vote},
 };
 #define N_REMEDIES_OF_LOSS (sizeof remedies_of_loss / sizeof remedies_of_loss[0])
@@ -165,6 +176,7 @@ static const struct remedy remedies_of_loss[] = {
 static const struct remedy remedies_of_want[] = {
     {"start ", is_offline_and_can_vote},
     {"free space on the disk of ", is_full_and_can_vote},
+    {"unblock ", is_stalled_and_can_vote},
     {"restore ", is_evacuated_without_vote},
     {"start and restore ", is_evacuated_and_offline},
 };

@@ -72,7 +72,7 @@ bool roles_can_spare(const struct roles_member *members, size_t n_members, uint6
         }
         n_voters++;
         n_serving += !member->evacuated && !member->leaving && !member->client_only &&
-                     !member->disk_full && (is_leader || (member->online && !member->silent));
+                     roles_can_store(member) && (is_leader || (member->online && !member->silent));
     }
     return n_serving >= n_voters / 2 + 1;
 }

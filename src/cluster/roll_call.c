@@ -1,7 +1,14 @@
-/* Asks all members for an answer before each change of votes. A recent heartbeat isn't enough for
- * that, because the member may have died since. A voter is asked which leader its engine follows,
- * so its answer also shows that Raft's own messages arrive. */
+/* Checks before each change of votes which members could commit it. A recent heartbeat isn't enough
+ * for that: the member may have died since, or may be unable to store entries. So each member must
+ * answer a question, and each voter and stand-by must store an entry that the leader appends now. */
+#include "base/clock.h"
 #include "cluster/cluster_internal.h"
+
+#include <assert.h>
+
+/* The time that engine/promotion.c gives a new voter for its last entries. */
+#define STORE_TIMEOUT_MS 3000
+#define POLL_MS          10
 
 static bool votes(const struct cluster *c, uint64_t id)
 {
@@ -24,6 +31,7 @@ static void finish(struct cluster *c)
 {
     struct roll_call *call = &c->roll_call;
 
+    assert(call->running && call->n_out == 0);
     call->running = false;
     call->n_done = call->n_begun;
     if (!c->closing && cluster_leads(c)) {
@@ -38,6 +46,64 @@ static void finish(struct cluster *c)
     }
 }
 
+/* SAMPLE is NULL if the engine has none. */
+static bool has_stored(const struct cluster *c, const struct engine_progress *sample, uint64_t id)
+{
+    const struct raft_server *server = reconcile_server(c, id);
+    const struct engine_server_progress *progress;
+
+    if (c->roll_call.probe == 0 || server == NULL || server->role == RAFT_SPARE) {
+        return true;
+    }
+    if (sample == NULL || sample->n_probes < c->roll_call.probe) {
+        return false;
+    }
+    progress = engine_progress_find(sample, id);
+    return progress != NULL && progress->responds && progress->stored_index >= sample->probe_index;
+}
+
+static bool is_stalled(struct cluster *c, uint64_t id)
+{
+    const struct member_state *member = cluster_find(c, id);
+
+    return member != NULL && member->replication.is_stalled;
+}
+
+/* Notes which servers have stored the probe. True: no other one is expected to. */
+static bool collect(struct cluster *c)
+{
+    struct roll_call *call = &c->roll_call;
+    struct engine_progress progress;
+    const struct engine_progress *sample = raft_get_progress(c->raft, &progress) ? &progress : NULL;
+    bool is_complete;
+
+    call->leader_has_stored = has_stored(c, sample, c->options.own_id);
+    is_complete = call->leader_has_stored || is_stalled(c, c->options.own_id);
+    for (size_t i = 0; i < call->n_questions; i++) {
+        struct roll_question *question = &call->questions[i];
+        uint64_t id = question->request.member_id;
+
+        question->has_stored = has_stored(c, sample, id);
+        if (question->answered && !question->has_stored && !is_stalled(c, id)) {
+            is_complete = false;
+        }
+    }
+    return is_complete;
+}
+
+static void poll_progress(uv_timer_t *timer)
+{
+    struct cluster *c = timer->data;
+    struct roll_call *call = &c->roll_call;
+
+    if (c->closing || call->epoch != cluster_epoch(c) || collect(c) ||
+        call->deadline_us <= clock_monotonic_us()) {
+        finish(c);
+    } else {
+        uv_timer_start(timer, poll_progress, POLL_MS, 0);
+    }
+}
+
 static void on_answer(struct peer_request *request)
 {
     struct roll_question *question = request->data;
@@ -46,7 +112,7 @@ static void on_answer(struct peer_request *request)
     question->answered = is_good_answer(c, request);
     arena_close(&request->arena);
     if (--c->roll_call.n_out == 0) {
-        finish(c);
+        poll_progress(&c->roll_call.timer);
     }
 }
 
@@ -65,7 +131,11 @@ uint64_t roll_call_start(struct cluster *c)
     call->running = true;
     call->n_begun++;
     call->n_questions = 0;
-    call->n_out = 1; /* Counts this function, so that the roll call can't end before it returns. */
+    call->epoch = cluster_epoch(c);
+    call->probe = raft_request_probe(c->raft);
+    /* An idle engine needs one tick to append the probe, and one to report the result. */
+    call->deadline_us =
+        clock_monotonic_us() + (STORE_TIMEOUT_MS + 2 * c->timing.heartbeat_ms) * UINT64_C(1000);
     for (size_t i = 0; i < config->n_servers && call->n_questions < MEMBERS_MAX; i++) {
         if (config->servers[i].id != c->options.own_id) {
             struct roll_question *question = &call->questions[call->n_questions++];
@@ -76,11 +146,8 @@ uint64_t roll_call_start(struct cluster *c)
                                   question);
         }
     }
-    call->n_out--;
     if (call->n_out == 0) {
-        call->running = false;
-        call->n_done = call->n_begun;
-        tasks_advance_soon(c);
+        uv_timer_start(&call->timer, poll_progress, 0, 0);
     }
     return call->n_begun;
 }
@@ -91,7 +158,7 @@ static bool has_answered(const struct cluster *c, uint64_t id)
 
     for (size_t i = 0; i < call->n_questions; i++) {
         if (call->questions[i].request.member_id == id) {
-            return call->questions[i].answered;
+            return call->questions[i].answered && call->questions[i].has_stored;
         }
     }
     return id == c->options.own_id;
@@ -100,6 +167,10 @@ static bool has_answered(const struct cluster *c, uint64_t id)
 void roll_call_mark(const struct cluster *c, struct roles_member *members, size_t n_members)
 {
     for (size_t i = 0; i < n_members; i++) {
-        members[i].silent = !has_answered(c, members[i].id);
+        members[i].silent =
+            c->roll_call.epoch != cluster_epoch(c) || !has_answered(c, members[i].id);
+        if (members[i].id == c->options.own_id && !c->roll_call.leader_has_stored) {
+            members[i].stalled = true;
+        }
     }
 }

@@ -16,12 +16,12 @@
 
 static bool answers(const struct roles_member *member)
 {
-    return member->online && !member->silent && !member->disk_full;
+    return member->online && !member->silent && roles_can_store(member);
 }
 
-/* Sets the reason why the cluster can't do without member ID. */
-static void explain(struct cluster *c, const struct roles_member *members, size_t n_members,
-                    uint64_t id, struct error *error)
+/* Sets the reason why the cluster can't do without the member of S. */
+static void explain(const struct roles_member *members, size_t n_members,
+                    const struct spare_check *s, struct error *error)
 {
     struct buffer silent = {0};
     const char *name = "";
@@ -30,10 +30,9 @@ static void explain(struct cluster *c, const struct roles_member *members, size_
     for (size_t i = 0; i < n_members; i++) {
         const struct roles_member *member = &members[i];
 
-        if (member->id == id) {
+        if (member->id == s->id) {
             name = member->name;
-        } else if (member->role == RAFT_VOTER && member->id != c->options.own_id &&
-                   !answers(member)) {
+        } else if (member->role == RAFT_VOTER && !answers(member)) {
             buffer_printf(&silent, "%s%s", silent.size == 0 ? "" : ", ", member->name);
         }
     }
@@ -46,9 +45,11 @@ static void explain(struct cluster *c, const struct roles_member *members, size_
     } else {
         error_set(error, ERROR_FORBIDDEN,
                   "Member \"%s\" can't be removed or evacuated now, because the cluster would have "
-                  "no majority. These members don't answer or have a full disk: %s. Nothing was "
-                  "changed. Repair them first, or remove lost ones with --force",
-                  name, names);
+                  "no majority. These members don't answer or don't store changes: %s. %s. "
+                  "Repair them first, or remove lost ones with --force",
+                  name, names,
+                  s->has_begun ? "An interrupted attempt may have moved votes"
+                               : "Nothing was changed");
     }
     buffer_close(&silent);
 }
@@ -85,7 +86,7 @@ enum spare_result spare_check_advance(struct cluster *c, struct spare_check *s, 
     if (now_us < s->silent_until_us) {
         return SPARE_PENDING;
     }
-    explain(c, members, n_members, s->id, error);
+    explain(members, n_members, s, error);
     return SPARE_REFUSED;
 }
 
@@ -112,6 +113,9 @@ static void advance_spare(struct task_state *state)
     struct cluster *c = state->task->cluster;
     struct error error;
 
+    if (c->leader.none_since_us != 0) {
+        return; /* This member may win the election, and must then make the check. */
+    }
     if (!cluster_leads(c)) {
         task_end(state, NULL); /* The order is relayed to the new leader, which checks it. */
         return;

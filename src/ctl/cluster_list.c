@@ -1,4 +1,5 @@
 /* lbctl cluster list: the members and their state, and how many failures the cluster survives. */
+#include "base/clock.h"
 #include "ctl/list.h"
 #include "ctl/record.h"
 
@@ -8,6 +9,13 @@
 
 #define MEMBERS "/1.0/cluster/members?recursion=1"
 #define STATUS  "/internal/cluster/status"
+#define VIEW    "/internal/cluster/view"
+
+#define DEFAULT_COLUMNS "nur(afd)smcl(k)"
+
+/* Time that the leader has for its answer before the daemon is asked for its own view. It doubles
+ * with each attempt. */
+#define FIRST_WAIT_MS 500
 
 /* The member of a record that holds the details from STATUS. */
 #define DETAILS "details"
@@ -67,7 +75,7 @@ static void write_last_contact(struct buffer *out, const json_t *member)
     if (is_known(details)) {
         buffer_printf(out, "%.1fs",
                       (double)json_integer_value(json_object_get(details, "silent_ms")) / 1000);
-    } else {
+    } else if (details != NULL) {
         buffer_append_string(out, "never");
     }
 }
@@ -76,7 +84,7 @@ static void write_lag(struct buffer *out, const json_t *member)
 {
     json_int_t lag = json_integer_value(json_object_get(json_object_get(member, DETAILS), "lag"));
 
-    if (lag >= 0) {
+    if (json_object_get(member, DETAILS) != NULL && lag >= 0) {
         buffer_printf(out, "%" JSON_INTEGER_FORMAT, lag);
     }
 }
@@ -133,8 +141,8 @@ static bool versions_differ(const json_t *members)
 /* Scripts rely on the columns of CSV, so these never vary. */
 static const char *default_columns(const struct ctl *ctl, const json_t *members)
 {
-    return ctl->arguments->format != FORMAT_CSV && versions_differ(members) ? "nur(afd)smcl(k)v"
-                                                                            : "nur(afd)smcl(k)";
+    return ctl->arguments->format != FORMAT_CSV && versions_differ(members) ? DEFAULT_COLUMNS "v"
+                                                                            : DEFAULT_COLUMNS;
 }
 
 static const struct list_column columns[] = {
@@ -190,12 +198,73 @@ static int print_health(struct ctl *ctl, const json_t *status, struct lbstate_er
     return rv == LBSTATE_OK && update[0] != '\0' ? format_done(ctl, "", update, ".", error) : rv;
 }
 
+/* Prints the daemon's own view and fails, if the daemon reaches no leader. LBSTATE_OK: nothing was
+ * printed, and it is worth waiting for the leader. */
+static int fail_if_cut_off(struct ctl *ctl, unsigned timeout_ms, struct lbstate_error *error)
+{
+    struct lbstate_request request = {.method = "GET", .path = VIEW, .timeout_ms = timeout_ms};
+    struct lbstate_response response;
+    struct lbstate_error ignored;
+    json_t *view = NULL;
+    int rv;
+
+    if (lbstate_call(ctl->client, &request, &response, &ignored) != LBSTATE_OK) {
+        return LBSTATE_OK; /* A daemon of release 0.1 has no such request. */
+    }
+    rv = record_decode(&response, JSON_OBJECT, &view, error);
+    lbstate_response_close(&response);
+    if (rv == LBSTATE_OK && member_text(view, "cut_off")[0] != '\0') {
+        rv = list_print(ctl, json_object_get(view, "members"), columns, DEFAULT_COLUMNS, error);
+        if (rv == LBSTATE_OK) {
+            rv = ctl_fail(error, LBSTATE_REFUSED, "The list is only this member's own view. %s",
+                          member_text(view, "cut_off"));
+        }
+    }
+    json_decref(view);
+    return rv;
+}
+
+/* Returns MAX_MS, or the time until DEADLINE_US if that is less. Never 0, which means a default. */
+static unsigned limit_wait_ms(unsigned max_ms, uint64_t deadline_us)
+{
+    unsigned left_ms = (unsigned)clock_poll_timeout_ms(deadline_us) + 1;
+
+    return left_ms < max_ms ? left_ms : max_ms;
+}
+
+/* Gets the leader's list. Waits for an election or a slow leader, but not for a lost majority. */
+static int get_members(struct ctl *ctl, json_t **ret_members, struct lbstate_error *error)
+{
+    unsigned timeout_ms =
+        ctl->arguments->timeout_ms != 0 ? ctl->arguments->timeout_ms : LBSTATE_TIMEOUT_DEFAULT_MS;
+    uint64_t deadline_us = clock_monotonic_us() + timeout_ms * UINT64_C(1000);
+
+    for (unsigned wait_ms = FIRST_WAIT_MS;; wait_ms *= 2) {
+        struct lbstate_request request = {
+            .method = "GET", .path = MEMBERS, .timeout_ms = limit_wait_ms(wait_ms, deadline_us)};
+        struct lbstate_response response;
+        int rv = lbstate_call(ctl->client, &request, &response, error);
+
+        if (rv == LBSTATE_OK) {
+            rv = record_decode_list(&response, ret_members, error);
+            lbstate_response_close(&response);
+        }
+        if (rv != LBSTATE_TIMEOUT || request.timeout_ms < wait_ms) {
+            return rv;
+        }
+        rv = fail_if_cut_off(ctl, limit_wait_ms(timeout_ms, deadline_us), error);
+        if (rv != LBSTATE_OK) {
+            return rv;
+        }
+    }
+}
+
 int verb_cluster_list(struct ctl *ctl, struct lbstate_error *error)
 {
     json_t *members = NULL;
     json_t *status = NULL;
     char *etag = NULL;
-    int rv = record_list(ctl, MEMBERS, &members, error);
+    int rv = get_members(ctl, &members, error);
 
     if (rv == LBSTATE_OK) {
         rv = record_get(ctl, STATUS, &status, &etag, error);

@@ -174,7 +174,8 @@ const struct verb verbs_cluster[] = {
          "Columns: n name, u URL, r roles, a architecture, f failure domain, d description,\n"
          "s state, m message, c last contact, l lag (number of changes that the member doesn't\n"
          "have yet), k clock skew; all by default. Tables also have v version if the members'\n"
-         "versions differ. The line below the table says how many failures the cluster survives.",
+         "versions differ. The line below the table says how many failures the cluster survives.\n"
+         "A member that reaches no leader prints its own view instead, and the command fails.",
      .example = "lbctl cluster list"},
     {.name = "list-tokens",
      .summary = "List the unused join tokens",

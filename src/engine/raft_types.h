@@ -119,8 +119,6 @@ void raft_set_snapshot_threshold(struct raft *raft, unsigned n);
 void raft_set_snapshot_trailing(struct raft *raft, unsigned n);
 int replicationApply(struct raft *raft);
 bool progressGetRecentRecv(const struct raft *raft, unsigned i);
-
-struct raft_message;
 WRAPPED(void, recvCb, struct raft_io *io, struct raft_message *message);
 
 /* True: the members of struct raft that the corrections use have the declared positions. dqlite

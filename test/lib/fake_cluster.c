@@ -116,6 +116,11 @@ static void on_idle(uv_idle_t *idle)
     uv_idle_stop(idle);
     c->task = NULL;
     task->error = c->outcome;
+    if (c->n_elections > 0) {
+        c->n_elections--;
+        task->has_begun = true;
+        error_set(&task->error, ERROR_NOT_LEADER, "This member is no longer the leader");
+    }
     task->done(task);
 }
 
@@ -200,4 +205,26 @@ struct raft *cluster_raft(struct cluster *c)
 {
     (void)c;
     return NULL;
+}
+
+int cluster_check_ready(struct cluster *c, struct error *error)
+{
+    const char *stall = c->statuses[c->own_id].stall;
+
+    return stall[0] == '\0' ? ERROR_NONE : error_set(error, ERROR_UNAVAILABLE, "%s", stall);
+}
+
+void cluster_survey(struct cluster *c, struct cluster_task *task)
+{
+    begin(c, task, "own view");
+}
+
+bool cluster_is_cut_off(struct cluster *c)
+{
+    return !c->health.has_majority;
+}
+
+void cluster_get_own_view(struct cluster *c, uint64_t member_id, struct cluster_status *ret_status)
+{
+    cluster_get_status(c, member_id, ret_status);
 }

@@ -25,6 +25,7 @@ struct cluster {
     struct directory *directory;                          /* Its own. */
     struct cluster_status statuses[FAKE_MEMBERS_MAX + 1]; /* By id. */
     struct error outcome;                                 /* Of tasks. */
+    unsigned n_elections; /* The next tasks that an election interrupts after they have begun. */
     struct roles_health health;
 
     /* Read by the test. */

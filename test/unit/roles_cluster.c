@@ -27,6 +27,7 @@ void roles_cluster_add(struct roles_cluster *cluster, const char *word)
         cluster->members[i].leaving |= *mark == 'l';
         cluster->members[i].silent |= *mark == '?';
         cluster->members[i].disk_full |= *mark == 'f';
+        cluster->members[i].stalled |= *mark == 's';
     }
 }
 

@@ -320,6 +320,32 @@ static void removal_that_was_done_by_an_earlier_try_succeeds(void **state)
     world_close(&w);
 }
 
+static void removal_is_repeated_after_an_election(void **state)
+{
+    static const char *const relayed[] = {"Lbstate-Request-Id: a-1", "Lbstate-Request-Fresh: 1",
+                                          NULL};
+    static const char path[] = "/1.0/cluster/members/n3";
+    struct loop_answer answer;
+    struct world w;
+
+    world_open(&w, *state, 3);
+    world_add_records(&w, 3);
+    w.cluster.n_elections = 2;
+    error_set(&w.cluster.outcome, ERROR_NOT_FOUND, "Cluster member not found");
+    world_expect(&w, "DELETE", path, NULL, 200, NULL);
+    error_set(&w.cluster.outcome, ERROR_TIMEOUT, "Too late");
+    world_expect_error(&w, "DELETE", path, NULL, 503, "Too late");
+    w.cluster.n_elections = 1;
+    world_expect_error(&w, "DELETE", path, NULL, 500,
+                       "The change was begun, but may be incomplete: Too late");
+    w.cluster.n_elections = 1;
+    w.peer = (struct http_peer){.kind = HTTP_PEER_MEMBER, .member_id = 2, .name = "n2"};
+    answer = world_perform(&w, "DELETE", path, NULL, relayed);
+    assert_int_equal(answer.status, 421);
+    loop_answer_close(&answer);
+    world_close(&w);
+}
+
 static void members_are_evacuated_and_restored(void **state)
 {
     struct world w;
@@ -570,6 +596,7 @@ int main(void)
         TEST(members_have_conditions_as_other_records),
         TEST(settings_are_looked_at_again),
         TEST(removal_that_was_done_by_an_earlier_try_succeeds),
+        TEST(removal_is_repeated_after_an_election),
         TEST(members_are_evacuated_and_restored),
         TEST(an_evacuation_that_is_refused_changes_nothing),
         TEST(a_member_tells_how_it_is),

@@ -188,8 +188,13 @@ static void a_leader_that_was_removed_has_succeeded(void **state)
         w.peers[2].status = 404;
         w.peers[2].body = "{\"error\":\"Cluster member not found\"}";
         world_settle(&w);
+        if (i == 2) { /* That leader has died: the next one is asked. */
+            assert_int_equal(task.n_done, 0);
+            world_set_leader(&w, 3);
+            assert_string_equal(w.peers[3].asked, "DELETE /1.0/cluster/members/n1 ");
+        }
         assert_int_equal(task.n_done, 1);
-        assert_int_equal(task.task.error.code, i == 2 ? ERROR_IO : ERROR_NONE);
+        assert_int_equal(task.task.error.code, ERROR_NONE);
         world_close(&w);
     }
 }
@@ -271,7 +276,7 @@ static void a_record_that_is_gone_is_removed(void **state)
         int code;
     } examples[] = {{ERROR_NOT_FOUND, ERROR_NONE},
                     {ERROR_TIMEOUT, ERROR_TIMEOUT},
-                    {ERROR_UNKNOWN_OUTCOME, ERROR_UNKNOWN_OUTCOME}};
+                    {ERROR_UNKNOWN_OUTCOME, ERROR_NOT_LEADER}};
 
     (void)state;
     for (size_t i = 0; i < sizeof examples / sizeof examples[0]; i++) {

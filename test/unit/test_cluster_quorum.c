@@ -27,17 +27,21 @@ static void the_reason_has_the_arithmetic(void **state)
         const char *reason;
     } examples[] = {
         {1, 0,
-         "No member of the cluster leads: of its 1 voter, 1 must be up and reach each other; n1 "
+         "No member of the cluster leads, as far as n1 knows: of its 1 voter, 1 must be up and "
+         "reach each other; n1 "
          "can reach 1, itself included. Connections of n1: none"},
         {2, 2,
-         "No member of the cluster leads: of its 2 voters, 2 must be up and reach each other; n1 "
+         "No member of the cluster leads, as far as n1 knows: of its 2 voters, 2 must be up and "
+         "reach each other; n1 "
          "can reach 1, itself included. Connections of n1: n2 (127.0.0.2:8443): not connected"},
         {3, 3,
-         "No member of the cluster leads: of its 3 voters, 2 must be up and reach each other; n1 "
+         "No member of the cluster leads, as far as n1 knows: of its 3 voters, 2 must be up and "
+         "reach each other; n1 "
          "can reach 2, itself included. Connections of n1: n2 (127.0.0.2:8443): connected; n3 "
          "(127.0.0.3:8443): no route to host"},
         {4, 2,
-         "No member of the cluster leads: of its 3 voters, 2 must be up and reach each other; n1 "
+         "No member of the cluster leads, as far as n1 knows: of its 3 voters, 2 must be up and "
+         "reach each other; n1 "
          "can reach 1, itself included. Connections of n1: n2 (127.0.0.2:8443): not connected; n3 "
          "(127.0.0.3:8443): not connected; n4 (127.0.0.4:8443): not connected"},
     };

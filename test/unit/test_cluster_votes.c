@@ -115,9 +115,9 @@ static void answers_to_earlier_questions_do_not_count(void **state)
     world_change_records(&w);
     n = w.peers[2].n_questions;
     w.peers[3].answer = ANSWER_GOOD;
-    world_settle(&w);
+    world_pass(&w, 3300); /* The first roll call waits for the entry of n2. */
     assert_int_equal(w.peers[2].n_questions, n + 1);
-    world_pass(&w, 2000);
+    world_pass(&w, 1500);
     assert_string_equal(w.orders, "");
     world_close(&w);
 }
@@ -159,7 +159,7 @@ static void a_member_that_joins_is_added_once_its_engine_runs(void **state)
     assert_string_equal(w.orders, "");
     w.peers[3].engine_is_off = false;
     world_pass(&w, 1000);
-    assert_string_equal(w.orders, "+n3 n3=V");
+    assert_string_equal(w.orders, "+n3 n3=B n3=V");
     world_close(&w);
 }
 
@@ -236,7 +236,7 @@ static void an_order_that_cannot_be_carried_out_is_refused(void **state)
     assert_int_equal(spare.n_done, 1);
     assert_int_equal(spare.task.error.code, ERROR_FORBIDDEN);
     SAYS(spare.task.error, "Member \"n2\" can't be removed or evacuated now");
-    SAYS(spare.task.error, "full disk: n3.");
+    SAYS(spare.task.error, "store changes: n3.");
     assert_int_equal(remove.n_done, 1);
     assert_int_equal(remove.task.error.code, ERROR_FORBIDDEN);
     assert_string_equal(w.orders, "");
@@ -258,7 +258,7 @@ static void only_voters_are_named_as_the_reason(void **state)
     world_pass(&w, 14000);
     assert_int_equal(task.n_done, 1);
     assert_int_equal(task.task.error.code, ERROR_FORBIDDEN);
-    SAYS(task.task.error, "full disk: n3. Nothing was changed");
+    SAYS(task.task.error, "store changes: n3. Nothing was changed");
     world_close(&w);
 }
 

@@ -17,6 +17,7 @@ static unsigned draw(unsigned n)
 
 static void draw_cluster(struct roles_cluster *cluster)
 {
+    static const char *const faults[] = {"", "f", "s"};
     size_t n = 1 + draw(10);
 
     memset(cluster, 0, sizeof *cluster);
@@ -25,7 +26,8 @@ static void draw_cluster(struct roles_cluster *cluster)
 
         snprintf(word, sizeof word, "%c%s%s%s%s%s%s/%c", "VVVBS"[draw(5)], draw(4) == 0 ? "-" : "",
                  draw(8) == 0 ? "e" : "", draw(10) == 0 ? "c" : "", draw(16) == 0 ? "l" : "",
-                 draw(16) == 0 ? "f" : "", draw(6) == 0 ? "?" : "", (char)('a' + draw(4)));
+                 faults[draw(8) == 0 ? 1 + draw(2) : 0], draw(6) == 0 ? "?" : "",
+                 (char)('a' + draw(4)));
         roles_cluster_add(cluster, word);
     }
     cluster->leader_id = 1 + draw((unsigned)n);
@@ -39,18 +41,19 @@ static void print_cluster(const struct roles_cluster *cluster)
     for (size_t i = 0; i < cluster->n_members; i++) {
         const struct roles_member *member = &cluster->members[i];
 
-        print_message("%s%c%s%s%s%s%s%s/%s ", member->id == cluster->leader_id ? "*" : "",
+        print_message("%s%c%s%s%s%s%s%s%s/%s ", member->id == cluster->leader_id ? "*" : "",
                       "VBS"[member->role], member -> online ? "" : "-",
                       member->evacuated ? "e" : "", member->client_only ? "c" : "",
                       member->leaving ? "l" : "", member->disk_full ? "f" : "",
-                      member->silent ? "?" : "", member->failure_domain);
+                      member->stalled ? "s" : "", member->silent ? "?" : "",
+                      member->failure_domain);
     }
     print_message("\n");
 }
 
 static bool stays(const struct roles_member *member)
 {
-    return member->online && !member->disk_full && !member->evacuated && !member->leaving &&
+    return member->online && roles_can_store(member) && !member->evacuated && !member->leaving &&
            !member->client_only;
 }
 
@@ -64,8 +67,8 @@ static bool can_commit(const struct roles_cluster *cluster)
         const struct roles_member *member = &cluster->members[i];
 
         n_voters += member->role == RAFT_VOTER;
-        n_answering +=
-            member->role == RAFT_VOTER && member->online && !member->silent && !member->disk_full;
+        n_answering += member->role == RAFT_VOTER && member->online && !member->silent &&
+                       roles_can_store(member);
     }
     return n_answering >= n_voters / 2 + 1;
 }
@@ -120,7 +123,7 @@ static bool is_settled_well(const struct roles_cluster *cluster, unsigned max_vo
     unsigned n_free = 0;
 
     roles_judge(cluster->members, cluster->n_members, &health);
-    if (cluster->members[cluster->leader_id - 1].disk_full) {
+    if (!roles_can_store(&cluster->members[cluster->leader_id - 1])) {
         return n_staying == 0; /* It had nobody to hand over to. */
     }
     for (size_t i = 0; i < cluster->n_members; i++) {

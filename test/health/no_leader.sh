@@ -1,0 +1,37 @@
+#!/bin/bash
+# A removal outlasts an election, and a member without a majority lists its own view.
+set -u
+top=$(cd "$(dirname "$0")/../.." && pwd)
+# shellcheck source=test/health/common.bash
+. "$top/test/health/common.bash"
+
+contrib cluster start -n 3 --loopback
+find_voters
+must_write "$l"
+lb "$l" config set cluster.offline_threshold=60 || die "the threshold can't be set"
+
+# The removal waits for the suspended voter. Meanwhile the leader loses its majority.
+fault stop "$a"
+lb "$l" cluster remove --force "node$b" >"$work/removal.log" 2>&1 &
+extra=$!
+await 'request="cluster_member_remove"' all_metrics "$l" "$b"
+fault stop "$b"
+await "^node$l,BLOCKED,Own view of node$l" states "$l"
+await '^lbstate_cluster_leader 0' all_metrics "$l"
+fault cont "$a,$b"
+wait "$extra" || die "an election has ended the removal"
+extra=
+await 'add a third member' lb "$l" cluster list
+
+fault kill9 "$a"
+states "$l" >"$work/list" 2>"$work/list.log" && die "a list without a leader succeeds"
+diff - "$work/list" < <(sort <<END
+node$a,OFFLINE,Own view of node$l: doesn't answer,database
+node$l,BLOCKED,Own view of node$l: reaches no leader,database
+END
+) || die "the own view is wrong"
+grep -q "own view.*of its 2 voters, 2 must be up" "$work/list.log" || die "the reason is missing"
+await 'status 503' get "$l" /internal/ready
+fault start "$a"
+await 'status 200' get "$l" /internal/ready
+must_write "$l"
