@@ -3,6 +3,7 @@
 #include "base/buffer.h"
 #include "base/clock.h"
 #include "base/json_writer.h"
+#include "base/log_queue.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -98,7 +99,15 @@ static void append_text(struct buffer *line, const char *time, enum log_level le
     }
 }
 
-/* Writes a line with one write(2), so that lines of several threads don't mix. */
+/* One system call, so that lines of several threads don't mix. */
+static void emit_stderr(const struct iovec *parts, int n_parts)
+{
+    /* An error can't be reported anywhere. */
+    ssize_t ignored = writev(STDERR_FILENO, parts, n_parts);
+
+    (void)ignored;
+}
+
 static void write_stderr(enum log_level level, const char *component, const char *message,
                          const struct log_field *fields)
 {
@@ -109,9 +118,7 @@ static void write_stderr(enum log_level level, const char *component, const char
     (log_is_text ? append_text : append_json)(&line, time, level, component, message, fields);
     buffer_append_char(&line, '\n');
     if (!buffer_failed(&line)) {
-        /* An error can't be reported anywhere. */
-        ssize_t ignored = write(STDERR_FILENO, line.data, line.size);
-        (void)ignored;
+        log_queue_write(emit_stderr, &(struct iovec){line.data, line.size}, 1);
     }
     buffer_close(&line);
 }
@@ -128,6 +135,11 @@ static void append_journal_field(struct buffer *text, const struct log_field *fi
     } else {
         buffer_printf(text, "=%" PRId64, field->integer);
     }
+}
+
+static void emit_journal(const struct iovec *parts, int n_parts)
+{
+    sd_journal_sendv(parts, n_parts);
 }
 
 static void write_journal(enum log_level level, const char *component, const char *message,
@@ -159,7 +171,7 @@ static void write_journal(enum log_level level, const char *component, const cha
         parts[i] = (struct iovec){.iov_base = texts[i].data, .iov_len = texts[i].size};
     }
     if (!failed) {
-        sd_journal_sendv(parts, n);
+        log_queue_write(emit_journal, parts, n);
     }
     for (int i = 0; i < n; i++) {
         buffer_close(&texts[i]);

@@ -6,6 +6,7 @@
 #include "api/text_cache.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/observer.h"
 #include "cluster/cluster.h"
 #include "cluster/moves.h"
@@ -545,9 +546,14 @@ int daemon_run(const struct daemon_settings *settings, struct error *error)
 
     signal(SIGPIPE, SIG_IGN);
     raise_file_limit();
+    rv = log_queue_start(error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
     do {
         again = false;
         rv = run(settings, &again, error);
     } while (rv == ERROR_NONE && again);
+    log_queue_stop();
     return rv;
 }
