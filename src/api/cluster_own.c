@@ -155,6 +155,12 @@ void handle_internal_cluster_member_patch(struct api_call *call)
         response_error(call, &error);
         return;
     }
+    if (own->change.address != NULL &&
+        cluster_claim_address(cluster, call->http->peer.member_id, &call->http->arena, &own->change,
+                              &error) != ERROR_NONE) {
+        response_error(call, &error);
+        return;
+    }
     own->request.id = (int64_t)call->http->peer.member_id;
     own->request.change = &own->change;
     api_submit(call, &own->request.base, STORE_WRITE, "cluster_member_own", store_member_update,

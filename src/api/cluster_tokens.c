@@ -53,17 +53,30 @@ static bool accepts_joins(struct cluster *cluster, const struct cluster_member *
            strcmp(member->state, CLUSTER_MEMBER_EVACUATED) != 0;
 }
 
+/* A member's record gets its new address only some time after the member has moved. */
+static const char *current_address(const struct directory *directory,
+                                   const struct cluster_member *record)
+{
+    const struct directory_member *member = directory_by_id(directory, (uint64_t)record->id);
+
+    return member != NULL && strcmp(member->record_address, record->address) == 0 ? member->address
+                                                                                  : record->address;
+}
+
 static void write_addresses(struct json_writer *w, struct cluster *cluster,
                             const struct store_member_request *r)
 {
+    const struct directory *directory = cluster_directory(cluster);
+
     json_write_key(w, "addresses");
     json_write_array_begin(w);
     for (size_t i = 0; i < r->n_members; i++) {
         if (accepts_joins(cluster, &r->members[i])) {
-            json_write_string(w, r->members[i].address);
+            json_write_string(w, current_address(directory, &r->members[i]));
         }
     }
     json_write_array_end(w);
+    directory_free(directory);
 }
 
 static void write_operation(struct json_writer *w, struct api_call *call,

@@ -77,6 +77,10 @@ struct member_state {
     bool is_reached;
     uint64_t followed_id; /* The leader that the member named; 0: none. */
 
+    /* moves.c: the address that the member last asked this leader for. */
+    char claimed_address[MEMBER_ADDRESS_MAX + 1];
+    uint64_t claim_expires_us; /* Monotonic. */
+
     struct heartbeat heartbeat;
     struct member_replication replication;
 };

@@ -19,6 +19,9 @@
 #define ROUND_US  (1 * UINT64_C(1000000))
 #define ANSWER_US (2 * UINT64_C(1000000))
 
+/* A member repeats its claim to an address in each round. */
+#define CLAIM_US (2 * (ROUND_US + ANSWER_US))
+
 #define MEET_TIMEOUT_MS 5000
 
 /* -- Stored addresses ----------------------------------------------------------- */
@@ -27,6 +30,37 @@ int cluster_receive_address(struct cluster *c, uint64_t id, const char *address,
                             struct error *error)
 {
     return directory_writer_move(c, id, address, error);
+}
+
+int cluster_claim_address(struct cluster *c, uint64_t id, struct arena *arena,
+                          struct store_member_change *change, struct error *error)
+{
+    struct store_member_claim *claims = arena_calloc(arena, MEMBERS_MAX, sizeof *claims);
+    uint64_t now_us = clock_monotonic_us();
+    size_t n_claims = 0;
+
+    if (claims == NULL) {
+        return error_no_memory(error);
+    }
+    for (struct queue *link = c->members.next; link != &c->members; link = link->next) {
+        struct member_state *member = queue_object(link, struct member_state, queue);
+
+        if (member->id == id) {
+            snprintf(member->claimed_address, sizeof member->claimed_address, "%s",
+                     change->address);
+            member->claim_expires_us = now_us + CLAIM_US;
+        } else if (!member->gone && now_us < member->claim_expires_us) {
+            const char *address = arena_strdup(arena, member->claimed_address);
+
+            if (address == NULL) {
+                return error_no_memory(error);
+            }
+            claims[n_claims++] = (struct store_member_claim){(int64_t)member->id, address};
+        }
+    }
+    change->claims = claims;
+    change->n_claims = n_claims;
+    return ERROR_NONE;
 }
 
 void cluster_encode_not_leader(struct cluster *c, struct buffer *out)
@@ -123,6 +157,8 @@ struct announcement {
     struct task_state base;
     struct round *round; /* NULL: no round is under way. */
     uint64_t next_us;
+    uint64_t leader_id; /* The leader at the last round; 0: none. */
+    uint64_t next_search_us;
     bool logged; /* Logged that this member has moved. */
     char refusal[ERROR_MESSAGE_SIZE];
 };
@@ -226,6 +262,55 @@ static void log_move(struct announcement *a, const struct directory_member *own)
     }
 }
 
+struct search {
+    struct cluster_task task;
+    char address[MEMBER_ADDRESS_MAX + 1];
+};
+
+static void on_searched(struct cluster_task *task)
+{
+    if (task->error.code != ERROR_NONE) {
+        log_event(LOG_LEVEL_DEBUG, "cluster", "Found no member at the previous address of this one",
+                  LOG_TEXT("reason", task->error.message));
+    }
+    free(task->data);
+}
+
+static bool has_address_of_other(const struct directory *directory,
+                                 const struct directory_member *own)
+{
+    for (size_t i = 0; i < directory->n_members; i++) {
+        if (directory->members[i].id != own->id &&
+            strcmp(directory->members[i].address, own->address) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* If members have exchanged their addresses, there may be none left that an announcement reaches.
+ * But one of them is then at the previous address of this member. */
+static void search_previous_address(struct announcement *a, const struct directory_member *own)
+{
+    uint64_t now_us = clock_monotonic_us();
+    struct search *search;
+
+    if (now_us < a->next_search_us) {
+        return;
+    }
+    search = malloc(sizeof *search);
+    if (search == NULL) {
+        return; /* The next round tries again. */
+    }
+    a->next_search_us = now_us + ANSWER_US;
+    memcpy(search->address, own->record_address, sizeof search->address);
+    search->task = (struct cluster_task){.data = search,
+                                         .deadline_us = a->next_search_us,
+                                         .done = on_searched,
+                                         .address = search->address};
+    cluster_meet(a->base.task->cluster, &search->task);
+}
+
 static void advance_announcement(struct task_state *state)
 {
     struct announcement *a = (struct announcement *)state;
@@ -234,11 +319,16 @@ static void advance_announcement(struct task_state *state)
     const struct directory_member *own;
     char address[MEMBER_ADDRESS_MAX + 1];
     uint64_t now_us = clock_monotonic_us();
+    struct leadership_view view;
     struct error error;
 
-    if (!cluster_enabled(c) || a->round != NULL || now_us < a->next_us) {
+    /* A new leader is told at once, because it lists the members and makes join tokens. */
+    leadership_get(c->leadership, &view);
+    if (!cluster_enabled(c) || a->round != NULL ||
+        (now_us < a->next_us && view.member_id == a->leader_id)) {
         return;
     }
+    a->leader_id = view.member_id;
     a->next_us = now_us + ROUND_US;
     /* Stores the address on which this member listens, because the records may come from a backup
      * and hold an old one. */
@@ -253,6 +343,9 @@ static void advance_announcement(struct task_state *state)
     own = directory_by_id(directory, c->options.own_id);
     if (own != NULL && own->record_address[0] != '\0') {
         log_move(a, own);
+        if (has_address_of_other(directory, own)) {
+            search_previous_address(a, own);
+        }
         announce(a, directory, own->address);
     } else if (own != NULL && a->logged) {
         /* The record has the right address again. Some members may still have stored another one,

@@ -9,6 +9,7 @@
 #define LBSTATE_CLUSTER_MOVES_H
 
 #include "cluster/cluster.h"
+#include "store/members.h"
 
 /* Sends this member's address to the others as long as its record holds another one. DONE is
  * called when the cluster closes. */
@@ -25,6 +26,11 @@ void cluster_meet(struct cluster *cluster, struct cluster_task *task);
  * Errors: those of directory_with_move(). */
 MUST_CHECK int cluster_receive_address(struct cluster *cluster, uint64_t id, const char *address,
                                        struct error *error);
+
+/* On the leader: notes that member ID asks for change->address. Sets change->claims, in ARENA, to
+ * what the members have asked for lately, so that they can exchange addresses. ERROR_NO_MEMORY. */
+MUST_CHECK int cluster_claim_address(struct cluster *cluster, uint64_t id, struct arena *arena,
+                                     struct store_member_change *change, struct error *error);
 
 /* Writes the answer of a member that doesn't lead. It includes the member directory:
  * {"error": ..., "directory": ...}. */

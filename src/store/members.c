@@ -7,6 +7,7 @@
 #include "rules/record_size.h"
 #include "rules/text.h"
 #include "store/member_records.h"
+#include "store/member_swap.h"
 #include "store/server.h"
 
 #include <string.h>
@@ -236,6 +237,9 @@ int store_member_update(struct store_request *request, struct store_tx *tx, stru
     }
     if (rv == ERROR_NONE && change->has_groups) {
         rv = check_groups(tx, &changed, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = member_swap_make_way(tx, members, n_members, current, change, error);
     }
     if (rv == ERROR_NONE) {
         rv = member_records_check_unique(members, n_members, &changed, changed.id, error);

@@ -14,9 +14,17 @@
 /* Seconds for which a used or expired token is kept after its expiry, if there is room. */
 #define STORE_TOKEN_KEPT_S (24 * 3600)
 
+/* The address that a member has asked for. */
+struct store_member_claim {
+    int64_t id;
+    const char *address;
+};
+
 /* An update. Texts that are NULL, and lists whose has_ member is false, stay as they are. */
 struct store_member_change {
     const char *address;
+    const struct store_member_claim *claims; /* With ADDRESS: see member_swap.h. */
+    size_t n_claims;
     const char *key_pin;
     const char *next_key_pin;
     const char *state;

@@ -7,6 +7,7 @@
  *   remote.c    another member: its addresses, back-off and state
  *   connect.c   resolves an address and connects to it
  *   link.c      a link from its handshake to its end
+ *   clones.c    notices two processes with the key of one member
  *   flow.c      copies the bytes of an open link
  *
  * All functions are for the tunnel's thread, unless their comment says otherwise. */
@@ -37,6 +38,10 @@
 /* The first byte from the accepting side: it has accepted the peer's key. A TLS 1.3 client needs
  * this, because its handshake ends before the server has checked the key. */
 #define TUNNEL_GREETING 0x06
+
+/* The name of one run of a tunnel: this prefix and 16 random hexadecimal digits. */
+#define TUNNEL_INSTANCE_PREFIX "lbstate-instance/"
+#define TUNNEL_INSTANCE_SIZE   (sizeof TUNNEL_INSTANCE_PREFIX + 16)
 
 enum tunnel_protocol { TUNNEL_NO_PROTOCOL, TUNNEL_RAFT, TUNNEL_HTTP };
 
@@ -117,6 +122,9 @@ struct link {
     uv_timer_t deadline; /* For connecting and the handshake, later for closing. */
     unsigned n_uses;     /* Uses by libuv: the timer, and the resolver's request. */
 
+    /* Incoming links only: the peer's instance name; "": it has sent none. */
+    char instance[TUNNEL_INSTANCE_SIZE];
+
     /* Outgoing links only. */
     uint64_t member_id;                  /* 0: connects to an address and accepts any server. */
     char target[MEMBER_ADDRESS_MAX + 1]; /* The address to connect to. */
@@ -131,9 +139,10 @@ struct link {
     struct addrinfo *next_address; /* The next one to try. */
 
     /* Open links only. */
-    struct flow in;    /* From TLS to the plain socket. */
-    struct flow out;   /* From the plain socket to TLS. */
-    bool plain_closed; /* The plain socket's reader has closed it: received bytes are dropped. */
+    uint64_t opened_ms; /* The loop's time. */
+    struct flow in;     /* From TLS to the plain socket. */
+    struct flow out;    /* From the plain socket to TLS. */
+    bool plain_closed;  /* The plain socket's reader has closed it: received bytes are dropped. */
 };
 
 /* Any thread. Drops one reference. */
@@ -188,6 +197,11 @@ void flow_resume(struct link *link, const struct watch *ready);
  * because the loop doesn't report this after one direction has ended. */
 void flow_tick(struct link *link);
 
+/* --- clones.c --- */
+
+/* Logs a warning for each member that runs twice. To be called every TUNNEL_TICK_MS. */
+void clones_check(struct tunnel *tunnel);
+
 /* --- connect.c --- */
 
 /* Resolves link->target and connects to it. */
@@ -218,6 +232,7 @@ struct remote {
     unsigned retry_ms;    /* The last back-off. */
     struct link *probe;   /* The link that tries again while FAILING. */
     struct queue waiting; /* Links. */
+    uint64_t next_clone_warning_ms; /* The loop's time. */
 
     /* Written under tunnel->lock; so is member_id. */
     struct tunnel_status status;
@@ -283,6 +298,7 @@ struct tunnel {
     void *data;
     unsigned handshake_timeout_ms;
     unsigned links_max;
+    char instance[TUNNEL_INSTANCE_SIZE];
     SSL_CTX *tls;
     uv_loop_t loop;
     pthread_t thread;

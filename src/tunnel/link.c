@@ -217,6 +217,8 @@ static void open_link(struct link *link)
         tunnel->n_handshakes--;
     }
     link->state = LINK_OPEN;
+    uv_update_time(&tunnel->loop);
+    link->opened_ms = uv_now(&tunnel->loop);
     if (link->remote != NULL) {
         remote_opened(link->remote, link);
     }

@@ -25,7 +25,7 @@ static enum tunnel_protocol protocol_of(const unsigned char *name, size_t size)
     return TUNNEL_NO_PROTOCOL;
 }
 
-/* Chooses the client's first protocol that the tunnel supports. */
+/* Chooses the client's first protocol that the tunnel supports. Notes an instance name before it. */
 static int on_alpn(SSL *ssl, const unsigned char **ret_name, unsigned char *ret_size,
                    const unsigned char *offered, unsigned offered_size, void *arg)
 {
@@ -35,6 +35,10 @@ static int on_alpn(SSL *ssl, const unsigned char **ret_name, unsigned char *ret_
     for (unsigned i = 0; i < offered_size; i += 1u + offered[i]) {
         if (i + 1u + offered[i] > offered_size) {
             break;
+        }
+        if (offered[i] == TUNNEL_INSTANCE_SIZE - 1 &&
+            memcmp(offered + i + 1, TUNNEL_INSTANCE_PREFIX, strlen(TUNNEL_INSTANCE_PREFIX)) == 0) {
+            memcpy(link->instance, offered + i + 1, offered[i]);
         }
         link->protocol = protocol_of(offered + i + 1, offered[i]);
         if (link->protocol != TUNNEL_NO_PROTOCOL) {
@@ -121,12 +125,16 @@ SSL_CTX *tls_context_new(struct tunnel *tunnel, struct error *error)
     return tls;
 }
 
+/* The instance name is offered like a protocol, because a server skips those that it doesn't know. */
 static bool set_client(struct link *link)
 {
     const unsigned char *alpn = link->protocol == TUNNEL_RAFT ? alpn_raft : alpn_http;
+    unsigned char offer[TUNNEL_INSTANCE_SIZE + sizeof alpn_raft - 1] = {TUNNEL_INSTANCE_SIZE - 1};
 
+    memcpy(offer + 1, link->tunnel->instance, TUNNEL_INSTANCE_SIZE - 1);
+    memcpy(offer + TUNNEL_INSTANCE_SIZE, alpn, sizeof alpn_raft - 1);
     SSL_set_connect_state(link->ssl);
-    return SSL_set_alpn_protos(link->ssl, alpn, sizeof alpn_raft - 1) == 0;
+    return SSL_set_alpn_protos(link->ssl, offer, sizeof offer) == 0;
 }
 
 bool tls_start(struct link *link, int fd)

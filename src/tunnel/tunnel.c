@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/random.h"
 #include "base/thread.h"
 #include "tunnel/listen.h"
 
@@ -139,6 +140,7 @@ static void on_tick(uv_timer_t *tick)
 
     listener_tick(tunnel);
     link_for_each(tunnel, tick_each, NULL);
+    clones_check(tunnel);
     /* Handles a listener that was put back. */
     uv_async_send(&tunnel->wake);
 }
@@ -214,12 +216,18 @@ int tunnel_start(const struct tunnel_options *options, struct tunnel **ret_tunne
                  struct error *error)
 {
     struct tunnel *tunnel = calloc(1, sizeof *tunnel);
+    unsigned long long instance;
     int rv;
 
     if (tunnel == NULL) {
         return error_no_memory(error);
     }
     init(tunnel, options);
+    rv = random_bytes(&instance, sizeof instance, error);
+    if (rv != ERROR_NONE) {
+        goto err_after_init;
+    }
+    snprintf(tunnel->instance, sizeof tunnel->instance, TUNNEL_INSTANCE_PREFIX "%016llx", instance);
     tunnel->engine_address = strdup(options->engine_address);
     if (tunnel->engine_address == NULL) {
         rv = error_no_memory(error);

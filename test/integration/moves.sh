@@ -144,6 +144,43 @@ start 3
 on 1 "$net.31:$port" "$net.32:$port" "$net.33:$port"
 grep -q 'use the setting cluster-address: keeping' "$work/n2.log" || fail "no word about it"
 
+# -- Two exchange their addresses, then all three ---------------------------------
+stop 2
+stop 1
+start 1 --cluster-address "$net.32:$port"
+start 2 --cluster-address "$net.31:$port"
+on 3 "$net.32:$port" "$net.31:$port" "$net.33:$port"
+
+for k in 1 2 3; do
+    stop "$k"
+done
+start 1 --cluster-address "$net.31:$port"
+start 2 --cluster-address "$net.33:$port"
+start 3 --cluster-address "$net.32:$port"
+on 3 "$net.31:$port" "$net.33:$port" "$net.32:$port"
+
+# -- The first token after a move has the new address -----------------------------
+start 5
+ready 5
+ctl 5 cluster enable n5 "$net.50:$port" >/dev/null 2>&1 || die "n5 can't be enabled"
+stop 5
+start 5 --cluster-address "$net.51:$port"
+ready 5
+token=$(ctl 5 cluster add n6 | tail -n 1 | base64 -d)
+[[ $token == *"[\"$net.51:$port\"]"* ]] || fail "the token lacks the new address: $token"
+stop 5
+
+# -- A clone of a member causes a warning; restarts and moves have caused none -----
+! grep 'Two servers run as' "$work"/n?.log || fail "a warning without a clone"
+stop 3
+cp -a "$work/n3" "$work/n6"
+start 3
+ready 3
+start 6 --cluster-address "$net.60:$port"
+await 'Two servers run as the same member.*"member":"n3"' cat "$work/n1.log" "$work/n2.log"
+stop 6
+on 1 "$net.31:$port" "$net.33:$port" "$net.32:$port"
+
 # -- A signal ends a node that waits to be taken in -------------------------------
 token=$(ctl 1 cluster add n4 | tail -n 1)
 for k in 1 2 3; do

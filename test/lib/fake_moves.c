@@ -29,6 +29,17 @@ int cluster_receive_address(struct cluster *c, uint64_t id, const char *address,
     return ERROR_NONE;
 }
 
+int cluster_claim_address(struct cluster *c, uint64_t id, struct arena *arena,
+                          struct store_member_change *change, struct error *error)
+{
+    (void)c;
+    (void)id;
+    (void)arena;
+    (void)error;
+    change->n_claims = 0;
+    return ERROR_NONE;
+}
+
 void cluster_encode_not_leader(struct cluster *c, struct buffer *out)
 {
     buffer_append_string(out, "{\"directory\":");

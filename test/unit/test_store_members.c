@@ -580,6 +580,34 @@ static void a_member_changes_its_own_record(void **state)
     store_fixture_close(f, 1000);
 }
 
+static void members_exchange_addresses_only_in_a_full_cycle(void **state)
+{
+    struct store_fixture *f = *state;
+    struct store_member_claim claims[] = {{2, "127.0.0.3:8443"}, {3, "127.0.0.2:8443"}};
+    struct store_member_change change = {.address = "127.0.0.2:8443", .claims = claims};
+    struct call call = {.request = {.id = 1, .change = &change}};
+    struct call all = {0};
+
+    store_fixture_open(f);
+    enable(f);
+    add_member(f, "n2", "127.0.0.2:8443", '2');
+    add_member(f, "n3", "127.0.0.3:8443", '3');
+    /* No claim, an open chain, and a cycle without n1. */
+    for (size_t n = 0; n <= 2; n++) {
+        change.n_claims = n;
+        assert_refused(f, &call, store_member_update, ERROR_CONFLICT, "address: 127.0.0.2:8443");
+    }
+    claims[1].address = "127.0.0.1:8443";
+    assert_done(f, &call, store_member_update);
+    close_call(&call);
+    assert_done(f, &all, store_member_get_all);
+    assert_string_equal(all.request.members[0].address, "127.0.0.2:8443");
+    assert_string_equal(all.request.members[1].address, "127.0.0.3:8443");
+    assert_string_equal(all.request.members[2].address, "127.0.0.1:8443");
+    close_call(&all);
+    store_fixture_close(f, 1000);
+}
+
 static void config_is_merged_or_replaced(void **state)
 {
     struct store_fixture *f = *state;
@@ -673,6 +701,7 @@ int main(void)
         TEST(an_update_changes_what_is_named),
         TEST(one_field_alone_is_a_change),
         TEST(a_member_changes_its_own_record),
+        TEST(members_exchange_addresses_only_in_a_full_cycle),
         TEST(config_is_merged_or_replaced),
         TEST(somebody_must_be_left_to_vote),
         TEST(a_rename_keeps_the_rest),
