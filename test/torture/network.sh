@@ -1,6 +1,6 @@
 #!/bin/bash
 # What contrib/kill does to the network of three nodes is done for real, noticed by the nodes, and
-# undone: delay, loss, isolate, partition. Then a short run of torture with these faults.
+# undone: delay, loss, isolate, partition, one-way. Then a short run of torture.
 set -u
 top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=test/integration/cluster_common.bash
@@ -123,6 +123,24 @@ fault 0 heal
 await '"status_code":200' curl -s --unix-socket "$dir/node$alone/unix.socket" http://x/internal/ready
 await '192.0.2.130' curl -s --unix-socket "$dir/node$alone/unix.socket" \
     'http://x/1.0/networks/ovn0/load-balancers?consistency=local'
+
+# One direction only. A dropped connection never opens, so a short wait proves enough.
+connects() { # FROM TO SECONDS
+    inside "$1" timeout "$3" bash -c \
+        "exec 3<>/dev/tcp/$(sed -n 's/^prefix=//p' "$dir/lbstate-cluster").$2/9443"
+}
+fault 1 --peers 4 oneway-in 1
+fault 1 --peers 2 isolate 1
+fault 0 --no-probe oneway-out 1
+fault 0 --no-probe --peers 2 oneway-in 3
+! connects 1 2 0.3 || fail "oneway-out drops nothing"
+! connects 2 3 0.3 || fail "oneway-in drops nothing"
+connects 2 1 30 || fail "oneway-out drops both directions"
+connects 3 2 30 || fail "oneway-in drops both directions"
+fault 0 --no-probe heal 1
+connects 1 3 30 || fail "oneway-out isn't healed, or --peers is ignored"
+fault 0 heal
+connects 2 3 30 || fail "oneway-in isn't healed"
 
 # Clients notice nothing but pauses.
 timeout 300 test/torture/torture --dir "$dir" --seed 4 --time 10 --faults isolate,partition,delay,loss \

@@ -1,0 +1,127 @@
+#!/bin/bash
+# A power failure loses no acknowledged write, and each node starts again without repair: under
+# writes, while a node makes a snapshot, and while it receives one.
+set -u
+top=$(cd "$(dirname "$0")/../.." && pwd)
+# shellcheck source=test/drills/disks.bash
+. "$top/test/drills/disks.bash"
+
+n_rounds=0
+
+# send_filler K METHOD PATH NAME: sends a project with 400 KB of random config to node K.
+send_filler() {
+    {
+        printf '{"name": "%s", "config": {"user.filler": "' "$4"
+        head -c 300000 /dev/urandom | base64 -w 0
+        printf '"}}'
+    } | status_of "$1" "$3" --request "$2" --data-binary @- >/dev/null
+}
+
+# Makes the log grow through node $1, but not the database.
+grow_log() {
+    send_filler "$1" PATCH /1.0/projects/default default
+}
+
+# start_writer K [grow_log]: writes through node K until stop_writer. Waits for the first write.
+start_writer() {
+    local i=0
+    n_rounds=$((n_rounds + 1))
+    : >"$work/writing"
+    while [[ -e $work/writing ]]; do
+        i=$((i + 1))
+        write "$1" "round$n_rounds-$i" || sleep 0.05
+        "${2:-true}" "$1"
+    done &
+    extra=$!
+    await "^round$n_rounds-" cat "$work/acknowledged"
+}
+
+stop_writer() {
+    rm "$work/writing"
+    wait "$extra"
+    extra=
+}
+
+# Sets $snapshots to the snapshot files of node $1. An unfinished one may have no name yet.
+list_snapshots() {
+    local pid=
+    read -r pid 2>/dev/null <"$dir/node$1/pid"
+    snapshots=$(find "$dir/node$1/state/engine" ${pid:+"/proc/$pid/fd"} \
+        \( -name '*snapshot*' -o -lname '*/engine/#*' \) -printf '%f %l ' 2>/dev/null)
+}
+
+# Waits until the snapshot files of node $1 differ from $snapshots.
+await_snapshot() {
+    local before=$snapshots end=$((SECONDS + 200))
+    while list_snapshots "$1" && [[ $snapshots == "$before" ]]; do
+        ((SECONDS < end)) || die "node$1 writes no snapshot"
+        sleep 0.002
+    done
+}
+
+# contrib/kill takes longer to start than a snapshot takes, so the daemon is halted here.
+halt_in_snapshot() {
+    await_snapshot "$1"
+    kill -STOP "$(<"$dir/node$1/pid")"
+    echo "node$1 is halted with: ${snapshots//"$dir/node$1/state/engine/"/}"
+}
+
+recover() {
+    heal
+    await_all_writes 1 2 3
+    ! grep . /dev/null "$dir"/node?/restarts || die "a daemon has failed"
+}
+
+start_with_disks 500
+
+echo "All nodes fail. The followers alone have all writes."
+find_roles
+start_writer "$leader"
+echo unflushed >"$dir/node1/state/canary"
+cause power all
+stop_writer
+# The kernel or another program may flush at any time, so one loss in several tries is enough.
+for ((i = 0; i < 5; i++)); do
+    grep -qs unflushed "$dir/node1/state/canary" || break
+    rm "$dir/node1/state/canary"
+    sync --file-system "$dir/node1/state"
+    echo unflushed >"$dir/node1/state/canary"
+    cause power 1
+done
+((i < 5)) || die "a power failure loses no unflushed data"
+cause start "$follower,$((follower % 3 + 1))"
+await_all_writes "$follower"
+recover
+
+echo "All nodes fail while the leader makes a snapshot."
+find_roles
+# A snapshot of 12 MB takes long enough to be interrupted.
+for ((i = 0; i < 30; i++)); do
+    send_filler "$leader" POST /1.0/projects "filler$i"
+done
+list_snapshots "$leader"
+start_writer "$leader" grow_log
+halt_in_snapshot "$leader"
+cause power all
+stop_writer
+recover
+
+echo "The leader fails, and fails again while it receives a snapshot."
+find_roles
+start_writer "$follower"
+cause power "$leader"
+stop_writer
+# The others keep 32 MiB of their logs before a snapshot, and make one every 32 MiB.
+for ((i = 0; i < 200; i++)); do
+    grow_log "$follower"
+done
+list_snapshots "$leader"
+halt_in_snapshot "$leader" &
+extra=$!
+cause start "$leader"
+wait "$extra" || exit 1
+extra=
+cause power "$leader"
+recover
+
+echo "$(wc -l <"$work/acknowledged") acknowledged writes have survived"
