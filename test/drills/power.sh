@@ -42,34 +42,35 @@ stop_writer() {
     extra=
 }
 
-# Sets $snapshots to the snapshot files of node $1. An unfinished one may have no name yet.
 list_snapshots() {
-    local pid=
-    read -r pid 2>/dev/null <"$dir/node$1/pid"
-    snapshots=$(find "$dir/node$1/state/engine" ${pid:+"/proc/$pid/fd"} \
-        \( -name '*snapshot*' -o -lname '*/engine/#*' \) -printf '%f %l ' 2>/dev/null)
+    find "$dir/node$1/state/engine" -name 'snapshot-*.meta' -printf '%f '
 }
 
-# Waits until the snapshot files of node $1 differ from $snapshots.
-await_snapshot() {
-    local before=$snapshots end=$((SECONDS + 200))
-    while list_snapshots "$1" && [[ $snapshots == "$before" ]]; do
+# True if node $1 has a snapshot open for writing. An unfinished one may have no name, but it is the
+# only file that is larger than a segment of the log.
+writes_snapshot() {
+    local pid
+    read -r pid <"$dir/node$1/pid" &&
+        [[ -n $(find "/proc/$pid/fd" -lname '*/engine/*' -perm -u=w \
+            -exec stat --dereference --format %s {} + | awk '$1 > 10000000') ]]
+} 2>/dev/null
+
+# contrib/kill takes longer to start than a snapshot takes, so the daemon is halted here. On a slow
+# machine the snapshot may be finished by then.
+halt_in_snapshot() {
+    local end=$((SECONDS + 200))
+    until writes_snapshot "$1" || [[ $(list_snapshots "$1") != "$snapshots" ]]; do
         ((SECONDS < end)) || die "node$1 writes no snapshot"
         sleep 0.002
     done
-}
-
-# contrib/kill takes longer to start than a snapshot takes, so the daemon is halted here.
-halt_in_snapshot() {
-    await_snapshot "$1"
     kill -STOP "$(<"$dir/node$1/pid")"
-    echo "node$1 is halted with: ${snapshots//"$dir/node$1/state/engine/"/}"
+    echo "node$1 is halted; its snapshots were [$snapshots] and are [$(list_snapshots "$1")]"
 }
 
 recover() {
     heal
     await_all_writes 1 2 3
-    ! grep . /dev/null "$dir"/node?/restarts || die "a daemon has failed"
+    ! grep -s . "$dir"/node?/restarts || die "a daemon has failed"
 }
 
 start_with_disks 500
@@ -99,7 +100,7 @@ find_roles
 for ((i = 0; i < 30; i++)); do
     send_filler "$leader" POST /1.0/projects "filler$i"
 done
-list_snapshots "$leader"
+snapshots=$(list_snapshots "$leader")
 start_writer "$leader" grow_log
 halt_in_snapshot "$leader"
 cause power all
@@ -115,7 +116,7 @@ stop_writer
 for ((i = 0; i < 200; i++)); do
     grow_log "$follower"
 done
-list_snapshots "$leader"
+snapshots=$(list_snapshots "$leader")
 halt_in_snapshot "$leader" &
 extra=$!
 cause start "$leader"
