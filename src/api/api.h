@@ -66,6 +66,10 @@ struct api {
     /* Until this time (monotonic) the leader carries out reads, because this member's database lags
      * or is missing. */
     uint64_t lags_until_us;
+    /* Takes a member's notice that it continues without this one (daemon/notice.h). True: the
+     * sender is only a copy of that member. */
+    bool (*on_notice)(void *data, uint64_t sender_id, bool in_place);
+    void *notice_data;
     uint64_t id_prefix; /* Of request ids; 0: not chosen yet. */
     uint64_t n_ids;
     bool ready;    /* The store takes requests. */

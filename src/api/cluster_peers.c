@@ -39,11 +39,6 @@ static void answer(struct api_call *call, struct buffer *body)
     }
 }
 
-static void answer_empty(struct api_call *call)
-{
-    http_respond(call->http, 200, json_headers, 1, "{}", 2);
-}
-
 void handle_internal_cluster_heartbeat(struct api_call *call)
 {
     struct buffer body = {0};
@@ -107,17 +102,6 @@ void handle_internal_cluster_leader(struct api_call *call)
     request->deadline_us = cluster_call_deadline_us(call);
     request->done = on_leader;
     raft_submit(cluster_raft(call->api->cluster), request);
-}
-
-/* Tells this member that it was removed from the cluster. It stops after the answer. */
-void handle_internal_cluster_removed(struct api_call *call)
-{
-    struct api *api = call->api;
-
-    if (cluster_call_check_peer(call, HTTP_PEER_MEMBER)) {
-        answer_empty(call);
-        cluster_receive_removal(api->cluster);
-    }
 }
 
 /* -- Joining --------------------------------------------------------------- */

@@ -48,6 +48,7 @@ void handle_internal_cluster_heartbeat(struct api_call *call);
 void handle_internal_cluster_leader(struct api_call *call);
 void handle_internal_cluster_removed(struct api_call *call);
 void handle_internal_cluster_version_get(struct api_call *call);
+void handle_internal_cluster_recovered(struct api_call *call);
 void handle_internal_cluster_join(struct api_call *call);
 
 /* cluster_log.c: requests between members. */

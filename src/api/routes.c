@@ -75,6 +75,7 @@ const struct route api_routes[] = {
     {.pattern = "/internal/cluster/log", .get = handle_internal_cluster_log_get},
     {.pattern = "/internal/cluster/member", .patch = handle_internal_cluster_member_patch},
     {.pattern = "/internal/cluster/move", .post = handle_internal_cluster_move},
+    {.pattern = "/internal/cluster/recovered", .post = handle_internal_cluster_recovered},
     {.pattern = "/internal/cluster/removed", .post = handle_internal_cluster_removed},
     {.pattern = "/internal/cluster/rotate-key", .post = handle_internal_cluster_rotate_key},
     {.pattern = "/internal/cluster/state", .get = handle_internal_cluster_state_get},

@@ -187,9 +187,20 @@ static void update_leader(struct cluster *c)
                                                                      : leader->heartbeat_leader;
     struct leadership_view view;
 
+    if (c->suspended != NULL && leader_id == c->options.own_id) {
+        leader_id = 0;
+    }
     leadership_get(c->leadership, &view);
     if (view.member_id != leader_id && !c->closing) {
         change_leader(c, leader_id);
+    }
+}
+
+void cluster_suspend(struct cluster *c, const char *reason)
+{
+    if (c->suspended != reason) {
+        c->suspended = reason;
+        update_leader(c);
     }
 }
 

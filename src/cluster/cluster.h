@@ -23,8 +23,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define MEMBER_KEY_FILE "member.pem" /* This member's key, in the state directory. */
-
 #define CLUSTER_HEARTBEAT_MS 1000
 /* cluster.offline_threshold: a member that is silent for this long counts as offline and loses
  * its vote to another one. Incus has 20 s, because its heartbeats are 10 s apart. */
@@ -174,6 +172,10 @@ void cluster_transfer(struct cluster *cluster, struct cluster_task *task);
 /* Replaces this member's key. All members know the new key before it is used. */
 void cluster_rotate_key(struct cluster *cluster, struct cluster_task *task);
 
+/* Ends an interrupted rotation: the key in use becomes the only one in this member's record. Waits
+ * for a running rotation. Errors as for cluster_rotate_key(). */
+void cluster_settle_key(struct cluster *cluster, struct cluster_task *task);
+
 /* Moves this member's cluster endpoint to ADDRESS and tells the other members. */
 void cluster_move(struct cluster *cluster, struct cluster_task *task);
 
@@ -213,6 +215,10 @@ MUST_CHECK int cluster_receive_heartbeat(struct cluster *cluster, uint64_t sende
 /* To be called when the leader has removed this node from the cluster. Calls
  * options.on_removed(). */
 void cluster_receive_removal(struct cluster *cluster);
+
+/* While REASON, a static text, isn't NULL, this member doesn't act as the leader even if its engine
+ * leads. So it acknowledges no write. Requests wait for a leader, and fail with REASON. */
+void cluster_suspend(struct cluster *cluster, const char *reason);
 
 /* For RAFT_ASK_LEADER and RAFT_KNOWN_SERVERS. NULL while the node is standalone. */
 struct raft *cluster_raft(struct cluster *cluster);

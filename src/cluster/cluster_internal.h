@@ -219,6 +219,8 @@ struct cluster {
     bool disk_full; /* disk.c: the result of the last check. */
     bool removed;   /* The leader has removed this member. */
 
+    const char *suspended; /* The reason given to cluster_suspend(). */
+
     struct leader_sources leader;
     struct key_probe probe;
     struct timing timing;
@@ -373,7 +375,7 @@ enum spare_result spare_check_advance(struct cluster *c, struct spare_check *s,
 /* probe.c */
 #define PROBE_KEY_UNKNOWN                                                                          \
     "No other member knows the key of this member: it was removed from the cluster while it was "  \
-    "down, or its state directory is an old copy. To join again, empty the state directory and "   \
+    "down, or its state directory is an old copy. To join again, move that directory aside and "   \
     "use a new token"
 
 /* If no leader is known, tries to connect to the next member. To be called once a second while this

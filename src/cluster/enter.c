@@ -15,6 +15,7 @@
 
 struct entering_call {
     struct blocking base;
+    const struct state_dir *state_dir;
     struct tunnel *tunnel;
     struct certificate *certificate;
     struct join_token token;
@@ -47,7 +48,10 @@ static void run(struct blocking *base)
     };
 
     join_make_raft_address(call->certificate, raft_address);
-    join(&call->token, &options, &call->result, &call->error);
+    if (join(&call->token, &options, &call->result, &call->error) == ERROR_NONE) {
+        error_clear(&call->error); /* An earlier attempt may have failed. */
+        switch_over_prepare(call->state_dir, call->result.directory, &call->error);
+    }
 }
 
 static void release(struct blocking *base)
@@ -78,6 +82,7 @@ static int begin(struct cluster *c, struct entering *e, struct error *error)
     }
     call->base.run = run;
     call->base.release = release;
+    call->state_dir = c->options.state_dir;
     call->tunnel = c->options.tunnel;
     call->certificate = certificate_ref(c->options.certificate);
     call->deadline_us = task->deadline_us - MARGIN_US;
@@ -105,9 +110,6 @@ static void advance(struct task_state *state)
         }
     } else if (e->call->base.returned) {
         error = e->call->error;
-        if (error.code == ERROR_NONE) {
-            switch_over_prepare(c->options.state_dir, e->call->result.directory, &error);
-        }
         task_end(state, &error);
         if (error.code == ERROR_NONE) {
             log_event(LOG_LEVEL_INFO, "cluster", "Joined a cluster: restarting as its member");

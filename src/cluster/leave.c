@@ -315,8 +315,8 @@ static void notify(struct cluster *c, struct removal *r)
     r->request.member_id = r->id;
     r->request.method = "POST";
     r->request.target = "/internal/cluster/removed";
-    r->request.body = "{}";
-    r->request.body_size = 2;
+    r->request.body = "{\"deleted\":true}";
+    r->request.body_size = strlen(r->request.body);
     r->request.deadline_us = clock_monotonic_us() + 2 * UINT64_C(1000000);
     r->request.done = on_notified;
     r->base.busy = true;

@@ -255,8 +255,8 @@ void cluster_move(struct cluster *c, struct cluster_task *task)
 /* -- Change of key ------------------------------------------------------------- */
 
 /* Steps: make the new key known to all members; use it; remove the old key from the record. An
- * interrupted rotation starts again with another new key. */
-enum { ROTATE_BEGIN, ROTATE_KNOWN, ROTATE_SAVED, ROTATE_DONE };
+ * interrupted rotation is settled: the last two steps run with the key in use. */
+enum { ROTATE_BEGIN, ROTATE_SETTLE, ROTATE_KNOWN, ROTATE_SAVED, ROTATE_DONE };
 
 static void on_rotated(struct own_change *change)
 {
@@ -359,6 +359,11 @@ static void advance_rotation(struct task_state *state)
             ask_leader(change);
         }
         break;
+    case ROTATE_SETTLE:
+        /* Saves the key in use, because a failed save may have left another one in the file. */
+        change->certificate = certificate_ref(c->options.certificate);
+        begin_saving_key(change);
+        break;
     case ROTATE_KNOWN:
         begin_saving_key(change);
         break;
@@ -381,5 +386,15 @@ void cluster_rotate_key(struct cluster *c, struct cluster_task *task)
 
     if (state != NULL) {
         state->clean_up = end_rotation;
+    }
+}
+
+void cluster_settle_key(struct cluster *c, struct cluster_task *task)
+{
+    struct own_change *change = task_begin(c, task, sizeof *change, advance_rotation);
+
+    if (change != NULL) {
+        change->base.clean_up = end_rotation;
+        change->step = ROTATE_SETTLE;
     }
 }

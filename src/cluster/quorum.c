@@ -122,6 +122,10 @@ void quorum_explain(void *data, struct error *error)
     struct buffer text = {0};
     const char *message;
 
+    if (c->suspended != NULL) {
+        error_set(error, ERROR_UNAVAILABLE, "%s", c->suspended);
+        return;
+    }
     if (probe_found_key_unknown(c)) {
         error_set(error, ERROR_UNAVAILABLE, "%s", PROBE_KEY_UNKNOWN);
         return;

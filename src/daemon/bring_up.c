@@ -5,14 +5,10 @@
 #include "cluster/join.h"
 #include "cluster/latency.h"
 #include "cluster/switch_over.h"
+#include "daemon/removed.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
-
-#define REMOVED_FILE "removed"
 
 /* -- This member's key -------------------------------------------------------- */
 
@@ -144,33 +140,32 @@ static int choose_identity(struct bring_up *parts, const struct daemon_settings 
 
 /* -- Start and stop ------------------------------------------------------------- */
 
-int bring_up_check_not_removed(const struct node *node, struct error *error)
+static int start_tunnel(struct bring_up *parts, struct endpoint *endpoint, struct error *error)
 {
-    const struct state_dir *dir = node_state_dir(node);
+    const struct directory *directory = directory_get(parts->directory);
+    struct tunnel_options options = {
+        .directory = parts->directory,
+        .certificate = parts->certificate,
+        .engine_address = node_address(parts->node),
+        .on_accept = endpoint_accept,
+        .on_revoked = endpoint_revoked,
+        .data = endpoint,
+    };
+    struct error damage;
 
-    if (state_dir_has(dir, REMOVED_FILE)) {
-        return error_set(error, ERROR_FORBIDDEN,
-                         "This node was removed from its cluster. To use it again, empty the state "
-                         "directory %s first",
-                         dir->path);
+    if (former_load(node_state_dir(parts->node), &parts->former, &damage) != ERROR_NONE) {
+        log_event(LOG_LEVEL_ERROR, "daemon", "Can't tell former members to stop",
+                  LOG_TEXT("reason", damage.message));
     }
-    return ERROR_NONE;
-}
-
-void bring_up_mark_removed(struct bring_up *parts)
-{
-    const struct state_dir *dir = node_state_dir(parts->node);
-    int fd = openat(dir->fd, REMOVED_FILE, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-
-    if (fd < 0 || fsync(fd) != 0 || fsync(dir->fd) != 0) {
-        /* The other members reject the node in any case. */
-        log_event(LOG_LEVEL_WARNING, "daemon",
-                  "Failed saving that the node was removed from its cluster",
-                  LOG_TEXT("reason", strerror(errno)));
+    former_drop_current(&parts->former, directory);
+    directory_free(directory);
+    parts->former_pins = former_pins(&parts->former);
+    if (parts->former_pins == NULL) {
+        return error_no_memory(error);
     }
-    if (fd >= 0) {
-        close(fd);
-    }
+    options.revoked_pins = parts->former_pins;
+    options.n_revoked_pins = 2 * parts->former.n_members;
+    return tunnel_start(&options, &parts->tunnel, error);
 }
 
 /* A node that joined a cluster while it ran gets its new identity here. */
@@ -248,14 +243,10 @@ int bring_up(struct bring_up *parts, const struct daemon_settings *settings,
              struct error *error)
 {
     const struct tunnel_patience patience = {JOIN_TIMEOUT_MS, canceled, data};
-    struct tunnel_options tunnel_options = {.on_accept = endpoint_accept, .data = endpoint};
     struct node_options node_options = {.connect = tunnel_raft_connect};
     char raft_address[IDENTITY_ADDRESS_SIZE];
     int rv = open_node(parts, settings->state_dir, error);
 
-    if (rv == ERROR_NONE) {
-        rv = bring_up_check_not_removed(parts->node, error);
-    }
     if (rv == ERROR_NONE) {
         rv = load_certificate(parts, error);
     }
@@ -265,10 +256,10 @@ int bring_up(struct bring_up *parts, const struct daemon_settings *settings,
     if (rv != ERROR_NONE) {
         return rv;
     }
-    tunnel_options.directory = parts->directory;
-    tunnel_options.certificate = parts->certificate;
-    tunnel_options.engine_address = node_address(parts->node);
-    rv = tunnel_start(&tunnel_options, &parts->tunnel, error);
+    rv = start_tunnel(parts, endpoint, error);
+    if (rv == ERROR_NONE) {
+        rv = removed_check(node_state_dir(parts->node), parts->directory, parts->tunnel, error);
+    }
     if (rv == ERROR_NONE) {
         rv = choose_identity(parts, settings, &patience, raft_address, &node_options.id, error);
     }
@@ -289,7 +280,7 @@ int bring_up(struct bring_up *parts, const struct daemon_settings *settings,
         return rv;
     }
     parts->former_notifier =
-        former_notifier_start(node_state_dir(parts->node), parts->tunnel, parts->certificate);
+        former_notifier_start(node_state_dir(parts->node), parts->tunnel, &parts->former);
     return apply_cluster_address(parts, settings, error);
 }
 
@@ -305,6 +296,8 @@ void bring_down(struct bring_up *parts, unsigned node_stop_ms)
     if (parts->directory != NULL) {
         directory_holder_close(parts->directory);
     }
+    free(parts->former_pins);
+    free(parts->former.members);
     certificate_free(parts->certificate);
     if (parts->node != NULL) {
         node_close(parts->node);

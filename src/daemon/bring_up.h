@@ -22,6 +22,8 @@ struct bring_up {
     struct certificate *certificate;
     struct directory_holder *directory;
     struct tunnel *tunnel;
+    struct former_list former;
+    uint8_t *former_pins;
     struct former_notifier *former_notifier; /* NULL: there are no former members to notify. */
     unsigned latency_ms;                     /* The engine's (cluster/latency.h). */
     uint64_t disk_us;    /* The disk's latency, from which latency_ms was chosen. */
@@ -41,13 +43,7 @@ MUST_CHECK int bring_up(struct bring_up *parts, const struct daemon_settings *se
                         struct endpoint *endpoint, bool (*canceled)(void *data), void *data,
                         struct error *error);
 
-/* ERROR_FORBIDDEN: the node was removed from its cluster. */
-MUST_CHECK int bring_up_check_not_removed(const struct node *node, struct error *error);
-
 /* Stops the parts that exist. */
 void bring_down(struct bring_up *parts, unsigned node_stop_ms);
-
-/* The next start refuses this state directory. */
-void bring_up_mark_removed(struct bring_up *parts);
 
 #endif

@@ -13,6 +13,9 @@
 #include "cluster/switch_over.h"
 #include "daemon/bring_up.h"
 #include "daemon/endpoint.h"
+#include "daemon/notice_checker.h"
+#include "daemon/removed.h"
+#include "daemon/resume.h"
 #include "store/holdings.h"
 #include "store/store.h"
 #include "tunnel/listen.h"
@@ -35,6 +38,11 @@
 #define HTTP_DRAIN_MS  (20 * 1000)
 #define STORE_DRAIN_MS (20 * 1000)
 #define NODE_STOP_MS   (20 * 1000)
+
+/* The requests on a member that was given up wait for a leader in vain. */
+#define GIVEN_UP_DRAIN_MS 1000
+
+#define TICK_MS 1000
 
 struct daemon {
     uv_loop_t loop;
@@ -59,10 +67,19 @@ struct daemon {
     bool stopping;
     struct error error; /* Why the daemon stops; no error: because of a signal. */
 
-    /* This server joined a cluster while it ran: all parts stop and start again. */
+    uv_timer_t tick; /* For the next two. */
+    struct notice_checker *notices;
+    struct resume resume;
+
+    uv_work_t marking;    /* Writes the mark of removed.h. */
+    uint64_t given_up_by; /* The member that continues without this one; 0: none. */
+
+    /* This server joined or enabled a cluster: all parts stop and start again. */
     bool restarting;
     bool restart_canceled; /* A signal came meanwhile: the parts don't start again. */
     struct store_holdings_request holdings;
+    bool may_switch_over;      /* It joined, and has no records of its own. */
+    struct directory *enabled; /* The member directory of an interrupted enable. */
 };
 
 static void on_store_closed(void *data)
@@ -70,6 +87,7 @@ static void on_store_closed(void *data)
     struct daemon *d = data;
 
     d->store = NULL;
+    uv_close((uv_handle_t *)&d->tick, NULL);
     for (size_t i = 0; i < d->n_signals; i++) {
         uv_close((uv_handle_t *)&d->signals[i], NULL);
     }
@@ -84,6 +102,14 @@ static void close_store(struct daemon *d)
     }
 }
 
+static void log_not_joined(const struct error *error)
+{
+    log_event(LOG_LEVEL_ERROR, "daemon",
+              "This server didn't join the cluster, which lists it nevertheless: remove it there "
+              "with lbctl cluster remove --force",
+              LOG_TEXT("reason", error->message));
+}
+
 /* Clients can't write any more. If there are new records since the cluster was asked, this
  * server keeps them and doesn't join. */
 static void on_holdings(struct store_request *done)
@@ -96,14 +122,9 @@ static void on_holdings(struct store_request *done)
         error_set(&error, ERROR_CONFLICT,
                   "This server has got records of its own in the meantime: %s", d->holdings.text);
     }
-    if (error.code == ERROR_NONE) {
-        switch_over_commit(node_state_dir(d->parts.node), &error);
-    }
-    if (error.code != ERROR_NONE) {
-        log_event(LOG_LEVEL_ERROR, "daemon",
-                  "This server didn't join the cluster, which lists it nevertheless: remove it "
-                  "there with lbctl cluster remove --force",
-                  LOG_TEXT("reason", error.message));
+    d->may_switch_over = error.code == ERROR_NONE;
+    if (!d->may_switch_over) {
+        log_not_joined(&error);
     }
     close_store(d);
 }
@@ -128,7 +149,7 @@ static void on_cluster_closed(void *data)
 
     d->cluster = NULL;
     d->api.cluster = NULL;
-    if (d->restarting) {
+    if (d->restarting && d->enabled == NULL) {
         check_holdings(d);
     } else {
         close_store(d);
@@ -162,7 +183,8 @@ static void on_metrics_stopped(void *data)
 
     d->metrics = NULL;
     if (d->http != NULL) {
-        http_server_stop(d->http, HTTP_DRAIN_MS, on_http_stopped, d);
+        http_server_stop(d->http, d->given_up_by != 0 ? GIVEN_UP_DRAIN_MS : HTTP_DRAIN_MS,
+                         on_http_stopped, d);
     } else {
         on_http_stopped(d);
     }
@@ -172,6 +194,8 @@ static void on_metrics_stopped(void *data)
 static void stop_serving(struct daemon *d)
 {
     d->api.stopping = true;
+    uv_timer_stop(&d->tick);
+    notice_checker_stop(d->notices);
     endpoint_set_server(d->endpoint, NULL);
     if (d->metrics != NULL) {
         http_server_stop(d->metrics, 0, on_metrics_stopped, d);
@@ -246,6 +270,37 @@ static void set_heartbeat(void *data, unsigned ms)
     node_set_heartbeat(d->parts.node, ms);
 }
 
+static void restart(struct daemon *d)
+{
+    d->restarting = true;
+    d->stopping = true;
+    stop_serving(d);
+}
+
+/* Runs on the worker pool. */
+static void mark_removed(uv_work_t *work)
+{
+    const struct daemon *d = work->data;
+    struct error error;
+
+    if (removed_mark(node_state_dir(d->parts.node), d->given_up_by, &error) != ERROR_NONE) {
+        /* The other members reject the node in any case. */
+        log_event(LOG_LEVEL_WARNING, "daemon",
+                  "Failed saving that the node was removed from its cluster",
+                  LOG_TEXT("reason", error.message));
+    }
+}
+
+static void stop_as_removed(struct daemon *d)
+{
+    d->marking.data = d;
+    uv_queue_work(&d->loop, &d->marking, mark_removed, NULL);
+    removed_explain(node_state_dir(d->parts.node), d->parts.directory, d->given_up_by, &d->error);
+    d->stopping = true;
+    sd_notify(0, "STOPPING=1");
+    stop_serving(d);
+}
+
 /* The cluster removed this member, or this standalone server has joined a cluster. */
 static void on_removed(void *data)
 {
@@ -254,17 +309,24 @@ static void on_removed(void *data)
     if (d->stopping) {
         return;
     }
-    if (switch_over_is_prepared(node_state_dir(d->parts.node))) {
-        d->restarting = true;
-        d->stopping = true;
-        stop_serving(d);
-        return;
+    if (cluster_enabled(d->cluster)) {
+        stop_as_removed(d);
+    } else {
+        restart(d);
     }
-    bring_up_mark_removed(&d->parts);
-    error_set(&d->error, ERROR_FORBIDDEN, "This member was removed from its cluster");
-    d->stopping = true;
-    sd_notify(0, "STOPPING=1");
-    stop_serving(d);
+}
+
+/* Member MEMBER_ID continues without this one. Requests that wait must not be carried out, even if
+ * the old members elect a leader while this one stops. */
+static void on_given_up(void *data, uint64_t member_id)
+{
+    struct daemon *d = data;
+
+    cluster_suspend(d->cluster, "This member was removed from its cluster");
+    if (!d->stopping) {
+        d->given_up_by = member_id;
+        stop_as_removed(d);
+    }
 }
 
 static void on_signal(uv_signal_t *handle, int signal_number)
@@ -289,6 +351,28 @@ static void on_signal(uv_signal_t *handle, int signal_number)
     stop(d);
 }
 
+static void begin_serving(struct daemon *d)
+{
+    d->api.ready = true;
+    log_event(LOG_LEVEL_INFO, "daemon", "Serving");
+    sd_notify(0, "READY=1");
+}
+
+static void on_enable_checked(void *data, struct directory *directory)
+{
+    struct daemon *d = data;
+
+    if (d->stopping) {
+        directory_free(directory);
+    } else if (directory == NULL) {
+        begin_serving(d);
+    } else {
+        log_event(LOG_LEVEL_INFO, "daemon", "Enabling the cluster was interrupted: completing it");
+        d->enabled = directory;
+        restart(d);
+    }
+}
+
 static void on_ready(struct store *store, const struct error *error, void *data)
 {
     struct daemon *d = data;
@@ -302,9 +386,11 @@ static void on_ready(struct store *store, const struct error *error, void *data)
         stop(d);
         return;
     }
-    d->api.ready = true;
-    log_event(LOG_LEVEL_INFO, "daemon", "Serving");
-    sd_notify(0, "READY=1");
+    if (cluster_enabled(d->cluster)) {
+        begin_serving(d);
+    } else {
+        resume_check_enable(&d->resume);
+    }
 }
 
 /* Each client needs a descriptor. */
@@ -397,6 +483,34 @@ static int open_cluster(struct daemon *d, struct error *error)
     return rv;
 }
 
+static void on_tick(uv_timer_t *timer)
+{
+    struct daemon *d = timer->data;
+
+    if (cluster_enabled(d->cluster)) {
+        notice_checker_tick(d->notices);
+        resume_tick(&d->resume);
+    }
+}
+
+static int watch_membership(struct daemon *d, struct error *error)
+{
+    const struct notice_checker_options options = {
+        .cluster = d->cluster, .tunnel = d->parts.tunnel, .on_confirmed = on_given_up, .data = d};
+
+    d->notices = notice_checker_new(&options);
+    if (d->notices == NULL) {
+        return error_no_memory(error);
+    }
+    d->api.on_notice = notice_checker_receive;
+    d->api.notice_data = d->notices;
+    d->resume = (struct resume){
+        .cluster = d->cluster, .store = d->store, .enable_checked = on_enable_checked, .data = d};
+    d->tick.data = d;
+    uv_timer_start(&d->tick, on_tick, 0, TICK_MS);
+    return ERROR_NONE;
+}
+
 static int serve_metrics(struct daemon *d, const char *address, struct error *error)
 {
     char numeric[MEMBER_ADDRESS_MAX + 1];
@@ -443,13 +557,14 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
         .engine = node_engine_version(),
         .timeout_ms = settings->request_timeout_ms,
     };
+    uv_timer_init(&d->loop, &d->tick);
     events_init(&d->api.events, "none");
     event_sockets_init(&d->api.event_sockets, &d->loop, &d->api.events, &event_limits);
     rv = watch_signals(d, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = endpoint_open(&d->loop, &d->endpoint, error);
+    rv = endpoint_open(&d->loop, on_given_up, d, &d->endpoint, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -464,6 +579,9 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
         return rv;
     }
     rv = open_cluster(d, error);
+    if (rv == ERROR_NONE) {
+        rv = watch_membership(d, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -484,6 +602,21 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
         rv = serve_metrics(d, settings->metrics_address, error);
     }
     return rv;
+}
+
+/* Writes the files with which the node starts again as a member. The loop has ended. */
+static void prepare_restart(struct daemon *d)
+{
+    struct error error;
+
+    if (d->may_switch_over &&
+        switch_over_commit(node_state_dir(d->parts.node), &error) != ERROR_NONE) {
+        log_not_joined(&error);
+    }
+    if (d->enabled != NULL &&
+        directory_holder_set(d->parts.directory, d->enabled, NULL, &error) != ERROR_NONE) {
+        d->error = error;
+    }
 }
 
 /* RET_AGAIN: the parts have stopped and are to start again. */
@@ -517,6 +650,8 @@ static int run(const struct daemon_settings *settings, bool *ret_again, struct e
         stop(&d);
     }
     uv_run(&d.loop, UV_RUN_DEFAULT);
+    free(d.notices);
+    prepare_restart(&d);
     /* The engine uses the tunnel, and the tunnel uses the endpoint. So they stop in this order. */
     bring_down(&d.parts, NODE_STOP_MS);
     if (d.endpoint != NULL) {

@@ -4,6 +4,7 @@
 #include "base/queue.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +22,9 @@ struct endpoint {
     pthread_mutex_t mutex;
     struct queue arrivals; /* Protected by the mutex, as is n_arrivals. */
     size_t n_arrivals;
+    _Atomic uint64_t revoked_by; /* A member's id; 0: none. */
+    void (*on_revoked)(void *data, uint64_t member_id);
+    void *data;
 };
 
 static void describe(const struct tunnel_peer *from, struct http_peer *peer)
@@ -59,6 +63,14 @@ void endpoint_accept(int fd, const struct tunnel_peer *peer, void *data)
     }
 }
 
+void endpoint_revoked(uint64_t member_id, void *data)
+{
+    struct endpoint *endpoint = data;
+
+    atomic_store(&endpoint->revoked_by, member_id);
+    uv_async_send(&endpoint->async);
+}
+
 static struct arrival *next_arrival(struct endpoint *endpoint)
 {
     struct queue *link;
@@ -76,8 +88,12 @@ static void on_async(uv_async_t *async)
 {
     struct endpoint *endpoint = async->data;
     struct arrival *arrival;
+    uint64_t revoked_by = atomic_load(&endpoint->revoked_by);
     struct error error;
 
+    if (revoked_by != 0 && endpoint->server != NULL) {
+        endpoint->on_revoked(endpoint->data, revoked_by);
+    }
     while ((arrival = next_arrival(endpoint)) != NULL) {
         if (endpoint->server == NULL) {
             close(arrival->fd);
@@ -90,7 +106,8 @@ static void on_async(uv_async_t *async)
     }
 }
 
-int endpoint_open(uv_loop_t *loop, struct endpoint **ret_endpoint, struct error *error)
+int endpoint_open(uv_loop_t *loop, void (*on_revoked)(void *data, uint64_t member_id), void *data,
+                  struct endpoint **ret_endpoint, struct error *error)
 {
     struct endpoint *endpoint = calloc(1, sizeof *endpoint);
     int rv;
@@ -103,6 +120,8 @@ int endpoint_open(uv_loop_t *loop, struct endpoint **ret_endpoint, struct error 
         free(endpoint);
         return error_set(error, ERROR_IO, "Failed watching the endpoint: %s", uv_strerror(rv));
     }
+    endpoint->on_revoked = on_revoked;
+    endpoint->data = data;
     endpoint->async.data = endpoint;
     /* The loop must end while this handle is open: the tunnel, which uses it, stops after the
      * loop. */

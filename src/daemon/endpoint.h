@@ -1,4 +1,5 @@
-/* endpoint.h - passes connections of other members from the tunnel's thread to the HTTP server. */
+/* endpoint.h - passes connections of other members from the tunnel's thread to the HTTP server,
+ * and a revocation of this member's key to the loop. */
 #ifndef LBSTATE_DAEMON_ENDPOINT_H
 #define LBSTATE_DAEMON_ENDPOINT_H
 
@@ -12,11 +13,16 @@
 
 struct endpoint;
 
-/* ERROR_NO_MEMORY, ERROR_IO. */
-MUST_CHECK int endpoint_open(uv_loop_t *loop, struct endpoint **ret_endpoint, struct error *error);
+/* ON_REVOKED is called on the loop after endpoint_revoked(), while a server is set.
+ * ERROR_NO_MEMORY, ERROR_IO. */
+MUST_CHECK int endpoint_open(uv_loop_t *loop, void (*on_revoked)(void *data, uint64_t member_id),
+                             void *data, struct endpoint **ret_endpoint, struct error *error);
 
 /* For tunnel_options.on_accept, with the endpoint as data. Thread-safe. */
 void endpoint_accept(int fd, const struct tunnel_peer *peer, void *data);
+
+/* For tunnel_options.on_revoked, with the endpoint as data. Thread-safe. */
+void endpoint_revoked(uint64_t member_id, void *data);
 
 /* The server for further connections; NULL: they are closed, as before the first call. */
 void endpoint_set_server(struct endpoint *endpoint, struct http_server *server);

@@ -20,15 +20,19 @@ static int decode_member(const json_t *object, struct former *member)
     const char *address;
     const char *pin;
     const char *next_pin;
+    const char *known_address = "";
 
-    if (json_unpack((json_t *)object, "{s:s, s:s, s:s, s:s}", "name", &name, "address", &address,
-                    "pin", &pin, "next_pin", &next_pin) != 0 ||
-        !pin_parse(pin, member->pins[0]) || !pin_parse(next_pin, member->pins[1]) ||
-        strlen(name) >= sizeof member->name || strlen(address) >= sizeof member->address) {
+    if (json_unpack((json_t *)object, "{s:s, s:s, s:s, s:s, s?s}", "name", &name, "address",
+                    &address, "pin", &pin, "next_pin", &next_pin, "known_address",
+                    &known_address) != 0 ||
+        strlen(known_address) >= sizeof member->known_address || !pin_parse(pin, member->pins[0]) ||
+        !pin_parse(next_pin, member->pins[1]) || strlen(name) >= sizeof member->name ||
+        strlen(address) >= sizeof member->address) {
         return -1;
     }
     snprintf(member->name, sizeof member->name, "%s", name);
     snprintf(member->address, sizeof member->address, "%s", address);
+    snprintf(member->known_address, sizeof member->known_address, "%s", known_address);
     return 0;
 }
 
@@ -83,8 +87,8 @@ static json_t *encode_member(const struct former *member)
 
     pin_format(member->pins[0], pins[0]);
     pin_format(member->pins[1], pins[1]);
-    return json_pack("{s:s, s:s, s:s, s:s}", "name", member->name, "address", member->address,
-                     "pin", pins[0], "next_pin", pins[1]);
+    return json_pack("{s:s, s:s, s:s, s:s, s:s}", "name", member->name, "address", member->address,
+                     "pin", pins[0], "next_pin", pins[1], "known_address", member->known_address);
 }
 
 int former_save(const struct state_dir *dir, const char *name, const struct former_list *list,
@@ -121,6 +125,8 @@ int former_save(const struct state_dir *dir, const char *name, const struct form
 int former_add(struct former_list *list, const struct directory *directory, uint64_t own_id,
                struct error *error)
 {
+    const struct directory_member *own = directory_by_id(directory, own_id);
+    const char *known_address = "";
     struct former *members =
         realloc(list->members, (list->n_members + directory->n_members + 1) * sizeof *members);
 
@@ -128,6 +134,9 @@ int former_add(struct former_list *list, const struct directory *directory, uint
         return error_no_memory(error);
     }
     list->members = members;
+    if (own != NULL) {
+        known_address = own->record_address[0] != '\0' ? own->record_address : own->address;
+    }
     for (size_t i = 0; i < directory->n_members; i++) {
         const struct directory_member *from = &directory->members[i];
         struct former *to = &members[list->n_members];
@@ -137,6 +146,7 @@ int former_add(struct former_list *list, const struct directory *directory, uint
         }
         snprintf(to->name, sizeof to->name, "%s", from->name);
         snprintf(to->address, sizeof to->address, "%s", from->address);
+        snprintf(to->known_address, sizeof to->known_address, "%s", known_address);
         memcpy(to->pins[0], from->pin, PIN_SIZE);
         memcpy(to->pins[1], from->has_next_pin ? from->next_pin : from->pin, PIN_SIZE);
         list->n_members++;
@@ -146,4 +156,31 @@ int former_add(struct former_list *list, const struct directory *directory, uint
         list->n_members = FORMER_MAX;
     }
     return ERROR_NONE;
+}
+
+void former_drop_current(struct former_list *list, const struct directory *directory)
+{
+    size_t n_kept = 0;
+
+    for (size_t i = 0; i < list->n_members; i++) {
+        const struct directory_member *member;
+        const struct directory_token *token;
+
+        if (!directory_by_pin(directory, list->members[i].pins[0], &member, &token) &&
+            !directory_by_pin(directory, list->members[i].pins[1], &member, &token)) {
+            list->members[n_kept++] = list->members[i];
+        }
+    }
+    list->n_members = n_kept;
+}
+
+uint8_t *former_pins(const struct former_list *list)
+{
+    const size_t size = sizeof list->members->pins;
+    uint8_t *pins = calloc(list->n_members + 1, size);
+
+    for (size_t i = 0; pins != NULL && i < list->n_members; i++) {
+        memcpy(pins + i * size, list->members[i].pins, size);
+    }
+    return pins;
 }

@@ -35,13 +35,14 @@ static int end_of(enum error_code code)
 }
 
 /* The output is for a person, so only errors are logged. */
-static int run_recovery(const struct daemon_settings *settings)
+static int run_repair(int (*repair)(const struct daemon_settings *settings, struct error *error),
+                      const struct daemon_settings *settings)
 {
     struct error error = ERROR_INIT;
 
     log_configure(settings->log_level == LOG_LEVEL_INFO ? LOG_LEVEL_ERROR : settings->log_level,
                   settings->log_target, settings->log_format);
-    if (recover(settings, &error) != ERROR_NONE) {
+    if (repair(settings, &error) != ERROR_NONE) {
         fflush(stdout);
         fprintf(stderr, "lbstated: %s\n", error.message);
         return END_REFUSED;
@@ -94,7 +95,13 @@ int main(int argc, char **argv)
     tune_memory();
     log_configure(settings.log_level, settings.log_target, settings.log_format);
     if (action == DAEMON_RECOVER) {
-        return run_recovery(&settings);
+        return run_repair(recover, &settings);
+    }
+    if (action == DAEMON_UNDO_RECOVERY) {
+        return run_repair(recover_undo, &settings);
+    }
+    if (action == DAEMON_REINSTATE) {
+        return run_repair(recover_reinstate, &settings);
     }
     log_event(LOG_LEVEL_INFO, "daemon", "Starting", LOG_TEXT("version", PACKAGE_VERSION),
               LOG_TEXT("engine", node_engine_version()), LOG_TEXT("state_dir", settings.state_dir),

@@ -5,8 +5,8 @@
 #include "base/json_read.h"
 #include "cluster/cluster.h"
 #include "daemon/ask.h"
-#include "daemon/bring_up.h"
 #include "daemon/former.h"
+#include "daemon/removed.h"
 #include "node/engine_log.h"
 #include "node/node.h"
 #include "node/recovery.h"
@@ -184,6 +184,15 @@ static int check_log(const struct recovery *r, struct error *error)
 
 /* -- The copy ---------------------------------------------------------------------- */
 
+/* A member that moved without a leader has its address only in the member directory. */
+static void keep_address(const struct directory_member *before, struct directory_member *own)
+{
+    if (before != NULL && strcmp(before->address, own->address) != 0) {
+        memcpy(own->record_address, own->address, sizeof own->record_address);
+        memcpy(own->address, before->address, sizeof own->address);
+    }
+}
+
 static int save_directory(const struct recovery *r, struct error *error)
 {
     struct buffer text = {0};
@@ -192,6 +201,7 @@ static int save_directory(const struct recovery *r, struct error *error)
     if (r->recovered.directory == NULL) {
         return ERROR_NONE;
     }
+    keep_address(directory_by_id(r->directory, node_id(r->node)), r->recovered.directory->members);
     directory_encode(r->recovered.directory, &text);
     rv = buffer_failed(&text)
              ? error_no_memory(error)
@@ -210,9 +220,13 @@ static int save_former(const struct recovery *r, struct error *error)
     if (rv != ERROR_NONE) {
         return rv;
     }
+    former_drop_current(&list, r->directory);
     rv = former_add(&list, r->directory, node_id(r->node), error);
     if (rv == ERROR_NONE) {
         rv = former_save(dir, RECOVERY_FOLDER "/" RECOVERY_FORMER_FILE, &list, error);
+    }
+    if (rv == ERROR_NONE && r->directory->n_members > 1) {
+        rv = certificate_save(dir, RECOVERY_FOLDER "/" RECOVERY_KEY_FILE, r->certificate, error);
     }
     free(list.members);
     return rv;
@@ -264,8 +278,8 @@ static void explain(const struct recovery *r)
     if (several) {
         printf(".\n"
                "Writes that only they have are lost. They can't return with their state "
-               "directories: empty\n"
-               "each one, then join the cluster again. Do this only if a majority of the voters is "
+               "directories: move\n"
+               "each one aside, then join again. Do this only if a majority of the voters is "
                "lost for\n"
                "good, and only on the member with the longest log. To see the end of a member's "
                "log, stop it\n"
@@ -276,7 +290,7 @@ static void explain(const struct recovery *r)
     fflush(stdout);
 }
 
-static int confirm(const struct daemon_settings *settings, struct error *error)
+int recover_confirm(const struct daemon_settings *settings, const char *action, struct error *error)
 {
     char answer[16] = "";
 
@@ -291,7 +305,7 @@ static int confirm(const struct daemon_settings *settings, struct error *error)
         }
     }
     return error_set(error, ERROR_CANCELED,
-                     "Nothing was changed. To recover this node, answer \"yes\", or add --yes");
+                     "Nothing was changed. To %s, answer \"yes\", or add --yes", action);
 }
 
 /* -- Steps ----------------------------------------------------------------------- */
@@ -309,9 +323,6 @@ static int open_state(struct recovery *r, struct error *error)
     if (rv == ERROR_CONFLICT) {
         return error_prefix(error, "Stop the service first. ");
     }
-    if (rv == ERROR_NONE) {
-        rv = bring_up_check_not_removed(r->node, error);
-    }
     if (rv == ERROR_NONE && node_id(r->node) == 0) {
         rv = error_set(error, ERROR_FORBIDDEN, "%s is empty: there is nothing to recover", path);
     }
@@ -320,6 +331,9 @@ static int open_state(struct recovery *r, struct error *error)
     }
     if (rv == ERROR_NONE) {
         rv = directory_holder_open(node_state_dir(r->node), &r->holder, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = removed_check(node_state_dir(r->node), r->holder, NULL, error);
     }
     if (rv == ERROR_NONE) {
         r->directory = directory_get(r->holder);
@@ -351,7 +365,7 @@ static int commit(const struct recovery *r, struct error *error)
     if (rv == ERROR_NONE) {
         printf("\n"
                "Done. Start the service, then add members (lbctl cluster add NAME).\n"
-               "The earlier state is in %s/%s. Delete it once the records are complete.\n",
+               "The earlier state is in %s/%s; lbstated --undo-recovery returns to it.\n",
                node_state_dir(r->node)->path, backup);
     }
     return rv;
@@ -376,7 +390,7 @@ int recover(const struct daemon_settings *settings, struct error *error)
         rv = make_copy(&r, error);
         if (rv == ERROR_NONE) {
             explain(&r);
-            rv = confirm(settings, error);
+            rv = recover_confirm(settings, "recover this node", error);
         }
         if (rv == ERROR_NONE) {
             rv = commit(&r, error);

@@ -16,6 +16,23 @@
  * Also ERROR_UNAVAILABLE and the errors of node_start(). */
 MUST_CHECK int recover(const struct daemon_settings *settings, struct error *error);
 
+/* Asks at the terminal, unless the settings say yes. ERROR_CANCELED: not confirmed; the message says
+ * how to do ACTION, such as "recover this node". */
+MUST_CHECK int recover_confirm(const struct daemon_settings *settings, const char *action,
+                               struct error *error);
+
+/* -- recover_undo.c ---------------------------------------------------------- */
+
+/* lbstated --undo-recovery: prints both states, asks for confirmation, and returns to the state
+ * before the newest recovery. Nothing is changed after ERROR_CONFLICT: the service runs;
+ * ERROR_NOT_FOUND: there is no earlier state; ERROR_FORBIDDEN: members have joined since, or the
+ * earlier key is lost; ERROR_CANCELED. Also the errors of state_dir_open() and recovery_undo(). */
+MUST_CHECK int recover_undo(const struct daemon_settings *settings, struct error *error);
+
+/* lbstated --reinstate: deletes the mark of removed.h, if there is one. The errors of
+ * state_dir_open(). */
+MUST_CHECK int recover_reinstate(const struct daemon_settings *settings, struct error *error);
+
 /* -- recover_compare.c ------------------------------------------------------- */
 
 /* What another member says about its log. */

@@ -44,9 +44,13 @@ const char daemon_help[] =
     "                             the voters was lost for good, or drops a damaged part of\n"
     "                             its log. Shows first what would be kept and lost, and\n"
     "                             asks for confirmation. Stop the service first\n"
-    "      --yes                  with --recover: doesn't ask for confirmation\n"
+    "      --undo-recovery        returns to the state before the last --recover, and keeps\n"
+    "                             the current one in a folder. Asks for confirmation\n"
+    "      --reinstate            lets a member start again that a recovery has stopped\n"
+    "      --yes                  with --recover or --undo-recovery: doesn't ask\n"
     "      --accept-loss          with --recover: recovers also if writes are lost, because\n"
-    "                             another log is longer or this one is damaged\n"
+    "                             another log is longer or this one is damaged. With\n"
+    "                             --undo-recovery: also if members have joined since\n"
     "      --latency=MS           expected latency of the network (default: measured); a\n"
     "                             leader is replaced after 15 to 30 times that\n"
     "      --config=FILE          reads settings from FILE: state-dir = DIR, and so on.\n"
@@ -255,6 +259,8 @@ static const struct option options[] = {
     {"config", required_argument, NULL, 'c'},
     {"check", no_argument, NULL, 'k'},
     {"recover", no_argument, NULL, 'r'},
+    {"undo-recovery", no_argument, NULL, 'u'},
+    {"reinstate", no_argument, NULL, 'i'},
     {"yes", no_argument, NULL, 'y'},
     {"accept-loss", no_argument, NULL, 'l'},
     {"help", no_argument, NULL, 'h'},
@@ -272,6 +278,21 @@ static int refuse_option(const char *argument, struct error *error)
     }
     return error_set(error, ERROR_INVALID, "%.*s%s is not an option, or lacks its value", size,
                      argument, size == 0 ? "An argument" : "");
+}
+
+static bool is_repair(enum daemon_action action)
+{
+    return action == DAEMON_RECOVER || action == DAEMON_UNDO_RECOVERY || action == DAEMON_REINSTATE;
+}
+
+static int choose_repair(enum daemon_action *action, enum daemon_action repair, struct error *error)
+{
+    if (is_repair(*action) && *action != repair) {
+        return error_set(error, ERROR_INVALID,
+                         "Only one of --recover, --undo-recovery and --reinstate can be used");
+    }
+    *action = *action == DAEMON_RUN ? repair : *action;
+    return ERROR_NONE;
 }
 
 /* Called twice: first for --config and the options that end the program, then for the settings,
@@ -305,10 +326,16 @@ static int read_options(int argc, char **argv, bool second_pass, struct daemon_s
             break;
         case 'k':
             /* Wins over --recover, wherever it is: it promises that nothing starts. */
-            *action = *action == DAEMON_RUN || *action == DAEMON_RECOVER ? DAEMON_CHECK : *action;
+            *action = *action == DAEMON_RUN || is_repair(*action) ? DAEMON_CHECK : *action;
             break;
         case 'r':
-            *action = *action == DAEMON_RUN ? DAEMON_RECOVER : *action;
+            rv = choose_repair(action, DAEMON_RECOVER, error);
+            break;
+        case 'u':
+            rv = choose_repair(action, DAEMON_UNDO_RECOVERY, error);
+            break;
+        case 'i':
+            rv = choose_repair(action, DAEMON_REINSTATE, error);
             break;
         case 'y':
             settings->recover_yes = true;
@@ -352,9 +379,11 @@ int daemon_settings_read(int argc, char **argv, struct daemon_settings *ret_sett
     if (rv == ERROR_NONE) {
         rv = read_options(argc, argv, true, &settings, &action, error);
     }
-    if (rv == ERROR_NONE && (action == DAEMON_RUN || action == DAEMON_CHECK) &&
+    if (rv == ERROR_NONE &&
+        (action == DAEMON_RUN || action == DAEMON_CHECK || action == DAEMON_REINSTATE) &&
         (settings.recover_yes || settings.recover_accept_loss)) {
-        rv = error_set(error, ERROR_INVALID, "--%s can only be used with --recover",
+        rv = error_set(error, ERROR_INVALID,
+                       "--%s can only be used with --recover or --undo-recovery",
                        settings.recover_yes ? "yes" : "accept-loss");
     }
     if (rv == ERROR_NONE) {

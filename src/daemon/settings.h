@@ -33,6 +33,8 @@ struct daemon_settings {
 enum daemon_action {
     DAEMON_RUN,
     DAEMON_RECOVER,
+    DAEMON_UNDO_RECOVERY,
+    DAEMON_REINSTATE,
     DAEMON_CHECK,
     DAEMON_SHOW_HELP,
     DAEMON_SHOW_VERSION

@@ -4,7 +4,9 @@
  * a node can be started on it to examine the data. The original stays unchanged until
  * recovery_commit() replaces it with the copy and moves it to a backup folder. If the process dies
  * before the commit, the next start removes the copy. If it dies during the commit, the next start
- * completes it. */
+ * completes it.
+ *
+ * An undo is the same exchange, with the backup as the copy. */
 #ifndef LBSTATE_NODE_RECOVERY_H
 #define LBSTATE_NODE_RECOVERY_H
 
@@ -15,9 +17,12 @@
 
 #define RECOVERY_FOLDER "recovery"
 
-/* A file with the abandoned members, in the format of the member directory. It is written to the
+/* A file with the abandoned members (daemon/former.h). It is written to the
  * copy and becomes part of the state directory with the commit. */
 #define RECOVERY_FORMER_FILE "former.json"
+
+/* The member's key at the recovery, which the abandoned members know. Written like that file. */
+#define RECOVERY_KEY_FILE "former.pem"
 
 /* Size of the name of the backup: a folder in the state directory that holds the original. */
 #define RECOVERY_BACKUP_SIZE 64
@@ -38,5 +43,20 @@ MUST_CHECK int recovery_commit(const struct state_dir *dir, char ret_backup[RECO
  * start. ERROR_CORRUPT: the file that marks a commit is invalid. ERROR_IO, ERROR_NO_SPACE,
  * ERROR_NO_MEMORY. */
 int recovery_finish(const struct state_dir *dir, struct error *error);
+
+/* Like recovery_finish(). If that completes an undo, RET_KEPT gets what recovery_undo() would have
+ * returned; else "". */
+MUST_CHECK int recovery_finish_undo(const struct state_dir *dir,
+                                    char ret_kept[RECOVERY_BACKUP_SIZE], struct error *error);
+
+/* Finds the backup of the newest recovery. ERROR_NOT_FOUND: there is none. ERROR_IO. */
+MUST_CHECK int recovery_find_backup(const struct state_dir *dir,
+                                    char ret_backup[RECOVERY_BACKUP_SIZE], struct error *error);
+
+/* Replaces the current state with BACKUP. To be called after recovery_finish(). RET_KEPT gets the name
+ * of the folder with the replaced state, which is a complete state directory without former members.
+ * ERROR_IO, ERROR_NO_SPACE, ERROR_NO_MEMORY. */
+MUST_CHECK int recovery_undo(const struct state_dir *dir, const char *backup,
+                             char ret_kept[RECOVERY_BACKUP_SIZE], struct error *error);
 
 #endif

@@ -14,6 +14,8 @@
 #define IDENTITY_FILE  "node.json"    /* See identity.h. */
 #define DIRECTORY_FILE "cluster.json" /* See tunnel/directory.h. */
 
+#define MEMBER_KEY_FILE "member.pem" /* See tunnel/certificate.h. */
+
 struct state_dir {
     char *path;  /* Absolute, without symbolic links. */
     int fd;      /* The directory, for openat(2) and fsync(2). */

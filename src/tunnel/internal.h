@@ -278,6 +278,9 @@ enum tls_result tls_close(struct link *link);
 /* True: bytes were taken from the TCP socket that tls_read() hasn't returned yet. */
 bool tls_has_input(const struct link *link);
 
+/* After TLS_FAILED, before tls_failure(). True: the other side has revoked our key. */
+bool tls_was_revoked(void);
+
 /* After TLS_FAILED: describes the failure. RET_REFUSED: the other side doesn't know our key. */
 void tls_failure(const struct link *link, char *out, size_t out_size, bool *ret_refused);
 
@@ -295,6 +298,9 @@ struct tunnel {
     struct directory_holder *directory;
     char *engine_address;
     void (*on_accept)(int fd, const struct tunnel_peer *peer, void *data);
+    void (*on_revoked)(uint64_t member_id, void *data);
+    const uint8_t *revoked_pins;
+    size_t n_revoked_pins;
     void *data;
     unsigned handshake_timeout_ms;
     unsigned links_max;

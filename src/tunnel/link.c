@@ -183,6 +183,11 @@ static void fail_tls(struct link *link)
     char why[128];
     bool refused;
 
+    /* Only an alert after the handshake is proven to come from the member. */
+    if (link->state == LINK_GREETING && link->member_id != 0 && link->tunnel->on_revoked != NULL &&
+        tls_was_revoked()) {
+        link->tunnel->on_revoked(link->member_id, link->tunnel->data);
+    }
     tls_failure(link, why, sizeof why, &refused);
     link_fail(link, refused ? ERROR_FORBIDDEN : ERROR_UNAVAILABLE, "%s%s%s", link->target,
               link->outgoing ? ": " : "", why);

@@ -79,6 +79,16 @@ static const char *check_key(struct link *link, const struct directory *director
     return NULL;
 }
 
+static bool is_revoked(const struct tunnel *tunnel, const uint8_t pin[PIN_SIZE])
+{
+    for (size_t i = 0; i < tunnel->n_revoked_pins; i++) {
+        if (memcmp(tunnel->revoked_pins + i * PIN_SIZE, pin, PIN_SIZE) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Checks the peer's certificate. Replaces OpenSSL's checks of chains, dates and names. The
  * handshake itself checks that the peer has the private key. */
 static int on_verify(X509_STORE_CTX *store, void *arg)
@@ -96,6 +106,10 @@ static int on_verify(X509_STORE_CTX *store, void *arg)
         directory_free(directory);
     }
     X509_STORE_CTX_set_error(store, link->refusal == NULL ? X509_V_OK : X509_V_ERR_CERT_REJECTED);
+    if (link->refusal != NULL && is_revoked(tunnel, link->peer.pin)) {
+        link->refusal = "it was given up in a recovery";
+        X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REVOKED);
+    }
     return link->refusal == NULL;
 }
 
@@ -235,6 +249,14 @@ enum tls_result tls_close(struct link *link)
 static bool is_about_our_key(int alert)
 {
     return (alert >= 42 && alert <= 49) || alert == 116;
+}
+
+bool tls_was_revoked(void)
+{
+    unsigned long reason = ERR_peek_last_error();
+
+    return ERR_GET_LIB(reason) == ERR_LIB_SSL &&
+           ERR_GET_REASON(reason) == SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED;
 }
 
 void tls_failure(const struct link *link, char *out, size_t out_size, bool *ret_refused)

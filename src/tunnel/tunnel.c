@@ -160,6 +160,9 @@ static void init(struct tunnel *tunnel, const struct tunnel_options *options)
     tunnel->directory = options->directory;
     tunnel->certificate = certificate_ref(options->certificate);
     tunnel->on_accept = options->on_accept;
+    tunnel->on_revoked = options->on_revoked;
+    tunnel->revoked_pins = options->revoked_pins;
+    tunnel->n_revoked_pins = options->n_revoked_pins;
     tunnel->data = options->data;
     tunnel->handshake_timeout_ms = options->handshake_timeout_ms > 0 ? options->handshake_timeout_ms
                                                                      : TUNNEL_HANDSHAKE_TIMEOUT_MS;

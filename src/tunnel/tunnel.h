@@ -55,7 +55,14 @@ struct tunnel_options {
      * close-on-exec stream socket that the callee owns. It carries the decrypted bytes. It reads
      * EOF when the link ends; closing it ends the link. May be NULL. */
     void (*on_accept)(int fd, const struct tunnel_peer *peer, void *data);
+    /* Called on the tunnel's thread when member MEMBER_ID refuses a connection because it has
+     * revoked our key. May be NULL. */
+    void (*on_revoked)(uint64_t member_id, void *data);
     void *data;
+    /* Unknown keys that get the TLS alert certificate_revoked: PIN_SIZE bytes for each. Must outlive
+     * the tunnel. */
+    const uint8_t *revoked_pins;
+    size_t n_revoked_pins;
     unsigned handshake_timeout_ms; /* 0: TUNNEL_HANDSHAKE_TIMEOUT_MS. Also for connecting. */
     unsigned links_max;            /* 0: TUNNEL_LINKS_MAX. */
 };

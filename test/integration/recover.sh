@@ -112,7 +112,7 @@ new=$(history_of 3)
 write 3 30 31
 come_back 1,2,4
 [[ $(lb 3 cluster list --format csv | wc -l) -eq 1 ]] || fail "there are others: $(lb 3 cluster list)"
-[[ ! -e $dir/node3/state/former.json ]] || fail "those that were told aren't forgotten"
+[[ -e $dir/node3/state/former.json ]] || fail "those that were told once are forgotten"
 join 1 3
 join 2 3
 await 'Survives 1 more failure' lb 3 cluster list

@@ -14,6 +14,7 @@ static void a_path_between_members_is_for_members(void **state)
         {"POST", "/internal/cluster/heartbeat"}, {"POST", "/internal/cluster/leader"},
         {"POST", "/internal/cluster/join"},      {"POST", "/internal/cluster/removed"},
         {"PATCH", "/internal/cluster/member"},   {"GET", "/internal/cluster/state"},
+        {"POST", "/internal/cluster/recovered"},
     };
     struct world w;
 
@@ -35,7 +36,7 @@ static void a_path_between_members_is_for_members(void **state)
                        "Only members of the cluster can send this request");
     world_expect(&w, "POST", "/internal/cluster/heartbeat", "{\"a\":1}", 200, "{\"a\":1}");
     assert_int_equal(w.cluster.heartbeat_of, 2);
-    world_expect(&w, "POST", "/internal/cluster/removed", "{}", 200, "{}");
+    world_expect(&w, "POST", "/internal/cluster/removed", "{\"deleted\":true}", 200, "{}");
     assert_int_equal(w.cluster.n_removals, 1);
     world_expect(&w, "GET", "/internal/cluster/state", NULL, 200, NULL);
     world_close(&w);

@@ -288,9 +288,10 @@ static void a_record_that_is_gone_is_removed(void **state)
         world_begin(&w, &task, cluster_remove, "n3");
         assert_int_equal(task.n_done, 1);
         assert_int_equal(task.task.error.code, examples[i].code);
-        assert_string_equal(w.peers[3].asked, examples[i].code == ERROR_NONE
-                                                  ? "POST /internal/cluster/removed {}"
-                                                  : "");
+        assert_string_equal(w.peers[3].asked,
+                            examples[i].code == ERROR_NONE
+                                ? "POST /internal/cluster/removed {\"deleted\":true}"
+                                : "");
         world_close(&w);
     }
 }

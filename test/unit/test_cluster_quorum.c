@@ -7,7 +7,7 @@
 
 #define UNKNOWN                                                                                    \
     "No other member knows the key of this member: it was removed from the cluster while it was "  \
-    "down, or its state directory is an old copy. To join again, empty the state directory and "   \
+    "down, or its state directory is an old copy. To join again, move that directory aside and "   \
     "use a new token"
 
 static void assert_reason(struct world *w, const char *expected)

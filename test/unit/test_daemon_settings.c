@@ -53,6 +53,11 @@ static void options_are_read(void **state)
     assert_int_equal(READ("--recover", "--state-dir=/s"), ERROR_NONE);
     assert_int_equal(action, DAEMON_RECOVER);
     assert_false(settings.recover_yes);
+    assert_int_equal(READ("--undo-recovery", "--yes"), ERROR_NONE);
+    assert_int_equal(action, DAEMON_UNDO_RECOVERY);
+    assert_int_equal(READ("--reinstate"), ERROR_NONE);
+    assert_int_equal(action, DAEMON_REINSTATE);
+    assert_int_equal(READ("--recover", "--undo-recovery"), ERROR_INVALID);
     assert_int_equal(READ("--accept-loss", "--recover", "--yes"), ERROR_NONE);
     assert_int_equal(action, DAEMON_RECOVER);
     assert_true(settings.recover_yes);
@@ -101,8 +106,8 @@ static void wrong_options_are_named(void **state)
         {"--latency=4", "--latency is \"4\", but must be a number from 5 to 1000"},
         {"--latency=1001", "--latency is \"1001\", but must be a number from 5 to 1000"},
         {"--latency=5x", "--latency is \"5x\", but must be a number from 5 to 1000"},
-        {"--yes", "--yes can only be used with --recover"},
-        {"--accept-loss", "--accept-loss can only be used with --recover"},
+        {"--yes", "--yes can only be used with --recover or --undo-recovery"},
+        {"--accept-loss", "--accept-loss can only be used with --recover or --undo-recovery"},
         {"--config=/nonexistent/file", "Can't read /nonexistent/file: No such file or directory"},
     };
 
