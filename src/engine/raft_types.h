@@ -107,6 +107,7 @@ const struct raft_entry *logGet(struct raft_log *log, raft_index index);
 const char *raft_errmsg(struct raft *raft);
 const char *raft_strerror(int code);
 void progressAbortSnapshot(struct raft *raft, unsigned i);
+WRAPPED(void, logTruncate, struct raft_log *log, raft_index index);
 WRAPPED(void, sm_done, struct sm *sm, int good_state, int bad_state, int status);
 WRAPPED(void, convertToUnavailable, struct raft *raft);
 WRAPPED(void, raft_close, struct raft *raft, void (*done)(struct raft *));

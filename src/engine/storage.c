@@ -145,6 +145,19 @@ int __wrap_UvWriterSubmit(struct UvWriter *writer, struct UvWriterReq *request,
 
 #else
 
+/* A leader drops the entries that it failed to write. But it would go on counting votes by a
+ * configuration among them, and may have applied those that the other members have stored. */
+void __wrap_logTruncate(struct raft_log *log, raft_index index)
+{
+    const struct engine_control *control = engine_state();
+
+    if (control != NULL && (index <= control->raft->configuration_uncommitted_index ||
+                            index <= control->raft->last_applied)) {
+        engine_fail("writing the log", raft_errmsg(control->raft));
+    }
+    __real_logTruncate(log, index);
+}
+
 /* The first members of a state machine, by which dqlite tracks an operation. */
 struct sm {
     int status;

@@ -151,17 +151,17 @@ static void descriptors_run_out(void)
     RIG_APPEND(.term = 2, .previous = 2, .previous_term = 2, .commit = 2, .entries = {{2, NULL}});
 }
 
-#if defined(LBSTATE_ENGINE_COWSQL)
 /* The limit is less than a block of the log, and leaves room for the message. */
-static void log_cant_be_written(void)
+static void configuration_cant_be_written(void)
 {
     rig_start("123");
-    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1, .entries = {{2, NULL}});
+    rig_elect();
+    rig_respond(2, 0, 2);
     (void)signal(SIGXFSZ, SIG_IGN);
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){500, 500}), 0);
-    RIG_APPEND(.term = 2, .previous = 2, .previous_term = 2, .commit = 1, .entries = {{2, NULL}});
+    assert_int_equal(rig_remove(3), 0);
+    assert_string_equal(rig_voters(), "123");
 }
-#endif
 
 static void memory_for_a_write_runs_out(void)
 {
@@ -274,9 +274,7 @@ int main(void)
         RIG_TEST(replaced_entries_cant_be_removed, EX_TEMPFAIL, "removing replaced entries"),
         RIG_TEST(segment_cant_be_closed, EX_TEMPFAIL, "closing a segment"),
         RIG_TEST(descriptors_run_out, EX_TEMPFAIL, "appending to the log"),
-#if defined(LBSTATE_ENGINE_COWSQL)
-        RIG_TEST(log_cant_be_written, EX_TEMPFAIL, "writing the log"),
-#endif
+        RIG_TEST(configuration_cant_be_written, EX_TEMPFAIL, "writing the log"),
         RIG_TEST(memory_for_a_write_runs_out, EX_TEMPFAIL, "allocating memory"),
         RIG_TEST(entry_cant_be_applied, EX_TEMPFAIL, "applying an entry"),
         RIG_TEST(leaders_snapshot_cant_be_stored, EX_TEMPFAIL, "storing the leader's snapshot"),
