@@ -174,8 +174,17 @@ struct raft {
         } follower_state;
         struct {
             struct raft_progress *progress;
+            void *change;
+            raft_id promotee_id;
+            unsigned short round_number;
+            raft_index round_index;
+            raft_time round_start;
+            void *requests[2];
+            unsigned long long reserved[8];
         } leader_state;
     };
+    raft_time election_timer_start;
+    struct raft_transfer *transfer;
 };
 
 #endif

@@ -51,6 +51,20 @@ static bool is_remaining_voter(const struct raft *raft, const struct raft_reques
            configuration->servers[i].role == RAFT_VOTER;
 }
 
+/* The refusal of a pre-vote repeats the request's term. A candidate with the longest log and a low
+ * term would never learn the higher one, and nobody could be elected. So its request is replaced by
+ * one with this node's term, which is refused for its empty log. */
+static int vote(struct raft *raft, raft_id id, const char *address,
+                struct raft_request_vote request)
+{
+    if (request.pre_vote && request.term < raft->current_term) {
+        request.term = raft->current_term;
+        request.last_log_index = 0;
+        request.last_log_term = 0;
+    }
+    return __real_recvRequestVote(raft, id, address, &request);
+}
+
 /* A member that missed the entry with its promotion refuses to vote, and never gives up its last
  * leader. The others may need its vote, and only a leader can send it the entry. Raft lets the
  * candidate's configuration decide whose vote counts. A candidate that missed this member's
@@ -65,7 +79,7 @@ int __wrap_recvRequestVote(struct raft *raft, raft_id id, const char *address,
 
     if (raft->state != RAFT_FOLLOWER || i == raft->configuration.n ||
         raft->configuration.servers[i].role == RAFT_VOTER) {
-        return __real_recvRequestVote(raft, id, address, message);
+        return vote(raft, id, address, request);
     }
     request.disrupt_leader = true;
     if (is_remaining_voter(raft, message)) {
@@ -73,7 +87,7 @@ int __wrap_recvRequestVote(struct raft *raft, raft_id id, const char *address,
     }
     role = raft->configuration.servers[i].role;
     raft->configuration.servers[i].role = RAFT_VOTER;
-    rv = __real_recvRequestVote(raft, id, address, &request);
+    rv = vote(raft, id, address, request);
     raft->configuration.servers[i].role = role;
     return rv;
 }
@@ -92,6 +106,18 @@ int __wrap_convertToLeader(struct raft *raft)
     rv = __real_convertToLeader(raft);
     raft->capacity_threshold = threshold;
     return rv;
+}
+
+#else
+
+/* A transfer of leadership stays pending if a third member wins. If this node is elected meanwhile,
+ * it would refuse its own first entry, and Raft would stop. */
+int __wrap_convertToLeader(struct raft *raft)
+{
+    if (raft->transfer != NULL) {
+        membershipLeadershipTransferClose(raft);
+    }
+    return __real_convertToLeader(raft);
 }
 
 #endif

@@ -63,7 +63,9 @@ void __wrap_raft_close(struct raft *raft, void (*done)(struct raft *))
 void __wrap_convertToUnavailable(struct raft *raft)
 {
     if (!is_closing) {
-        engine_fail("running Raft", raft_errmsg(raft));
+        const char *reason = raft_errmsg(raft);
+
+        engine_fail("running Raft", reason[0] == '\0' ? "the engine gives no reason" : reason);
     }
     __real_convertToUnavailable(raft);
 }

@@ -72,7 +72,6 @@ WRAPPED(void, UvUnblock, struct uv *uv);
 WRAPPED(int, UvWriterSubmit, struct UvWriter *writer, struct UvWriterReq *request,
         const uv_buf_t buffers[], unsigned n_buffers, size_t offset,
         void (*done)(struct UvWriterReq *, int));
-WRAPPED(int, convertToLeader, struct raft *raft);
 WRAPPED(int, membershipUncommittedChange, struct raft *raft, raft_index index,
         const struct raft_entry *entry);
 int MessageEnqueue(struct raft *raft, struct raft_message *message);
@@ -107,6 +106,7 @@ const struct raft_entry *logGet(struct raft_log *log, raft_index index);
 const char *raft_errmsg(struct raft *raft);
 const char *raft_strerror(int code);
 void progressAbortSnapshot(struct raft *raft, unsigned i);
+void membershipLeadershipTransferClose(struct raft *raft);
 WRAPPED(void, logTruncate, struct raft_log *log, raft_index index);
 WRAPPED(void, sm_done, struct sm *sm, int good_state, int bad_state, int status);
 WRAPPED(void, convertToUnavailable, struct raft *raft);
@@ -183,6 +183,7 @@ WRAPPED(bool, progressMaybeDecrement, struct raft *raft, unsigned i, raft_index 
 WRAPPED(int, recvAppendEntries, struct raft *raft, raft_id id, const char *address,
         const struct raft_append_entries *message);
 WRAPPED(int, convertToCandidate, struct raft *raft, bool disrupt_leader);
+WRAPPED(int, convertToLeader, struct raft *raft);
 WRAPPED(int, membershipCanChangeConfiguration, struct raft *raft);
 WRAPPED(int, recvRequestVote, struct raft *raft, raft_id id, const char *address,
         const struct raft_request_vote *message);

@@ -31,7 +31,7 @@ static struct {
     struct raft_io io;
     struct raft_fsm fsm;
     struct engine_control *control;
-    struct raft_change *change;
+    void *request; /* For one change or transfer at a time. */
     raft_io_tick_cb tick;
     raft_io_recv_cb receive;
     raft_time now_ms;
@@ -72,6 +72,7 @@ static int on_send(struct raft_io *io, struct raft_io_send *request,
         sent->n_successes += message->append_entries_result.rejected == 0;
         sent->acknowledged = message->append_entries_result.last_log_index;
     } else if (message->type == RAFT_REQUEST_VOTE_RESULT) {
+        sent->vote_term = message->request_vote_result.term;
         sent->vote_granted = message->request_vote_result.vote_granted;
     } else if (message->type == RAFT_INSTALL_SNAPSHOT) {
         sent->snapshot_index = message->install_snapshot.last_index;
@@ -168,7 +169,7 @@ void rig_start(const char *voters)
     init_io();
     node.fsm = (struct raft_fsm){
         .version = 1, .apply = on_apply, .snapshot = on_snapshot, .restore = on_restore};
-    node.change = raft_calloc(1, STRUCT_SIZE_MAX);
+    node.request = raft_calloc(1, STRUCT_SIZE_MAX);
     rig.raft = raft_calloc(1, STRUCT_SIZE_MAX);
     assert_int_equal(raft_init(rig.raft, &node.io, &node.fsm, 1, addresses[1]), 0);
     raft_set_election_timeout(rig.raft, RIG_ELECTION_MS);
@@ -193,7 +194,7 @@ void rig_stop(void)
     raft_uv_tcp_close(&node.transport);
     assert_int_equal(uv_loop_close(&node.loop), 0);
     /* The control stays allocated, because this thread refers to it until the next start. */
-    raft_free(node.change);
+    raft_free(node.request);
     raft_free(rig.raft);
     rig.raft = NULL;
 }
@@ -319,6 +320,7 @@ void rig_request_vote(raft_id from, raft_term term, raft_index last_index, raft_
         .type = RAFT_REQUEST_VOTE,
         .request_vote = {.term = term,
                          .candidate_id = from,
+                         .pre_vote = rig.asks_pre_votes,
                          .last_log_index = last_index,
                          .last_log_term = last_term},
     };
@@ -341,19 +343,38 @@ void rig_install_snapshot(raft_term term, raft_index last_index)
     deliver(2, &message);
 }
 
-void rig_elect(void)
+static void grant_vote(void)
 {
     struct raft_message message = {
         .type = RAFT_REQUEST_VOTE_RESULT,
-        .request_vote_result = {.term = rig.raft->current_term + 1, .vote_granted = true},
+        .request_vote_result = {.term = rig.raft->current_term, .vote_granted = true},
     };
 
 #if defined(LBSTATE_ENGINE_COWSQL)
     message.request_vote_result.features = rig.others_are_full; /* 1: the capacity, 0, is set. */
 #endif
-    rig_tick(3 * RIG_ELECTION_MS);
     deliver(2, &message);
     assert_int_equal(rig.raft->state, RAFT_LEADER);
+}
+
+void rig_elect(void)
+{
+    rig_tick(3 * RIG_ELECTION_MS);
+    grant_vote();
+}
+
+void rig_hand_over(void)
+{
+    raft_index last = raft_last_index(rig.raft);
+    struct raft_message message = {
+        .type = RAFT_TIMEOUT_NOW,
+        .timeout_now = {.term = rig.raft->current_term,
+                        .last_log_index = last,
+                        .last_log_term = engine_term_of(rig.raft, last)},
+    };
+
+    deliver(2, &message);
+    grant_vote();
 }
 
 static int settled(int rv)
@@ -364,17 +385,22 @@ static int settled(int rv)
 
 int rig_add(raft_id id)
 {
-    return settled(raft_add(rig.raft, node.change, id, addresses[id], NULL));
+    return settled(raft_add(rig.raft, node.request, id, addresses[id], NULL));
 }
 
 int rig_assign(raft_id id, int role)
 {
-    return settled(raft_assign(rig.raft, node.change, id, role, NULL));
+    return settled(raft_assign(rig.raft, node.request, id, role, NULL));
 }
 
 int rig_remove(raft_id id)
 {
-    return settled(raft_remove(rig.raft, node.change, id, NULL));
+    return settled(raft_remove(rig.raft, node.request, id, NULL));
+}
+
+int rig_transfer(raft_id id)
+{
+    return settled(raft_transfer(rig.raft, node.request, id, NULL));
 }
 
 void rig_take_snapshots(void)

@@ -17,6 +17,7 @@ struct rig_sent {
     raft_index acknowledged; /* The last entry that it confirmed. */
     unsigned n_successes;    /* Responses that reject nothing. */
     bool vote_granted;
+    raft_term vote_term;
     raft_index snapshot_index;
     raft_term snapshot_term;
     unsigned n_snapshots;
@@ -27,6 +28,7 @@ struct rig {
     char *folder;
     struct rig_sent sent[RIG_MEMBERS + 1]; /* By id. */
     bool database_fails;                   /* It refuses entries and snapshots. */
+    bool asks_pre_votes;                   /* rig_request_vote() sends a pre-vote. */
     bool is_paused;                        /* Calls return without waiting for the disk. */
     bool others_are_full;                  /* Their votes report no free space (cowsql). */
 };
@@ -79,6 +81,9 @@ void rig_respond(raft_id from, raft_index rejected, raft_index last_index);
 void rig_request_vote(raft_id from, raft_term term, raft_index last_index, raft_term last_term);
 void rig_install_snapshot(raft_term term, raft_index last_index);
 
+/* Hands leadership to the node: member 2, its leader, tells it to stand, and votes for it. */
+void rig_hand_over(void);
+
 /* Makes the node the leader of the next term, with the vote of member 2. */
 void rig_elect(void);
 
@@ -86,6 +91,7 @@ void rig_elect(void);
 int rig_add(raft_id id);
 int rig_assign(raft_id id, int role);
 int rig_remove(raft_id id);
+int rig_transfer(raft_id id);
 
 /* Makes the node take a snapshot whenever it has applied an entry, and keep one entry. */
 void rig_take_snapshots(void);

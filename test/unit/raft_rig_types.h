@@ -16,6 +16,7 @@ enum {
     RAFT_REQUEST_VOTE,
     RAFT_REQUEST_VOTE_RESULT,
     RAFT_INSTALL_SNAPSHOT,
+    RAFT_TIMEOUT_NOW,
 };
 
 struct raft_message {
@@ -47,6 +48,12 @@ struct raft_message {
             raft_index conf_index;
             struct raft_buffer data;
         } install_snapshot;
+        struct {
+            int version;
+            raft_term term;
+            raft_index last_log_index;
+            raft_term last_log_term;
+        } timeout_now;
     };
 };
 
@@ -59,6 +66,7 @@ struct raft_uv_transport {
 };
 
 struct raft_change;
+struct raft_transfer;
 typedef void (*raft_change_cb)(struct raft_change *request, int status);
 
 int raft_uv_tcp_init(struct raft_uv_transport *transport, uv_loop_t *loop);
@@ -81,6 +89,8 @@ int raft_add(struct raft *raft, struct raft_change *request, raft_id id, const c
 int raft_assign(struct raft *raft, struct raft_change *request, raft_id id, int role,
                 raft_change_cb done);
 int raft_remove(struct raft *raft, struct raft_change *request, raft_id id, raft_change_cb done);
+int raft_transfer(struct raft *raft, struct raft_transfer *request, raft_id id,
+                  void (*done)(struct raft_transfer *));
 
 #define raft_close __wrap_raft_close
 

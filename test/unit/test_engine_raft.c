@@ -51,6 +51,27 @@ static void sole_voter_begins_a_term_at_each_start(void)
     assert_int_equal(rig_remove(4), 0);
 }
 
+static void refused_pre_vote_names_the_higher_term(void)
+{
+    rig_start("123");
+    rig_request_vote(2, 9, 1, 1);
+    rig.asks_pre_votes = true;
+    rig_request_vote(3, 3, 5, 2);
+    assert_false(rig.sent[3].vote_granted);
+    assert_int_equal(rig.sent[3].vote_term, 9);
+}
+
+static void leader_returns_during_its_transfer_to_another(void)
+{
+    rig_start("123");
+    rig_elect();
+    assert_int_equal(rig_transfer(3), 0);
+    RIG_APPEND(.term = 3, .previous = 2, .previous_term = 2);
+    rig_hand_over();
+    rig_respond(2, 0, 3);
+    assert_int_equal(rig.raft->commit_index, 3);
+}
+
 static void member_that_missed_its_promotion_votes(void)
 {
     rig_start("2");
@@ -201,6 +222,8 @@ int main(void)
         RIG_TEST(leader_elected_on_full_disks_commits_old_entries, 0, ""),
         RIG_TEST(idle_leader_elected_on_full_disks_changes_members_later, 0, ""),
         RIG_TEST(sole_voter_begins_a_term_at_each_start, 0, ""),
+        RIG_TEST(refused_pre_vote_names_the_higher_term, 0, ""),
+        RIG_TEST(leader_returns_during_its_transfer_to_another, 0, ""),
         RIG_TEST(member_that_missed_its_promotion_votes, 0, ""),
         RIG_TEST(replaced_configuration_gives_way_to_the_applied_one, 0, ""),
         RIG_TEST(replaced_configuration_gives_way_to_one_not_yet_applied, 0, ""),
