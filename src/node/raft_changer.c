@@ -5,10 +5,11 @@
 #include "node/raft_order.h"
 
 #include <stdio.h>
+#include <unistd.h>
 
 /* A new leader is busy until it has committed an entry of its term, usually for one round trip. */
 #define BUSY_TRIES_MAX 25
-#define BUSY_PAUSE_MS  10
+#define BUSY_PAUSE_US  10000
 
 /* Waits for an order, but at least until PAUSE_UNTIL_US. Returns a copy of the order and its
  * deadline. False: the thread must end. */
@@ -82,7 +83,7 @@ static int run(struct raft_worker *worker, const struct raft_order *order, uint6
         rv = run_once(worker, order, deadline_us, error);
     }
     for (unsigned i = 1; rv == ERROR_BUSY && i < BUSY_TRIES_MAX; i++) {
-        uv_sleep(BUSY_PAUSE_MS);
+        usleep(BUSY_PAUSE_US);
         error_clear(error);
         rv = run_once(worker, order, deadline_us, error);
     }
