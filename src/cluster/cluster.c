@@ -166,6 +166,7 @@ static void change_leader(struct cluster *c, uint64_t leader_id)
         member->failure[0] = '\0';
         member->unreachable = false;
         member->followed_id = 0;
+        member->missed_survey = member->missed_survey && leader_id == 0;
         member->replication = (struct member_replication){0};
     }
     store_set_leads(c->options.store, leads);

@@ -115,7 +115,7 @@ void cluster_get_status(struct cluster *cluster, uint64_t member_id,
 void cluster_get_health(struct cluster *cluster, struct roles_health *ret_health, char *line,
                         size_t line_size);
 
-/* ERROR_UNAVAILABLE, with the reason: this member doesn't keep up with the log, or has known no
+/* ERROR_UNAVAILABLE, with the reason: this member doesn't keep up with the log, leads voters of which no majority does, or has known no
  * leader for longer than elections take. */
 MUST_CHECK int cluster_check_ready(struct cluster *cluster, struct error *error);
 
@@ -129,7 +129,7 @@ struct cluster_task {
     const char *name;    /* The member concerned; for enable: this node's new name. */
     const char *address; /* For enable, move, enter and meet. */
     bool force;          /* For remove: the member needn't be reachable. */
-    /* For remove and transfer: an attempt may have taken effect, in part or in full. The caller sets
+    /* An attempt may have taken effect, in part or in full. The caller sets
      * it for an earlier attempt, the task for its own. */
     bool has_begun;
 

@@ -74,7 +74,7 @@ struct member_state {
     uint64_t returned_us; /* The first answer after a failure; 0: there was none. */
 
     /* From the last survey, on any member. */
-    bool is_reached;
+    bool missed_survey;
     uint64_t followed_id; /* The leader that the member named; 0: none. */
 
     /* moves.c: the address that the member last asked this leader for. */

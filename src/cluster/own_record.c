@@ -54,6 +54,7 @@ static void on_answer(struct peer_request *request)
     struct error error = request->error;
     bool retry = error.code != ERROR_NONE || request->status == 421;
 
+    change->base.task->has_begun |= request->sent && request->error.code != ERROR_NONE;
     task_read_answer(request, &error);
     arena_close(&request->arena);
     change->base.busy = false;

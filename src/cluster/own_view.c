@@ -18,6 +18,25 @@ static bool lacks_leader_for(const struct cluster *c, uint64_t ms)
                (ms > elections_ms ? ms : elections_ms);
 }
 
+/* A leader stays one as long as the voters respond, even if they store nothing. */
+static bool is_majority_stalled(struct cluster *c)
+{
+    struct roles_member members[MEMBERS_MAX];
+    size_t n_members = reconcile_roles(c, members);
+    size_t n_voters = 0;
+    size_t n_storing = 0;
+
+    for (size_t i = 0; i < n_members; i++) {
+        const struct member_state *member = cluster_find(c, members[i].id);
+
+        if (members[i].role == RAFT_VOTER) {
+            n_voters++;
+            n_storing += member == NULL || !member->replication.is_stalled;
+        }
+    }
+    return n_voters > 0 && n_storing <= n_voters / 2;
+}
+
 int cluster_check_ready(struct cluster *c, struct error *error)
 {
     const char *verdict = replication_own_verdict(c);
@@ -25,6 +44,10 @@ int cluster_check_ready(struct cluster *c, struct error *error)
     if (verdict[0] != '\0') {
         return error_set(error, ERROR_UNAVAILABLE, "Member \"%s\" is blocked. %s", c->name,
                          verdict);
+    }
+    if (cluster_leads(c) && is_majority_stalled(c)) {
+        return error_set(error, ERROR_UNAVAILABLE,
+                         "No majority of the voters stores changes: see `lbctl cluster list`");
     }
     return lacks_leader_for(c, NOT_READY_MS) ? leadership_explain(c->leadership, error)
                                              : ERROR_NONE;
@@ -39,7 +62,7 @@ static void on_answer(struct peer_request *request)
 
     if (member != NULL) {
         member->followed_id = 0;
-        member->is_reached = leadership_read_answer(request, &member->followed_id);
+        member->missed_survey = !leadership_read_answer(request, &member->followed_id);
     }
     arena_close(&request->arena);
     if (--c->survey.n_out == 0) {
@@ -99,7 +122,7 @@ static bool is_reached(struct cluster *c, uint64_t id)
 {
     const struct member_state *member = cluster_find(c, id);
 
-    return id == c->options.own_id || (member != NULL && member->is_reached);
+    return id == c->options.own_id || (member != NULL && !member->missed_survey);
 }
 
 static bool lacks_majority(struct cluster *c)

@@ -38,6 +38,14 @@ void quorum_update(struct cluster *c)
     raft_submit(c->raft, &quorum->request);
 }
 
+/* The connections of a suspended member stay open. */
+static bool is_mute(struct cluster *c, uint64_t id)
+{
+    const struct member_state *member = cluster_find(c, id);
+
+    return member != NULL && member->missed_survey;
+}
+
 static bool is_connected(struct cluster *c, uint64_t id)
 {
     struct tunnel_status status;
@@ -46,7 +54,7 @@ static bool is_connected(struct cluster *c, uint64_t id)
         return true;
     }
     tunnel_get_status(c->options.tunnel, id, &status);
-    return status.n_links > 0;
+    return status.n_links > 0 && !is_mute(c, id);
 }
 
 static void write_voters(struct cluster *c, struct buffer *out)
@@ -81,6 +89,7 @@ static void write_others(struct cluster *c, struct buffer *out)
     buffer_printf(out, ". Connections of %s:", c->name);
     for (size_t i = 0; i < directory->n_members; i++) {
         const struct directory_member *member = &directory->members[i];
+        const char *linked = is_mute(c, member->id) ? "connected, but no answer" : "connected";
         struct tunnel_status status;
 
         if (member->id == c->options.own_id) {
@@ -88,7 +97,7 @@ static void write_others(struct cluster *c, struct buffer *out)
         }
         tunnel_get_status(c->options.tunnel, member->id, &status);
         buffer_printf(out, "%s %s (%s): %s", separator, member->name, member->address,
-                      status.n_links > 0          ? "connected"
+                      status.n_links > 0          ? linked
                       : status.failure[0] != '\0' ? status.failure
                                                   : "not connected");
         separator = ";";

@@ -264,26 +264,6 @@ static struct roles_change choose_change(struct cluster *c, const struct roles_m
                : roles_choose(members, n_members, c->options.own_id, &c->settings.roles);
 }
 
-/* A spare gets no entries, so a roll call can't tell whether it would store them. It becomes a
- * stand-by before it gets a vote, and stays one while it catches up. */
-static void try_as_standby(const struct roles_member *members, size_t n_members,
-                           struct roles_change *change)
-{
-    for (size_t i = 0; i < n_members && change->action == ROLES_ASSIGN; i++) {
-        const struct roles_member *member = &members[i];
-
-        if (member->id != change->id) {
-            continue;
-        }
-        if (member->role == RAFT_SPARE) {
-            change->role = RAFT_STANDBY;
-        } else if (member->role == RAFT_STANDBY && member->online && member->silent &&
-                   !member->leaving) {
-            change->action = ROLES_NOTHING;
-        }
-    }
-}
-
 /* Orders the next change of roles. A roll call precedes each change of votes, for two reasons. A
  * vote for a member that has just died would block all other changes for 50 s, while the engine
  * tries to bring it up to date. And taking a vote away while another voter is dead may cost the
@@ -303,7 +283,7 @@ static void order_roles(struct cluster *c)
         c->raft_config.awaited_roll_call = 0;
         roll_call_mark(c, members, n_members);
         change = choose_change(c, members, n_members);
-        try_as_standby(members, n_members, &change);
+        roles_try_as_standby(members, n_members, &change);
         if (change.action == ROLES_NOTHING) {
             report_waiting(c, &wanted);
             return;

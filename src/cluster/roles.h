@@ -97,6 +97,12 @@ struct roles_change roles_choose(const struct roles_member *members, size_t n_me
 bool roles_need_answers(const struct roles_change *change, const struct roles_member *members,
                         size_t n_members);
 
+/* Adapts a CHANGE that was chosen with the results of a roll call. A spare gets no entries, so the
+ * roll call can't tell whether it would store them. It becomes a stand-by before it gets a vote, and
+ * stays one while it catches up. */
+void roles_try_as_standby(const struct roles_member *members, size_t n_members,
+                          struct roles_change *change);
+
 /* True: the cluster can do without member ID, which MEMBERS marks as evacuated or leaving. This
  * means that after all changes that are possible now, a majority of the voters answers without it.
  * False also if the member is leaving and its vote can't be taken away. */

@@ -29,6 +29,24 @@ bool roles_need_answers(const struct roles_change *change, const struct roles_me
     return false;
 }
 
+void roles_try_as_standby(const struct roles_member *members, size_t n_members,
+                          struct roles_change *change)
+{
+    for (size_t i = 0; i < n_members && change->action == ROLES_ASSIGN; i++) {
+        const struct roles_member *member = &members[i];
+
+        if (member->id != change->id) {
+            continue;
+        }
+        if (member->role == RAFT_SPARE) {
+            change->role = RAFT_STANDBY;
+        } else if (member->role == RAFT_STANDBY && member->online && member->silent &&
+                   !member->leaving) {
+            change->action = ROLES_NOTHING;
+        }
+    }
+}
+
 /* Makes all possible changes. Returns the leader afterwards. */
 static uint64_t make_all_changes(struct roles_member *members, size_t n_members, uint64_t leader_id,
                                  const struct roles_config *config)

@@ -54,6 +54,20 @@ static void explain(const struct roles_member *members, size_t n_members,
     buffer_close(&silent);
 }
 
+/* An evacuated member may be stopped before a spare has proved that it stores entries. So no spare
+ * may make up for a voter that has failed. */
+static void distrust_spares(struct roles_member *members, size_t n_members)
+{
+    bool has_failed = false;
+
+    for (size_t i = 0; i < n_members; i++) {
+        has_failed |= members[i].role == RAFT_VOTER && !answers(&members[i]);
+    }
+    for (size_t i = 0; i < n_members && has_failed; i++) {
+        members[i].silent |= members[i].role == RAFT_SPARE;
+    }
+}
+
 enum spare_result spare_check_advance(struct cluster *c, struct spare_check *s, struct error *error)
 {
     const struct raft_server *server = reconcile_server(c, s->id);
@@ -74,6 +88,9 @@ enum spare_result spare_check_advance(struct cluster *c, struct spare_check *s, 
     s->retry_us = now_us + CLUSTER_HEARTBEAT_MS * UINT64_C(1000);
     n_members = reconcile_roles(c, members);
     roll_call_mark(c, members, n_members);
+    if (!s->leaving) {
+        distrust_spares(members, n_members);
+    }
     for (size_t i = 0; i < n_members; i++) {
         if (members[i].id == s->id) {
             members[i].evacuated = members[i].evacuated || !s->leaving;

@@ -170,8 +170,8 @@ static bool can_take_over(struct cluster *c, const struct roles_member *candidat
     const struct member_state *member = cluster_find(c, candidate->id);
 
     if (member == NULL || member->heard_us == 0 || member->failure[0] != '\0' ||
-        !candidate->online || candidate->silent || candidate->disk_full || candidate->evacuated ||
-        candidate->leaving || candidate->client_only) {
+        !candidate->online || candidate->silent || !roles_can_store(candidate) ||
+        candidate->evacuated || candidate->leaving || candidate->client_only) {
         return false;
     }
     return has_single_schema(member) ? member->schema_version == database

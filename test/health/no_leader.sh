@@ -5,6 +5,11 @@ top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=test/health/common.bash
 . "$top/test/health/common.bash"
 
+# A follower learns of a removal with a later heartbeat.
+count_known_members() {
+    get "$1" /internal/cluster/view | grep -o '"server_name"' | wc -l
+}
+
 contrib cluster start -n 3 --loopback
 find_voters
 must_write "$l"
@@ -18,10 +23,12 @@ await 'request="cluster_member_remove"' all_metrics "$l" "$b"
 fault stop "$b"
 await "^node$l,BLOCKED,Own view of node$l" states "$l"
 await '^lbstate_cluster_leader 0' all_metrics "$l"
-fault cont "$a,$b"
+# contrib/kill would use up seconds of the removal's time while it looks for the leader.
+kill -CONT "$(<"$dir/node$a/pid")" "$(<"$dir/node$b/pid")"
 wait "$extra" || die "an election has ended the removal"
 extra=
 await 'add a third member' lb "$l" cluster list
+await '^2$' count_known_members "$l"
 
 fault kill9 "$a"
 states "$l" >"$work/list" 2>"$work/list.log" && die "a list without a leader succeeds"

@@ -24,6 +24,14 @@ static void expect_health(struct world *w, const char *expected)
     assert_string_equal(line, expected);
 }
 
+static void open_without_standbys(struct world *w, size_t n_members)
+{
+    world_open(w, n_members);
+    w->max_standbys = "0";
+    world_change_records(w);
+    w->orders[0] = '\0';
+}
+
 /* Clients append 10 entries a second. */
 static void write_for(struct world *w, unsigned seconds)
 {
@@ -73,12 +81,10 @@ static void a_frozen_voter_stands_by_until_it_recovers(void **state)
     struct world w;
 
     (void)state;
-    world_open(&w, 4);
-    w.max_standbys = "0";
-    world_change_records(&w);
+    open_without_standbys(&w, 4);
     w.peers[2].is_frozen = true;
     world_pass(&w, 60000);
-    assert_string_equal(w.orders, "n4=S n4=B n4=V n2=B");
+    assert_string_equal(w.orders, "n4=B n4=V n2=B");
     expect_stall(&w, 2, "Doesn't store changes");
     expect_health(&w, "Survives 1 more failure.");
     w.peers[2].is_frozen = false;
@@ -224,6 +230,53 @@ static void more_voters_are_only_members_that_store(void **state)
     world_close(&w);
 }
 
+static void a_mute_spare_is_tried_once(void **state)
+{
+    struct world w;
+
+    (void)state;
+    open_without_standbys(&w, 5);
+    w.peers[4].is_mute = true;
+    w.peers[2].answer = ANSWER_REFUSED;
+    world_pass(&w, 60000);
+    assert_string_equal(w.orders, "n4=B n5=B n5=V n2=S");
+    world_close(&w);
+}
+
+static void an_evacuation_does_not_rely_on_an_untried_spare(void **state)
+{
+    struct world_task task = {0};
+    struct world w;
+
+    (void)state;
+    open_without_standbys(&w, 4);
+    w.peers[2].is_frozen = true;
+    world_begin(&w, &task, cluster_spare, "n3");
+    world_pass(&w, 4000);
+    assert_int_equal(task.n_done, 0);
+    world_pass(&w, 5000);
+    assert_string_equal(world_roles(&w), "VBVV");
+    assert_int_equal(task.n_done, 1);
+    assert_int_equal(task.task.error.code, ERROR_NONE);
+    world_close(&w);
+}
+
+static void a_leader_of_frozen_voters_is_not_ready(void **state)
+{
+    struct error error;
+    struct world w;
+
+    (void)state;
+    world_open(&w, 3);
+    w.peers[2].is_frozen = true;
+    write_for(&w, 6);
+    assert_int_equal(cluster_check_ready(w.cluster, &error), ERROR_NONE);
+    w.peers[3].is_frozen = true;
+    write_for(&w, 6);
+    assert_int_equal(cluster_check_ready(w.cluster, &error), ERROR_UNAVAILABLE);
+    world_close(&w);
+}
+
 static void leadership_goes_to_the_newest_log(void **state)
 {
     struct world_task task = {0};
@@ -328,6 +381,7 @@ static void a_member_names_the_leader_that_it_cannot_reach(void **state)
     assert_true(is_cut_off(&w));
     leadership_explain(cluster_leadership(w.cluster), &error);
     assert_non_null(strstr(error.message, "Member n1 is cut off from the leader, n2: "));
+    assert_non_null(strstr(error.message, "connected, but no answer; n3"));
     world_close(&w);
 }
 
@@ -345,6 +399,9 @@ int main(void)
         cmocka_unit_test(a_removal_does_not_rely_on_a_frozen_voter),
         cmocka_unit_test(a_refusal_tells_whether_something_was_changed),
         cmocka_unit_test(more_voters_are_only_members_that_store),
+        cmocka_unit_test(a_mute_spare_is_tried_once),
+        cmocka_unit_test(an_evacuation_does_not_rely_on_an_untried_spare),
+        cmocka_unit_test(a_leader_of_frozen_voters_is_not_ready),
         cmocka_unit_test(leadership_goes_to_the_newest_log),
         cmocka_unit_test(a_repeated_transfer_moves_leadership_once),
         cmocka_unit_test(readiness_needs_a_leader_and_its_consent),
