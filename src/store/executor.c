@@ -110,21 +110,30 @@ static int look_up(struct store_batch *batch, struct store_request *request)
     return ERROR_NONE;
 }
 
+static int record_request(const struct store_request *request, struct store_tx *tx,
+                          struct error *error)
+{
+    const char *result = request->result == NULL ? "" : request->result;
+
+    if (strlen(result) > STORE_RESULT_SIZE_MAX) {
+        return error_set(error, ERROR_TOO_LARGE, "The result of %s has more than %d bytes",
+                         request->name, STORE_RESULT_SIZE_MAX);
+    }
+    if (tx->schema < SCHEMA_WITH_EVENTS) {
+        return journal_add_request_without_event(tx->db, request->id, tx->revision, result, error);
+    }
+    return journal_add_request(tx->db, request->id, tx->revision, result, tx->event, error);
+}
+
 /* Calls RUN and stores the id with the result. Reads all outstanding answers of the engine before
  * it returns, so that an error is reported for this request and not for the next one. */
 static int apply(struct store_batch *batch, struct store_request *request, struct store_tx *tx)
 {
     struct error *error = &request->error;
-    const char *result;
     int rv = worker_run(request, tx);
 
     if (rv == ERROR_NONE && tx->revision != 0) {
-        result = request->result == NULL ? "" : request->result;
-        rv = strlen(result) > STORE_RESULT_SIZE_MAX
-                 ? error_set(error, ERROR_TOO_LARGE, "The result of %s has more than %d bytes",
-                             request->name, STORE_RESULT_SIZE_MAX)
-                 : journal_add_request(&batch->tx, request->id, tx->revision, result,
-                                       tx->schema >= SCHEMA_WITH_EVENTS ? tx->event : NULL, error);
+        rv = record_request(request, tx, error);
     }
     if (rv == ERROR_NONE) {
         rv = db_tx_flush(&batch->tx, error);

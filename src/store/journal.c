@@ -69,13 +69,13 @@ static const struct db_stmt get_oldest_request = {
     .n_columns = 1,
 };
 
-static const struct db_stmt add_request = {
+static const struct db_stmt add_request_without_event = {
     .name = "store_requests.create",
     .sql = "INSERT INTO store_requests (id, revision, result, committed_at) VALUES (?, ?, ?, ?)",
     .n_params = 4,
 };
 
-static const struct db_stmt add_request_with_event = {
+static const struct db_stmt add_request = {
     .name = "store_requests.create",
     .sql = "INSERT INTO store_requests (id, revision, result, committed_at, event)"
            " VALUES (?, ?, ?, ?, ?)",
@@ -238,8 +238,16 @@ int journal_add_request(struct db_tx *tx, const char *id, int64_t revision, cons
                                       db_integer(clock_wall_s()),
                                       event == NULL ? db_null() : db_text(event)};
 
-    return db_exec_deferred(tx, event == NULL ? &add_request : &add_request_with_event, params,
-                            error);
+    return db_exec_deferred(tx, &add_request, params, error);
+}
+
+int journal_add_request_without_event(struct db_tx *tx, const char *id, int64_t revision,
+                                      const char *result, struct error *error)
+{
+    const struct db_value params[] = {db_text(id), db_integer(revision), db_text(result),
+                                      db_integer(clock_wall_s())};
+
+    return db_exec_deferred(tx, &add_request_without_event, params, error);
 }
 
 int journal_get_event(struct db_tx *tx, int64_t revision, struct arena *arena,

@@ -55,9 +55,11 @@ MUST_CHECK int journal_get_requests(struct db_tx *tx, int64_t after, size_t max,
 MUST_CHECK int journal_get_oldest_request(struct db_tx *tx, int64_t *ret_revision,
                                           struct error *error);
 
-/* EVENT may be NULL, and must be before SCHEMA_WITH_EVENTS. */
+/* EVENT may be NULL. The second function is for a database before SCHEMA_WITH_EVENTS. */
 MUST_CHECK int journal_add_request(struct db_tx *tx, const char *id, int64_t revision,
                                    const char *result, const char *event, struct error *error);
+MUST_CHECK int journal_add_request_without_event(struct db_tx *tx, const char *id, int64_t revision,
+                                                 const char *result, struct error *error);
 
 /* Gets the event that was stored with REVISION, in ARENA. NULL: none was stored, or it was
  * pruned. Needs SCHEMA_WITH_EVENTS. */
