@@ -62,6 +62,6 @@ with running_cluster(CURRENT, CURRENT, NEXT) as cluster, Workload(cluster) as wo
     wait_for("n1 to hand over",
              lambda: "can't serve the schema" in n1.log.read_text() or n1.ask_to_lead())
     workload.await_writes()
-    assert not n1.leads()
+    wait_for("another leader", lambda: not n1.leads())
     n1.restart(NEXT)
     workload.check()
