@@ -1,10 +1,13 @@
 #include "daemon/resume.h"
 
 #include "base/clock.h"
+#include "base/json_read.h"
 #include "base/json_writer.h"
 #include "base/log.h"
 #include "cluster/member_directory.h"
 
+#include <jansson.h>
+#include <stdio.h>
 #include <string.h>
 
 #define READ_TIMEOUT_US    (60 * UINT64_C(1000000))
@@ -72,7 +75,7 @@ static void on_announced(struct peer_request *request)
     resume->announcing = false;
 }
 
-static void announce(struct resume *resume, uint64_t member_id, const char *address)
+static void announce(struct resume *resume, uint64_t member_id)
 {
     static const struct peer_header headers[] = {{"Content-Type", "application/json"}};
     struct peer_request *request = &resume->announcement;
@@ -80,7 +83,7 @@ static void announce(struct resume *resume, uint64_t member_id, const char *addr
 
     json_writer_init(&w, &resume->body, false);
     json_write_object_begin(&w);
-    json_write_member(&w, "address", address);
+    json_write_member(&w, "address", resume->address);
     json_write_object_end(&w);
     if (buffer_failed(&resume->body)) {
         buffer_close(&resume->body); /* A later tick tries again. */
@@ -101,6 +104,52 @@ static void announce(struct resume *resume, uint64_t member_id, const char *addr
     peers_submit(cluster_peers(resume->cluster), request);
 }
 
+static bool says_online(const struct peer_request *request)
+{
+    const char *status = "";
+    json_t *root;
+    bool online;
+
+    if (request->error.code != ERROR_NONE) {
+        return false;
+    }
+    root = json_read(request->response_body, request->response_size, 0, NULL);
+    online = json_unpack(root, "{s:{s:s}}", "metadata", "status", &status) == 0 &&
+             strcmp(status, "Online") == 0;
+    json_decref(root);
+    return online;
+}
+
+/* If a leader reaches the member elsewhere, this node is an old copy and must not replace it. */
+static void on_status(struct peer_request *request)
+{
+    struct resume *resume = request->data;
+
+    resume->announcing = false;
+    if (request->error.code != ERROR_CANCELED && !resume->had_leader && !says_online(request)) {
+        announce(resume, request->member_id);
+    }
+    arena_close(&request->arena);
+}
+
+static void ask_status(struct resume *resume, uint64_t member_id,
+                       const struct directory_member *own)
+{
+    struct peer_request *request = &resume->question;
+
+    memcpy(resume->address, own->address, sizeof resume->address);
+    snprintf(resume->target, sizeof resume->target, "/1.0/cluster/members/%s", own->name);
+    peer_request_init(request);
+    request->data = resume;
+    request->member_id = member_id;
+    request->method = "GET";
+    request->target = resume->target;
+    request->deadline_us = clock_monotonic_us() + REQUEST_TIMEOUT_US;
+    request->done = on_status;
+    resume->announcing = true;
+    peers_submit(cluster_peers(resume->cluster), request);
+}
+
 /* Tells one member at each tick. An address that this member knows to differ from its record is
  * announced by cluster/moves.h. */
 static void resume_move(struct resume *resume, const struct directory *directory,
@@ -114,7 +163,7 @@ static void resume_move(struct resume *resume, const struct directory *directory
     resume->n_ticks++;
     next = &directory->members[resume->n_ticks % directory->n_members];
     if (resume->n_ticks > LEADER_WAIT_TICKS && next != own) {
-        announce(resume, next->id, own->address);
+        ask_status(resume, next->id, own);
     }
 }
 

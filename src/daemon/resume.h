@@ -34,6 +34,9 @@ struct resume {
     bool had_leader;
     unsigned n_ticks; /* Without a leader since the start. */
     bool announcing;
+    char address[MEMBER_ADDRESS_MAX + 1];
+    char target[sizeof "/1.0/cluster/members/" + MEMBER_NAME_MAX];
+    struct peer_request question;
     struct buffer body;
     struct peer_request announcement;
 
