@@ -10,13 +10,7 @@
 #include "base/observer.h"
 #include "cluster/cluster.h"
 #include "cluster/moves.h"
-#include "cluster/switch_over.h"
-#include "daemon/bring_up.h"
-#include "daemon/endpoint.h"
-#include "daemon/notice_checker.h"
-#include "daemon/removed.h"
-#include "daemon/resume.h"
-#include "store/holdings.h"
+#include "daemon/daemon_internal.h"
 #include "store/store.h"
 #include "tunnel/listen.h"
 
@@ -42,46 +36,6 @@
 /* The requests on a member that was given up wait for a leader in vain. */
 #define GIVEN_UP_DRAIN_MS 1000
 
-#define TICK_MS 1000
-
-struct daemon {
-    uv_loop_t loop;
-    uv_signal_t signals[2];
-    size_t n_signals;      /* Initialised signals. */
-    struct bring_up parts; /* Exist before the loop runs and after it ends. */
-    struct endpoint *endpoint;
-    struct observer *observer; /* Observes statements. */
-    struct observer *requests;
-    struct answer_cache *answers;
-    struct text_cache *texts;
-    struct store *store;
-    struct cluster *cluster;
-    struct cluster_task transfer;     /* Moves leadership before this node stops. */
-    struct cluster_task announcement; /* Sends this member's address to the others. */
-    struct http_server *http;
-    struct http_server *metrics; /* Serves metrics on a TCP port. May be NULL. */
-    struct api api;
-    uint64_t started_us;
-    bool starting;    /* The parts are being started. The loop runs only for signals. */
-    bool interrupted; /* A signal came during the start. */
-    bool stopping;
-    struct error error; /* Why the daemon stops; no error: because of a signal. */
-
-    uv_timer_t tick; /* For the next two. */
-    struct notice_checker *notices;
-    struct resume resume;
-
-    uv_work_t marking;    /* Writes the mark of removed.h. */
-    uint64_t given_up_by; /* The member that continues without this one; 0: none. */
-
-    /* This server joined or enabled a cluster: all parts stop and start again. */
-    bool restarting;
-    bool restart_canceled; /* A signal came meanwhile: the parts don't start again. */
-    struct store_holdings_request holdings;
-    bool may_switch_over;      /* It joined, and has no records of its own. */
-    struct directory *enabled; /* The member directory of an interrupted enable. */
-};
-
 static void on_store_closed(void *data)
 {
     struct daemon *d = data;
@@ -93,54 +47,13 @@ static void on_store_closed(void *data)
     }
 }
 
-static void close_store(struct daemon *d)
+void daemon_close_store(struct daemon *d)
 {
     if (d->store != NULL) {
         store_close(d->store, STORE_DRAIN_MS, on_store_closed, d);
     } else {
         on_store_closed(d);
     }
-}
-
-static void log_not_joined(const struct error *error)
-{
-    log_event(LOG_LEVEL_ERROR, "daemon",
-              "This server didn't join the cluster, which lists it nevertheless: remove it there "
-              "with lbctl cluster remove --force",
-              LOG_TEXT("reason", error->message));
-}
-
-/* Clients can't write any more. If there are new records since the cluster was asked, this
- * server keeps them and doesn't join. */
-static void on_holdings(struct store_request *done)
-{
-    struct daemon *d = done->data;
-    struct error error = done->error;
-
-    arena_close(&done->arena);
-    if (error.code == ERROR_NONE && d->holdings.text[0] != '\0') {
-        error_set(&error, ERROR_CONFLICT,
-                  "This server has got records of its own in the meantime: %s", d->holdings.text);
-    }
-    d->may_switch_over = error.code == ERROR_NONE;
-    if (!d->may_switch_over) {
-        log_not_joined(&error);
-    }
-    close_store(d);
-}
-
-static void check_holdings(struct daemon *d)
-{
-    struct store_request *request = &d->holdings.base;
-
-    store_request_init(request);
-    request->data = d;
-    request->kind = STORE_READ;
-    request->name = "cluster_holdings";
-    request->run = store_holdings;
-    request->done = on_holdings;
-    request->deadline_us = clock_monotonic_us() + STORE_DRAIN_MS * UINT64_C(1000);
-    store_submit(d->store, request);
 }
 
 static void on_cluster_closed(void *data)
@@ -150,9 +63,9 @@ static void on_cluster_closed(void *data)
     d->cluster = NULL;
     d->api.cluster = NULL;
     if (d->restarting && d->enabled == NULL) {
-        check_holdings(d);
+        membership_check_holdings(d);
     } else {
-        close_store(d);
+        daemon_close_store(d);
     }
 }
 
@@ -163,7 +76,7 @@ static void on_events_stopped(void *data)
     if (d->cluster != NULL) {
         cluster_close(d->cluster, on_cluster_closed, d);
     } else {
-        close_store(d);
+        daemon_close_store(d);
     }
 }
 
@@ -191,7 +104,7 @@ static void on_metrics_stopped(void *data)
 }
 
 /* The metrics server reads from the HTTP server, so it stops first. */
-static void stop_serving(struct daemon *d)
+void daemon_stop_serving(struct daemon *d)
 {
     d->api.stopping = true;
     uv_timer_stop(&d->tick);
@@ -213,7 +126,7 @@ static void on_transferred(struct cluster_task *task)
                   "Stopping as the leader: leadership couldn't be handed over",
                   LOG_TEXT("reason", task->error.message));
     }
-    stop_serving(d);
+    daemon_stop_serving(d);
 }
 
 /* Stops the parts in this order: clients, cluster, store, and after the loop the node.
@@ -227,7 +140,7 @@ static void stop(struct daemon *d)
     d->stopping = true;
     sd_notify(0, "STOPPING=1");
     if (d->cluster == NULL || !cluster_enabled(d->cluster)) {
-        stop_serving(d);
+        daemon_stop_serving(d);
         return;
     }
     d->transfer = (struct cluster_task){
@@ -270,65 +183,6 @@ static void set_heartbeat(void *data, unsigned ms)
     node_set_heartbeat(d->parts.node, ms);
 }
 
-static void restart(struct daemon *d)
-{
-    d->restarting = true;
-    d->stopping = true;
-    stop_serving(d);
-}
-
-/* Runs on the worker pool. */
-static void mark_removed(uv_work_t *work)
-{
-    const struct daemon *d = work->data;
-    struct error error;
-
-    if (removed_mark(node_state_dir(d->parts.node), d->given_up_by, &error) != ERROR_NONE) {
-        /* The other members reject the node in any case. */
-        log_event(LOG_LEVEL_WARNING, "daemon",
-                  "Failed saving that the node was removed from its cluster",
-                  LOG_TEXT("reason", error.message));
-    }
-}
-
-static void stop_as_removed(struct daemon *d)
-{
-    d->marking.data = d;
-    uv_queue_work(&d->loop, &d->marking, mark_removed, NULL);
-    removed_explain(node_state_dir(d->parts.node), d->parts.directory, d->given_up_by, &d->error);
-    d->stopping = true;
-    sd_notify(0, "STOPPING=1");
-    stop_serving(d);
-}
-
-/* The cluster removed this member, or this standalone server has joined a cluster. */
-static void on_removed(void *data)
-{
-    struct daemon *d = data;
-
-    if (d->stopping) {
-        return;
-    }
-    if (cluster_enabled(d->cluster)) {
-        stop_as_removed(d);
-    } else {
-        restart(d);
-    }
-}
-
-/* Member MEMBER_ID continues without this one. Requests that wait must not be carried out, even if
- * the old members elect a leader while this one stops. */
-static void on_given_up(void *data, uint64_t member_id)
-{
-    struct daemon *d = data;
-
-    cluster_suspend(d->cluster, "This member was removed from its cluster");
-    if (!d->stopping) {
-        d->given_up_by = member_id;
-        stop_as_removed(d);
-    }
-}
-
 static void on_signal(uv_signal_t *handle, int signal_number)
 {
     struct daemon *d = handle->data;
@@ -351,26 +205,11 @@ static void on_signal(uv_signal_t *handle, int signal_number)
     stop(d);
 }
 
-static void begin_serving(struct daemon *d)
+void daemon_begin_serving(struct daemon *d)
 {
     d->api.ready = true;
     log_event(LOG_LEVEL_INFO, "daemon", "Serving");
     sd_notify(0, "READY=1");
-}
-
-static void on_enable_checked(void *data, struct directory *directory)
-{
-    struct daemon *d = data;
-
-    if (d->stopping) {
-        directory_free(directory);
-    } else if (directory == NULL) {
-        begin_serving(d);
-    } else {
-        log_event(LOG_LEVEL_INFO, "daemon", "Enabling the cluster was interrupted: completing it");
-        d->enabled = directory;
-        restart(d);
-    }
 }
 
 static void on_ready(struct store *store, const struct error *error, void *data)
@@ -387,7 +226,7 @@ static void on_ready(struct store *store, const struct error *error, void *data)
         return;
     }
     if (cluster_enabled(d->cluster)) {
-        begin_serving(d);
+        daemon_begin_serving(d);
     } else {
         resume_check_enable(&d->resume);
     }
@@ -460,7 +299,7 @@ static int open_cluster(struct daemon *d, struct error *error)
         .engine_address = node_address(d->parts.node),
         .leader = node_leader(d->parts.node),
         .connect_self = connect_self,
-        .on_removed = on_removed,
+        .on_removed = membership_on_removed,
         .data = d,
     };
     int rv = cluster_open(&options, &d->cluster, error);
@@ -481,34 +320,6 @@ static int open_cluster(struct daemon *d, struct error *error)
         cluster_announce_address(d->cluster, &d->announcement);
     }
     return rv;
-}
-
-static void on_tick(uv_timer_t *timer)
-{
-    struct daemon *d = timer->data;
-
-    if (cluster_enabled(d->cluster)) {
-        notice_checker_tick(d->notices);
-        resume_tick(&d->resume);
-    }
-}
-
-static int watch_membership(struct daemon *d, struct error *error)
-{
-    const struct notice_checker_options options = {
-        .cluster = d->cluster, .tunnel = d->parts.tunnel, .on_confirmed = on_given_up, .data = d};
-
-    d->notices = notice_checker_new(&options);
-    if (d->notices == NULL) {
-        return error_no_memory(error);
-    }
-    d->api.on_notice = notice_checker_receive;
-    d->api.notice_data = d->notices;
-    d->resume = (struct resume){
-        .cluster = d->cluster, .store = d->store, .enable_checked = on_enable_checked, .data = d};
-    d->tick.data = d;
-    uv_timer_start(&d->tick, on_tick, 0, TICK_MS);
-    return ERROR_NONE;
 }
 
 static int serve_metrics(struct daemon *d, const char *address, struct error *error)
@@ -564,7 +375,7 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = endpoint_open(&d->loop, on_given_up, d, &d->endpoint, error);
+    rv = endpoint_open(&d->loop, membership_on_given_up, d, &d->endpoint, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -580,7 +391,7 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
     }
     rv = open_cluster(d, error);
     if (rv == ERROR_NONE) {
-        rv = watch_membership(d, error);
+        rv = membership_watch(d, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
@@ -602,21 +413,6 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
         rv = serve_metrics(d, settings->metrics_address, error);
     }
     return rv;
-}
-
-/* Writes the files with which the node starts again as a member. The loop has ended. */
-static void prepare_restart(struct daemon *d)
-{
-    struct error error;
-
-    if (d->may_switch_over &&
-        switch_over_commit(node_state_dir(d->parts.node), &error) != ERROR_NONE) {
-        log_not_joined(&error);
-    }
-    if (d->enabled != NULL &&
-        directory_holder_set(d->parts.directory, d->enabled, NULL, &error) != ERROR_NONE) {
-        d->error = error;
-    }
 }
 
 /* RET_AGAIN: the parts have stopped and are to start again. */
@@ -651,7 +447,7 @@ static int run(const struct daemon_settings *settings, bool *ret_again, struct e
     }
     uv_run(&d.loop, UV_RUN_DEFAULT);
     free(d.notices);
-    prepare_restart(&d);
+    membership_prepare_restart(&d);
     /* The engine uses the tunnel, and the tunnel uses the endpoint. So they stop in this order. */
     bring_down(&d.parts, NODE_STOP_MS);
     if (d.endpoint != NULL) {

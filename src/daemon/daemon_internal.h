@@ -1,0 +1,79 @@
+/* daemon_internal.h - shared by daemon.c and membership.c. All functions run on the main thread. */
+#ifndef LBSTATE_DAEMON_DAEMON_INTERNAL_H
+#define LBSTATE_DAEMON_DAEMON_INTERNAL_H
+
+#include "api/api.h"
+#include "daemon/bring_up.h"
+#include "daemon/notice_checker.h"
+#include "daemon/resume.h"
+#include "store/holdings.h"
+
+#include <uv.h>
+
+struct daemon {
+    uv_loop_t loop;
+    uv_signal_t signals[2];
+    size_t n_signals;      /* Initialised signals. */
+    struct bring_up parts; /* Exist before the loop runs and after it ends. */
+    struct endpoint *endpoint;
+    struct observer *observer; /* Observes statements. */
+    struct observer *requests;
+    struct answer_cache *answers;
+    struct text_cache *texts;
+    struct store *store;
+    struct cluster *cluster;
+    struct cluster_task transfer;     /* Moves leadership before this node stops. */
+    struct cluster_task announcement; /* Sends this member's address to the others. */
+    struct http_server *http;
+    struct http_server *metrics; /* Serves metrics on a TCP port. May be NULL. */
+    struct api api;
+    uint64_t started_us;
+    bool starting;    /* The parts are being started. The loop runs only for signals. */
+    bool interrupted; /* A signal came during the start. */
+    bool stopping;
+    struct error error; /* Why the daemon stops; no error: because of a signal. */
+
+    uv_timer_t tick; /* For the next two. */
+    struct notice_checker *notices;
+    struct resume resume;
+
+    uv_work_t marking;    /* Writes the mark of removed.h. */
+    uint64_t given_up_by; /* The member that continues without this one; 0: none. */
+
+    /* This server joined or enabled a cluster: all parts stop and start again. */
+    bool restarting;
+    bool restart_canceled; /* A signal came meanwhile: the parts don't start again. */
+    struct store_holdings_request holdings;
+    bool may_switch_over;      /* It joined, and has no records of its own. */
+    struct directory *enabled; /* The member directory of an interrupted enable. */
+};
+
+/* daemon.c */
+
+/* Reports that the daemon is ready. */
+void daemon_begin_serving(struct daemon *d);
+
+/* The first and the last step of stopping. Each step starts the next one. */
+void daemon_stop_serving(struct daemon *d);
+void daemon_close_store(struct daemon *d);
+
+/* membership.c */
+
+/* Starts to check notices and to resume interrupted changes. The cluster must be open.
+ * ERROR_NO_MEMORY. */
+MUST_CHECK int membership_watch(struct daemon *d, struct error *error);
+
+/* The cluster removed this member, or this standalone server has joined a cluster. DATA is the
+ * daemon. */
+void membership_on_removed(void *data);
+
+/* Member MEMBER_ID continues without this one. DATA is the daemon. */
+void membership_on_given_up(void *data, uint64_t member_id);
+
+/* Checks that a joining server has no records of its own, then calls daemon_close_store(). */
+void membership_check_holdings(struct daemon *d);
+
+/* Writes the files with which the node starts again as a member. The loop must have ended. */
+void membership_prepare_restart(struct daemon *d);
+
+#endif

@@ -1,0 +1,168 @@
+/* Stops or restarts the daemon when this node leaves a cluster or becomes a member of one. */
+#include "base/clock.h"
+#include "base/log.h"
+#include "cluster/switch_over.h"
+#include "daemon/daemon_internal.h"
+#include "daemon/removed.h"
+
+#include <systemd/sd-daemon.h>
+
+#define HOLDINGS_TIMEOUT_US (20 * UINT64_C(1000000))
+#define TICK_MS             1000
+
+static void restart(struct daemon *d)
+{
+    d->restarting = true;
+    d->stopping = true;
+    daemon_stop_serving(d);
+}
+
+/* Runs on the worker pool. */
+static void mark_removed(uv_work_t *work)
+{
+    const struct daemon *d = work->data;
+    struct error error;
+
+    if (removed_mark(node_state_dir(d->parts.node), d->given_up_by, &error) != ERROR_NONE) {
+        /* The other members reject the node in any case. */
+        log_event(LOG_LEVEL_WARNING, "daemon",
+                  "Failed saving that the node was removed from its cluster",
+                  LOG_TEXT("reason", error.message));
+    }
+}
+
+static void stop_as_removed(struct daemon *d)
+{
+    d->marking.data = d;
+    uv_queue_work(&d->loop, &d->marking, mark_removed, NULL);
+    removed_explain(node_state_dir(d->parts.node), d->parts.directory, d->given_up_by, &d->error);
+    d->stopping = true;
+    sd_notify(0, "STOPPING=1");
+    daemon_stop_serving(d);
+}
+
+void membership_on_removed(void *data)
+{
+    struct daemon *d = data;
+
+    if (d->stopping) {
+        return;
+    }
+    if (cluster_enabled(d->cluster)) {
+        stop_as_removed(d);
+    } else {
+        restart(d);
+    }
+}
+
+/* Requests that wait must not be carried out, even if the old members elect a leader while this one stops. */
+void membership_on_given_up(void *data, uint64_t member_id)
+{
+    struct daemon *d = data;
+
+    cluster_suspend(d->cluster, "This member was removed from its cluster");
+    if (!d->stopping) {
+        d->given_up_by = member_id;
+        stop_as_removed(d);
+    }
+}
+
+static void on_enable_checked(void *data, struct directory *directory)
+{
+    struct daemon *d = data;
+
+    if (d->stopping) {
+        directory_free(directory);
+    } else if (directory == NULL) {
+        daemon_begin_serving(d);
+    } else {
+        log_event(LOG_LEVEL_INFO, "daemon", "Enabling the cluster was interrupted: completing it");
+        d->enabled = directory;
+        restart(d);
+    }
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+    struct daemon *d = timer->data;
+
+    if (cluster_enabled(d->cluster)) {
+        notice_checker_tick(d->notices);
+        resume_tick(&d->resume);
+    }
+}
+
+int membership_watch(struct daemon *d, struct error *error)
+{
+    const struct notice_checker_options options = {.cluster = d->cluster,
+                                                   .tunnel = d->parts.tunnel,
+                                                   .on_confirmed = membership_on_given_up,
+                                                   .data = d};
+
+    d->notices = notice_checker_new(&options);
+    if (d->notices == NULL) {
+        return error_no_memory(error);
+    }
+    d->api.on_notice = notice_checker_receive;
+    d->api.notice_data = d->notices;
+    d->resume = (struct resume){
+        .cluster = d->cluster, .store = d->store, .enable_checked = on_enable_checked, .data = d};
+    d->tick.data = d;
+    uv_timer_start(&d->tick, on_tick, 0, TICK_MS);
+    return ERROR_NONE;
+}
+
+static void log_not_joined(const struct error *error)
+{
+    log_event(LOG_LEVEL_ERROR, "daemon",
+              "This server didn't join the cluster, which lists it nevertheless: remove it there "
+              "with lbctl cluster remove --force",
+              LOG_TEXT("reason", error->message));
+}
+
+/* Clients can't write any more. If there are new records since the cluster was asked, this
+ * server keeps them and doesn't join. */
+static void on_holdings(struct store_request *done)
+{
+    struct daemon *d = done->data;
+    struct error error = done->error;
+
+    arena_close(&done->arena);
+    if (error.code == ERROR_NONE && d->holdings.text[0] != '\0') {
+        error_set(&error, ERROR_CONFLICT,
+                  "This server has got records of its own in the meantime: %s", d->holdings.text);
+    }
+    d->may_switch_over = error.code == ERROR_NONE;
+    if (!d->may_switch_over) {
+        log_not_joined(&error);
+    }
+    daemon_close_store(d);
+}
+
+void membership_check_holdings(struct daemon *d)
+{
+    struct store_request *request = &d->holdings.base;
+
+    store_request_init(request);
+    request->data = d;
+    request->kind = STORE_READ;
+    request->name = "cluster_holdings";
+    request->run = store_holdings;
+    request->done = on_holdings;
+    request->deadline_us = clock_monotonic_us() + HOLDINGS_TIMEOUT_US;
+    store_submit(d->store, request);
+}
+
+void membership_prepare_restart(struct daemon *d)
+{
+    struct error error;
+
+    if (d->may_switch_over &&
+        switch_over_commit(node_state_dir(d->parts.node), &error) != ERROR_NONE) {
+        log_not_joined(&error);
+    }
+    if (d->enabled != NULL &&
+        directory_holder_set(d->parts.directory, d->enabled, NULL, &error) != ERROR_NONE) {
+        d->error = error;
+    }
+}
