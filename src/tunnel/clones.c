@@ -44,7 +44,7 @@ static void compare(const struct link *older, const struct link *newer)
     remote->next_clone_warning_ms = now_ms + WARNING_INTERVAL_MS;
     log_event(LOG_LEVEL_WARNING, "tunnel",
               "Two servers run as the same member, which can lose writes: one is a clone with a "
-              "copy of its state directory. Stop the clone and empty its state directory",
+              "copy of its state directory. Stop the clone and move its state directory aside",
               LOG_TEXT("member", newer->peer.name), LOG_TEXT("first_from", older->peer.address),
               LOG_TEXT("second_from", newer->peer.address));
 }
