@@ -1,0 +1,238 @@
+#!/bin/bash
+# Runs each block of commands in doc/recovery.md, and in Backup, Restore and Upgrade of
+# doc/operations.md, as written. Only the paths and the commands of stand_ins.bash are replaced. The
+# user lbstate, the host names and a small disk exist in a mount namespace of this test.
+if [[ ${1-} != --inside ]]; then
+    namespace=(unshare --mount)
+    ((EUID == 0)) || namespace+=(--map-root-user)
+    "${namespace[@]}" true || { echo "this test needs a mount namespace" && exit 77; }
+    exec "${namespace[@]}" "$0" --inside
+fi
+set -u
+top=$(cd "$(dirname "$0")/../.." && pwd)
+# shellcheck source=test/procedures/machines.bash
+. "$top/test/procedures/machines.bash"
+
+# extract DOCUMENT PATTERN: writes the indented or fenced blocks of the matching sections to the
+# files "$work/blocks/SECTION NUMBER".
+extract() {
+    awk -v folder="$work/blocks" -v pattern="$2" '
+        /^ *```/ { fenced = !fenced; inside = 0; next }
+        !fenced && /^##? / { section = $0; sub(/^#+ /, "", section); n = 0 }
+        (fenced || /^(    |\t)/) && section ~ pattern {
+            n += !inside
+            inside = 1
+            print >(folder "/" section " " n)
+            next
+        }
+        { inside = 0 }' "$top/doc/$1"
+}
+
+# Runs a command at a terminal on which "yes" is typed.
+answer_yes() {
+    python3 -c 'import os, subprocess, sys
+keyboard, terminal = os.openpty()
+os.write(keyboard, b"yes\n")
+sys.exit(subprocess.call(sys.argv[1:], stdin=terminal))' "$@"
+}
+
+# block MACHINE SECTION NUMBER: runs it up to the first command that fails. All machines share the
+# working directory, as if files were copied between them.
+block() {
+    local commands
+    # shellcheck disable=SC2016 # The shell of the block expands the variable.
+    commands=$(sed -E 's,/var/lib|/etc/lbstate,"${machine:?}"&,g' "$work/blocks/$2 $3") || return
+    if grep -E "[ =<>@']/" <<<"${commands//\/dev\/null/}" | grep -v "^ *sed .*'/^"; then
+        echo "this path isn't replaced"
+        return 1
+    fi
+    touch "$work/done/$2 $3"
+    (cd "$work/home" && on "$1" answer_yes bash -ec ". \"\$0\"; $commands" "$top/test/procedures/stand_ins.bash")
+}
+
+# provide FILE LINE...: the file in /etc begins with these lines, within the namespace.
+provide() {
+    printf '%s\n' "${@:2}" | cat - "/etc/$1" >"$work/$1"
+    must mount --no-mtab --bind "$work/$1" "/etc/$1"
+}
+
+backup_and_restore() {
+    renew n1 n2
+    start n1 n2
+    write n1 a
+    must block n1 Backup 1
+    write n1 b
+    must block n1 Backup 2
+    write n1 c
+    has n2
+    must block n2 Restore 1
+    has n2 a
+    must block n1 Restore 2
+    has n1 a b
+    write n1 d
+    must block n1 Restore 2
+    has n1 a b
+    mv "$(state_of n1).old.~1~" "$work/replaced.disk"
+    load n2 replaced
+    start n2
+    has n2 a b c
+}
+
+upgrade() {
+    local old
+    old=$("$top/test/upgrade/build-release")
+    case $? in
+    0) ;;
+    77) old=$LBSTATE_BUILD && echo "without the git history, this build replaces itself" ;;
+    *) die "the previous release can't be built" ;;
+    esac
+    renew n1
+    use_release "$old" n1
+    start n1
+    write n1 a
+    ln -s "$LBSTATE_BUILD" "$work/home/lbstate_new.deb"
+    must block n1 Upgrade 1
+    [[ /proc/$(<"$work/n1/pid")/exe -ef $LBSTATED ]] || die "the old release still runs"
+    write n1 b
+    has n1 a b
+    use_release "$old" n1
+    must block n1 Restore 2
+    has n1 a
+}
+
+recover_n3() {
+    start n3
+    must eventually test -S "$work/n3/socket"
+    refuses 'n3: the log goes to entry' block n3 'A majority is lost for good' 1
+    must block n3 'A majority is lost for good' 2
+    write n3 b
+    start n1 n2
+    are_removed n1 n2
+}
+
+# join_anew MEMBER: n2 joins its cluster.
+join_anew() {
+    configure n2 'cluster-address = n2.example.net'
+    must block "$1" 'Join anew' 2
+    must block n2 'Join anew' 3
+    must grep cluster-address "$work/n2/etc/lbstate/lbstated.conf"
+}
+
+majority_lost() {
+    recover_n3
+    join_anew n3
+    has n2 a b
+    must test -d "$(state_of n2).old/engine"
+}
+
+undo() {
+    recover_n3
+    must block n3 'Undo a recovery' 1
+    must eventually test -S "$work/n3/socket"
+    must block n1 'Undo a recovery' 2
+    must block n2 'Undo a recovery' 2
+    is_healthy n1
+    has n3 a
+    must block n3 'Undo a recovery' 3
+    has n1 a b
+}
+
+reinstate() {
+    recover_n3
+    stop n3
+    must block n1 'Reinstate a member' 1
+    must block n2 'Reinstate a member' 1
+    write n1 c
+    has n2 a c
+}
+
+state_directory_lost() {
+    renew n2
+    start n1 n3
+    write n1 b
+    must block n1 'Join anew' 1
+    join_anew n1
+    is_healthy n1
+    has n2 a b
+}
+
+damaged_log() {
+    local place
+    renew n1
+    start n1
+    write n1 a
+    write n1 damaged-record
+    write n1 z
+    stop n1
+    place=$(grep -Habo damaged-record "$(state_of n1)"/engine/0* | head -n 1)
+    printf X | dd of="${place%%:*}" bs=1 seek="$(cut -d: -f2 <<<"$place")" conv=notrunc status=none
+    ! on n1 systemctl start lbstated || die "a damaged log is served"
+    logs n1 'The log is damaged'
+    must block n1 'Damaged log' 1
+    write n1 b
+    has n1 a b
+}
+
+full_disk() {
+    local disk=$work/n1/var/lib big i
+    renew n1
+    must mount --no-mtab -t tmpfs -o size=128m lbstate "$disk"
+    start n1
+    write n1 a
+    refuses 'No space left' dd if=/dev/zero of="$disk/other" bs=1M count=129
+    # The engine has reserved some space.
+    for ((i = 0; i < 200; i++)); do
+        big=$(head -c 90000 /dev/urandom | base64 -w0)
+        on n1 lbctl project set a user.{1..8}="$big" 2>"$work/why" || break
+    done
+    must grep 'is full' "$work/why"
+    has n1 a
+    must block n1 'Full disk' 1
+    rm "$disk/other"
+    must eventually on n1 lbctl project create b
+    has n1 a b
+    stop n1
+    must umount --no-mtab "$disk"
+}
+
+all_machines_lost() {
+    start n1 n2 n3
+    write n3 b
+    must block n3 Backup 1
+    awaits '"b"' on n3 lbctl query '/1.0/projects/b?consistency=local'
+    must block n3 Backup 2
+    renew n1 n2 n3
+    must block n1 'All machines are lost' 1
+    join n2 n1
+    has n2 a b
+    renew n1 n2
+    must block n1 'All machines are lost' 2
+    awaits n1.example.net on n1 lbctl cluster show n3
+    join n2 n1
+    has n2 a b
+}
+
+# The real member stays down, so only the missing notices keep the others running.
+rehearsal() {
+    must tar -C "$work/n3/var/lib" -czf "$work/home/lbstate.tar.gz" lbstate
+    must block n4 'Rehearse a restore' 1
+    must grep '"a"' "$work/home/rehearsal.json"
+    start n1 n2
+    write n1 b
+    has n2 a b
+    has n4 a
+}
+
+mkdir "$work"/{blocks,done,home}
+extract recovery.md .
+extract operations.md '^(Backup|Restore|Upgrade)$'
+provide passwd 'lbstate:x:0:0::/:/bin/false'
+provide group 'lbstate:x:0:'
+provide hosts "$(address_of n1) n1.example.net" "$(address_of n2) n2.example.net" \
+    "$(address_of n4) spare.example.net"
+renew n1 n2 n3
+make_cluster
+run_cases '' backup_and_restore upgrade majority_lost undo reinstate state_directory_lost \
+    damaged_log full_disk all_machines_lost rehearsal
+missing=$(comm -23 <(ls "$work/blocks") <(ls "$work/done"))
+[[ -z $missing ]] || die "these blocks weren't run: $missing"
