@@ -31,6 +31,7 @@ typedef unsigned long long raft_time;
 #define RAFT_SHUTDOWN   9
 #define RAFT_CANTCHANGE 11
 #define RAFT_CANCELED   13
+#define RAFT_BUSY       17
 #define RAFT_NOTFOUND   19
 
 #define RAFT_ERRMSG_BUF_SIZE 256

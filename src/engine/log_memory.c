@@ -70,6 +70,27 @@ static int append_copy(ENTRY_PARAMETERS)
     return rv;
 }
 
+/* A leader may send an entry that this node has dropped, but still writes or sends. cowsql then
+ * counts the entry without having it. dqlite puts it in the wrong place and frees it twice. */
+static _Noreturn void fail_in_use(void)
+{
+    engine_fail("appending to the log", "a dropped copy of the entry is still in use");
+}
+
+#if !defined(LBSTATE_ENGINE_COWSQL)
+
+int __wrap_logReinstate(struct raft_log *log, raft_term term, unsigned short type, bool *ret_found)
+{
+    int rv = __real_logReinstate(log, term, type, ret_found);
+
+    if (*ret_found) {
+        fail_in_use();
+    }
+    return rv;
+}
+
+#endif
+
 int __wrap_logAppend(ENTRY_PARAMETERS)
 {
     struct engine_control *control = engine_state();
@@ -80,6 +101,9 @@ int __wrap_logAppend(ENTRY_PARAMETERS)
         rv = append_copy(ENTRY_ARGUMENTS(ENTRY_BUFFER, batch));
     } else {
         rv = __real_logAppend(ENTRY_ARGUMENTS(ENTRY_BUFFER, batch));
+    }
+    if (rv == RAFT_BUSY) {
+        fail_in_use();
     }
     if (rv == 0 && control != NULL) {
         control->log = log;

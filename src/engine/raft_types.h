@@ -107,6 +107,8 @@ const char *raft_errmsg(struct raft *raft);
 const char *raft_strerror(int code);
 void progressAbortSnapshot(struct raft *raft, unsigned i);
 void membershipLeadershipTransferClose(struct raft *raft);
+WRAPPED(int, logReinstate, struct raft_log *log, raft_term term, unsigned short type,
+        bool *ret_found);
 WRAPPED(void, logTruncate, struct raft_log *log, raft_index index);
 WRAPPED(void, sm_done, struct sm *sm, int good_state, int bad_state, int status);
 WRAPPED(void, convertToUnavailable, struct raft *raft);

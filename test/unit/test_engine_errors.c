@@ -163,6 +163,16 @@ static void configuration_cant_be_written(void)
     assert_string_equal(rig_voters(), "123");
 }
 
+static void replaced_entry_returns_while_it_is_written(void)
+{
+    rig_start("123");
+    rig.is_paused = true;
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .entries = {{2, NULL}});
+    RIG_APPEND(.term = 3, .previous = 1, .previous_term = 1, .entries = {{3, NULL}});
+    rig.is_paused = false;
+    RIG_APPEND(.term = 4, .previous = 1, .previous_term = 1, .commit = 2, .entries = {{2, NULL}});
+}
+
 static void memory_for_a_write_runs_out(void)
 {
     rig_start("123");
@@ -275,6 +285,7 @@ int main(void)
         RIG_TEST(segment_cant_be_closed, EX_TEMPFAIL, "closing a segment"),
         RIG_TEST(descriptors_run_out, EX_TEMPFAIL, "appending to the log"),
         RIG_TEST(configuration_cant_be_written, EX_TEMPFAIL, "writing the log"),
+        RIG_TEST(replaced_entry_returns_while_it_is_written, EX_TEMPFAIL, "still in use"),
         RIG_TEST(memory_for_a_write_runs_out, EX_TEMPFAIL, "allocating memory"),
         RIG_TEST(entry_cant_be_applied, EX_TEMPFAIL, "applying an entry"),
         RIG_TEST(leaders_snapshot_cant_be_stored, EX_TEMPFAIL, "storing the leader's snapshot"),
