@@ -145,6 +145,26 @@ static json_t *create_token(struct world *w, const char *const *headers, int sta
     return root;
 }
 
+static void a_token_has_the_new_address_of_a_member(void **state)
+{
+    struct directory_member *moved;
+    const char *address;
+    struct world w;
+    json_t *root;
+
+    world_open(&w, *state, 3);
+    world_add_records(&w, 3);
+    moved = &w.cluster.directory->members[0];
+    memcpy(moved->record_address, moved->address, sizeof moved->record_address);
+    snprintf(moved->address, sizeof moved->address, "10.9.9.9:8443");
+    root = create_token(&w, NULL, 202);
+    assert_int_equal(
+        json_unpack(root, "{s:{s:{s:[s]}}}", "metadata", "metadata", "addresses", &address), 0);
+    assert_string_equal(address, "10.9.9.9:8443");
+    json_decref(root);
+    world_close(&w);
+}
+
 static void a_token_has_members_that_accept_joins(void **state)
 {
     struct world w;
@@ -200,6 +220,7 @@ int main(void)
         TEST(a_cluster_is_not_left_or_joined_by_address),
         TEST(changes_of_a_group_keep_the_rest),
         TEST(a_token_has_members_that_accept_joins),
+        TEST(a_token_has_the_new_address_of_a_member),
         TEST(the_secret_of_a_token_is_told_once),
     };
 
