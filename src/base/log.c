@@ -118,7 +118,7 @@ static void write_stderr(enum log_level level, const char *component, const char
     (log_is_text ? append_text : append_json)(&line, time, level, component, message, fields);
     buffer_append_char(&line, '\n');
     if (!buffer_failed(&line)) {
-        log_queue_write(emit_stderr, &(struct iovec){line.data, line.size}, 1);
+        log_queue_write(level, emit_stderr, &(struct iovec){line.data, line.size}, 1);
     }
     buffer_close(&line);
 }
@@ -171,7 +171,7 @@ static void write_journal(enum log_level level, const char *component, const cha
         parts[i] = (struct iovec){.iov_base = texts[i].data, .iov_len = texts[i].size};
     }
     if (!failed) {
-        log_queue_write(emit_journal, parts, n);
+        log_queue_write(level, emit_journal, parts, n);
     }
     for (int i = 0; i < n; i++) {
         buffer_close(&texts[i]);

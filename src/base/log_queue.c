@@ -1,7 +1,6 @@
 #include "base/log_queue.h"
 
 #include "base/clock.h"
-#include "base/log.h"
 #include "base/queue.h"
 #include "base/thread.h"
 
@@ -21,13 +20,13 @@ static struct {
     pthread_mutex_t mutex; /* Protects what follows. Never held while an entry is written. */
     pthread_cond_t changed;
     struct queue entries;
-    size_t size; /* Of all entries. */
+    size_t size;          /* Of all entries. */
+    uint64_t progress_us; /* When the oldest entry became the next to be written. */
     uint64_t n_queued;
     uint64_t n_written;
     uint64_t n_dropped; /* Not reported yet. */
     bool running;
     bool stopping;
-    bool stalled; /* Callers don't wait. */
 } writer = {.mutex = PTHREAD_MUTEX_INITIALIZER};
 
 /* Releases the mutex meanwhile. */
@@ -40,6 +39,7 @@ static void write_first(void)
     pthread_mutex_lock(&writer.mutex);
     writer.size -= entry->size;
     writer.n_written++;
+    writer.progress_us = clock_monotonic_us();
     free(entry);
     pthread_cond_broadcast(&writer.changed);
 }
@@ -50,7 +50,6 @@ static void report_dropped(void)
     uint64_t n_dropped = writer.n_dropped;
 
     writer.n_dropped = 0;
-    writer.stalled = true; /* This thread must not wait for itself. */
     pthread_mutex_unlock(&writer.mutex);
     log_event(LOG_LEVEL_ERROR, "log", "Dropped entries that couldn't be written to the log",
               LOG_INTEGER("entries", n_dropped));
@@ -63,7 +62,6 @@ static void *run(void *arg)
     pthread_mutex_lock(&writer.mutex);
     while (!writer.stopping || !queue_empty(&writer.entries)) {
         if (queue_empty(&writer.entries)) {
-            writer.stalled = false;
             thread_wait(&writer.changed, &writer.mutex, CLOCK_NEVER_US);
             continue;
         }
@@ -131,22 +129,25 @@ static struct entry *entry_new(const struct iovec *parts, int n_parts, size_t si
 }
 
 /* Takes over ENTRY. Needs the mutex. */
-static void push_and_wait(struct entry *entry)
+static void push_and_wait(struct entry *entry, unsigned wait_ms)
 {
-    uint64_t until_us = clock_monotonic_us() + LOG_QUEUE_WAIT_MS * UINT64_C(1000);
+    bool waits = !pthread_equal(pthread_self(), writer.thread);
     uint64_t number = ++writer.n_queued;
+    uint64_t until_us;
 
+    if (writer.size == 0) {
+        writer.progress_us = clock_monotonic_us();
+    }
+    until_us = writer.progress_us + wait_ms * UINT64_C(1000);
     writer.size += entry->size;
     queue_push(&writer.entries, &entry->queue);
     pthread_cond_broadcast(&writer.changed);
-    while (!writer.stalled && writer.n_written < number) {
-        if (!thread_wait(&writer.changed, &writer.mutex, until_us) && writer.n_written < number) {
-            writer.stalled = true;
-        }
+    while (waits && writer.n_written < number) {
+        waits = thread_wait(&writer.changed, &writer.mutex, until_us);
     }
 }
 
-void log_queue_write(void (*emit)(const struct iovec *parts, int n_parts),
+void log_queue_write(enum log_level level, void (*emit)(const struct iovec *parts, int n_parts),
                      const struct iovec *parts, int n_parts)
 {
     struct entry *entry;
@@ -162,7 +163,8 @@ void log_queue_write(void (*emit)(const struct iovec *parts, int n_parts),
         writer.n_dropped++;
     } else {
         entry->emit = emit;
-        push_and_wait(entry);
+        push_and_wait(entry,
+                      level == LOG_LEVEL_ERROR ? LOG_QUEUE_ERROR_WAIT_MS : LOG_QUEUE_WAIT_MS);
     }
     pthread_mutex_unlock(&writer.mutex);
 }
