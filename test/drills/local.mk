@@ -8,7 +8,16 @@ $(disk_drills:.sh=.log): lbstated$(EXEEXT) lbctl$(EXEEXT)
 
 # The tests, of any folder, that rehearse failures of machines and mistakes of operators.
 DRILLS = \
-	$(disk_drills)
+	$(disk_drills) \
+	test/procedures/former_members.sh \
+	test/procedures/interrupted.sh
+if ENGINE_CORRECTED
+DRILLS += \
+	test/health/firewall.sh \
+	test/health/frozen_disk.sh \
+	test/unit/test_engine_errors \
+	test/unit/test_engine_raft
+endif
 
 # Unlike `make check`, this doesn't build the other test programs.
 drills: all
