@@ -4,14 +4,17 @@
 
 #include <pthread.h>
 #include <stdio.h>
+#include <unistd.h>
 
-#define BEGIN_MS_MAX 1200 /* About as long as a replacement without a fault takes. */
+#define BEGIN_MS_MAX 400 /* About as long as a removal or a join takes. */
+#define STEP_MS      5
 #define FAULT_MS_MAX 4000
 
 struct replacement {
     struct nodes *nodes;
     unsigned k;
     int result;
+    atomic_bool ended;
 };
 
 static void *replace(void *data)
@@ -19,7 +22,19 @@ static void *replace(void *data)
     struct replacement *replacement = data;
 
     replacement->result = nodes_replace(replacement->nodes, replacement->k);
+    atomic_store(&replacement->ended, true);
     return NULL;
+}
+
+/* The file with the token exists while the new node joins. */
+static void wait_for_join(struct replacement *replacement)
+{
+    char path[NODES_PATH_SIZE + 32];
+
+    snprintf(path, sizeof path, "%s/node%u/token", replacement->nodes->dir, replacement->k);
+    while (access(path, F_OK) != 0 && !atomic_load(&replacement->ended)) {
+        nodes_pause_ms(STEP_MS);
+    }
 }
 
 /* Doesn't wait for writes during the fault: two of three nodes may be missing. */
@@ -47,6 +62,9 @@ int replacement_run(struct faults *faults, unsigned k, const char *fault, unsign
     if (pthread_create(&thread, NULL, replace, &replacement) != 0) {
         fprintf(stderr, "replacement: can't start a thread\n");
         return -1;
+    }
+    if (rng_below(&faults->rng, 2) == 0) {
+        wait_for_join(&replacement);
     }
     rv = disturb(faults, fault, victim);
     pthread_join(thread, NULL);
