@@ -6,6 +6,7 @@
 #include "cluster/latency.h"
 #include "cluster/switch_over.h"
 #include "daemon/removed.h"
+#include "daemon/lost_files.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -176,6 +177,9 @@ static int open_node(struct bring_up *parts, const char *state_dir, struct error
 
     if (rv == ERROR_NONE) {
         rv = switch_over_finish(node_state_dir(parts->node), &switched, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = lost_files_check(node_state_dir(parts->node), &switched, error);
     }
     if (rv == ERROR_NONE && switched) {
         node_close(parts->node);

@@ -54,6 +54,7 @@ int __wrap_VfsApply(sqlite3_vfs *vfs, const char *filename, unsigned n, unsigned
         if (control != NULL && control->log != NULL) {
             limit_log(control, vfs, filename);
             engine_keep_committed(control, raft_last_applied(control->raft) + 1);
+            engine_keep_flushed(control, raft_last_applied(control->raft) + 1);
         }
         engine_pages_changed(control, vfs, filename, n, pages, frames);
         if (control != NULL) {

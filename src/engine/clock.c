@@ -45,6 +45,7 @@ void engine_clock_ticked(struct engine_control *control)
 {
     unsigned ms = atomic_load(&control->heartbeat_ms);
 
+    engine_keep_flushed(control, raft_last_applied(control->raft));
     engine_end_hiding(control, raft_last_applied(control->raft), control->pace_ms);
     if (control->has_applied || ms < control->quick_ms ||
         (int)raft_state(control->raft) == RAFT_CANDIDATE) {

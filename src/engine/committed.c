@@ -8,14 +8,14 @@
  * The engine may apply an entry before its own disk has it, if the others have. After a kill the
  * log then ends before the index, and the node has an older state than it has shown. That state is
  * hidden until the node has caught up, or for HIDDEN_MS_MAX. */
+#include "engine/flushed.h"
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
 #include <fcntl.h>
 #include <unistd.h>
 
-#define FILE_NAME "committed"
-#define MAGIC     UINT64_C(0x74696d6d6f63626c) /* "lbcommit" on a little-endian machine. */
+#define MAGIC UINT64_C(0x74696d6d6f63626c) /* "lbcommit" on a little-endian machine. */
 
 struct record {
     uint64_t magic;
@@ -23,6 +23,7 @@ struct record {
     uint64_t term;  /* The entry's term. If the log has another one, the entry was replaced. */
     uint64_t check; /* Computed from INDEX and TERM, to detect a partly written record. */
 };
+_Static_assert(sizeof(struct record) <= ENGINE_FLUSHED_OFFSET, "the records overlap");
 
 static uint64_t compute_check(const struct record *record)
 {
@@ -31,7 +32,8 @@ static uint64_t compute_check(const struct record *record)
 
 int engine_open_committed(int folder_fd)
 {
-    return openat(folder_fd, FILE_NAME, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    return openat(folder_fd, ENGINE_COMMITTED_FILE, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC,
+                  0600);
 }
 
 void engine_keep_committed(struct engine_control *control, uint64_t index)

@@ -31,6 +31,8 @@ libcorrections_a_SOURCES += \
 	src/engine/election.c \
 	src/engine/failure.c \
 	src/engine/first_segment.c \
+	src/engine/flushed.c \
+	src/engine/flushed.h \
 	src/engine/log_memory.c \
 	src/engine/log_size.c \
 	src/engine/memory.c \

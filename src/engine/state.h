@@ -111,6 +111,10 @@ bool engine_restore_committed(struct engine_control *control);
  * is the last entry that the follower has, PASSED_MS the time since the last tick, or 0. */
 void engine_end_hiding(struct engine_control *control, uint64_t applied, unsigned passed_ms);
 
+/* flushed.c: updates the record of flushed.h. To be called after each entry and at each tick. APPLIED
+ * is the last applied entry. */
+void engine_keep_flushed(struct engine_control *control, uint64_t applied);
+
 /* -- deletion.c -- */
 
 /* The most deleted files that still take space. With one more, the oldest is freed at once. */

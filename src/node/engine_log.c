@@ -1,5 +1,6 @@
 #include "node/engine_log.h"
 
+#include "engine/flushed.h"
 #include "node/engine_log_internal.h"
 #include "node/engine_segment.h"
 #include "node/engine_snapshot.h"
@@ -212,8 +213,9 @@ struct chain {
     struct engine_log *log;
     int folder_fd;
     enum engine_log_depth depth;
-    uint64_t next; /* The number of the next entry. */
-    bool broken;   /* Later entries are unusable. */
+    uint64_t next;    /* The number of the next entry. */
+    bool broken;      /* Later entries are unusable. */
+    uint64_t flushed; /* The log once reached this entry (engine/flushed.h); 0: unknown. */
 };
 
 static void add_segment(struct chain *chain, struct engine_log_file *file,
@@ -225,6 +227,7 @@ static void add_segment(struct chain *chain, struct engine_log_file *file,
     file->first = chain->next;
     file->n_kept = segment->n_entries;
     file->size_kept = segment->size;
+    file->configuration_offset = segment->configuration_offset;
     chain->next += segment->n_entries;
     chain->log->last_term = segment->last_term;
     chain->log->written_at = file->written_at;
@@ -241,19 +244,29 @@ static void skip_files(struct chain *chain, size_t end, uint64_t next)
     chain->next = next;
 }
 
-/* Returns the index of the first closed segment from which no entry is missing up to the last
- * segment. If there is a snapshot, the engine ignores the segments before that one. */
+/* To remove entries, the engine writes a shortened copy of a segment, and then deletes the original
+ * and the later ones. After a crash between these steps, the original counts. */
+static void mark_leftovers(struct engine_log *log, size_t first, size_t n)
+{
+    for (size_t i = first; i + 1 < first + n; i++) {
+        log->files[i].is_leftover = log->files[i].numbers[0] == log->files[i + 1].numbers[0];
+    }
+}
+
+/* Returns the index of the closed segment after the last gap that the snapshot covers. The engine
+ * ignores the segments before that one. */
 static size_t find_first(const struct engine_log *log, size_t first, size_t n)
 {
-    size_t i = n - 1;
+    for (size_t i = first + n - 1; i > first; i--) {
+        const struct engine_log_file *previous = &log->files[i - 1];
+        uint64_t begin = log->files[i].numbers[0];
 
-    if (log->snapshot_index == 0) {
-        return first;
+        if (!previous->is_leftover && previous->numbers[1] + 1 != begin &&
+            begin <= log->snapshot_index + 1) {
+            return i;
+        }
     }
-    while (i > 0 && log->files[first + i - 1].numbers[1] + 1 == log->files[first + i].numbers[0]) {
-        i--;
-    }
-    return first + i;
+    return first;
 }
 
 /* Checks closed segment I and adds its entries to the chain. */
@@ -265,6 +278,9 @@ static int read_closed(struct chain *chain, size_t i, struct error *error)
     struct engine_segment segment;
     int rv;
 
+    if (file->is_leftover) {
+        return ERROR_NONE;
+    }
     if (file->numbers[0] != chain->next || file->numbers[1] < file->numbers[0]) {
         add_finding(log, LOG_LEVEL_ERROR, file->name, chain->next,
                     "the entries from %" PRIu64 " to the begin of this file are missing",
@@ -276,6 +292,10 @@ static int read_closed(struct chain *chain, size_t i, struct error *error)
     if (chain->depth == ENGINE_LOG_POSITION && i + 1 < log->n_files &&
         log->files[i + 1].kind == ENGINE_CLOSED) {
         chain->next += n_wanted; /* Only the last segment must be read, for the last term. */
+        return ERROR_NONE;
+    }
+    if (chain->depth == ENGINE_LOG_MEMBERS && file->numbers[1] < log->snapshot_index) {
+        chain->next += n_wanted; /* The snapshot has a newer configuration. */
         return ERROR_NONE;
     }
     rv = engine_segment_read(chain->folder_fd, file->name, false, chain->depth == ENGINE_LOG_ALL,
@@ -318,6 +338,7 @@ static int read_all_closed(struct chain *chain, struct error *error)
                    log->files[log->n_files - 1].numbers[1] < log->snapshot_index)) {
         return ERROR_NONE;
     }
+    mark_leftovers(chain->log, first, n);
     begin = find_first(log, first, n);
     if (log->files[begin].numbers[0] <= log->snapshot_index + 1) {
         chain->next = log->files[begin].numbers[0];
@@ -326,6 +347,23 @@ static int read_all_closed(struct chain *chain, struct error *error)
         rv = read_closed(chain, i, error);
     }
     return rv;
+}
+
+/* True: the chain and the snapshot lack entries that the log once had. */
+static bool is_short(const struct chain *chain)
+{
+    return chain->flushed >= chain->next && chain->flushed > chain->log->snapshot_index;
+}
+
+/* Decides whether an irregular end of an open segment can be a write that was never acknowledged.
+ * The segment's intact entries are in the chain. */
+static enum engine_segment_end judge_end(const struct chain *chain, enum engine_segment_end end)
+{
+    if (end == SEGMENT_TORN || end == SEGMENT_HOLE) {
+        return is_short(chain) || (end == SEGMENT_HOLE && chain->flushed == 0) ? SEGMENT_DAMAGED
+                                                                               : SEGMENT_TORN;
+    }
+    return end;
 }
 
 static int read_all_open(struct chain *chain, struct error *error)
@@ -352,7 +390,9 @@ static int read_all_open(struct chain *chain, struct error *error)
             return ERROR_NONE;
         }
         add_segment(chain, file, &segment);
-        file->ends_in_zeros = segment.end == SEGMENT_WHOLE;
+        segment.end = judge_end(chain, segment.end);
+        file->has_unused_end =
+            segment.end == SEGMENT_WHOLE || (segment.end == SEGMENT_TORN && segment.size == 0);
         if (segment.end == SEGMENT_TORN) {
             torn = file;
             torn_entry = chain->next;
@@ -370,6 +410,51 @@ static int read_all_open(struct chain *chain, struct error *error)
     return ERROR_NONE;
 }
 
+/* An open segment doesn't say at which entry it begins. If entries are missing without visible damage,
+ * they may be those before it. Its pages would then corrupt the database, so it isn't used. */
+static int read_end(struct chain *chain, struct error *error)
+{
+    struct engine_log *log = chain->log;
+    uint64_t next = chain->next;
+    uint64_t last_term = log->last_term;
+    size_t first;
+    size_t n = files_of(log, ENGINE_OPEN, &first);
+    int rv = read_all_open(chain, error);
+
+    if (rv != ERROR_NONE || chain->broken || !is_short(chain)) {
+        return rv;
+    }
+    for (size_t i = first; i < first + n; i++) {
+        log->files[i].n_kept = 0;
+    }
+    add_finding(log, LOG_LEVEL_ERROR, ENGINE_COMMITTED_FILE, chain->flushed,
+                "the log once reached this entry, but %" PRIu64
+                " of its entries are missing. A segment or snapshot was deleted or cut short",
+                chain->flushed + 1 - chain->next);
+    chain->next = next;
+    log->last_term = last_term;
+    log->lost = true;
+    return ERROR_NONE;
+}
+
+static int read_flushed(struct chain *chain, struct error *error)
+{
+    int fd;
+
+    if (chain->depth == ENGINE_LOG_POSITION) {
+        return ERROR_NONE; /* A running engine may be ahead of the list of files. */
+    }
+    fd = openat(chain->folder_fd, ENGINE_COMMITTED_FILE, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0) {
+        return errno == ENOENT
+                   ? ERROR_NONE
+                   : error_errno(error, ERROR_IO, errno, "Failed opening " ENGINE_COMMITTED_FILE);
+    }
+    chain->flushed = engine_read_flushed(fd);
+    close(fd);
+    return ERROR_NONE;
+}
+
 static int read_segments(struct engine_log *log, int folder_fd, enum engine_log_depth depth,
                          struct error *error)
 {
@@ -377,10 +462,13 @@ static int read_segments(struct engine_log *log, int folder_fd, enum engine_log_
         .log = log, .folder_fd = folder_fd, .depth = depth, .next = log->snapshot_index + 1};
     uint64_t snapshot_term = log->last_term;
     int64_t snapshot_written_at = log->written_at;
-    int rv = read_all_closed(&chain, error);
+    int rv = read_flushed(&chain, error);
 
+    if (rv == ERROR_NONE) {
+        rv = read_all_closed(&chain, error);
+    }
     if (rv == ERROR_NONE && !chain.broken) {
-        rv = read_all_open(&chain, error);
+        rv = read_end(&chain, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
@@ -455,6 +543,9 @@ static int check_metadata(struct engine_log *log, int folder_fd, struct error *e
         return rv;
     }
     log->term = versions[0] > versions[1] ? terms[0] : terms[1];
+    if ((versions[0] == 0 && versions[1] > 1) || (versions[1] == 0 && versions[0] > 1)) {
+        log->sole_metadata = versions[0] == 0 ? "metadata2" : "metadata1";
+    }
     if (log->damaged != was_damaged || log->last_index == 0) {
         return ERROR_NONE;
     }
@@ -498,6 +589,9 @@ int engine_log_read(int state_dir_fd, const char *folder, enum engine_log_depth 
     }
     if (rv == ERROR_NONE) {
         rv = check_metadata(&log, fd, error);
+    }
+    if (rv == ERROR_NONE && depth >= ENGINE_LOG_MEMBERS) {
+        rv = engine_log_read_members(&log, fd, error);
     }
     close(fd);
     if (rv != ERROR_NONE) {

@@ -12,6 +12,7 @@
 
 #include "base/error.h"
 #include "base/log.h"
+#include "node/identity.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -19,6 +20,7 @@
 
 enum engine_log_depth {
     ENGINE_LOG_POSITION, /* Only the last index and term. Not for engine_log_copy(). */
+    ENGINE_LOG_MEMBERS,  /* Also the members. From here on, the engine must not be running. */
     ENGINE_LOG_START,    /* Also all damage that the engine doesn't report itself. */
     ENGINE_LOG_ALL,      /* Also the checksums of all entries. */
 };
@@ -45,10 +47,15 @@ struct engine_log {
     struct engine_log_finding findings[ENGINE_LOG_FINDINGS_MAX];
     size_t n_findings;
 
+    /* From Raft's newest usable configuration; zeros if there is none. */
+    uint64_t n_members;
+    struct identity first_member;
+
     /* Private. */
     struct engine_log_file *files; /* Snapshots, closed segments, open segments; each in order. */
     size_t n_files;
-    uint64_t term; /* From the engine's metadata. */
+    uint64_t term;             /* From the engine's metadata. */
+    const char *sole_metadata; /* The file that is left if the other one is lost; else NULL. */
 };
 
 /* Reads FOLDER, a folder in the state directory; a missing one counts as empty. RET_LOG is to be
@@ -66,10 +73,9 @@ void engine_log_close(struct engine_log *log);
 MUST_CHECK int engine_log_copy(const struct engine_log *log, int state_dir_fd, const char *from,
                                const char *to, struct error *error);
 
-/* Checks the log before a start and logs the findings. Cuts off the unused space of open segments,
- * which would make the start slower. ERROR_CORRUPT: the engine must not start; the message names the
+/* Checks the log before a start and logs the findings. Removes what a crash has left
+ * unfinished, and the unused space of open segments. ERROR_CORRUPT: the engine must not start; the message names the
  * file and the remedies. DEPTH and the other errors as for engine_log_read(). */
-struct state_dir;
 MUST_CHECK int engine_log_check(const struct state_dir *dir, const char *folder,
                                 enum engine_log_depth depth, struct error *error);
 

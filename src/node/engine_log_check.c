@@ -1,4 +1,4 @@
-/* Prepares the engine's files for a start: checks them, logs the findings, and cuts off zeros. */
+/* Prepares the engine's files for a start: checks them, logs the findings, and removes leftovers. */
 #include "node/engine_log.h"
 #include "node/engine_log_internal.h"
 #include "node/state_dir.h"
@@ -30,6 +30,9 @@ static const struct engine_log_finding *log_findings(const struct state_dir *dir
     return worst;
 }
 
+/* Cuts off the end of an open segment. The engine allocates 8 MiB for each, and has several of them
+ * after a crash. It would look at each byte, which takes a third of a second. It would also refuse
+ * a segment whose first write is incomplete. */
 static int cut(int folder_fd, const struct engine_log_file *file, struct error *error)
 {
     int fd = openat(folder_fd, file->name, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
@@ -47,10 +50,31 @@ static int cut(int folder_fd, const struct engine_log_file *file, struct error *
     return rv;
 }
 
-/* Cuts off the zeros at the end of open segments. The engine allocates 8 MiB for each, and has
- * several of them after a crash. It would look at each byte, which takes a third of a second. */
-static int cut_zeros(const struct state_dir *dir, const char *folder, const struct engine_log *log,
-                     struct error *error)
+/* The lost one of the two metadata files may have held a vote in the term of the other one, NAME. A
+ * vote for an id that no member has keeps the node from voting twice. */
+static int abstain(int folder_fd, const char *name, struct error *error)
+{
+    const uint64_t nobody = UINT64_MAX;
+    int fd = openat(folder_fd, name, O_WRONLY | O_DSYNC | O_NOFOLLOW | O_CLOEXEC);
+    int rv = ERROR_NONE;
+
+    if (fd < 0 ||
+        pwrite(fd, &nobody, sizeof nobody, (ENGINE_METADATA_WORDS - 1) * sizeof nobody) < 0) {
+        rv = error_errno(error, ERROR_IO, errno, "Failed writing %s", name);
+    } else {
+        log_event(LOG_LEVEL_WARNING, "node",
+                  "One of the files metadata1 and metadata2 is lost: continuing with the other "
+                  "one. No records are affected",
+                  LOG_TEXT("intact", name));
+    }
+    if (fd >= 0) {
+        close(fd);
+    }
+    return rv;
+}
+
+static int repair(const struct state_dir *dir, const char *folder, const struct engine_log *log,
+                  struct error *error)
 {
     int rv = ERROR_NONE;
     int fd;
@@ -63,9 +87,16 @@ static int cut_zeros(const struct state_dir *dir, const char *folder, const stru
         return error_errno(error, ERROR_IO, errno, "Failed opening the folder %s", folder);
     }
     for (size_t i = 0; rv == ERROR_NONE && i < log->n_files; i++) {
-        if (log->files[i].ends_in_zeros) {
-            rv = cut(fd, &log->files[i], error);
+        const struct engine_log_file *file = &log->files[i];
+
+        if (file->has_unused_end) {
+            rv = cut(fd, file, error);
+        } else if (file->is_leftover && unlinkat(fd, file->name, 0) != 0) {
+            rv = error_errno(error, ERROR_IO, errno, "Failed removing %s", file->name);
         }
+    }
+    if (rv == ERROR_NONE && log->sole_metadata != NULL) {
+        rv = abstain(fd, log->sole_metadata, error);
     }
     close(fd);
     return rv;
@@ -86,12 +117,16 @@ int engine_log_check(const struct state_dir *dir, const char *folder, enum engin
         rv = error_set(
             error, ERROR_CORRUPT,
             "The log is damaged: %s/%s, entry %" PRIu64
-            ": %s. If this node is a member of a cluster, remove it there with --force, empty its "
-            "state directory and join again. Otherwise restore a backup, or continue without the "
-            "damaged part (lbstated --recover). See \"Damaged log\" in doc/recovery.md",
-            folder, worst->file, worst->entry, worst->text);
+            ": %s. If this node is a member of a cluster, remove it there with --force, move its "
+            "state directory aside and join again. Otherwise restore a backup%s. See \"Damaged "
+            "log\" in "
+            "doc/recovery.md",
+            folder, worst->file, worst->entry, worst->text,
+            log.last_index == 0 ? ": too little is left for lbstated --recover"
+            : log.lost ? ", or continue without the later writes (lbstated --recover --accept-loss)"
+                       : ", or continue without the damaged part (lbstated --recover)");
     } else {
-        rv = cut_zeros(dir, folder, &log, error);
+        rv = repair(dir, folder, &log, error);
     }
     engine_log_close(&log);
     return rv;

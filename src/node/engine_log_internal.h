@@ -1,6 +1,8 @@
-/* engine_log_internal.h - shared by engine_log.c and engine_log_copy.c only. */
+/* engine_log_internal.h - shared by the files engine_log*.c only. */
 #ifndef LBSTATE_NODE_ENGINE_LOG_INTERNAL_H
 #define LBSTATE_NODE_ENGINE_LOG_INTERNAL_H
+
+#include "node/engine_log.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,14 +19,20 @@ struct engine_log_file {
     int64_t written_at; /* Wall clock, seconds. */
 
     /* The usable part. */
-    uint64_t n_kept;    /* Entries; 1 for a snapshot; 0: nothing is usable. */
-    uint64_t first;     /* The number of the first usable entry. */
-    uint64_t size_kept; /* Bytes from the start of the file. */
-    bool ends_in_zeros; /* Open segment: there are only zeros after size_kept. */
+    uint64_t n_kept;               /* Entries; 1 for a snapshot; 0: nothing is usable. */
+    uint64_t first;                /* The number of the first usable entry. */
+    uint64_t size_kept;            /* Bytes from the start of the file. */
+    uint64_t configuration_offset; /* Segment: see struct engine_segment. */
+
+    bool has_unused_end; /* Open segment: zeros or a torn first write follow size_kept. */
+    bool is_leftover;    /* Closed segment: a shortened copy of the next one. */
 };
 
 /* The files metadata1 and metadata2 hold four words: format, version, term, vote. */
 #define ENGINE_FORMAT         UINT64_C(1)
 #define ENGINE_METADATA_WORDS 4
+
+/* Sets n_members and first_member of LOG, whose files were read. ERROR_IO. */
+MUST_CHECK int engine_log_read_members(struct engine_log *log, int folder_fd, struct error *error);
 
 #endif

@@ -23,7 +23,8 @@
 #define BATCH_ENTRIES_MAX (8 * 1024 * 1024 / 32)
 
 /* Types of entries are 1 to 3: a command, a barrier, a configuration. */
-#define ENTRY_TYPE_MAX 3
+#define ENTRY_CONFIGURATION 3
+#define ENTRY_TYPE_MAX      3
 
 /* Bytes per read. */
 #define CHUNK_SIZE ((size_t)256 * 1024)
@@ -38,7 +39,9 @@ struct reader {
 
 struct batch {
     bool intact;
-    bool cut_off; /* The batch extends beyond the end of the file. */
+    bool cut_off;  /* The batch extends beyond the end of the file. */
+    bool is_blank; /* Its first word is zero. */
+    uint64_t configuration_offset;
     uint64_t n_entries;
     uint64_t last_term;
     uint64_t end; /* Where the next batch begins. */
@@ -125,6 +128,7 @@ static int read_batch(struct reader *reader, uint64_t offset, bool sums, struct 
 
     *ret_batch = (struct batch){.cut_off = true, .reason = "the file is incomplete"};
     if (left < sizeof preamble) {
+        ret_batch->cut_off = false; /* The entries may fill an open segment but for a word. */
         return ERROR_NONE;
     }
     rv = read_exactly(reader, offset, preamble, sizeof preamble, error);
@@ -132,8 +136,10 @@ static int read_batch(struct reader *reader, uint64_t offset, bool sums, struct 
         return rv;
     }
     batch.n_entries = word_at(preamble, 1);
-    if (batch.n_entries == 0 || batch.n_entries > BATCH_ENTRIES_MAX) {
-        *ret_batch = (struct batch){.reason = "the header of a batch is unreadable"};
+    batch.is_blank = word_at(preamble, 0) == 0;
+    if (batch.is_blank || batch.n_entries == 0 || batch.n_entries > BATCH_ENTRIES_MAX) {
+        *ret_batch = (struct batch){.is_blank = batch.is_blank,
+                                    .reason = "the header of a batch is unreadable"};
         return ERROR_NONE;
     }
     header_size = WORD + (size_t)batch.n_entries * ENTRY_SIZE;
@@ -149,6 +155,9 @@ static int read_batch(struct reader *reader, uint64_t offset, bool sums, struct 
         return ERROR_NONE;
     }
     for (size_t i = 0; i < batch.n_entries; i++) {
+        if ((word_at(reader->header, 2 + 2 * i) & UINT8_MAX) == ENTRY_CONFIGURATION) {
+            batch.configuration_offset = offset + WORD + header_size + data_size;
+        }
         data_size += word_at(reader->header, 2 + 2 * i) >> 32;
     }
     batch.last_term = word_at(reader->header, 2 * (size_t)batch.n_entries - 1);
@@ -236,8 +245,10 @@ static int classify_rest(struct reader *reader, const struct batch *bad,
         return ERROR_NONE;
     }
     rv = scan_rest(reader, segment->size, &rest, error);
-    if (rv == ERROR_NONE) {
-        segment->end = rest.entries ? SEGMENT_DAMAGED : rest.zeros ? SEGMENT_WHOLE : SEGMENT_TORN;
+    if (rv == ERROR_NONE && rest.entries) {
+        segment->end = bad->is_blank ? SEGMENT_HOLE : SEGMENT_DAMAGED;
+    } else if (rv == ERROR_NONE) {
+        segment->end = rest.zeros ? SEGMENT_WHOLE : SEGMENT_TORN;
     }
     return rv;
 }
@@ -260,6 +271,9 @@ static int read_batches(struct reader *reader, bool is_open, bool sums,
             segment->n_entries += batch.n_entries;
             segment->last_term = batch.last_term;
             segment->size = batch.end;
+            if (batch.configuration_offset > 0) {
+                segment->configuration_offset = batch.configuration_offset;
+            }
         }
     }
     return rv;
@@ -269,7 +283,6 @@ static int read_segment(struct reader *reader, bool is_open, bool sums,
                         struct engine_segment *segment, struct error *error)
 {
     uint8_t format[WORD];
-    struct rest rest;
     int rv;
 
     if (reader->size < sizeof format) {
@@ -291,10 +304,9 @@ static int read_segment(struct reader *reader, bool is_open, bool sums,
     snprintf(segment->reason, sizeof segment->reason, "the format version %llu is unknown",
              (unsigned long long)word_at(format, 0));
     if (is_open && word_at(format, 0) == 0) {
-        rv = scan_rest(reader, 0, &rest, error);
-        if (rv == ERROR_NONE && rest.zeros) {
-            segment->end = SEGMENT_WHOLE; /* Nothing was written to the segment yet. */
-        }
+        /* The version is a part of the first write. */
+        snprintf(segment->reason, sizeof segment->reason, "the first block is empty");
+        rv = classify_rest(reader, &(struct batch){.is_blank = true}, segment, error);
     }
     return rv;
 }

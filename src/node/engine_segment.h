@@ -14,16 +14,19 @@
 
 enum engine_segment_end {
     SEGMENT_WHOLE,
-    /* An open segment ends with an incomplete write, as after a crash. Nothing in that write was
-     * acknowledged. */
+    /* An open segment ends with an incomplete write, as after a crash. */
     SEGMENT_TORN,
+    /* An open segment has zeros in place of a batch's header, and intact batches after them. Either
+     * the disk stored only the later blocks of the last write, or it has lost a block. */
+    SEGMENT_HOLE,
     SEGMENT_DAMAGED, /* Data after the intact entries was once written completely. */
 };
 
 struct engine_segment {
-    uint64_t n_entries; /* Intact entries from the start of the file. */
-    uint64_t last_term; /* The term of the last intact entry; 0: there is none. */
-    uint64_t size;      /* Bytes up to the end of the last intact entry. */
+    uint64_t n_entries;            /* Intact entries from the start of the file. */
+    uint64_t last_term;            /* The term of the last intact entry; 0: there is none. */
+    uint64_t size;                 /* Bytes up to the end of the last intact entry. */
+    uint64_t configuration_offset; /* Of the last intact configuration; 0: there is none. */
     enum engine_segment_end end;
     char reason[96]; /* What is wrong after the intact entries; "" if SEGMENT_WHOLE. */
 };

@@ -12,7 +12,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define ENGINE_SNAPSHOT_SUFFIX ".meta"
+#define ENGINE_SNAPSHOT_SUFFIX               ".meta"
+#define ENGINE_SNAPSHOT_CONFIGURATION_OFFSET 32 /* In the ".meta" file. */
 
 /* NAME is without ".meta". REASON gets a description of the damage, or "". With CONTENT, SQLite
  * checks the database, which takes as much memory as the database has bytes; else only sizes are

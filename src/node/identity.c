@@ -38,8 +38,9 @@ static int decode(const struct state_dir *dir, json_t *root, struct identity *re
 
     if (json_unpack_ex(root, &reason, JSON_STRICT, "{s:I, s:I, s:s, s:b}", "version", &version,
                        "id", &id, "address", &address, "bootstrapped", &bootstrapped) != 0) {
-        return error_set(error, ERROR_CORRUPT, "%s/" IDENTITY_FILE " is invalid: %s", dir->path,
-                         reason.text);
+        error_set(error, ERROR_CORRUPT, "%s/" IDENTITY_FILE " is invalid: %s", dir->path,
+                  reason.text);
+        return state_file_advise(error);
     }
     if (version != IDENTITY_VERSION) {
         return error_set(error, ERROR_CORRUPT,
@@ -48,12 +49,13 @@ static int decode(const struct state_dir *dir, json_t *root, struct identity *re
                          dir->path, (long long)version, IDENTITY_VERSION);
     }
     if (id <= 0) {
-        return error_set(error, ERROR_CORRUPT, "%s/" IDENTITY_FILE " has the invalid id %lld",
-                         dir->path, (long long)id);
+        error_set(error, ERROR_CORRUPT, "%s/" IDENTITY_FILE " has the invalid id %lld", dir->path,
+                  (long long)id);
+        return state_file_advise(error);
     }
     if (address[0] == '\0' || strlen(address) >= sizeof identity.address) {
-        return error_set(error, ERROR_CORRUPT, "%s/" IDENTITY_FILE " has an invalid address",
-                         dir->path);
+        error_set(error, ERROR_CORRUPT, "%s/" IDENTITY_FILE " has an invalid address", dir->path);
+        return state_file_advise(error);
     }
     identity.id = (uint64_t)id;
     snprintf(identity.address, sizeof identity.address, "%s", address);
@@ -76,8 +78,9 @@ int identity_load(const struct state_dir *dir, struct identity *ret_identity, st
     root = json_loadfd(fd, JSON_REJECT_DUPLICATES, &reason);
     close(fd);
     if (root == NULL) {
-        return error_set(error, ERROR_CORRUPT, "%s/" IDENTITY_FILE " is not JSON (line %d): %s",
-                         dir->path, reason.line, reason.text);
+        error_set(error, ERROR_CORRUPT, "%s/" IDENTITY_FILE " is not JSON (line %d): %s", dir->path,
+                  reason.line, reason.text);
+        return state_file_advise(error);
     }
     rv = decode(dir, root, ret_identity, error);
     json_decref(root);

@@ -14,6 +14,9 @@
 
 #define IDENTITY_ADDRESS_SIZE 64
 
+/* The engine bootstraps a cluster of one only if the node has this id. */
+#define FIRST_NODE_ID 1
+
 struct identity {
     uint64_t id;
     char address[IDENTITY_ADDRESS_SIZE]; /* The address in Raft's configuration; never changes. */

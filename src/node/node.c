@@ -23,11 +23,6 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#define MEMBER_MARK "member" /* See mark_folder(). */
-
-/* The engine bootstraps a cluster of one only if the node has this id. */
-#define FIRST_NODE_ID 1
-
 struct node {
     struct state_dir dir;
     struct identity identity; /* id is 0 if the state directory has no identity yet. */

@@ -42,6 +42,19 @@ int state_file_read(const struct state_dir *dir, const char *name, size_t size_m
     return rv;
 }
 
+int state_file_advise(struct error *error)
+{
+    const struct error cause = *error;
+
+    if (cause.code != ERROR_CORRUPT) {
+        return (int)cause.code;
+    }
+    return error_set(
+        error, ERROR_CORRUPT,
+        "%s. Move the file away and start again: lbstated then replaces it, or says how to",
+        cause.message);
+}
+
 static int write_all(int fd, const char *data, size_t size)
 {
     while (size > 0) {

@@ -18,4 +18,8 @@ MUST_CHECK int state_file_read(const struct state_dir *dir, const char *name, si
 MUST_CHECK int state_file_replace(const struct state_dir *dir, const char *name, const char *data,
                                   size_t size, struct error *error);
 
+/* ERROR is the failure of reading a file that daemon/lost_files.h covers. If it is ERROR_CORRUPT,
+ * adds the next step to its message. Returns its code. */
+int state_file_advise(struct error *error);
+
 #endif

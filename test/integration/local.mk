@@ -6,6 +6,7 @@ integration_scripts = \
 	test/integration/first_release.sh \
 	test/integration/incus_cluster.sh \
 	test/integration/join_settings.sh \
+	test/integration/lost_files.sh \
 	test/integration/metrics_address.sh \
 	test/integration/moves.sh \
 	test/integration/queries.sh \

@@ -408,6 +408,36 @@ static void the_usable_part_is_copied(void **state)
 
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
 
+/* Version 6 was in metadata2, and may have had a vote. */
+static void a_lost_vote_is_not_given_again(void **state)
+{
+    struct fixture *f = *state;
+    const struct state_dir dir = {.path = f->path, .fd = f->fd};
+    uint64_t words[ENGINE_METADATA_WORDS];
+    struct error error;
+    int fd;
+
+    make_metadata(f, "engine/metadata1", 5, 2);
+    make_segment(f, "engine/1-2", "12", "");
+    assert_int_equal(engine_log_check(&dir, "engine", ENGINE_LOG_START, &error), ERROR_NONE);
+    fd = openat(f->fd, "engine/metadata1", O_RDONLY | O_CLOEXEC);
+    assert_int_equal(read(fd, words, sizeof words), sizeof words);
+    close(fd);
+    assert_int_equal(le64toh(words[2]), 2);
+    assert_int_equal(words[3], UINT64_MAX);
+}
+
+static void entries_before_a_missing_segment_stay(void **state)
+{
+    struct fixture *f = *state;
+
+    make_metadata(f, "engine/metadata1", 1, 2);
+    make_snapshot(f, "engine/snapshot-2-100-1", ENGINE_FORMAT);
+    make_segment(f, "engine/100-102", "222", "");
+    make_segment(f, "engine/105-106", "22", "");
+    assert_log(f, 102, 2, LOSES_ENTRIES);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -421,6 +451,8 @@ int main(void)
         TEST(entries_after_an_incomplete_write_are_lost),
         TEST(entries_after_damage_are_found),
         TEST(zeros_are_cut_off_before_a_start),
+        TEST(a_lost_vote_is_not_given_again),
+        TEST(entries_before_a_missing_segment_stay),
         TEST(a_vote_that_is_forgotten_is_damage),
         TEST(the_usable_part_is_copied),
     };

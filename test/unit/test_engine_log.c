@@ -5,6 +5,7 @@
 #include "base/crc32.h"
 #include "db/tx.h"
 #include "node/engine_log.h"
+#include "node/engine_segment.h"
 #include "node/node.h"
 #include "node/recovery.h"
 #include "test/lib/cmocka_all.h"
@@ -461,6 +462,80 @@ static void remove_metadata(const char *dir)
     }
 }
 
+static void remove_open(const char *dir)
+{
+    char path[1024];
+
+    find_open(dir, path);
+    assert_int_equal(unlink(path), 0);
+}
+
+static void empty_open(const char *dir)
+{
+    char path[1024];
+
+    find_open(dir, path);
+    assert_int_equal(truncate(path, 0), 0);
+}
+
+static void remove_closed(const char *dir)
+{
+    char path[1024];
+
+    find_file(dir, "0", "", path);
+    assert_int_equal(unlink(path), 0);
+}
+
+/* It looks like an incomplete write, but was acknowledged. */
+static void damage_last_entry(const char *dir)
+{
+    char path[1024];
+
+    find_open(dir, path);
+    change_bytes(path, end_of_entries(path) - 1, 1);
+}
+
+static void clear_first_block(const char *path)
+{
+    static const char zeros[4096];
+    int fd = open(path, O_WRONLY | O_CLOEXEC);
+
+    assert_int_equal(pwrite(fd, zeros, sizeof zeros, 0), sizeof zeros);
+    close(fd);
+}
+
+static void lose_first_block(const char *dir)
+{
+    char path[1024];
+
+    find_open(dir, path);
+    clear_first_block(path);
+}
+
+/* The first write to a new segment had SIZE bytes, and its first block didn't reach the disk. */
+static void tear_new_segment(const char *dir, off_t size)
+{
+    char used[1024];
+    char path[1024];
+
+    find_open(dir, used);
+    snprintf(path, sizeof path, "%s/engine/open-99", dir);
+    copy(used, path);
+    clear_first_block(path);
+    assert_int_equal(truncate(path, size), 0);
+    assert_int_equal(truncate(path, size_of(used)), 0);
+}
+
+static void tear_first_batch(const char *dir)
+{
+    tear_new_segment(dir, 8192);
+}
+
+static void tear_first_batches(const char *dir)
+{
+    tear_new_segment(dir, 65536);
+}
+
 /* What is behind the damage is lost, or nothing: the snapshot has it, or the log behind an older
  * one. */
 enum loss { LOSS_NONE, LOSS_SOME, LOSS_ALL };
@@ -475,6 +550,13 @@ static const struct damage_case {
 } damage_cases[] = {
     {"half a batch", write_half_a_batch, true, "open-",
      "the last write is incomplete after a crash", LOSS_NONE},
+    {"new segment, one batch", tear_first_batch, true, "open-99", "never acknowledged", LOSS_NONE},
+    {"new segment, batches", tear_first_batches, true, "open-99", "never acknowledged", LOSS_NONE},
+    {"open segment, first block", lose_first_block, false, "open-", "first block", LOSS_SOME},
+    {"open segment, last entry", damage_last_entry, false, "open-", "checksum", LOSS_SOME},
+    {"open segment gone", remove_open, false, "committed", "are missing", LOSS_SOME},
+    {"open segment, empty", empty_open, false, "committed", "are missing", LOSS_SOME},
+    {"closed segment gone", remove_closed, false, "committed", "are missing", LOSS_SOME},
     {"open segment, middle", damage_open_middle, false, "open-", "checksum", LOSS_SOME},
     {"open segment, cut", truncate_open, false, "open-", "incomplete", LOSS_SOME},
     {"closed segment, cut", truncate_closed, false, "0", "incomplete", LOSS_SOME},
@@ -612,6 +694,73 @@ static void snapshot_that_was_just_installed_is_used(void **state)
     assert_int_equal(system(dir), 0);
 }
 
+/* The engine has written the shortened copy of a segment, and not yet deleted the original. */
+static void interrupt_truncation(const char *dir)
+{
+    char path[1024];
+    char shortened[1100];
+
+    find_file(dir, "0", "", path);
+    snprintf(shortened, sizeof shortened, "%.*s%.16s", (int)strlen(path) - 16, path,
+             strrchr(path, '/') + 1);
+    copy(path, shortened);
+}
+
+static void leave_one_word(const char *dir)
+{
+    struct error error = ERROR_INIT;
+    struct engine_segment segment;
+    char path[1024];
+
+    find_open(dir, path);
+    assert_int_equal(engine_segment_read(AT_FDCWD, path, true, true, &segment, &error), ERROR_NONE);
+    assert_int_equal(truncate(path, (off_t)segment.size + 8), 0);
+}
+
+/* The file isn't flushed, so a power failure can leave it empty. */
+static void empty_committed(const char *dir)
+{
+    char path[1024];
+
+    find_file(dir, "committed", "", path);
+    assert_int_equal(truncate(path, 0), 0);
+}
+
+static void remains_of_a_crash_are_no_damage(void **state)
+{
+    static void (*const crashes[])(const char *dir) = {interrupt_truncation, leave_one_word,
+                                                       empty_committed};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof crashes / sizeof crashes[0]; i++) {
+        char dir[600];
+
+        snprintf(dir, sizeof dir, "%s/crashed", parent);
+        copy(origin, dir);
+        crashes[i](dir);
+        assert_int_equal(last_change(dir), n_changes);
+        temp_dir_remove(strdup(dir));
+    }
+}
+
+static void members_are_read_from_the_snapshot(void **state)
+{
+    struct error error = ERROR_INIT;
+    struct identity identity;
+    struct engine_log log;
+    struct state_dir dir;
+
+    (void)state;
+    assert_int_equal(state_dir_open(origin, &dir, &error), ERROR_NONE);
+    assert_int_equal(identity_load(&dir, &identity, &error), ERROR_NONE);
+    state_dir_close(&dir);
+    read_log(origin, ENGINE_LOG_MEMBERS, &log);
+    assert_int_equal(log.n_members, 1);
+    assert_int_equal(log.first_member.id, identity.id);
+    assert_string_equal(log.first_member.address, identity.address);
+    engine_log_close(&log);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -619,6 +768,8 @@ int main(void)
         cmocka_unit_test(whole_log_is_read_to_its_end),
         cmocka_unit_test(missing_folder_is_an_empty_log),
         cmocka_unit_test(snapshot_that_was_just_installed_is_used),
+        cmocka_unit_test(remains_of_a_crash_are_no_damage),
+        cmocka_unit_test(members_are_read_from_the_snapshot),
         cmocka_unit_test(each_damage_is_found_and_can_be_left),
     };
 

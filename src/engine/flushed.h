@@ -1,0 +1,31 @@
+/* flushed.h - the record that says how far the log must reach at the next start.
+ *
+ * Nothing in the engine's own files shows that the newest ones are missing. This record holds the
+ * last entry that is both committed and on this node's disk. Raft never removes such an entry,
+ * except for a snapshot that includes it. So an outdated record is still true, and it needs no flush.
+ *
+ * The record follows that of committed.c in the same file. Release 0.1.0 leaves it unchanged. */
+#ifndef LBSTATE_ENGINE_FLUSHED_H
+#define LBSTATE_ENGINE_FLUSHED_H
+
+#include <stdint.h>
+#include <unistd.h>
+
+#define ENGINE_COMMITTED_FILE "committed" /* In the engine's folder. */
+#define ENGINE_FLUSHED_OFFSET 32
+
+struct engine_flushed {
+    uint64_t index;
+    uint64_t inverted; /* ~INDEX, to detect a partly written record. */
+};
+
+/* Returns the index in the file FD; 0: it has no readable, valid record. Any thread. */
+static inline uint64_t engine_read_flushed(int fd)
+{
+    struct engine_flushed record;
+    ssize_t size = pread(fd, &record, sizeof record, ENGINE_FLUSHED_OFFSET);
+
+    return size == (ssize_t)sizeof record && record.inverted == ~record.index ? record.index : 0;
+}
+
+#endif
