@@ -60,9 +60,18 @@ int __wrap_replicationAppend(struct raft *raft, const struct raft_append_entries
     return 0;
 }
 
-/* The engine compares nothing if a message begins with entry 1. If a snapshot has replaced that
- * entry, it would append the message's entries at the end of the log. So MESSAGE becomes a
- * heartbeat for the last committed entry, and the leader continues from there. */
+/* True: a snapshot has replaced the entry that MESSAGE follows, or entry 1 if it follows none. */
+static bool begins_in_snapshot(const struct raft *raft, const struct raft_append_entries *message)
+{
+    raft_index previous = message->prev_log_index;
+
+    return previous < raft->commit_index && engine_term_of(raft, previous == 0 ? 1 : previous) == 0;
+}
+
+/* The engine rejects a message that begins in the snapshot, and the leader then tries older entries
+ * and its own, older snapshot without end. If the message begins with entry 1, the engine compares
+ * nothing, and appends its entries at the end of the log. So MESSAGE becomes a heartbeat for the
+ * last committed entry, and the leader continues from there. */
 static void skip_to_committed(const struct raft *raft, struct raft_append_entries *message)
 {
     raft_term committed_term = engine_term_of(raft, raft->commit_index);
@@ -91,8 +100,7 @@ static int receive(struct raft *raft, raft_id id, const char *address,
         message.prev_log_index += message.prev_log_index == 0;
     } else if (is_rival || contradicts_snapshot(raft, &message)) {
         return RAFT_SHUTDOWN;
-    } else if (message.prev_log_index == 0 && raft->commit_index > 0 &&
-               engine_term_of(raft, 1) == 0) {
+    } else if (begins_in_snapshot(raft, &message)) {
         skip_to_committed(raft, &message);
     }
     return __real_recvAppendEntries(raft, id, address, &message);

@@ -161,6 +161,15 @@ static void messages_of_an_earlier_term_arent_acknowledged(void)
     assert_int_equal(rig.sent[2].n_successes, 0);
 }
 
+static void leader_continues_after_a_newer_snapshot(void)
+{
+    rig_start("123");
+    rig_install_snapshot(2, 20);
+    RIG_APPEND(.term = 2, .previous = 10, .previous_term = 2, .entries = {{2, NULL}});
+    assert_int_equal(rig.sent[2].acknowledged, 20);
+    assert_int_equal(rig.sent[2].n_successes, 2);
+}
+
 static void first_entries_arent_appended_behind_a_snapshot(void)
 {
     rig_start("123");
@@ -233,6 +242,7 @@ int main(void)
         RIG_TEST(demoted_member_elects_the_voter_that_lost_the_entry, 0, ""),
         RIG_TEST(messages_of_an_earlier_term_arent_acknowledged, 0, ""),
         RIG_TEST(first_entries_arent_appended_behind_a_snapshot, 0, ""),
+        RIG_TEST(leader_continues_after_a_newer_snapshot, 0, ""),
         RIG_TEST(restored_member_gets_entries_again, 0, ""),
         RIG_TEST(leader_replaces_a_committed_entry, 1, DIVERGED),
         RIG_TEST(leader_has_an_older_entry_for_a_committed_one, 1, DIVERGED),
