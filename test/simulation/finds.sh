@@ -1,8 +1,15 @@
-#!/bin/sh
+#!/bin/bash
 # Without a correction, the random search finds a violation of a safety rule. With the correction,
-# the same seed holds. The search ends at its first finding.
+# the same seed holds.
 set -u
 folder=test/simulation
+last_seed=100000
+
+# A run that crashes leaves its files behind.
+TMPDIR=$(mktemp -d) || exit 1
+export TMPDIR
+trap 'rm -rf "$TMPDIR"' EXIT
+ulimit -c 0
 
 fail() {
     echo "FAIL: $*"
@@ -10,11 +17,15 @@ fail() {
 }
 
 for program in without-new-leader without-rollback; do
-    finding=$("$folder/$program" --no-healing --seeds 50000 | grep '^seed ')
-    echo "$program: $finding"
-    echo "$finding" | grep -qE ': (two leaders|different entries|lost entry): ' ||
-        fail "$program breaks no safety rule"
-    seed=$(echo "$finding" | cut -d ' ' -f 2)
+    seed=0
+    finding=
+    # The same fault can also end in a crash. The search then continues with the next seed.
+    until [[ $finding =~ :\ (two\ leaders|different\ entries|lost\ entry): ]]; do
+        finding=$("$folder/$program" --no-healing --seed $((seed + 1)) --seeds $((last_seed - seed)) |
+            grep -m 1 '^seed ') || fail "$program breaks no safety rule"
+        echo "$program: $finding"
+        IFS=' :' read -r _ seed _ <<<"$finding"
+    done
     "$folder/$program" --seed "$seed" | grep -qxF "$finding" || fail "seed $seed doesn't reproduce"
     "$folder/simulate" --seed "$seed" >/dev/null || fail "seed $seed fails with the correction, too"
 done
