@@ -53,11 +53,18 @@ static bool is_remaining_voter(const struct raft *raft, const struct raft_reques
 
 /* The refusal of a pre-vote repeats the request's term. A candidate with the longest log and a low
  * term would never learn the higher one, and nobody could be elected. So its request is replaced by
- * one with this node's term, which is refused for its empty log. */
+ * one with this node's term, which is refused for its empty log.
+ *
+ * dqlite votes for the target of its pending transfer even if it has voted for another member, and
+ * the term then has two leaders. That request is refused in the same way. */
 static int vote(struct raft *raft, raft_id id, const char *address,
                 struct raft_request_vote request)
 {
-    if (request.pre_vote && request.term < raft->current_term) {
+    bool is_behind = request.pre_vote && request.term < raft->current_term;
+    bool is_second = !request.pre_vote && request.term == raft->current_term &&
+                     raft->voted_for != 0 && raft->voted_for != request.candidate_id;
+
+    if (is_behind || is_second) {
         request.term = raft->current_term;
         request.last_log_index = 0;
         request.last_log_term = 0;

@@ -321,6 +321,7 @@ void rig_request_vote(raft_id from, raft_term term, raft_index last_index, raft_
         .request_vote = {.term = term,
                          .candidate_id = from,
                          .pre_vote = rig.asks_pre_votes,
+                         .disrupt_leader = rig.disrupts_leader,
                          .last_log_index = last_index,
                          .last_log_term = last_term},
     };

@@ -30,6 +30,7 @@ struct rig {
     bool database_fails;                   /* It refuses entries and snapshots. */
     bool asks_pre_votes;                   /* rig_request_vote() sends a pre-vote. */
     bool is_paused;                        /* Calls return without waiting for the disk. */
+    bool disrupts_leader;                  /* rig_request_vote() asks as after a transfer. */
     bool others_are_full;                  /* Their votes report no free space (cowsql). */
 };
 

@@ -72,6 +72,19 @@ static void leader_returns_during_its_transfer_to_another(void)
     assert_int_equal(rig.raft->commit_index, 3);
 }
 
+static void target_of_a_transfer_gets_no_second_vote(void)
+{
+    rig_start("123");
+    rig_elect();
+    assert_int_equal(rig_transfer(3), 0);
+    rig.disrupts_leader = true;
+    rig_request_vote(2, 3, 2, 2);
+    assert_true(rig.sent[2].vote_granted);
+    rig_request_vote(3, 3, 2, 2);
+    assert_int_equal(rig.sent[3].vote_term, 3);
+    assert_false(rig.sent[3].vote_granted);
+}
+
 static void member_that_missed_its_promotion_votes(void)
 {
     rig_start("2");
@@ -233,6 +246,7 @@ int main(void)
         RIG_TEST(sole_voter_begins_a_term_at_each_start, 0, ""),
         RIG_TEST(refused_pre_vote_names_the_higher_term, 0, ""),
         RIG_TEST(leader_returns_during_its_transfer_to_another, 0, ""),
+        RIG_TEST(target_of_a_transfer_gets_no_second_vote, 0, ""),
         RIG_TEST(member_that_missed_its_promotion_votes, 0, ""),
         RIG_TEST(replaced_configuration_gives_way_to_the_applied_one, 0, ""),
         RIG_TEST(replaced_configuration_gives_way_to_one_not_yet_applied, 0, ""),
