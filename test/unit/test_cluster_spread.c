@@ -184,7 +184,7 @@ static void a_member_that_the_directory_lacks_stops(void **state)
         assert_int_equal(
             cluster_receive_heartbeat(w.cluster, 2, body.data, body.size, &answer, &error),
             ERROR_NONE);
-    world_settle(&w);
+        world_settle(&w);
         assert_int_equal(w.was_removed, is_removed);
         directory_free(directory);
         buffer_close(&body);
