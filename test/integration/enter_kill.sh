@@ -67,7 +67,8 @@ for ((step = 1; step <= 300; step++)); do
     while kill -0 "$extra" 2>/dev/null && kill -0 "$command" 2>/dev/null; do
         sleep 0.05
     done
-    if kill -0 "$extra" 2>/dev/null; then
+    # A killed server closes its connections before its process is gone.
+    if [[ ! -s $work/note ]]; then
         wait "$command" || die "it doesn't join: $(cat "$work/out")"
         joined=yes
         break
