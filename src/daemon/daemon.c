@@ -129,6 +129,17 @@ static void on_transferred(struct cluster_task *task)
     daemon_stop_serving(d);
 }
 
+static bool leads_a_cluster(const struct daemon *d)
+{
+    struct leadership_view view;
+
+    if (d->cluster == NULL || !cluster_enabled(d->cluster)) {
+        return false;
+    }
+    leadership_get(cluster_leadership(d->cluster), &view);
+    return view.place == LEADERSHIP_HERE;
+}
+
 /* Stops the parts in this order: clients, cluster, store, and after the loop the node.
  * Leadership moves to another member first. Meanwhile this node still relays its clients'
  * requests, so they notice nothing. */
@@ -139,7 +150,7 @@ static void stop(struct daemon *d)
     }
     d->stopping = true;
     sd_notify(0, "STOPPING=1");
-    if (d->cluster == NULL || !cluster_enabled(d->cluster)) {
+    if (!leads_a_cluster(d)) {
         daemon_stop_serving(d);
         return;
     }
