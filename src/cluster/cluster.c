@@ -225,6 +225,11 @@ void cluster_set_heartbeat_leader(struct cluster *c, uint64_t leader_id, bool vo
     update_leader(c);
 }
 
+uint64_t cluster_heartbeat_us(const struct cluster *c)
+{
+    return c->leader.heartbeat_us;
+}
+
 void cluster_expire_leader(struct cluster *c)
 {
     struct leader_sources *leader = &c->leader;

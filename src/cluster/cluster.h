@@ -216,6 +216,9 @@ MUST_CHECK int cluster_receive_heartbeat(struct cluster *cluster, uint64_t sende
  * options.on_removed(). */
 void cluster_receive_removal(struct cluster *cluster);
 
+/* When the last heartbeat of a leader arrived; monotonic. 0: none has. */
+uint64_t cluster_heartbeat_us(const struct cluster *cluster);
+
 /* While REASON, a static text, isn't NULL, this member doesn't act as the leader even if its engine
  * leads. So it acknowledges no write. Requests wait for a leader, and fail with REASON. */
 void cluster_suspend(struct cluster *cluster, const char *reason);

@@ -13,7 +13,7 @@
 #define READ_TIMEOUT_US    (60 * UINT64_C(1000000))
 #define REQUEST_TIMEOUT_US (2 * UINT64_C(1000000))
 
-/* A leader that has the right address reaches a starting member sooner. */
+/* A leader that has the right address reaches a member sooner. */
 #define LEADER_WAIT_TICKS 3
 
 /* -- enable ---------------------------------------------------------------------- */
@@ -65,7 +65,7 @@ void resume_check_enable(struct resume *resume)
 
 /* -- move ------------------------------------------------------------------------ */
 
-/* The result doesn't matter: announcements go on until a leader is known. */
+/* The result doesn't matter: announcements go on until a heartbeat arrives. */
 static void on_announced(struct peer_request *request)
 {
     struct resume *resume = request->data;
@@ -126,7 +126,7 @@ static void on_status(struct peer_request *request)
     struct resume *resume = request->data;
 
     resume->announcing = false;
-    if (request->error.code != ERROR_CANCELED && !resume->had_leader && !says_online(request)) {
+    if (request->error.code != ERROR_CANCELED && resume->n_ticks > 0 && !says_online(request)) {
         announce(resume, request->member_id);
     }
     arena_close(&request->arena);
@@ -157,7 +157,7 @@ static void resume_move(struct resume *resume, const struct directory *directory
 {
     const struct directory_member *next;
 
-    if (resume->had_leader || resume->announcing || own->record_address[0] != '\0') {
+    if (resume->announcing || own->record_address[0] != '\0') {
         return;
     }
     resume->n_ticks++;
@@ -200,13 +200,17 @@ void resume_tick(struct resume *resume)
     const struct directory *directory = cluster_directory(resume->cluster);
     const struct directory_member *own =
         directory_by_id(directory, cluster_own_id(resume->cluster));
+    uint64_t heartbeat_us = cluster_heartbeat_us(resume->cluster);
     struct leadership_view view;
 
     leadership_get(cluster_leadership(resume->cluster), &view);
-    if (own != NULL && view.place == LEADERSHIP_NOWHERE) {
-        resume_move(resume, directory, own);
+    if (view.place == LEADERSHIP_HERE || heartbeat_us != resume->heartbeat_us) {
+        resume->heartbeat_us = heartbeat_us;
+        resume->n_ticks = 0;
     } else if (own != NULL) {
-        resume->had_leader = true;
+        resume_move(resume, directory, own);
+    }
+    if (own != NULL && view.place != LEADERSHIP_NOWHERE) {
         resume_rotation(resume, own);
     }
     directory_free(directory);

@@ -2,7 +2,8 @@
  *
  *   enable      The records have the member, but cluster.json is missing: it is made from them.
  *   move        The other members have the new address, but cluster.json has the old one, so no
- *               leader reaches this member: it tells them where it listens.
+ *               leader reaches this member: it tells them where it listens. This also gives the member
+ *               its address back from a clone that has stopped.
  *   rotate-key  The record has two keys: only the one in member.pem stays.
  *
  * Joining (cluster/join.h, cluster/switch_over.h) and recovery (node/recovery.h) are completed before
@@ -31,8 +32,8 @@ struct resume {
     uint64_t own_id;
     uint8_t own_pin[PIN_SIZE];
 
-    bool had_leader;
-    unsigned n_ticks; /* Without a leader since the start. */
+    uint64_t heartbeat_us; /* cluster_heartbeat_us() at the last tick. */
+    unsigned n_ticks;      /* Since the last heartbeat. */
     bool announcing;
     char address[MEMBER_ADDRESS_MAX + 1];
     char target[sizeof "/1.0/cluster/members/" + MEMBER_NAME_MAX];
