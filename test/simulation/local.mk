@@ -65,9 +65,8 @@ test/simulation/holds.log test/simulation/finds.log: test/simulation/simulate$(E
 test/simulation/finds.log: test/simulation/without-new-leader$(EXEEXT) \
 	test/simulation/without-rollback$(EXEEXT)
 
-SEED = 1
 SEEDS = 10000
 simulate: test/simulation/simulate
-	test/simulation/simulate --seed $(SEED) --seeds $(SEEDS) --keep-going
+	test/simulation/simulate $(SEED:%=--seed %) --seeds $(SEEDS) --keep-going
 endif
 .PHONY: simulate
