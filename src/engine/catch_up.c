@@ -1,8 +1,8 @@
 /* Lets a member that lags catch up while clients write.
  *
  * The leader never lowers the index that a member has acknowledged. If the member was restored from
- * a copy, the leader takes its rejections for stale, and counts it for entries that it lacks. The
- * other faults are cowsql's only.
+ * a copy, the leader takes its rejections for stale, and counts it for entries that it lacks. If a
+ * snapshot is lost or ignored, the leader waits for 30 s. The other faults are cowsql's only.
  *
  * The leader takes a member for unreachable if it hasn't answered since the last tick, 15 ms ago.
  * It then repeats the same entries at each tick. The copies delay the member's answers, so that
@@ -111,9 +111,16 @@ uint64_t engine_entries_lacking(struct raft *raft)
 
 #else
 
+/* A member that is installing a snapshot reports the last index 0. With any other one, a late
+ * rejection shows that the snapshot had no effect. */
 bool __wrap_progressMaybeDecrement(struct raft *raft, unsigned i, raft_index rejected,
                                    raft_index last_index)
 {
+    if (progressState(raft, i) == PROGRESS_SNAPSHOT && last_index > 0 &&
+        !engine_snapshot_is_recent(raft)) {
+        progressAbortSnapshot(raft, i);
+        return true;
+    }
     return handle_rejection(raft, i, rejected, last_index);
 }
 

@@ -18,6 +18,17 @@ static __thread struct {
     bool has_failed;    /* The last one. */
 } reads;
 
+bool engine_snapshot_is_recent(const struct raft *raft)
+{
+#if defined(LBSTATE_ENGINE_COWSQL)
+    raft_time now_ms = raft->now;
+#else
+    raft_time now_ms = raft->io->time(raft->io);
+#endif
+
+    return reads.n_running > 0 || now_ms - reads.ended_ms < raft->election_timeout;
+}
+
 #if defined(LBSTATE_ENGINE_COWSQL)
 
 /* The engine's private struct legacySendMessage. */
@@ -27,11 +38,6 @@ struct sending {
     struct raft *raft;
     struct raft_message message;
 };
-
-bool engine_snapshot_is_recent(const struct raft *raft)
-{
-    return reads.n_running > 0 || raft->now - reads.ended_ms < raft->election_timeout;
-}
 
 /* Prepares the engine's callback, and returns the status for it. After a failure, a later rejection
  * by the member causes the next read (catch_up.c). */

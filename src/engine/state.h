@@ -71,7 +71,7 @@ void engine_pages_changed(struct engine_control *control, sqlite3_vfs *vfs, cons
 /* writes.c: adds the function of db/recording_format.h to DB. Returns SQLite's error code. */
 int engine_add_functions(sqlite3 *db);
 
-/* snapshot_read.c, for cowsql only. True: a snapshot is being read for a member, or was within an
+/* snapshot_read.c. True: a snapshot is being read for a member, or was within an
  * election timeout. */
 bool engine_snapshot_is_recent(const struct raft *raft);
 

@@ -237,6 +237,15 @@ static void newer_snapshot_is_sent_with_its_own_term(void)
     assert_snapshot_is_sent(21, 3);
 }
 
+static void lost_snapshot_is_sent_again(void)
+{
+    lead_with_snapshot();
+    assert_snapshot_is_sent(20, 2);
+    rig.sent[3].n_snapshots = 0;
+    assert_snapshot_is_sent(20, 2);
+    assert_int_equal(rig.sent[3].n_snapshots, 1);
+}
+
 static void unreadable_snapshot_is_read_again(void)
 {
     lead_with_snapshot();
@@ -291,6 +300,7 @@ int main(void)
         RIG_TEST(leaders_snapshot_cant_be_stored, EX_TEMPFAIL, "storing the leader's snapshot"),
         RIG_TEST(leaders_snapshot_cant_be_loaded, EX_TEMPFAIL, "loading the leader's snapshot"),
         RIG_TEST(newer_snapshot_is_sent_with_its_own_term, 0, ""),
+        RIG_TEST(lost_snapshot_is_sent_again, 0, ""),
         RIG_TEST(unreadable_snapshot_is_read_again, 0, "Failed reading the snapshot"),
         RIG_TEST(missing_snapshot_is_read_again, 0, "Failed reading the snapshot"),
         RIG_TEST(member_is_removed_while_its_snapshot_is_read, 0, ""),
