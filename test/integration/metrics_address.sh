@@ -30,7 +30,10 @@ done
 asks 405 'Metrics can only be read' -X DELETE "$at/metrics"
 asks 413 '' -d 'a body' "$at/metrics"
 
-# doc/metrics.md lists each metric with its type and the text of its HELP line.
+# doc/metrics.md lists each metric with its type and the text of its HELP line. A leader has all.
+"$LBCTL" --socket "$work/sock" cluster enable n1 "127.$((RANDOM % 200 + 20)).$((RANDOM % 250)).1:$port" ||
+    die "the cluster can't be enabled"
+await '^lbstate_cluster_member_healthy{member="n1"} 1$' curl -s --max-time 120 "$at/metrics"
 curl -s --max-time 120 "$at/metrics" |
     awk '/^# HELP/ { name = $3; sub(/^# HELP [^ ]+ /, ""); help = $0 }
         /^# TYPE/ { print "| `" name "` | " $4 " | " help " |" }' >"$work/served"
