@@ -24,7 +24,7 @@ test/upgrade/next_schema_sql.c: $(srcdir)/src/store/embed_schema.sh $(schema_fil
 	$(SHELL) $(srcdir)/src/store/embed_schema.sh $@.d >$@.d/out && mv $@.d/out $@ && rm -r $@.d
 CLEANFILES += test/upgrade/next_schema_sql.c
 
-$(upgrade_source_tests:=.log) $(upgrade_code_tests:=.log): test/upgrade/lbstated-next$(EXEEXT)
+$(upgrade_source_tests:%=%.log) $(upgrade_code_tests:%=%.log): test/upgrade/lbstated-next$(EXEEXT)
 
 mostlyclean-local:
 	rm -rf releases
