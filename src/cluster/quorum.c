@@ -140,6 +140,9 @@ void quorum_explain(void *data, struct error *error)
         return;
     }
     write_cause(c, &text);
+    if (c->raft != NULL && raft_engine_hangs(c->raft)) {
+        buffer_printf(&text, ". The engine of %s doesn't answer: check its disk", c->name);
+    }
     write_others(c, &text);
     message = buffer_string(&text);
     error_set(error, ERROR_UNAVAILABLE, "%s", message == NULL ? "No member leads" : message);

@@ -364,7 +364,13 @@ bool raft_leader_now(const struct raft *raft, uint64_t *ret_leader_id)
     uint64_t id = raft->leader == NULL ? ENGINE_LEADER_UNKNOWN : atomic_load(&raft->leader->id);
 
     *ret_leader_id = id == ENGINE_LEADER_UNKNOWN ? 0 : id;
-    return id != ENGINE_LEADER_UNKNOWN;
+    /* An engine that hangs would name its last leader forever. */
+    return id != ENGINE_LEADER_UNKNOWN && !raft_engine_hangs(raft);
+}
+
+bool raft_engine_hangs(const struct raft *raft)
+{
+    return atomic_load(&raft->engine_hangs);
 }
 
 bool raft_term_is_current(const struct raft *raft)

@@ -129,6 +129,9 @@ void raft_submit(struct raft *raft, struct raft_request *request);
  * be asked (RAFT_ASK_LEADER). */
 bool raft_leader_now(const struct raft *raft, uint64_t *ret_leader_id);
 
+/* True: the engine didn't answer the last question, as when it waits for its disk. */
+bool raft_engine_hangs(const struct raft *raft);
+
 /* True: the engine is still in the term of the last call of on_leader(). */
 bool raft_term_is_current(const struct raft *raft);
 

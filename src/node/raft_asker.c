@@ -161,6 +161,7 @@ void *raft_asker_main(void *arg)
 
     do {
         ask(worker, servers, &answer);
+        atomic_store(&worker->raft->engine_hangs, answer.error.code != ERROR_NONE);
         report(worker, &answer);
         free(answer.servers);
         if (answer.error.code == ERROR_NONE) {

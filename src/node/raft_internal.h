@@ -68,7 +68,8 @@ struct raft {
     uint64_t alert_until_us; /* The asker asks more often until then. */
     bool ask_now;            /* The asker should ask at once. */
 
-    atomic_bool stopping; /* Set under the mutex. Ends the threads. */
+    atomic_bool engine_hangs; /* The asker's last question got no answer. */
+    atomic_bool stopping;     /* Set under the mutex. Ends the threads. */
 
     struct raft_worker asker;
     struct raft_worker changer;

@@ -64,6 +64,12 @@ bool raft_leader_now(const struct raft *raft, uint64_t *ret_leader_id)
     return false;
 }
 
+bool raft_engine_hangs(const struct raft *raft)
+{
+    assert_ptr_equal(raft, world);
+    return world->engine_hangs;
+}
+
 bool raft_term_is_current(const struct raft *raft)
 {
     assert_ptr_equal(raft, world);

@@ -229,6 +229,17 @@ static void each_order_ends_at_its_own_deadline(void **state)
     set_up(state);
 }
 
+static void a_hanging_engine_names_no_leader(void **state)
+{
+    struct fixture *f = *state;
+    uint64_t leader_id;
+
+    atomic_store(&f->leader.id, 3);
+    assert_true(raft_leader_now(f->raft, &leader_id));
+    atomic_store(&f->raft->engine_hangs, true);
+    assert_false(raft_leader_now(f->raft, &leader_id));
+}
+
 static void a_new_term_interrupts_the_own_leadership(void **state)
 {
     struct fixture *f = *state;
@@ -252,9 +263,8 @@ static void a_new_term_interrupts_the_own_leadership(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(the_leader_is_asked_for_at_once),
-        TEST(the_loop_knows_the_leader),
-        TEST(a_new_term_interrupts_the_own_leadership),
+        TEST(the_leader_is_asked_for_at_once),     TEST(the_loop_knows_the_leader),
+        TEST(a_hanging_engine_names_no_leader),    TEST(a_new_term_interrupts_the_own_leadership),
         TEST(each_order_ends_at_its_own_deadline),
     };
 

@@ -225,6 +225,7 @@ static void pauses_grow_while_the_engine_is_silent(void **state)
     for (size_t i = 0; i < n; i++) {
         assert_int_equal(waits_ms[i], expected_ms[i]);
     }
+    assert_true(atomic_load(&raft.engine_hangs));
 }
 
 /* One question answers all, and only some need the configuration. */
