@@ -59,17 +59,31 @@ uint64_t cluster_call_deadline_us(const struct api_call *call)
 
 static void submit(struct api_call *call, struct cluster_call_task *task);
 
-/* Passes a task on to the next leader. */
-static void repeat(struct cluster_call_task *task)
+bool cluster_call_has_begun(const struct api_call *call)
 {
-    struct api_call *call = task->call;
+    return call->is_repeated || relay_is_repeated(call->http);
+}
 
-    if (relay_is_relayed(call->http)) {
-        response_not_leader(call, task->task.has_begun);
-    } else {
-        call->is_repeated = task->task.has_begun;
-        submit(call, task);
+bool cluster_call_handle_failure(struct api_call *call, struct cluster_task *task)
+{
+    if (task->error.code == ERROR_NOT_LEADER && call->changes_cluster) {
+        if (relay_is_relayed(call->http)) {
+            response_not_leader(call, task->has_begun);
+            return false;
+        }
+        call->is_repeated = task->has_begun;
+        return true;
     }
+    if (task->has_begun && error_http_status(task->error.code) > 500) {
+        /* These statuses promise that nothing was changed. */
+        error_prefix(&task->error, "The change was begun, but may be incomplete: ");
+        task->error.code = ERROR_UNKNOWN_OUTCOME;
+    }
+    log_event(LOG_LEVEL_WARNING, "api", "A change of the cluster failed",
+              LOG_TEXT("path", call->http->path), LOG_TEXT("error", error_name(task->error.code)),
+              LOG_TEXT("detail", task->error.message));
+    response_error(call, &task->error);
+    return false;
 }
 
 static void on_done(struct cluster_task *done)
@@ -79,22 +93,9 @@ static void on_done(struct cluster_task *done)
     if (done->error.code == ERROR_NONE ||
         (task->ends_absent && done->error.code == ERROR_NOT_FOUND && done->has_begun)) {
         task->finish(task->call);
-        return;
+    } else if (cluster_call_handle_failure(task->call, done)) {
+        submit(task->call, task);
     }
-    if (done->error.code == ERROR_NOT_LEADER && task->name != NULL) {
-        repeat(task);
-        return;
-    }
-    if (done->has_begun && error_http_status(done->error.code) > 500) {
-        /* These statuses promise that nothing was changed. */
-        error_prefix(&done->error, "The change was begun, but may be incomplete: ");
-        done->error.code = ERROR_UNKNOWN_OUTCOME;
-    }
-    log_event(LOG_LEVEL_WARNING, "api", "A change of the cluster failed",
-              LOG_TEXT("path", task->call->http->path),
-              LOG_TEXT("error", error_name(done->error.code)),
-              LOG_TEXT("detail", done->error.message));
-    response_error(task->call, &done->error);
 }
 
 void cluster_call_run(struct api_call *call, struct cluster_call_task *task,
@@ -113,7 +114,7 @@ static void start_on_leader(struct api_call *call, struct store_request *done)
 {
     struct cluster_call_task *task = (struct cluster_call_task *)done;
 
-    task->task.has_begun = call->is_repeated || relay_is_repeated(call->http);
+    task->task.has_begun = cluster_call_has_begun(call);
     cluster_call_run(call, task, task->start, task->finish);
 }
 

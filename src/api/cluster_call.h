@@ -30,6 +30,13 @@ void cluster_call_raft_roles(const struct cluster_status *status,
 /* Returns the monotonic deadline of a CALL that isn't relayed. */
 uint64_t cluster_call_deadline_us(const struct api_call *call);
 
+/* True: an earlier attempt of CALL may have changed the cluster. */
+bool cluster_call_has_begun(const struct api_call *call);
+
+/* Answers CALL with the error of TASK and returns false. Returns true without an answer if the
+ * caller must submit CALL again, so that the next leader completes it. */
+MUST_CHECK bool cluster_call_handle_failure(struct api_call *call, struct cluster_task *task);
+
 /* An operation of the cluster (cluster_enable(), ...) for a call. Lives in the call's memory. */
 struct cluster_call_task {
     struct store_member_request members; /* Private. */

@@ -8,7 +8,6 @@
 #include "api/response.h"
 #include "api/url.h"
 #include "base/clock.h"
-#include "base/log.h"
 #include "cluster/names.h"
 #include "rules/cluster_body.h"
 #include "rules/cluster_member.h"
@@ -31,6 +30,7 @@ struct members_call {
     struct cluster_raft_roles raft_roles;
     struct cluster_task task; /* evacuate: runs before and after the transaction. */
     int64_t revision;
+    bool is_recorded; /* evacuate: the transaction has succeeded. */
 };
 
 static struct members_call *new_call(struct api_call *call)
@@ -86,7 +86,7 @@ static const char *judge(const struct cluster_member *member, const struct clust
         return "Blocked";
     }
     if (status->disk_full) {
-        snprintf(message, size, "Disk full: can't store changes");
+        snprintf(message, size, CLUSTER_DISK_FULL);
         return "Blocked";
     }
     if (status->stall[0] != '\0') {
@@ -367,28 +367,56 @@ static void finish_delete(struct api_call *call)
     response_empty(call, 0);
 }
 
-/* Checks If-Match and If-None-Match against the ETag of the member. This node leads, and has just
- * read the record. */
+/* Checks the conditions, which may be NULL, against the ETag that MEMBER has with STATUS. */
+static int check_etag(const char *if_match, const char *if_none_match,
+                      const struct cluster_member *member, const struct cluster_status *status,
+                      struct error *error)
+{
+    struct cluster_raft_roles roles;
+    char etag[ETAG_SIZE];
+    int rv;
+
+    cluster_call_raft_roles(status, &roles);
+    rv = cluster_member_etag(member, roles.names, roles.n_names, etag, error);
+    return rv != ERROR_NONE ? rv : relay_check_etag(if_match, if_none_match, etag, error);
+}
+
+/* The ETag covers the roles in Raft, which an interrupted removal or its election has changed. */
+static bool matches_with_any_role(const char *if_match, const struct cluster_member *member)
+{
+    static const struct cluster_status statuses[] = {
+        {.in_raft = true, .role = RAFT_VOTER, .leads = true},
+        {.in_raft = true, .role = RAFT_VOTER},
+        {.in_raft = true, .role = RAFT_STANDBY},
+        {.in_raft = true, .role = RAFT_SPARE},
+    };
+    struct error mismatch;
+
+    for (size_t i = 0; i < sizeof statuses / sizeof statuses[0]; i++) {
+        if (check_etag(if_match, NULL, member, &statuses[i], &mismatch) == ERROR_NONE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Checks If-Match and If-None-Match. This node leads, and has just read the record. */
 static int check_removal(const struct cluster_call_task *removal, struct error *error)
 {
     const struct http_request *http = removal->call->http;
     const struct cluster_member *member = find(&removal->members, removal->call->params[0]);
     const char *if_match = http_header_get(http, "If-Match");
-    struct cluster_raft_roles roles;
     struct cluster_status status;
-    char etag[ETAG_SIZE];
-    int rv;
 
     if (member == NULL) {
         return ERROR_NONE; /* cluster_remove() reports the error. */
     }
+    if (if_match != NULL && (if_match[0] == '\0' || (removal->task.has_begun &&
+                                                     matches_with_any_role(if_match, member)))) {
+        if_match = NULL;
+    }
     cluster_get_status(removal->call->api->cluster, (uint64_t)member->id, &status);
-    cluster_call_raft_roles(&status, &roles);
-    rv = cluster_member_etag(member, roles.names, roles.n_names, etag, error);
-    return rv != ERROR_NONE
-               ? rv
-               : relay_check_etag(if_match != NULL && if_match[0] != '\0' ? if_match : NULL,
-                                  http_header_get(http, "If-None-Match"), etag, error);
+    return check_etag(if_match, http_header_get(http, "If-None-Match"), member, &status, error);
 }
 
 static void start_removal(struct cluster *cluster, struct cluster_task *task)
@@ -425,17 +453,24 @@ static void run_task(struct members_call *m,
     m->task = (struct cluster_task){.data = m,
                                     .name = m->call->params[0],
                                     .deadline_us = cluster_call_deadline_us(m->call),
+                                    .has_begun = m->is_recorded || cluster_call_has_begun(m->call),
                                     .done = done};
     start(m->call->api->cluster, &m->task);
 }
 
-/* Answers the evacuation. The member's roles have moved to others, or need longer than the wait for
- * them, which is no error. */
+static void submit_evacuation(struct members_call *m);
+
+/* Answers the evacuation once the member may be stopped. An evacuated leader hands over before it
+ * loses its vote, so the next leader must answer. */
 static void on_settled(struct cluster_task *task)
 {
-    const struct members_call *m = task->data;
+    struct members_call *m = task->data;
 
-    cluster_call_operation(m->call, "Evacuating cluster member", m->revision);
+    if (task->error.code == ERROR_NONE) {
+        cluster_call_operation(m->call, "Evacuating cluster member", m->revision);
+    } else if (cluster_call_handle_failure(m->call, task)) {
+        submit_evacuation(m);
+    }
 }
 
 static void finish_evacuate(struct api_call *call, struct store_request *done)
@@ -444,6 +479,7 @@ static void finish_evacuate(struct api_call *call, struct store_request *done)
 
     publish(call, done, "cluster-member-evacuated", call->params[0], NULL);
     m->revision = done->revision;
+    m->is_recorded = true;
     run_task(m, cluster_settle, on_settled);
 }
 
@@ -451,14 +487,12 @@ static void on_majority_checked(struct cluster_task *task)
 {
     struct members_call *m = task->data;
 
-    if (task->error.code != ERROR_NONE) {
-        log_event(LOG_LEVEL_WARNING, "api", "A member can't be evacuated",
-                  LOG_TEXT("member", task->name), LOG_TEXT("reason", task->error.message));
-        response_error(m->call, &task->error);
-        return;
+    if (task->error.code == ERROR_NONE) {
+        api_submit(m->call, &m->request.base, STORE_WRITE, "cluster_member_evacuate",
+                   store_member_update, finish_evacuate);
+    } else if (cluster_call_handle_failure(m->call, task)) {
+        submit_evacuation(m);
     }
-    api_submit(m->call, &m->request.base, STORE_WRITE, "cluster_member_evacuate",
-               store_member_update, finish_evacuate);
 }
 
 /* Checks that the other members have a majority without the evacuated one. Runs on the leader. */
@@ -466,6 +500,13 @@ static void begin_evacuation(struct api_call *call, struct store_request *done)
 {
     (void)call;
     run_task((struct members_call *)done, cluster_spare, on_majority_checked);
+}
+
+static void submit_evacuation(struct members_call *m)
+{
+    m->call->changes_cluster = true;
+    api_submit(m->call, &m->request.base, STORE_READ, "cluster_member_spare", store_member_get_all,
+               begin_evacuation);
 }
 
 /* Answers with an operation of this member. The leader has one, too, but the client asks this
@@ -514,9 +555,7 @@ void handle_cluster_member_state_post(struct api_call *call)
     m->request.change = &m->change;
     call->finish_relayed = evacuate ? finish_evacuate_relayed : finish_restore_relayed;
     if (evacuate) {
-        call->changes_cluster = true;
-        api_submit(call, &m->request.base, STORE_READ, "cluster_member_spare", store_member_get_all,
-                   begin_evacuation);
+        submit_evacuation(m);
     } else {
         api_submit(call, &m->request.base, STORE_WRITE, "cluster_member_restore",
                    store_member_update, finish_restore);

@@ -32,6 +32,7 @@
 #define CLUSTER_JOIN_TOKEN_EXPIRY_S     10800 /* cluster.join_token_expiry: 3 hours, as in Incus. */
 
 #define CLUSTER_STALL_SIZE 96
+#define CLUSTER_DISK_FULL  "Disk full: can't store changes"
 
 struct cluster;
 
@@ -115,8 +116,8 @@ void cluster_get_status(struct cluster *cluster, uint64_t member_id,
 void cluster_get_health(struct cluster *cluster, struct roles_health *ret_health, char *line,
                         size_t line_size);
 
-/* ERROR_UNAVAILABLE, with the reason: this member doesn't keep up with the log, leads voters of which no majority does, or has known no
- * leader for longer than elections take. */
+/* ERROR_UNAVAILABLE, with the reason: this member has a full disk, doesn't keep up with the log,
+ * leads voters of which no majority does, or has known no leader for longer than elections take. */
 MUST_CHECK int cluster_check_ready(struct cluster *cluster, struct error *error);
 
 /* A multi-step operation, partly on other nodes. DONE is called on the loop, never before the
@@ -159,8 +160,8 @@ void cluster_remove(struct cluster *cluster, struct cluster_task *task);
 void cluster_spare(struct cluster *cluster, struct cluster_task *task);
 
 /* To be called after the evacuation of a member was recorded. Waits until its roles have moved to
- * other members, for some seconds at most. It is no error if the roles need longer. Succeeds at
- * once if this node doesn't lead. */
+ * other members. Stops waiting after some seconds if the other voters have a majority.
+ * ERROR_NOT_LEADER: the next leader moves the roles. ERROR_TIMEOUT. */
 void cluster_settle(struct cluster *cluster, struct cluster_task *task);
 
 /* Moves leadership to the named member, which must be a voter; "": to the voter with the

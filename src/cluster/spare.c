@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "cluster/cluster_internal.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* Time that an order waits for silent members. After cluster.offline_threshold, by default 5 s,
@@ -11,12 +12,22 @@
 #define SILENT_TIMEOUT_US (12 * UINT64_C(1000000))
 
 /* Time that an evacuation, after it is recorded, waits until the roles have moved. Bringing a new
- * voter up to date may take longer, and continues in the background. */
+ * voter up to date may take longer, and continues in the background if the other voters have a
+ * majority. */
 #define ROLES_TIMEOUT_US (5 * UINT64_C(1000000))
 
 static bool answers(const struct roles_member *member)
 {
     return member->online && !member->silent && roles_can_store(member);
+}
+
+static const char *describe_changes(const struct spare_check *s)
+{
+    if (!s->has_begun) {
+        return "Nothing was changed";
+    }
+    return s->leaving ? "An interrupted attempt may have moved votes"
+                      : "An interrupted attempt may have marked the member as evacuated";
 }
 
 /* Sets the reason why the cluster can't do without the member of S. */
@@ -47,9 +58,7 @@ static void explain(const struct roles_member *members, size_t n_members,
                   "Member \"%s\" can't be removed or evacuated now, because the cluster would have "
                   "no majority. These members don't answer or don't store changes: %s. %s. "
                   "Repair them first, or remove lost ones with --force",
-                  name, names,
-                  s->has_begun ? "An interrupted attempt may have moved votes"
-                               : "Nothing was changed");
+                  name, names, describe_changes(s));
     }
     buffer_close(&silent);
 }
@@ -142,6 +151,7 @@ static void advance_spare(struct task_state *state)
     }
     if (s->check.id == 0) {
         s->check.id = find_id(c, state->task->name);
+        s->check.has_begun = state->task->has_begun;
         s->check.silent_until_us = clock_monotonic_us() + SILENT_TIMEOUT_US;
     }
     switch (spare_check_advance(c, &s->check, &error)) {
@@ -167,20 +177,47 @@ struct settling {
     uint64_t deadline_us;
 };
 
+/* True: without member ID, no majority of the current voters has passed the last roll call. */
+static bool majority_needs(struct cluster *c, uint64_t id)
+{
+    struct roles_member members[MEMBERS_MAX];
+    size_t n_members = reconcile_roles(c, members);
+    size_t n_voters = 0;
+    size_t n_others = 0;
+    bool votes = false;
+
+    roll_call_mark(c, members, n_members);
+    for (size_t i = 0; i < n_members; i++) {
+        if (members[i].role == RAFT_VOTER) {
+            n_voters++;
+            n_others += members[i].id != id && answers(&members[i]);
+            votes |= members[i].id == id;
+        }
+    }
+    return votes && n_others <= n_voters / 2;
+}
+
 static void advance_settling(struct task_state *state)
 {
     struct settling *s = (struct settling *)state;
     struct cluster *c = state->task->cluster;
+    struct error error;
 
     if (!cluster_leads(c)) {
-        task_end(state, NULL); /* Leadership moved to another member, which continues. */
+        error_set(&error, ERROR_NOT_LEADER, "This member is no longer the leader");
+        task_end(state, &error);
         return;
     }
     if (s->refresh_number == 0) {
         s->refresh_number = refresh_start(c);
         s->deadline_us = clock_monotonic_us() + ROLES_TIMEOUT_US;
+        snprintf(state->waits_for, sizeof state->waits_for,
+                 "The roles of member \"%s\" haven't moved yet. Repeat the evacuation before you "
+                 "stop it",
+                 state->task->name);
     }
-    if (s->deadline_us <= clock_monotonic_us() ||
+    if ((s->deadline_us <= clock_monotonic_us() &&
+         !majority_needs(c, find_id(c, state->task->name))) ||
         (c->refresh.n_done >= s->refresh_number && c->raft_config.known &&
          !c->raft_config.ordering && !reconcile_is_due(c))) {
         task_end(state, NULL);

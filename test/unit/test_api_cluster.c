@@ -346,6 +346,32 @@ static void removal_is_repeated_after_an_election(void **state)
     world_close(&w);
 }
 
+static void a_repeated_removal_accepts_the_etag_of_earlier_roles(void **state)
+{
+    static const char path[] = "/1.0/cluster/members/n3";
+    char condition[160];
+    const char *const again[] = {"Lbstate-Request-Id: a-1", condition, NULL};
+    struct loop_answer answer;
+    struct world w;
+
+    world_open(&w, *state, 3);
+    world_add_records(&w, 3);
+    answer = world_perform(&w, "GET", path, NULL, NULL);
+    snprintf(condition, sizeof condition, "If-Match: %s", answer.etag);
+    w.cluster.statuses[3].role = RAFT_SPARE;
+    expect_if(&w, "DELETE", path, NULL, "If-Match", answer.etag, 412);
+    loop_answer_close(&answer);
+    w.peer = (struct http_peer){.kind = HTTP_PEER_MEMBER, .member_id = 2, .name = "n2"};
+    answer = world_perform(&w, "DELETE", path, NULL, again);
+    assert_int_equal(answer.status, 200);
+    loop_answer_close(&answer);
+    world_expect(&w, "PATCH", path, "{\"description\":\"d\"}", 200, NULL);
+    answer = world_perform(&w, "DELETE", path, NULL, again);
+    assert_int_equal(answer.status, 412);
+    loop_answer_close(&answer);
+    world_close(&w);
+}
+
 static void members_are_evacuated_and_restored(void **state)
 {
     struct world w;
@@ -370,6 +396,23 @@ static void members_are_evacuated_and_restored(void **state)
                        "Unknown action \"jump\"");
     world_expect_error(&w, "POST", "/1.0/cluster/members/no/state", "{\"action\":\"restore\"}", 404,
                        "Cluster member not found");
+    world_close(&w);
+}
+
+static void an_evacuation_is_repeated_after_an_election(void **state)
+{
+    static const char path[] = "/1.0/cluster/members/n2/state";
+    static const char body[] = "{\"action\":\"evacuate\"}";
+    struct world w;
+
+    world_open(&w, *state, 3);
+    world_add_records(&w, 3);
+    w.cluster.n_elections = 2;
+    world_expect(&w, "POST", path, body, 202, NULL);
+    w.cluster.n_elections = 1;
+    error_set(&w.cluster.outcome, ERROR_TIMEOUT, "Too late");
+    world_expect_error(&w, "POST", path, body, 500,
+                       "The change was begun, but may be incomplete: Too late");
     world_close(&w);
 }
 
@@ -597,7 +640,9 @@ int main(void)
         TEST(settings_are_looked_at_again),
         TEST(removal_that_was_done_by_an_earlier_try_succeeds),
         TEST(removal_is_repeated_after_an_election),
+        TEST(a_repeated_removal_accepts_the_etag_of_earlier_roles),
         TEST(members_are_evacuated_and_restored),
+        TEST(an_evacuation_is_repeated_after_an_election),
         TEST(an_evacuation_that_is_refused_changes_nothing),
         TEST(a_member_tells_how_it_is),
         TEST(a_token_is_an_operation_that_runs),

@@ -158,6 +158,21 @@ static void a_pause_of_the_own_engine_blames_nobody(void **state)
     world_close(&w);
 }
 
+static void a_member_names_its_hanging_engine(void **state)
+{
+    struct error error;
+    struct world w;
+
+    (void)state;
+    world_open(&w, 2);
+    w.engine_hangs = true;
+    world_set_leader(&w, 0);
+    world_pass(&w, 5000);
+    assert_int_equal(cluster_check_ready(w.cluster, &error), ERROR_UNAVAILABLE);
+    assert_non_null(strstr(error.message, "The engine of n1 doesn't answer: check its disk"));
+    world_close(&w);
+}
+
 static void a_new_leader_adopts_the_verdict(void **state)
 {
     struct world w;
@@ -256,6 +271,29 @@ static void an_evacuation_does_not_rely_on_an_untried_spare(void **state)
     assert_int_equal(task.n_done, 0);
     world_pass(&w, 5000);
     assert_string_equal(world_roles(&w), "VBVV");
+    assert_int_equal(task.n_done, 1);
+    assert_int_equal(task.task.error.code, ERROR_NONE);
+    world_close(&w);
+}
+
+static void an_evacuation_lasts_while_the_majority_needs_the_member(void **state)
+{
+    struct world_task task = {0};
+    struct world w;
+
+    (void)state;
+    world_open(&w, 4);
+    w.peers[2].is_frozen = true;
+    w.hold_orders = true;
+    w.records[3].evacuated = true;
+    w.revision++;
+    world_begin(&w, &task, cluster_settle, "n3");
+    world_pass(&w, 8000);
+    assert_int_equal(task.n_done, 0);
+    w.hold_orders = false;
+    world_end_order(&w, ERROR_NONE);
+    world_pass(&w, 4000);
+    assert_string_equal(world_roles(&w), "VVSV");
     assert_int_equal(task.n_done, 1);
     assert_int_equal(task.task.error.code, ERROR_NONE);
     world_close(&w);
@@ -395,12 +433,14 @@ int main(void)
         cmocka_unit_test(the_vote_stays_for_the_offline_threshold),
         cmocka_unit_test(a_slow_member_does_not_flap),
         cmocka_unit_test(a_pause_of_the_own_engine_blames_nobody),
+        cmocka_unit_test(a_member_names_its_hanging_engine),
         cmocka_unit_test(a_new_leader_adopts_the_verdict),
         cmocka_unit_test(a_removal_does_not_rely_on_a_frozen_voter),
         cmocka_unit_test(a_refusal_tells_whether_something_was_changed),
         cmocka_unit_test(more_voters_are_only_members_that_store),
         cmocka_unit_test(a_mute_spare_is_tried_once),
         cmocka_unit_test(an_evacuation_does_not_rely_on_an_untried_spare),
+        cmocka_unit_test(an_evacuation_lasts_while_the_majority_needs_the_member),
         cmocka_unit_test(a_leader_of_frozen_voters_is_not_ready),
         cmocka_unit_test(leadership_goes_to_the_newest_log),
         cmocka_unit_test(a_repeated_transfer_moves_leadership_once),

@@ -209,7 +209,7 @@ static void an_evacuated_leader_hands_over(void **state)
     world_end_order(&w, ERROR_NONE);
     world_settle(&w);
     assert_int_equal(task.n_done, 1);
-    assert_int_equal(task.task.error.code, ERROR_NONE);
+    assert_int_equal(task.task.error.code, ERROR_NOT_LEADER); /* It still has its vote. */
     assert_string_equal(w.orders, "n2 leads");
     world_close(&w);
 }

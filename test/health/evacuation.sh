@@ -1,0 +1,26 @@
+#!/bin/bash
+# An evacuated leader may be stopped at once, also if the majority needed its vote.
+set -u
+top=$(cd "$(dirname "$0")/../.." && pwd)
+# shellcheck source=test/health/common.bash
+. "$top/test/health/common.bash"
+
+# evacuate_and_suspend K OTHER VIA: K leads, and the node VIA gets the command.
+evacuate_and_suspend() {
+    await "^node$2,ONLINE,.*database\"\?$" states "$1"
+    await "^node$1,ONLINE,.*database-leader" lead "$1"
+    lb "$3" cluster evacuate "node$1" || die "node$1 can't be evacuated"
+    # contrib/kill would first look for the leader, which gives the votes time to move.
+    kill -STOP "$(<"$dir/node$1/pid")"
+    must_write "$2"
+    kill -CONT "$(<"$dir/node$1/pid")"
+    lb "$2" cluster restore "node$1" || die "node$1 can't be restored"
+}
+
+lead() {
+    lb "$1" cluster transfer "node$1" && states "$1"
+}
+
+contrib cluster start -n 2 --loopback
+evacuate_and_suspend 1 2 1
+evacuate_and_suspend 2 1 1
