@@ -39,7 +39,7 @@ static bool is_majority_stalled(struct cluster *c)
 
 int cluster_check_ready(struct cluster *c, struct error *error)
 {
-    const char *verdict = replication_own_verdict(c);
+    const char *verdict = c->disk_full ? CLUSTER_DISK_FULL : replication_own_verdict(c);
 
     if (verdict[0] != '\0') {
         return error_set(error, ERROR_UNAVAILABLE, "Member \"%s\" is blocked. %s", c->name,

@@ -307,6 +307,7 @@ static void the_own_disk_is_watched(void **state)
         {8 * MIB, false}, {8 * MIB - 4096, true}, {16 * MIB - 4096, true},
         {0, true},        {16 * MIB, false},      {8 * MIB, false},
     };
+    struct error error;
     struct world w;
 
     (void)state;
@@ -317,6 +318,8 @@ static void the_own_disk_is_watched(void **state)
         world_pass(&w, 1000);
         assert_int_equal(receive(&w, 2, "{\"leader\":2,\"votes\":true}"), steps[i].full ? -1 : 0);
         assert_int_equal(status_of(&w, 1).disk_full, steps[i].full);
+        assert_int_equal(cluster_check_ready(w.cluster, &error),
+                         steps[i].full ? ERROR_UNAVAILABLE : ERROR_NONE);
     }
     assert_int_equal(world_count_logged("The disk of the state directory is full: this member "
                                         "can't store changes until there is space again"),
