@@ -283,6 +283,7 @@ int bring_up(struct bring_up *parts, const struct daemon_settings *settings,
     if (!parts->node_runs) {
         return rv;
     }
+    lost_files_mark_started(node_state_dir(parts->node));
     parts->former_notifier =
         former_notifier_start(node_state_dir(parts->node), parts->tunnel, &parts->former);
     return apply_cluster_address(parts, settings, error);

@@ -8,7 +8,13 @@
 #include "tunnel/certificate.h"
 #include "tunnel/directory.h"
 
+#include <errno.h>
 #include <stdio.h>
+#include <unistd.h>
+
+/* An empty file: the engine has run as a member. Without it, a member that has lost node.json and
+ * the engine's folder would look like one that has just joined. */
+#define STARTED_FILE "started"
 
 /* What the files say about this node. */
 struct evidence {
@@ -49,8 +55,10 @@ static int read_directory(const struct state_dir *dir, struct evidence *evidence
     }
     directory = directory_get(holder);
     evidence->n_members = directory->n_members;
-    if (evidence->has_key && directory_by_pin(directory, evidence->pin, &own, &token) &&
-        own != NULL) {
+    if (!evidence->has_key || !directory_by_pin(directory, evidence->pin, &own, &token)) {
+        own = !evidence->has_key && directory->n_members == 1 ? directory->members : NULL;
+    }
+    if (own != NULL) {
         evidence->identity.id = own->id;
         snprintf(evidence->identity.address, sizeof evidence->identity.address, "%s",
                  own->raft_address);
@@ -79,6 +87,8 @@ static int check_alone(const struct state_dir *dir, struct evidence *evidence, s
                        "Copy the file from another member, give it the owner of the state "
                        "directory, and start again",
                        dir->path);
+    } else if (unlinkat(dir->fd, STARTED_FILE, 0) != 0 && errno != ENOENT) {
+        rv = error_errno(error, ERROR_IO, errno, "Failed removing %s/" STARTED_FILE, dir->path);
     } else {
         evidence->identity = log.first_member;
     }
@@ -113,6 +123,15 @@ static int rebuild_identity(const struct state_dir *dir, struct identity *identi
     bool is_empty;
     int rv = state_dir_folder_is_empty(dir, ENGINE_FOLDER, &is_empty, error);
 
+    if (rv == ERROR_NONE && is_empty &&
+        (identity->id == FIRST_NODE_ID || state_dir_has(dir, STARTED_FILE))) {
+        /* With its old id it could elect a leader that lacks writes which it has confirmed. */
+        return error_set(error, ERROR_CORRUPT,
+                         "%s has lost " IDENTITY_FILE " and the log of this member. Remove the "
+                         "member from the cluster with --force, move its state directory aside "
+                         "and join again. If it was the only member, restore a backup",
+                         dir->path);
+    }
     if (rv != ERROR_NONE || is_empty) {
         return rv; /* A node that has just joined has no node.json yet. */
     }
@@ -125,6 +144,17 @@ static int rebuild_identity(const struct state_dir *dir, struct identity *identi
         *has_new_identity = true;
     }
     return rv;
+}
+
+void lost_files_mark_started(const struct state_dir *dir)
+{
+    struct error error;
+
+    if (state_dir_has(dir, DIRECTORY_FILE) && !state_dir_has(dir, STARTED_FILE) &&
+        state_file_replace(dir, STARTED_FILE, "", 0, &error) != ERROR_NONE) {
+        log_event(LOG_LEVEL_WARNING, "daemon", "Failed saving that this member has started",
+                  LOG_TEXT("reason", error.message));
+    }
 }
 
 int lost_files_check(const struct state_dir *dir, bool *has_new_identity, struct error *error)

@@ -15,4 +15,8 @@
 MUST_CHECK int lost_files_check(const struct state_dir *dir, bool *has_new_identity,
                                 struct error *error);
 
+/* To be called when the engine has started, so that a later check can tell the loss of its files.
+ * Blocks. A failure is only logged, because a member must start on a full disk. */
+void lost_files_mark_started(const struct state_dir *dir);
+
 #endif

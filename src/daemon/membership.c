@@ -105,8 +105,11 @@ int membership_watch(struct daemon *d, struct error *error)
     }
     d->api.on_notice = notice_checker_receive;
     d->api.notice_data = d->notices;
-    d->resume = (struct resume){
-        .cluster = d->cluster, .store = d->store, .enable_checked = on_enable_checked, .data = d};
+    d->resume = (struct resume){.cluster = d->cluster,
+                                .store = d->store,
+                                .raft_address = node_raft_address(d->parts.node),
+                                .enable_checked = on_enable_checked,
+                                .data = d};
     d->tick.data = d;
     uv_timer_start(&d->tick, on_tick, 0, TICK_MS);
     return ERROR_NONE;

@@ -30,6 +30,7 @@ struct recovery {
     const struct daemon_settings *settings;
     struct node *node; /* Open: the state directory is locked. */
     struct certificate *certificate;
+    bool has_new_key; /* member.pem is lost. */
     struct directory_holder *holder;
     const struct directory *directory;
     struct engine_log log;
@@ -147,6 +148,28 @@ static int ask_others(const struct recovery *r, struct recover_answer *answers, 
     return rv;
 }
 
+/* Returns the name of a lost file without which no other member can be asked; NULL: none. */
+static const char *find_lost_file(const struct recovery *r)
+{
+    if (r->directory->n_members == 0 && r->log.n_members > 1) {
+        return DIRECTORY_FILE;
+    }
+    return r->has_new_key && r->directory->n_members > 1 ? MEMBER_KEY_FILE : NULL;
+}
+
+static int check_lost_file(const struct recovery *r, struct error *error)
+{
+    printf("%s is missing, so this node can neither ask the other members nor stop them.\n",
+           find_lost_file(r));
+    if (!r->settings->recover_accept_loss) {
+        return error_set(error, ERROR_FORBIDDEN,
+                         "Restore %s, or recover another member. If neither is possible, stop all "
+                         "other members for good and add --accept-loss",
+                         find_lost_file(r));
+    }
+    return ERROR_NONE;
+}
+
 static int check_others(const struct recovery *r, struct error *error)
 {
     struct recover_answer *answers = calloc(MEMBERS_MAX, sizeof *answers);
@@ -174,7 +197,7 @@ static int check_log(const struct recovery *r, struct error *error)
                          "without those entries, add --accept-loss",
                          r->log.last_index);
     }
-    if (r->directory->n_members <= 1 && !r->log.damaged) {
+    if (r->directory->n_members <= 1 && !r->log.damaged && find_lost_file(r) == NULL) {
         return error_set(
             error, ERROR_FORBIDDEN,
             "There is nothing to recover: this node is the only member, and its log is intact");
@@ -254,6 +277,9 @@ static int make_copy(struct recovery *r, struct error *error)
     if (rv == ERROR_NONE) {
         rv = save_directory(r, error);
     }
+    if (rv == ERROR_NONE && r->has_new_key) {
+        rv = certificate_save(dir, RECOVERY_FOLDER "/" MEMBER_KEY_FILE, r->certificate, error);
+    }
     return rv == ERROR_NONE ? save_former(r, error) : rv;
 }
 
@@ -284,6 +310,9 @@ static void explain(const struct recovery *r)
                "good, and only on the member with the longest log. To see the end of a member's "
                "log, stop it\n"
                "and run this command there.\n");
+    } else if (find_lost_file(r) != NULL) {
+        printf("This node becomes the whole cluster. Writes that only other members have are "
+               "lost.\n");
     } else {
         printf("This node continues with these records, without the damaged part of its log.\n");
     }
@@ -310,6 +339,30 @@ int recover_confirm(const struct daemon_settings *settings, const char *action, 
 
 /* -- Steps ----------------------------------------------------------------------- */
 
+static int explain_no_identity(const struct state_dir *dir, struct error *error)
+{
+    bool is_empty;
+    int rv = state_dir_folder_is_empty(dir, ENGINE_FOLDER, &is_empty, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    return error_set(error, ERROR_FORBIDDEN,
+                     is_empty ? "%s is empty: there is nothing to recover"
+                              : "%s/" IDENTITY_FILE " is missing. Start the service, which "
+                                "rebuilds the file. Then stop it, and repeat this command",
+                     dir->path);
+}
+
+static int load_key(struct recovery *r, struct error *error)
+{
+    const struct state_dir *dir = node_state_dir(r->node);
+
+    r->has_new_key = !state_dir_has(dir, MEMBER_KEY_FILE);
+    return r->has_new_key ? certificate_new("lbstate", &r->certificate, error)
+                          : certificate_load(dir, MEMBER_KEY_FILE, &r->certificate, error);
+}
+
 static int open_state(struct recovery *r, struct error *error)
 {
     const char *path = r->settings->state_dir;
@@ -324,10 +377,10 @@ static int open_state(struct recovery *r, struct error *error)
         return error_prefix(error, "Stop the service first. ");
     }
     if (rv == ERROR_NONE && node_id(r->node) == 0) {
-        rv = error_set(error, ERROR_FORBIDDEN, "%s is empty: there is nothing to recover", path);
+        rv = explain_no_identity(node_state_dir(r->node), error);
     }
     if (rv == ERROR_NONE) {
-        rv = certificate_load(node_state_dir(r->node), MEMBER_KEY_FILE, &r->certificate, error);
+        rv = load_key(r, error);
     }
     if (rv == ERROR_NONE) {
         rv = directory_holder_open(node_state_dir(r->node), &r->holder, error);
@@ -381,7 +434,7 @@ int recover(const struct daemon_settings *settings, struct error *error)
     rv = open_state(&r, error);
     if (rv == ERROR_NONE) {
         describe_own_log(&r);
-        rv = check_others(&r, error);
+        rv = find_lost_file(&r) != NULL ? check_lost_file(&r, error) : check_others(&r, error);
     }
     if (rv == ERROR_NONE) {
         rv = check_log(&r, error);

@@ -22,7 +22,7 @@
 static bool has_only_this_node(const struct resume *resume, const struct directory *directory)
 {
     return directory->n_members == 1 && directory->members[0].id == resume->own_id &&
-           memcmp(directory->members[0].pin, resume->own_pin, PIN_SIZE) == 0;
+           strcmp(directory->members[0].raft_address, resume->raft_address) == 0;
 }
 
 static void on_records(struct store_request *done)
@@ -36,6 +36,11 @@ static void on_records(struct store_request *done)
         !has_only_this_node(resume, directory)) {
         directory_free(directory);
         directory = NULL;
+    }
+    if (directory != NULL && memcmp(directory->members[0].pin, resume->own_pin, PIN_SIZE) != 0) {
+        log_event(
+            LOG_LEVEL_WARNING, "daemon",
+            "This member has a new key. Run lbctl cluster rotate-key before you add a member");
     }
     if (error.code != ERROR_NONE && error.code != ERROR_CANCELED) {
         /* The node serves nevertheless, so that the records can be repaired. */

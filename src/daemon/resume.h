@@ -22,6 +22,7 @@ struct resume {
     /* Set by the caller. */
     struct cluster *cluster;
     struct store *store;
+    const char *raft_address; /* This node's. Borrowed. */
     /* The result of resume_check_enable(). The callee owns DIRECTORY: it must store it and start the
      * node again. NULL: no cluster was being enabled, or an error was logged. */
     void (*enable_checked)(void *data, struct directory *directory);

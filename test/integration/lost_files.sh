@@ -144,6 +144,9 @@ for k in 1 2; do
     mv "$work/segment" "${closed[-1]}"
 
     spoil node.json 20
+    mv "$state/engine" "$work"
+    refuses 'has lost node.json and the log.*join again'
+    mv "$work/engine" "$state"
     serves p1
     cmp "$state/node.json" "$work/node.json" || fail "node$k has another identity"
     cluster start-node "$k"
@@ -164,5 +167,13 @@ ask cluster rotate-key || die "the key can't be replaced"
 crash
 rm "$state/node.json" # Rebuilding it needs a key that the cluster knows.
 serves p1
+for file in cluster.json node.json; do
+    rm "$state"/{member.pem,"$file"}
+    start
+    await '^node2,.*ONLINE' ask cluster list --format csv
+    logged 'lbctl cluster rotate-key'
+    ask cluster rotate-key || die "the key can't be replaced"
+    crash
+done
 
 ((n_failed == 0))

@@ -97,6 +97,40 @@ a_member_with_a_new_address_and_key_stops_the_old_ones() {
     logs n2 'checking at its address'
     acknowledges_nothing n1
     are_removed n1 n2
+    # It was only a copy.
+    start n3
+    must eventually test -S "$work/n3/socket"
+    start n1 n2
+    is_healthy n1
+}
+
+the_last_member_is_recovered_without_a_file() {
+    local file
+    for file in cluster.json member.pem; do
+        load n3 n3
+        rm "$(state_of n3)/$file"
+        refuses "Restore $file" on n3 lbstated --recover --yes
+        must on n3 lbstated --recover --yes --accept-loss
+        must on n3 systemctl start lbstated
+        join n4 n3
+        has n4 a
+        renew n4
+    done
+}
+
+# Without a leader, only cluster.json gets the new address.
+a_start_without_a_leader_precedes_the_recovery() {
+    load_elsewhere n3
+    rm "$(state_of n4)/node.json"
+    refuses 'node.json is missing. Start the service' on n4 lbstated --recover --yes
+    start n4
+    must eventually test -S "$work/n4/socket"
+    stop n4
+    ! says 'Stopping as the leader' cat "$work/n4.log" || die "n4 waited to hand over leadership"
+    sed -i /^cluster-address/d "$work/n4/etc/lbstate/lbstated.conf"
+    must on n4 lbstated --recover --yes
+    start n4
+    awaits "$(address_of n4):" on n4 lbctl cluster show n3
 }
 
 two_recoveries_are_undone_in_turn() {
@@ -130,4 +164,5 @@ save n3 recovered
 run_cases "$*" old_members_are_told_each_time running_members_are_told \
     a_copy_of_the_leader_is_ignored a_copy_is_ignored_while_the_member_restarts \
     members_that_start_first_wait_for_the_real_one \
-    a_member_with_a_new_address_and_key_stops_the_old_ones two_recoveries_are_undone_in_turn
+    a_member_with_a_new_address_and_key_stops_the_old_ones two_recoveries_are_undone_in_turn \
+    the_last_member_is_recovered_without_a_file a_start_without_a_leader_precedes_the_recovery

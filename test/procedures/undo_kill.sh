@@ -29,7 +29,7 @@ for ((step = 1; ; step++)); do
     on n3 lbstated --undo-recovery --yes >"$work/out" 2>&1 ||
         grep -q 'nothing to undo' "$work/out" || die "after step $step: $(<"$work/out")"
     must diff -r -x lock -x 'undone-recovery-*' "$work/n3.disk" "$state"
-    must diff -r -x lock -x 'before-recovery-*' -x 'former.*' "$work/recovered.disk" \
+    must diff -r -x lock -x started -x 'before-recovery-*' -x 'former.*' "$work/recovered.disk" \
         "$state"/undone-recovery-*
     ((status != 0)) || break
 done
