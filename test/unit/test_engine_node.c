@@ -1,6 +1,7 @@
 /* What the corrections of the engine give a node that runs: counted and measured from outside. */
 #include "db/copy.h"
 #include "engine/control.h"
+#include "engine/flushed.h"
 #include "node/raft_conn.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/engine.h"
@@ -372,6 +373,9 @@ static void node_never_shows_less_than_before(void **state)
     assert_int_equal(glob(pattern, 0, NULL, &segments), 0);
     assert_int_equal(unlink(segments.gl_pathv[segments.gl_pathc - 1]), 0);
     globfree(&segments);
+    /* Entries that never reached the disk aren't recorded as flushed. */
+    snprintf(pattern, sizeof pattern, "%s/engine/" ENGINE_COMMITTED_FILE, nodes.nodes[0].dir);
+    assert_int_equal(truncate(pattern, ENGINE_FLUSHED_OFFSET), 0);
 
     nodes_start(&nodes, 0);
     assert_int_equal(count_rows(&nodes, 0), -1);
