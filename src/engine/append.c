@@ -13,8 +13,8 @@
  * difference. */
 static __thread raft_index n_uncompared;
 
-/* The engine compares only entries that are still in the log. But terms never fall along a log, so
- * the last committed entry also bounds the terms of those in the snapshot. */
+/* The engine compares only entries that are still in the log. But terms rise along a log, so the
+ * last committed entry also bounds the terms of those in the snapshot. */
 static bool contradicts_snapshot(const struct raft *raft, const struct raft_append_entries *message)
 {
     raft_term committed_term;
@@ -25,6 +25,9 @@ static bool contradicts_snapshot(const struct raft *raft, const struct raft_appe
     committed_term = engine_term_of(raft, raft->commit_index);
     if (committed_term == 0) {
         return false; /* A newer snapshot is being installed. */
+    }
+    if (committed_term == 1 && raft->commit_index == raft->configuration_committed_index) {
+        return false; /* dqlite's recovery appends its configuration with term 1. */
     }
     for (unsigned i = 0; i < message->n_entries; i++) {
         if (message->prev_log_index + i < raft->commit_index &&

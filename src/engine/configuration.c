@@ -1,4 +1,4 @@
-/* Corrects two faults in changes of Raft's configuration. For cowsql only.
+/* Corrects faults in changes of Raft's configuration. For cowsql only.
  *
  * If a change arrives behind other entries in one message, the engine notes the index of the
  * first of them. It then never finds the change committed. Until its next start the node makes no
@@ -6,7 +6,8 @@
  * leader replaces that entry.
  *
  * If a leader refuses the entry for a new role, for example because disks are full, the caller frees
- * its request. But the engine keeps it, and crashes when the leadership ends. */
+ * its request. But the engine keeps it, and crashes when the leadership ends. If the member had to
+ * catch up first, the request gets no answer. */
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
@@ -32,11 +33,32 @@ void engine_index_configurations(struct raft *raft)
     }
 }
 
+static __thread bool is_assigning; /* The caller of raft_assign() gets the error. */
+
+void engine_answer_refused_promotion(struct raft *raft, const struct raft_entry *entry, int status)
+{
+    struct raft_change *request = raft->legacy.change;
+
+    /* While the request waits for its member or for its commit, ENTRY belongs to another one. */
+    if (is_assigning || entry->type != RAFT_CHANGE || request == NULL ||
+        request->catch_up_id != 0 || raft->configuration_uncommitted_index != 0) {
+        return;
+    }
+    raft_free(entry->batch);
+    raft->legacy.change = NULL;
+    if (request->cb != NULL) {
+        request->cb(request, status);
+    }
+}
+
 int __wrap_raft_assign(struct raft *raft, struct raft_change *request, raft_id id, int role,
                        raft_change_cb done)
 {
-    int rv = __real_raft_assign(raft, request, id, role, done);
+    int rv;
 
+    is_assigning = true;
+    rv = __real_raft_assign(raft, request, id, role, done);
+    is_assigning = false;
     if (rv != 0 && raft->legacy.change == request) {
         raft->legacy.change = NULL;
     }

@@ -138,6 +138,9 @@ int __wrap_raft_step(struct raft *raft, struct raft_event *event, struct raft_up
         apply_latency(own);
     }
     rv = __real_raft_step(raft, event, update);
+    if (rv != 0 && own != NULL && event->type == RAFT_SUBMIT) {
+        engine_answer_refused_promotion(raft, event->submit.entries, rv);
+    }
     if (own != NULL) {
         report_leader(own);
     }
@@ -206,6 +209,7 @@ void __wrap_tickCb(struct raft_io *io)
         apply_latency(own);
     }
     __real_tickCb(io);
+    engine_retry_snapshot();
     if (own != NULL) {
         report_leader(own);
         engine_clock_ticked(own);

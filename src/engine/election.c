@@ -72,10 +72,20 @@ static int vote(struct raft *raft, raft_id id, const char *address,
     return __real_recvRequestVote(raft, id, address, &request);
 }
 
+static bool has_older_log(struct raft *raft, const struct raft_request_vote *request)
+{
+    raft_index last_index = raft_last_index(raft);
+    raft_term last_term = engine_term_of(raft, last_index);
+
+    return request->last_log_term < last_term ||
+           (request->last_log_term == last_term && request->last_log_index < last_index);
+}
+
 /* A member that missed the entry with its promotion refuses to vote, and never gives up its last
  * leader. The others may need its vote, and only a leader can send it the entry. Raft lets the
  * candidate's configuration decide whose vote counts. A candidate that missed this member's
- * demotion is still refused, because its log is older. */
+ * demotion is still refused, because its log is older. It must not raise this member's term either:
+ * the next response would depose the leader. */
 int __wrap_recvRequestVote(struct raft *raft, raft_id id, const char *address,
                            const struct raft_request_vote *message)
 {
@@ -88,10 +98,10 @@ int __wrap_recvRequestVote(struct raft *raft, raft_id id, const char *address,
         raft->configuration.servers[i].role == RAFT_VOTER) {
         return vote(raft, id, address, request);
     }
-    request.disrupt_leader = true;
     if (is_remaining_voter(raft, message)) {
         request.last_log_term = raft->current_term + 1;
     }
+    request.disrupt_leader = !has_older_log(raft, &request);
     role = raft->configuration.servers[i].role;
     raft->configuration.servers[i].role = RAFT_VOTER;
     rv = vote(raft, id, address, request);

@@ -68,6 +68,7 @@ void __wrap_convertToUnavailable(struct raft *raft)
         engine_fail("running Raft", reason[0] == '\0' ? "the engine gives no reason" : reason);
     }
     __real_convertToUnavailable(raft);
+    engine_cancel_snapshot();
 }
 
 #endif

@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 struct raft;
+struct raft_entry;
 struct raft_log;
 
 struct engine_control {
@@ -53,6 +54,15 @@ bool engine_may_snapshot(const struct raft *raft, bool has_started);
 
 /* configuration.c, for cowsql only. To be called when a follower has accepted entries. */
 void engine_index_configurations(struct raft *raft);
+
+/* configuration.c, for cowsql only. To be called when Raft has refused ENTRY with STATUS. If it is
+ * the promotion of a member that has caught up, frees its data and ends its request. */
+void engine_answer_refused_promotion(struct raft *raft, const struct raft_entry *entry, int status);
+
+/* storage.c, for dqlite only: for a snapshot of the leader that couldn't be stored. To be called at
+ * each tick, and when Raft has stopped. */
+void engine_retry_snapshot(void);
+void engine_cancel_snapshot(void);
 
 /* first_segment.c, for cowsql only. To be called at each tick, with Raft's time. */
 void engine_retry_first_segment(uint64_t now_ms);

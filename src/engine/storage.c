@@ -2,7 +2,8 @@
  *
  * The engine ignores these errors, or only sets a flag that nothing reads. The node would then
  * acknowledge entries that it doesn't have, or store them at the wrong index. Lack of space for a
- * new segment or for the node's own snapshot isn't among them: the engine tries those again. */
+ * new segment or for a snapshot isn't among them: those are tried again. */
+#include "engine/events.h"
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
@@ -50,6 +51,8 @@ void engine_guard_database(struct raft *raft)
 
 /* The engine writes one snapshot at a time. */
 static __thread struct {
+    struct raft_io *io;
+    const struct raft_snapshot *snapshot;
     raft_io_snapshot_put_cb done;
     bool replaces_log; /* It is the leader's. The log in memory is already discarded. */
 } put;
@@ -62,15 +65,66 @@ static int check_put(int status)
     return status;
 }
 
+#if defined(LBSTATE_ENGINE_COWSQL)
+
+/* cowsql has already waited for space. */
 static void on_put(struct raft_io_snapshot_put *request, int status)
 {
     put.done(request, check_put(status));
 }
 
+#else
+
+#define RETRY_MS 5000
+
+/* Until the leader's snapshot is stored, the node takes no entries and doesn't vote. */
+static __thread struct {
+    struct raft_io_snapshot_put *request; /* NULL: no attempt is planned. */
+    raft_time due_ms;                     /* 0: no attempt has failed. */
+} retry;
+
+static void on_put(struct raft_io_snapshot_put *request, int status)
+{
+    if (status == 0 || !put.replaces_log || raft_state(put.io->data) == RAFT_UNAVAILABLE) {
+        retry.request = NULL;
+        retry.due_ms = 0;
+        put.done(request, status);
+        return;
+    }
+    if (retry.due_ms == 0) {
+        engine_event(LOG_LEVEL_WARNING,
+                     "Failed storing the leader's snapshot: trying again. Check the disk",
+                     LOG_TEXT("reason", raft_strerror(status)));
+    }
+    retry.request = request;
+    retry.due_ms = put.io->time(put.io) + RETRY_MS;
+}
+
+void engine_retry_snapshot(void)
+{
+    struct raft_io_snapshot_put *request = retry.request;
+
+    if (request != NULL && put.io->time(put.io) >= retry.due_ms) {
+        retry.request = NULL;
+        check_put(__real_UvSnapshotPut(put.io, 0, request, put.snapshot, on_put));
+    }
+}
+
+void engine_cancel_snapshot(void)
+{
+    if (retry.request != NULL) {
+        on_put(retry.request, RAFT_CANCELED);
+    }
+}
+
+#endif
+
 int __wrap_UvSnapshotPut(struct raft_io *io, unsigned trailing,
                          struct raft_io_snapshot_put *request, const struct raft_snapshot *snapshot,
                          raft_io_snapshot_put_cb done)
 {
+    put.io = io;
+    put.snapshot = snapshot;
     put.done = done;
     put.replaces_log = trailing == 0;
     return check_put(__real_UvSnapshotPut(io, trailing, request, snapshot, on_put));
@@ -151,6 +205,9 @@ void __wrap_logTruncate(struct raft_log *log, raft_index index)
 {
     const struct engine_control *control = engine_state();
 
+    if (control != NULL && control->raft->state == RAFT_UNAVAILABLE) {
+        return; /* A stop has canceled the write, and frees the whole log next. */
+    }
     if (control != NULL && (index <= control->raft->configuration_uncommitted_index ||
                             index <= control->raft->last_applied)) {
         engine_fail("writing the log", raft_errmsg(control->raft));

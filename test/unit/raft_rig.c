@@ -117,10 +117,16 @@ static int on_restore(struct raft_fsm *fsm, struct raft_buffer *snapshot)
     return 0;
 }
 
+/* last_stored is 0 while the leader's snapshot waits for its next attempt. */
+static bool is_writing(void)
+{
+    return node.loop.active_reqs.count > 0 ||
+           (rig.raft->last_stored > 0 && rig.raft->last_stored < raft_last_index(rig.raft));
+}
+
 static void settle(void)
 {
-    while (!rig.is_paused &&
-           (node.loop.active_reqs.count > 0 || rig.raft->last_stored < raft_last_index(rig.raft))) {
+    while (!rig.is_paused && is_writing()) {
         assert_true(uv_loop_alive(&node.loop));
         uv_run(&node.loop, UV_RUN_ONCE);
     }
@@ -310,6 +316,9 @@ void rig_respond(raft_id from, raft_index rejected, raft_index last_index)
                                   .last_log_index = last_index},
     };
 
+#if defined(LBSTATE_ENGINE_COWSQL)
+    message.append_entries_result.features = rig.others_are_full;
+#endif
     node.now_ms++; /* dqlite sends one probe for each heartbeat interval. */
     deliver(from, &message);
 }
@@ -389,9 +398,15 @@ int rig_add(raft_id id)
     return settled(raft_add(rig.raft, node.request, id, addresses[id], NULL));
 }
 
+static void on_assigned(struct raft_change *request, int status)
+{
+    (void)request;
+    rig.assign_status = status;
+}
+
 int rig_assign(raft_id id, int role)
 {
-    return settled(raft_assign(rig.raft, node.request, id, role, NULL));
+    return settled(raft_assign(rig.raft, node.request, id, role, on_assigned));
 }
 
 int rig_remove(raft_id id)

@@ -31,7 +31,8 @@ struct rig {
     bool asks_pre_votes;                   /* rig_request_vote() sends a pre-vote. */
     bool is_paused;                        /* Calls return without waiting for the disk. */
     bool disrupts_leader;                  /* rig_request_vote() asks as after a transfer. */
-    bool others_are_full;                  /* Their votes report no free space (cowsql). */
+    bool others_are_full;                  /* They report no free space (cowsql). */
+    int assign_status; /* The result of rig_assign() that came after its return. */
 };
 
 extern struct rig rig;

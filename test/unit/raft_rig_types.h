@@ -8,6 +8,8 @@
 
 #include <raft/uv.h>
 
+#define raft_assign __wrap_raft_assign
+
 #else
 
 enum {

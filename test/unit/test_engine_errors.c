@@ -173,6 +173,19 @@ static void replaced_entry_returns_while_it_is_written(void)
     RIG_APPEND(.term = 4, .previous = 1, .previous_term = 1, .commit = 2, .entries = {{2, NULL}});
 }
 
+/* The stop cancels the writes of an applied entry and of a configuration. */
+static void leader_stops_ahead_of_its_disk(void)
+{
+    rig_start("123");
+    rig.is_paused = true;
+    rig_elect();
+    rig_respond(2, 0, 2);
+    rig_respond(3, 0, 2);
+    assert_int_equal(rig.raft->last_applied, 2);
+    assert_int_equal(rig_remove(4), 0);
+    rig_stop();
+}
+
 static void memory_for_a_write_runs_out(void)
 {
     rig_start("123");
@@ -195,6 +208,37 @@ static void leaders_snapshot_cant_be_stored(void)
     folders_are_full = true;
     rig_install_snapshot(1, 20);
 }
+
+#if !defined(LBSTATE_ENGINE_COWSQL)
+
+static void leaders_snapshot_is_stored_once_there_is_space(void)
+{
+    leaders_snapshot_cant_be_stored();
+    rig_tick(5000);
+    RIG_APPEND(.term = 1, .previous = 20, .previous_term = 1, .commit = 20);
+    assert_int_equal(rig.sent[2].acknowledged, 0);
+    folders_are_full = false;
+    rig_tick(5000);
+    assert_int_equal(rig.sent[2].acknowledged, 20);
+    RIG_APPEND(.term = 1, .previous = 20, .previous_term = 1, .commit = 21, .entries = {{1, NULL}});
+    assert_int_equal(rig.raft->last_applied, 21);
+    rig_stop();
+    rig_start(NULL);
+    assert_int_equal(rig.raft->last_stored, 21);
+}
+
+static void node_stops_during_an_attempt_to_store_the_snapshot(void)
+{
+    leaders_snapshot_cant_be_stored();
+    rig.is_paused = true;
+    rig_tick(5000);
+    rig_stop();
+    folders_are_full = false;
+    rig_start(NULL);
+    assert_int_equal(rig.raft->last_stored, 1);
+}
+
+#endif
 
 static void leaders_snapshot_cant_be_loaded(void)
 {
@@ -297,7 +341,14 @@ int main(void)
         RIG_TEST(replaced_entry_returns_while_it_is_written, EX_TEMPFAIL, "still in use"),
         RIG_TEST(memory_for_a_write_runs_out, EX_TEMPFAIL, "allocating memory"),
         RIG_TEST(entry_cant_be_applied, EX_TEMPFAIL, "applying an entry"),
+        RIG_TEST(leader_stops_ahead_of_its_disk, 0, ""),
+#if defined(LBSTATE_ENGINE_COWSQL)
         RIG_TEST(leaders_snapshot_cant_be_stored, EX_TEMPFAIL, "storing the leader's snapshot"),
+#else
+        RIG_TEST(leaders_snapshot_cant_be_stored, 0, "Failed storing the leader's snapshot"),
+        RIG_TEST(leaders_snapshot_is_stored_once_there_is_space, 0, ""),
+        RIG_TEST(node_stops_during_an_attempt_to_store_the_snapshot, 0, ""),
+#endif
         RIG_TEST(leaders_snapshot_cant_be_loaded, EX_TEMPFAIL, "loading the leader's snapshot"),
         RIG_TEST(newer_snapshot_is_sent_with_its_own_term, 0, ""),
         RIG_TEST(lost_snapshot_is_sent_again, 0, ""),

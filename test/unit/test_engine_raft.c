@@ -33,6 +33,7 @@ static void idle_leader_elected_on_full_disks_changes_members_later(void)
     rig_start("123");
     rig.others_are_full = true;
     rig_elect();
+    rig.others_are_full = false;
     rig_respond(2, 0, 1);
     rig_tick(1);
     rig_respond(2, 0, 2);
@@ -94,6 +95,41 @@ static void member_that_missed_its_promotion_votes(void)
     rig_request_vote(2, 3, 3, 2);
     assert_true(rig.sent[2].vote_granted);
     assert_string_equal(rig_voters(), "2");
+}
+
+/* Member 3 was cut off during an election, and still takes itself and the node for voters. */
+static void outdated_candidate_doesnt_raise_the_term_of_a_stand_by(void)
+{
+    rig_start("123");
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 4,
+               .entries = {{2, "12"}, {2, "124"}, {2, "24"}});
+    rig_request_vote(3, 9, 1, 1);
+    assert_false(rig.sent[3].vote_granted);
+    assert_int_equal(rig.raft->current_term, 2);
+}
+
+/* dqlite doesn't know the free space of other members. */
+static void promotion_on_full_disks_is_answered(void)
+{
+    rig_start("123");
+    rig_elect();
+    rig_respond(2, 0, 2);
+    assert_int_equal(rig_assign(4, RAFT_VOTER), 0);
+    rig.others_are_full = true;
+    rig_respond(2, 0, 2);
+    rig_respond(3, 0, 2);
+    rig_respond(4, 0, 2);
+#if defined(LBSTATE_ENGINE_COWSQL)
+    assert_int_equal(rig.assign_status, RAFT_NOSPACE);
+    rig.assign_status = 0;
+    assert_int_equal(rig_assign(4, RAFT_VOTER), RAFT_NOSPACE);
+    assert_int_equal(rig.assign_status, 0);
+    rig.others_are_full = false;
+    rig_respond(2, 0, 2);
+    rig_respond(4, 0, 2);
+    assert_int_equal(rig_assign(4, RAFT_VOTER), 0);
+#endif
+    assert_string_equal(rig_voters(), "1234");
 }
 
 static void replaced_configuration_gives_way_to_the_applied_one(void)
@@ -208,6 +244,18 @@ static void restored_member_gets_entries_again(void)
     assert_int_equal(progressMatchIndex(rig.raft, 2), 4);
 }
 
+/* dqlite's recovery appends its configuration with term 1. */
+static void entries_up_to_a_recovery_arrive_twice(void)
+{
+    rig_start("123");
+    for (unsigned i = 0; i < 2; i++) {
+        RIG_APPEND(.term = 5, .previous = 1, .previous_term = 1, .commit = 9,
+                   .entries = {{5, NULL}, {1, "2"}});
+    }
+    assert_int_equal(rig.sent[2].acknowledged, 3);
+    assert_int_equal(rig.sent[2].n_successes, 2);
+}
+
 static void leader_replaces_a_committed_entry(void)
 {
     rig_start("123");
@@ -248,6 +296,8 @@ int main(void)
         RIG_TEST(leader_returns_during_its_transfer_to_another, 0, ""),
         RIG_TEST(target_of_a_transfer_gets_no_second_vote, 0, ""),
         RIG_TEST(member_that_missed_its_promotion_votes, 0, ""),
+        RIG_TEST(outdated_candidate_doesnt_raise_the_term_of_a_stand_by, 0, ""),
+        RIG_TEST(promotion_on_full_disks_is_answered, 0, ""),
         RIG_TEST(replaced_configuration_gives_way_to_the_applied_one, 0, ""),
         RIG_TEST(replaced_configuration_gives_way_to_one_not_yet_applied, 0, ""),
         RIG_TEST(snapshot_between_two_configurations_has_the_first, 0, ""),
@@ -258,6 +308,7 @@ int main(void)
         RIG_TEST(first_entries_arent_appended_behind_a_snapshot, 0, ""),
         RIG_TEST(leader_continues_after_a_newer_snapshot, 0, ""),
         RIG_TEST(restored_member_gets_entries_again, 0, ""),
+        RIG_TEST(entries_up_to_a_recovery_arrive_twice, 0, ""),
         RIG_TEST(leader_replaces_a_committed_entry, 1, DIVERGED),
         RIG_TEST(leader_has_an_older_entry_for_a_committed_one, 1, DIVERGED),
         RIG_TEST(leader_contradicts_the_snapshot, 1, DIVERGED),
