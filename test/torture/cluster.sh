@@ -186,9 +186,27 @@ says 'needs nodes in network namespaces'
 expect 77 break_it --quiet delay 1 "$dir"
 expect 0 cluster stop "$dir"
 
-# A node is replaced.
+# A removal is repeated after an election, but not for ever. This lbctl fails as many removals as
+# $work/elections has lines.
 rm -rf "$dir"
+mkdir "$work/electing"
+ln -s "$PWD/lbstated" "$work/electing"
+cat >"$work/electing/lbctl" <<END
+#!/bin/sh
+if [ "\$4" = remove ] && [ -s "$work/elections" ]; then
+    sed -i 1d "$work/elections"
+    echo 'Error: This member is no longer the leader' >&2
+    exit 1
+fi
+exec "$PWD/lbctl" "\$@"
+END
+chmod +x "$work/electing/lbctl"
 expect 0 cluster start --loopback -n 2 "$dir"
+LBSTATE_BUILD=$work/electing
+seq 4 >"$work/elections"
+expect 1 cluster replace-node 2 "$dir"
+says 'no longer the leader'
+[ "$(cat "$work/elections")" = 4 ] || fail "a removal isn't tried three times"
 expect 0 cluster replace-node 2 "$dir"
 # No answer doesn't mean that the member was removed: it keeps its state.
 expect 0 break_it --quiet --no-probe kill9 1 "$dir"
