@@ -1,5 +1,4 @@
 /* What the corrections of the engine give a node that runs: counted and measured from outside. */
-#include "engine/flushed.h"
 #include "db/copy.h"
 #include "engine/control.h"
 #include "engine/flushed.h"
