@@ -223,8 +223,8 @@ static void finish_holdings(struct api_call *call, struct store_request *done)
     if (e->holdings.text[0] != '\0') {
         error_set(&error, ERROR_CONFLICT,
                   "This server has records of its own, which joining would delete: %s. To keep "
-                  "them, save them with lbctl export. Then delete them here or empty the state "
-                  "directory, join again, and restore them with lbctl import",
+                  "them, save them with lbctl export. Then delete them here or move the state "
+                  "directory aside, join again, and restore them with lbctl import",
                   e->holdings.text);
         response_error(call, &error);
         return;
@@ -241,7 +241,7 @@ static int decode_enter(const struct api *api, const struct cluster_body *body, 
         return error_set(
             error, ERROR_CONFLICT,
             "This server is already member \"%s\" of a cluster. To join another one, first remove "
-            "it there (lbctl cluster remove) and empty its state directory",
+            "it there (lbctl cluster remove) and move its state directory aside",
             cluster_own_name(api->cluster));
     }
     rv = join_token_decode(body->cluster_token, &e->token, error);

@@ -122,8 +122,8 @@ static int check_identity(const struct state_dir *dir, const struct node_options
                        "%s/" ENGINE_FOLDER
                        " is empty, but node.json says that node %llu keeps its data there. If the "
                        "node is a member of a cluster, it can't return with its old id: remove it "
-                       "there with --force, empty %s and join again. Otherwise restore it from a "
-                       "backup, or remove node.json to start without data",
+                       "there with --force, move %s aside and join again. Otherwise restore it "
+                       "from a backup, or remove node.json to start without data",
                        dir->path, (unsigned long long)identity->id, dir->path);
     }
     return rv;

@@ -126,8 +126,8 @@ static void a_server_with_records_does_not_join(void **state)
     world_expect_error(
         &w, "PUT", "/1.0/cluster", body, 409,
         "This server has records of its own, which joining would delete: 2 projects, 1 network, 1 "
-        "server setting. To keep them, save them with lbctl export. Then delete them here or empty "
-        "the state directory, join again, and restore them with lbctl import");
+        "server setting. To keep them, save them with lbctl export. Then delete them here or move "
+        "the state directory aside, join again, and restore them with lbctl import");
     assert_null(w.cluster.last.what);
     world_expect(&w, "DELETE", "/1.0/networks/up", NULL, 200, NULL);
     world_expect(&w, "DELETE", "/1.0/projects/p1", NULL, 200, NULL);
@@ -149,7 +149,7 @@ static void a_member_does_not_join(void **state)
     world_expect_error(
         &w, "PUT", "/1.0/cluster", body, 409,
         "This server is already member \"n1\" of a cluster. To join another one, first remove it "
-        "there (lbctl cluster remove) and empty its state directory");
+        "there (lbctl cluster remove) and move its state directory aside");
     assert_null(w.cluster.last.what);
     world_close(&w);
 }
