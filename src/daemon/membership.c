@@ -60,6 +60,7 @@ void membership_on_given_up(void *data, uint64_t member_id)
 {
     struct daemon *d = data;
 
+    notice_checker_stop(d->notices); /* It would lift the suspension. */
     cluster_suspend(d->cluster, "This member was removed from its cluster");
     if (!d->stopping) {
         d->given_up_by = member_id;

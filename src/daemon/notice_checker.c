@@ -129,6 +129,9 @@ struct notice_checker *notice_checker_new(const struct notice_checker_options *o
 
 void notice_checker_tick(struct notice_checker *checker)
 {
+    if (checker->stopped) {
+        return;
+    }
     follow_directory(checker, true);
     update_suspension(checker);
     for (size_t i = 0; i < MEMBERS_MAX; i++) {

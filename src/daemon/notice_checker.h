@@ -24,8 +24,8 @@ void notice_checker_tick(struct notice_checker *checker);
 /* notice_receive() for member SENDER_ID; for api.on_notice, with the checker as DATA. */
 bool notice_checker_receive(void *data, uint64_t sender_id, bool in_place);
 
-/* Ignores all further notices and results. To be called before the cluster closes. CHECKER may be
- * NULL. */
+/* Ignores all further ticks, notices and results. To be called before the cluster closes. CHECKER
+ * may be NULL. */
 void notice_checker_stop(struct notice_checker *checker);
 
 #endif
