@@ -172,6 +172,9 @@ int __wrap_raft_start(struct raft *raft)
     log_memory_load_begin();
     rv = __real_raft_start(raft);
     log_memory_load_end(rv == 0);
+    if (rv == 0 && own != NULL) {
+        engine_keep_loaded(own);
+    }
     if (own != NULL) {
         own->has_started = true;
     }
@@ -229,6 +232,9 @@ int __wrap_raft_start(struct raft *raft)
     log_memory_load_begin();
     rv = __real_raft_start(raft);
     log_memory_load_end(rv == 0);
+    if (rv == 0 && own != NULL) {
+        engine_keep_loaded(own);
+    }
     if (rv == 0 && own != NULL && own->log != NULL && raft_state(raft) == RAFT_FOLLOWER &&
         engine_layout_is_known(raft) && engine_restore_committed(own)) {
         rv = replicationApply(raft);

@@ -9,6 +9,7 @@
  * closed, which frees the rest at once. */
 #include "engine/raft_types.h"
 #include "engine/state.h"
+#include "engine/truncation.h"
 
 #include <fcntl.h>
 #include <libgen.h>
@@ -109,7 +110,7 @@ static bool flush_folder_of(const char *path)
 int __wrap_UvOsUnlink(const char *path)
 {
     int fd = engine_state() == NULL ? open(path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC) : -1;
-    int rv = __real_UvOsUnlink(path);
+    int rv = engine_unlink_without_gap(path);
 
     if (fd < 0) {
         return rv;

@@ -2,21 +2,50 @@
 
 #include "engine/raft_types.h"
 #include "engine/state.h"
+#include "engine/truncation.h"
+
+#include <fcntl.h>
 
 /* The index in the file. It must not fall while a start applies the log again. */
 static __thread uint64_t recorded;
 
+/* After a failure the older record stays until the next call. */
+static bool write_record(int fd, off_t offset, uint64_t index)
+{
+    const struct engine_flushed record = {.index = index, .inverted = ~index};
+
+    return pwrite(fd, &record, sizeof record, offset) == (ssize_t)sizeof record;
+}
+
 void engine_keep_flushed(struct engine_control *control, uint64_t applied)
 {
     uint64_t index = applied < control->raft->last_stored ? applied : control->raft->last_stored;
-    const struct engine_flushed record = {.index = index, .inverted = ~index};
 
     if (recorded == 0 && index > 0) {
-        recorded = engine_read_flushed(control->committed_fd);
+        recorded = engine_read_flushed(control->committed_fd, ENGINE_FLUSHED_OFFSET);
     }
-    /* After a failure the older record stays, and the next call tries again. */
-    if (index > recorded && pwrite(control->committed_fd, &record, sizeof record,
-                                   ENGINE_FLUSHED_OFFSET) == (ssize_t)sizeof record) {
+    if (index > recorded && write_record(control->committed_fd, ENGINE_FLUSHED_OFFSET, index)) {
         recorded = index;
     }
+}
+
+void engine_keep_loaded(const struct engine_control *control)
+{
+    write_record(control->committed_fd, ENGINE_CLOSED_OFFSET, control->raft->last_stored);
+}
+
+void engine_keep_closed(const char *folder, const char *segment)
+{
+    int folder_fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int fd;
+
+    if (folder_fd < 0) {
+        return;
+    }
+    fd = openat(folder_fd, ENGINE_COMMITTED_FILE, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd >= 0) {
+        write_record(fd, ENGINE_CLOSED_OFFSET, engine_closed_segment_end(segment));
+        close(fd);
+    }
+    close(folder_fd);
 }

@@ -44,7 +44,9 @@ libcorrections_a_SOURCES += \
 	src/engine/snapshot_read.c \
 	src/engine/statement.c \
 	src/engine/storage.c \
-	src/engine/term.c
+	src/engine/term.c \
+	src/engine/truncation.c \
+	src/engine/truncation.h
 else
 engine_wrapped = $(srcdir)/src/engine/wrapped-uncorrected
 libcorrections_a_SOURCES += src/engine/uncorrected.c

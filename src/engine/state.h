@@ -125,6 +125,11 @@ void engine_end_hiding(struct engine_control *control, uint64_t applied, unsigne
  * is the last applied entry. */
 void engine_keep_flushed(struct engine_control *control, uint64_t applied);
 
+/* Record where the closed segments end: after a start, which closes all, and after SEGMENT was
+ * closed. The second function runs on any thread. */
+void engine_keep_loaded(const struct engine_control *control);
+void engine_keep_closed(const char *folder, const char *segment);
+
 /* -- deletion.c -- */
 
 /* The most deleted files that still take space. With one more, the oldest is freed at once. */

@@ -142,6 +142,9 @@ int __wrap_UvFsTruncateAndRenameFile(const char *folder, size_t size, const char
     if (rv != 0 && engine_state() == NULL) {
         engine_fail("closing a segment of the log", message);
     }
+    if (rv == 0) {
+        engine_keep_closed(folder, to);
+    }
     return rv;
 }
 

@@ -216,6 +216,7 @@ struct chain {
     uint64_t next;    /* The number of the next entry. */
     bool broken;      /* Later entries are unusable. */
     uint64_t flushed; /* The log once reached this entry (engine/flushed.h); 0: unknown. */
+    uint64_t closed;  /* The closed segments once reached this entry; 0: unknown. */
 };
 
 static void add_segment(struct chain *chain, struct engine_log_file *file,
@@ -410,8 +411,9 @@ static int read_all_open(struct chain *chain, struct error *error)
     return ERROR_NONE;
 }
 
-/* An open segment doesn't say at which entry it begins. If entries are missing without visible damage,
- * they may be those before it. Its pages would then corrupt the database, so it isn't used. */
+/* An open segment doesn't say at which entry it begins. If entries are missing, they may be those
+ * before it. Its pages would then corrupt the database. So it is used only if its own damage explains
+ * the loss, and no closed segment is known to be missing. */
 static int read_end(struct chain *chain, struct error *error)
 {
     struct engine_log *log = chain->log;
@@ -421,7 +423,7 @@ static int read_end(struct chain *chain, struct error *error)
     size_t n = files_of(log, ENGINE_OPEN, &first);
     int rv = read_all_open(chain, error);
 
-    if (rv != ERROR_NONE || chain->broken || !is_short(chain)) {
+    if (rv != ERROR_NONE || !is_short(chain) || (chain->broken && chain->closed < next)) {
         return rv;
     }
     for (size_t i = first; i < first + n; i++) {
@@ -450,7 +452,8 @@ static int read_flushed(struct chain *chain, struct error *error)
                    ? ERROR_NONE
                    : error_errno(error, ERROR_IO, errno, "Failed opening " ENGINE_COMMITTED_FILE);
     }
-    chain->flushed = engine_read_flushed(fd);
+    chain->flushed = engine_read_flushed(fd, ENGINE_FLUSHED_OFFSET);
+    chain->closed = engine_read_flushed(fd, ENGINE_CLOSED_OFFSET);
     close(fd);
     return ERROR_NONE;
 }

@@ -96,6 +96,11 @@ begin "the newest closed segment is deleted"
 rm "${closed[-1]}"
 loses "p1 p2"
 
+begin "the newest closed segment is deleted, and the last write is incomplete"
+rm "${closed[-1]}"
+printf 'incomplete' | dd of="$state/engine/open-1" bs=4096 seek=200 conv=notrunc status=none
+loses "p1 p2"
+
 begin "an older segment is deleted"
 rm "${closed[-2]}"
 loses "p1"

@@ -221,7 +221,8 @@ void process_crash(struct node *node)
         engine_keep_committed(process->control, process->raft.last_applied);
     }
     disk_crash(node);
-    if (engine_read_flushed(process->control->committed_fd) > disk_last_index(node)) {
+    if (engine_read_flushed(process->control->committed_fd, ENGINE_FLUSHED_OFFSET) >
+        disk_last_index(node)) {
         world_fail("lost entry: the disk of node %llu lacks entries that it recorded as flushed",
                    process->raft.id);
     }

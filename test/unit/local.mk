@@ -31,7 +31,7 @@ raft_rig = test/unit/raft_rig.c test/unit/raft_rig.h test/unit/raft_rig_types.h
 test_unit_test_engine_errors_SOURCES = test/unit/test_engine_errors.c $(raft_rig)
 test_unit_test_engine_errors_LDADD = $(open_engine)
 test_unit_test_engine_errors_LINK = $(LINK) -Wl,--wrap=uv_fs_open,--wrap=uv_fs_rename \
-	-Wl,--wrap=linkat,--wrap=aligned_alloc
+	-Wl,--wrap=linkat,--wrap=aligned_alloc,--wrap=unlinkat,--wrap=uv_fs_unlink
 test_unit_test_engine_raft_SOURCES = test/unit/test_engine_raft.c $(raft_rig)
 test_unit_test_engine_raft_LDADD = $(open_engine)
 test_unit_test_engine_statements_LDADD = $(open_engine)

@@ -1,5 +1,6 @@
 /* The engine's reaction to errors of the disk and to lack of memory: it tries again, or ends the
  * process with a message. */
+#include "engine/flushed.h"
 #include "test/lib/cmocka_all.h"
 #include "test/unit/raft_rig.h"
 
@@ -18,6 +19,8 @@
 static const char *_Atomic unopenable; /* Files with this text in their path; NULL: none. */
 static atomic_bool folders_are_full;   /* No file gets a new name. */
 static atomic_bool lacks_memory;
+static atomic_bool counts_gaps;
+static atomic_uint n_gaps;
 
 WRAPPED(int, uv_fs_open, uv_loop_t *loop, uv_fs_t *request, const char *path, int flags, int mode,
         uv_fs_cb done);
@@ -25,6 +28,8 @@ WRAPPED(int, uv_fs_rename, uv_loop_t *loop, uv_fs_t *request, const char *from, 
         uv_fs_cb done);
 WRAPPED(int, linkat, int from_fd, const char *from, int to_fd, const char *to, int flags);
 WRAPPED(void *, aligned_alloc, size_t alignment, size_t size);
+WRAPPED(int, unlinkat, int folder_fd, const char *name, int flags);
+WRAPPED(int, uv_fs_unlink, uv_loop_t *loop, uv_fs_t *request, const char *path, uv_fs_cb done);
 
 int __wrap_uv_fs_open(uv_loop_t *loop, uv_fs_t *request, const char *path, int flags, int mode,
                       uv_fs_cb done)
@@ -58,6 +63,39 @@ int __wrap_linkat(int from_fd, const char *from, int to_fd, const char *to, int 
 void *__wrap_aligned_alloc(size_t alignment, size_t size)
 {
     return lacks_memory ? NULL : __real_aligned_alloc(alignment, size);
+}
+
+/* Counts the gaps between closed segments that a crash at this moment would leave. */
+static void count_gaps(void)
+{
+    unsigned long long last = 0;
+    char pattern[256];
+    glob_t found;
+
+    if (!counts_gaps) {
+        return;
+    }
+    assert_true(snprintf(pattern, sizeof pattern, "%s/0*", rig.folder) < (int)sizeof pattern);
+    assert_int_equal(glob(pattern, 0, NULL, &found), 0);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        char *dash;
+
+        n_gaps += strtoull(strrchr(found.gl_pathv[i], '/') + 1, &dash, 10) > last + 1;
+        last = strtoull(dash + 1, NULL, 10);
+    }
+    globfree(&found);
+}
+
+int __wrap_unlinkat(int folder_fd, const char *name, int flags)
+{
+    count_gaps();
+    return __real_unlinkat(folder_fd, name, flags);
+}
+
+int __wrap_uv_fs_unlink(uv_loop_t *loop, uv_fs_t *request, const char *path, uv_fs_cb done)
+{
+    count_gaps();
+    return __real_uv_fs_unlink(loop, request, path, done);
 }
 
 /* Renames the files that begin with FROM, so that they begin with TO. */
@@ -128,6 +166,44 @@ static void replaced_entries_cant_be_removed(void)
                .entries = {{2, NULL}, {2, NULL}});
     unopenable = "tmp-";
     RIG_APPEND(.term = 3, .previous = 2, .previous_term = 2, .commit = 1, .entries = {{3, NULL}});
+}
+
+/* The segments are 1-1, 2-3, 4-5 and so on. */
+static void truncation_never_leaves_a_gap(void)
+{
+    static const raft_index kept[] = {7, 2}; /* The end of a segment, and the middle of one. */
+
+    rig_start("123");
+    for (raft_index last = 1; last < 13; last += 2) {
+        RIG_APPEND(.term = 2, .previous = last, .previous_term = last == 1 ? 1 : 2, .commit = 1,
+                   .entries = {{2, NULL}, {2, NULL}});
+        rig_stop();
+        rig_start(NULL);
+    }
+    for (unsigned i = 0; i < 2; i++) {
+        counts_gaps = true;
+        RIG_APPEND(.term = 3 + i, .previous = kept[i], .previous_term = 2, .commit = 1,
+                   .entries = {{3 + i, NULL}});
+        counts_gaps = false;
+        assert_int_equal(n_gaps, 0);
+        rig_stop();
+        rig_start(NULL);
+        assert_int_equal(rig.raft->last_stored, kept[i] + 1);
+    }
+}
+
+static void end_of_closed_segments_is_recorded(void)
+{
+    int fd;
+
+    rig_start("123");
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1, .entries = {{2, NULL}});
+    assert_int_equal(chdir(rig.folder), 0);
+    fd = open(ENGINE_COMMITTED_FILE, O_RDONLY | O_CLOEXEC);
+    assert_int_equal(engine_read_flushed(fd, ENGINE_CLOSED_OFFSET), 1);
+    rig_stop();
+    assert_int_equal(engine_read_flushed(fd, ENGINE_CLOSED_OFFSET), 2);
+    close(fd);
 }
 
 static void segment_cant_be_closed(void)
@@ -335,6 +411,8 @@ int main(void)
         RIG_TEST(vote_cant_be_stored, EX_TEMPFAIL, "storing the vote"),
         RIG_TEST(term_that_wasnt_stored_is_taken_from_the_log, 0, "Raising the stored term"),
         RIG_TEST(replaced_entries_cant_be_removed, EX_TEMPFAIL, "removing replaced entries"),
+        RIG_TEST(truncation_never_leaves_a_gap, 0, ""),
+        RIG_TEST(end_of_closed_segments_is_recorded, 0, ""),
         RIG_TEST(segment_cant_be_closed, EX_TEMPFAIL, "closing a segment"),
         RIG_TEST(descriptors_run_out, EX_TEMPFAIL, "appending to the log"),
         RIG_TEST(configuration_cant_be_written, EX_TEMPFAIL, "writing the log"),

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/crc32.h"
 #include "db/tx.h"
+#include "engine/flushed.h"
 #include "node/engine_log.h"
 #include "node/engine_segment.h"
 #include "node/node.h"
@@ -495,12 +496,12 @@ static void damage_last_entry(const char *dir)
     change_bytes(path, end_of_entries(path) - 1, 1);
 }
 
-static void clear_first_block(const char *path)
+static void clear_block(const char *path, off_t block)
 {
     static const char zeros[4096];
     int fd = open(path, O_WRONLY | O_CLOEXEC);
 
-    assert_int_equal(pwrite(fd, zeros, sizeof zeros, 0), sizeof zeros);
+    assert_int_equal(pwrite(fd, zeros, sizeof zeros, block * 4096), sizeof zeros);
     close(fd);
 }
 
@@ -509,7 +510,7 @@ static void lose_first_block(const char *dir)
     char path[1024];
 
     find_open(dir, path);
-    clear_first_block(path);
+    clear_block(path, 0);
 }
 
 /* The first write to a new segment had SIZE bytes, and its first block didn't reach the disk. */
@@ -521,7 +522,7 @@ static void tear_new_segment(const char *dir, off_t size)
     find_open(dir, used);
     snprintf(path, sizeof path, "%s/engine/open-99", dir);
     copy(used, path);
-    clear_first_block(path);
+    clear_block(path, 0);
     assert_int_equal(truncate(path, size), 0);
     assert_int_equal(truncate(path, size_of(used)), 0);
 }
@@ -534,6 +535,22 @@ static void tear_first_batch(const char *dir)
 static void tear_first_batches(const char *dir)
 {
     tear_new_segment(dir, 65536);
+}
+
+/* The entries were acknowledged, but a power failure has left an old record of that. A torn write of
+ * several batches leaves the same files. */
+static void lose_middle_block(const char *dir)
+{
+    const struct engine_flushed old = {.index = 1, .inverted = ~UINT64_C(1)};
+    char path[1024];
+    int fd;
+
+    find_open(dir, path);
+    clear_block(path, 5);
+    find_file(dir, "committed", "", path);
+    fd = open(path, O_WRONLY | O_CLOEXEC);
+    assert_int_equal(pwrite(fd, &old, sizeof old, ENGINE_FLUSHED_OFFSET), sizeof old);
+    close(fd);
 }
 
 /* What is behind the damage is lost, or nothing: the snapshot has it, or the log behind an older
@@ -553,6 +570,7 @@ static const struct damage_case {
     {"new segment, one batch", tear_first_batch, true, "open-99", "never acknowledged", LOSS_NONE},
     {"new segment, batches", tear_first_batches, true, "open-99", "never acknowledged", LOSS_NONE},
     {"open segment, first block", lose_first_block, false, "open-", "first block", LOSS_SOME},
+    {"open segment, middle block", lose_middle_block, false, "open-", "checksum", LOSS_SOME},
     {"open segment, last entry", damage_last_entry, false, "open-", "checksum", LOSS_SOME},
     {"open segment gone", remove_open, false, "committed", "are missing", LOSS_SOME},
     {"open segment, empty", empty_open, false, "committed", "are missing", LOSS_SOME},
@@ -652,6 +670,33 @@ static void each_damage_is_found_and_can_be_left(void **state)
         snprintf(dir, sizeof dir, "rm -rf '%s/case'", parent);
         assert_int_equal(system(dir), 0);
     }
+}
+
+static uint64_t last_usable(void (*first)(const char *dir), void (*second)(const char *dir))
+{
+    struct engine_log log;
+    char dir[600];
+
+    snprintf(dir, sizeof dir, "%s/twice", parent);
+    copy(origin, dir);
+    first(dir);
+    second(dir);
+    read_log(dir, ENGINE_LOG_ALL, &log);
+    engine_log_close(&log);
+    temp_dir_remove(strdup(dir));
+    assert_true(log.lost);
+    return log.last_index;
+}
+
+static void open_entries_are_kept_only_at_their_indexes(void **state)
+{
+    uint64_t before_gap = last_usable(remove_closed, remove_open);
+
+    (void)state;
+    assert_int_equal(last_usable(remove_closed, write_half_a_batch), before_gap);
+    assert_int_equal(last_usable(remove_closed, tear_first_batches), before_gap);
+    assert_int_equal(last_usable(remove_closed, damage_open_middle), before_gap);
+    assert_int_equal(last_usable(damage_last_entry, write_half_a_batch), whole.last_index - 1);
 }
 
 /* As if the snapshot included N_MORE entries. */
@@ -770,6 +815,7 @@ int main(void)
         cmocka_unit_test(snapshot_that_was_just_installed_is_used),
         cmocka_unit_test(remains_of_a_crash_are_no_damage),
         cmocka_unit_test(members_are_read_from_the_snapshot),
+        cmocka_unit_test(open_entries_are_kept_only_at_their_indexes),
         cmocka_unit_test(each_damage_is_found_and_can_be_left),
     };
 
