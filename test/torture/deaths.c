@@ -6,6 +6,7 @@
 
 #define SHELL_SIGNAL  128 /* A shell adds it to the signal's number. */
 #define LOG_TAIL_SIZE 3000
+#define REASON_SIZE   900 /* Has room for the longest error in a log. */
 #define TRACE_SIZE    12000
 
 /* One line of a node's file "ends". */
@@ -43,15 +44,24 @@ static void copy_lines(FILE *to, const char *path, long start, long size)
     fclose(from);
 }
 
+/* Copies the whole lines among the last SIZE bytes that the process has logged. */
+static void copy_log(const struct deaths *deaths, unsigned k, const struct end *end, long size,
+                     FILE *file)
+{
+    long start = end->log_size > size ? end->log_size - size : 0;
+    char path[NODES_PATH_SIZE + 32];
+
+    path_of(deaths->nodes, k, "log", path, sizeof path);
+    copy_lines(file, path, start, end->log_size - start);
+}
+
 static void tell(const struct deaths *deaths, unsigned k, const struct end *end, FILE *file)
 {
-    long start = end->log_size > LOG_TAIL_SIZE ? end->log_size - LOG_TAIL_SIZE : 0;
     char path[NODES_PATH_SIZE + 32];
 
     fprintf(file, "node%u died at %" PRId64 " us: %s. Its log ends with:\n", k, end->time_us,
             strsignal(end->status - SHELL_SIGNAL));
-    path_of(deaths->nodes, k, "log", path, sizeof path);
-    copy_lines(file, path, start, end->log_size - start);
+    copy_log(deaths, k, end, LOG_TAIL_SIZE, file);
     path_of(deaths->nodes, k, "backtrace", path, sizeof path);
     copy_lines(file, path, 0, TRACE_SIZE);
     remove(path); /* The next one may have none. */
@@ -72,6 +82,9 @@ static void judge(struct deaths *deaths, unsigned k, const struct end *end, FILE
         tell(deaths, k, end, file);
     } else {
         deaths->n_failed++;
+        fprintf(file, "node%u exited with %d at %" PRId64 " us. Its log ends with:\n", k,
+                end->status, end->time_us);
+        copy_log(deaths, k, end, REASON_SIZE, file);
     }
 }
 

@@ -19,7 +19,7 @@ struct deaths {
 /* What happened before doesn't count. */
 void deaths_init(struct deaths *deaths, const struct nodes *nodes);
 
-/* Looks for new ones, and writes of each by a signal what its log says last, and where it was. */
+/* Looks for new ones, and for exits with an error. Writes the end of the log, and any backtrace. */
 void deaths_look(struct deaths *deaths, FILE *file);
 
 #endif

@@ -129,7 +129,7 @@ static void a_death_that_nobody_caused_is_told(void **state)
     nodes.n_kills[1] = 1;
     append(&nodes, "ends", "2 0 0\n3 143 0\n4 1 0\n5 137 0\n");
     text = look(&deaths);
-    assert_string_equal(text, "");
+    assert_string_equal(text, "node1 exited with 1 at 4 us. Its log ends with:\n");
     free(text);
     assert_int_equal(deaths.n_died, 0);
     assert_int_equal(deaths.n_failed, 1);

@@ -177,7 +177,7 @@ static int conclude(struct run *run, int status)
         printf("evacuations that the cluster refused: %u\n", faults.n_refused);
     }
     if (faults.deaths.n_failed > 0) {
-        printf("daemons that ended by themselves, with an error: %u; see the logs of the nodes\n",
+        printf("daemons that ended by themselves, with an error: %u; the reasons are above\n",
                faults.deaths.n_failed);
     }
     if (faults.deaths.n_died > 0 || faults.n_wrong > 0) {
