@@ -25,9 +25,10 @@ LC_ALL=C
 export LC_ALL
 {
     echo '# Made by autogen.sh: the files of each folder.'
-    for folder in api cluster ctl daemon db generate http mapper node rules store tunnel; do
+    for folder in cluster ctl daemon db generate http mapper node rules store tunnel; do
         list "${folder}_sources" src/$folder/*.[ch]
     done
+    list api_sources src/api/*.[ch] src/api/*/*.[ch]
     list base_sources $(ls src/base/*.[ch] | grep -v /llhttp_)
     list entity_headers $(ls src/entity/*.h | grep -v '\.mapper\.h$')
     list entity_mapper_sources $(ls src/entity/*.h | sed -n '/\.mapper\.h$/d; s/h$/mapper.c/p')

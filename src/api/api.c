@@ -1,7 +1,7 @@
 #include "api/api.h"
 
-#include "api/cluster_call.h"
-#include "api/relay.h"
+#include "api/cluster/cluster_call.h"
+#include "api/relay/relay.h"
 #include "api/response.h"
 #include "api/route.h"
 #include "api/url.h"

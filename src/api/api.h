@@ -6,11 +6,11 @@
 #ifndef LBSTATE_API_API_H
 #define LBSTATE_API_API_H
 
-#include "api/event_sockets.h"
-#include "api/events.h"
+#include "api/watch/event_sockets.h"
+#include "api/watch/events.h"
 #include "api/host.h"
 #include "api/operations.h"
-#include "api/read_revision.h"
+#include "api/relay/read_revision.h"
 #include "base/buffer.h"
 #include "base/json_writer.h"
 #include "base/observer.h"

@@ -1,7 +1,7 @@
 /* internal.c - /internal/ready and /internal/revision. */
 #include "api/handlers.h"
 
-#include "api/cluster_health.h"
+#include "api/cluster/cluster_health.h"
 #include "api/response.h"
 
 void handle_ready_get(struct api_call *call)

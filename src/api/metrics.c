@@ -5,7 +5,7 @@
  * previous one. */
 #include "api/handlers.h"
 
-#include "api/cluster_health.h"
+#include "api/cluster/cluster_health.h"
 #include "api/response.h"
 #include "base/clock.h"
 #include "http/prometheus.h"

@@ -1,8 +1,8 @@
 /* operations.c - finished operations, and /1.0/operations. */
 #include "api/operations.h"
 
-#include "api/cluster_call.h"
-#include "api/cluster_tokens.h"
+#include "api/cluster/cluster_call.h"
+#include "api/cluster/cluster_tokens.h"
 #include "api/handlers.h"
 #include "api/response.h"
 #include "base/random.h"

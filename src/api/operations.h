@@ -9,7 +9,7 @@
 #ifndef LBSTATE_API_OPERATIONS_H
 #define LBSTATE_API_OPERATIONS_H
 
-#include "api/events.h"
+#include "api/watch/events.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json_writer.h"

@@ -1,10 +1,10 @@
 /* routes.c - all routes of the API, in one table. */
-#include "api/collection.h"
-#include "api/event_feed.h"
-#include "api/export.h"
+#include "api/records/collection.h"
+#include "api/watch/event_feed.h"
+#include "api/records/export.h"
 #include "api/handlers.h"
 #include "api/route.h"
-#include "api/stored_events.h"
+#include "api/watch/stored_events.h"
 
 // clang-format off
 /* The routes for a collection, and for a record in it. */

@@ -1,9 +1,9 @@
 /* server.c - / and /1.0: the server itself. */
 #include "api/handlers.h"
 
-#include "api/cluster_call.h"
-#include "api/lifecycle.h"
-#include "api/relay.h"
+#include "api/cluster/cluster_call.h"
+#include "api/watch/lifecycle.h"
+#include "api/relay/relay.h"
 #include "api/response.h"
 #include "api/user.h"
 #include "base/json_read.h"

@@ -1,6 +1,6 @@
 #include "api/sql_copy.h"
 
-#include "api/relay.h"
+#include "api/relay/relay.h"
 #include "api/response.h"
 #include "base/clock.h"
 

@@ -1,9 +1,9 @@
 #include "daemon/daemon.h"
 
-#include "api/answer_cache.h"
+#include "api/relay/answer_cache.h"
 #include "api/api.h"
 #include "api/metrics_listener.h"
-#include "api/text_cache.h"
+#include "api/records/text_cache.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/log_queue.h"

@@ -121,7 +121,7 @@ static void handle_commit(struct store_batch *batch, int64_t now_s)
 
 /* Checks that the answers of a batch without changes, errors included, are still valid: the engine
  * has the revision on which the batch ran (*RET_FITS), and takes this node for the leader. No other
- * member is asked; api/relay.h does that. */
+ * member is asked; api/relay/relay.h does that. */
 static int check_revision(struct store_batch *batch, bool *ret_fits, enum db_outcome *ret_outcome,
                           struct error *error)
 {

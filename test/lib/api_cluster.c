@@ -1,7 +1,7 @@
 #include "test/lib/api_cluster.h"
 
-#include "api/answer_cache.h"
-#include "api/text_cache.h"
+#include "api/relay/answer_cache.h"
+#include "api/records/text_cache.h"
 #include "base/clock.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/engine.h"

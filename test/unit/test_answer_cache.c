@@ -1,5 +1,5 @@
 /* The answers to reads that are kept. */
-#include "api/answer_cache.h"
+#include "api/relay/answer_cache.h"
 #include "test/lib/cmocka_all.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* Lists of many or large records, the texts that they keep, and the cost of other requests beside
  * them. */
-#include "api/frontend_list.h"
+#include "api/records/frontend_list.h"
 #include "test/lib/api_cluster.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/engine.h"

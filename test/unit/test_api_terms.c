@@ -1,5 +1,5 @@
 /* What the headers of a request, and of a leader's answer, demand of the relay. */
-#include "api/relay_internal.h"
+#include "api/relay/relay_internal.h"
 #include "test/lib/cmocka_all.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* The cache of records' texts: keys, versions and limits. */
-#include "api/text_cache.h"
+#include "api/records/text_cache.h"
 #include "test/lib/cmocka_all.h"
 
 #include <string.h>

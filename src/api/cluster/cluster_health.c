@@ -1,0 +1,78 @@
+#include "api/cluster/cluster_health.h"
+
+#include "api/cluster/cluster_call.h"
+#include "http/prometheus.h"
+#include "store/upgrade.h"
+
+int api_check_ready(const struct api *api, struct error *error)
+{
+    int rv;
+
+    if (!api->ready || api->stopping) {
+        return error_set(error, ERROR_UNAVAILABLE, "Daemon not ready yet");
+    }
+    rv = store_check_schema(api->store, error);
+    return rv == ERROR_NONE && cluster_call_is_clustered(api)
+               ? cluster_check_ready(api->cluster, error)
+               : rv;
+}
+
+static uint64_t is_healthy(const struct cluster_status *status)
+{
+    return status->in_raft && status->online && !status->outdated && !status->disk_full &&
+           status->stall[0] == '\0';
+}
+
+static uint64_t count_lacking(const struct cluster_status *status)
+{
+    return status->n_lacking;
+}
+
+static void write_members(struct buffer *out, struct cluster *cluster, const char *family,
+                          const char *help, uint64_t (*value)(const struct cluster_status *status))
+{
+    const struct directory *directory = cluster_directory(cluster);
+
+    prometheus_family(out, family, PROMETHEUS_GAUGE, help);
+    for (size_t i = 0; i < directory->n_members; i++) {
+        const struct prometheus_label label = {"member", directory->members[i].name};
+        struct cluster_status status;
+
+        cluster_get_status(cluster, directory->members[i].id, &status);
+        prometheus_sample(out, family, &label, 1, value(&status));
+    }
+    directory_free(directory);
+}
+
+static void write_cluster(struct buffer *out, struct cluster *cluster)
+{
+    struct cluster_status own;
+    struct roles_health health;
+    char line[1];
+
+    cluster_get_status(cluster, cluster_own_id(cluster), &own);
+    prometheus_single(out, "lbstate_cluster_leader", PROMETHEUS_GAUGE,
+                      "1 if this member leads, else 0.", own.leads);
+    if (!own.leads || !own.in_raft) {
+        return;
+    }
+    cluster_get_health(cluster, &health, line, sizeof line);
+    prometheus_single(out, "lbstate_cluster_survivable_failures", PROMETHEUS_GAUGE,
+                      "Further voters that may fail.", health.survives);
+    write_members(out, cluster, "lbstate_cluster_member_healthy",
+                  "1 if the member answers and stores changes, else 0.", is_healthy);
+    write_members(out, cluster, "lbstate_cluster_member_lag_entries",
+                  "Entries of the leader's log that the member hasn't stored.", count_lacking);
+}
+
+void api_write_health_metrics(const struct api *api, struct buffer *out)
+{
+    struct error reason;
+
+    prometheus_single(out, "lbstate_ready", PROMETHEUS_GAUGE,
+                      "1 if the daemon serves requests, else 0.",
+                      api_check_ready(api, &reason) == ERROR_NONE);
+    if (cluster_call_is_clustered(api)) {
+        write_cluster(out, api->cluster);
+    }
+}

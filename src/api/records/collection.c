@@ -1,0 +1,165 @@
+#include "api/records/collection.h"
+
+#include "api/watch/lifecycle.h"
+#include "api/response.h"
+
+/* Returns the name of the record in the path. */
+static const char *own_name(const struct api_call *call)
+{
+    size_t i = API_PARAMS_MAX - 1;
+
+    while (i > 0 && call->params[i] == NULL) {
+        i--;
+    }
+    return call->params[i];
+}
+
+static void describe(const struct api_call *call, const struct store_request *done,
+                     struct lifecycle_change *change)
+{
+    const struct collection *collection = call->collection;
+    bool is_rename = call->step == &collection->rename;
+    const char *name = is_rename || call->step == &collection->create ? collection->new_name(done)
+                                                                      : own_name(call);
+
+    change->action = call->step->event;
+    change->project = collection->project_of != NULL ? collection->project_of(name) : done->result;
+    change->old_name = is_rename ? own_name(call) : NULL;
+    collection->append_url(&change->source, done, name);
+}
+
+static void submit(struct api_call *call, enum store_kind kind, const struct collection_step *step,
+                   void (*finish)(struct api_call *call, struct store_request *done))
+{
+    struct store_request *request = call->collection->begin(call);
+    struct error error;
+
+    if (request == NULL) {
+        return;
+    }
+    if (step->prepare != NULL && step->prepare(call, request, &error) != ERROR_NONE) {
+        response_error(call, &error);
+        return;
+    }
+    call->step = step;
+    call->describe = kind == STORE_WRITE ? describe : NULL;
+    api_submit(call, request, kind, step->name, step->run, finish);
+}
+
+static int write_list(struct api_call *call, struct store_request *done, struct store_tx *tx,
+                      struct error *error)
+{
+    const struct collection *collection = call->collection;
+
+    (void)tx;
+    return list_write(call, &collection->format, done, collection->count(done), error);
+}
+
+void collection_list(struct api_call *call)
+{
+    call->reads_records = true;
+    call->is_kept = true;
+    list_read_query(call);
+    if (call->collection->submit_list != NULL) {
+        call->collection->submit_list(call);
+        return;
+    }
+    call->write = write_list;
+    submit(call, STORE_READ, &call->collection->list, response_send_written);
+}
+
+static int write_one(struct api_call *call, struct store_request *done, struct store_tx *tx,
+                     struct error *error)
+{
+    const struct collection *collection = call->collection;
+    int rv = collection->etag(done, call->etag, error);
+
+    (void)tx;
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (collection->write_whole != NULL) {
+        collection->write_whole(&call->response.json, done);
+    } else {
+        collection->format.write_record(&call->response.json, done, 0);
+    }
+    return ERROR_NONE;
+}
+
+void collection_get(struct api_call *call)
+{
+    call->reads_records = true;
+    call->is_kept = true;
+    if (call->collection->submit_get != NULL) {
+        call->collection->submit_get(call);
+        return;
+    }
+    call->write = write_one;
+    submit(call, STORE_READ, &call->collection->get, response_send_written);
+}
+
+static void publish(struct api_call *call, const struct store_request *done)
+{
+    struct lifecycle_change change = {0};
+
+    describe(call, done, &change);
+    if (call->collection->publish != NULL) {
+        call->collection->publish(call, done, &change);
+    } else {
+        lifecycle_publish(call, done, &change);
+    }
+}
+
+/* Answers 201 with the URL of the record's new name. */
+static void answer_created(struct api_call *call, const struct store_request *done)
+{
+    const struct collection *collection = call->collection;
+    struct buffer url = {0};
+
+    collection->append_url(&url, done, collection->new_name(done));
+    response_created(call, &url, done->revision);
+}
+
+static void finish_create(struct api_call *call, struct store_request *done)
+{
+    publish(call, done);
+    answer_created(call, done);
+}
+
+void collection_create(struct api_call *call)
+{
+    submit(call, STORE_WRITE, &call->collection->create, finish_create);
+}
+
+static void finish_rename(struct api_call *call, struct store_request *done)
+{
+    const struct collection *collection = call->collection;
+
+    publish(call, done);
+    if (collection->answer_rename != NULL) {
+        collection->answer_rename(call, done->revision);
+    } else {
+        answer_created(call, done);
+    }
+}
+
+void collection_rename(struct api_call *call)
+{
+    submit(call, STORE_WRITE, &call->collection->rename, finish_rename);
+}
+
+static void finish_change(struct api_call *call, struct store_request *done)
+{
+    publish(call, done);
+    response_empty(call, done->revision);
+}
+
+void collection_update(struct api_call *call)
+{
+    submit(call, STORE_WRITE, &call->collection->update, finish_change);
+}
+
+void collection_delete(struct api_call *call)
+{
+    submit(call, STORE_WRITE, &call->collection->delete, finish_change);
+}

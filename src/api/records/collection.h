@@ -1,0 +1,72 @@
+/* collection.h - the handlers that all collections of records share: list, get, create, rename,
+ * put, patch, delete.
+ *
+ * Each kind of record has a file with its description (struct collection), which the table of
+ * routes (routes.c) names beside the handlers. */
+#ifndef LBSTATE_API_COLLECTION_H
+#define LBSTATE_API_COLLECTION_H
+
+#include "api/api.h"
+#include "api/records/list.h"
+#include "rules/etag.h"
+
+/* An operation on the records. */
+struct collection_step {
+    const char *name; /* "network_create", for logs and metrics; a literal. */
+    store_run run;
+    const char *event; /* Incus' name of the change: "network-created". */
+    /* Reads the body, and makes the checks that need no stored data. May be NULL. */
+    int (*prepare)(struct api_call *call, struct store_request *request, struct error *error);
+};
+
+/* A kind of record. The last variable segment of the path is the record's name. */
+struct collection {
+    struct collection_step list;
+    struct collection_step get;
+    struct collection_step create;
+    struct collection_step rename; /* Zeroed if the records can't be renamed. */
+    struct collection_step update; /* PUT and PATCH. */
+    struct collection_step delete;
+
+    /* Returns the request to the store, with the inputs from path, query and headers. NULL: the
+     * call has been answered. */
+    struct store_request *(*begin)(struct api_call *call);
+
+    /* For records that are too many to be read at once: submits LIST, whose query has been read.
+     * COUNT and the functions of FORMAT are then unused. Else NULL. */
+    void (*submit_list)(struct api_call *call);
+
+    /* For records whose texts are kept: submits a get. GET's transaction and ETAG then serve only
+     * the conditions of writes. Else NULL. */
+    void (*submit_get)(struct api_call *call);
+
+    /* DONE is a finished list or get, here and in the next functions. Returns the number of
+     * records. */
+    size_t (*count)(const struct store_request *done);
+    struct list format; /* Writes the records. A get writes record 0. */
+    /* Writes the record of a get if that has more fields than in lists; else NULL. */
+    void (*write_whole)(struct json_writer *w, const struct store_request *done);
+    int (*etag)(const struct store_request *done, char out[ETAG_SIZE], struct error *error);
+
+    /* DONE is a finished change, here and in the next functions. Returns the name in the body, for
+     * create and rename only. */
+    const char *(*new_name)(const struct store_request *done);
+    void (*append_url)(struct buffer *url, const struct store_request *done, const char *name);
+    /* Returns the project of the events of record NAME. NULL: it is DONE's result. */
+    const char *(*project_of)(const char *name);
+    /* Replaces lifecycle_publish(). May be NULL. */
+    void (*publish)(struct api_call *call, const struct store_request *done,
+                    struct lifecycle_change *change);
+    /* Answers a rename. NULL: a rename is answered like a creation. */
+    void (*answer_rename)(struct api_call *call, int64_t revision);
+};
+
+/* Handlers for routes that have a collection. */
+void collection_list(struct api_call *call);
+void collection_get(struct api_call *call);
+void collection_create(struct api_call *call);
+void collection_rename(struct api_call *call);
+void collection_update(struct api_call *call); /* PUT and PATCH. */
+void collection_delete(struct api_call *call);
+
+#endif

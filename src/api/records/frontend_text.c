@@ -1,0 +1,77 @@
+#include "api/records/frontend_text.h"
+
+#include "base/json_writer.h"
+#include "entity/network_frontend.mapper.h"
+#include "store/frontend_record.h"
+
+static void append_json(struct buffer *text, const struct frontend_record *record)
+{
+    struct json_writer w;
+
+    json_writer_init(&w, text, false);
+    if (record->kind == FRONTEND_FORWARD) {
+        network_forward_to_json(&w, &record->forward);
+    } else {
+        network_load_balancer_to_json(&w, &record->lb);
+    }
+}
+
+static int append_text(struct buffer *text, const struct frontend_record *record,
+                       enum frontend_form form, struct error *error)
+{
+    char etag[ETAG_SIZE] = "";
+    int rv = ERROR_NONE;
+
+    if (form == FRONTEND_FORM_JSON) {
+        append_json(text, record);
+    } else if (form == FRONTEND_FORM_ETAG) {
+        rv = frontend_record_etag(record, etag, error);
+        buffer_append_string(text, etag);
+    } else {
+        buffer_append_string(text, record->frontend.listen_address);
+    }
+    return rv;
+}
+
+static int make_text(struct frontend_reader *reader, int64_t id, enum frontend_form form,
+                     struct error *error)
+{
+    struct frontend_record record = {.kind = reader->kind};
+    struct arena arena = {0};
+    int rv = frontend_record_get_by_id(reader->tx, id, &arena, &record, error);
+
+    if (rv == ERROR_NONE) {
+        rv = append_text(&reader->text, &record, form, error);
+    }
+    arena_close(&arena);
+    return rv;
+}
+
+int frontend_text_read(struct frontend_reader *reader, const struct frontend_version *version,
+                       enum frontend_form form, struct error *error)
+{
+    const struct text_key key = {
+        .id = version->id,
+        .form = reader->kind * FRONTEND_N_FORMS + form,
+        .stamp = version->stamp,
+    };
+    struct buffer *text = &reader->text;
+    bool is_kept;
+    int rv;
+
+    buffer_reset(text);
+    is_kept = text_cache_find(reader->cache, &key, text);
+    /* A list of kept texts runs no statement that would notice its deadline. */
+    rv = is_kept ? db_context_check(reader->tx->db->context, error)
+                 : make_text(reader, version->id, form, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (buffer_string(text) == NULL) {
+        return error_no_memory(error);
+    }
+    if (!is_kept) {
+        text_cache_add(reader->cache, &key, text->data, text->size);
+    }
+    return ERROR_NONE;
+}

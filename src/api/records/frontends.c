@@ -1,0 +1,244 @@
+/* frontends.c - /1.0/networks/NETWORK/load-balancers and /1.0/networks/NETWORK/forwards. */
+#include "api/handlers.h"
+
+#include "api/records/collection.h"
+#include "api/records/frontend_list.h"
+#include "api/records/frontend_text.h"
+#include "api/response.h"
+#include "api/url.h"
+#include "rules/body.h"
+#include "rules/etag.h"
+#include "rules/health.h"
+#include "store/frontends.h"
+
+#include <string.h>
+
+/* -- Both kinds ------------------------------------------------------------ */
+
+struct frontend_call {
+    struct store_frontend_request request;
+    struct frontend_body body;
+};
+
+static struct store_request *begin(struct api_call *call, enum frontend_kind kind)
+{
+    struct frontend_call *f = api_alloc(call, sizeof *f);
+
+    if (f == NULL) {
+        return NULL;
+    }
+    f->request.kind = kind;
+    f->request.project = call->project;
+    f->request.network = call->params[0];
+    f->request.listen_address = call->params[1];
+    f->request.body = &f->body;
+    f->request.if_match = http_header_get(call->http, "If-Match");
+    f->request.patch = api_is_patch(call);
+    return &f->request.base;
+}
+
+static const char *new_name(const struct store_request *done)
+{
+    return ((const struct store_frontend_request *)done)->body->frontend.listen_address;
+}
+
+/* Appends the URL of a record, with the address in canonical form. NAME is a valid address, because
+ * the store accepted it. */
+static void append_url(struct buffer *url, const struct store_request *done, const char *name)
+{
+    const struct store_frontend_request *r = (const struct store_frontend_request *)done;
+    char address[IP_TEXT_SIZE];
+    struct ip ip;
+
+    if (ip_parse(name, &ip)) {
+        ip_format(&ip, address);
+        name = address;
+    }
+    url_append_frontend(url, r->kind, done->result, r->network, name);
+}
+
+static int write_one(struct api_call *call, struct store_request *done, struct store_tx *tx,
+                     struct error *error)
+{
+    const struct store_frontend_request *r = (const struct store_frontend_request *)done;
+    struct frontend_reader reader = {.tx = tx, .cache = call->api->texts, .kind = r->kind};
+    int rv = frontend_text_read(&reader, &r->version, FRONTEND_FORM_ETAG, error);
+
+    if (rv == ERROR_NONE) {
+        memcpy(call->etag, reader.text.data, ETAG_SIZE);
+        rv = frontend_text_read(&reader, &r->version, FRONTEND_FORM_JSON, error);
+    }
+    if (rv == ERROR_NONE) {
+        json_write_raw(&call->response.json, reader.text.data, reader.text.size);
+    }
+    buffer_close(&reader.text);
+    return rv;
+}
+
+static void submit_get(struct api_call *call)
+{
+    struct store_request *request = call->collection->begin(call);
+
+    if (request != NULL) {
+        call->write = write_one;
+        api_submit(call, request, STORE_READ, call->collection->get.name, store_frontend_find,
+                   response_send_written);
+    }
+}
+
+static int etag(const struct store_request *done, char out[ETAG_SIZE], struct error *error)
+{
+    const struct store_frontend_request *r = (const struct store_frontend_request *)done;
+
+    return r->kind == FRONTEND_FORWARD ? etag_forward(r->forward, out, error)
+                                       : etag_load_balancer(r->load_balancer, out, error);
+}
+
+/* -- Load balancers -------------------------------------------------------- */
+
+static struct store_request *begin_load_balancer(struct api_call *call)
+{
+    return begin(call, FRONTEND_LOAD_BALANCER);
+}
+
+static void list_load_balancers(struct api_call *call)
+{
+    frontend_list_submit(call, FRONTEND_LOAD_BALANCER);
+}
+
+static int read_load_balancer(struct api_call *call, struct store_request *request,
+                              struct error *error)
+{
+    return body_load_balancer(call->http->body, call->http->body_size, &call->http->arena,
+                              &((struct frontend_call *)request)->body, error);
+}
+
+static const struct filter_field backend_fields[] = {
+    {.name = "name", .type = FILTER_STRING},
+    {.name = "description", .type = FILTER_STRING},
+    {.name = "target_port", .type = FILTER_STRING},
+    {.name = "target_address", .type = FILTER_STRING},
+    {0},
+};
+
+static const struct filter_field load_balancer_port_fields[] = {
+    {.name = "description", .type = FILTER_STRING},
+    {.name = "protocol", .type = FILTER_STRING},
+    {.name = "listen_port", .type = FILTER_STRING},
+    {.name = "target_backend", .type = FILTER_STRINGS},
+    {0},
+};
+
+static const struct filter_field load_balancer_fields[] = {
+    {.name = "description", .type = FILTER_STRING},
+    {.name = "config", .type = FILTER_MAP},
+    {.name = "backends", .type = FILTER_OBJECTS, .fields = backend_fields},
+    {.name = "ports", .type = FILTER_OBJECTS, .fields = load_balancer_port_fields},
+    {.name = "listen_address", .type = FILTER_STRING},
+    {.name = "location", .type = FILTER_STRING},
+    {0},
+};
+
+const struct collection api_load_balancers = {
+    .list = {.name = "load_balancer_list", .run = store_frontend_list},
+    .get = {.name = "load_balancer_get", .run = store_frontend_get},
+    .create = {.name = "load_balancer_create",
+               .run = store_frontend_create,
+               .event = "network-load-balancer-created",
+               .prepare = read_load_balancer},
+    .update = {.name = "load_balancer_update",
+               .run = store_frontend_update,
+               .event = "network-load-balancer-updated",
+               .prepare = read_load_balancer},
+    .delete = {.name = "load_balancer_delete",
+               .run = store_frontend_delete,
+               .event = "network-load-balancer-deleted"},
+    .begin = begin_load_balancer,
+    .submit_list = list_load_balancers,
+    .format = {.fields = load_balancer_fields},
+    .submit_get = submit_get,
+    .etag = etag,
+    .new_name = new_name,
+    .append_url = append_url,
+};
+
+static int write_state(struct api_call *call, struct store_request *done, struct store_tx *tx,
+                       struct error *error)
+{
+    const struct store_frontend_request *r = (const struct store_frontend_request *)done;
+
+    (void)tx;
+    return load_balancer_health_to_json(&call->response.json, r->load_balancer, error);
+}
+
+void handle_load_balancer_state_get(struct api_call *call)
+{
+    struct store_request *request = begin_load_balancer(call);
+
+    if (request != NULL) {
+        call->write = write_state;
+        call->reads_records = true;
+        api_submit(call, request, STORE_READ, "load_balancer_state", store_frontend_get,
+                   response_send_written);
+    }
+}
+
+/* -- Forwards -------------------------------------------------------------- */
+
+static struct store_request *begin_forward(struct api_call *call)
+{
+    return begin(call, FRONTEND_FORWARD);
+}
+
+static void list_forwards(struct api_call *call)
+{
+    frontend_list_submit(call, FRONTEND_FORWARD);
+}
+
+static int read_forward(struct api_call *call, struct store_request *request, struct error *error)
+{
+    return body_forward(call->http->body, call->http->body_size, &call->http->arena,
+                        &((struct frontend_call *)request)->body, error);
+}
+
+static const struct filter_field forward_port_fields[] = {
+    {.name = "description", .type = FILTER_STRING},
+    {.name = "protocol", .type = FILTER_STRING},
+    {.name = "listen_port", .type = FILTER_STRING},
+    {.name = "target_port", .type = FILTER_STRING},
+    {.name = "target_address", .type = FILTER_STRING},
+    {.name = "snat", .type = FILTER_BOOL},
+    {0},
+};
+
+static const struct filter_field forward_fields[] = {
+    {.name = "description", .type = FILTER_STRING},
+    {.name = "config", .type = FILTER_MAP},
+    {.name = "ports", .type = FILTER_OBJECTS, .fields = forward_port_fields},
+    {.name = "listen_address", .type = FILTER_STRING},
+    {.name = "location", .type = FILTER_STRING},
+    {0},
+};
+
+const struct collection api_forwards = {
+    .list = {.name = "forward_list", .run = store_frontend_list},
+    .get = {.name = "forward_get", .run = store_frontend_get},
+    .create = {.name = "forward_create",
+               .run = store_frontend_create,
+               .event = "network-forward-created",
+               .prepare = read_forward},
+    .update = {.name = "forward_update",
+               .run = store_frontend_update,
+               .event = "network-forward-updated",
+               .prepare = read_forward},
+    .delete = {.name = "forward_delete",
+               .run = store_frontend_delete,
+               .event = "network-forward-deleted"},
+    .begin = begin_forward,
+    .submit_list = list_forwards,
+    .format = {.fields = forward_fields},
+    .submit_get = submit_get,
+    .etag = etag,
+    .new_name = new_name,
+    .append_url = append_url,
+};

@@ -1,0 +1,183 @@
+/* projects.c - /1.0/projects. */
+#include "api/handlers.h"
+
+#include "api/records/collection.h"
+#include "api/relay/relay.h"
+#include "api/response.h"
+#include "api/url.h"
+#include "api/records/used_by.h"
+#include "base/clock.h"
+#include "rules/body.h"
+#include "rules/etag.h"
+#include "rules/project.h"
+#include "rules/project_state.h"
+#include "rules/record_json.h"
+#include "store/projects.h"
+
+struct project_call {
+    struct store_project_request request;
+    struct project_body body;
+};
+
+static struct store_request *begin(struct api_call *call)
+{
+    struct project_call *p = api_alloc(call, sizeof *p);
+
+    if (p == NULL) {
+        return NULL;
+    }
+    p->request.name = call->params[0];
+    p->request.body = &p->body;
+    p->request.if_match = http_header_get(call->http, "If-Match");
+    p->request.patch = api_is_patch(call);
+    return &p->request.base;
+}
+
+static int read_body(struct api_call *call, struct store_request *request, struct error *error)
+{
+    return body_project(call->http->body, call->http->body_size, &call->http->arena,
+                        &((struct project_call *)request)->body, error);
+}
+
+/* Reads the body of create and rename, which must have a name. */
+static int read_named_body(struct api_call *call, struct store_request *request,
+                           struct error *error)
+{
+    const struct project_body *body = &((struct project_call *)request)->body;
+    int rv = read_body(call, request, error);
+
+    return rv != ERROR_NONE ? rv
+                            : project_validate_name(body->name == NULL ? "" : body->name, error);
+}
+
+static const struct store_project *projects(const struct store_request *done)
+{
+    return ((const struct store_project_request *)done)->projects;
+}
+
+static size_t count(const struct store_request *done)
+{
+    return ((const struct store_project_request *)done)->n_projects;
+}
+
+static void write_record(struct json_writer *w, const struct store_request *done, size_t i)
+{
+    const struct store_project *p = &projects(done)[i];
+
+    json_write_object_begin(w);
+    json_write_key(w, "config");
+    json_write_map(w, &p->project.config);
+    json_write_member(w, "description", p->project.description);
+    json_write_member(w, "name", p->project.name);
+    json_write_key(w, "used_by");
+    used_by_to_json(w, p->used_by, p->n_used_by);
+    json_write_object_end(w);
+}
+
+static void append_record_url(struct buffer *url, const struct store_request *done, size_t i)
+{
+    url_append(url, NULL, "/1.0/projects/{}", projects(done)[i].project.name);
+}
+
+static const struct filter_field fields[] = {
+    {.name = "config", .type = FILTER_MAP},
+    {.name = "description", .type = FILTER_STRING},
+    {.name = "name", .type = FILTER_STRING},
+    {.name = "used_by", .type = FILTER_STRINGS},
+    {0},
+};
+
+static int etag(const struct store_request *done, char out[ETAG_SIZE], struct error *error)
+{
+    return etag_project(&projects(done)->project, out, error);
+}
+
+static const char *new_name(const struct store_request *done)
+{
+    return ((const struct store_project_request *)done)->body->name;
+}
+
+static void append_url(struct buffer *url, const struct store_request *done, const char *name)
+{
+    (void)done;
+    url_append(url, NULL, "/1.0/projects/{}", name);
+}
+
+static const char *project_of(const char *name)
+{
+    return name;
+}
+
+static void answer_rename(struct api_call *call, int64_t revision)
+{
+    const struct operation *operation;
+    struct error error;
+
+    if (operations_add(&call->api->operations, "Renaming project", clock_monotonic_us(), &operation,
+                       &error) != ERROR_NONE) {
+        response_error(call, &error);
+    } else {
+        operation_publish(operation, api_location(call->api), &call->api->events);
+        response_operation(call, operation, revision);
+    }
+}
+
+/* Answers with an operation of this member. The leader has one, too, but the client asks this
+ * member about it. */
+static void finish_rename_relayed(struct api_call *call, const struct peer_request *answer)
+{
+    answer_rename(call, relay_revision(answer));
+}
+
+/* Reads the body of a rename. Incus answers before it checks the request, and reports errors in the
+ * operation. lbstate answers with the error. */
+static int prepare_rename(struct api_call *call, struct store_request *request, struct error *error)
+{
+    call->finish_relayed = finish_rename_relayed;
+    return read_named_body(call, request, error);
+}
+
+const struct collection api_projects = {
+    .list = {.name = "project_list", .run = store_project_list},
+    .get = {.name = "project_get", .run = store_project_get},
+    .create = {.name = "project_create",
+               .run = store_project_create,
+               .event = "project-created",
+               .prepare = read_named_body},
+    .rename = {.name = "project_rename",
+               .run = store_project_rename,
+               .event = "project-renamed",
+               .prepare = prepare_rename},
+    .update = {.name = "project_update",
+               .run = store_project_update,
+               .event = "project-updated",
+               .prepare = read_body},
+    .delete = {.name = "project_delete", .run = store_project_delete, .event = "project-deleted"},
+    .begin = begin,
+    .count = count,
+    .format = {fields, write_record, append_record_url},
+    .etag = etag,
+    .new_name = new_name,
+    .append_url = append_url,
+    .project_of = project_of,
+    .answer_rename = answer_rename,
+};
+
+static void finish_state(struct api_call *call, struct store_request *done)
+{
+    const struct store_project *project = projects(done);
+    struct response response;
+
+    response_begin(&response);
+    project_state_to_json(&response.json, &project->project, project->n_used_by);
+    response_send(&response, call, NULL, done->revision);
+}
+
+void handle_project_state_get(struct api_call *call)
+{
+    struct store_request *request = begin(call);
+
+    if (request != NULL) {
+        api_submit(call, request, STORE_READ, "project_state", store_project_get, finish_state);
+    }
+}

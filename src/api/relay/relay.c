@@ -1,0 +1,265 @@
+#include "api/relay/relay_internal.h"
+
+#include "api/response.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/random.h"
+#include "store/upgrade.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+uint64_t relay_time_left_us(const struct relay *r)
+{
+    uint64_t now_us = clock_monotonic_us();
+
+    return r->terms.deadline_us > now_us ? r->terms.deadline_us - now_us : 0;
+}
+
+/* -- Ends: each of these functions answers the call, which frees R --------- */
+
+/* Errors of the server are logged as errors, errors of the request for debugging only. */
+static void log_failure(const char *name, const struct error *error)
+{
+    switch (error->code) {
+    case ERROR_UNKNOWN_OUTCOME:
+    case ERROR_NO_SPACE:
+    case ERROR_IO:
+    case ERROR_PROTOCOL:
+    case ERROR_CORRUPT:
+    case ERROR_NO_MEMORY:
+    case ERROR_INTERNAL:
+        log_event(LOG_LEVEL_ERROR, "api", "A request failed", LOG_TEXT("request", name),
+                  LOG_TEXT("error", error_name(error->code)), LOG_TEXT("detail", error->message));
+        break;
+    default:
+        log_event(LOG_LEVEL_DEBUG, "api", "A request was refused", LOG_TEXT("request", name),
+                  LOG_TEXT("error", error_name(error->code)), LOG_TEXT("detail", error->message));
+        break;
+    }
+}
+
+void relay_detach(struct relay *r)
+{
+    r->step = STEP_NONE;
+    r->call->relay = NULL;
+    r->call->http->on_gone = NULL;
+}
+
+bool relay_is_from_transaction(unsigned status)
+{
+    return status < 499 || status == error_http_status(ERROR_NO_SPACE);
+}
+
+static bool may_have_changed(const struct relay *r)
+{
+    return r->may_be_applied || (r->call->is_repeated && r->call->changes_cluster);
+}
+
+void relay_end_with_error(struct relay *r, const struct error *error)
+{
+    struct error known = *error;
+
+    if (may_have_changed(r) && !relay_is_from_transaction(error_http_status(error->code)) &&
+        error->code != ERROR_UNKNOWN_OUTCOME) {
+        error_set(&known, ERROR_UNKNOWN_OUTCOME,
+                  "It couldn't be determined in time whether the request was applied: %s",
+                  error->message);
+    }
+    if (!r->gone) {
+        log_failure(r->name, &known);
+    }
+    relay_detach(r);
+    response_error(r->call, &known);
+}
+
+void relay_end_as_canceled(struct relay *r)
+{
+    struct error error;
+
+    error_set(&error, ERROR_CANCELED, "The client is gone");
+    relay_end_with_error(r, &error);
+}
+
+void relay_end_out_of_time(struct relay *r)
+{
+    struct error error;
+
+    if (r->view.place == LEADERSHIP_NOWHERE) {
+        leadership_explain(r->call->api->leadership, &error);
+    } else {
+        error_set(&error, ERROR_TIMEOUT, "The request timed out before it was carried out");
+    }
+    relay_end_with_error(r, &error);
+}
+
+void relay_end_as_begun(struct relay *r, const char *reason)
+{
+    struct error error;
+
+    error_set(&error, r->kind == STORE_WRITE ? ERROR_UNKNOWN_OUTCOME : ERROR_UNAVAILABLE,
+              "The member that started this request didn't finish it: %s. The request may be the "
+              "cause, so it isn't sent to another member%s",
+              reason,
+              r->kind == STORE_WRITE ? ". It is unknown whether the request was applied" : "");
+    relay_end_with_error(r, &error);
+}
+
+/* Answers the member that relayed the request, so that it looks for the leader again. */
+static void end_as_refused(struct relay *r)
+{
+    relay_detach(r);
+    response_not_leader(r->call, r->may_be_applied);
+}
+
+/* -- Waiting for a leader -------------------------------------------------- */
+
+static void on_awaited(struct leadership_waiter *waiter)
+{
+    struct relay *r = waiter->data;
+
+    r->step = STEP_NONE;
+    if (waiter->error.code == ERROR_NONE) {
+        relay_start_try(r);
+    } else {
+        relay_end_with_error(r, &waiter->error);
+    }
+}
+
+/* Waits until a member leads, then starts the next try. TRIED: the epoch whose leader didn't accept
+ * the request; 0: none. */
+static void await_leader(struct relay *r, uint64_t tried)
+{
+    r->step = STEP_AWAIT;
+    r->waiter = (struct leadership_waiter){
+        .data = r, .deadline_us = r->terms.deadline_us, .epoch = tried, .done = on_awaited};
+    leadership_await(r->call->api->leadership, &r->waiter);
+}
+
+void relay_look_elsewhere(struct relay *r)
+{
+    if (r->terms.is_relayed) {
+        end_as_refused(r);
+    } else {
+        leadership_suspect(r->call->api->leadership);
+        await_leader(r, r->view.epoch);
+    }
+}
+
+bool relay_is_clustered(const struct relay *r)
+{
+    return r->call->api->leadership != NULL && r->kind != STORE_READ_LOCAL;
+}
+
+void relay_start_try(struct relay *r)
+{
+    if (!relay_is_clustered(r)) {
+        relay_run_here(r);
+        return;
+    }
+    leadership_get(r->call->api->leadership, &r->view);
+    if (relay_time_left_us(r) == 0) {
+        relay_end_out_of_time(r);
+    } else if (r->view.place == LEADERSHIP_HERE && r->kind == STORE_READ) {
+        relay_confirm_lead(r);
+    } else if (r->view.place == LEADERSHIP_HERE) {
+        relay_run_here(r);
+    } else if (r->terms.is_relayed) {
+        end_as_refused(r);
+    } else if (r->view.place == LEADERSHIP_MEMBER && r->call->reads_records && !r->copy_lags &&
+               r->call->api->lags_until_us <= clock_monotonic_us()) {
+        relay_ask_revision(r);
+    } else if (r->view.place == LEADERSHIP_MEMBER) {
+        relay_send_to_leader(r);
+    } else {
+        await_leader(r, 0);
+    }
+}
+
+/* The client closed its connection. */
+static void on_gone(struct http_request *http)
+{
+    struct api_call *call = http->data;
+    struct relay *r = call->relay;
+
+    r->gone = true;
+    if (r->step == STEP_CONFIRM || r->step == STEP_REVISION) {
+        relay_unguard(r);
+    }
+    switch (r->step) {
+    case STEP_STORE:
+        store_cancel(r->request);
+        break;
+    case STEP_RELAYED:
+        peer_cancel(call->api->peers, &r->peer);
+        break;
+    case STEP_REVISION:
+        read_revision_forget(&r->revision);
+        relay_end_as_canceled(r);
+        break;
+    case STEP_CONFIRM:
+    case STEP_AWAIT:
+        leadership_forget(call->api->leadership, &r->waiter);
+        relay_end_as_canceled(r);
+        break;
+    case STEP_NONE:
+        assert(false);
+        break;
+    }
+}
+
+/* Makes an id that is unique among all nodes. */
+static int make_id(struct api *api, struct relay_terms *terms, struct error *error)
+{
+    int rv = api->id_prefix == 0 ? random_bytes(&api->id_prefix, sizeof api->id_prefix, error)
+                                 : ERROR_NONE;
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    snprintf(terms->id, sizeof terms->id, "%016" PRIx64 "-%" PRIu64, api->id_prefix, ++api->n_ids);
+    terms->id_is_fresh = true;
+    return ERROR_NONE;
+}
+
+void relay_submit(struct api_call *call, struct store_request *request, enum store_kind kind,
+                  const char *name, store_run run)
+{
+    struct relay *r = api_alloc(call, sizeof *r);
+    struct error error;
+    int rv;
+
+    if (r == NULL) {
+        return;
+    }
+    rv = relay_read_terms(call, kind, &r->terms, &error);
+    if (rv == ERROR_NONE && r->terms.id[0] == '\0' && call->api->leadership != NULL) {
+        rv = make_id(call->api, &r->terms, &error);
+    }
+    if (rv == ERROR_NONE && call->min_schema > 0) {
+        /* This can't be left to the leader: an old one would ignore what it doesn't know. */
+        rv = store_require_schema(call->api->store, call->min_schema, &error);
+    }
+    if (rv != ERROR_NONE) {
+        response_error(call, &error);
+        return;
+    }
+    r->call = call;
+    r->request = request;
+    r->kind = kind == STORE_READ && r->terms.is_local ? STORE_READ_LOCAL : kind;
+    r->name = name;
+    r->run = run;
+    call->relay = r;
+    /* A call can submit several requests. Those for a change of the cluster count as one. */
+    call->is_repeated = call->is_repeated && call->changes_cluster;
+    call->http->on_gone = on_gone;
+    if (call->runs_once && r->terms.is_relayed && !r->terms.id_is_fresh) {
+        /* Members of older versions relay such a request a second time. */
+        relay_end_as_begun(r, "its answer got lost");
+    } else {
+        relay_start_try(r);
+    }
+}

@@ -1,0 +1,368 @@
+/* relay_here.c - carries a call out in this node's store. */
+#include "api/relay/relay_internal.h"
+
+#include "api/relay/answer_cache.h"
+#include "api/response.h"
+#include "base/clock.h"
+#include "store/schema.h"
+#include "store/upgrade.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+/* -- In this node's store -------------------------------------------------- */
+
+/* If this node's database doesn't reach the leader's revision within LAG_US_MAX, the read is
+ * relayed to the leader. For the next LAG_US_ASSUMED all reads are relayed at once. */
+#define LAG_US_MAX     UINT64_C(200000)
+#define LAG_US_ASSUMED UINT64_C(2000000)
+
+/* A request stops waiting for a leader that can serve the schema this long before its deadline, so
+ * that the client gets the reason and not a timeout. A spare tries only once a heartbeat. */
+#define SCHEMA_MARGIN_US UINT64_C(1500000)
+
+static void submit(struct relay *r, enum store_kind kind, struct db_snapshot *snapshot);
+
+static void send_result(struct relay *r)
+{
+    if (r->request->error.code != ERROR_NONE) {
+        relay_end_with_error(r, &r->request->error);
+    } else {
+        relay_detach(r);
+        r->call->finish(r->call, r->request);
+    }
+}
+
+/* True for a write that was refused, or had nothing to change. It committed nothing, so nothing
+ * proves that this node still leads. Another leader may have changed the records that it has
+ * read. */
+static bool needs_confirmation(const struct relay *r)
+{
+    const struct store_request *request = r->request;
+
+    if (r->kind != STORE_WRITE || !relay_is_clustered(r) || r->gone) {
+        return false;
+    }
+    return request->error.code == ERROR_NONE ? !request->changed && !request->replayed
+                                             : error_http_status(request->error.code) < 499;
+}
+
+/* True: the request failed because this leader can't serve the schema, and can wait until another
+ * member leads or the schema is updated. */
+static bool can_await_successor(const struct relay *r)
+{
+    struct error reason;
+
+    return r->request->error.code == ERROR_UNAVAILABLE &&
+           relay_time_left_us(r) > SCHEMA_MARGIN_US &&
+           (r->lacks_schema || store_check_schema(r->call->api->store, &reason) != ERROR_NONE);
+}
+
+static void handle_result(struct store_request *request)
+{
+    struct relay *r = request->data;
+    struct api_call *call = r->call;
+    enum error_code code = request->error.code;
+
+    r->step = STEP_NONE;
+    observer_report(call->api->requests, r->name, code, 0,
+                    clock_monotonic_us() - call->http->received_us);
+    if (code == ERROR_UNKNOWN_OUTCOME) {
+        r->may_be_applied = true;
+    }
+    if (code != ERROR_NONE) {
+        response_discard(&call->response);
+    }
+    if (r->reads_copy && !r->gone && relay_time_left_us(r) > 0 &&
+        (code == ERROR_TIMEOUT || code == ERROR_UNAVAILABLE || code == ERROR_CORRUPT)) {
+        arena_close(&request->arena);
+        r->reads_copy = false;
+        r->copy_lags = true;
+        call->api->lags_until_us = clock_monotonic_us() + LAG_US_ASSUMED;
+        relay_start_try(r);
+        return;
+    }
+    if (relay_is_clustered(r) && !r->gone && relay_time_left_us(r) > 0 &&
+        (code == ERROR_NOT_LEADER || code == ERROR_UNKNOWN_OUTCOME || can_await_successor(r))) {
+        arena_close(&request->arena);
+        if (r->call->runs_once && r->has_begun) {
+            relay_end_as_begun(r, request->error.message);
+        } else {
+            relay_look_elsewhere(r);
+        }
+        return;
+    }
+    /* The results of the transaction live as long as the call. */
+    arena_take(&call->http->arena, &request->arena);
+    if (needs_confirmation(r)) {
+        r->has_begun = false; /* It has ended without harm, so another leader may run it. */
+        relay_confirm_lead(r);
+    } else {
+        send_result(r);
+    }
+}
+
+static void on_stored(struct store_request *request)
+{
+    struct relay *r = request->data;
+    struct db_snapshot *snapshot = request->snapshot;
+
+    if (request->is_brief && snapshot != NULL && !r->gone) {
+        /* The read is long. Its snapshot is fresh enough, so there is no need to ask again. */
+        arena_close(&request->arena);
+        response_discard(&r->call->response);
+        r->reads_copy = false;
+        submit(r, STORE_LIST, snapshot);
+    } else {
+        handle_result(request);
+        db_snapshot_unref(snapshot);
+    }
+}
+
+/* Runs the transaction of a read, writes the answer, and keeps a copy of it. */
+static int read_and_write(struct relay *r, struct store_request *request, struct store_tx *tx,
+                          struct error *error)
+{
+    struct api_call *call = r->call;
+    int rv;
+
+    response_discard(&call->response); /* Of an earlier try. */
+    rv = r->run(request, tx, error);
+    if (rv == ERROR_NONE) {
+        response_begin(&call->response);
+        rv = call->write(call, request, tx, error);
+    }
+    if (rv == ERROR_NONE && call->is_kept) {
+        struct answer answer = {.body = call->response.body, .revision = request->revision};
+
+        memcpy(answer.etag, call->etag, sizeof answer.etag);
+        answer_cache_add(call->api->answers, call->http->target, request->snapshot_number, &answer);
+    }
+    return rv;
+}
+
+/* Answers with a kept answer, which frees R. False: none is as new as the database. */
+static bool answer_again(struct relay *r, enum store_kind kind)
+{
+    struct api_call *call = r->call;
+    uint64_t snapshot = store_snapshot_number(call->api->store, kind);
+    struct answer answer;
+
+    if (snapshot == 0 ||
+        !answer_cache_find(call->api->answers, call->http->target, snapshot, &answer)) {
+        return false;
+    }
+    if (r->reads_copy && answer.revision < r->revision.revision) {
+        buffer_close(&answer.body); /* This node's database lacks the latest changes. */
+        return false;
+    }
+    observer_report(call->api->requests, r->name, ERROR_NONE, 0,
+                    clock_monotonic_us() - call->http->received_us);
+    call->response.body = answer.body;
+    memcpy(call->etag, answer.etag, sizeof call->etag);
+    r->request->revision = answer.revision;
+    relay_detach(r);
+    call->finish(call, r->request);
+    return true;
+}
+
+/* Returns the oldest schema version on which R can run. Reads work on all (store/schema_views.h).
+ * So do changes of members, because an update may wait for the removal of a dead member. */
+static int64_t needed_schema(const struct relay *r)
+{
+    static const char members[] = "/1.0/cluster/members/";
+    const char *path = r->call->http->path;
+    int64_t oldest = schema_oldest_served(schema_of_program.version);
+
+    if (r->kind != STORE_WRITE || strncmp(path, members, strlen(members)) == 0 ||
+        strcmp(path, "/internal/cluster/member") == 0) {
+        oldest = 0;
+    }
+    return r->call->min_schema > oldest ? r->call->min_schema : oldest;
+}
+
+/* Runs the transaction, on a thread of the store. HAS_BEGUN is read after the request is done. */
+static int begin(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    struct relay *r = request->data;
+    int rv = store_tx_require_schema(tx, needed_schema(r), error);
+
+    if (rv != ERROR_NONE) {
+        r->lacks_schema = true;
+        return rv;
+    }
+    r->has_begun = true;
+    if (r->terms.if_match != NULL || r->terms.if_none_match != NULL) {
+        rv = relay_check_condition(&r->terms, r->call->collection, r->run, request, tx, error);
+    }
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    rv =
+        r->call->write != NULL ? read_and_write(r, request, tx, error) : r->run(request, tx, error);
+    return rv == ERROR_NONE && r->stores_event
+               ? lifecycle_store(r->call, &r->origin, request, tx, error)
+               : rv;
+}
+
+/* SNAPSHOT is NULL, or for a STORE_LIST a reference that on_stored() releases. */
+static void submit(struct relay *r, enum store_kind kind, struct db_snapshot *snapshot)
+{
+    struct store_request *request = r->request;
+
+    r->step = STEP_STORE;
+    r->lacks_schema = false;
+    store_request_init(request);
+    request->data = r;
+    request->kind = kind;
+    request->snapshot = snapshot;
+    request->is_brief = kind == STORE_READ || kind == STORE_READ_LOCAL;
+    request->name = r->name;
+    request->run = begin;
+    request->on_engine = r->call->runs_once;
+    request->done = on_stored;
+    request->deadline_us = r->terms.deadline_us;
+    if (r->reads_copy) {
+        request->min_revision = r->revision.revision;
+        request->is_hasty = true;
+        if (relay_time_left_us(r) > LAG_US_MAX) {
+            request->deadline_us = clock_monotonic_us() + LAG_US_MAX;
+        }
+    }
+    if (r->kind == STORE_WRITE) {
+        snprintf(request->id, sizeof request->id, "%s", r->terms.id);
+        request->id_is_fresh = r->terms.id_is_fresh && !r->may_be_applied;
+    }
+    r->stores_event = r->call->describe != NULL && event_feed_reserve_stored(r->call->api);
+    if (r->stores_event) {
+        lifecycle_get_origin(r->call, &r->origin);
+    }
+    store_submit(r->call->api->store, request);
+}
+
+void relay_run_here(struct relay *r)
+{
+    enum store_kind kind = r->reads_copy ? STORE_READ_LOCAL : r->kind;
+
+    if (!r->call->is_kept || !answer_again(r, kind)) {
+        submit(r, kind, NULL);
+    }
+}
+
+/* -- Answers as fresh as the leader's ---------------------------------------- */
+
+/* The voters and the leader have one second to answer. A request with less time than GUARDED_US is
+ * guarded: it ends at its own deadline. */
+#define GUARDED_US UINT64_C(1500000)
+
+static void guard(struct relay *r);
+
+static void on_guard(struct leadership_waiter *watch)
+{
+    struct relay *r = watch->data;
+
+    r->watching = false;
+    if (watch->error.code == ERROR_CANCELED) {
+        return; /* The daemon stops, and also ends the wait that is guarded. */
+    }
+    if (relay_time_left_us(r) > 0) {
+        guard(r);
+        return;
+    }
+    if (r->step == STEP_REVISION) {
+        read_revision_forget(&r->revision);
+    } else {
+        leadership_forget(r->call->api->leadership, &r->waiter);
+    }
+    leadership_get(r->call->api->leadership, &r->view);
+    relay_end_out_of_time(r);
+}
+
+/* Ends the call at its deadline, unless relay_unguard() comes first. */
+static void guard(struct relay *r)
+{
+    struct leadership_view view;
+
+    if (relay_time_left_us(r) < GUARDED_US) {
+        leadership_get(r->call->api->leadership, &view);
+        r->watching = true;
+        r->watch = (struct leadership_waiter){
+            .data = r, .epoch = view.epoch, .deadline_us = r->terms.deadline_us, .done = on_guard};
+        leadership_watch(r->call->api->leadership, &r->watch);
+    }
+}
+
+void relay_unguard(struct relay *r)
+{
+    if (r->watching) {
+        r->watching = false;
+        leadership_forget(r->call->api->leadership, &r->watch);
+    }
+}
+
+static void on_confirmed(struct leadership_waiter *waiter)
+{
+    struct relay *r = waiter->data;
+    struct leadership_view view;
+
+    relay_unguard(r);
+    r->step = STEP_NONE;
+    leadership_get(r->call->api->leadership, &view);
+    if (waiter->error.code == ERROR_NONE && r->kind != STORE_WRITE) {
+        relay_run_here(r);
+    } else if (waiter->error.code == ERROR_NONE && view.epoch == r->view.epoch) {
+        send_result(r);
+    } else if (waiter->error.code == ERROR_NO_MEMORY) {
+        relay_end_with_error(r, &waiter->error);
+    } else {
+        relay_look_elsewhere(r);
+    }
+}
+
+/* Returns the member that asks, if it says that it follows this one; else 0. */
+static uint64_t follower_id(const struct relay *r)
+{
+    const struct http_request *http = r->call->http;
+    const char *followed = http_header_get(http, "Lbstate-Follows");
+    char own_id[24];
+
+    snprintf(own_id, sizeof own_id, "%" PRIu64, r->view.member_id);
+    return http->peer.kind == HTTP_PEER_MEMBER && followed != NULL && strcmp(followed, own_id) == 0
+               ? http->peer.member_id
+               : 0;
+}
+
+void relay_confirm_lead(struct relay *r)
+{
+    r->step = STEP_CONFIRM;
+    r->waiter = (struct leadership_waiter){.data = r,
+                                           .deadline_us = r->terms.deadline_us,
+                                           .follower_id = follower_id(r),
+                                           .done = on_confirmed};
+    leadership_confirm(r->call->api->leadership, &r->waiter);
+    guard(r);
+}
+
+static void on_revision(struct read_revision_waiter *waiter)
+{
+    struct relay *r = waiter->data;
+
+    relay_unguard(r);
+    r->step = STEP_NONE;
+    if (waiter->revision > 0) {
+        r->reads_copy = true;
+        relay_run_here(r);
+    } else {
+        r->copy_lags = true;
+        relay_start_try(r);
+    }
+}
+
+void relay_ask_revision(struct relay *r)
+{
+    r->step = STEP_REVISION;
+    r->revision = (struct read_revision_waiter){.data = r, .done = on_revision};
+    read_revision_ask(r->call->api, &r->revision);
+    guard(r);
+}

@@ -1,0 +1,105 @@
+/* relay_internal.h - a call in progress, for the files that implement relay.h.
+ *
+ * relay.c decides which member carries the call out, and answers it in the end. relay_here.c uses
+ * this node's store, relay_leader.c the leader. */
+#ifndef LBSTATE_API_RELAY_INTERNAL_H
+#define LBSTATE_API_RELAY_INTERNAL_H
+
+#include "api/watch/lifecycle.h"
+#include "api/relay/relay.h"
+#include "api/requestor.h"
+#include "cluster/leadership.h"
+
+#define RELAY_HEADERS_MAX 7
+
+/* What the call waits for. */
+enum relay_step {
+    STEP_NONE,
+    STEP_STORE,    /* This node's store. */
+    STEP_CONFIRM,  /* A majority's confirmation that this node leads. */
+    STEP_REVISION, /* The leader's revision, to be read in this node's store. */
+    STEP_AWAIT,    /* A leader to be elected. */
+    STEP_RELAYED,  /* The leader's answer. */
+};
+
+/* A call in progress; lives in the arena of the HTTP request. */
+struct relay {
+    struct api_call *call;
+    struct store_request *request;
+    enum store_kind kind;
+    const char *name;
+    store_run run;
+    struct relay_terms terms;
+    enum relay_step step;
+    bool gone;           /* The client closed its connection. */
+    bool may_be_applied; /* The answer to an earlier try got lost. */
+    /* The supposed leader refused the request, or was unreachable, at least once. */
+    bool has_failed;
+    bool watching;     /* WATCH is active: it reports another leader. */
+    bool deposed;      /* Another member leads; PEER is being canceled. */
+    bool has_begun;    /* This node called RUN. */
+    bool lacks_schema; /* The last try found a schema that is too old for RUN. */
+    bool reads_copy;   /* This node reads its own database, once that has REVISION. */
+    bool copy_lags;    /* This node's database lags: the leader reads. */
+    bool stores_event; /* The transaction also stores the event, which has ORIGIN. */
+    struct lifecycle_origin origin;
+    struct read_revision_waiter revision;
+    struct leadership_view view;
+    struct leadership_waiter waiter;
+    struct leadership_waiter watch;
+    struct peer_request peer;
+    struct peer_header headers[RELAY_HEADERS_MAX];
+    char timeout_text[24];
+    char requestor[REQUESTOR_TEXT_SIZE];
+};
+
+/* -- relay.c -- */
+
+/* Returns 0 if the deadline has passed. */
+uint64_t relay_time_left_us(const struct relay *r);
+
+/* True: the leader must be asked, or must carry the request out. */
+bool relay_is_clustered(const struct relay *r);
+
+/* Starts the first try, and each further one. */
+void relay_start_try(struct relay *r);
+
+/* Waits for another leader and starts the next try. Must be called if the supposed leader doesn't
+ * lead, or can't be reached. */
+void relay_look_elsewhere(struct relay *r);
+
+/* True: an answer with STATUS comes from the transaction. The transaction runs after the request's
+ * id was looked up, so no earlier try was applied. */
+bool relay_is_from_transaction(unsigned status);
+
+/* Stops watching the client's connection. Must be called before the call is answered, which frees
+ * R. */
+void relay_detach(struct relay *r);
+
+/* Each of these functions answers the call, which frees R. */
+void relay_end_with_error(struct relay *r, const struct error *error);
+void relay_end_as_canceled(struct relay *r);
+void relay_end_out_of_time(struct relay *r);
+
+/* Answers a request that may run only once, and may have begun. */
+void relay_end_as_begun(struct relay *r, const char *reason);
+
+/* -- relay_here.c -- */
+
+void relay_run_here(struct relay *r);
+
+/* Asks a majority whether this node still leads. Then runs a read, or sends the result of a write
+ * that changed nothing. */
+void relay_confirm_lead(struct relay *r);
+
+/* Asks the leader for its revision, then runs a read. */
+void relay_ask_revision(struct relay *r);
+
+/* Stops the guard of such a wait: the call no longer ends at its deadline. */
+void relay_unguard(struct relay *r);
+
+/* -- relay_leader.c -- */
+
+void relay_send_to_leader(struct relay *r);
+
+#endif
