@@ -1,13 +1,6 @@
 #include "api/api.h"
 
-#include "api/cluster/cluster_call.h"
-#include "api/relay/relay.h"
 #include "api/response.h"
-#include "api/route.h"
-#include "api/url.h"
-#include "api/user_wait.h"
-#include "base/log.h"
-#include "rules/project.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -34,9 +27,14 @@ void *api_alloc(struct api_call *call, size_t size)
     return memory;
 }
 
+bool api_is_clustered(const struct api *api)
+{
+    return api->cluster != NULL && cluster_enabled(api->cluster);
+}
+
 const char *api_location(const struct api *api)
 {
-    return cluster_call_is_clustered(api) ? cluster_own_name(api->cluster) : "none";
+    return api_is_clustered(api) ? cluster_own_name(api->cluster) : "none";
 }
 
 bool api_is_patch(const struct api_call *call)
@@ -56,225 +54,4 @@ bool api_is_recursive(struct api_call *call)
     errno = 0;
     value = strtol(text, &end, 10);
     return errno == 0 && *end == '\0' && value > 0;
-}
-
-void api_submit(struct api_call *call, struct store_request *request, enum store_kind kind,
-                const char *name, store_run run,
-                void (*finish)(struct api_call *call, struct store_request *done))
-{
-    call->finish = finish;
-    relay_submit(call, request, kind, name, run);
-}
-
-/* Appends TEXT, escaped for HTML as Go does. */
-static void append_html(struct buffer *buffer, const char *text)
-{
-    for (; *text != '\0'; text++) {
-        switch (*text) {
-        case '&':
-            buffer_append_string(buffer, "&amp;");
-            break;
-        case '<':
-            buffer_append_string(buffer, "&lt;");
-            break;
-        case '>':
-            buffer_append_string(buffer, "&gt;");
-            break;
-        case '"':
-        case '\'':
-            buffer_printf(buffer, "&#%d;", *text);
-            break;
-        default:
-            buffer_append_char(buffer, *text);
-            break;
-        }
-    }
-}
-
-/* Redirects a path that isn't clean, as Go's ServeMux does. Returns false if the path is clean. */
-static bool redirect_to_clean_path(struct api_call *call)
-{
-    struct http_request *http = call->http;
-    struct http_header headers[] = {{"Content-Type", "text/html; charset=utf-8"},
-                                    {"Location", NULL}};
-    struct buffer body = {0};
-    char *clean;
-
-    if (strstr(http->path, "//") == NULL && strstr(http->path, "/.") == NULL) {
-        return false;
-    }
-    clean = url_clean_path(&http->arena, http->path);
-    if (clean != NULL && strcmp(clean, http->path) == 0) {
-        return false;
-    }
-    if (clean != NULL && http->query[0] != '\0') {
-        clean = arena_printf(&http->arena, "%s?%s", clean, http->query);
-    }
-    if (clean == NULL) {
-        api_fail(call, ERROR_NO_MEMORY, "Out of memory");
-        return true;
-    }
-    headers[1].value = clean;
-    buffer_append_string(&body, "<a href=\"");
-    append_html(&body, clean);
-    buffer_append_string(&body, "\">Temporary Redirect</a>.\n\n");
-    http_respond_take(http, 307, headers, 2, &body);
-    return true;
-}
-
-static bool is_known_method(const char *method)
-{
-    static const char *const known[] = {"GET", "POST", "PUT", "PATCH", "DELETE"};
-
-    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
-        if (strcmp(method, known[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool is_write(const char *method)
-{
-    return strcmp(method, "GET") != 0 && strcmp(method, "OPTIONS") != 0;
-}
-
-/* True: the request comes from a page of another site, open in a browser on this machine. */
-static bool is_cross_site(const struct http_request *http)
-{
-    const char *site = http_header_get(http, "Sec-Fetch-Site");
-
-    return site != NULL && (strcmp(site, "cross-site") == 0 || strcmp(site, "same-site") == 0);
-}
-
-/* True: the request needs the store. That is /1.0 and all paths below it, except the metrics, which
- * must be available when the daemon doesn't become ready. */
-static bool needs_store(const char *path)
-{
-    static const char root[] = "/1.0";
-    size_t size = sizeof root - 1;
-
-    return strncmp(path, root, size) == 0 && (path[size] == '\0' || path[size] == '/') &&
-           strcmp(path, "/1.0/metrics") != 0;
-}
-
-/* True: the client has only a join token, and the request isn't the one to join. */
-static bool is_forbidden(const struct http_request *http)
-{
-    return http->peer.kind == HTTP_PEER_TOKEN &&
-           (strcmp(http->method, "POST") != 0 || strcmp(http->path, "/internal/cluster/join") != 0);
-}
-
-/* True: target= names an unknown cluster member. Any known member is accepted, because all members
- * have the same records. Without a cluster target= is ignored, as in Incus. */
-static bool has_unknown_target(struct api_call *call)
-{
-    const char *target;
-    const struct directory *directory;
-    bool unknown;
-
-    if (!cluster_call_is_clustered(call->api) || strncmp(call->http->path, "/1.0", 4) != 0) {
-        return false;
-    }
-    target = http_query_get(call->http, "target");
-    if (target == NULL || *target == '\0') {
-        return false;
-    }
-    directory = cluster_directory(call->api->cluster);
-    unknown = directory_by_name(directory, target) == NULL;
-    directory_free(directory);
-    return unknown;
-}
-
-/* Answers that the store takes no requests. If another member relayed the request, the answer makes
- * that member look for another leader. */
-static void respond_unavailable(struct api_call *call, const char *message)
-{
-    if (relay_is_relayed(call->http)) {
-        response_not_leader(call, false);
-    } else {
-        api_fail(call, ERROR_UNAVAILABLE, "%s", message);
-    }
-}
-
-static void dispatch(struct api_call *call)
-{
-    struct http_request *http = call->http;
-    api_handler handler;
-
-    switch (route_find(api_routes, api_n_routes, http->method, http->path, &http->arena,
-                       call->params, &handler, &call->collection)) {
-    case ROUTE_FOUND:
-        handler(call);
-        break;
-    case ROUTE_NOT_FOUND:
-        api_fail(call, ERROR_NOT_FOUND, "not found");
-        break;
-    case ROUTE_NOT_IMPLEMENTED:
-        if (is_known_method(http->method)) {
-            api_fail(call, ERROR_NOT_IMPLEMENTED, "not implemented");
-        } else {
-            api_fail(call, ERROR_NOT_FOUND, "Method \"%s\" not found", http->method);
-        }
-        break;
-    case ROUTE_NO_MEMORY:
-        api_fail(call, ERROR_NO_MEMORY, "Out of memory");
-        break;
-    case ROUTE_BAD_PATH:
-        api_fail(call, ERROR_INVALID, "The path has an invalid percent-encoding");
-        break;
-    }
-}
-
-/* Refuses the call, or passes it to its handler. */
-static void admit(struct api_call *call)
-{
-    struct http_request *http = call->http;
-    const struct api *api = call->api;
-
-    if (is_cross_site(http)) {
-        api_fail(call, ERROR_FORBIDDEN, "Forbidden Sec-Fetch-Site header value");
-    } else if (is_forbidden(http)) {
-        api_fail(call, ERROR_FORBIDDEN, "A join token can only be used to join");
-    } else if (strcmp(http->method, "OPTIONS") == 0) {
-        http_respond(http, 200, NULL, 0, NULL, 0);
-    } else if (redirect_to_clean_path(call)) {
-        return;
-    } else if (api->stopping && is_write(http->method)) {
-        respond_unavailable(call, "lbstate is shutting down");
-    } else if (!api->ready && needs_store(http->path)) {
-        respond_unavailable(call, "Daemon is starting up");
-    } else if (has_unknown_target(call)) {
-        api_fail(call, ERROR_NOT_FOUND, "Cluster member not found");
-    } else {
-        dispatch(call);
-    }
-}
-
-void api_handle(struct http_request *http, void *data)
-{
-    struct api *api = data;
-    struct api_call *call = arena_calloc(&http->arena, 1, sizeof *call);
-    static const char no_memory[] = "Out of memory\n";
-    static const struct http_header retry_after[] = {{"Retry-After", "1"}};
-    const char *project;
-
-    if (call == NULL) {
-        http_respond(http, 503, retry_after, 1, no_memory, sizeof no_memory - 1);
-        return;
-    }
-    http->data = call;
-    call->api = api;
-    call->http = http;
-    project = http_query_get(http, "project");
-    call->project = project == NULL || *project == '\0' ? PROJECT_DEFAULT : project;
-    log_event(LOG_LEVEL_DEBUG, "api", "Request", LOG_TEXT("method", http->method),
-              LOG_TEXT("path", http->path), LOG_INTEGER("uid", http->peer.uid),
-              LOG_INTEGER("pid", http->peer.pid), LOG_TEXT("member", http->peer.name));
-    /* Events of writes and the server's description have the user's name. */
-    if (is_write(http->method) || strcmp(http->path, "/1.0") == 0) {
-        user_wait(call, admit);
-    } else {
-        admit(call);
-    }
 }

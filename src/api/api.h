@@ -130,19 +130,8 @@ struct api_call {
     void (*finish_relayed)(struct api_call *call, const struct peer_request *answer);
 };
 
-/* The http_handler; DATA is the struct api. */
-void api_handle(struct http_request *http, void *data);
-
 /* Writes the body of an error that the HTTP server answers by itself. */
 void api_error_body(unsigned status, const char *message, struct buffer *body);
-
-/* Submits REQUEST to the store, at most once per call. REQUEST is the first member of a struct in
- * the call's arena, and zero except for its inputs. On success calls FINISH, which must answer the
- * call; an error is answered here. The results live as long as the call. If another member leads,
- * the HTTP request is relayed to it, and the client gets that member's answer, without FINISH. */
-void api_submit(struct api_call *call, struct store_request *request, enum store_kind kind,
-                const char *name, store_run run,
-                void (*finish)(struct api_call *call, struct store_request *done));
 
 /* Returns zeroed memory of the call. On failure it answers the call and returns NULL. An answer
  * ends the call, and frees all its memory. */
@@ -151,6 +140,9 @@ void *api_alloc(struct api_call *call, size_t size);
 /* Answers with an error and ends the call. */
 void api_fail(struct api_call *call, enum error_code code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+
+/* True: this server is in a cluster. */
+bool api_is_clustered(const struct api *api);
 
 /* The name of this member; "none" without a cluster, as in Incus. */
 const char *api_location(const struct api *api);

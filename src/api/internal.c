@@ -3,6 +3,7 @@
 
 #include "api/cluster/cluster_health.h"
 #include "api/response.h"
+#include "api/relay/relay.h"
 
 void handle_ready_get(struct api_call *call)
 {

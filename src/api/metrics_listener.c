@@ -1,5 +1,7 @@
 #include "api/metrics_listener.h"
 
+#include "api/dispatch.h"
+
 #include <string.h>
 
 /* Few clients scrape metrics. Low limits leave enough resources for clients of the API. */

@@ -1,7 +1,6 @@
 /* operations.c - finished operations, and /1.0/operations. */
 #include "api/operations.h"
 
-#include "api/cluster/cluster_call.h"
 #include "api/cluster/cluster_tokens.h"
 #include "api/handlers.h"
 #include "api/response.h"
@@ -169,7 +168,7 @@ void handle_operations_get(struct api_call *call)
 
     if (project != NULL && *project != '\0' && all_projects) {
         api_fail(call, ERROR_INVALID, "Cannot specify a project when requesting all projects");
-    } else if (cluster_call_is_clustered(call->api) &&
+    } else if (api_is_clustered(call->api) &&
                (all_projects || strcmp(call->project, PROJECT_DEFAULT) == 0)) {
         cluster_tokens_load(call, finish_list);
     } else {
@@ -211,7 +210,7 @@ void handle_operation_get(struct api_call *call)
         response_begin(&response);
         operation_to_json(&response.json, o, api_location(call->api));
         response_send(&response, call, NULL, 0);
-    } else if (cluster_call_is_clustered(call->api)) {
+    } else if (api_is_clustered(call->api)) {
         cluster_tokens_load(call, finish_get_token);
     } else {
         not_found(call);
@@ -223,7 +222,7 @@ void handle_operation_delete(struct api_call *call)
 
     if (find(call) != NULL) {
         api_fail(call, ERROR_INVALID, "Only running operations can be cancelled");
-    } else if (cluster_call_is_clustered(call->api)) {
+    } else if (api_is_clustered(call->api)) {
         cluster_token_revoke(call, call->params[0]);
     } else {
         not_found(call);

@@ -1,5 +1,7 @@
 #include "api/route.h"
 
+#include "api/dispatch.h"
+
 #include <string.h>
 
 /* Returns whether PATH matches PATTERN. Sets STARTS and SIZES to the segments at the places of {},

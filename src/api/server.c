@@ -1,7 +1,6 @@
 /* server.c - / and /1.0: the server itself. */
 #include "api/handlers.h"
 
-#include "api/cluster/cluster_call.h"
 #include "api/watch/lifecycle.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
@@ -92,10 +91,9 @@ static void write_environment(struct json_writer *w, struct api_call *call)
     json_write_member(w, "project", call->project);
     json_write_member(w, "server", PACKAGE_NAME);
     json_write_key(w, "server_clustered");
-    json_write_bool(w, cluster_call_is_clustered(call->api));
+    json_write_bool(w, api_is_clustered(call->api));
     json_write_member(w, "server_name",
-                      cluster_call_is_clustered(call->api) ? cluster_own_name(call->api->cluster)
-                                                           : host);
+                      api_is_clustered(call->api) ? cluster_own_name(call->api->cluster) : host);
     json_write_key(w, "server_pid");
     json_write_integer(w, getpid());
     json_write_member(w, "server_version", PACKAGE_VERSION);

@@ -12,6 +12,7 @@
 #include "rules/body.h"
 #include "rules/sql_config.h"
 #include "store/sql.h"
+#include "api/relay/relay.h"
 
 #include <string.h>
 

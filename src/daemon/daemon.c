@@ -13,6 +13,7 @@
 #include "daemon/daemon_internal.h"
 #include "store/store.h"
 #include "tunnel/listen.h"
+#include "api/dispatch.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -6,6 +6,7 @@
 #include "test/lib/cmocka_all.h"
 #include "test/lib/engine.h"
 #include "test/lib/temp_dir.h"
+#include "api/dispatch.h"
 
 #include <fcntl.h>
 #include <signal.h>

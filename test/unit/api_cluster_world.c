@@ -1,6 +1,7 @@
 #include "test/unit/api_cluster_world.h"
 
 #include "store/members.h"
+#include "api/dispatch.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -6,6 +6,7 @@
 #include "test/lib/prometheus_lint.h"
 #include "test/lib/proxy.h"
 #include "test/lib/ws_client.h"
+#include "api/dispatch.h"
 
 #include <pthread.h>
 #include <stdio.h>

@@ -5,6 +5,7 @@
 #include "db/tx.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/engine.h"
+#include "api/dispatch.h"
 
 #include <poll.h>
 #include <pthread.h>

@@ -2,6 +2,7 @@
 #include "api/route.h"
 #include "api/url.h"
 #include "test/lib/cmocka_all.h"
+#include "api/dispatch.h"
 
 #include <string.h>
 

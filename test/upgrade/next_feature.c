@@ -2,6 +2,8 @@
 #include "api/response.h"
 #include "api/route.h"
 #include "store/schema.h"
+#include "api/relay/relay.h"
+#include "api/dispatch.h"
 
 #include <string.h>
 

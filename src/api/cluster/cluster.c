@@ -56,7 +56,7 @@ static int write_member_key(struct json_writer *w, const struct member_key *key,
 static int write_cluster(struct json_writer *w, const struct api *api,
                          const struct member_keys *keys, struct error *error)
 {
-    bool enabled = cluster_call_is_clustered(api);
+    bool enabled = api_is_clustered(api);
     int rv = ERROR_NONE;
 
     json_write_object_begin(w);
@@ -237,7 +237,7 @@ static int decode_enter(const struct api *api, const struct cluster_body *body, 
 {
     int rv;
 
-    if (cluster_call_is_clustered(api)) {
+    if (api_is_clustered(api)) {
         return error_set(
             error, ERROR_CONFLICT,
             "This server is already member \"%s\" of a cluster. To join another one, first remove "
@@ -323,7 +323,7 @@ static int check_put(const struct api *api, const struct cluster_body *body, str
                          "ServerName must be empty when disabling clustering");
     }
     if (!body->enabled) {
-        return cluster_call_is_clustered(api)
+        return api_is_clustered(api)
                    ? error_set(
                          error, ERROR_NOT_IMPLEMENTED,
                          "To take this server out of its cluster, run lbctl cluster remove NAME")
@@ -363,7 +363,7 @@ void handle_cluster_put(struct api_call *call)
         return;
     }
     e->body = body;
-    if (body->server_address[0] != '\0' || cluster_call_is_clustered(call->api)) {
+    if (body->server_address[0] != '\0' || api_is_clustered(call->api)) {
         enable(call, e, body->server_address);
     } else {
         api_submit(call, &e->config.base, STORE_READ, "cluster_config", store_server_get,

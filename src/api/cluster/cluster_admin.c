@@ -13,6 +13,7 @@
 #include <sys/utsname.h>
 
 #include "config.h"
+#include "api/relay/relay.h"
 
 #define NOT_CLUSTERED "Server is not clustered"
 

@@ -8,16 +8,11 @@
 #include "rules/cluster_member.h"
 #include "rules/project.h"
 
-bool cluster_call_is_clustered(const struct api *api)
-{
-    return api->cluster != NULL && cluster_enabled(api->cluster);
-}
-
 bool cluster_call_check(struct api_call *call, const char *message)
 {
     struct error error;
 
-    if (cluster_call_is_clustered(call->api)) {
+    if (api_is_clustered(call->api)) {
         return true;
     }
     error_set(&error, ERROR_INVALID, "%s", message);

@@ -13,9 +13,6 @@ struct cluster_raft_roles {
     size_t n_names;
 };
 
-/* True: this server is in a cluster. */
-bool cluster_call_is_clustered(const struct api *api);
-
 /* Returns false if this server isn't in a cluster; the call has then been answered with MESSAGE and
  * 400. */
 bool cluster_call_check(struct api_call *call, const char *message);

@@ -12,9 +12,8 @@ int api_check_ready(const struct api *api, struct error *error)
         return error_set(error, ERROR_UNAVAILABLE, "Daemon not ready yet");
     }
     rv = store_check_schema(api->store, error);
-    return rv == ERROR_NONE && cluster_call_is_clustered(api)
-               ? cluster_check_ready(api->cluster, error)
-               : rv;
+    return rv == ERROR_NONE && api_is_clustered(api) ? cluster_check_ready(api->cluster, error)
+                                                     : rv;
 }
 
 static uint64_t is_healthy(const struct cluster_status *status)
@@ -72,7 +71,7 @@ void api_write_health_metrics(const struct api *api, struct buffer *out)
     prometheus_single(out, "lbstate_ready", PROMETHEUS_GAUGE,
                       "1 if the daemon serves requests, else 0.",
                       api_check_ready(api, &reason) == ERROR_NONE);
-    if (cluster_call_is_clustered(api)) {
+    if (api_is_clustered(api)) {
         write_cluster(out, api->cluster);
     }
 }

@@ -11,6 +11,7 @@
 #include "store/members.h"
 #include "store/schema.h"
 #include "store/upgrade.h"
+#include "api/relay/relay.h"
 
 #include <openssl/crypto.h>
 #include <stdio.h>

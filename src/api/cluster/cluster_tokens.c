@@ -12,6 +12,7 @@
 #include "rules/cluster_member.h"
 #include "rules/name.h"
 #include "store/members.h"
+#include "api/relay/relay.h"
 
 #include <openssl/crypto.h>
 #include <stdio.h>

@@ -2,6 +2,7 @@
 
 #include "api/watch/lifecycle.h"
 #include "api/response.h"
+#include "api/relay/relay.h"
 
 /* Returns the name of the record in the path. */
 static const char *own_name(const struct api_call *call)

@@ -6,6 +6,7 @@
 #include "api/url.h"
 #include "base/log.h"
 #include "store/frontends.h"
+#include "api/relay/relay.h"
 
 #include <stdlib.h>
 #include <string.h>

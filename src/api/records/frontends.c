@@ -10,6 +10,7 @@
 #include "rules/etag.h"
 #include "rules/health.h"
 #include "store/frontends.h"
+#include "api/relay/relay.h"
 
 #include <string.h>
 

@@ -13,6 +13,7 @@
 #include "rules/network_state.h"
 #include "rules/record_json.h"
 #include "store/networks.h"
+#include "api/relay/relay.h"
 
 #include <string.h>
 

@@ -225,8 +225,9 @@ static int make_id(struct api *api, struct relay_terms *terms, struct error *err
     return ERROR_NONE;
 }
 
-void relay_submit(struct api_call *call, struct store_request *request, enum store_kind kind,
-                  const char *name, store_run run)
+void api_submit(struct api_call *call, struct store_request *request, enum store_kind kind,
+                const char *name, store_run run,
+                void (*finish)(struct api_call *call, struct store_request *done))
 {
     struct relay *r = api_alloc(call, sizeof *r);
     struct error error;
@@ -253,6 +254,7 @@ void relay_submit(struct api_call *call, struct store_request *request, enum sto
     r->name = name;
     r->run = run;
     call->relay = r;
+    call->finish = finish;
     /* A call can submit several requests. Those for a change of the cluster count as one. */
     call->is_repeated = call->is_repeated && call->changes_cluster;
     call->http->on_gone = on_gone;

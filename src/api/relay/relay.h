@@ -51,9 +51,13 @@ MUST_CHECK int relay_check_condition(const struct relay_terms *terms,
                                      struct store_request *request, struct store_tx *tx,
                                      struct error *error);
 
-/* Carries the call out; see api_submit(). */
-void relay_submit(struct api_call *call, struct store_request *request, enum store_kind kind,
-                  const char *name, store_run run);
+/* Submits REQUEST to the store, at most once per call. REQUEST is the first member of a struct in
+ * the call's arena, and zero except for its inputs. On success calls FINISH, which must answer the
+ * call; an error is answered here. The results live as long as the call. If another member leads,
+ * the HTTP request is relayed to it, and the client gets that member's answer, without FINISH. */
+void api_submit(struct api_call *call, struct store_request *request, enum store_kind kind,
+                const char *name, store_run run,
+                void (*finish)(struct api_call *call, struct store_request *done));
 
 /* True: the member that answered doesn't lead, or accepts no more requests. */
 bool relay_is_refused(const struct peer_request *answer);

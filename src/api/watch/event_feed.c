@@ -98,7 +98,7 @@ void event_feed_update(struct event_feed *feed, struct api *api)
 {
     struct leadership_view view;
 
-    if (feed->hub == NULL || !cluster_call_is_clustered(api)) {
+    if (feed->hub == NULL || !api_is_clustered(api)) {
         return;
     }
     /* Only lifecycle events are kept. Events of operations are for clients of the member that has

@@ -412,7 +412,7 @@ static void follow_own_changes(struct event_follower *f, const struct leadership
     if (leads || has_all_before) {
         advance(f, progress.revision);
     }
-    if (leads && *f->options.n_subscribers > 0 && cluster_call_is_clustered(api)) {
+    if (leads && *f->options.n_subscribers > 0 && api_is_clustered(api)) {
         /* The leadership may end before a commit is answered. */
         event_feed_expect_readers(&api->event_sockets.feed);
     }

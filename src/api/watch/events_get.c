@@ -7,6 +7,7 @@
 #include "rules/config_key.h"
 #include "rules/project.h"
 #include "store/projects.h"
+#include "api/relay/relay.h"
 
 #include <string.h>
 

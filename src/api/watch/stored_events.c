@@ -5,6 +5,7 @@
 #include "base/json_read.h"
 #include "store/journal.h"
 #include "store/schema.h"
+#include "api/relay/relay.h"
 
 #include <errno.h>
 #include <inttypes.h>
