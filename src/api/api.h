@@ -122,6 +122,11 @@ struct api_call {
      * fails before it has sent it. */
     void (*describe)(const struct api_call *call, const struct store_request *done,
                      struct lifecycle_change *change);
+    /* Set by a handler before api_submit() of a write that honours If-Match and If-None-Match. Gets
+     * the ETag of the request's target in TX, before RUN; "": the target is a list, which has none.
+     * After ERROR_NOT_FOUND the conditions are skipped, so that RUN reports it in Incus' words. */
+    int (*get_etag)(const struct api_call *call, struct store_request *request, struct store_tx *tx,
+                    char ret_etag[ETAG_SIZE], struct error *error);
     bool recursive;     /* For a list; see list.h. */
     const char *filter; /* For a list; NULL: none. */
     void (*finish)(struct api_call *call, struct store_request *done);

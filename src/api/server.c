@@ -212,6 +212,17 @@ static void describe(const struct api_call *call, const struct store_request *do
     buffer_append_string(&change->source, "/1.0");
 }
 
+static int get_etag(const struct api_call *call, struct store_request *request, struct store_tx *tx,
+                    char ret_etag[ETAG_SIZE], struct error *error)
+{
+    struct string_map config;
+    int rv = store_server_load(tx, &config, error);
+
+    (void)call;
+    (void)request;
+    return rv == ERROR_NONE ? etag_config(&config, ret_etag, error) : rv;
+}
+
 static void finish_change(struct api_call *call, struct store_request *done)
 {
     struct lifecycle_change change = {0};
@@ -240,8 +251,8 @@ static void change(struct api_call *call, bool patch)
         return;
     }
     r->changes = config;
-    r->if_match = http_header_get(call->http, "If-Match");
     r->patch = patch;
+    call->get_etag = get_etag;
     call->describe = describe;
     api_submit(call, &r->base, STORE_WRITE, "server_update", store_server_update, finish_change);
 }

@@ -246,15 +246,6 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
                                                    : frontend_record_update(tx, &record, error);
 }
 
-static int check_etag(const struct frontend_record *current, const char *if_match,
-                      struct error *error)
-{
-    char etag[ETAG_SIZE];
-    int rv = frontend_record_etag(current, etag, error);
-
-    return rv != ERROR_NONE ? rv : etag_check(etag, if_match, error);
-}
-
 int store_frontend_update(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct store_frontend_request *r = from_base(request);
@@ -270,10 +261,6 @@ int store_frontend_update(struct store_request *request, struct store_tx *tx, st
     rv = find_record(r, tx, &network, &current, error);
     if (rv != ERROR_NONE) {
         return r->patch ? rv : fail(r, "updating", error);
-    }
-    rv = r->if_match == NULL ? ERROR_NONE : check_etag(&current, r->if_match, error);
-    if (rv != ERROR_NONE) {
-        return rv;
     }
     request->result = projects.effective.name;
     rv = update(r, tx, &network, &current, error);

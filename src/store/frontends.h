@@ -16,7 +16,6 @@ struct store_frontend_request {
     const char *network;
     const char *listen_address;       /* Any spelling; unused by create and list. */
     const struct frontend_body *body; /* Create and update. */
-    const char *if_match;             /* Update: the header, or NULL. */
     bool patch;                       /* Update: keep fields that the body doesn't name. */
 
     /* Outputs, in base.arena. */
@@ -36,7 +35,7 @@ struct store_frontend_request {
  *   find    as get; for reads only; it doesn't decode the record
  *   create  as list, ERROR_INVALID (the record, or an address that the uplink doesn't have),
  *           ERROR_CONFLICT (the address is taken by any network of the uplink)
- *   update  as get, ERROR_PRECONDITION, ERROR_INVALID; without a difference it changes nothing
+ *   update  as get, ERROR_INVALID; without a difference it changes nothing
  *   delete  as get */
 MUST_CHECK int store_frontend_list(struct store_request *request, struct store_tx *tx,
                                    struct error *error);

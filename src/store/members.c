@@ -215,18 +215,10 @@ int store_member_update(struct store_request *request, struct store_tx *tx, stru
     struct cluster_member *members;
     struct cluster_member *current;
     struct cluster_member changed;
-    char etag[ETAG_SIZE];
     size_t n_members;
     int rv;
 
     rv = find_member(r, tx, &members, &n_members, &current, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    rv = cluster_member_etag(current, change->raft_roles, change->n_raft_roles, etag, error);
-    if (rv == ERROR_NONE) {
-        rv = etag_check(etag, r->if_match, error);
-    }
     if (rv != ERROR_NONE) {
         return rv;
     }

@@ -56,7 +56,6 @@ struct store_member_request {
     const char *fingerprint;           /* Enable: of the new cluster; join: from the token. */
     const struct cluster_token *token; /* Token create; join: only its pin; token delete: only its
                                         * operation, used if NAME is NULL. */
-    const char *if_match;              /* Update: the header, or NULL. */
     int64_t now_s;                     /* Join, tokens: the caller's wall clock. */
 
     /* Outputs, in base.arena. */
@@ -89,7 +88,7 @@ struct store_member_request {
  *                  name; or the member that joined with it was removed.
  *                  ERROR_CONFLICT: another member has the name, an address or the key.
  *                  ERROR_TOO_LARGE: there are MEMBERS_MAX members.
- *   update         Changes nothing if there is no difference. ERROR_NOT_FOUND, ERROR_PRECONDITION,
+ *   update         Changes nothing if there is no difference. ERROR_NOT_FOUND,
  *                  ERROR_INVALID. ERROR_CONFLICT: another member has the address or key.
  *   rename         ERROR_NOT_FOUND, ERROR_CONFLICT.
  *   delete         ERROR_NOT_FOUND. ERROR_FORBIDDEN: it is the last member. */

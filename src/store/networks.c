@@ -4,7 +4,6 @@
 #include "entity/network.mapper.h"
 #include "entity/project.mapper.h"
 #include "rules/config_key.h"
-#include "rules/etag.h"
 #include "rules/network.h"
 #include "rules/network_state.h"
 #include "rules/project.h"
@@ -429,18 +428,9 @@ int store_network_update(struct store_request *request, struct store_tx *tx, str
     struct store_network_request *r = from_base(request);
     struct store_projects projects;
     struct network current;
-    char etag[ETAG_SIZE];
     int rv;
 
     rv = find_network(r, tx, &projects, &current, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    rv = etag_network(&current, etag, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    rv = etag_check(etag, r->if_match, error);
     if (rv != ERROR_NONE) {
         return rv;
     }

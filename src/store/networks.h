@@ -23,7 +23,6 @@ struct store_network_request {
     const char *network;             /* Unused by create and list. */
     const char *target;              /* Create: the member named by ?target=, or NULL. */
     const struct network_body *body; /* Create, update, rename (its name). */
-    const char *if_match;            /* Update: the header, or NULL. */
     bool patch;                      /* Update: keep fields that the body doesn't name. */
     uint64_t seed;                   /* Create, update: seed for addresses chosen at random. */
 
@@ -34,7 +33,7 @@ struct store_network_request {
 };
 
 /* For store_request.run. The messages and their prefixes are those of Incus. Errors in addition to
- * those of the store: ERROR_NOT_FOUND (project, network), ERROR_INVALID, ERROR_PRECONDITION, and
+ * those of the store: ERROR_NOT_FOUND (project, network), ERROR_INVALID, and
  *   create  ERROR_CONFLICT (name, or its address on the uplink)
  *   rename  ERROR_CONFLICT (name), ERROR_INVALID (in use)
  *   delete  ERROR_INVALID (in use) */

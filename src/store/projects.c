@@ -3,7 +3,6 @@
 #include "entity/network.mapper.h"
 #include "entity/project.mapper.h"
 #include "rules/config_key.h"
-#include "rules/etag.h"
 #include "rules/external_subnet.h"
 #include "rules/project.h"
 #include "rules/record_size.h"
@@ -234,18 +233,9 @@ int store_project_update(struct store_request *request, struct store_tx *tx, str
 {
     struct store_project_request *r = from_base(request);
     struct store_project current = {0};
-    char etag[ETAG_SIZE];
     int rv;
 
     rv = project_get_one(tx->db, r->name, tx->arena, &current.project, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    rv = etag_project(&current.project, etag, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    rv = etag_check(etag, r->if_match, error);
     if (rv != ERROR_NONE) {
         return rv;
     }

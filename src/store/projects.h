@@ -19,7 +19,6 @@ struct store_project_request {
     /* Inputs; borrowed until DONE. */
     const char *name;                /* Unused by create and list. */
     const struct project_body *body; /* Create, update, rename (its name). */
-    const char *if_match;            /* Update: the header, or NULL. */
     bool patch;                      /* Update: keep fields that the body doesn't name. */
 
     /* Outputs, in base.arena. */
@@ -28,7 +27,7 @@ struct store_project_request {
 };
 
 /* For store_request.run. The messages and their prefixes are those of Incus. Errors in addition to
- * those of the store: ERROR_NOT_FOUND, ERROR_INVALID, ERROR_PRECONDITION, ERROR_CONFLICT (create
+ * those of the store: ERROR_NOT_FOUND, ERROR_INVALID, ERROR_CONFLICT (create
  * and rename: the name), ERROR_FORBIDDEN (delete and rename: "default"). Only projects without
  * networks can be renamed or deleted. */
 MUST_CHECK int store_project_list(struct store_request *request, struct store_tx *tx,

@@ -1,7 +1,6 @@
 #include "store/server.h"
 
 #include "entity/server_config.mapper.h"
-#include "rules/etag.h"
 #include "rules/record_size.h"
 #include "rules/server_config.h"
 
@@ -66,18 +65,9 @@ int store_server_update(struct store_request *request, struct store_tx *tx, stru
     struct store_server_request *r = from_base(request);
     struct string_map current;
     struct string_map changed;
-    char etag[ETAG_SIZE];
     int rv;
 
     rv = store_server_load(tx, &current, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    rv = etag_config(&current, etag, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    rv = etag_check(etag, r->if_match, error);
     if (rv != ERROR_NONE) {
         return rv;
     }

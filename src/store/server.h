@@ -10,7 +10,6 @@ struct store_server_request {
 
     /* Inputs; borrowed until DONE. */
     const struct string_map *changes; /* Update. An empty value removes a key. */
-    const char *if_match;             /* Update: the header, or NULL. */
     bool patch;                       /* Update: keep the keys that aren't named. */
 
     /* Outputs, in base.arena. */
@@ -18,7 +17,7 @@ struct store_server_request {
 };
 
 /* For store_request.run. Errors in addition to those of the store: ERROR_INVALID (an unknown key,
- * or a wrong value), ERROR_PRECONDITION. */
+ * or a wrong value). */
 MUST_CHECK int store_server_get(struct store_request *request, struct store_tx *tx,
                                 struct error *error);
 MUST_CHECK int store_server_update(struct store_request *request, struct store_tx *tx,

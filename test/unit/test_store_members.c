@@ -476,12 +476,6 @@ static void an_update_changes_what_is_named(void **state)
     assert_string_equal(etag, "13f1bc7eb091a74f67bde105e259b4606d50201ac9cd53ec178702a2a65bdeb2");
     close_call(&all);
 
-    call.request.if_match = "\"x\"";
-    assert_refused(f, &call, store_member_update, ERROR_PRECONDITION,
-                   "ETag doesn't match: "
-                   "13f1bc7eb091a74f67bde105e259b4606d50201ac9cd53ec178702a2a65bdeb2 vs x");
-    call.request.if_match = etag;
-
     roles[2] = "foo";
     assert_refused(f, &call, store_member_update, ERROR_INVALID,
                    "Update roles: Invalid cluster role \"foo\"");
@@ -491,7 +485,6 @@ static void an_update_changes_what_is_named(void **state)
                    "The \"database\" role cannot be dropped at this time");
     change.n_raft_roles = 0;
     roles[0] = "database";
-    call.request.if_match = NULL;
     assert_refused(f, &call, store_member_update, ERROR_INVALID,
                    "The \"database\" role cannot be added at this time");
     change.n_raft_roles = 1;

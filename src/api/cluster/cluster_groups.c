@@ -31,7 +31,6 @@ struct group_request {
     /* Inputs. */
     const char *name;
     struct cluster_object_body body;
-    const char *if_match;
     bool patch; /* For an update: members that the body omits keep their values. */
 
     /* Outputs, in base.arena. */
@@ -269,15 +268,8 @@ static int update_group(struct store_request *request, struct store_tx *tx, stru
     struct group current;
     struct cluster_group changed;
     struct all_members all;
-    char etag[ETAG_SIZE];
     int rv = load(r, tx, &all, &current, error);
 
-    if (rv == ERROR_NONE) {
-        rv = tag(&current, etag, error);
-    }
-    if (rv == ERROR_NONE) {
-        rv = etag_check(etag, r->if_match, error);
-    }
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -371,7 +363,6 @@ static struct store_request *begin(struct api_call *call)
         return NULL;
     }
     r->name = call->params[0];
-    r->if_match = http_header_get(call->http, "If-Match");
     r->patch = api_is_patch(call);
     return &r->base;
 }

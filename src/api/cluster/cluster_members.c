@@ -273,6 +273,23 @@ static void set_raft_roles(struct members_call *m)
     m->change.n_raft_roles = m->raft_roles.n_names;
 }
 
+static int get_etag(const struct api_call *call, struct store_request *request, struct store_tx *tx,
+                    char ret_etag[ETAG_SIZE], struct error *error)
+{
+    const struct cluster_raft_roles *roles = &((struct members_call *)request)->raft_roles;
+    struct store_member_request all = {.name = NULL};
+    const struct cluster_member *member;
+    int rv = store_member_get_all(&all.base, tx, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    member = find(&all, call->params[0]);
+    return member == NULL
+               ? error_set(error, ERROR_NOT_FOUND, "Cluster member not found")
+               : cluster_member_etag(member, roles->names, roles->n_names, ret_etag, error);
+}
+
 static void publish(struct api_call *call, const struct store_request *done, const char *action,
                     const char *name, const char *old_name)
 {
@@ -313,7 +330,7 @@ static void change(struct api_call *call, bool patch)
     }
     set_raft_roles(m);
     m->request.change = &m->change;
-    m->request.if_match = http_header_get(call->http, "If-Match");
+    call->get_etag = get_etag;
     api_submit(call, &m->request.base, STORE_WRITE, "cluster_member_update", store_member_update,
                finish_update);
 }
@@ -352,7 +369,7 @@ void handle_cluster_member_post(struct api_call *call)
         return;
     }
     set_raft_roles(m);
-    m->request.change = &m->change; /* For If-Match and If-None-Match. */
+    call->get_etag = get_etag;
     m->request.new_name = body->server_name;
     api_submit(call, &m->request.base, STORE_WRITE, "cluster_member_rename", store_member_rename,
                finish_rename);

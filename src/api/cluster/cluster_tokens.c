@@ -224,6 +224,7 @@ void handle_cluster_members_post(struct api_call *call)
         response_error(call, &error);
         return;
     }
+    call->get_etag = relay_get_no_etag;
     api_submit(call, &t->request.base, STORE_WRITE, "cluster_token_create",
                store_member_token_create, finish_create);
 }

@@ -29,6 +29,14 @@ static void describe(const struct api_call *call, const struct store_request *do
     collection->append_url(&change->source, done, name);
 }
 
+static int get_etag(const struct api_call *call, struct store_request *request, struct store_tx *tx,
+                    char ret_etag[ETAG_SIZE], struct error *error)
+{
+    int rv = call->collection->get.run(request, tx, error);
+
+    return rv == ERROR_NONE ? call->collection->etag(request, ret_etag, error) : rv;
+}
+
 static void submit(struct api_call *call, enum store_kind kind, const struct collection_step *step,
                    void (*finish)(struct api_call *call, struct store_request *done))
 {
@@ -43,6 +51,7 @@ static void submit(struct api_call *call, enum store_kind kind, const struct col
         return;
     }
     call->step = step;
+    call->get_etag = step == &call->collection->create ? relay_get_no_etag : get_etag;
     call->describe = kind == STORE_WRITE ? describe : NULL;
     api_submit(call, request, kind, step->name, step->run, finish);
 }

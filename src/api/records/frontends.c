@@ -33,7 +33,6 @@ static struct store_request *begin(struct api_call *call, enum frontend_kind kin
     f->request.network = call->params[0];
     f->request.listen_address = call->params[1];
     f->request.body = &f->body;
-    f->request.if_match = http_header_get(call->http, "If-Match");
     f->request.patch = api_is_patch(call);
     return &f->request.base;
 }

@@ -37,7 +37,6 @@ static struct store_request *begin(struct api_call *call)
         n->request.target = NULL;
     }
     n->request.body = &n->body;
-    n->request.if_match = http_header_get(call->http, "If-Match");
     n->request.patch = api_is_patch(call);
     return &n->request.base;
 }

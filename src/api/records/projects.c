@@ -28,7 +28,6 @@ static struct store_request *begin(struct api_call *call)
     }
     p->request.name = call->params[0];
     p->request.body = &p->body;
-    p->request.if_match = http_header_get(call->http, "If-Match");
     p->request.patch = api_is_patch(call);
     return &p->request.base;
 }

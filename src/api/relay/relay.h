@@ -42,12 +42,13 @@ MUST_CHECK int relay_read_terms(struct api_call *call, enum store_kind kind,
 MUST_CHECK int relay_check_etag(const char *if_match, const char *if_none_match, const char *etag,
                                 struct error *error);
 
-/* Checks whether the record of COLLECTION that REQUEST names has the ETag that the client demands.
- * Must be called in the transaction of a write, before RUN, on any thread. COLLECTION is NULL for
- * objects outside of collections, of which only cluster members have an ETag. Sets the outputs of
- * REQUEST as a get does. ERROR_PRECONDITION: a condition isn't met. */
-MUST_CHECK int relay_check_condition(const struct relay_terms *terms,
-                                     const struct collection *collection, store_run run,
+/* An api_call.get_etag for a write whose target is a list. */
+int relay_get_no_etag(const struct api_call *call, struct store_request *request,
+                      struct store_tx *tx, char ret_etag[ETAG_SIZE], struct error *error);
+
+/* Checks the conditions of TERMS against call->get_etag. Must be called in the transaction of a
+ * write, before RUN, on any thread. ERROR_PRECONDITION: a condition isn't met. */
+MUST_CHECK int relay_check_condition(const struct api_call *call, const struct relay_terms *terms,
                                      struct store_request *request, struct store_tx *tx,
                                      struct error *error);
 

@@ -193,9 +193,7 @@ static int begin(struct store_request *request, struct store_tx *tx, struct erro
         return rv;
     }
     r->has_begun = true;
-    if (r->terms.if_match != NULL || r->terms.if_none_match != NULL) {
-        rv = relay_check_condition(&r->terms, r->call->collection, r->run, request, tx, error);
-    }
+    rv = relay_check_condition(r->call, &r->terms, request, tx, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
