@@ -31,6 +31,7 @@
 
 struct answer_cache;
 struct text_cache;
+struct change_feed;
 struct collection;
 struct collection_step;
 struct lifecycle_change;
@@ -60,6 +61,7 @@ struct api {
     /* At most one measurement runs: the engine needs the loop's thread pool, too. */
     bool measuring;
     struct operations operations; /* The latest ones, all finished. */
+    struct change_feed *feed;     /* NULL until the store is open, and after the feed is closed. */
     struct events events;
     struct event_sockets event_sockets;
     struct read_revision read_revision;
@@ -90,6 +92,7 @@ struct api_call {
     const char *project;                 /* "default" if the query names none. */
     const struct collection *collection; /* Of the route; NULL if it has none. */
     const struct collection_step *step;  /* Of COLLECTION, once it is submitted. */
+    bool is_v2;                          /* The path is in /2.0. */
     struct relay *relay; /* Set while the store or the leader carries the call out. */
     /* Set by a handler before api_submit() if the request may crash the member that carries it out,
      * as an administrator's SQL may. Once one member may have begun, no other member tries. */
@@ -118,8 +121,7 @@ struct api_call {
      * clears this. */
     bool is_kept;
     /* Set by a handler before api_submit() of a write: fills CHANGE, which is zeroed, after the
-     * transaction succeeded. May run on the store's thread. NULL: the event is lost if the leader
-     * fails before it has sent it. */
+     * transaction succeeded. Runs on the store's thread. NULL: the write has no event. */
     void (*describe)(const struct api_call *call, const struct store_request *done,
                      struct lifecycle_change *change);
     /* Set by a handler before api_submit() of a write that honours If-Match and If-None-Match. Gets
@@ -127,6 +129,11 @@ struct api_call {
      * After ERROR_NOT_FOUND the conditions are skipped, so that RUN reports it in Incus' words. */
     int (*get_etag)(const struct api_call *call, struct store_request *request, struct store_tx *tx,
                     char ret_etag[ETAG_SIZE], struct error *error);
+    /* Set by a handler of /1.0 before api_submit() of a write that succeeds with 201 or 202. The
+     * Location of a 201 is the source that DESCRIBE gives. */
+    unsigned status;
+    /* Set by a handler before api_submit() of a write that never changes anything. */
+    bool is_dry_run;
     bool recursive;     /* For a list; see list.h. */
     const char *filter; /* For a list; NULL: none. */
     void (*finish)(struct api_call *call, struct store_request *done);

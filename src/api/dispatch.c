@@ -91,15 +91,21 @@ static bool is_cross_site(const struct http_request *http)
     return site != NULL && (strcmp(site, "cross-site") == 0 || strcmp(site, "same-site") == 0);
 }
 
-/* True: the request needs the store. That is /1.0 and all paths below it, except the metrics, which
- * must be available when the daemon doesn't become ready. */
-static bool needs_store(const char *path)
+/* True: PATH is ROOT, or below it. */
+static bool is_within(const char *path, const char *root)
 {
-    static const char root[] = "/1.0";
-    size_t size = sizeof root - 1;
+    size_t size = strlen(root);
 
-    return strncmp(path, root, size) == 0 && (path[size] == '\0' || path[size] == '/') &&
-           strcmp(path, "/1.0/metrics") != 0;
+    return strncmp(path, root, size) == 0 && (path[size] == '\0' || path[size] == '/');
+}
+
+/* True: the request needs the store. The metrics must be available when the daemon doesn't become
+ * ready. */
+static bool needs_store(const struct api_call *call)
+{
+    const char *path = call->http->path;
+
+    return call->is_v2 || (is_within(path, "/1.0") && strcmp(path, "/1.0/metrics") != 0);
 }
 
 /* True: the client has only a join token, and the request isn't the one to join. */
@@ -186,7 +192,7 @@ static void admit(struct api_call *call)
         return;
     } else if (api->stopping && is_write(http->method)) {
         respond_unavailable(call, "lbstate is shutting down");
-    } else if (!api->ready && needs_store(http->path)) {
+    } else if (!api->ready && needs_store(call)) {
         respond_unavailable(call, "Daemon is starting up");
     } else if (has_unknown_target(call)) {
         api_fail(call, ERROR_NOT_FOUND, "Cluster member not found");
@@ -210,6 +216,7 @@ void api_handle(struct http_request *http, void *data)
     http->data = call;
     call->api = api;
     call->http = http;
+    call->is_v2 = is_within(http->path, "/2.0");
     project = http_query_get(http, "project");
     call->project = project == NULL || *project == '\0' ? PROJECT_DEFAULT : project;
     log_event(LOG_LEVEL_DEBUG, "api", "Request", LOG_TEXT("method", http->method),

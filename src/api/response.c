@@ -1,5 +1,7 @@
 #include "api/response.h"
 
+#include "api/problem.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -192,14 +194,19 @@ void api_error_body(unsigned status, const char *message, struct buffer *body)
 
 /* Sends the envelope of an error. HEADERS has room for two more. */
 static void send_error(struct api_call *call, unsigned status, const char *message,
-                       struct http_header *headers, size_t n_headers)
+                       const char *field, struct http_header *headers, size_t n_headers)
 {
     struct buffer body = {0};
     size_t size;
 
-    headers[n_headers++] = (struct http_header){"Content-Type", "application/json"};
+    headers[n_headers++] = (struct http_header){"Content-Type", call->is_v2 ? PROBLEM_CONTENT_TYPE
+                                                                            : "application/json"};
     headers[n_headers++] = (struct http_header){"X-Content-Type-Options", "nosniff"};
-    api_error_body(status, message, &body);
+    if (call->is_v2) {
+        problem_write(&body, status, message, field);
+    } else {
+        api_error_body(status, message, &body);
+    }
     if (buffer_failed(&body)) {
         char text[128];
 
@@ -207,10 +214,12 @@ static void send_error(struct api_call *call, unsigned status, const char *messa
         /* After a 500 the request may have been carried out. After other errors nothing was done,
          * and the client may try again. */
         status = status == 500 ? status : 503;
-        size = (size_t)snprintf(text, sizeof text,
-                                "{\"type\":\"error\",\"error_code\":%u,\"error\":\"Out of memory\","
-                                "\"metadata\":null}\n",
-                                status);
+        size = (size_t)snprintf(
+            text, sizeof text,
+            call->is_v2 ? "{\"status\":%u,\"detail\":\"Out of memory\"}\n"
+                        : "{\"type\":\"error\",\"error_code\":%u,\"error\":\"Out of memory\","
+                          "\"metadata\":null}\n",
+            status);
         http_respond(call->http, status, headers, n_headers, text, size);
         return;
     }
@@ -229,7 +238,7 @@ void response_error(struct api_call *call, const struct error *error)
     if (error->code == ERROR_UNKNOWN_OUTCOME) {
         headers[n_headers++] = (struct http_header){"Lbstate-Outcome", "unknown"};
     }
-    send_error(call, status, error->message, headers, n_headers);
+    send_error(call, status, error->message, error->field, headers, n_headers);
 }
 
 void response_not_leader(struct api_call *call, bool unknown)
@@ -240,5 +249,5 @@ void response_not_leader(struct api_call *call, bool unknown)
     if (unknown) {
         headers[n_headers++] = (struct http_header){"Lbstate-Outcome", "unknown"};
     }
-    send_error(call, 421, "This member doesn't lead", headers, n_headers);
+    send_error(call, 421, "This member doesn't lead", "", headers, n_headers);
 }

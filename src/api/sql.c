@@ -97,18 +97,8 @@ static void finish_write(struct api_call *call, struct store_request *done)
     response_send(&response, call, NULL, done->revision);
 }
 
-/* SQL has no event, as in Incus. */
-static void describe(const struct api_call *call, const struct store_request *done,
-                     struct lifecycle_change *change)
-{
-    (void)call;
-    (void)done;
-    (void)change;
-}
-
 static void submit_write(struct api_call *call, struct store_sql_request *sql)
 {
-    call->describe = describe;
     call->runs_once = true;
     api_submit(call, &sql->base, STORE_WRITE, "sql", store_sql_write, finish_write);
 }

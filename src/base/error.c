@@ -14,8 +14,10 @@ static const struct {
     [ERROR_FORBIDDEN] = {"forbidden", 403, false},
     [ERROR_NOT_FOUND] = {"not found", 404, false},
     [ERROR_CONFLICT] = {"conflict", 409, false},
+    [ERROR_GONE] = {"gone", 410, false},
     [ERROR_PRECONDITION] = {"precondition failed", 412, false},
     [ERROR_TOO_LARGE] = {"too large", 413, false},
+    [ERROR_KEY_REUSED] = {"key reused", 422, false},
     [ERROR_NOT_IMPLEMENTED] = {"not implemented", 501, false},
     [ERROR_CANCELED] = {"canceled", 499, false},
     [ERROR_TIMEOUT] = {"timeout", 503, true},
@@ -32,10 +34,10 @@ static const struct {
 };
 
 /* Ends a truncated message with an ellipsis and without a partial UTF-8 character. */
-static void mark_cut(char *message)
+static void mark_cut(char *message, size_t size)
 {
     static const char ellipsis[] = "...";
-    size_t end = ERROR_MESSAGE_SIZE - sizeof ellipsis;
+    size_t end = size - sizeof ellipsis;
 
     while (end > 0 && ((unsigned char)message[end] & 0xc0) == 0x80) {
         end--;
@@ -43,15 +45,24 @@ static void mark_cut(char *message)
     memcpy(message + end, ellipsis, sizeof ellipsis);
 }
 
-int error_setv(struct error *error, enum error_code code, const char *format, va_list args)
+static void set_message(struct error *error, const char *format, va_list args)
+    __attribute__((format(printf, 2, 0)));
+
+static void set_message(struct error *error, const char *format, va_list args)
 {
     int size = vsnprintf(error->message, sizeof error->message, format, args);
 
     if (size < 0) {
         error->message[0] = '\0';
     } else if ((size_t)size >= sizeof error->message) {
-        mark_cut(error->message);
+        mark_cut(error->message, sizeof error->message);
     }
+}
+
+int error_setv(struct error *error, enum error_code code, const char *format, va_list args)
+{
+    set_message(error, format, args);
+    error->field[0] = '\0';
     error->code = code;
     return (int)code;
 }
@@ -74,12 +85,30 @@ int error_prefix(struct error *error, const char *format, ...)
 
     memcpy(tail, error->message, sizeof tail);
     va_start(args, format);
-    error_setv(error, error->code, format, args);
+    set_message(error, format, args);
     va_end(args);
     size = strlen(error->message);
     if ((size_t)snprintf(error->message + size, sizeof error->message - size, "%s", tail) >=
         sizeof error->message - size) {
-        mark_cut(error->message);
+        mark_cut(error->message, sizeof error->message);
+    }
+    return (int)error->code;
+}
+
+int error_in_field(struct error *error, const char *format, ...)
+{
+    char inner[ERROR_FIELD_SIZE];
+    char outer[ERROR_FIELD_SIZE + 1] = "";
+    va_list args;
+
+    memcpy(inner, error->field, sizeof inner);
+    va_start(args, format);
+    vsnprintf(outer, sizeof outer, format, args);
+    va_end(args);
+    if ((size_t)snprintf(error->field, sizeof error->field, "%s%s%s", outer,
+                         outer[0] == '\0' || inner[0] == '\0' || inner[0] == '[' ? "" : ".",
+                         inner) >= sizeof error->field) {
+        mark_cut(error->field, sizeof error->field);
     }
     return (int)error->code;
 }
@@ -108,7 +137,7 @@ int error_errno(struct error *error, enum error_code code, int errno_value, cons
     size = strlen(error->message);
     if ((size_t)snprintf(error->message + size, sizeof error->message - size, ": %s", text) >=
         sizeof error->message - size) {
-        mark_cut(error->message);
+        mark_cut(error->message, sizeof error->message);
     }
     return (int)code;
 }
@@ -117,6 +146,7 @@ void error_clear(struct error *error)
 {
     error->code = ERROR_NONE;
     error->message[0] = '\0';
+    error->field[0] = '\0';
 }
 
 const char *error_name(enum error_code code)

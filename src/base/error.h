@@ -19,8 +19,10 @@ enum error_code {
     ERROR_FORBIDDEN,       /* The input is valid, but not allowed. 403. */
     ERROR_NOT_FOUND,       /* 404. */
     ERROR_CONFLICT,        /* The object exists already or overlaps another one. 409. */
+    ERROR_GONE,            /* The revision is no longer kept. 410. */
     ERROR_PRECONDITION,    /* If-Match did not match. 412. */
     ERROR_TOO_LARGE,       /* Over a limit on size or count. 413. */
+    ERROR_KEY_REUSED,      /* The Idempotency-Key belongs to another request. 422. */
     ERROR_NOT_IMPLEMENTED, /* 501. */
     ERROR_CANCELED,        /* The caller canceled the request; nothing was done. 499. */
     ERROR_TIMEOUT,         /* The deadline passed; nothing was done. 503. */
@@ -39,10 +41,12 @@ enum error_code {
 
 /* Longer messages are truncated between characters and end with an ellipsis. */
 #define ERROR_MESSAGE_SIZE 1024
+#define ERROR_FIELD_SIZE   160
 
 struct error {
     enum error_code code;
     char message[ERROR_MESSAGE_SIZE]; /* "" when code is ERROR_NONE. */
+    char field[ERROR_FIELD_SIZE]; /* The input that is the cause, as "ports[0].protocol"; or "". */
 };
 
 /* Stands before a function whose result says whether it failed: the compiler warns if the caller ignores it. */
@@ -61,6 +65,12 @@ int error_setv(struct error *error, enum error_code code, const char *format, va
 
 /* Puts a text before the message and returns the unchanged code. */
 int error_prefix(struct error *error, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* Says that the error's cause lies in the given field. If the error has a field already, that one
+ * is a part of the given one: "weight" in "backends[0]" makes "backends[0].weight". Returns the
+ * unchanged code. */
+int error_in_field(struct error *error, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Sets ERROR_NO_MEMORY. */

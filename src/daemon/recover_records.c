@@ -4,6 +4,8 @@
 #include "db/tx.h"
 #include "node/node.h"
 #include "store/journal.h"
+#include "store/change_log.h"
+#include "store/schema.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -26,13 +28,6 @@ static const struct db_stmt get_counts = {
     .sql = "SELECT (SELECT COUNT(*) FROM networks), (SELECT COUNT(*) FROM networks_load_balancers),"
            " (SELECT COUNT(*) FROM networks_forwards)",
     .n_columns = 3,
-};
-
-static const struct db_stmt get_others = {
-    .name = "recover.get_others",
-    .sql = "SELECT name FROM cluster_members WHERE id <> ? ORDER BY id",
-    .n_params = 1,
-    .n_columns = 1,
 };
 
 static const struct db_stmt delete_others = {
@@ -84,27 +79,36 @@ struct work {
     struct recovered result;
 };
 
-/* Clients that follow the revisions learn from the tombstones which members are gone. */
-static int remove_others(struct db_tx *tx, struct work *work, struct error *error)
+/* Tells watchers that the recovery may have lost changes. */
+static int log_reset(struct db_tx *tx, int64_t revision, struct error *error)
 {
-    const struct db_value params[] = {db_integer((int64_t)work->own_id)};
-    struct db_rows rows;
-    int rv = db_query(tx, &get_others, params, &work->arena, &rows, error);
+    struct buffer reset = {0};
+    int64_t schema = 0;
+    int rv = schema_read_version(tx, &schema, error);
 
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-        work->result.revision++;
-        rv = journal_add_tombstone(tx, work->result.revision, "cluster-member", "", "",
-                                   rows.values[i].bytes.data, error);
+    if (rv != ERROR_NONE || schema < SCHEMA_WITH_CHANGES) {
+        return rv;
     }
-    return rv == ERROR_NONE ? db_exec_deferred(tx, &delete_others, params, error) : rv;
+    change_encode(&reset, &(struct change){.type = CHANGE_RESET});
+    if (buffer_failed(&reset)) {
+        rv = error_no_memory(error);
+    } else {
+        const struct change_entry entry = {.revision = revision,
+                                           .changes = {reset.data, reset.size}};
+
+        rv = change_log_add(tx, &entry, error);
+    }
+    buffer_close(&reset);
+    return rv;
 }
 
 static int change_members(struct db_tx *tx, struct work *work, struct error *error)
 {
     const struct db_value fingerprint[] = {db_text(work->fingerprint)};
     const struct db_value sequence[] = {db_integer((int64_t)work->highest_id)};
+    const struct db_value own_id[] = {db_integer((int64_t)work->own_id)};
     struct db_value own[3];
-    int rv = remove_others(tx, work, error);
+    int rv = db_exec_deferred(tx, &delete_others, own_id, error);
 
     if (rv == ERROR_NONE) {
         rv = db_exec_deferred(tx, &delete_tokens, NULL, error);
@@ -123,6 +127,9 @@ static int change_members(struct db_tx *tx, struct work *work, struct error *err
     own[1] = db_integer(work->result.revision);
     own[2] = db_integer((int64_t)work->own_id);
     rv = db_exec_deferred(tx, &update_own, own, error);
+    if (rv == ERROR_NONE) {
+        rv = log_reset(tx, work->result.revision, error);
+    }
     return rv == ERROR_NONE ? journal_set_revision(tx, work->result.revision, error) : rv;
 }
 

@@ -218,6 +218,7 @@ static bool is_store_table(const struct sql_token *token)
 {
     return sql_token_is_name(token, "store_revision") ||
            sql_token_is_name(token, "store_requests") ||
+           sql_token_is_name(token, "store_changes") ||
            sql_token_is_name(token, "store_tombstones") || sql_token_is_name(token, "schema");
 }
 

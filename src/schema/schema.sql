@@ -17,27 +17,27 @@ CREATE TABLE store_revision (
 );
 INSERT INTO store_revision (id, revision, history) VALUES (1, 0, lower(hex(randomblob(16))));
 
--- Deleted records, for subscribers that were disconnected when a record was deleted.
-CREATE TABLE store_tombstones (
+-- The change log (src/store/change_log.h). The position is the size of this row and all before it,
+-- deleted ones included, in bytes.
+CREATE TABLE store_changes (
     revision INTEGER PRIMARY KEY NOT NULL,
-    kind TEXT NOT NULL,
-    project TEXT NOT NULL,
-    network TEXT NOT NULL,
-    name TEXT NOT NULL,
-    deleted_at INTEGER NOT NULL
+    position INTEGER NOT NULL,
+    events TEXT NOT NULL,
+    changes BLOB NOT NULL
 );
-CREATE INDEX store_tombstones_deleted_at ON store_tombstones (deleted_at);
 
 -- The requests of the last minutes. A request that is sent again is answered from here and not
 -- applied twice. There is no index on ids, because every change would write one more page; the
--- leader has an index in memory (src/store/request_ids.h). The event is for members that missed it
--- (src/api/stored_events.h): '' if the change has none, NULL if it wasn't stored.
+-- leader has an index in memory (src/store/request_ids.h). The event is NULL, except in rows that
+-- were written under version 3: there it is the change's event, or '' if the change has none.
 CREATE TABLE store_requests (
     revision INTEGER PRIMARY KEY NOT NULL,
     id TEXT NOT NULL,
     result TEXT NOT NULL,
     committed_at INTEGER NOT NULL,
-    event TEXT
+    event TEXT,
+    is_short_lived INTEGER NOT NULL DEFAULT 0,
+    key_note TEXT
 );
 
 CREATE TABLE config (

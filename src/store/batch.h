@@ -5,6 +5,7 @@
 #include "db/recording.h"
 #include "store/internal.h"
 #include "store/request_ids.h"
+#include "store/retention.h"
 
 /* One transaction; its requests are in store->batch. */
 struct store_batch {
@@ -14,19 +15,19 @@ struct store_batch {
     bool revision_known;
     int64_t revision_before; /* The store's revision, set if REVISION_KNOWN, like the next. */
     int64_t revision;        /* The same after the requests that ran so far. */
+    size_t n_logged;         /* Bytes that they added to the change log. */
 
     /* Kept from batch to batch. */
     int64_t schema;          /* The version that the database has. */
     uint64_t next_update_us; /* No update of the schema is tried before this time. */
     bool disk_full;          /* The last commit failed because the disk was full. */
-    int64_t pruned_s;        /* Time of the last pruning. */
-    int64_t n_kept;          /* Request ids committed since then. */
-    int64_t n_kept_batch;    /* Request ids written in this batch. */
+    bool has_leftovers;      /* schema_clean() may have work. */
     bool disagreed;          /* The engine refused writes that succeeded on the copy: run the next
                            * batch on the engine. */
     struct db_conn *copy;    /* NULL until it is needed. */
     struct db_recording recording;
     struct request_ids ids;
+    struct retention retention;
 };
 
 /* Commits the transaction and answers its requests. ERROR_NONE: they are answered, or wait to be
@@ -40,6 +41,12 @@ void batch_requeue(struct store_batch *batch, bool in_doubt);
 /* True: a batch that failed with CODE may succeed if it is run again. CODE can also mean a lost
  * connection, so the caller must know that the batch isn't committed. */
 bool batch_may_pass(int code);
+
+/* -- tx_log.c -- */
+
+/* Stores the id of TX's request and what it has logged, after RUN has changed something.
+ * ERROR_INTERNAL: RUN logged no change. ERROR_TOO_LARGE: its result is. */
+MUST_CHECK int store_tx_record(struct store_tx *tx, struct error *error);
 
 /* -- executor_schema.c. After an error the executor should pause. -- */
 

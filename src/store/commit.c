@@ -8,10 +8,6 @@
 #include "store/batch.h"
 #include "store/journal.h"
 
-/* Each pruning removes up to this many old ids and tombstones, plus twice the number of new ids, so
- * that the tables can't grow faster than they shrink. */
-#define PRUNE_MIN INT64_C(64)
-
 static bool has_changes(const struct store_batch *batch)
 {
     return batch->revision_known && batch->revision != batch->revision_before;
@@ -68,17 +64,6 @@ static void finish_batch(struct store_batch *batch, const struct error *error)
     pthread_mutex_unlock(&store->mutex);
 }
 
-/* Removes expired ids and tombstones, at most once a second. Called only for batches with changes,
- * so it causes no commit of its own. */
-static int prune(struct store_batch *batch, int64_t now_s, struct error *error)
-{
-    if (now_s == batch->pruned_s) {
-        return ERROR_NONE;
-    }
-    return journal_prune(&batch->tx, now_s, PRUNE_MIN + 2 * (batch->n_kept + batch->n_kept_batch),
-                         error);
-}
-
 bool batch_may_pass(int code)
 {
     return store_is_passing(code) || code == ERROR_IO || code == ERROR_PROTOCOL ||
@@ -105,12 +90,10 @@ static void handle_unknown_outcome(struct store_batch *batch, bool full, const s
     batch_requeue(batch, true);
 }
 
-static void handle_commit(struct store_batch *batch, int64_t now_s)
+static void handle_commit(struct store_batch *batch)
 {
-    batch->n_kept += batch->n_kept_batch;
-    if (has_changes(batch) && now_s != batch->pruned_s) {
-        batch->pruned_s = now_s;
-        batch->n_kept = 0;
+    if (has_changes(batch)) {
+        retention_note(&batch->retention, batch->revision, batch->n_logged, clock_monotonic_us());
     }
     if (has_changes(batch) && batch->disk_full) {
         log_event(LOG_LEVEL_INFO, "store", "The disk has space again");
@@ -142,17 +125,13 @@ static int check_revision(struct store_batch *batch, bool *ret_fits, enum db_out
 }
 
 /* Repeats on the engine what the batch wrote to the copy. */
-static int commit_copy(struct store_batch *batch, int64_t now_s, bool *ret_fits,
-                       enum db_outcome *ret_outcome, struct error *error)
+static int commit_copy(struct store_batch *batch, bool *ret_fits, enum db_outcome *ret_outcome,
+                       struct error *error)
 {
     struct worker *worker = batch->worker;
     bool changed = has_changes(batch);
-    int rv = changed ? prune(batch, now_s, error) : ERROR_NONE;
 
     db_tx_rollback(&batch->tx);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
     worker_renew(worker);
     return changed ? journal_commit(worker->conn, &worker->context, &batch->recording,
                                     batch->revision_before, batch->revision, ret_fits, ret_outcome,
@@ -161,17 +140,12 @@ static int commit_copy(struct store_batch *batch, int64_t now_s, bool *ret_fits,
 }
 
 /* Commits a batch that ran on the engine. */
-static int commit_engine(struct store_batch *batch, int64_t now_s, enum db_outcome *ret_outcome,
+static int commit_engine(struct store_batch *batch, enum db_outcome *ret_outcome,
                          struct error *error)
 {
-    int rv = ERROR_NONE;
+    int rv =
+        has_changes(batch) ? journal_set_revision(&batch->tx, batch->revision, error) : ERROR_NONE;
 
-    if (has_changes(batch)) {
-        rv = prune(batch, now_s, error);
-        if (rv == ERROR_NONE) {
-            rv = journal_set_revision(&batch->tx, batch->revision, error);
-        }
-    }
     if (rv != ERROR_NONE) {
         db_tx_rollback(&batch->tx);
         return rv;
@@ -195,10 +169,9 @@ static int rerun_on_engine(struct store_batch *batch, const struct error *error)
 int batch_commit(struct store_batch *batch, struct error *error)
 {
     enum db_outcome outcome = DB_NOT_APPLIED;
-    int64_t now_s = clock_wall_s();
     bool fits = true;
-    int rv = batch->on_copy ? commit_copy(batch, now_s, &fits, &outcome, error)
-                            : commit_engine(batch, now_s, &outcome, error);
+    int rv = batch->on_copy ? commit_copy(batch, &fits, &outcome, error)
+                            : commit_engine(batch, &outcome, error);
 
     if (!fits) {
         error_set(error, ERROR_BUSY, "Its revision differs");
@@ -207,7 +180,7 @@ int batch_commit(struct store_batch *batch, struct error *error)
                   (rv == ERROR_CONFLICT || rv == ERROR_INVALID || rv == ERROR_TOO_LARGE))) {
         rv = rerun_on_engine(batch, error);
     } else if (outcome == DB_APPLIED) {
-        handle_commit(batch, now_s);
+        handle_commit(batch);
     } else if (outcome == DB_UNKNOWN) {
         handle_unknown_outcome(
             batch, rv == ERROR_NO_SPACE || batch->tx.failure.code == ERROR_NO_SPACE, error);

@@ -9,11 +9,12 @@
 #include "store/batch.h"
 #include "store/journal.h"
 #include "store/schema.h"
+#include "store/change_log.h"
 
-#include <string.h>
-
-/* Pause between two calls of schema_clean(), so that most of the time is left for requests. */
+/* Pauses between two calls of schema_clean() and of retention_prune(), so that most of the time is
+ * left for requests. */
 #define CLEANING_PAUSE_US UINT64_C(50000)
+#define PRUNING_PAUSE_US  UINT64_C(10000)
 
 /* A batch whose recording is larger takes no more requests: the engine gets it in one message. */
 #define RECORDING_SIZE ((size_t)4 * 1024 * 1024)
@@ -57,29 +58,12 @@ int store_tx_revision(struct store_tx *tx, int64_t *ret_revision, struct error *
     return ERROR_NONE;
 }
 
-int store_tx_tombstone(struct store_tx *tx, const char *kind, const char *project,
-                       const char *network, const char *name, struct error *error)
-{
-    int64_t revision;
-    int rv = store_tx_revision(tx, &revision, error);
-
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    if (tx->has_tombstone) {
-        return error_set(error, ERROR_INTERNAL, "%s leaves more than one tombstone",
-                         tx->request->name);
-    }
-    tx->has_tombstone = true;
-    return journal_add_tombstone(tx->db, tx->revision, kind, project, network, name, error);
-}
-
 /* Answers REQUEST with the stored result if its id was committed before. An id that the store made
  * is looked up only after a COMMIT whose answer was lost. */
 static int look_up(struct store_batch *batch, struct store_request *request)
 {
     struct db_context context = request->context;
-    const char *result = NULL;
+    struct journal_request stored = {.id = request->id};
     bool was_in_doubt = request->in_doubt;
     int rv;
 
@@ -92,8 +76,12 @@ static int look_up(struct store_batch *batch, struct store_request *request)
     db_tx_set_context(&batch->tx, &context);
     rv = load_revision(batch, &request->error);
     if (rv == ERROR_NONE) {
-        rv = request_ids_find(&batch->ids, &batch->tx, &request->arena, request->id,
-                              &request->replayed, &request->revision, &result, &request->error);
+        rv = request_ids_find(&batch->ids, &batch->tx, batch->schema, &request->arena, &stored,
+                              &request->replayed, &request->error);
+    }
+    if (rv == ERROR_NONE && request->replayed && batch->schema >= SCHEMA_WITH_CHANGES) {
+        rv = change_log_get(&batch->tx, stored.revision, &request->arena, &request->changes,
+                            &request->error);
     }
     db_tx_set_context(&batch->tx, &request->context);
     if (rv != ERROR_NONE) {
@@ -104,25 +92,12 @@ static int look_up(struct store_batch *batch, struct store_request *request)
         return error_set(&request->error, ERROR_NO_SPACE,
                          "The disk of this node is full: nothing was changed");
     }
-    if (request->replayed && result[0] != '\0') {
-        request->result = result;
+    if (request->replayed) {
+        request->revision = stored.revision;
+        request->result = stored.result[0] == '\0' ? NULL : stored.result;
+        request->key_note = stored.key_note;
     }
     return ERROR_NONE;
-}
-
-static int record_request(const struct store_request *request, struct store_tx *tx,
-                          struct error *error)
-{
-    const char *result = request->result == NULL ? "" : request->result;
-
-    if (strlen(result) > STORE_RESULT_SIZE_MAX) {
-        return error_set(error, ERROR_TOO_LARGE, "The result of %s has more than %d bytes",
-                         request->name, STORE_RESULT_SIZE_MAX);
-    }
-    if (tx->schema < SCHEMA_WITH_EVENTS) {
-        return journal_add_request_without_event(tx->db, request->id, tx->revision, result, error);
-    }
-    return journal_add_request(tx->db, request->id, tx->revision, result, tx->event, error);
 }
 
 /* Calls RUN and stores the id with the result. Reads all outstanding answers of the engine before
@@ -133,7 +108,7 @@ static int apply(struct store_batch *batch, struct store_request *request, struc
     int rv = worker_run(request, tx);
 
     if (rv == ERROR_NONE && tx->revision != 0) {
-        rv = record_request(request, tx, error);
+        rv = store_tx_record(tx, error);
     }
     if (rv == ERROR_NONE) {
         rv = db_tx_flush(&batch->tx, error);
@@ -196,6 +171,8 @@ static int run_request(struct store_batch *batch, struct store_request *request,
     rv = look_up(batch, request);
     if (rv == ERROR_NONE && !request->replayed) {
         rv = apply(batch, request, &tx);
+        buffer_close(&tx.changes);
+        buffer_close(&tx.events);
     }
     /* Once the request is in the batch, the loop may free it, and its context with it. */
     worker_renew(batch->worker);
@@ -206,7 +183,6 @@ static int run_request(struct store_batch *batch, struct store_request *request,
             worker_requeue(batch->worker, request);
             return rv;
         }
-        batch->n_kept_batch += request->changed;
         add_to_batch(batch, request);
         return ERROR_NONE;
     }
@@ -317,7 +293,7 @@ static int run_batch(struct store_batch *batch, struct error *error)
 
     worker_renew(worker);
     batch->revision_known = false;
-    batch->n_kept_batch = 0;
+    batch->n_logged = 0;
     batch->on_copy = false;
     if (!on_engine && !batch->disagreed) {
         rv = begin_on_copy(batch, error);
@@ -355,19 +331,31 @@ static int run_batch(struct store_batch *batch, struct error *error)
     return batch_commit(batch, error);
 }
 
-/* Removes a part of the tables that schema updates left, and sets the time for the next part. */
-static int clean(struct worker *worker, struct error *error)
+/* Removes a part of the tables that schema updates left, or of the old ids and changes. */
+static int clean(struct worker *worker, struct store_batch *batch, struct error *error)
 {
+    uint64_t now_us = clock_monotonic_us();
     bool done = false;
-    int rv;
+    int rv = ERROR_NONE;
 
     worker_renew(worker);
-    rv = schema_clean(worker->conn, &worker->context, &done, error);
-    worker->chore_us = done ? CLOCK_NEVER_US : clock_monotonic_us() + CLEANING_PAUSE_US;
+    if (now_us >= retention_due_us(&batch->retention)) {
+        rv = retention_prune(&batch->retention, worker->conn, &worker->context, batch->schema,
+                             now_us, error);
+        /* Due at 0: the log is too large. Writes wait, or they could outrun the pruning. */
+        worker->chore_us =
+            retention_due_us(&batch->retention) == 0 ? 0 : clock_monotonic_us() + PRUNING_PAUSE_US;
+    } else if (batch->has_leftovers) {
+        rv = schema_clean(worker->conn, &worker->context, &done, error);
+        batch->has_leftovers = !done;
+        worker->chore_us = clock_monotonic_us() + CLEANING_PAUSE_US;
+    } else {
+        worker->chore_us = retention_due_us(&batch->retention);
+    }
     return rv;
 }
 
-/* Does one step: updates the schema, removes old tables or runs a batch. */
+/* Does one step: updates the schema, removes old rows or runs a batch. */
 static int work(struct worker *worker, struct store_batch *batch, struct error *error)
 {
     uint64_t last_member_id;
@@ -377,15 +365,24 @@ static int work(struct worker *worker, struct store_batch *batch, struct error *
         worker->chore_us = CLOCK_NEVER_US;
         rv = executor_prepare(batch, error);
         if (rv == ERROR_NONE && store_is_serving(worker->store)) {
+            batch->has_leftovers = true;
             worker->chore_us = clock_monotonic_us() + CLEANING_PAUSE_US;
         }
     } else if (executor_take_permit(batch, &last_member_id)) {
         rv = executor_update(batch, last_member_id, error);
+        batch->has_leftovers = true;
         worker->chore_us = clock_monotonic_us() + CLEANING_PAUSE_US;
     } else if (clock_monotonic_us() >= worker->chore_us) {
-        rv = clean(worker, error);
+        rv = clean(worker, batch, error);
     } else {
+        uint64_t due_before_us = retention_due_us(&batch->retention);
+
         rv = run_batch(batch, error);
+        /* Only work that is new may end the pause after a failure. */
+        if (retention_due_us(&batch->retention) < due_before_us &&
+            retention_due_us(&batch->retention) < worker->chore_us) {
+            worker->chore_us = retention_due_us(&batch->retention);
+        }
     }
     end_on_copy(batch);
     return rv;
@@ -394,7 +391,9 @@ static int work(struct worker *worker, struct store_batch *batch, struct error *
 void *executor_main(void *arg)
 {
     struct worker *worker = arg;
-    struct store_batch batch = {.worker = worker, .ids = {.seed = worker->store->id_prefix}};
+    struct store_batch batch = {.worker = worker,
+                                .ids = {.seed = worker->store->id_prefix},
+                                .retention = {.log_size = worker->store->log_size}};
     struct error error = ERROR_INIT;
     int rv;
 

@@ -40,6 +40,7 @@ static int serve(struct store_batch *batch, struct error *error)
 {
     struct worker *worker = batch->worker;
     char history[STORE_HISTORY_SIZE] = "";
+    int64_t revision = 0;
     struct db_tx db;
     int rv = ERROR_NONE;
 
@@ -48,10 +49,18 @@ static int serve(struct store_batch *batch, struct error *error)
         rv = db_tx_begin(&db, worker->conn, DB_READ, &worker->context, error);
         if (rv == ERROR_NONE) {
             rv = journal_get_history(&db, history, error);
+            if (rv == ERROR_NONE) {
+                rv = journal_get_revision(&db, &revision, error);
+            }
             db_tx_rollback(&db);
         }
     }
     if (rv == ERROR_NONE) {
+        /* Other leaders may have filled the log. */
+        if (revision > 0) {
+            retention_note(&batch->retention, revision, batch->retention.log_size,
+                           clock_monotonic_us());
+        }
         store_serve(worker->store, worker->epoch, history);
     }
     return rv;

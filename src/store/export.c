@@ -44,8 +44,7 @@ static int end_line(struct json_writer *w, struct error *error)
     return ERROR_NONE;
 }
 
-/* The row of the newest change's request id has its time. The row stays until a later change prunes
- * it. */
+/* The row of the newest change's request id has its time. That row is never pruned. */
 static int write_changed_at(struct json_writer *w, struct store_tx *tx, struct error *error)
 {
     static const char sql[] = "SELECT coalesce(max(committed_at), 0) FROM store_requests";

@@ -124,6 +124,21 @@ int store_frontend_find(struct store_request *request, struct store_tx *tx, stru
     return ERROR_NONE;
 }
 
+static int log_change(struct store_tx *tx, enum change_type type, const struct network *network,
+                      const struct frontend_record *record, struct error *error)
+{
+    const struct change change = {
+        .type = type,
+        .kind = record->kind == FRONTEND_FORWARD ? RECORD_FORWARD : RECORD_LOAD_BALANCER,
+        .project = network->project_name,
+        .network = network->name,
+        .name = record->frontend.listen_address,
+        .object = &record->frontend,
+    };
+
+    return store_tx_log(tx, &change, error);
+}
+
 static int already_exists(const struct store_frontend_request *r, struct error *error)
 {
     return error_set(error, ERROR_CONFLICT, "A %s for that listen address already exists",
@@ -203,7 +218,10 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
     if (rv == ERROR_CONFLICT) {
         return already_exists(r, error);
     }
-    return rv != ERROR_NONE ? rv : frontend_address_hold(tx, &address, id, error);
+    if (rv == ERROR_NONE) {
+        rv = frontend_address_hold(tx, &address, id, error);
+    }
+    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_CREATE, network, &record, error);
 }
 
 int store_frontend_create(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -242,8 +260,11 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
         return rv;
     }
     config_drop_empty(&record.frontend.config);
-    return frontend_record_equal(current, &record) ? ERROR_NONE
-                                                   : frontend_record_update(tx, &record, error);
+    if (frontend_record_equal(current, &record)) {
+        return ERROR_NONE;
+    }
+    rv = frontend_record_update(tx, &record, error);
+    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_UPDATE, network, &record, error);
 }
 
 int store_frontend_update(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -273,7 +294,6 @@ int store_frontend_delete(struct store_request *request, struct store_tx *tx, st
     struct store_projects projects;
     struct frontend_record record;
     struct network network;
-    int64_t revision;
     int rv;
 
     rv = find_network(r, tx, &projects, &network, error);
@@ -285,10 +305,6 @@ int store_frontend_delete(struct store_request *request, struct store_tx *tx, st
         return fail(r, "deleting", error);
     }
     request->result = projects.effective.name;
-    rv = store_tx_revision(tx, &revision, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
     /* A trigger of the schema frees the address on the uplink. */
     rv = frontend_record_delete(tx, &record, error);
     if (rv == ERROR_NONE) {
@@ -297,7 +313,5 @@ int store_frontend_delete(struct store_request *request, struct store_tx *tx, st
     if (rv != ERROR_NONE) {
         return fail(r, "deleting", error);
     }
-    return store_tx_tombstone(
-        tx, r->kind == FRONTEND_FORWARD ? "network-forward" : "network-load-balancer",
-        projects.effective.name, network.name, record.frontend.listen_address, error);
+    return log_change(tx, CHANGE_DELETE, &network, &record, error);
 }

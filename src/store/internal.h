@@ -62,7 +62,7 @@ struct worker {
     uint64_t n_connects;
     uint64_t epoch;    /* The store's epoch when CONN was opened. */
     uint64_t random;   /* State of the generator for pauses. */
-    uint64_t chore_us; /* When to call schema_clean() next; CLOCK_NEVER_US: never. */
+    uint64_t chore_us; /* When to clean or prune next; CLOCK_NEVER_US: never. */
 };
 
 /* Indexes of store->workers. Workers of the same kind are neighbours; the first has their queue. */
@@ -100,6 +100,7 @@ struct store {
     struct observer *observer;
     struct db_replica *replica;
     char *engine_address;
+    size_t log_size;
 
     /* Used by the loop's thread only, except ASYNC and ID_PREFIX. */
     uv_loop_t *loop;

@@ -2,8 +2,12 @@
 
 #include "base/clock.h"
 #include "db/recording_format.h"
+#include "store/schema.h"
 
 #include <string.h>
+
+/* Rows that one pruning looks at. It occupies the engine's thread meanwhile. */
+#define PRUNE_ROWS_MAX 4096
 
 static const struct db_stmt get_revision = {
     .name = "store_revision.get",
@@ -42,18 +46,18 @@ static const struct db_stmt renew_history = {
     .sql = "UPDATE store_revision SET history = lower(hex(randomblob(16))) WHERE id = 1",
 };
 
-static const struct db_stmt add_tombstone = {
-    .name = "store_tombstones.create",
-    .sql = "INSERT INTO store_tombstones (revision, kind, project, network, name, deleted_at)"
-           " VALUES (?, ?, ?, ?, ?, ?)",
-    .n_params = 6,
+static const struct db_stmt find_request_3 = {
+    .name = "store_requests.find",
+    .sql = "SELECT result, NULL FROM store_requests WHERE revision = ? AND id = ?",
+    .n_params = 2,
+    .n_columns = 2,
 };
 
 static const struct db_stmt find_request = {
     .name = "store_requests.find",
-    .sql = "SELECT result FROM store_requests WHERE revision = ? AND id = ?",
+    .sql = "SELECT result, key_note FROM store_requests WHERE revision = ? AND id = ?",
     .n_params = 2,
-    .n_columns = 1,
+    .n_columns = 2,
 };
 
 static const struct db_stmt get_requests = {
@@ -69,17 +73,25 @@ static const struct db_stmt get_oldest_request = {
     .n_columns = 1,
 };
 
-static const struct db_stmt add_request_without_event = {
+static const struct db_stmt add_request_2 = {
     .name = "store_requests.create",
     .sql = "INSERT INTO store_requests (id, revision, result, committed_at) VALUES (?, ?, ?, ?)",
     .n_params = 4,
 };
 
-static const struct db_stmt add_request = {
+static const struct db_stmt add_request_3 = {
     .name = "store_requests.create",
     .sql = "INSERT INTO store_requests (id, revision, result, committed_at, event)"
            " VALUES (?, ?, ?, ?, ?)",
     .n_params = 5,
+};
+
+static const struct db_stmt add_request = {
+    .name = "store_requests.create",
+    .sql =
+        "INSERT INTO store_requests (id, revision, result, committed_at, key_note, is_short_lived)"
+        " VALUES (?, ?, ?, ?, ?, ?)",
+    .n_params = 6,
 };
 
 static const struct db_stmt get_event = {
@@ -89,20 +101,29 @@ static const struct db_stmt get_event = {
     .n_columns = 1,
 };
 
-/* The oldest ids have the lowest revisions. Ids with a time in the future come from a wrong clock;
- * they are deleted, too, because they would hide later ids behind the LIMIT until that time. */
-static const struct db_stmt prune_requests = {
-    .name = "store_requests.prune",
-    .sql = "DELETE FROM store_requests WHERE committed_at NOT BETWEEN ? AND ?"
-           " AND revision IN (SELECT revision FROM store_requests ORDER BY revision LIMIT ?)",
-    .n_params = 3,
-};
+#define NOT_THE_NEWEST "revision < (SELECT revision FROM store_revision)"
 
 /* The engine's SQLite may be built without DELETE ... LIMIT. */
-static const struct db_stmt prune_tombstones = {
-    .name = "store_tombstones.prune",
-    .sql = "DELETE FROM store_tombstones WHERE revision IN (SELECT revision FROM store_tombstones"
-           " WHERE deleted_at < ? ORDER BY deleted_at LIMIT ?)",
+static const struct db_stmt prune_requests = {
+    .name = "store_requests.prune",
+    .sql = "DELETE FROM store_requests WHERE revision IN (SELECT revision FROM store_requests"
+           " WHERE revision <= ? AND " NOT_THE_NEWEST " ORDER BY revision LIMIT ?)",
+    .n_params = 2,
+};
+
+/* Returns no row if fewer ids are left. */
+static const struct db_stmt find_end_of_part = {
+    .name = "store_requests.find_end_of_part",
+    .sql = "SELECT revision FROM store_requests WHERE revision > ? AND revision <= ?"
+           " ORDER BY revision LIMIT 1 OFFSET ?",
+    .n_params = 3,
+    .n_columns = 1,
+};
+
+static const struct db_stmt prune_short_lived = {
+    .name = "store_requests.prune_short_lived",
+    .sql = "DELETE FROM store_requests WHERE revision >= ? AND revision <= ? AND is_short_lived"
+           " AND " NOT_THE_NEWEST,
     .n_params = 2,
 };
 
@@ -172,22 +193,13 @@ int journal_renew_history(struct db_tx *tx, struct error *error)
     return rv;
 }
 
-int journal_add_tombstone(struct db_tx *tx, int64_t revision, const char *kind, const char *project,
-                          const char *network, const char *name, struct error *error)
+int journal_find_request(struct db_tx *tx, int64_t schema, struct arena *arena,
+                         struct journal_request *request, bool *ret_found, struct error *error)
 {
-    const struct db_value params[] = {db_integer(revision), db_text(kind),
-                                      db_text(project),     db_text(network),
-                                      db_text(name),        db_integer(clock_wall_s())};
-
-    return db_exec_deferred(tx, &add_tombstone, params, error);
-}
-
-int journal_find_request(struct db_tx *tx, struct arena *arena, int64_t revision, const char *id,
-                         bool *ret_found, const char **ret_result, struct error *error)
-{
-    const struct db_value params[] = {db_integer(revision), db_text(id)};
+    const struct db_value params[] = {db_integer(request->revision), db_text(request->id)};
+    const struct db_stmt *stmt = schema < SCHEMA_WITH_CHANGES ? &find_request_3 : &find_request;
     struct db_rows rows;
-    int rv = db_query(tx, &find_request, params, arena, &rows, error);
+    int rv = db_query(tx, stmt, params, arena, &rows, error);
 
     if (rv != ERROR_NONE) {
         return rv;
@@ -195,9 +207,10 @@ int journal_find_request(struct db_tx *tx, struct arena *arena, int64_t revision
     if (rows.n_rows > 0) {
         if (rows.values[0].type != DB_TEXT) {
             return error_set(error, ERROR_CORRUPT, "Request %s has a record that doesn't decode",
-                             id);
+                             request->id);
         }
-        *ret_result = rows.values[0].bytes.data;
+        request->result = rows.values[0].bytes.data;
+        request->key_note = rows.values[1].type == DB_TEXT ? rows.values[1].bytes.data : NULL;
     }
     *ret_found = rows.n_rows > 0;
     return ERROR_NONE;
@@ -231,23 +244,22 @@ int journal_get_oldest_request(struct db_tx *tx, int64_t *ret_revision, struct e
     return rv;
 }
 
-int journal_add_request(struct db_tx *tx, const char *id, int64_t revision, const char *result,
-                        const char *event, struct error *error)
+int journal_add_request(struct db_tx *tx, int64_t schema, const struct journal_request *request,
+                        struct error *error)
 {
-    const struct db_value params[] = {db_text(id), db_integer(revision), db_text(result),
+    const char *text = schema < SCHEMA_WITH_CHANGES ? request->event : request->key_note;
+    /* The statements of older versions take only the first of these. */
+    const struct db_value params[] = {db_text(request->id),
+                                      db_integer(request->revision),
+                                      db_text(request->result),
                                       db_integer(clock_wall_s()),
-                                      event == NULL ? db_null() : db_text(event)};
+                                      text == NULL ? db_null() : db_text(text),
+                                      db_integer(request->is_short_lived)};
+    const struct db_stmt *stmt = schema < SCHEMA_WITH_EVENTS    ? &add_request_2
+                                 : schema < SCHEMA_WITH_CHANGES ? &add_request_3
+                                                                : &add_request;
 
-    return db_exec_deferred(tx, &add_request, params, error);
-}
-
-int journal_add_request_without_event(struct db_tx *tx, const char *id, int64_t revision,
-                                      const char *result, struct error *error)
-{
-    const struct db_value params[] = {db_text(id), db_integer(revision), db_text(result),
-                                      db_integer(clock_wall_s())};
-
-    return db_exec_deferred(tx, &add_request_without_event, params, error);
+    return db_exec_deferred(tx, stmt, params, error);
 }
 
 int journal_get_event(struct db_tx *tx, int64_t revision, struct arena *arena,
@@ -264,16 +276,35 @@ int journal_get_event(struct db_tx *tx, int64_t revision, struct arena *arena,
     return rv;
 }
 
-int journal_prune(struct db_tx *tx, int64_t now_s, int64_t max, struct error *error)
+int journal_prune(struct db_tx *tx, int64_t last, bool *ret_done, struct error *error)
 {
-    const struct db_value requests[] = {db_integer(now_s - STORE_REQUEST_KEPT_S),
-                                        db_integer(now_s + STORE_REQUEST_KEPT_S), db_integer(max)};
-    const struct db_value tombstones[] = {db_integer(now_s - STORE_TOMBSTONE_KEPT_S),
-                                          db_integer(max)};
-    int rv = db_exec_deferred(tx, &prune_requests, requests, error);
+    const struct db_value params[] = {db_integer(last), db_integer(PRUNE_ROWS_MAX)};
+    struct db_exec_result result;
+    int rv = db_exec(tx, &prune_requests, params, &result, error);
 
     if (rv == ERROR_NONE) {
-        rv = db_exec_deferred(tx, &prune_tombstones, tombstones, error);
+        *ret_done = result.rows_affected < PRUNE_ROWS_MAX;
+    }
+    return rv;
+}
+
+int journal_prune_short_lived(struct db_tx *tx, int64_t last, int64_t *pruned, struct error *error)
+{
+    struct db_value params[] = {db_integer(*pruned), db_integer(last), db_integer(PRUNE_ROWS_MAX)};
+    struct arena arena = {0};
+    struct db_rows rows;
+    int rv = db_query(tx, &find_end_of_part, params, &arena, &rows, error);
+
+    if (rv == ERROR_NONE && rows.n_rows > 0) {
+        params[1] = rows.values[0];
+    }
+    arena_close(&arena);
+    if (rv == ERROR_NONE) {
+        /* The range includes *PRUNED, whose id may have been the newest one last time. */
+        rv = db_exec_deferred(tx, &prune_short_lived, params, error);
+    }
+    if (rv == ERROR_NONE) {
+        *pruned = params[1].integer;
     }
     return rv;
 }

@@ -1,4 +1,4 @@
-/* journal.h - the store's own tables: revision, tombstones, request ids.
+/* journal.h - the store's own tables: revision, history and request ids.
  *
  * Functions that write run in the transaction of a batch. Writes are deferred: an error comes with
  * the next call that waits. */
@@ -36,14 +36,20 @@ MUST_CHECK int journal_get_history(struct db_tx *tx, char ret_history[STORE_HIST
  * history yet, and gets one when it is updated. */
 MUST_CHECK int journal_renew_history(struct db_tx *tx, struct error *error);
 
-MUST_CHECK int journal_add_tombstone(struct db_tx *tx, int64_t revision, const char *kind,
-                                     const char *project, const char *network, const char *name,
-                                     struct error *error);
+/* A row of store_requests. The schema version decides which of the last three fields it has. */
+struct journal_request {
+    int64_t revision;
+    const char *id;
+    const char *result;
+    const char *event;    /* Only with SCHEMA_WITH_EVENTS, not with later versions. */
+    const char *key_note; /* May be NULL. */
+    bool is_short_lived;
+};
 
-/* Checks whether the request that made REVISION had ID. If so, sets RET_RESULT, which is in
- * ARENA. */
-MUST_CHECK int journal_find_request(struct db_tx *tx, struct arena *arena, int64_t revision,
-                                    const char *id, bool *ret_found, const char **ret_result,
+/* Checks whether the table has a row with the revision and the id of REQUEST. If so, sets its
+ * RESULT and KEY_NOTE, which are in ARENA. SCHEMA is the database's version. */
+MUST_CHECK int journal_find_request(struct db_tx *tx, int64_t schema, struct arena *arena,
+                                    struct journal_request *request, bool *ret_found,
                                     struct error *error);
 
 /* Gets revision and id of up to MAX requests with revisions above AFTER, in order. */
@@ -55,19 +61,23 @@ MUST_CHECK int journal_get_requests(struct db_tx *tx, int64_t after, size_t max,
 MUST_CHECK int journal_get_oldest_request(struct db_tx *tx, int64_t *ret_revision,
                                           struct error *error);
 
-/* EVENT may be NULL. The second function is for a database before SCHEMA_WITH_EVENTS. */
-MUST_CHECK int journal_add_request(struct db_tx *tx, const char *id, int64_t revision,
-                                   const char *result, const char *event, struct error *error);
-MUST_CHECK int journal_add_request_without_event(struct db_tx *tx, const char *id, int64_t revision,
-                                                 const char *result, struct error *error);
+MUST_CHECK int journal_add_request(struct db_tx *tx, int64_t schema,
+                                   const struct journal_request *request, struct error *error);
 
 /* Gets the event that was stored with REVISION, in ARENA. NULL: none was stored, or it was
  * pruned. Needs SCHEMA_WITH_EVENTS. */
 MUST_CHECK int journal_get_event(struct db_tx *tx, int64_t revision, struct arena *arena,
                                  const char **ret_event, struct error *error);
 
-/* Removes request ids older than STORE_REQUEST_KEPT_S, among the MAX oldest, and up to MAX
- * tombstones older than STORE_TOMBSTONE_KEPT_S. NOW_S is the current time. */
-MUST_CHECK int journal_prune(struct db_tx *tx, int64_t now_s, int64_t max, struct error *error);
+/* These delete some thousand ids up to revision LAST, oldest first. The newest id stays, because an
+ * export shows its time. */
+
+/* *RET_DONE: no further ones are left. */
+MUST_CHECK int journal_prune(struct db_tx *tx, int64_t last, bool *ret_done, struct error *error);
+
+/* Deletes only short-lived ids after revision *PRUNED, and raises that up to LAST. Needs
+ * SCHEMA_WITH_CHANGES. */
+MUST_CHECK int journal_prune_short_lived(struct db_tx *tx, int64_t last, int64_t *pruned,
+                                         struct error *error);
 
 #endif

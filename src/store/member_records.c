@@ -114,7 +114,7 @@ int member_records_create(struct store_tx *tx, struct cluster_member *member, st
     record.groups = groups;
     record.n_groups = 1;
     record.failure_domain = CLUSTER_FAILURE_DOMAIN_DEFAULT;
-    rv = store_tx_revision(tx, &record.revision, error);
+    rv = store_tx_unwatched(tx, &record.revision, error);
     if (rv == ERROR_NONE) {
         rv = cluster_member_create(tx->db, &record, &record.id, error);
     }

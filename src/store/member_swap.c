@@ -29,7 +29,7 @@ static const char *find_claim(const struct store_member_change *change, int64_t 
 static int set_address(struct store_tx *tx, struct cluster_member *member, const char *address,
                        struct error *error)
 {
-    int rv = store_tx_revision(tx, &member->revision, error);
+    int rv = store_tx_unwatched(tx, &member->revision, error);
 
     member->address = address;
     return rv == ERROR_NONE ? cluster_member_update(tx->db, member->name, member, error) : rv;

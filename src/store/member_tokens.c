@@ -103,7 +103,7 @@ int store_member_token_create(struct store_request *request, struct store_tx *tx
     }
     rv = member_records_load_tokens(tx, &tokens, &n_tokens, error);
     if (rv == ERROR_NONE) {
-        rv = store_tx_revision(tx, &token.revision, error);
+        rv = store_tx_unwatched(tx, &token.revision, error);
     }
     if (rv == ERROR_NONE) {
         rv = prune(tx, tokens, n_tokens, token.name, r->now_s, error);
@@ -128,7 +128,6 @@ int store_member_token_delete(struct store_request *request, struct store_tx *tx
     struct store_member_request *r = from_base(request);
     struct cluster_token *tokens;
     size_t n_tokens;
-    int64_t revision;
     int rv = member_records_load_tokens(tx, &tokens, &n_tokens, error);
 
     if (rv != ERROR_NONE) {
@@ -142,7 +141,7 @@ int store_member_token_delete(struct store_request *request, struct store_tx *tx
                              : strcmp(token->name, r->name)) != 0) {
             continue;
         }
-        rv = store_tx_revision(tx, &revision, error);
+        rv = store_tx_unwatched(tx, NULL, error);
         return rv == ERROR_NONE ? cluster_token_delete_by_key_pin(tx->db, token->key_pin, error)
                                 : rv;
     }

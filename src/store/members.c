@@ -12,9 +12,6 @@
 
 #include <string.h>
 
-/* The kind in tombstones. */
-#define KIND "cluster-member"
-
 static struct store_member_request *from_base(struct store_request *base)
 {
     return (struct store_member_request *)base;
@@ -239,7 +236,7 @@ int store_member_update(struct store_request *request, struct store_tx *tx, stru
     if (rv != ERROR_NONE || members_equal(current, &changed)) {
         return rv;
     }
-    rv = store_tx_revision(tx, &changed.revision, error);
+    rv = store_tx_unwatched(tx, &changed.revision, error);
     return rv == ERROR_NONE ? cluster_member_update(tx->db, current->name, &changed, error) : rv;
 }
 
@@ -260,13 +257,9 @@ int store_member_rename(struct store_request *request, struct store_tx *tx, stru
     renamed.name = r->new_name;
     rv = member_records_check_unique(members, n_members, &renamed, renamed.id, error);
     if (rv == ERROR_NONE) {
-        rv = store_tx_revision(tx, &renamed.revision, error);
+        rv = store_tx_unwatched(tx, &renamed.revision, error);
     }
-    if (rv == ERROR_NONE) {
-        rv = cluster_member_update(tx->db, current->name, &renamed, error);
-    }
-    /* To subscribers of changes, the record with the old name is deleted. */
-    return rv == ERROR_NONE ? store_tx_tombstone(tx, KIND, "", "", r->name, error) : rv;
+    return rv != ERROR_NONE ? rv : cluster_member_update(tx->db, current->name, &renamed, error);
 }
 
 int store_member_delete(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -275,7 +268,6 @@ int store_member_delete(struct store_request *request, struct store_tx *tx, stru
     struct cluster_member *members;
     struct cluster_member *current;
     size_t n_members;
-    int64_t revision;
     int rv;
 
     rv = find_member(r, tx, &members, &n_members, &current, error);
@@ -287,11 +279,11 @@ int store_member_delete(struct store_request *request, struct store_tx *tx, stru
                          "Member \"%s\" is the last one of the cluster and can't be removed",
                          current->name);
     }
-    rv = store_tx_revision(tx, &revision, error);
+    rv = store_tx_unwatched(tx, NULL, error);
     if (rv == ERROR_NONE) {
         rv = cluster_member_delete_by_name(tx->db, current->name, error);
     }
-    return rv == ERROR_NONE ? store_tx_tombstone(tx, KIND, "", "", current->name, error) : rv;
+    return rv;
 }
 
 bool store_token_is_live(const struct cluster_token *token, int64_t now_s)

@@ -14,8 +14,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The kind in tombstones. */
-#define KIND "network"
+static int log_change(struct store_tx *tx, enum change_type type, const struct network *network,
+                      struct error *error)
+{
+    const struct change change = {.type = type,
+                                  .kind = RECORD_NETWORK,
+                                  .project = network->project_name,
+                                  .network = network->name,
+                                  .name = network->name,
+                                  .object = network};
+
+    return store_tx_log(tx, &change, error);
+}
 
 static struct store_network_request *from_base(struct store_request *base)
 {
@@ -339,7 +349,8 @@ int store_network_create(struct store_request *request, struct store_tx *tx, str
     if (rv != ERROR_NONE) {
         return rv;
     }
-    return store_uplink_hold(tx, &network, error);
+    rv = store_uplink_hold(tx, &network, error);
+    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_CREATE, &network, error);
 }
 
 /* Applies BODY to a copy of CURRENT, replacing or patching it. */
@@ -420,7 +431,8 @@ static int update(struct store_network_request *r, struct store_tx *tx,
     if (rv != ERROR_NONE) {
         return rv;
     }
-    return store_uplink_hold(tx, &network, error);
+    rv = store_uplink_hold(tx, &network, error);
+    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_UPDATE, &network, error);
 }
 
 int store_network_update(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -473,11 +485,10 @@ int store_network_rename(struct store_request *request, struct store_tx *tx, str
     if (rv == ERROR_CONFLICT) {
         return error_set(error, ERROR_CONFLICT, "Network \"%s\" already exists", r->body->name);
     }
-    if (rv != ERROR_NONE) {
-        return rv;
+    if (rv == ERROR_NONE) {
+        rv = log_change(tx, CHANGE_DELETE, &network, error);
     }
-    /* To subscribers of changes, the record with the old name is deleted. */
-    return store_tx_tombstone(tx, KIND, network.project_name, network.name, network.name, error);
+    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_CREATE, &renamed, error);
 }
 
 int store_network_delete(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -485,7 +496,6 @@ int store_network_delete(struct store_request *request, struct store_tx *tx, str
     struct store_network_request *r = from_base(request);
     struct store_projects projects;
     struct network network;
-    int64_t revision;
     int rv;
 
     rv = find_network(r, tx, &projects, &network, error);
@@ -497,13 +507,6 @@ int store_network_delete(struct store_request *request, struct store_tx *tx, str
         return rv;
     }
     request->result = projects.effective.name;
-    rv = store_tx_revision(tx, &revision, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
     rv = network_delete_by_id(tx->db, network.id, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    return store_tx_tombstone(tx, KIND, network.project_name, network.name, network.name, error);
+    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_DELETE, &network, error);
 }

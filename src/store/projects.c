@@ -12,8 +12,17 @@
 
 #include <string.h>
 
-/* The kind in tombstones. */
-#define KIND "project"
+static int log_change(struct store_tx *tx, enum change_type type, const struct project *project,
+                      struct error *error)
+{
+    const struct change change = {.type = type,
+                                  .kind = RECORD_PROJECT,
+                                  .project = project->name,
+                                  .name = project->name,
+                                  .object = project};
+
+    return store_tx_log(tx, &change, error);
+}
 
 static struct store_project_request *from_base(struct store_request *base)
 {
@@ -180,7 +189,7 @@ int store_project_create(struct store_request *request, struct store_tx *tx, str
         return error_prefix(
             error, "Failed creating project \"%s\": Failed adding database record: ", project.name);
     }
-    return ERROR_NONE;
+    return log_change(tx, CHANGE_CREATE, &project, error);
 }
 
 static int update(struct store_project_request *r, struct store_tx *tx,
@@ -226,7 +235,8 @@ static int update(struct store_project_request *r, struct store_tx *tx,
     if (rv != ERROR_NONE) {
         return rv;
     }
-    return project_update(tx->db, current->project.name, &changed, error);
+    rv = project_update(tx->db, current->project.name, &changed, error);
+    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_UPDATE, &changed, error);
 }
 
 int store_project_update(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -290,18 +300,16 @@ int store_project_rename(struct store_request *request, struct store_tx *tx, str
     if (rv == ERROR_CONFLICT) {
         return name_is_taken(r->body->name, error);
     }
-    if (rv != ERROR_NONE) {
-        return rv;
+    if (rv == ERROR_NONE) {
+        rv = log_change(tx, CHANGE_DELETE, &current.project, error);
     }
-    /* To subscribers of changes, the record with the old name is deleted. */
-    return store_tx_tombstone(tx, KIND, r->name, "", r->name, error);
+    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_CREATE, &renamed, error);
 }
 
 int store_project_delete(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct store_project_request *r = from_base(request);
     struct store_project current = {0};
-    int64_t revision;
     int rv;
 
     if (strcmp(r->name, PROJECT_DEFAULT) == 0) {
@@ -318,13 +326,6 @@ int store_project_delete(struct store_request *request, struct store_tx *tx, str
     if (current.n_used_by > 0) {
         return error_set(error, ERROR_INVALID, "Only empty projects can be removed.");
     }
-    rv = store_tx_revision(tx, &revision, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
     rv = project_delete_by_name(tx->db, r->name, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    return store_tx_tombstone(tx, KIND, r->name, "", r->name, error);
+    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_DELETE, &current.project, error);
 }

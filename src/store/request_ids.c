@@ -1,7 +1,5 @@
 #include "store/request_ids.h"
 
-#include "store/journal.h"
-
 #include <stdlib.h>
 
 #define SLOTS_MIN 1024
@@ -107,12 +105,10 @@ int request_ids_follow(struct request_ids *ids, struct db_tx *tx, struct error *
     return rv;
 }
 
-int request_ids_find(struct request_ids *ids, struct db_tx *tx, struct arena *arena, const char *id,
-                     bool *ret_found, int64_t *ret_revision, const char **ret_result,
-                     struct error *error)
+int request_ids_find(struct request_ids *ids, struct db_tx *tx, int64_t schema, struct arena *arena,
+                     struct journal_request *request, bool *ret_found, struct error *error)
 {
-    uint64_t hash = hash_id(ids, id);
-    int64_t revision = 0;
+    uint64_t hash = hash_id(ids, request->id);
     int rv = request_ids_follow(ids, tx, error);
 
     *ret_found = false;
@@ -123,12 +119,9 @@ int request_ids_find(struct request_ids *ids, struct db_tx *tx, struct arena *ar
          rv == ERROR_NONE && !*ret_found && ids->slots[i].revision != 0;
          i = (i + 1) & (ids->n_slots - 1)) {
         if (ids->slots[i].hash == hash) {
-            revision = ids->slots[i].revision;
-            rv = journal_find_request(tx, arena, revision, id, ret_found, ret_result, error);
+            request->revision = ids->slots[i].revision;
+            rv = journal_find_request(tx, schema, arena, request, ret_found, error);
         }
-    }
-    if (rv == ERROR_NONE && *ret_found) {
-        *ret_revision = revision;
     }
     return rv;
 }

@@ -10,6 +10,7 @@
 #include "base/arena.h"
 #include "base/error.h"
 #include "db/tx.h"
+#include "store/journal.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -37,10 +38,11 @@ void request_ids_begin(struct request_ids *ids, int64_t revision);
  * more often keeps that short. ERROR_NO_MEMORY, and the errors of db_query(). */
 MUST_CHECK int request_ids_follow(struct request_ids *ids, struct db_tx *tx, struct error *error);
 
-/* RET_REVISION and RET_RESULT, which is in ARENA, are set if the id was found. Errors as above. */
-MUST_CHECK int request_ids_find(struct request_ids *ids, struct db_tx *tx, struct arena *arena,
-                                const char *id, bool *ret_found, int64_t *ret_revision,
-                                const char **ret_result, struct error *error);
+/* Looks for the id of REQUEST. If it is found, sets REQUEST's revision, and the fields that
+ * journal_find_request() sets. Errors as above. */
+MUST_CHECK int request_ids_find(struct request_ids *ids, struct db_tx *tx, int64_t schema,
+                                struct arena *arena, struct journal_request *request,
+                                bool *ret_found, struct error *error);
 
 void request_ids_close(struct request_ids *ids);
 

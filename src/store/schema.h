@@ -10,11 +10,12 @@
 /* The versions that added something that the program must do without in an older database. */
 #define SCHEMA_WITH_HISTORY 2 /* store_revision.history */
 #define SCHEMA_WITH_EVENTS  3 /* store_requests.event */
+#define SCHEMA_WITH_CHANGES 4 /* store_changes; is_short_lived and key_note of store_requests */
 
 /* Returns the oldest version that a program with schema VERSION serves in full. */
 static inline int64_t schema_oldest_served(int64_t version)
 {
-    return version - 1;
+    return version == SCHEMA_WITH_CHANGES ? SCHEMA_WITH_HISTORY : version - 1;
 }
 
 /* Updates a database from VERSION - 1 to VERSION. */

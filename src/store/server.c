@@ -40,14 +40,13 @@ static int set_key(struct store_tx *tx, const struct string_map *current, const 
 {
     const char *before = string_map_get_or_empty(current, key);
     struct server_config row = {.key = key, .value = value};
-    int64_t revision;
     int64_t id;
     int rv;
 
     if (strcmp(before, value) == 0) {
         return ERROR_NONE;
     }
-    rv = store_tx_revision(tx, &revision, error);
+    rv = store_tx_unwatched(tx, NULL, error);
     if (rv != ERROR_NONE) {
         return rv;
     }

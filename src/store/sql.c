@@ -82,10 +82,9 @@ static int execute(struct store_tx *tx, const char *text, struct json_writer *w,
                    struct error *error)
 {
     struct db_exec_result changed;
-    int64_t revision;
     int rv;
 
-    rv = store_tx_revision(tx, &revision, error);
+    rv = store_tx_log(tx, &(struct change){.type = CHANGE_RESET}, error);
     if (rv != ERROR_NONE) {
         return rv;
     }

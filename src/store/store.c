@@ -487,6 +487,7 @@ int store_open(const struct store_options *options, store_ready ready, void *dat
     }
     store->observer = options->observer;
     store->replica = options->replica;
+    store->log_size = options->log_size > 0 ? options->log_size : STORE_LOG_SIZE_DEFAULT;
     store->loop = options->loop;
     store->ready = ready;
     store->ready_data = data;

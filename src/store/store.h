@@ -28,6 +28,7 @@
 #include "base/queue.h"
 #include "db/replica.h"
 #include "db/tx.h"
+#include "store/change.h"
 
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -37,7 +38,7 @@
 #define STORE_BATCH_MAX        256   /* Writes in one transaction. */
 #define STORE_QUEUE_MAX        4096  /* Waiting requests of each kind. */
 #define STORE_REQUEST_KEPT_S   600   /* Seconds for which request ids are kept. */
-#define STORE_TOMBSTONE_KEPT_S 3600  /* Seconds for which tombstones are kept. */
+#define STORE_SHORT_LIVED_ID_S 60    /* The same for short-lived ids. */
 #define STORE_REQUEST_ID_MAX   128   /* Bytes of an id. */
 #define STORE_RESULT_SIZE_MAX  65536 /* Bytes of a result that is stored with an id. */
 #define STORE_READERS          3     /* Threads for STORE_READ, and as many for STORE_READ_LOCAL. */
@@ -45,6 +46,12 @@
 #define STORE_LISTS_MAX        2     /* STORE_LIST requests at once; others wait. */
 #define STORE_BRIEF_RECORDS    1024  /* Records that a brief read may read. */
 #define STORE_STREAMS_MAX      4     /* STORE_STREAM requests at once; others wait. */
+
+/* Bytes of the change log that are kept, by default. */
+#define STORE_LOG_SIZE_DEFAULT ((size_t)32 * 1024 * 1024)
+/* Bytes of the changes and events of one request. They reach the engine in one message, with the
+ * request's other writes and those of its batch. */
+#define STORE_CHANGES_SIZE_MAX ((size_t)5 * 1024 * 1024)
 
 /* Bytes of memory that SQLite may use for one query or stream: for sorting, joining and temporary
  * tables. */
@@ -59,25 +66,37 @@ struct store_request;
  * outstanding: call db_tx_flush() before db_conn_exec_sql() or db_conn_query_sql() on its
  * connection. */
 struct store_tx {
-    struct db_tx *db;    /* For the generated functions. */
-    struct arena *arena; /* The request's own; its owner closes it. */
-    int64_t schema;      /* The version that the database has; see upgrade.h. */
-    const char *event;   /* RUN of a write may set it: a text that is stored with the change. */
+    struct db_tx *db;              /* For the generated functions. */
+    struct arena *arena;           /* The request's own; its owner closes it. */
+    int64_t schema;                /* The version that the database has; see upgrade.h. */
     struct store_request *request; /* Private. */
     struct store_batch *batch;     /* Private: NULL in a read. */
     int64_t revision;              /* Private: 0 until store_tx_revision() was called. */
     size_t n_records;              /* Private: see store_tx_count(). */
-    bool has_tombstone;            /* Private. */
+    struct buffer changes;         /* Private. */
+    struct buffer events;          /* Private. */
 };
 
 /* The revision of this request's change: one more than that of the previous change. The first call
  * reserves it. A request that never calls this function must not change anything: the store's
- * revision stays, and the request's id isn't stored. ERROR_INTERNAL in a read. */
+ * revision stays, and the request's id isn't stored. A request that calls it must also call
+ * store_tx_log(), or it fails with ERROR_INTERNAL. ERROR_INTERNAL in a read. */
 MUST_CHECK int store_tx_revision(struct store_tx *tx, int64_t *ret_revision, struct error *error);
 
-/* Writes a tombstone with this request's revision. At most one a request, else ERROR_INTERNAL. */
-MUST_CHECK int store_tx_tombstone(struct store_tx *tx, const char *kind, const char *project,
-                                  const char *network, const char *name, struct error *error);
+/* Adds CHANGE to the change log, under this request's revision, which it reserves if necessary.
+ * ERROR_TOO_LARGE: the request exceeds STORE_CHANGES_SIZE_MAX. ERROR_NO_MEMORY. */
+MUST_CHECK int store_tx_log(struct store_tx *tx, const struct change *change, struct error *error);
+
+/* store_tx_revision() and store_tx_log() for a CHANGE_UNWATCHED. RET_REVISION may be NULL. */
+MUST_CHECK int store_tx_unwatched(struct store_tx *tx, int64_t *ret_revision, struct error *error);
+
+/* Adds an event of Incus to this request's revision. TEXT is one line of JSON with its line feed. It
+ * is dropped if the request changes nothing. Errors as of store_tx_log(). */
+MUST_CHECK int store_tx_log_event(struct store_tx *tx, const char *text, size_t size,
+                                  struct error *error);
+
+/* Returns what this request has logged so far. The result is valid until it logs more. */
+struct changes store_tx_changes(const struct store_tx *tx);
 
 /* To be called by a transaction whose work grows with the number of records, for N_RECORDS more of
  * them. ERROR_BUSY, which RUN must return: the request is brief, and would read more than
@@ -133,6 +152,10 @@ struct store_request {
     bool id_is_fresh; /* The id was never submitted before: no look-up needed. The store sets it for
                        * its own ids. */
 
+    /* The id will be submitted only within STORE_SHORT_LIVED_ID_S after the change, and is then
+     * deleted. Other ids are kept for STORE_REQUEST_KEPT_S. */
+    bool id_is_short_lived;
+
     /* Read-only in DONE. */
     struct error error;       /* Code ERROR_NONE: success. */
     int64_t revision;         /* Of the change, or of the database that was read; 0 on error. */
@@ -140,12 +163,17 @@ struct store_request {
     bool changed;             /* RUN changed something; if replayed, in an earlier try. */
     bool replayed;            /* The id was known: RUN's outputs aren't set, or belong to an earlier
                          * try and their memory is gone; there is only RESULT. */
-    struct arena arena;       /* Holds RUN's outputs; the owner closes it after DONE. */
+    /* What the write logged, in ARENA. They aren't known if it changed nothing, or was replayed
+     * and the log no longer has them. */
+    struct changes changes;
+    struct arena arena; /* Holds RUN's outputs; the owner closes it after DONE. */
 
     /* RUN sets this text, in the arena, if the answer can't be made from the inputs alone. The
      * store keeps it with the id and returns it when the request is replayed. "" is returned as
      * NULL. Over STORE_RESULT_SIZE_MAX bytes the request fails with ERROR_TOO_LARGE. */
     const char *result;
+    /* As RESULT, for the owner of an id that a client chose. It is lost before SCHEMA_WITH_CHANGES. */
+    const char *key_note;
 
     /* Private. */
     struct store *store;
@@ -165,6 +193,7 @@ struct store_options {
     const char *engine_address; /* Of this node's engine. */
     struct db_replica *replica; /* Of this node's engine; outlives the store. */
     struct observer *observer;  /* May be NULL. */
+    size_t log_size; /* Bytes of the change log that this node keeps as the leader; 0: default. */
 };
 
 /* Starts the threads. READY, which may be NULL, is called once on the loop, unless the store is

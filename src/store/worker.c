@@ -196,6 +196,8 @@ static void reset_outputs(struct store_request *request)
     request->revision = 0;
     request->replayed = false;
     request->result = NULL;
+    request->key_note = NULL;
+    request->changes = (struct changes){.data = NULL};
 }
 
 static bool may_take_locked(const struct worker *worker)

@@ -219,7 +219,7 @@ int task_insert(struct store_request *request, struct store_tx *tx, struct error
     int code;
 
     task->n_runs++;
-    code = store_tx_revision(tx, &revision, error);
+    code = store_tx_unwatched(tx, &revision, error);
     if (code != ERROR_NONE) {
         return code;
     }

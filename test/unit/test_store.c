@@ -326,7 +326,7 @@ static void ids_are_checked(void **state)
 static int change_in_a_read(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     int64_t revision = 0;
-    int code = store_tx_revision(tx, &revision, error);
+    int code = store_tx_unwatched(tx, &revision, error);
 
     (void)request;
     assert_int_equal(revision, 0);
@@ -435,7 +435,7 @@ static void old_ids_are_pruned_bit_by_bit(void **state)
 static int insert_as_text(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     int64_t revision;
-    int code = store_tx_revision(tx, &revision, error);
+    int code = store_tx_unwatched(tx, &revision, error);
 
     (void)request;
     if (code == ERROR_NONE) {
@@ -476,7 +476,7 @@ static int make_newer(struct store_request *request, struct store_tx *tx, struct
     static const struct db_stmt stmt = {
         .name = "test.newer", .sql = "INSERT INTO schema (version, updated_at) VALUES (99, '')"};
     int64_t revision;
-    int code = store_tx_revision(tx, &revision, error);
+    int code = store_tx_unwatched(tx, &revision, error);
 
     (void)request;
     return code == ERROR_NONE ? db_exec(tx->db, &stmt, NULL, NULL, error) : code;

@@ -73,7 +73,7 @@ static int insert_many(struct store_request *request, struct store_tx *tx, struc
         .n_params = 1};
     const struct db_value params[] = {db_integer(N_ROWS)};
     int64_t revision;
-    int code = store_tx_revision(tx, &revision, error);
+    int code = store_tx_unwatched(tx, &revision, error);
 
     (void)request;
     return code == ERROR_NONE ? db_exec(tx->db, &stmt, params, NULL, error) : code;

@@ -245,7 +245,7 @@ static int use_mappers(struct store_request *request, struct store_tx *tx, struc
     int code;
 
     task->n_runs++;
-    code = store_tx_revision(tx, &project.revision, error);
+    code = store_tx_unwatched(tx, &project.revision, error);
     if (code == ERROR_NONE && !string_map_set(&project.config, tx->arena, "user.a", "1")) {
         code = error_no_memory(error);
     }

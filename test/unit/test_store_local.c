@@ -103,7 +103,7 @@ static char *read_file(const char *name)
 static int run_load(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     int64_t revision;
-    int code = store_tx_revision(tx, &revision, error);
+    int code = store_tx_unwatched(tx, &revision, error);
 
     (void)request;
     for (size_t i = 0; code == ERROR_NONE && i < sizeof loads / sizeof loads[0]; i++) {

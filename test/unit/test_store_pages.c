@@ -56,7 +56,7 @@ static const struct db_stmt loads[] = {
 static int load(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     int64_t revision;
-    int rv = store_tx_revision(tx, &revision, error);
+    int rv = store_tx_unwatched(tx, &revision, error);
 
     (void)request;
     for (size_t i = 0; rv == ERROR_NONE && i < sizeof loads / sizeof loads[0]; i++) {

@@ -12,7 +12,7 @@ static int add_note(struct store_request *request, struct store_tx *tx, struct e
     static const struct db_stmt insert = {.name = "next_notes.create",
                                           .sql = "INSERT INTO next_notes (note) VALUES ('')"};
     int64_t revision;
-    int rv = store_tx_revision(tx, &revision, error);
+    int rv = store_tx_unwatched(tx, &revision, error);
 
     (void)request;
     return rv == ERROR_NONE ? db_exec(tx->db, &insert, NULL, NULL, error) : rv;

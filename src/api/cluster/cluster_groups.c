@@ -248,7 +248,7 @@ static int create_group(struct store_request *request, struct store_tx *tx, stru
         rv = load_members(tx, &all, error);
     }
     if (rv == ERROR_NONE) {
-        rv = store_tx_revision(tx, &group.revision, error);
+        rv = store_tx_unwatched(tx, &group.revision, error);
     }
     if (rv == ERROR_NONE) {
         rv = cluster_group_create(tx->db, &group, &id, error);
@@ -286,7 +286,7 @@ static int update_group(struct store_request *request, struct store_tx *tx, stru
         rv = record_check_config(&current.group.config, &changed.config, error);
     }
     if (rv == ERROR_NONE) {
-        rv = store_tx_revision(tx, &changed.revision, error);
+        rv = store_tx_unwatched(tx, &changed.revision, error);
     }
     if (rv == ERROR_NONE && (body->has_members || !r->patch)) {
         rv = set_members(tx, &all, changed.name, body->members, body->n_members, changed.revision,
@@ -312,7 +312,7 @@ static int rename_group(struct store_request *request, struct store_tx *tx, stru
     }
     renamed = current.group;
     renamed.name = r->body.name;
-    rv = store_tx_revision(tx, &renamed.revision, error);
+    rv = store_tx_unwatched(tx, &renamed.revision, error);
     if (rv == ERROR_NONE) {
         rv = cluster_group_update(tx->db, r->name, &renamed, error);
     }
@@ -333,7 +333,6 @@ static int delete_group(struct store_request *request, struct store_tx *tx, stru
     struct group_request *r = (struct group_request *)request;
     struct group current;
     struct all_members all;
-    int64_t revision;
     int rv;
 
     if (strcmp(r->name, CLUSTER_GROUP_DEFAULT) == 0) {
@@ -344,7 +343,7 @@ static int delete_group(struct store_request *request, struct store_tx *tx, stru
         rv = error_set(error, ERROR_INVALID, "Only empty cluster groups can be removed");
     }
     if (rv == ERROR_NONE) {
-        rv = store_tx_revision(tx, &revision, error);
+        rv = store_tx_unwatched(tx, NULL, error);
     }
     return rv == ERROR_NONE ? cluster_group_delete_by_name(tx->db, r->name, error) : rv;
 }

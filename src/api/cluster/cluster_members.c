@@ -505,6 +505,7 @@ static void on_majority_checked(struct cluster_task *task)
     struct members_call *m = task->data;
 
     if (task->error.code == ERROR_NONE) {
+        m->call->status = 202;
         api_submit(m->call, &m->request.base, STORE_WRITE, "cluster_member_evacuate",
                    store_member_update, finish_evacuate);
     } else if (cluster_call_handle_failure(m->call, task)) {
@@ -574,6 +575,7 @@ void handle_cluster_member_state_post(struct api_call *call)
     if (evacuate) {
         submit_evacuation(m);
     } else {
+        call->status = 202;
         api_submit(call, &m->request.base, STORE_WRITE, "cluster_member_restore",
                    store_member_update, finish_restore);
     }

@@ -225,6 +225,7 @@ void handle_cluster_members_post(struct api_call *call)
         return;
     }
     call->get_etag = relay_get_no_etag;
+    call->status = 202;
     api_submit(call, &t->request.base, STORE_WRITE, "cluster_token_create",
                store_member_token_create, finish_create);
 }

@@ -138,6 +138,7 @@ static void finish_create(struct api_call *call, struct store_request *done)
 
 void collection_create(struct api_call *call)
 {
+    call->status = 201;
     submit(call, STORE_WRITE, &call->collection->create, finish_create);
 }
 
@@ -155,6 +156,7 @@ static void finish_rename(struct api_call *call, struct store_request *done)
 
 void collection_rename(struct api_call *call)
 {
+    call->status = call->collection->answer_rename != NULL ? 202 : 201;
     submit(call, STORE_WRITE, &call->collection->rename, finish_rename);
 }
 

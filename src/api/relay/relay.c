@@ -5,12 +5,16 @@
 #include "base/log.h"
 #include "base/random.h"
 #include "store/upgrade.h"
+#include "store/schema.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+
+/* A write that may have been applied is tried again only while the store certainly has its id. */
+#define RETRY_US_MAX ((STORE_REQUEST_KEPT_S - STORE_SHORT_LIVED_ID_S) * UINT64_C(1000000))
 
 uint64_t relay_time_left_us(const struct relay *r)
 {
@@ -161,7 +165,8 @@ void relay_start_try(struct relay *r)
         return;
     }
     leadership_get(r->call->api->leadership, &r->view);
-    if (relay_time_left_us(r) == 0) {
+    if (relay_time_left_us(r) == 0 ||
+        (r->may_be_applied && clock_monotonic_us() - r->call->http->received_us > RETRY_US_MAX)) {
         relay_end_out_of_time(r);
     } else if (r->view.place == LEADERSHIP_HERE && r->kind == STORE_READ) {
         relay_confirm_lead(r);
@@ -239,6 +244,9 @@ void api_submit(struct api_call *call, struct store_request *request, enum store
     rv = relay_read_terms(call, kind, &r->terms, &error);
     if (rv == ERROR_NONE && r->terms.id[0] == '\0' && call->api->leadership != NULL) {
         rv = make_id(call->api, &r->terms, &error);
+    }
+    if (call->is_v2 && call->min_schema < SCHEMA_WITH_CHANGES) {
+        call->min_schema = SCHEMA_WITH_CHANGES;
     }
     if (rv == ERROR_NONE && call->min_schema > 0) {
         /* This can't be left to the leader: an old one would ignore what it doesn't know. */

@@ -22,13 +22,17 @@
  * that the client gets the reason and not a timeout. A spare tries only once a heartbeat. */
 #define SCHEMA_MARGIN_US UINT64_C(1500000)
 
+/* A write with no more time than this has a short-lived id. The rest of the id's life is a margin
+ * for a try that is delayed on its way. */
+#define SHORT_LIVED_US (STORE_SHORT_LIVED_ID_S * UINT64_C(1000000) / 2)
+
 static void submit(struct relay *r, enum store_kind kind, struct db_snapshot *snapshot);
 
 static void send_result(struct relay *r)
 {
     if (r->request->error.code != ERROR_NONE) {
         relay_end_with_error(r, &r->request->error);
-    } else {
+    } else if (!relay_end_if_key_is_reused(r)) {
         relay_detach(r);
         r->call->finish(r->call, r->request);
     }
@@ -182,6 +186,23 @@ static int64_t needed_schema(const struct relay *r)
     return r->call->min_schema > oldest ? r->call->min_schema : oldest;
 }
 
+/* Adds the event and the client's key to the transaction of a write. */
+static int end_write(struct relay *r, struct store_tx *tx, struct error *error)
+{
+    struct lifecycle_change change = {0};
+    int rv = ERROR_NONE;
+
+    if (r->call->describe != NULL && store_tx_changes(tx).size > 0) {
+        r->call->describe(r->call, r->request, &change);
+        rv = lifecycle_log(&r->origin, &change, tx, error);
+    }
+    if (rv == ERROR_NONE && relay_has_key(r)) {
+        rv = relay_note_key(r, &change.source, tx, error);
+    }
+    buffer_close(&change.source);
+    return rv;
+}
+
 /* Runs the transaction, on a thread of the store. HAS_BEGUN is read after the request is done. */
 static int begin(struct store_request *request, struct store_tx *tx, struct error *error)
 {
@@ -199,9 +220,7 @@ static int begin(struct store_request *request, struct store_tx *tx, struct erro
     }
     rv =
         r->call->write != NULL ? read_and_write(r, request, tx, error) : r->run(request, tx, error);
-    return rv == ERROR_NONE && r->stores_event
-               ? lifecycle_store(r->call, &r->origin, request, tx, error)
-               : rv;
+    return rv == ERROR_NONE && r->kind == STORE_WRITE ? end_write(r, tx, error) : rv;
 }
 
 /* SNAPSHOT is NULL, or for a STORE_LIST a reference that on_stored() releases. */
@@ -231,9 +250,7 @@ static void submit(struct relay *r, enum store_kind kind, struct db_snapshot *sn
     if (r->kind == STORE_WRITE) {
         snprintf(request->id, sizeof request->id, "%s", r->terms.id);
         request->id_is_fresh = r->terms.id_is_fresh && !r->may_be_applied;
-    }
-    r->stores_event = r->call->describe != NULL && event_feed_reserve_stored(r->call->api);
-    if (r->stores_event) {
+        request->id_is_short_lived = !relay_has_key(r) && relay_time_left_us(r) <= SHORT_LIVED_US;
         lifecycle_get_origin(r->call, &r->origin);
     }
     store_submit(r->call->api->store, request);

@@ -35,14 +35,13 @@ struct relay {
     bool may_be_applied; /* The answer to an earlier try got lost. */
     /* The supposed leader refused the request, or was unreachable, at least once. */
     bool has_failed;
-    bool watching;     /* WATCH is active: it reports another leader. */
-    bool deposed;      /* Another member leads; PEER is being canceled. */
-    bool has_begun;    /* This node called RUN. */
-    bool lacks_schema; /* The last try found a schema that is too old for RUN. */
-    bool reads_copy;   /* This node reads its own database, once that has REVISION. */
-    bool copy_lags;    /* This node's database lags: the leader reads. */
-    bool stores_event; /* The transaction also stores the event, which has ORIGIN. */
-    struct lifecycle_origin origin;
+    bool watching;                  /* WATCH is active: it reports another leader. */
+    bool deposed;                   /* Another member leads; PEER is being canceled. */
+    bool has_begun;                 /* This node called RUN. */
+    bool lacks_schema;              /* The last try found a schema that is too old for RUN. */
+    bool reads_copy;                /* This node reads its own database, once that has REVISION. */
+    bool copy_lags;                 /* This node's database lags: the leader reads. */
+    struct lifecycle_origin origin; /* Of the event of a write. */
     struct read_revision_waiter revision;
     struct leadership_view view;
     struct leadership_waiter waiter;
@@ -97,6 +96,20 @@ void relay_ask_revision(struct relay *r);
 
 /* Stops the guard of such a wait: the call no longer ends at its deadline. */
 void relay_unguard(struct relay *r);
+
+/* -- relay_key.c -- */
+
+/* True: the id of R is a client's Idempotency-Key. */
+bool relay_has_key(const struct relay *r);
+
+/* Makes the store remember the key, also if nothing was changed. To be called at the end of the
+ * transaction. URL is that of the changed record. ERROR_NO_MEMORY. */
+MUST_CHECK int relay_note_key(struct relay *r, struct buffer *url, struct store_tx *tx,
+                              struct error *error);
+
+/* To be called after the store's success. True: the key belongs to another request, and the call
+ * has been answered. */
+bool relay_end_if_key_is_reused(struct relay *r);
 
 /* -- relay_leader.c -- */
 

@@ -82,13 +82,13 @@ static bool is_visible(const char *text)
 }
 
 /* Makes an id from the client's key. The id begins with the client's user or member, so that equal
- * keys of different clients don't collide. */
+ * keys of different clients don't collide. Only these ids have a colon. */
 static int read_key_of_client(struct api_call *call, struct relay_terms *terms, struct error *error)
 {
     const struct http_peer *peer = &call->http->peer;
     const char *key = http_header_get(call->http, "Idempotency-Key");
 
-    if (key == NULL || strncmp(call->http->path, "/1.0", strlen("/1.0")) != 0) {
+    if (key == NULL || (!call->is_v2 && strncmp(call->http->path, "/1.0", strlen("/1.0")) != 0)) {
         return ERROR_NONE;
     }
     if (key[0] == '\0' || strlen(key) > KEY_SIZE_MAX || !is_visible(key)) {

@@ -78,9 +78,8 @@ void lifecycle_get_origin(const struct api_call *call, struct lifecycle_origin *
     find_location(call, ret_origin->location);
 }
 
-/* Returns the whole event, in ARENA. NULL: out of memory. */
-static const char *print_event(const struct lifecycle_origin *origin,
-                               const struct lifecycle_change *change, struct arena *arena)
+static int log_change(const struct lifecycle_origin *origin, const struct lifecycle_change *change,
+                      struct store_tx *tx, struct error *error)
 {
     char now[CLOCK_TEXT_SIZE];
     struct event event = {.type = EVENT_LIFECYCLE,
@@ -89,32 +88,28 @@ static const char *print_event(const struct lifecycle_origin *origin,
                           .project = change->project};
     struct buffer metadata = {0};
     struct buffer text = {0};
-    const char *copy = NULL;
+    int rv;
 
     clock_wall_text(now);
     write_metadata(&metadata, &origin->requestor, change);
     event.metadata = metadata.data;
     event.metadata_size = metadata.size;
     event_write(&text, &event);
-    if (!buffer_failed(&metadata) && !buffer_failed(&text)) {
-        copy = arena_memdup(arena, text.data, text.size - 1); /* Without the newline. */
-    }
+    rv = buffer_failed(&metadata) || buffer_failed(&text)
+             ? error_no_memory(error)
+             : store_tx_log_event(tx, text.data, text.size, error);
     buffer_close(&text);
     buffer_close(&metadata);
-    return copy;
+    return rv;
 }
 
-int lifecycle_store(const struct api_call *call, const struct lifecycle_origin *origin,
-                    const struct store_request *request, struct store_tx *tx, struct error *error)
+int lifecycle_log(const struct lifecycle_origin *origin, const struct lifecycle_change *change,
+                  struct store_tx *tx, struct error *error)
 {
-    struct lifecycle_change change = {0};
-
-    call->describe(call, request, &change);
-    if (!buffer_failed(&change.source)) {
-        tx->event = change.action == NULL ? "" : print_event(origin, &change, tx->arena);
+    if (buffer_failed(&change->source)) {
+        return error_no_memory(error);
     }
-    buffer_close(&change.source);
-    return tx->event == NULL ? error_no_memory(error) : ERROR_NONE;
+    return change->action == NULL ? ERROR_NONE : log_change(origin, change, tx, error);
 }
 
 void lifecycle_publish(struct api_call *call, const struct store_request *done,

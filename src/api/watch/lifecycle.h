@@ -22,11 +22,11 @@ struct lifecycle_origin {
 /* On the loop. The result is valid as long as CALL. */
 void lifecycle_get_origin(const struct api_call *call, struct lifecycle_origin *ret_origin);
 
-/* Stores the event of call->describe with the change (stored_events.h). To be called at the end of
- * the transaction of REQUEST. ERROR_NO_MEMORY. */
-MUST_CHECK int lifecycle_store(const struct api_call *call, const struct lifecycle_origin *origin,
-                               const struct store_request *request, struct store_tx *tx,
-                               struct error *error);
+/* Adds the event of CHANGE to the change log, in the transaction that made the change. Errors of
+ * store_tx_log_event(). */
+MUST_CHECK int lifecycle_log(const struct lifecycle_origin *origin,
+                             const struct lifecycle_change *change, struct store_tx *tx,
+                             struct error *error);
 
 /* Publishes CHANGE for DONE, which succeeded, and closes its source. Publishes nothing if DONE
  * changed nothing. Must be called before the call is answered. */

@@ -1,0 +1,107 @@
+/* relay_key.c - writes with an Idempotency-Key.
+ *
+ * The store remembers the key as the request's id, with a note: "FINGERPRINT STATUS LOCATION". If
+ * the same request comes again, its handler makes the response anew. If the key comes with another
+ * request, the note has what /1.0 needs for the first response. */
+#include "api/relay/relay_internal.h"
+
+#include "api/response.h"
+#include "base/clock.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define FINGERPRINT_SIZE 16 /* Hexadecimal digits. */
+
+/* FNV-1a. It detects a client's mistakes; a client gains nothing from a collision. */
+static uint64_t add_to_hash(uint64_t hash, const char *data, size_t size)
+{
+    for (size_t i = 0; i < size; i++) {
+        hash = (hash ^ (unsigned char)data[i]) * UINT64_C(0x100000001b3);
+    }
+    return hash;
+}
+
+static void get_fingerprint(const struct http_request *http, char out[FINGERPRINT_SIZE + 1])
+{
+    uint64_t hash = UINT64_C(0xcbf29ce484222325);
+
+    hash = add_to_hash(hash, http->method, strlen(http->method) + 1);
+    hash = add_to_hash(hash, http->target, strlen(http->target) + 1);
+    hash = add_to_hash(hash, http->body, http->body_size);
+    snprintf(out, FINGERPRINT_SIZE + 1, "%016" PRIx64, hash);
+}
+
+bool relay_has_key(const struct relay *r)
+{
+    return strchr(r->terms.id, ':') != NULL;
+}
+
+int relay_note_key(struct relay *r, struct buffer *url, struct store_tx *tx, struct error *error)
+{
+    const struct api_call *call = r->call;
+    const char *location = call->status == 201 ? buffer_string(url) : "";
+    char fingerprint[FINGERPRINT_SIZE + 1];
+
+    if (call->is_dry_run) {
+        return ERROR_NONE;
+    }
+    get_fingerprint(call->http, fingerprint);
+    if (location != NULL) {
+        r->request->key_note =
+            arena_printf(tx->arena, "%s %03u %s", fingerprint, call->status, location);
+    }
+    if (r->request->key_note == NULL) {
+        return error_no_memory(error);
+    }
+    /* Without a revision the key would be forgotten, and a repetition could undo a later write. */
+    return store_tx_changes(tx).size == 0 ? store_tx_unwatched(tx, NULL, error) : ERROR_NONE;
+}
+
+static void answer_as_first(struct api_call *call, const char *note, int64_t revision)
+{
+    const struct operation *operation;
+    struct buffer url = {0};
+    struct error error;
+    char *location;
+    unsigned long status = strtoul(note, &location, 10);
+
+    if (status == 201) {
+        buffer_append_string(&url, location + (*location == ' '));
+        response_created(call, &url, revision);
+    } else if (status != 202) {
+        response_empty(call, revision);
+    } else if (operations_add(&call->api->operations, "Repeating a request", clock_monotonic_us(),
+                              &operation, &error) == ERROR_NONE) {
+        response_operation(call, operation, revision);
+    } else {
+        response_error(call, &error);
+    }
+}
+
+bool relay_end_if_key_is_reused(struct relay *r)
+{
+    const struct store_request *request = r->request;
+    char fingerprint[FINGERPRINT_SIZE + 1];
+    struct error error;
+
+    if (!request->replayed || request->key_note == NULL ||
+        strlen(request->key_note) < FINGERPRINT_SIZE) {
+        return false;
+    }
+    get_fingerprint(r->call->http, fingerprint);
+    if (strncmp(request->key_note, fingerprint, FINGERPRINT_SIZE) == 0) {
+        return false;
+    }
+    if (r->call->is_v2) {
+        error_set(&error, ERROR_KEY_REUSED,
+                  "This Idempotency-Key was used for another request: choose a new key");
+        relay_end_with_error(r, &error);
+    } else {
+        relay_detach(r);
+        answer_as_first(r->call, request->key_note + FINGERPRINT_SIZE, request->revision);
+    }
+    return true;
+}

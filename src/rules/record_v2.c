@@ -1,0 +1,43 @@
+#include "rules/record_v2.h"
+
+#include "entity/network.mapper.h"
+#include "entity/network_frontend.mapper.h"
+#include "entity/project.mapper.h"
+
+#include <string.h>
+
+static const char *const names[RECORD_N_KINDS] = {
+    [RECORD_PROJECT] = "project",
+    [RECORD_NETWORK] = "network",
+    [RECORD_LOAD_BALANCER] = "load-balancer",
+    [RECORD_FORWARD] = "forward",
+};
+
+const char *record_kind_name(enum record_kind kind)
+{
+    return names[kind];
+}
+
+bool record_kind_parse(const char *name, size_t size, enum record_kind *ret_kind)
+{
+    for (size_t i = 0; i < RECORD_N_KINDS; i++) {
+        if (strlen(names[i]) == size && memcmp(names[i], name, size) == 0) {
+            *ret_kind = (enum record_kind)i;
+            return true;
+        }
+    }
+    return false;
+}
+
+void record_v2_write(struct json_writer *w, enum record_kind kind, const void *object)
+{
+    if (kind == RECORD_PROJECT) {
+        project_to_json(w, object);
+    } else if (kind == RECORD_NETWORK) {
+        network_to_json(w, object);
+    } else if (kind == RECORD_LOAD_BALANCER) {
+        network_load_balancer_to_json(w, object);
+    } else {
+        network_forward_to_json(w, object);
+    }
+}

@@ -1,0 +1,28 @@
+/* record_v2.h - the kinds of records that /2.0 serves, and their JSON. */
+#ifndef LBSTATE_RULES_RECORD_V2_H
+#define LBSTATE_RULES_RECORD_V2_H
+
+#include "base/json_writer.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* Parents come before their children. The change log stores these numbers. */
+enum record_kind {
+    RECORD_PROJECT = 0,       /* struct project */
+    RECORD_NETWORK = 1,       /* struct network */
+    RECORD_LOAD_BALANCER = 2, /* struct network_load_balancer */
+    RECORD_FORWARD = 3,       /* struct network_forward */
+    RECORD_N_KINDS
+};
+
+/* "load-balancer". */
+const char *record_kind_name(enum record_kind kind);
+
+/* Returns false for an unknown kind. NAME need not end in a NUL. */
+bool record_kind_parse(const char *name, size_t size, enum record_kind *ret_kind);
+
+/* Writes OBJECT, the struct of KIND, as one JSON object without line breaks. */
+void record_v2_write(struct json_writer *w, enum record_kind kind, const void *object);
+
+#endif

@@ -1,0 +1,157 @@
+#include "store/change_log.h"
+
+#include <inttypes.h>
+
+#define PAGE_ENTRIES_MAX 256
+#define ROW_OVERHEAD     32 /* Bytes. */
+
+/* One pruning deletes at most this much, because it occupies the engine's thread. */
+#define PRUNE_ROWS_MAX 4096
+#define PRUNE_SIZE_MAX (2 * 1024 * 1024)
+
+#define NEWEST_POSITION "(SELECT position FROM store_changes ORDER BY revision DESC LIMIT 1)"
+#define OLDEST_POSITION "(SELECT position FROM store_changes ORDER BY revision LIMIT 1)"
+
+static const struct db_stmt add = {
+    .name = "store_changes.create",
+    .sql = "INSERT INTO store_changes (revision, position, events, changes)"
+           " VALUES (?, coalesce(" NEWEST_POSITION ", 0) + ?, ?, ?)",
+    .n_params = 4,
+};
+
+static const struct db_stmt get_page = {
+    .name = "store_changes.get_page",
+    .sql = "SELECT revision, events, changes FROM store_changes"
+           " WHERE revision > ? AND revision <= ? ORDER BY revision",
+    .n_params = 2,
+    .n_columns = 3,
+};
+
+/* Reads no entry's texts, so that a page of large entries doesn't load more than it needs. */
+static const struct db_stmt get_positions = {
+    .name = "store_changes.get_positions",
+    .sql = "SELECT revision, position FROM store_changes"
+           " WHERE revision > ? AND revision <= ? ORDER BY revision",
+    .n_params = 2,
+    .n_columns = 2,
+};
+
+static const struct db_stmt get_one = {
+    .name = "store_changes.get",
+    .sql = "SELECT changes FROM store_changes WHERE revision = ?",
+    .n_params = 1,
+    .n_columns = 1,
+};
+
+static const struct db_stmt prune = {
+    .name = "store_changes.prune",
+    .sql = "DELETE FROM store_changes WHERE revision <= (SELECT max(revision) FROM"
+           " (SELECT revision, position FROM store_changes ORDER BY revision LIMIT ?)"
+           " WHERE position <= min(" NEWEST_POSITION " - ?, " OLDEST_POSITION " + ?))",
+    .n_params = 3,
+};
+
+size_t change_entry_size(const struct change_entry *entry)
+{
+    return ROW_OVERHEAD + entry->changes.size + entry->events_size;
+}
+
+int change_log_add(struct db_tx *tx, const struct change_entry *entry, struct error *error)
+{
+    const struct db_value params[] = {
+        db_integer(entry->revision),
+        db_integer((int64_t)change_entry_size(entry)),
+        {.type = DB_TEXT,
+         .bytes = {entry->events_size == 0 ? "" : entry->events, entry->events_size}},
+        db_blob(entry->changes.data, entry->changes.size),
+    };
+
+    return db_exec_deferred(tx, &add, params, error);
+}
+
+/* Finds the number of entries on the page after revision AFTER. */
+static int measure_page(struct db_tx *tx, int64_t after, struct arena *arena, size_t *ret_n,
+                        struct error *error)
+{
+    const struct db_value params[] = {db_integer(after), db_integer(after + PAGE_ENTRIES_MAX)};
+    struct db_rows rows;
+    size_t n = 0;
+    int rv = db_query(tx, &get_positions, params, arena, &rows, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    while (n < rows.n_rows && rows.values[2 * n].integer == after + 1 + (int64_t)n &&
+           (n == 0 ||
+            rows.values[2 * n + 1].integer - rows.values[1].integer < (int64_t)CHANGE_PAGE_SIZE)) {
+        n++;
+    }
+    *ret_n = n;
+    return ERROR_NONE;
+}
+
+int change_log_read(struct db_tx *tx, int64_t after, struct arena *arena,
+                    struct change_page *ret_page, struct error *error)
+{
+    struct change_page page = {.n_entries = 0};
+    struct db_rows rows = {.n_rows = 0};
+    size_t n = 0;
+    int rv = measure_page(tx, after, arena, &n, error);
+
+    if (rv == ERROR_NONE && n > 0) {
+        const struct db_value params[] = {db_integer(after), db_integer(after + (int64_t)n)};
+
+        page.entries = arena_calloc(arena, n, sizeof *page.entries);
+        rv = page.entries == NULL ? error_no_memory(error)
+                                  : db_query(tx, &get_page, params, arena, &rows, error);
+    }
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    for (; page.n_entries < n && page.n_entries < rows.n_rows; page.n_entries++) {
+        const struct db_value *row = &rows.values[3 * page.n_entries];
+
+        if (row[1].type != DB_TEXT || row[2].type != DB_BLOB) {
+            return error_set(error, ERROR_CORRUPT,
+                             "The changes of revision %" PRId64 " don't decode", row[0].integer);
+        }
+        page.entries[page.n_entries] = (struct change_entry){
+            .revision = row[0].integer,
+            .events = row[1].bytes.data,
+            .events_size = row[1].bytes.size,
+            .changes = {row[2].bytes.data, row[2].bytes.size},
+        };
+    }
+    *ret_page = page;
+    return ERROR_NONE;
+}
+
+int change_log_get(struct db_tx *tx, int64_t revision, struct arena *arena,
+                   struct changes *ret_changes, struct error *error)
+{
+    const struct db_value param = db_integer(revision);
+    struct db_rows rows;
+    int rv = db_query(tx, &get_one, &param, arena, &rows, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    *ret_changes = (struct changes){.data = NULL};
+    if (rows.n_rows == 1 && rows.values[0].type == DB_BLOB) {
+        *ret_changes = (struct changes){rows.values[0].bytes.data, rows.values[0].bytes.size};
+    }
+    return ERROR_NONE;
+}
+
+int change_log_prune(struct db_tx *tx, size_t size, bool *ret_done, struct error *error)
+{
+    const struct db_value params[] = {db_integer(PRUNE_ROWS_MAX), db_integer((int64_t)size),
+                                      db_integer(PRUNE_SIZE_MAX)};
+    struct db_exec_result result;
+    int rv = db_exec(tx, &prune, params, &result, error);
+
+    if (rv == ERROR_NONE) {
+        *ret_done = result.rows_affected == 0;
+    }
+    return rv;
+}

@@ -1,0 +1,102 @@
+/* tx_log.c - collects the changes and events of a write, and stores them with its id. */
+#include "store/batch.h"
+#include "store/change_log.h"
+#include "store/journal.h"
+#include "store/schema.h"
+
+#include <assert.h>
+#include <string.h>
+
+static int check_size(const struct store_tx *tx, struct error *error)
+{
+    if (buffer_failed(&tx->changes) || buffer_failed(&tx->events)) {
+        return error_no_memory(error);
+    }
+    if (tx->changes.size + tx->events.size > STORE_CHANGES_SIZE_MAX) {
+        return error_set(error, ERROR_TOO_LARGE,
+                         "The changed records have more than %zu MiB: change fewer at a time",
+                         STORE_CHANGES_SIZE_MAX >> 20);
+    }
+    return ERROR_NONE;
+}
+
+int store_tx_log(struct store_tx *tx, const struct change *change, struct error *error)
+{
+    int64_t revision;
+    int rv = store_tx_revision(tx, &revision, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    change_encode(&tx->changes, change);
+    return check_size(tx, error);
+}
+
+int store_tx_unwatched(struct store_tx *tx, int64_t *ret_revision, struct error *error)
+{
+    int rv = store_tx_log(tx, &(struct change){.type = CHANGE_UNWATCHED}, error);
+
+    if (rv == ERROR_NONE && ret_revision != NULL) {
+        *ret_revision = tx->revision;
+    }
+    return rv;
+}
+
+int store_tx_log_event(struct store_tx *tx, const char *text, size_t size, struct error *error)
+{
+    assert(tx->batch != NULL && size > 0 && text[size - 1] == '\n');
+    buffer_append(&tx->events, text, size);
+    return check_size(tx, error);
+}
+
+struct changes store_tx_changes(const struct store_tx *tx)
+{
+    return (struct changes){tx->changes.data, tx->changes.size};
+}
+
+static int add_entry(struct store_tx *tx, struct error *error)
+{
+    const struct change_entry entry = {.revision = tx->revision,
+                                       .changes = store_tx_changes(tx),
+                                       .events = tx->events.data,
+                                       .events_size = tx->events.size};
+    const char *copy = arena_memdup(tx->arena, entry.changes.data, entry.changes.size);
+
+    if (copy == NULL) {
+        return error_no_memory(error);
+    }
+    tx->request->changes = (struct changes){copy, entry.changes.size};
+    tx->batch->n_logged += change_entry_size(&entry);
+    return change_log_add(tx->db, &entry, error);
+}
+
+int store_tx_record(struct store_tx *tx, struct error *error)
+{
+    const struct store_request *request = tx->request;
+    struct journal_request row = {.revision = tx->revision,
+                                  .id = request->id,
+                                  .result = request->result == NULL ? "" : request->result,
+                                  .key_note = request->key_note,
+                                  .is_short_lived = request->id_is_short_lived};
+    int rv = ERROR_NONE;
+
+    assert(tx->revision != 0);
+    if (tx->changes.size == 0) {
+        return error_set(error, ERROR_INTERNAL, "%s took a revision, but logged no change",
+                         request->name);
+    }
+    if (strlen(row.result) > STORE_RESULT_SIZE_MAX) {
+        return error_set(error, ERROR_TOO_LARGE, "The result of %s has more than %d bytes",
+                         request->name, STORE_RESULT_SIZE_MAX);
+    }
+    if (tx->schema >= SCHEMA_WITH_CHANGES) {
+        rv = add_entry(tx, error);
+    } else {
+        /* Such a database has no transactions, so there is at most one event. */
+        row.event = tx->events.size == 0
+                        ? ""
+                        : arena_memdup(tx->arena, tx->events.data, tx->events.size - 1);
+        rv = row.event == NULL ? error_no_memory(error) : ERROR_NONE;
+    }
+    return rv == ERROR_NONE ? journal_add_request(tx->db, tx->schema, &row, error) : rv;
+}
