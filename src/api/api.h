@@ -84,10 +84,19 @@ struct response {
     struct json_writer json;
 };
 
+/* The kinds of clients. Each is one bit, so that a route can name several. */
+enum api_caller {
+    CALLER_ADMIN = 1 << 0,  /* A client of the first socket. */
+    CALLER_READER = 1 << 1, /* A client of the read-only socket. */
+    CALLER_MEMBER = 1 << 2, /* Another member. It checks its own clients before it relays. */
+    CALLER_TOKEN = 1 << 3,  /* A node that has only a join token. */
+};
+
 /* A request in progress; lives in the arena of the HTTP request. */
 struct api_call {
     struct api *api;
     struct http_request *http;
+    enum api_caller caller;
     const char *params[API_PARAMS_MAX];  /* Percent-decoded. */
     const char *project;                 /* "default" if the query names none. */
     const struct collection *collection; /* Of the route; NULL if it has none. */

@@ -108,11 +108,24 @@ static bool needs_store(const struct api_call *call)
     return call->is_v2 || (is_within(path, "/1.0") && strcmp(path, "/1.0/metrics") != 0);
 }
 
-/* True: the client has only a join token, and the request isn't the one to join. */
-static bool is_forbidden(const struct http_request *http)
+/* Returns why the client may not make this request; NULL if it may. ROUTE is NULL if the request has
+ * none: administrators and members then learn what is wrong with it. */
+static const char *find_refusal(const struct api_call *call, const struct route *route)
 {
-    return http->peer.kind == HTTP_PEER_TOKEN &&
-           (strcmp(http->method, "POST") != 0 || strcmp(http->path, "/internal/cluster/join") != 0);
+    if (route != NULL && route_allows(route, call->caller, call->http->method)) {
+        return NULL;
+    }
+    switch (call->caller) {
+    case CALLER_ADMIN:
+    case CALLER_MEMBER:
+        return route == NULL ? NULL : "Only members of the cluster can send this request";
+    case CALLER_READER:
+        return "This socket can only be used to read and watch projects, networks, load balancers "
+               "and forwards";
+    case CALLER_TOKEN:
+        break;
+    }
+    return "A join token can only be used to join";
 }
 
 /* True: target= names an unknown cluster member. Any known member is accepted, because all members
@@ -147,14 +160,14 @@ static void respond_unavailable(struct api_call *call, const char *message)
     }
 }
 
-static void dispatch(struct api_call *call)
+static void dispatch(struct api_call *call, enum route_result result, const struct route *route,
+                     api_handler handler)
 {
     struct http_request *http = call->http;
-    api_handler handler;
 
-    switch (route_find(api_routes, api_n_routes, http->method, http->path, &http->arena,
-                       call->params, &handler, &call->collection)) {
+    switch (result) {
     case ROUTE_FOUND:
+        call->collection = route->collection;
         handler(call);
         break;
     case ROUTE_NOT_FOUND:
@@ -181,11 +194,16 @@ static void admit(struct api_call *call)
 {
     struct http_request *http = call->http;
     const struct api *api = call->api;
+    const struct route *route = NULL;
+    api_handler handler = NULL;
+    enum route_result result = route_find(api_routes, api_n_routes, http->method, http->path,
+                                          &http->arena, call->params, &handler, &route);
+    const char *refusal = result == ROUTE_NO_MEMORY ? NULL : find_refusal(call, route);
 
     if (is_cross_site(http)) {
         api_fail(call, ERROR_FORBIDDEN, "Forbidden Sec-Fetch-Site header value");
-    } else if (is_forbidden(http)) {
-        api_fail(call, ERROR_FORBIDDEN, "A join token can only be used to join");
+    } else if (refusal != NULL) {
+        api_fail(call, ERROR_FORBIDDEN, "%s", refusal);
     } else if (strcmp(http->method, "OPTIONS") == 0) {
         http_respond(http, 200, NULL, 0, NULL, 0);
     } else if (redirect_to_clean_path(call)) {
@@ -197,13 +215,12 @@ static void admit(struct api_call *call)
     } else if (has_unknown_target(call)) {
         api_fail(call, ERROR_NOT_FOUND, "Cluster member not found");
     } else {
-        dispatch(call);
+        dispatch(call, result, route, handler);
     }
 }
 
-void api_handle(struct http_request *http, void *data)
+static void handle(struct api *api, struct http_request *http, enum api_caller caller)
 {
-    struct api *api = data;
     struct api_call *call = arena_calloc(&http->arena, 1, sizeof *call);
     static const char no_memory[] = "Out of memory\n";
     static const struct http_header retry_after[] = {{"Retry-After", "1"}};
@@ -216,6 +233,7 @@ void api_handle(struct http_request *http, void *data)
     http->data = call;
     call->api = api;
     call->http = http;
+    call->caller = caller;
     call->is_v2 = is_within(http->path, "/2.0");
     project = http_query_get(http, "project");
     call->project = project == NULL || *project == '\0' ? PROJECT_DEFAULT : project;
@@ -228,4 +246,20 @@ void api_handle(struct http_request *http, void *data)
     } else {
         admit(call);
     }
+}
+
+void api_handle(struct http_request *http, void *data)
+{
+    static const enum api_caller callers[] = {
+        [HTTP_PEER_LOCAL] = CALLER_ADMIN,
+        [HTTP_PEER_MEMBER] = CALLER_MEMBER,
+        [HTTP_PEER_TOKEN] = CALLER_TOKEN,
+    };
+
+    handle(data, http, callers[http->peer.kind]);
+}
+
+void api_handle_reader(struct http_request *http, void *data)
+{
+    handle(data, http, CALLER_READER);
 }

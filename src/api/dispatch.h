@@ -7,4 +7,7 @@
 /* The http_handler; DATA is the struct api. Runs on the loop. */
 void api_handle(struct http_request *http, void *data);
 
+/* As api_handle(), for the read-only socket. */
+void api_handle_reader(struct http_request *http, void *data);
+
 #endif

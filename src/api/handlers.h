@@ -4,16 +4,16 @@
 
 #include "api/api.h"
 
-/* All collections of records: the name, the path, and the handler that renames a record (NULL:
- * there is none). Each collection is defined in its own file (collection.h). */
+/* All collections of records: the name, the path, the handler that renames a record (NULL: there
+ * is none), and who may call (routes.c). Each collection is defined in its own file (collection.h). */
 #define API_COLLECTIONS(X)                                                                         \
-    X(api_cluster_groups, "/1.0/cluster/groups", collection_rename)                                \
-    X(api_forwards, "/1.0/networks/{}/forwards", NULL)                                             \
-    X(api_load_balancers, "/1.0/networks/{}/load-balancers", NULL)                                 \
-    X(api_networks, "/1.0/networks", collection_rename)                                            \
-    X(api_projects, "/1.0/projects", collection_rename)
+    X(api_cluster_groups, "/1.0/cluster/groups", collection_rename, ADMINS)                        \
+    X(api_forwards, "/1.0/networks/{}/forwards", NULL, READERS)                                    \
+    X(api_load_balancers, "/1.0/networks/{}/load-balancers", NULL, READERS)                        \
+    X(api_networks, "/1.0/networks", collection_rename, READERS)                                   \
+    X(api_projects, "/1.0/projects", collection_rename, READERS)
 
-#define API_DECLARE_COLLECTION(name, path, rename) extern const struct collection name;
+#define API_DECLARE_COLLECTION(name, path, rename, callers) extern const struct collection name;
 API_COLLECTIONS(API_DECLARE_COLLECTION)
 
 /* server.c */

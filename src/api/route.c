@@ -1,7 +1,5 @@
 #include "api/route.h"
 
-#include "api/dispatch.h"
-
 #include <string.h>
 
 /* Returns whether PATH matches PATTERN. Sets STARTS and SIZES to the segments at the places of {},
@@ -60,7 +58,7 @@ static api_handler handler_for(const struct route *route, const char *method)
 enum route_result route_find(const struct route *routes, size_t n_routes, const char *method,
                              const char *path, struct arena *arena,
                              const char *params[API_PARAMS_MAX], api_handler *ret_handler,
-                             const struct collection **ret_collection)
+                             const struct route **ret_route)
 {
     const char *starts[API_PARAMS_MAX];
     size_t sizes[API_PARAMS_MAX];
@@ -89,8 +87,14 @@ enum route_result route_find(const struct route *routes, size_t n_routes, const 
             params[j] = decoded;
         }
         *ret_handler = handler;
-        *ret_collection = routes[i].collection;
+        *ret_route = &routes[i];
         return ROUTE_FOUND;
     }
     return ROUTE_NOT_FOUND;
+}
+
+bool route_allows(const struct route *route, enum api_caller caller, const char *method)
+{
+    return (route->callers & caller) != 0 &&
+           (caller != CALLER_READER || strcmp(method, "GET") == 0);
 }

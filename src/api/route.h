@@ -1,4 +1,4 @@
-/* route.h - finds the handler for a method and a path. */
+/* route.h - finds the handler for a method and a path, and says who may call it. */
 #ifndef LBSTATE_API_ROUTE_H
 #define LBSTATE_API_ROUTE_H
 
@@ -8,6 +8,7 @@ typedef void (*api_handler)(struct api_call *call);
 
 struct route {
     const char *pattern; /* "/1.0/networks/{}": {} is one segment, percent-decoded. */
+    unsigned callers;    /* Bits of enum api_caller. All other clients get 403. */
     const struct collection *collection; /* For the handlers of collection.h; else NULL. */
     api_handler get;                     /* NULL: the answer is 501. */
     api_handler post;
@@ -28,7 +29,10 @@ enum route_result {
 enum route_result route_find(const struct route *routes, size_t n_routes, const char *method,
                              const char *path, struct arena *arena,
                              const char *params[API_PARAMS_MAX], api_handler *ret_handler,
-                             const struct collection **ret_collection);
+                             const struct route **ret_route);
+
+/* True: CALLER may use METHOD on ROUTE. A reader may only GET. */
+bool route_allows(const struct route *route, enum api_caller caller, const char *method);
 
 /* All routes of the API. */
 extern const struct route api_routes[];

@@ -6,30 +6,41 @@
 #include "api/route.h"
 #include "api/watch/stored_events.h"
 
+/* Administrators, also through the member that relays their request. */
+#define ADMINS (CALLER_ADMIN | CALLER_MEMBER)
+/* The same, and GET on the read-only socket. */
+#define READERS (ADMINS | CALLER_READER)
+
 // clang-format off
 /* The routes for a collection, and for a record in it. */
-#define ROUTES(records, path, rename)                                                              \
-    {path, &records, collection_list, collection_create, NULL, NULL, NULL},                        \
-    {path "/{}", &records, collection_get, rename, collection_update, collection_update,           \
+#define ROUTES(records, path, rename, callers)                                                     \
+    {path, callers, &records, collection_list, collection_create, NULL, NULL, NULL},               \
+    {path "/{}", callers, &records, collection_get, rename, collection_update, collection_update,  \
      collection_delete},
 // clang-format on
 
 const struct route api_routes[] = {
-    {.pattern = "/", .get = handle_root_get},
+    {.pattern = "/", .callers = READERS, .get = handle_root_get},
     {
         .pattern = "/1.0",
+        .callers = READERS,
         .get = handle_server_get,
         .put = handle_server_put,
         .patch = handle_server_patch,
     },
-    {.pattern = "/1.0/cluster", .get = handle_cluster_get, .put = handle_cluster_put},
+    {.pattern = "/1.0/cluster",
+     .callers = ADMINS,
+     .get = handle_cluster_get,
+     .put = handle_cluster_put},
     {
         .pattern = "/1.0/cluster/members",
+        .callers = ADMINS,
         .get = handle_cluster_members_get,
         .post = handle_cluster_members_post,
     },
     {
         .pattern = "/1.0/cluster/members/{}",
+        .callers = ADMINS,
         .get = handle_cluster_member_get,
         .post = handle_cluster_member_post,
         .put = handle_cluster_member_put,
@@ -38,51 +49,84 @@ const struct route api_routes[] = {
     },
     {
         .pattern = "/1.0/cluster/members/{}/state",
+        .callers = ADMINS,
         .get = handle_cluster_member_state_get,
         .post = handle_cluster_member_state_post,
     },
-    {.pattern = "/1.0/events", .get = handle_events_get},
-    {.pattern = "/1.0/operations", .get = handle_operations_get},
+    {.pattern = "/1.0/events", .callers = ADMINS, .get = handle_events_get},
+    {.pattern = "/1.0/operations", .callers = ADMINS, .get = handle_operations_get},
     {
         .pattern = "/1.0/operations/{}",
+        .callers = ADMINS,
         .get = handle_operation_get,
         .delete = handle_operation_delete,
     },
-    {.pattern = "/1.0/operations/{}/wait", .get = handle_operation_get},
-    {.pattern = "/1.0/projects/{}/state", .get = handle_project_state_get},
-    {.pattern = "/1.0/warnings", .get = handle_warnings_get},
-    {.pattern = "/1.0/networks/{}/leases", .get = handle_network_leases_get},
-    {.pattern = "/1.0/networks/{}/state", .get = handle_network_state_get},
+    {.pattern = "/1.0/operations/{}/wait", .callers = ADMINS, .get = handle_operation_get},
+    {.pattern = "/1.0/projects/{}/state", .callers = READERS, .get = handle_project_state_get},
+    {.pattern = "/1.0/warnings", .callers = ADMINS, .get = handle_warnings_get},
+    {.pattern = "/1.0/networks/{}/leases", .callers = READERS, .get = handle_network_leases_get},
+    {.pattern = "/1.0/networks/{}/state", .callers = READERS, .get = handle_network_state_get},
     {
         .pattern = "/1.0/networks/{}/load-balancers/{}/state",
+        .callers = READERS,
         .get = handle_load_balancer_state_get,
     },
-    {.pattern = "/1.0/metrics", .get = handle_metrics_get},
-    {.pattern = "/internal/export", .get = handle_export_get},
-    {.pattern = "/internal/ready", .get = handle_ready_get},
-    {.pattern = "/internal/revision", .get = handle_revision_get},
+    {.pattern = "/1.0/metrics", .callers = ADMINS, .get = handle_metrics_get},
+    {.pattern = "/internal/export", .callers = ADMINS, .get = handle_export_get},
+    {.pattern = "/internal/ready", .callers = READERS, .get = handle_ready_get},
+    {.pattern = "/internal/revision", .callers = ADMINS, .get = handle_revision_get},
     {
         .pattern = "/internal/sql",
+        .callers = ADMINS,
         .get = handle_sql_get,
         .post = handle_sql_post,
     },
-    {.pattern = "/internal/cluster/events", .get = handle_internal_cluster_events_get},
+    {.pattern = "/internal/cluster/events",
+     .callers = CALLER_MEMBER,
+     .get = handle_internal_cluster_events_get},
     {.pattern = "/internal/cluster/events/stored",
+     .callers = CALLER_MEMBER,
      .get = handle_internal_cluster_stored_events_get},
-    {.pattern = "/internal/cluster/heartbeat", .post = handle_internal_cluster_heartbeat},
-    {.pattern = "/internal/cluster/join", .post = handle_internal_cluster_join},
-    {.pattern = "/internal/cluster/leader", .post = handle_internal_cluster_leader},
-    {.pattern = "/internal/cluster/log", .get = handle_internal_cluster_log_get},
-    {.pattern = "/internal/cluster/member", .patch = handle_internal_cluster_member_patch},
-    {.pattern = "/internal/cluster/move", .post = handle_internal_cluster_move},
-    {.pattern = "/internal/cluster/recovered", .post = handle_internal_cluster_recovered},
-    {.pattern = "/internal/cluster/removed", .post = handle_internal_cluster_removed},
-    {.pattern = "/internal/cluster/rotate-key", .post = handle_internal_cluster_rotate_key},
-    {.pattern = "/internal/cluster/state", .get = handle_internal_cluster_state_get},
-    {.pattern = "/internal/cluster/status", .get = handle_internal_cluster_status_get},
-    {.pattern = "/internal/cluster/view", .get = handle_internal_cluster_view_get},
-    {.pattern = "/internal/cluster/transfer", .post = handle_internal_cluster_transfer},
-    {.pattern = "/internal/cluster/version", .get = handle_internal_cluster_version_get},
+    {.pattern = "/internal/cluster/heartbeat",
+     .callers = CALLER_MEMBER,
+     .post = handle_internal_cluster_heartbeat},
+    {.pattern = "/internal/cluster/join",
+     .callers = CALLER_TOKEN,
+     .post = handle_internal_cluster_join},
+    {.pattern = "/internal/cluster/leader",
+     .callers = CALLER_MEMBER,
+     .post = handle_internal_cluster_leader},
+    {.pattern = "/internal/cluster/log",
+     .callers = CALLER_MEMBER,
+     .get = handle_internal_cluster_log_get},
+    {.pattern = "/internal/cluster/member",
+     .callers = CALLER_MEMBER,
+     .patch = handle_internal_cluster_member_patch},
+    {.pattern = "/internal/cluster/move", .callers = ADMINS, .post = handle_internal_cluster_move},
+    {.pattern = "/internal/cluster/recovered",
+     .callers = CALLER_MEMBER,
+     .post = handle_internal_cluster_recovered},
+    {.pattern = "/internal/cluster/removed",
+     .callers = CALLER_MEMBER,
+     .post = handle_internal_cluster_removed},
+    {.pattern = "/internal/cluster/rotate-key",
+     .callers = ADMINS,
+     .post = handle_internal_cluster_rotate_key},
+    {.pattern = "/internal/cluster/state",
+     .callers = CALLER_MEMBER,
+     .get = handle_internal_cluster_state_get},
+    {.pattern = "/internal/cluster/status",
+     .callers = ADMINS,
+     .get = handle_internal_cluster_status_get},
+    {.pattern = "/internal/cluster/view",
+     .callers = ADMINS,
+     .get = handle_internal_cluster_view_get},
+    {.pattern = "/internal/cluster/transfer",
+     .callers = ADMINS,
+     .post = handle_internal_cluster_transfer},
+    {.pattern = "/internal/cluster/version",
+     .callers = ADMINS,
+     .get = handle_internal_cluster_version_get},
     API_COLLECTIONS(ROUTES)};
 
 const size_t api_n_routes = sizeof api_routes / sizeof api_routes[0];

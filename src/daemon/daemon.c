@@ -3,6 +3,7 @@
 #include "api/relay/answer_cache.h"
 #include "api/api.h"
 #include "api/metrics_listener.h"
+#include "api/read_listener.h"
 #include "api/records/text_cache.h"
 #include "base/clock.h"
 #include "base/log.h"
@@ -83,25 +84,42 @@ static void on_events_stopped(void *data)
 
 /* Subscribers to events are disconnected after the last change was answered, so that they
  * receive its event. */
+static void stop_events_if_drained(struct daemon *d)
+{
+    if (d->http == NULL && d->readers == NULL) {
+        event_sockets_stop(&d->api.event_sockets, on_events_stopped, d);
+    }
+}
+
 static void on_http_stopped(void *data)
 {
     struct daemon *d = data;
 
     d->http = NULL;
-    event_sockets_stop(&d->api.event_sockets, on_events_stopped, d);
+    stop_events_if_drained(d);
+}
+
+static void on_readers_stopped(void *data)
+{
+    struct daemon *d = data;
+
+    d->readers = NULL;
+    stop_events_if_drained(d);
 }
 
 static void on_metrics_stopped(void *data)
 {
     struct daemon *d = data;
+    unsigned drain_ms = d->given_up_by != 0 ? GIVEN_UP_DRAIN_MS : HTTP_DRAIN_MS;
 
     d->metrics = NULL;
     if (d->http != NULL) {
-        http_server_stop(d->http, d->given_up_by != 0 ? GIVEN_UP_DRAIN_MS : HTTP_DRAIN_MS,
-                         on_http_stopped, d);
-    } else {
-        on_http_stopped(d);
+        http_server_stop(d->http, drain_ms, on_http_stopped, d);
     }
+    if (d->readers != NULL) {
+        http_server_stop(d->readers, drain_ms, on_readers_stopped, d);
+    }
+    stop_events_if_drained(d);
 }
 
 /* The metrics server reads from the HTTP server, so it stops first. */
@@ -354,10 +372,27 @@ static int serve_metrics(struct daemon *d, const char *address, struct error *er
     return ERROR_NONE;
 }
 
+static int serve_readers(struct daemon *d, const struct daemon_settings *settings,
+                         struct error *error)
+{
+    const char *group = settings->read_socket_group[0] == '\0' ? NULL : settings->read_socket_group;
+    int rv = read_listener_start(&d->api, settings->read_socket, group, &d->readers, error);
+
+    if (rv == ERROR_IO) {
+        /* The process has no permission for the path or the group. */
+        error->code = ERROR_INVALID;
+    }
+    return rv == ERROR_NONE ? rv : error_prefix(error, "read-socket: ");
+}
+
 static int start(struct daemon *d, const struct daemon_settings *settings, struct error *error)
 {
     const struct event_socket_limits event_limits = EVENT_SOCKET_LIMITS_DEFAULT;
-    struct store_options store_options = {.loop = &d->loop, .observer = d->observer};
+    struct store_options store_options = {
+        .loop = &d->loop,
+        .observer = d->observer,
+        .log_size = (size_t)settings->change_log_size_mib * 1024 * 1024,
+    };
     struct http_server_options http_options = {
         .loop = &d->loop,
         .path = settings->socket,
@@ -420,6 +455,9 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
     if (rv == ERROR_NONE) {
         d->api.http = d->http;
         endpoint_set_server(d->endpoint, d->http);
+    }
+    if (rv == ERROR_NONE && settings->read_socket[0] != '\0') {
+        rv = serve_readers(d, settings, error);
     }
     if (rv == ERROR_NONE && settings->metrics_address[0] != '\0') {
         rv = serve_metrics(d, settings->metrics_address, error);

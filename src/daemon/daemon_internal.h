@@ -25,6 +25,7 @@ struct daemon {
     struct cluster_task transfer;     /* Moves leadership before this node stops. */
     struct cluster_task announcement; /* Sends this member's address to the others. */
     struct http_server *http;
+    struct http_server *readers; /* Serves the read-only socket. May be NULL. */
     struct http_server *metrics; /* Serves metrics on a TCP port. May be NULL. */
     struct api api;
     uint64_t started_us;

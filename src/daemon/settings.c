@@ -16,6 +16,8 @@
 /* Messages don't repeat longer words, which may be part of a secret. */
 #define NAME_SHOWN_MAX 32
 
+#define CHANGE_LOG_MIB_MAX 1024
+
 const char daemon_help[] =
     "Usage: lbstated [OPTION]...\n"
     "Stores the records of load balancers and serves them on a Unix socket.\n"
@@ -25,6 +27,12 @@ const char daemon_help[] =
     "      --socket=PATH          Unix socket for clients\n"
     "                             (default: " DAEMON_SOCKET_DEFAULT ")\n"
     "      --group=GROUP          group whose members can connect\n"
+    "      --read-socket=PATH     second socket, which only allows reading and watching\n"
+    "                             records (default: none)\n"
+    "      --read-socket-group=GROUP\n"
+    "                             group whose members can connect to the second socket\n"
+    "      --change-log-size=MIB  size of the change log, from which watchers resume\n"
+    "                             (default: 32)\n"
     "      --log-level=LEVEL      error, warning, info (default) or debug\n"
     "      --log-target=TARGET    stderr (default) or journal\n"
     "      --log-format=FORMAT    of lines on stderr: json or text\n"
@@ -91,12 +99,13 @@ static int set_number(unsigned *to, const char *name, const char *value, unsigne
     return ERROR_NONE;
 }
 
-static int set_group(struct daemon_settings *settings, const char *value, struct error *error)
+static int set_group(char to[DAEMON_GROUP_SIZE], const char *name, const char *value,
+                     struct error *error)
 {
-    int rv = set_text(settings->group, sizeof settings->group, "group", value, error);
+    int rv = set_text(to, DAEMON_GROUP_SIZE, name, value, error);
 
     if (rv == ERROR_NONE && getgrnam(value) == NULL) {
-        return error_set(error, ERROR_INVALID, "group: there is no group \"%s\"", value);
+        return error_set(error, ERROR_INVALID, "%s: there is no group \"%s\"", name, value);
     }
     return rv;
 }
@@ -195,7 +204,17 @@ static int set(struct daemon_settings *settings, const char *name, const char *v
         return set_text(settings->socket, sizeof settings->socket, name, value, error);
     }
     if (strcmp(name, "group") == 0) {
-        return set_group(settings, value, error);
+        return set_group(settings->group, name, value, error);
+    }
+    if (strcmp(name, "read-socket") == 0) {
+        return set_text(settings->read_socket, sizeof settings->read_socket, name, value, error);
+    }
+    if (strcmp(name, "read-socket-group") == 0) {
+        return set_group(settings->read_socket_group, name, value, error);
+    }
+    if (strcmp(name, "change-log-size") == 0) {
+        return set_number(&settings->change_log_size_mib, name, value, 1, CHANGE_LOG_MIB_MAX,
+                          error);
     }
     if (strcmp(name, "cluster-address") == 0) {
         return member_address_complete(value, settings->cluster_address, error);
@@ -232,7 +251,8 @@ static int set(struct daemon_settings *settings, const char *name, const char *v
 static int set_from_file(void *data, const char *name, const char *value, struct error *error)
 {
     int rv = set(data, name, value, error);
-    bool is_path = strcmp(name, "state-dir") == 0 || strcmp(name, "socket") == 0;
+    bool is_path = strcmp(name, "state-dir") == 0 || strcmp(name, "socket") == 0 ||
+                   strcmp(name, "read-socket") == 0;
 
     if (strcmp(name, "join") == 0 && value[0] == '@') {
         is_path = true;
@@ -248,6 +268,9 @@ static const struct option options[] = {
     {"state-dir", required_argument, NULL, 's'},
     {"socket", required_argument, NULL, 's'},
     {"group", required_argument, NULL, 's'},
+    {"read-socket", required_argument, NULL, 's'},
+    {"read-socket-group", required_argument, NULL, 's'},
+    {"change-log-size", required_argument, NULL, 's'},
     {"log-level", required_argument, NULL, 's'},
     {"log-target", required_argument, NULL, 's'},
     {"log-format", required_argument, NULL, 's'},
@@ -363,6 +386,18 @@ static int read_options(int argc, char **argv, bool second_pass, struct daemon_s
     return rv;
 }
 
+static int check_read_socket(const struct daemon_settings *settings, struct error *error)
+{
+    if (settings->read_socket[0] == '\0' && settings->read_socket_group[0] != '\0') {
+        return error_set(error, ERROR_INVALID, "read-socket-group is set, but read-socket isn't");
+    }
+    if (strcmp(settings->read_socket, settings->socket) == 0) {
+        return error_set(error, ERROR_INVALID, "read-socket and socket are both %s",
+                         settings->socket);
+    }
+    return ERROR_NONE;
+}
+
 int daemon_settings_read(int argc, char **argv, struct daemon_settings *ret_settings,
                          enum daemon_action *ret_action, struct error *error)
 {
@@ -370,6 +405,7 @@ int daemon_settings_read(int argc, char **argv, struct daemon_settings *ret_sett
     struct daemon_settings settings = {
         .state_dir = DAEMON_STATE_DIR_DEFAULT,
         .socket = DAEMON_SOCKET_DEFAULT,
+        .change_log_size_mib = STORE_LOG_SIZE_DEFAULT / (1024 * 1024),
         .log_level = LOG_LEVEL_INFO,
         .log_target = LOG_TARGET_STDERR,
         .request_timeout_ms = API_TIMEOUT_MS_DEFAULT,
@@ -385,6 +421,9 @@ int daemon_settings_read(int argc, char **argv, struct daemon_settings *ret_sett
         rv = error_set(error, ERROR_INVALID,
                        "--%s can only be used with --recover or --undo-recovery",
                        settings.recover_yes ? "yes" : "accept-loss");
+    }
+    if (rv == ERROR_NONE) {
+        rv = check_read_socket(&settings, error);
     }
     if (rv == ERROR_NONE) {
         *ret_settings = settings;

@@ -12,12 +12,16 @@
 
 #define DAEMON_STATE_DIR_DEFAULT "/var/lib/lbstate"
 #define DAEMON_SOCKET_DEFAULT    "/run/lbstate/unix.socket"
+#define DAEMON_GROUP_SIZE        256
 
 struct daemon_settings {
     const char *file; /* From --config; NULL: none. */
     char state_dir[PATH_MAX];
     char socket[sizeof((struct sockaddr_un *)NULL)->sun_path];
-    char group[256]; /* "": the process's group. */
+    char group[DAEMON_GROUP_SIZE];                                  /* "": the process's group. */
+    char read_socket[sizeof((struct sockaddr_un *)NULL)->sun_path]; /* "": there is none. */
+    char read_socket_group[DAEMON_GROUP_SIZE];                      /* "": the process's group. */
+    unsigned change_log_size_mib;
     enum log_level log_level;
     enum log_target log_target;
     enum log_format log_format;

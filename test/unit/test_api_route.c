@@ -55,11 +55,11 @@ static void paths_find_their_handlers(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const char *params[API_PARAMS_MAX] = {NULL};
         struct arena arena = {0};
-        const struct collection *collection;
+        const struct route *route;
         api_handler handler = NULL;
 
         assert_int_equal(route_find(routes, N_ROUTES, cases[i].method, cases[i].path, &arena,
-                                    params, &handler, &collection),
+                                    params, &handler, &route),
                          cases[i].result);
         assert_true(handler == cases[i].handler);
         for (size_t j = 0; j < 2 && cases[i].result == ROUTE_FOUND; j++) {

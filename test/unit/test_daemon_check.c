@@ -47,6 +47,9 @@ static void check_shows_what_would_be_used(void **state)
              "state-dir = /nonexistent/s\n"
              "socket = /k\n"
              "# group: the group of the process\n"
+             "# read-socket: none\n"
+             "# read-socket-group: the group of the process\n"
+             "change-log-size = 32\n"
              "log-level = info\n"
              "log-target = stderr\n"
              "# log-format: text on a terminal, else json\n"
@@ -71,6 +74,7 @@ static void check_shows_what_was_set(void **state)
     make_file("latency = 9\nmetrics-address = [::1]:9311\n", 41, path);
     assert_int_equal(READ("--check", "--config", path, "--state-dir=/nonexistent/s", "--group=adm",
                           "--log-level=error", "--log-target=journal", "--log-format=json",
+                          "--read-socket=/r", "--read-socket-group=root", "--change-log-size=1024",
                           "--request-timeout=5000", "--cluster-address=10.0.0.7"),
                      ERROR_NONE);
     assert_int_equal(check(out, sizeof out, &error), ERROR_NONE);
@@ -79,6 +83,9 @@ static void check_shows_what_was_set(void **state)
              "state-dir = /nonexistent/s\n"
              "socket = /run/lbstate/unix.socket\n"
              "group = adm\n"
+             "read-socket = /r\n"
+             "read-socket-group = root\n"
+             "change-log-size = 1024\n"
              "log-level = error\n"
              "log-target = journal\n"
              "log-format = json\n"

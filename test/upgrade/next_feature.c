@@ -40,14 +40,16 @@ __typeof__(route_find) find_route __asm__("__wrap_route_find");
 enum route_result find_route(const struct route *routes, size_t n_routes, const char *method,
                              const char *path, struct arena *arena,
                              const char *params[API_PARAMS_MAX], api_handler *ret_handler,
-                             const struct collection **ret_collection)
+                             const struct route **ret_route)
 {
-    static const struct route notes = {.pattern = "/1.0/next-notes", .post = handle_notes_post};
+    static const struct route notes = {.pattern = "/1.0/next-notes",
+                                       .callers = CALLER_ADMIN | CALLER_MEMBER,
+                                       .post = handle_notes_post};
 
     if (strcmp(path, notes.pattern) == 0) {
         routes = &notes;
         n_routes = 1;
     }
     return find_product_route(routes, n_routes, method, path, arena, params, ret_handler,
-                              ret_collection);
+                              ret_route);
 }
