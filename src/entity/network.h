@@ -29,7 +29,7 @@
 //generate-database:mapper method -e network Rename
 //generate-database:mapper method -e network DeleteOne-by-ID
 //
-//generate-database:mapper json -e network config description name
+//generate-database:mapper json -e network versions=1.0,2.0 name type description config project_name *
 
 /* The numbers are those of Incus. */
 enum network_type {
@@ -46,14 +46,15 @@ enum network_state {
 
 struct network {
     int64_t id;
-    int64_t project_id; //db: primary=yes
+    int64_t project_id; //db: primary=yes json=no
     const char *name;   //db: primary=yes
     const char *description;
-    enum network_state state;
-    enum network_type type;
-    struct opt_i64 uplink_id; /* The id of the network that config names as "network". */
-    int64_t revision;
-    const char *project_name; //db: join=projects.name joinon=networks.project_id
+    enum network_state state; //db: json=no
+    enum network_type type;   //db: values=bridge,ovn,physical
+    /* The id of the network that config names as "network". */
+    struct opt_i64 uplink_id; //db: json=no
+    int64_t revision;         //db: since=2.0 readonly=yes
+    const char *project_name; //db: join=projects.name json=project since=2.0 readonly=yes
     struct string_map config; //db: references=Config
 };
 

@@ -1,6 +1,6 @@
 /* network_frontend.h - frontends: records that listen on an address of a network's uplink. A load
- * balancer sends connections to backends, a forward to addresses in the network. The fields are
- * those of Incus. */
+ * balancer sends connections to backends, a forward to addresses in the network. The fields of
+ * version 1.0 are those of Incus. */
 #ifndef LBSTATE_ENTITY_NETWORK_FRONTEND_H
 #define LBSTATE_ENTITY_NETWORK_FRONTEND_H
 
@@ -13,9 +13,9 @@
 
 //generate-database:mapper target network_frontend.mapper
 //
-//generate-database:mapper json -e network_load_balancer_backend name description target_port target_address
-//generate-database:mapper json -e network_load_balancer_port description protocol listen_port target_backend
-//generate-database:mapper json -e network_forward_port description protocol listen_port target_port target_address snat
+//generate-database:mapper json -e network_load_balancer_backend versions=1.0,2.0 *
+//generate-database:mapper json -e network_load_balancer_port versions=1.0,2.0 *
+//generate-database:mapper json -e network_forward_port versions=1.0,2.0 *
 //
 //generate-database:mapper stmt -e network_load_balancer objects table=networks_load_balancers scan=allowed
 //generate-database:mapper stmt -e network_load_balancer objects-by-ID
@@ -38,7 +38,7 @@
 //generate-database:mapper method -e network_load_balancer DeleteOne-by-NetworkID-and-ListenAddress
 //generate-database:mapper method -e network_load_balancer DeleteMany-by-NetworkID
 //
-//generate-database:mapper json -e network_load_balancer description config backends ports listen_address location
+//generate-database:mapper json -e network_load_balancer versions=1.0,2.0 first-2.0=listen_address description config backends ports *
 //
 //generate-database:mapper stmt -e network_forward objects-by-NetworkID table=networks_forwards
 //generate-database:mapper stmt -e network_forward objects-by-ID
@@ -57,24 +57,32 @@
 //generate-database:mapper method -e network_forward Update
 //generate-database:mapper method -e network_forward DeleteOne-by-NetworkID-and-ListenAddress
 //
-//generate-database:mapper json -e network_forward description config ports listen_address location
+//generate-database:mapper json -e network_forward versions=1.0,2.0 first-2.0=listen_address description config ports *
 
 /* The fields that both have. The revision isn't here, because the fields must have the order of the
  * table's columns. */
 struct network_frontend {
     int64_t id;
-    int64_t network_id;         //db: primary=yes
+    int64_t network_id;         //db: primary=yes json=no
     const char *listen_address; //db: primary=yes
     const char *description;
     struct string_map config; //db: marshal=json
-    const char *location;     //db: ignore
+    const char *location;     //db: ignore until=2.0 readonly=yes
+};
+
+enum backend_state {
+    BACKEND_ACTIVE,
+    BACKEND_DRAIN, /* Gets no new connections. */
+    BACKEND_OFF,   /* Has no connections. */
 };
 
 struct network_load_balancer_backend {
-    const char *name;
+    const char *name; //db: primary=yes
     const char *description;
     const char *target_port;
     const char *target_address;
+    int64_t weight;           //db: since=2.0 range=1..1000 default=1
+    enum backend_state state; //db: since=2.0 values=active,drain,off default=active
 };
 
 struct network_load_balancer_port {
@@ -91,7 +99,7 @@ struct network_load_balancer {
     size_t n_backends;
     struct network_load_balancer_port *ports; //db: marshal=json
     size_t n_ports;
-    int64_t revision;
+    int64_t revision; //db: since=2.0 readonly=yes
 };
 
 struct network_load_balancer_filter {
@@ -113,7 +121,7 @@ struct network_forward {
     struct network_frontend frontend;   //db: embed=yes
     struct network_forward_port *ports; //db: marshal=json
     size_t n_ports;
-    int64_t revision;
+    int64_t revision; //db: since=2.0 readonly=yes
 };
 
 struct network_forward_filter {

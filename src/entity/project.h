@@ -25,13 +25,13 @@
 //generate-database:mapper method -e project Update references=Config
 //generate-database:mapper method -e project DeleteOne-by-Name
 //
-//generate-database:mapper json -e project config description name
+//generate-database:mapper json -e project versions=1.0,2.0 name description config *
 
 struct project {
     int64_t id;
     const char *name; //db: primary=yes
     const char *description;
-    int64_t revision;
+    int64_t revision;         //db: since=2.0 readonly=yes
     struct string_map config; //db: references=Config
 };
 

@@ -176,7 +176,7 @@ static void check_words(struct generator *generator, const struct directive *dir
                         ? "write a kind such as `objects` or `create`"
                     : directive->command == COMMAND_METHOD
                         ? "write a kind such as `GetMany` or `Create`"
-                        : "list the members in the order of the JSON object");
+                        : "list the members in the order of the JSON object, or write *");
     } else if (directive->command != COMMAND_JSON && directive->n_words > 1) {
         report(&generator->diagnostics, directive->words[1].at, "unexpected word `%s`",
                directive->words[1].text);

@@ -232,32 +232,32 @@ static void emit_codec(const char *tag, struct buffer *out)
                   tag, tag, (int)strlen("int _unmarshal(") + (int)strlen(tag), "");
 }
 
+static void emit_json_version(struct arena *arena, const struct entity *entity, const char *version,
+                              const char *comment, struct buffer *out)
+{
+    const char *name = emit_json_name(arena, entity, version);
+
+    buffer_append_char(out, '\n');
+    emit_comment(comment, out);
+    buffer_printf(out, "extern const struct json_type %s_json;\n", name);
+    emit_to_json_signature(arena, name, entity, ";\n", out);
+}
+
 static void emit_json(struct arena *arena, const struct entity *entity, struct buffer *out)
 {
-    buffer_append_char(out, '\n');
-    emit_comment(
-        entity->n_versions == 0
-            ? "Writes the JSON object, with NULL text as \"\"."
-            : "Writes the JSON object with the members of all versions, and NULL text as \"\".",
-        out);
-    emit_to_json_signature(arena, entity->name, entity, ";\n", out);
-    buffer_append_char(out, '\n');
-    emit_comment(
-        "Reads the JSON object strictly. Fields without a member become zero. PATH is the object's "
-        "name in messages, \"\" for a whole document. ARENA owns the result. ERROR_INVALID.",
-        out);
-    emit_from_json_signature(arena, entity->name, entity, ";\n", out);
+    emit_json_version(arena, entity, NULL,
+                      entity->n_versions == 0
+                          ? "The JSON object, for the functions of mapper/json_type.h."
+                          : "The JSON object as it is stored, for the functions of "
+                            "mapper/json_type.h. It has the members of all versions; those that "
+                            "the first version lacks aren't written if they have their default.",
+                      out);
     for (size_t i = 0; i < entity->n_versions; i++) {
-        const char *name = emit_json_name(arena, entity, entity->versions[i]);
+        const char *version = entity->versions[i];
 
-        buffer_append_char(out, '\n');
-        emit_comment(memory_printf(arena,
-                                   "The same functions for version %s of the API, with the members "
-                                   "of that version only.",
-                                   entity->versions[i]),
-                     out);
-        emit_to_json_signature(arena, name, entity, ";\n", out);
-        emit_from_json_signature(arena, name, entity, ";\n", out);
+        emit_json_version(
+            arena, entity, version,
+            memory_printf(arena, "The JSON object in version %s of the API.", version), out);
     }
 }
 
@@ -273,7 +273,7 @@ void emit_header(struct generator *generator, const struct source *source, const
     buffer_printf(out, "#include \"mapper/mapper.h\"\n#include \"%s%s\"\n\n", prefix, source->base);
     buffer_append_string(out, "#include <stdbool.h>\n#include <stddef.h>\n#include <stdint.h>\n");
     if (has_json(source)) {
-        buffer_append_string(out, "\nstruct json_writer;\nstruct json_t;\n");
+        buffer_append_string(out, "\nstruct json_writer;\n");
     }
     for (size_t i = 0; i < source->n_entities; i++) {
         for (size_t j = 0; j < source->entities[i].n_columns; j++) {

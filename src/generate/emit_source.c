@@ -396,18 +396,13 @@ static void emit_method(struct emitter *e, const struct entity *entity, const st
     buffer_append_string(e->out, "}\n");
 }
 
-static void emit_json_functions(struct emitter *e, const struct entity *entity, const char *version)
+static void emit_to_json(struct emitter *e, const struct entity *entity, const char *version)
 {
     const char *name = emit_json_name(e->arena, entity, version);
 
     buffer_append_char(e->out, '\n');
     emit_to_json_signature(e->arena, name, entity, "\n", e->out);
-    buffer_printf(e->out, "{\n    json_type_write(w, &%s_json, object);\n}\n\n", name);
-    emit_from_json_signature(e->arena, name, entity, "\n", e->out);
-    buffer_printf(e->out,
-                  "{\n    return json_type_read(&%s_json, json, path, arena, ret_object, error);\n"
-                  "}\n",
-                  name);
+    buffer_printf(e->out, "{\n    json_type_write(w, &%s_json, object);\n}\n", name);
 }
 
 static void emit_entity(struct emitter *e, const struct entity *entity)
@@ -445,10 +440,10 @@ void emit_source(struct generator *generator, const struct source *source, const
             emit_entity(&e, &source->entities[i]);
         }
         if (source->entities[i].n_json > 0) {
-            emit_json_functions(&e, &source->entities[i], NULL);
+            emit_to_json(&e, &source->entities[i], NULL);
         }
         for (size_t j = 0; j < source->entities[i].n_versions; j++) {
-            emit_json_functions(&e, &source->entities[i], source->entities[i].versions[j]);
+            emit_to_json(&e, &source->entities[i], source->entities[i].versions[j]);
         }
     }
 }

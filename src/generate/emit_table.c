@@ -3,6 +3,7 @@
 #include "generate/emit_text.h"
 #include "generate/memory.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 static bool is_enum_used(const struct source *source, const char *name)
@@ -93,8 +94,9 @@ static void emit_omissions(struct emitter *e, const struct member *member, int i
     buffer_append_string(e->out, ",\n");
 }
 
-void emit_field(struct emitter *e, const struct entity *entity, const struct member *member,
-                int indent)
+/* Writes the lines that columns and members of JSON have in common. */
+static void emit_layout(struct emitter *e, const struct entity *entity, const struct member *member,
+                        const char *name, int indent)
 {
     static const char *const kinds[] = {
         [TYPE_INTEGER] = "INTEGER", [TYPE_BOOL] = "BOOL",       [TYPE_DOUBLE] = "DOUBLE",
@@ -103,7 +105,7 @@ void emit_field(struct emitter *e, const struct entity *entity, const struct mem
         [TYPE_CUSTOM] = "CUSTOM",
     };
 
-    buffer_printf(e->out, "%*s    .name = \"%s\",\n", indent, "", member->name);
+    buffer_printf(e->out, "%*s    .name = \"%s\",\n", indent, "", name);
     buffer_printf(e->out, "%*s    .kind = FIELD_%s,\n", indent, "", kinds[member->kind]);
     if (member->optional) {
         buffer_printf(e->out, "%*s    .optional = true,\n", indent, "");
@@ -127,6 +129,12 @@ void emit_field(struct emitter *e, const struct entity *entity, const struct mem
     if (member->kind == TYPE_CUSTOM) {
         buffer_printf(e->out, "%*s    .codec = &%s_codec,\n", indent, "", member->tag);
     }
+}
+
+void emit_field(struct emitter *e, const struct entity *entity, const struct member *member,
+                int indent)
+{
+    emit_layout(e, entity, member, member->name, indent);
     emit_omissions(e, member, indent);
 }
 
@@ -142,17 +150,65 @@ void emit_fields(struct emitter *e, const struct entity *entity, const char *nam
     buffer_append_string(e->out, "};\n");
 }
 
+/* Returns the value of default= in C. */
+static const char *default_of(const struct source *source, const struct member *member)
+{
+    size_t enumeration = 0;
+    size_t value = 0;
+
+    if (member->kind != TYPE_ENUM) {
+        return member->default_value.text;
+    }
+    while (strcmp(source->enumerations[enumeration].name, member->tag) != 0) {
+        enumeration++;
+    }
+    while (strcmp(member->values[value], member->default_value.text) != 0) {
+        value++;
+    }
+    return source->enumerations[enumeration].values[value];
+}
+
+static void emit_member(struct emitter *e, const struct entity *entity, const struct member *member)
+{
+    buffer_append_string(e->out, "    {\n");
+    emit_layout(e, entity, member, member_json_name(member), 4);
+    if (member->n_values > 0) {
+        buffer_printf(e->out, "        .names = %s_%s_names,\n", entity->name, member->name);
+    }
+    if (member->is_primary) {
+        buffer_append_string(e->out, "        .is_key = true,\n");
+    }
+    if (member->is_read_only) {
+        buffer_append_string(e->out, "        .is_read_only = true,\n");
+    }
+    if (e->version == NULL && entity->n_versions > 0 && !entity_has_member_in(entity, member, 0)) {
+        buffer_append_string(e->out, "        .is_added = true,\n");
+    }
+    if (member->has_range) {
+        buffer_printf(e->out,
+                      "        .has_range = true,\n"
+                      "        .minimum = %" PRId64 ",\n"
+                      "        .maximum = %" PRId64 ",\n",
+                      member->minimum, member->maximum);
+    }
+    if (member->default_value.text != NULL) {
+        buffer_printf(e->out, "        .default_value = %s,\n", default_of(e->source, member));
+    }
+    buffer_append_string(e->out, "    },\n");
+}
+
 static void emit_json_type(struct emitter *e, const struct entity *entity,
                            struct member *const *members, size_t n_members)
 {
     const char *name = emit_json_name(e->arena, entity, e->version);
-    const char *suffix = name + strlen(entity->name);
 
-    emit_fields(e, entity,
-                *suffix == '\0' ? "members" : memory_printf(e->arena, "%s_members", suffix + 1),
-                members, n_members);
+    buffer_printf(e->out, "\nstatic const struct field %s_members[] = {\n", name);
+    for (size_t i = 0; i < n_members; i++) {
+        emit_member(e, entity, members[i]);
+    }
     buffer_printf(e->out,
-                  "\nstatic const struct json_type %s_json = {\n"
+                  "};\n"
+                  "\nconst struct json_type %s_json = {\n"
                   "    .name = \"%s\",\n"
                   "    .size = sizeof(struct %s),\n"
                   "    .fields = %s_members,\n"
@@ -161,19 +217,30 @@ static void emit_json_type(struct emitter *e, const struct entity *entity,
                   name, entity->name, entity->name, name, n_members);
 }
 
+/* Writes the words of values=. */
+static void emit_names(struct emitter *e, const struct entity *entity, const struct member *member)
+{
+    buffer_printf(e->out, "\nstatic const char *const %s_%s_names[] = {\n", entity->name,
+                  member->name);
+    for (size_t i = 0; i < member->n_values; i++) {
+        buffer_printf(e->out, "    \"%s\",\n", member->values[i]);
+    }
+    buffer_append_string(e->out, "};\n");
+}
+
 /* Writes a table with all members, for JSON in columns, and one for each version of the API. */
 static void emit_json_types(struct emitter *e, const struct entity *entity)
 {
+    for (size_t i = 0; i < entity->n_json; i++) {
+        if (entity->json[i]->n_values > 0) {
+            emit_names(e, entity, entity->json[i]);
+        }
+    }
     emit_json_type(e, entity, entity->json, entity->n_json);
     for (size_t i = 0; i < entity->n_versions; i++) {
-        struct member **members = NULL;
-        size_t n_members = 0;
+        size_t n_members;
+        struct member **members = entity_json_members(e->arena, entity, i, &n_members);
 
-        for (size_t j = 0; j < entity->n_json; j++) {
-            if (entity_has_member_in(entity, entity->json[j], i)) {
-                *MEMORY_APPEND(e->arena, members, n_members) = entity->json[j];
-            }
-        }
         e->version = entity->versions[i];
         emit_json_type(e, entity, members, n_members);
         e->version = NULL;

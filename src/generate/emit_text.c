@@ -232,22 +232,6 @@ void emit_to_json_signature(struct arena *arena, const char *name, const struct 
     emit_list(&list, out);
 }
 
-void emit_from_json_signature(struct arena *arena, const char *name, const struct entity *entity,
-                              const char *tail, struct buffer *out)
-{
-    struct emit_list list = {
-        .head = memory_printf(arena, "int %s_from_json(", name),
-        .tail = memory_printf(arena, ")%s", tail),
-    };
-
-    append(arena, &list, "struct json_t *json");
-    append(arena, &list, "const char *path");
-    append(arena, &list, "struct arena *arena");
-    append(arena, &list, memory_printf(arena, "struct %s *ret_object", entity->name));
-    append(arena, &list, "struct error *error");
-    emit_list(&list, out);
-}
-
 bool emit_is_selection(const struct statement *statement)
 {
     return statement->kind == STATEMENT_OBJECTS && statement->n_fields > 0;

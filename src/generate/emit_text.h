@@ -31,8 +31,6 @@ void emit_method_signature(struct arena *arena, const struct entity *entity,
                            const struct method *method, const char *tail, struct buffer *out);
 void emit_to_json_signature(struct arena *arena, const char *name, const struct entity *entity,
                             const char *tail, struct buffer *out);
-void emit_from_json_signature(struct arena *arena, const char *name, const struct entity *entity,
-                              const char *tail, struct buffer *out);
 
 /* Returns the name of a struct's JSON in a version of the API: "shape_v2_0", or "shape" if VERSION
  * is NULL or the struct has no versions. */

@@ -2,9 +2,12 @@
 
 #include "generate/member.h"
 #include "generate/memory.h"
+#include "generate/tag_json.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+#define FIRST "first-"
 
 static struct directive *find_json(struct source *source, const char *name)
 {
@@ -123,19 +126,18 @@ static void check_versions(struct generator *generator, struct source *source,
 {
     for (size_t i = 0; entity->record != NULL && i < entity->record->n_members; i++) {
         const struct member *member = &entity->record->members[i];
-        const struct word *tag = member->since.text != NULL   ? &member->since
-                                 : member->until.text != NULL ? &member->until
-                                                              : &member->max;
 
         if (!is_member(entity, member)) {
-            if (tag->text != NULL) {
-                report(&generator->diagnostics, tag->at, "`%s` is not a member of JSON",
+            if (member->json_tag.text != NULL) {
+                report(&generator->diagnostics, member->json_tag.at, "`%s` is not a member of JSON",
                        member->name);
                 report_note(&generator->diagnostics,
-                            "since=, until= and max= need a member that a json directive lists");
+                            "%s= needs a member that a json directive lists",
+                            member->json_tag.text);
             }
             continue;
         }
+        tag_json_check(generator, source, member);
         check_version(generator, entity, &member->since);
         check_version(generator, entity, &member->until);
         if (member->since.text != NULL && member->until.text != NULL &&
@@ -162,6 +164,66 @@ static void check_versions(struct generator *generator, struct source *source,
     }
 }
 
+static void add_member(struct generator *generator, struct source *source, struct entity *entity,
+                       const struct directive *directive, struct location at, struct member *member)
+{
+    struct diagnostics *diagnostics = &generator->diagnostics;
+
+    for (size_t i = 0; i < entity->n_json; i++) {
+        if (strcmp(member_json_name(entity->json[i]), member_json_name(member)) == 0) {
+            report(diagnostics, at, "duplicate member `%s`", member_json_name(member));
+        }
+    }
+    if (member->kind == TYPE_BYTES || member->kind == TYPE_CUSTOM || member->is_hidden) {
+        report(diagnostics, at, "`%s` can't be a member of JSON", member->name);
+        report_note(diagnostics, member->is_hidden ? "it has the tag json=no"
+                                 : member->kind == TYPE_BYTES
+                                     ? "JSON has no type for bytes: use text"
+                                     : "a struct with marshal=yes can be stored in a column only");
+    }
+    entity_json_check_items(generator, source, member, at, directive->at.line);
+    *MEMORY_APPEND(&generator->arena, entity->json, entity->n_json) = member;
+}
+
+/* Adds the members that `*` stands for. */
+static void add_other_members(struct generator *generator, struct source *source,
+                              struct entity *entity, const struct directive *directive,
+                              struct location at)
+{
+    for (size_t i = 0; i < entity->record->n_members; i++) {
+        struct member *member = &entity->record->members[i];
+
+        if (!member->is_hidden && strcmp(member->name, "id") != 0 && !is_member(entity, member)) {
+            add_member(generator, source, entity, directive, at, member);
+        }
+    }
+}
+
+/* Reads `first-2.0=name`. The versions and members must be known. */
+static void read_first(struct generator *generator, const struct parameter *parameter,
+                       struct entity *entity)
+{
+    const char *version = parameter->name + strlen(FIRST);
+    size_t index = entity_find_version(entity, version);
+    struct member *member = record_find_member(entity->record, parameter->value);
+
+    if (entity->json_first != NULL) {
+        report(&generator->diagnostics, parameter->at, "duplicate parameter `%s`", FIRST "V");
+    } else if (member == NULL || index == entity->n_versions || !is_member(entity, member) ||
+               !entity_has_member_in(entity, member, index)) {
+        report(&generator->diagnostics, parameter->at, "`%s` is not a member of version `%s`",
+               parameter->value, version);
+    } else {
+        entity->json_first = member;
+        entity->json_first_version = version;
+    }
+}
+
+static bool is_first(const struct parameter *parameter)
+{
+    return strncmp(parameter->name, FIRST, strlen(FIRST)) == 0;
+}
+
 static void collect_json(struct generator *generator, struct source *source, struct entity *entity,
                          const struct directive *directive)
 {
@@ -172,36 +234,28 @@ static void collect_json(struct generator *generator, struct source *source, str
 
         if (strcmp(parameter->name, "versions") == 0) {
             read_versions(generator, parameter, entity);
-            continue;
+        } else if (!is_first(parameter)) {
+            report(diagnostics, parameter->at, "unknown parameter `%s`", parameter->name);
+            report_note(diagnostics, "the parameters of json are versions=V,W and first-V=MEMBER");
         }
-        report(diagnostics, parameter->at, "unknown parameter `%s`", parameter->name);
-        report_note(diagnostics, "the only parameter of json is versions=V,W");
     }
     for (size_t i = 0; i < directive->n_words; i++) {
         const struct word *word = &directive->words[i];
         struct member *member = record_find_member(entity->record, word->text);
 
-        if (member == NULL) {
-            if (!entity->record->is_broken) {
-                report(diagnostics, word->at, "`struct %s` has no field `%s`", entity->name,
-                       word->text);
-            }
-            continue;
+        if (strcmp(word->text, "*") == 0) {
+            add_other_members(generator, source, entity, directive, word->at);
+        } else if (member != NULL) {
+            add_member(generator, source, entity, directive, word->at, member);
+        } else if (!entity->record->is_broken) {
+            report(diagnostics, word->at, "`struct %s` has no field `%s`", entity->name,
+                   word->text);
         }
-        for (size_t j = 0; j < entity->n_json; j++) {
-            if (entity->json[j] == member) {
-                report(diagnostics, word->at, "duplicate member `%s`", word->text);
-            }
+    }
+    for (size_t i = 0; i < directive->n_parameters; i++) {
+        if (is_first(&directive->parameters[i])) {
+            read_first(generator, &directive->parameters[i], entity);
         }
-        if (member->kind == TYPE_BYTES || member->kind == TYPE_CUSTOM) {
-            report(diagnostics, word->at, "`%s` can't be a member of JSON", word->text);
-            report_note(diagnostics,
-                        member->kind == TYPE_BYTES
-                            ? "JSON has no type for bytes: use text"
-                            : "a struct with marshal=yes can be stored in a column only");
-        }
-        entity_json_check_items(generator, source, member, word->at, directive->at.line);
-        *MEMORY_APPEND(&generator->arena, entity->json, entity->n_json) = member;
     }
 }
 

@@ -1,5 +1,7 @@
 #include "generate/model.h"
 
+#include "generate/memory.h"
+
 #include <string.h>
 
 struct entity *source_find_entity(struct source *source, const char *name)
@@ -146,6 +148,32 @@ bool entity_has_member_in(const struct entity *entity, const struct member *memb
             entity_find_version(entity, member->since.text) <= version) &&
            (member->until.text == NULL ||
             version < entity_find_version(entity, member->until.text));
+}
+
+struct member **entity_json_members(struct arena *arena, const struct entity *entity,
+                                    size_t version, size_t *ret_n_members)
+{
+    struct member *first = NULL;
+    struct member **members = NULL;
+    size_t n_members = 0;
+
+    if (entity->json_first != NULL &&
+        entity_find_version(entity, entity->json_first_version) == version) {
+        first = entity->json_first;
+        *MEMORY_APPEND(arena, members, n_members) = first;
+    }
+    for (size_t i = 0; i < entity->n_json; i++) {
+        if (entity->json[i] != first && entity_has_member_in(entity, entity->json[i], version)) {
+            *MEMORY_APPEND(arena, members, n_members) = entity->json[i];
+        }
+    }
+    *ret_n_members = n_members;
+    return members;
+}
+
+const char *member_json_name(const struct member *member)
+{
+    return member->json_name == NULL ? member->name : member->json_name;
 }
 
 const struct join *entity_find_join(const struct entity *entity, const char *name)

@@ -9,6 +9,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /* Maximum number of fields in a natural key and in a selector. mapper/mapper.h has the same
  * number. */
@@ -66,9 +67,21 @@ struct member {
     struct word joinas;     /* joinas=: the joined table's name in SQL; default: its own. */
     struct word coalesce;   /* coalesce=: the SQL literal that replaces NULL. */
     struct word references; /* references=. */
-    struct word since;      /* The first version of the API that has the member. */
-    struct word until;      /* The first later version without it. */
-    struct word max;        /* Maximum number of bytes, items or pairs in JSON, as digits. */
+
+    /* The field as a member of JSON. */
+    struct word json_tag;  /* The key of the first tag below, for messages; json=no isn't one. */
+    bool is_hidden;        /* json=no: `*` leaves it out. */
+    const char *json_name; /* json=NAME, or NULL; see member_json_name(). */
+    struct word since;     /* The first version of the API that has the member. */
+    struct word until;     /* The first later version without it. */
+    bool is_read_only;     /* The daemon sets it; its value in a request is ignored. */
+    struct word max;       /* Maximum number of bytes, items or pairs, as digits. */
+    bool has_range;        /* TYPE_INTEGER: requests may have MINIMUM to MAXIMUM. */
+    int64_t minimum;
+    int64_t maximum;
+    const char **values;       /* TYPE_ENUM: the text of each value, in the enum's order. */
+    size_t n_values;           /* 0: JSON has the number. */
+    struct word default_value; /* Of a missing member: an integer, or one of VALUES. */
 };
 
 /* Statements that can omit a field. */
@@ -240,9 +253,11 @@ struct entity {
     size_t n_statements;
     struct method *methods;
     size_t n_methods;
-    struct member **json;
+    struct member **json; /* The members of all versions; see entity_json_members(). */
     size_t n_json;
-    const char **versions; /* Of the API, such as "1.0", ascending; may be empty. */
+    struct member *json_first;      /* first-V=: the member that comes first in one version. */
+    const char *json_first_version; /* That version. */
+    const char **versions;          /* Of the API, such as "1.0", ascending; may be empty. */
     size_t n_versions;
     struct query *queries;
     size_t n_queries;
@@ -294,6 +309,13 @@ size_t entity_first_joined(const struct entity *entity);
 
 /* True: MEMBER is in the JSON of this version. VERSION is an index into entity->versions. */
 bool entity_has_member_in(const struct entity *entity, const struct member *member, size_t version);
+
+/* Returns the members of VERSION, an index into entity->versions, in their order. */
+struct member **entity_json_members(struct arena *arena, const struct entity *entity,
+                                    size_t version, size_t *ret_n_members);
+
+/* Returns the name of the field in JSON. */
+const char *member_json_name(const struct member *member);
 
 /* Returns the index of VERSION in entity->versions, or n_versions if it isn't there. */
 size_t entity_find_version(const struct entity *entity, const char *version);

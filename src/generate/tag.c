@@ -2,6 +2,7 @@
 
 #include "generate/memory.h"
 #include "generate/naming.h"
+#include "generate/tag_json.h"
 
 #include <string.h>
 
@@ -99,27 +100,6 @@ static bool read_name(struct generator *generator, struct location at, const cha
     return true;
 }
 
-static bool read_max(struct generator *generator, struct location at, const char *value,
-                     struct member *member)
-{
-    if (value[0] < '1' || value[0] > '9' || strlen(value) > 9 ||
-        value[strspn(value, "0123456789")] != '\0') {
-        report(&generator->diagnostics, at, "malformed value `%s` of `%s`", value, "max");
-        report_note(&generator->diagnostics, "write a number from 1 to 999999999");
-        return false;
-    }
-    if (member->kind != TYPE_TEXT && member->kind != TYPE_OBJECTS && member->kind != TYPE_STRINGS &&
-        member->kind != TYPE_MAP) {
-        report(&generator->diagnostics, at, "`%s` has no size, so `max` has no effect",
-               member->name);
-        report_note(&generator->diagnostics, "remove `max`: it limits the bytes of text, the items "
-                                             "of an array and the pairs of a map");
-        return false;
-    }
-    member->max = (struct word){.at = at, .text = value};
-    return true;
-}
-
 static bool read_marshal(struct generator *generator, struct location at, const char *value,
                          struct member *member)
 {
@@ -153,16 +133,8 @@ static bool read_pair(struct generator *generator, struct location at, const cha
     if (strcmp(key, "omit") == 0) {
         return read_omissions(generator, at, value, member);
     }
-    if (strcmp(key, "max") == 0) {
-        return read_max(generator, at, value, member);
-    }
-    if (strcmp(key, "since") == 0) {
-        member->since = (struct word){.at = at, .text = value};
-        return true;
-    }
-    if (strcmp(key, "until") == 0) {
-        member->until = (struct word){.at = at, .text = value};
-        return true;
+    if (tag_json_has(key)) {
+        return tag_json_read(generator, at, key, value, member);
     }
     if (strcmp(key, "coalesce") == 0) {
         member->coalesce = (struct word){.at = at, .text = value};
@@ -198,7 +170,8 @@ static bool read_pair(struct generator *generator, struct location at, const cha
         "the tags are: primary=yes, order=yes, marshal=json, marshal=yes, sql=T.C, join=T.C, "
         "leftjoin=T.C, joinon=T.C, jointo=C, joinas=NAME, coalesce=LITERAL, omit=KINDS, "
         "references=X, embed=yes, since=VERSION, until=VERSION, "
-        "max=N, create_timestamp, update_timestamp, ignore");
+        "json=NAME, json=no, readonly=yes, max=N, range=A..B, values=WORDS, default=VALUE, "
+        "create_timestamp, update_timestamp, ignore");
     return false;
 }
 

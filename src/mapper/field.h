@@ -56,8 +56,18 @@ struct field {
     const struct json_type *items; /* FIELD_OBJECTS. */
     const struct field_enum *enumeration; /* FIELD_ENUM. */
     const struct field_codec *codec;      /* FIELD_CUSTOM. */
-    size_t max;                           /* Limit of bytes, items or pairs in JSON; 0: none. */
     unsigned omit;                        /* Bits of enum field_omission, of columns. */
+
+    /* Members of JSON only. */
+    bool is_key;       /* Part of the natural key; identifies an item of an array. */
+    bool is_read_only; /* The daemon sets it; its value in a request is ignored. */
+    bool is_added;     /* The table has all versions, and the first one lacks this member. */
+    bool has_range;    /* FIELD_INTEGER: requests may have MINIMUM to MAXIMUM. */
+    int64_t minimum;
+    int64_t maximum;
+    size_t max;               /* Limit of bytes, items or pairs in requests; 0: none. */
+    int64_t default_value;    /* FIELD_INTEGER, FIELD_ENUM: the value of a missing member. */
+    const char *const *names; /* FIELD_ENUM: the text of each value; NULL: JSON has the number. */
 };
 
 static inline const void *field_of(const struct field *field, const void *object)
@@ -89,5 +99,27 @@ static inline bool field_enum_has(const struct field_enum *enumeration, int64_t 
     }
     return false;
 }
+
+/* Returns the text of VALUE in an enum with names; NULL: the enum doesn't have VALUE. */
+const char *field_enum_name(const struct field *field, int value);
+
+/* Converts the SIZE bytes of NAME to a value of an enum with names. False: it has no such name. */
+bool field_enum_parse(const struct field *field, const char *name, size_t size, int *ret_value);
+
+/* Returns the offset of the value in the struct; for an opt_ type, that of its member `value`. */
+size_t field_value_offset(const struct field *field);
+
+/* False: the field has an opt_ type, and is unset. */
+bool field_is_set(const struct field *field, const void *object);
+
+/* Sets the field to the value of a missing member: its default, or else "", zero or unset. */
+void field_set_default(const struct field *field, void *object);
+bool field_is_default(const struct field *field, const void *object);
+
+/* Copies the field of the struct FROM to the struct TO. Both then share text, items and pairs. */
+void field_copy(const struct field *field, void *to, const void *from);
+
+/* Compares a field that JSON can have. NULL text equals "". */
+bool field_equal(const struct field *field, const void *a, const void *b);
 
 #endif

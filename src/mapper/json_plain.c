@@ -58,25 +58,63 @@ static const char *read_string(struct reader *r)
     return start;
 }
 
+/* Passes `"NAME":`, and the comma before it unless it IS_FIRST. Passes nothing if that isn't there. */
+static bool take_key(struct reader *r, const char *name, bool is_first)
+{
+    char *start = r->at;
+
+    if ((is_first || take(r, ',')) && take(r, '"') && take_word(r, name, strlen(name)) &&
+        take(r, '"') && take(r, ':')) {
+        return true;
+    }
+    r->at = start;
+    return false;
+}
+
 static bool read_object(struct reader *r, const struct json_type *type, void *object)
 {
+    bool is_first = true;
+
     if (!take(r, '{') || ++r->depth > JSON_TYPE_DEPTH_MAX) {
         return false;
     }
     for (size_t i = 0; i < type->n_fields; i++) {
-        const char *name;
+        const struct field *field = &type->fields[i];
 
-        if (i > 0 && !take(r, ',')) {
-            return false;
-        }
-        name = read_string(r);
-        if (name == NULL || strcmp(name, type->fields[i].name) != 0 || !take(r, ':') ||
-            !read_value(r, &type->fields[i], object)) {
+        if (take_key(r, field->name, is_first)) {
+            is_first = false;
+            if (!read_value(r, field, object)) {
+                return false;
+            }
+        } else if (field->is_added) {
+            field_set_default(field, object);
+        } else {
             return false;
         }
     }
     r->depth--;
     return take(r, '}');
+}
+
+/* Reads up to 18 digits, which can't overflow. The caller refuses what follows, if it is more. */
+static bool read_digits(struct reader *r, int64_t *ret_value)
+{
+    size_t n = strspn(r->at, "0123456789");
+
+    if (n == 0 || n > 18 || (n > 1 && *r->at == '0')) {
+        return false;
+    }
+    for (*ret_value = 0; n > 0; n--) {
+        *ret_value = *ret_value * 10 + (*r->at++ - '0');
+    }
+    return true;
+}
+
+static bool read_name(struct reader *r, const struct field *field, int *ret_value)
+{
+    const char *name = field->names == NULL ? NULL : read_string(r);
+
+    return name != NULL && field_enum_parse(field, name, strlen(name), ret_value);
 }
 
 static bool read_item(struct reader *r, const struct field *field, void *item)
@@ -149,6 +187,10 @@ static bool read_value(struct reader *r, const struct field *field, void *object
     case FIELD_TEXT:
         *(const char **)value = read_string(r);
         return *(const char **)value != NULL;
+    case FIELD_INTEGER:
+        return read_digits(r, value);
+    case FIELD_ENUM:
+        return read_name(r, field, value);
     case FIELD_BOOL:
         *(bool *)value = *r->at == 't';
         return take_word(r, "true", 4) || take_word(r, "false", 5);

@@ -6,7 +6,7 @@
 #include "mapper/field.h"
 
 /* Sets FIELD in OBJECT from TEXT, which must have the form that json_type_write() writes: no white
- * space, and all members in the table's order. Returns false if TEXT has another form, even if that
+ * space, and the members in the table's order. Returns false if TEXT has another form, even if that
  * is valid JSON, or if there is no memory. The caller must then use json_field_parse(). */
 bool json_plain_read(const struct field *field, const char *text, size_t size, struct arena *arena,
                      void *object);

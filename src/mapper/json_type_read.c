@@ -1,185 +1,276 @@
-#include "base/buffer.h"
 #include "base/json_read.h"
 #include "base/string_map.h"
-#include "mapper/entity.h"
 #include "mapper/json_plain.h"
 #include "mapper/json_type.h"
+#include "mapper/number.h"
 
+#include <assert.h>
+#include <inttypes.h>
 #include <jansson.h>
+#include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
-/* A position in the document, for messages; a list on the stack, innermost first. */
+/* Bytes. A longer path is truncated, so that the message has room for the reason. */
+#define PATH_TEXT_SIZE 512
+
+struct reader {
+    enum json_mode mode;
+    unsigned depth; /* Number of enclosing objects. */
+    struct arena *arena;
+    struct error *error;
+};
+
+/* A position in the document, for messages; a list on the stack. NULL is the document itself. */
 struct path {
     const struct path *parent;
     const char *name; /* A member, or NULL for an item of an array. */
     size_t index;
-    unsigned depth; /* Number of enclosing objects. */
-    bool is_stored; /* The JSON is from a column: limits don't apply. */
 };
 
-static void append_path(struct buffer *buffer, const struct path *path)
+/* -- Errors ---------------------------------------------------------------- */
+
+/* Returns the length of the text. */
+static size_t format_path(const struct path *path, char out[PATH_TEXT_SIZE])
 {
-    if (path->parent != NULL) {
-        append_path(buffer, path->parent);
-    }
-    if (path->name == NULL) {
-        buffer_printf(buffer, "[%zu]", path->index);
-    } else {
-        buffer_printf(buffer, "%s%s", buffer->size == 0 || path->name[0] == '\0' ? "" : ".",
-                      path->name);
-    }
+    size_t used = path->parent == NULL ? 0 : format_path(path->parent, out);
+    int size = path->name == NULL
+                   ? snprintf(out + used, PATH_TEXT_SIZE - used, "[%zu]", path->index)
+                   : snprintf(out + used, PATH_TEXT_SIZE - used, "%s%s",
+                              path->parent == NULL ? "" : ".", path->name);
+
+    used += (size_t)size;
+    return used < PATH_TEXT_SIZE ? used : PATH_TEXT_SIZE - 1;
 }
 
-/* Prefixes the message in ERROR with the path. */
-static int at_path(const struct path *path, struct error *error)
+__attribute__((format(printf, 3, 4))) static int
+refuse(const struct reader *r, const struct path *path, const char *format, ...)
 {
-    struct buffer buffer = {0};
-    const char *text;
-    int rv = (int)error->code;
+    char where[PATH_TEXT_SIZE] = "body";
+    va_list args;
 
-    append_path(&buffer, path);
-    text = buffer_string(&buffer);
-    if (text == NULL) {
-        rv = error_no_memory(error);
-    } else if (text[0] != '\0') {
-        rv = error_prefix(error, "%s: ", text);
+    va_start(args, format);
+    error_setv(r->error, ERROR_INVALID, format, args);
+    va_end(args);
+    if (path != NULL) {
+        format_path(path, where);
     }
-    buffer_close(&buffer);
-    return rv;
+    if (path != NULL && r->mode != JSON_MODE_STORED) {
+        error_in_field(r->error, "%s", where);
+    }
+    return error_prefix(r->error, "%s: ", where);
 }
 
-static const char *found(const json_t *json)
+static int wrong_type(const struct reader *r, const struct path *path, const char *expected,
+                      const json_t *json)
 {
-    switch (json_typeof(json)) {
-    case JSON_OBJECT:
-        return "an object";
-    case JSON_ARRAY:
-        return "an array";
-    case JSON_STRING:
-        return "a string";
-    case JSON_INTEGER:
-    case JSON_REAL:
-        return "a number";
-    case JSON_TRUE:
-    case JSON_FALSE:
-        return "a boolean";
-    case JSON_NULL:
-        break;
-    }
-    return "null";
-}
+    static const char *const names[] = {
+        [JSON_OBJECT] = "an object", [JSON_ARRAY] = "an array", [JSON_STRING] = "a string",
+        [JSON_INTEGER] = "a number", [JSON_REAL] = "a number",  [JSON_TRUE] = "a boolean",
+        [JSON_FALSE] = "a boolean",  [JSON_NULL] = "null",
+    };
 
-static int wrong_type(const struct path *path, const char *expected, const json_t *json,
-                      struct error *error)
-{
-    const char *what = found(json);
-
-    if (json_is_real(json) && strcmp(expected, "an integer") == 0) {
-        what = "a number with a fraction";
-    }
-    error_set(error, ERROR_INVALID, "expected %s, found %s", expected, what);
-    return at_path(path, error);
+    return refuse(r, path, "expected %s, found %s", expected, names[json_typeof(json)]);
 }
 
 /* Checks the limit of a field. SIZE is a number of UNITS. */
-static int check_size(const struct field *field, size_t size, const char *units,
-                      const struct path *path, struct error *error)
+static int check_max(const struct reader *r, const struct field *field, size_t size,
+                     const char *units, const struct path *path)
 {
-    if (field->max == 0 || size <= field->max || path->is_stored) {
+    if (field->max == 0 || size <= field->max || r->mode == JSON_MODE_STORED) {
         return ERROR_NONE;
     }
-    error_set(error, ERROR_INVALID, "more than %zu %s", field->max, units);
-    return at_path(path, error);
+    return refuse(r, path, "more than %zu %s", field->max, units);
 }
 
-static int read_string(json_t *json, const struct path *path, struct arena *arena,
-                       const char **ret_value, struct error *error)
+/* Checks the number of items of an array or a map. */
+static int check_count(const struct reader *r, const struct field *field, size_t n,
+                       const struct path *path)
 {
-    const char *value;
+    bool is_map = field->kind == FIELD_MAP;
 
+    if (n > JSON_ITEMS_MAX && r->mode != JSON_MODE_STORED) {
+        return refuse(r, path, "too many %s: %zu, at most %d", is_map ? "keys" : "items", n,
+                      JSON_ITEMS_MAX);
+    }
+    return check_max(r, field, n, is_map ? "pairs" : "items", path);
+}
+
+/* -- Scalars --------------------------------------------------------------- */
+
+static int check_string(const struct reader *r, const json_t *json, const struct path *path)
+{
     if (!json_is_string(json)) {
-        return wrong_type(path, "a string", json, error);
+        return wrong_type(r, path, "a string", json);
     }
     if (strlen(json_string_value(json)) != json_string_length(json)) {
-        error_set(error, ERROR_INVALID, "a string can't hold the character U+0000");
-        return at_path(path, error);
+        return refuse(r, path, "a string can't hold the character \\u0000");
     }
-    value = arena_memdup(arena, json_string_value(json), json_string_length(json));
-    if (value == NULL) {
-        return error_no_memory(error);
+    return ERROR_NONE;
+}
+
+static int read_string(const struct reader *r, const json_t *json, const struct path *path,
+                       const char **ret_text)
+{
+    int rv;
+
+    if (r->mode == JSON_MODE_LENIENT && json_is_null(json)) {
+        *ret_text = "";
+        return ERROR_NONE;
+    }
+    rv = check_string(r, json, path);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    *ret_text = arena_memdup(r->arena, json_string_value(json), json_string_length(json));
+    return *ret_text == NULL ? error_no_memory(r->error) : ERROR_NONE;
+}
+
+static int read_integer(const struct reader *r, const struct field *field, const json_t *json,
+                        const struct path *path, int64_t *ret_value)
+{
+    int64_t value = json_integer_value(json);
+
+    if (json_is_real(json)) {
+        return refuse(r, path, "expected an integer, found a number with a fraction");
+    }
+    if (!json_is_integer(json)) {
+        return wrong_type(r, path, "an integer", json);
+    }
+    if (field->has_range && r->mode != JSON_MODE_STORED &&
+        (value < field->minimum || value > field->maximum)) {
+        return refuse(r, path, "expected %" PRId64 " to %" PRId64 ", found %" PRId64,
+                      field->minimum, field->maximum, value);
     }
     *ret_value = value;
     return ERROR_NONE;
 }
 
-static int read_map(const struct field *field, json_t *json, const struct path *path,
-                    struct arena *arena, struct string_map *ret_map, struct error *error)
+static int read_enum_number(const struct reader *r, const struct field *field, const json_t *json,
+                            const struct path *path, int *ret_value)
+{
+    int64_t value = 0;
+    int rv = read_integer(r, field, json, path, &value);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (!field_enum_has(field->enumeration, value)) {
+        return refuse(r, path, "%" PRId64 " is not a value of %s", value, field->enumeration->name);
+    }
+    *ret_value = (int)value;
+    return ERROR_NONE;
+}
+
+static int read_enum_name(const struct reader *r, const struct field *field, const json_t *json,
+                          const struct path *path, int *ret_value)
+{
+    size_t n = field->enumeration->n_values;
+    char names[ERROR_MESSAGE_SIZE];
+    size_t used = 0;
+    int rv = check_string(r, json, path);
+
+    if (rv != ERROR_NONE ||
+        field_enum_parse(field, json_string_value(json), json_string_length(json), ret_value)) {
+        return rv;
+    }
+    if (r->mode == JSON_MODE_LENIENT) {
+        *ret_value = JSON_ENUM_UNKNOWN;
+        return ERROR_NONE;
+    }
+    names[0] = '\0';
+    for (size_t i = 0; i < n && used < sizeof names; i++) {
+        const char *separator = i + 1 == n ? " or " : ", ";
+
+        used += (size_t)snprintf(names + used, sizeof names - used, "%s\"%s\"",
+                                 i == 0 ? "" : separator, field->names[i]);
+    }
+    return refuse(r, path, "expected %s", names);
+}
+
+/* -- Maps and arrays ------------------------------------------------------- */
+
+static int read_map_value(const struct reader *r, const json_t *json, const struct path *path,
+                          const char **ret_text)
+{
+    char number[NUMBER_TEXT_SIZE];
+
+    if (json_is_null(json) && r->mode != JSON_MODE_STORED) {
+        *ret_text = "";
+        return ERROR_NONE;
+    }
+    if (json_is_string(json) || r->mode != JSON_MODE_LENIENT) {
+        return read_string(r, json, path, ret_text);
+    }
+    if (json_is_boolean(json)) {
+        *ret_text = json_is_true(json) ? "true" : "false";
+        return ERROR_NONE;
+    }
+    if (!json_is_number(json)) {
+        return wrong_type(r, path, "a string, a number or a boolean", json);
+    }
+    number_format(json_number_value(json), number);
+    *ret_text = arena_strdup(r->arena, number);
+    return *ret_text == NULL ? error_no_memory(r->error) : ERROR_NONE;
+}
+
+static int read_map(const struct reader *r, const struct field *field, json_t *json,
+                    const struct path *path, struct string_map *ret_map)
 {
     struct string_map map = {0};
     const char *key;
     json_t *item;
-    int rv;
+    int rv = json_is_object(json) ? check_count(r, field, json_object_size(json), path)
+                                  : wrong_type(r, path, "an object", json);
 
-    if (!json_is_object(json)) {
-        return wrong_type(path, "an object", json, error);
-    }
-    rv = check_size(field, json_object_size(json), "pairs", path, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
     json_object_foreach(json, key, item)
     {
-        struct path member = {
-            .parent = path, .name = key, .depth = path->depth, .is_stored = path->is_stored};
+        const struct path at = {.parent = path, .name = key};
+        const char *value = "";
         const char *copy;
-        const char *value;
 
-        rv = read_string(item, &member, arena, &value, error);
-
+        rv = read_map_value(r, item, &at, &value);
         if (rv != ERROR_NONE) {
             return rv;
         }
-        copy = arena_strdup(arena, key);
-        if (copy == NULL || !string_map_set(&map, arena, copy, value)) {
-            return error_no_memory(error);
+        copy = arena_strdup(r->arena, key);
+        if (copy == NULL || !string_map_set(&map, r->arena, copy, value)) {
+            return error_no_memory(r->error);
         }
     }
     *ret_map = map;
     return ERROR_NONE;
 }
 
-static int read_object(const struct json_type *type, json_t *json, const struct path *path,
-                       struct arena *arena, void *object, struct error *error);
+static int read_object(struct reader *r, const struct json_type *type, json_t *json,
+                       const struct path *path, void *object, uint64_t *given);
 
-static int read_array(const struct field *field, json_t *json, const struct path *path,
-                      struct arena *arena, void *object, struct error *error)
+static int read_array(struct reader *r, const struct field *field, json_t *json,
+                      const struct path *path, void *object)
 {
     size_t size = field->kind == FIELD_OBJECTS ? field->items->size : sizeof(const char *);
     size_t n = json_array_size(json);
     char *items;
-    int rv;
+    int rv = json_is_array(json) ? check_count(r, field, n, path)
+                                 : wrong_type(r, path, "an array", json);
 
-    if (!json_is_array(json)) {
-        return wrong_type(path, "an array", json, error);
-    }
-    rv = check_size(field, n, "items", path, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
-    items = arena_calloc(arena, n, size);
+    items = arena_calloc(r->arena, n, size);
     if (items == NULL) {
-        return error_no_memory(error);
+        return error_no_memory(r->error);
     }
     for (size_t i = 0; i < n; i++) {
-        struct path at = {
-            .parent = path, .index = i, .depth = path->depth, .is_stored = path->is_stored};
+        const struct path at = {.parent = path, .index = i};
         void *item = items + i * size;
 
-        if (field->kind == FIELD_OBJECTS) {
-            rv = read_object(field->items, json_array_get(json, i), &at, arena, item, error);
-        } else {
-            rv = read_string(json_array_get(json, i), &at, arena, item, error);
-        }
+        rv = field->kind == FIELD_OBJECTS
+                 ? read_object(r, field->items, json_array_get(json, i), &at, item, NULL)
+                 : read_string(r, json_array_get(json, i), &at, item);
         if (rv != ERROR_NONE) {
             return rv;
         }
@@ -189,177 +280,148 @@ static int read_array(const struct field *field, json_t *json, const struct path
     return ERROR_NONE;
 }
 
-static int read_enum(const struct field *field, json_t *json, const struct path *path,
-                     int *ret_value, struct error *error)
-{
-    if (!json_is_integer(json)) {
-        return wrong_type(path, "an integer", json, error);
-    }
-    if (!field_enum_has(field->enumeration, json_integer_value(json))) {
-        error_set(error, ERROR_INVALID, "%lld is not a value of %s",
-                  (long long)json_integer_value(json), field->enumeration->name);
-        return at_path(path, error);
-    }
-    *ret_value = (int)json_integer_value(json);
-    return ERROR_NONE;
-}
+/* -- Objects --------------------------------------------------------------- */
 
-static int read_field(const struct field *field, json_t *json, const struct path *path,
-                      struct arena *arena, void *object, struct error *error)
+static int read_field(struct reader *r, const struct field *field, json_t *json,
+                      const struct path *path, void *object)
 {
-    void *value = field_in(field, object);
+    void *value = (char *)object + field_value_offset(field);
+    int rv;
 
     if (field->optional) {
-        struct field plain = *field;
-        /* Each opt_x begins with the flag. */
-        bool *set = value;
-
+        /* Each opt_ type begins with the flag. */
+        *(bool *)field_in(field, object) = !json_is_null(json);
         if (json_is_null(json)) {
-            *set = false;
             return ERROR_NONE;
         }
-        *set = true;
-        plain.optional = false;
-        switch (field->kind) {
-        case FIELD_INTEGER:
-            plain.offset += offsetof(struct opt_i64, value);
-            break;
-        case FIELD_BOOL:
-            plain.offset += offsetof(struct opt_bool, value);
-            break;
-        case FIELD_DOUBLE:
-            plain.offset += offsetof(struct opt_double, value);
-            break;
-        default:
-            plain.offset += offsetof(struct opt_str, value);
-            break;
-        }
-        return read_field(&plain, json, path, arena, object, error);
     }
     switch (field->kind) {
     case FIELD_INTEGER:
-        if (!json_is_integer(json)) {
-            return wrong_type(path, "an integer", json, error);
-        }
-        *(int64_t *)value = json_integer_value(json);
-        return ERROR_NONE;
+        return read_integer(r, field, json, path, value);
     case FIELD_BOOL:
-        if (!json_is_boolean(json)) {
-            return wrong_type(path, "a boolean", json, error);
-        }
         *(bool *)value = json_is_true(json);
-        return ERROR_NONE;
+        return json_is_boolean(json) ? ERROR_NONE : wrong_type(r, path, "a boolean", json);
     case FIELD_DOUBLE:
-        if (!json_is_number(json)) {
-            return wrong_type(path, "a number", json, error);
-        }
         *(double *)value = json_number_value(json);
-        return ERROR_NONE;
+        return json_is_number(json) ? ERROR_NONE : wrong_type(r, path, "a number", json);
     case FIELD_TEXT:
-        if (json_is_string(json)) {
-            int rv = check_size(field, json_string_length(json), "bytes", path, error);
-
-            if (rv != ERROR_NONE) {
-                return rv;
-            }
-        }
-        return read_string(json, path, arena, value, error);
+        rv = check_max(r, field, json_string_length(json), "bytes", path);
+        return rv != ERROR_NONE ? rv : read_string(r, json, path, value);
     case FIELD_ENUM:
-        return read_enum(field, json, path, value, error);
+        return field->names == NULL ? read_enum_number(r, field, json, path, value)
+                                    : read_enum_name(r, field, json, path, value);
     case FIELD_OBJECTS:
     case FIELD_STRINGS:
-        return read_array(field, json, path, arena, object, error);
+        return read_array(r, field, json, path, object);
     case FIELD_MAP:
-        return read_map(field, json, path, arena, value, error);
-    case FIELD_BYTES:
+        return read_map(r, field, json, path, value);
+    case FIELD_BYTES: /* generate-database refuses both. */
     case FIELD_CUSTOM:
         break;
     }
-    return wrong_type(path, "nothing", json, error);
+    return wrong_type(r, path, "nothing", json);
 }
 
-static const struct field *find_field(const struct json_type *type, const char *name)
+/* Returns the value of FIELD in the object JSON; NULL: it is missing. */
+static json_t *find_member(const struct reader *r, const struct field *field, json_t *json)
 {
-    for (size_t i = 0; i < type->n_fields; i++) {
-        if (strcmp(type->fields[i].name, name) == 0) {
-            return &type->fields[i];
+    json_t *found = NULL;
+    const char *key;
+    json_t *value;
+
+    if (r->mode != JSON_MODE_LENIENT) {
+        return json_object_get(json, field->name);
+    }
+    if (field->is_read_only) {
+        return NULL;
+    }
+    json_object_foreach(json, key, value)
+    {
+        if (strcasecmp(key, field->name) == 0 && !json_is_null(value)) {
+            found = value;
         }
     }
-    return NULL;
+    return field->names != NULL && json_is_string(found) && json_string_length(found) == 0 ? NULL
+                                                                                           : found;
 }
 
-/* Sets text fields that are NULL to "". */
-static void set_missing_text(const struct json_type *type, void *object)
-{
-    for (size_t i = 0; i < type->n_fields; i++) {
-        if (type->fields[i].kind == FIELD_TEXT && !type->fields[i].optional) {
-            *(const char **)field_in(&type->fields[i], object) = "";
-        }
-    }
-}
-
-/* Reads the members of JSON into OBJECT, which must be zeroed. */
-static int read_object(const struct json_type *type, json_t *json, const struct path *path,
-                       struct arena *arena, void *object, struct error *error)
+static int check_unknown(const struct reader *r, const struct json_type *type, json_t *json,
+                         const struct path *path)
 {
     const char *key;
     json_t *value;
 
-    if (!json_is_object(json)) {
-        return wrong_type(path, "an object", json, error);
-    }
-    if (path->depth >= JSON_TYPE_DEPTH_MAX) {
-        error_set(error, ERROR_INVALID, "nested deeper than %d objects", JSON_TYPE_DEPTH_MAX);
-        return at_path(path, error);
-    }
-    set_missing_text(type, object);
     json_object_foreach(json, key, value)
     {
-        struct path member = {
-            .parent = path, .name = key, .depth = path->depth + 1, .is_stored = path->is_stored};
-        const struct field *field = find_field(type, key);
-        int rv;
+        const struct path at = {.parent = path, .name = key};
 
-        if (field == NULL) {
-            error_set(error, ERROR_INVALID, "unknown member");
-            return at_path(&member, error);
-        }
-        rv = read_field(field, value, &member, arena, object, error);
-        if (rv != ERROR_NONE) {
-            return rv;
+        if (json_type_find(type, key) == NULL) {
+            return refuse(r, &at, "unknown field");
         }
     }
     return ERROR_NONE;
 }
 
-int json_type_read(const struct json_type *type, json_t *json, const char *path,
-                   struct arena *arena, void *ret_object, struct error *error)
+/* Adds the bits of the members that JSON has to *GIVEN, which may be NULL. */
+static int read_object(struct reader *r, const struct json_type *type, json_t *json,
+                       const struct path *path, void *object, uint64_t *given)
 {
-    struct path root = {.name = path};
-    void *object = arena_calloc(arena, 1, type->size);
     int rv;
 
-    if (object == NULL) {
-        return error_no_memory(error);
+    if (!json_is_object(json) && !(r->mode == JSON_MODE_LENIENT && json_is_null(json))) {
+        return wrong_type(r, path, "an object", json);
     }
-    rv = read_object(type, json, &root, arena, object, error);
-    if (rv == ERROR_NONE) {
-        memcpy(ret_object, object, type->size);
+    if (r->depth == JSON_TYPE_DEPTH_MAX) {
+        return refuse(r, path, "nested deeper than %d objects", JSON_TYPE_DEPTH_MAX);
     }
+    rv = r->mode == JSON_MODE_LENIENT ? ERROR_NONE : check_unknown(r, type, json, path);
+    r->depth++;
+    for (size_t i = 0; rv == ERROR_NONE && i < type->n_fields; i++) {
+        const struct field *field = &type->fields[i];
+        const struct path at = {.parent = path, .name = field->name};
+        json_t *member = find_member(r, field, json);
+
+        if (member == NULL) {
+            field_set_default(field, object);
+            continue;
+        }
+        rv = read_field(r, field, member, &at, object);
+        if (given != NULL) {
+            *given |= UINT64_C(1) << i;
+        }
+    }
+    r->depth--;
     return rv;
 }
 
-/* Returns whether the parser ran out of memory. jansson often sets neither a code nor a message
- * then, but an error in the text always has a message. */
-static bool was_out_of_memory(const json_error_t *reason)
+int json_type_read(const struct json_type *type, json_t *json, enum json_mode mode,
+                   struct arena *arena, void *ret_object, uint64_t *ret_given, struct error *error)
 {
-    return reason->text[0] == '\0' || json_error_code(reason) == json_error_out_of_memory;
+    struct reader r = {.mode = mode, .arena = arena, .error = error};
+    void *object = arena_calloc(arena, 1, type->size);
+    uint64_t given = 0;
+    int rv;
+
+    assert(type->n_fields <= 64);
+    if (object == NULL) {
+        return error_no_memory(error);
+    }
+    rv = read_object(&r, type, json, NULL, object, &given);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    memcpy(ret_object, object, type->size);
+    if (ret_given != NULL) {
+        *ret_given = given;
+    }
+    return ERROR_NONE;
 }
 
 int json_field_parse(const struct field *field, const char *text, size_t size, struct arena *arena,
                      void *object, struct error *error)
 {
-    struct path root = {.name = field->name, .is_stored = true};
+    struct reader r = {.mode = JSON_MODE_STORED, .arena = arena, .error = error};
+    const struct path root = {.name = field->name};
     json_error_t reason;
     json_t *json;
     int rv;
@@ -368,14 +430,13 @@ int json_field_parse(const struct field *field, const char *text, size_t size, s
         return ERROR_NONE;
     }
     json = json_read(text, size, JSON_REJECT_DUPLICATES, &reason);
-    if (json == NULL && was_out_of_memory(&reason)) {
+    if (json == NULL && json_error_code(&reason) == json_error_out_of_memory) {
         return error_no_memory(error);
     }
     if (json == NULL) {
-        return error_set(error, ERROR_INVALID, "%s: not JSON: %s at column %d", field->name,
-                         reason.text, reason.column);
+        return refuse(&r, &root, "not JSON: %s at column %d", reason.text, reason.column);
     }
-    rv = read_field(field, json, &root, arena, object, error);
+    rv = read_field(&r, field, json, &root, object);
     json_decref(json);
     return rv;
 }

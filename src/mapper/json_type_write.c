@@ -1,42 +1,22 @@
 #include "base/json_writer.h"
 #include "base/string_map.h"
-#include "mapper/entity.h"
 #include "mapper/json_type.h"
 
-static void write_field(struct json_writer *w, const struct field *field, const void *object);
-
-static void write_optional(struct json_writer *w, const struct field *field, const void *value)
+static void write_enum(struct json_writer *w, const struct field *field, int value)
 {
-    switch (field->kind) {
-    case FIELD_INTEGER: {
-        const struct opt_i64 *optional = value;
-        optional->set ? json_write_integer(w, optional->value) : json_write_null(w);
-        break;
-    }
-    case FIELD_BOOL: {
-        const struct opt_bool *optional = value;
-        optional->set ? json_write_bool(w, optional->value) : json_write_null(w);
-        break;
-    }
-    case FIELD_DOUBLE: {
-        const struct opt_double *optional = value;
-        optional->set ? json_write_double(w, optional->value) : json_write_null(w);
-        break;
-    }
-    default: {
-        const struct opt_str *optional = value;
-        optional->set ? json_write_string(w, optional->value) : json_write_null(w);
-        break;
-    }
+    if (field->names == NULL) {
+        json_write_integer(w, value);
+    } else {
+        json_write_string(w, field_enum_name(field, value));
     }
 }
 
-static void write_field(struct json_writer *w, const struct field *field, const void *object)
+void json_field_write(struct json_writer *w, const struct field *field, const void *object)
 {
-    const void *value = field_of(field, object);
+    const void *value = (const char *)object + field_value_offset(field);
 
-    if (field->optional) {
-        write_optional(w, field, value);
+    if (!field_is_set(field, object)) {
+        json_write_null(w);
         return;
     }
     switch (field->kind) {
@@ -53,7 +33,7 @@ static void write_field(struct json_writer *w, const struct field *field, const 
         json_write_string(w, *(const char *const *)value);
         break;
     case FIELD_ENUM:
-        json_write_integer(w, *(const int *)value);
+        write_enum(w, field, *(const int *)value);
         break;
     case FIELD_OBJECTS: {
         const char *items = *(const char *const *)value;
@@ -85,8 +65,12 @@ void json_type_write(struct json_writer *w, const struct json_type *type, const 
 {
     json_write_object_begin(w);
     for (size_t i = 0; i < type->n_fields; i++) {
-        json_write_key(w, type->fields[i].name);
-        write_field(w, &type->fields[i], object);
+        const struct field *field = &type->fields[i];
+
+        if (!field->is_added || !(field->is_read_only || field_is_default(field, object))) {
+            json_write_key(w, field->name);
+            json_field_write(w, field, object);
+        }
     }
     json_write_object_end(w);
 }
@@ -98,7 +82,7 @@ const char *json_field_print(const struct field *field, const void *object, stru
     const char *text = NULL;
 
     json_writer_init(&w, &buffer, false);
-    write_field(&w, field, object);
+    json_field_write(&w, field, object);
     if (!buffer_failed(&buffer)) {
         text = arena_memdup(arena, buffer.data, buffer.size);
     }

@@ -1,12 +1,161 @@
 #include "rules/body.h"
 
+#include "entity/network.mapper.h"
+#include "entity/network_frontend.mapper.h"
+#include "entity/project.mapper.h"
+#include "rules/config_key.h"
 #include "rules/json_decoder.h"
+#include "rules/json_text.h"
+#include "rules/network.h"
 
-static void read_description(struct json_decoder *d, const char **ret_description, bool *ret_has)
+#include <jansson.h>
+#include <string.h>
+
+static const struct json_type *const frontend_types[][2] = {
+    [FRONTEND_LOAD_BALANCER] = {[BODY_V1] = &network_load_balancer_v1_0_json,
+                                [BODY_V2] = &network_load_balancer_v2_0_json},
+    [FRONTEND_FORWARD] =
+        {[BODY_V1] = &network_forward_v1_0_json, [BODY_V2] = &network_forward_v2_0_json},
+};
+
+/* Reads a record. Incus has a prefix for a config that isn't an object. */
+static int read_record(const struct json_type *type, json_t *json, enum body_version version,
+                       struct arena *arena, void *ret_object, uint64_t *ret_given,
+                       struct error *error)
 {
-    *ret_description = "";
-    *ret_has = json_member(d->root, "description") != NULL;
-    json_read_member(d, d->root, NULL, "description", ret_description);
+    static const char wrong_config[] = "config: expected ";
+    int rv = json_type_read(type, json, version == BODY_V1 ? JSON_MODE_LENIENT : JSON_MODE_STRICT,
+                            arena, ret_object, ret_given, error);
+
+    if (rv == ERROR_INVALID && version == BODY_V1 &&
+        strncmp(error->message, wrong_config, strlen(wrong_config)) == 0) {
+        return error_prefix(error, "JSON data not valid for ConfigMap: ");
+    }
+    return rv;
+}
+
+static int read_project(json_t *json, enum body_version version, struct arena *arena,
+                        struct project_body *ret_body, struct error *error)
+{
+    const struct json_type *type = version == BODY_V1 ? &project_v1_0_json : &project_v2_0_json;
+    struct project project;
+    uint64_t given;
+    int rv = read_record(type, json, version, arena, &project, &given, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    *ret_body = (struct project_body){
+        .name = json_type_has(type, given, "name") ? project.name : NULL,
+        .description = project.description,
+        .config = project.config,
+        .has_description = json_type_has(type, given, "description"),
+        .has_config = json_type_has(type, given, "config"),
+    };
+    return ERROR_NONE;
+}
+
+static int read_network(json_t *json, enum body_version version, struct arena *arena,
+                        struct network_body *ret_body, struct error *error)
+{
+    const struct json_type *type = version == BODY_V1 ? &network_v1_0_json : &network_v2_0_json;
+    struct network network;
+    uint64_t given;
+    int rv = read_record(type, json, version, arena, &network, &given, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    *ret_body = (struct network_body){
+        .name = json_type_has(type, given, "name") ? network.name : NULL,
+        .type = json_type_has(type, given, "type") ? network_type_name(network.type) : NULL,
+        .description = network.description,
+        .config = network.config,
+        .has_description = json_type_has(type, given, "description"),
+        .has_config = json_type_has(type, given, "config"),
+    };
+    return ERROR_NONE;
+}
+
+static int read_frontend(enum frontend_kind kind, json_t *json, enum body_version version,
+                         struct arena *arena, struct frontend_body *ret_body, struct error *error)
+{
+    struct frontend_body body = {.version = version};
+    int rv =
+        read_record(frontend_types[kind][version], json, version, arena, &body, &body.given, error);
+
+    if (rv == ERROR_NONE) {
+        *ret_body = body;
+    }
+    return rv;
+}
+
+static int read_kind(enum record_kind kind, json_t *json, enum body_version version,
+                     struct arena *arena, void *ret_body, struct error *error)
+{
+    if (kind == RECORD_PROJECT) {
+        return read_project(json, version, arena, ret_body, error);
+    }
+    if (kind == RECORD_NETWORK) {
+        return read_network(json, version, arena, ret_body, error);
+    }
+    return read_frontend(kind == RECORD_FORWARD ? FRONTEND_FORWARD : FRONTEND_LOAD_BALANCER, json,
+                         version, arena, ret_body, error);
+}
+
+/* -- /2.0 ------------------------------------------------------------------ */
+
+int body_v2_parse(const char *text, size_t size, struct json_t **ret_json, struct error *error)
+{
+    return json_text_parse_strict(text, size, BODY_DEPTH_MAX, ret_json, error);
+}
+
+int body_v2(enum record_kind kind, struct json_t *json, struct arena *arena, void *ret_body,
+            struct error *error)
+{
+    return read_kind(kind, json, BODY_V2, arena, ret_body, error);
+}
+
+/* -- Both versions --------------------------------------------------------- */
+
+bool body_has(enum frontend_kind kind, const struct frontend_body *body, const char *name)
+{
+    return json_type_has(frontend_types[kind][body->version], body->given, name);
+}
+
+int body_apply(enum frontend_kind kind, const struct frontend_body *body, bool patch,
+               struct arena *arena, void *record, struct error *error)
+{
+    const struct json_change change = {
+        .type = frontend_types[kind][body->version],
+        .object = body,
+        .given = body->given,
+        .is_patch = patch,
+    };
+    const struct json_type *stored =
+        kind == FRONTEND_FORWARD ? &network_forward_json : &network_load_balancer_json;
+    int rv = json_type_merge(stored, &change, arena, record, error);
+
+    /* /1.0 leaves this to the rules, which refuse some empty values as Incus does. */
+    if (rv == ERROR_NONE && body->version == BODY_V2) {
+        config_drop_empty(&((struct network_frontend *)record)->config);
+    }
+    return rv;
+}
+
+/* -- /1.0 ------------------------------------------------------------------ */
+
+static int parse_kind(enum record_kind kind, const char *text, size_t size, struct arena *arena,
+                      void *ret_body, struct error *error)
+{
+    json_t *json;
+    int rv = json_text_parse_lenient(text, size, BODY_DEPTH_MAX, &json, error);
+
+    if (rv == ERROR_NONE) {
+        rv = read_kind(kind, json, BODY_V1, arena, ret_body, error);
+        json_decref(json);
+    }
+    return rv;
 }
 
 static void read_config(struct json_decoder *d, struct string_map *ret_config, bool *ret_has)
@@ -26,167 +175,28 @@ static void read_config(struct json_decoder *d, struct string_map *ret_config, b
     }
 }
 
-static void read_backends(struct json_decoder *d, struct frontend_body *body)
-{
-    const struct json_place place = {.key = "backends"};
-    json_t *array = json_read_array(d, d->root, &place);
-    size_t n = json_array_size(array);
-    struct network_load_balancer_backend *backends = json_read_calloc(d, n, sizeof *backends);
-
-    for (size_t i = 0; d->rv == ERROR_NONE && i < n; i++) {
-        const struct json_place at = {.parent = &place, .index = i};
-        json_t *element = json_read_element(d, array, &at);
-
-        backends[i] = (struct network_load_balancer_backend){"", "", "", ""};
-        json_read_member(d, element, &at, "name", &backends[i].name);
-        json_read_member(d, element, &at, "description", &backends[i].description);
-        json_read_member(d, element, &at, "target_port", &backends[i].target_port);
-        json_read_member(d, element, &at, "target_address", &backends[i].target_address);
-    }
-    body->has_backends = array != NULL;
-    body->lb.backends = backends;
-    body->lb.n_backends = n;
-}
-
-static void read_target_backends(struct json_decoder *d, json_t *object,
-                                 const struct json_place *parent,
-                                 struct network_load_balancer_port *port)
-{
-    const struct json_place place = {.parent = parent, .key = "target_backend"};
-    json_t *array = json_read_array(d, object, &place);
-    size_t n = json_array_size(array);
-    const char **names = json_read_calloc(d, n, sizeof *names);
-
-    for (size_t i = 0; d->rv == ERROR_NONE && i < n; i++) {
-        const struct json_place at = {.parent = &place, .index = i};
-
-        names[i] = "";
-        json_read_string(d, json_array_get(array, i), &at, &names[i]);
-    }
-    port->target_backend = names;
-    port->n_target_backend = n;
-}
-
-static void read_load_balancer_ports(struct json_decoder *d, struct frontend_body *body)
-{
-    const struct json_place place = {.key = "ports"};
-    json_t *array = json_read_array(d, d->root, &place);
-    size_t n = json_array_size(array);
-    struct network_load_balancer_port *ports = json_read_calloc(d, n, sizeof *ports);
-
-    for (size_t i = 0; d->rv == ERROR_NONE && i < n; i++) {
-        const struct json_place at = {.parent = &place, .index = i};
-        json_t *element = json_read_element(d, array, &at);
-
-        ports[i] = (struct network_load_balancer_port){"", "", "", NULL, 0};
-        json_read_member(d, element, &at, "description", &ports[i].description);
-        json_read_member(d, element, &at, "protocol", &ports[i].protocol);
-        json_read_member(d, element, &at, "listen_port", &ports[i].listen_port);
-        read_target_backends(d, element, &at, &ports[i]);
-    }
-    body->has_ports = array != NULL;
-    body->lb.ports = ports;
-    body->lb.n_ports = n;
-}
-
-static void read_forward_ports(struct json_decoder *d, struct frontend_body *body)
-{
-    const struct json_place place = {.key = "ports"};
-    json_t *array = json_read_array(d, d->root, &place);
-    size_t n = json_array_size(array);
-    struct network_forward_port *ports = json_read_calloc(d, n, sizeof *ports);
-
-    for (size_t i = 0; d->rv == ERROR_NONE && i < n; i++) {
-        const struct json_place at = {.parent = &place, .index = i};
-        json_t *element = json_read_element(d, array, &at);
-
-        ports[i] = (struct network_forward_port){"", "", "", "", "", false};
-        json_read_member(d, element, &at, "description", &ports[i].description);
-        json_read_member(d, element, &at, "protocol", &ports[i].protocol);
-        json_read_member(d, element, &at, "listen_port", &ports[i].listen_port);
-        json_read_member(d, element, &at, "target_port", &ports[i].target_port);
-        json_read_member(d, element, &at, "target_address", &ports[i].target_address);
-        json_read_bool_member(d, element, &at, "snat", &ports[i].snat);
-    }
-    body->has_ports = array != NULL;
-    body->forward.ports = ports;
-    body->forward.n_ports = n;
-}
-
-/* Reads a load balancer or a forward. READ_LISTS reads the fields that only one of them has. */
-static int read_frontend(const char *text, size_t size, struct arena *arena,
-                         void (*read_lists)(struct json_decoder *d, struct frontend_body *body),
-                         struct frontend_body *ret_body, struct error *error)
-{
-    struct frontend_body body = {.lb.frontend = {.listen_address = "", .location = ""}};
-    struct json_decoder d;
-    int rv;
-
-    json_decoder_init(&d, text, size, BODY_DEPTH_MAX, arena, error);
-    read_description(&d, &body.frontend.description, &body.has_description);
-    read_config(&d, &body.frontend.config, &body.has_config);
-    read_lists(&d, &body);
-    json_read_member(&d, d.root, NULL, "listen_address", &body.frontend.listen_address);
-    rv = json_decoder_close(&d);
-    if (rv == ERROR_NONE) {
-        *ret_body = body;
-    }
-    return rv;
-}
-
-static void read_load_balancer_lists(struct json_decoder *d, struct frontend_body *body)
-{
-    read_backends(d, body);
-    read_load_balancer_ports(d, body);
-}
-
 int body_load_balancer(const char *text, size_t size, struct arena *arena,
                        struct frontend_body *ret_body, struct error *error)
 {
-    return read_frontend(text, size, arena, read_load_balancer_lists, ret_body, error);
+    return parse_kind(RECORD_LOAD_BALANCER, text, size, arena, ret_body, error);
 }
 
 int body_forward(const char *text, size_t size, struct arena *arena, struct frontend_body *ret_body,
                  struct error *error)
 {
-    return read_frontend(text, size, arena, read_forward_ports, ret_body, error);
+    return parse_kind(RECORD_FORWARD, text, size, arena, ret_body, error);
 }
 
 int body_network(const char *text, size_t size, struct arena *arena, struct network_body *ret_body,
                  struct error *error)
 {
-    struct network_body body = {0};
-    struct json_decoder d;
-    int rv;
-
-    json_decoder_init(&d, text, size, BODY_DEPTH_MAX, arena, error);
-    json_read_member(&d, d.root, NULL, "name", &body.name);
-    json_read_member(&d, d.root, NULL, "type", &body.type);
-    read_description(&d, &body.description, &body.has_description);
-    read_config(&d, &body.config, &body.has_config);
-    rv = json_decoder_close(&d);
-    if (rv == ERROR_NONE) {
-        *ret_body = body;
-    }
-    return rv;
+    return parse_kind(RECORD_NETWORK, text, size, arena, ret_body, error);
 }
 
 int body_project(const char *text, size_t size, struct arena *arena, struct project_body *ret_body,
                  struct error *error)
 {
-    struct project_body body = {0};
-    struct json_decoder d;
-    int rv;
-
-    json_decoder_init(&d, text, size, BODY_DEPTH_MAX, arena, error);
-    json_read_member(&d, d.root, NULL, "name", &body.name);
-    read_description(&d, &body.description, &body.has_description);
-    read_config(&d, &body.config, &body.has_config);
-    rv = json_decoder_close(&d);
-    if (rv == ERROR_NONE) {
-        *ret_body = body;
-    }
-    return rv;
+    return parse_kind(RECORD_PROJECT, text, size, arena, ret_body, error);
 }
 
 int body_config(const char *text, size_t size, struct arena *arena, struct string_map *ret_config,

@@ -1,6 +1,7 @@
-/* body.h - parses request bodies of /1.0.
+/* body.h - parses request bodies, by the tables that are generated from src/entity. Results are in
+ * the caller's arena.
  *
- * As lenient as Go's encoding/json, which stock clients and scripts rely on: unknown fields are
+ * /1.0 is as lenient as Go's encoding/json, which stock clients rely on: unknown fields are
  * ignored; keys match in any case; the last of two equal keys wins; text after the value is
  * ignored; invalid UTF-8 becomes U+FFFD; null leaves a field as it is. Config values may be
  * strings, numbers, booleans or null, which becomes "" (config_drop_empty() removes those later).
@@ -17,12 +18,16 @@
 #include "entity/network.h"
 #include "entity/network_frontend.h"
 #include "entity/project.h"
+#include "rules/frontend.h"
+#include "rules/record_v2.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 
 #define BODY_DEPTH_MAX       64
 #define BODY_CONFIG_KEYS_MAX 4096
+
+enum body_version { BODY_V1, BODY_V2 };
 
 /* The fields of a load balancer or a forward that a client may set. */
 struct frontend_body {
@@ -31,15 +36,13 @@ struct frontend_body {
         struct network_forward forward;
         struct network_frontend frontend; /* Both begin with this struct. */
     };
-    bool has_description; /* The body has it, and it isn't null. */
-    bool has_config;
-    bool has_backends; /* Load balancers only. */
-    bool has_ports;
+    enum body_version version;
+    uint64_t given; /* The members that the body has; see body_has(). */
 };
 
 struct network_body {
     const char *name; /* NULL if absent, as is type. */
-    const char *type;
+    const char *type; /* "unknown" for any word of a /1.0 body that isn't a type. */
     const char *description;
     struct string_map config;
     bool has_description;
@@ -73,5 +76,28 @@ MUST_CHECK int body_config(const char *text, size_t size, struct arena *arena,
                            struct error *error);
 MUST_CHECK int body_sql(const char *text, size_t size, struct arena *arena,
                         struct sql_body *ret_body, struct error *error);
+
+/* Parses the text of a /2.0 body. The caller releases *RET_JSON with json_decref(). ERROR_INVALID:
+ * the text isn't exactly one object or array, isn't UTF-8, repeats a key, has \u0000, or is nested
+ * more than BODY_DEPTH_MAX deep. ERROR_NO_MEMORY. */
+MUST_CHECK int body_v2_parse(const char *text, size_t size, struct json_t **ret_json,
+                             struct error *error);
+
+/* Reads a record of /2.0 into RET_BODY, which by KIND is a struct project_body, network_body or
+ * frontend_body. The result doesn't refer to JSON. An absent listen_address is "". Fields that the
+ * daemon sets are ignored, and null in config becomes "".
+ * ERROR_INVALID: an unknown field, a wrong type or a value that isn't allowed, as in
+ * `backends[0].weight: expected 1 to 1000, found 0`. The message begins with error->field and ": ";
+ * if JSON itself isn't an object, it begins with `body: ` and the field is "". ERROR_NO_MEMORY. */
+MUST_CHECK int body_v2(enum record_kind kind, struct json_t *json, struct arena *arena,
+                       void *ret_body, struct error *error);
+
+/* True: BODY has the member NAME, and it isn't null. */
+bool body_has(enum frontend_kind kind, const struct frontend_body *body, const char *name);
+
+/* Applies BODY to RECORD, the struct of KIND, as json_type_merge() does. /2.0 also removes the
+ * config keys whose value is "". ERROR_NO_MEMORY. */
+MUST_CHECK int body_apply(enum frontend_kind kind, const struct frontend_body *body, bool patch,
+                          struct arena *arena, void *record, struct error *error);
 
 #endif

@@ -1,10 +1,8 @@
 #include "rules/forward.h"
 
+#include "entity/network_frontend.mapper.h"
 #include "rules/frontend.h"
 #include "rules/normalise.h"
-#include "rules/text.h"
-
-#include <string.h>
 
 static bool normalise_port(struct network_forward_port *port, const struct string_map *stored,
                            struct arena *arena)
@@ -62,23 +60,7 @@ int forward_normalise(const struct network_forward *current, struct network_forw
     return ERROR_NONE;
 }
 
-static bool same_port(const struct network_forward_port *a, const struct network_forward_port *b)
-{
-    return text_equal(a->description, b->description) && text_equal(a->protocol, b->protocol) &&
-           text_equal(a->listen_port, b->listen_port) &&
-           text_equal(a->target_port, b->target_port) &&
-           text_equal(a->target_address, b->target_address) && a->snat == b->snat;
-}
-
 bool forward_equal(const struct network_forward *a, const struct network_forward *b)
 {
-    if (!frontend_equal(&a->frontend, &b->frontend) || a->n_ports != b->n_ports) {
-        return false;
-    }
-    for (size_t i = 0; i < a->n_ports; i++) {
-        if (!same_port(&a->ports[i], &b->ports[i])) {
-            return false;
-        }
-    }
-    return true;
+    return json_type_equal(&network_forward_json, a, b);
 }

@@ -101,12 +101,6 @@ int frontend_target_subnet(const struct network *network, int family, const char
     return rv;
 }
 
-bool frontend_equal(const struct network_frontend *a, const struct network_frontend *b)
-{
-    return text_equal(a->listen_address, b->listen_address) &&
-           text_equal(a->description, b->description) && string_map_equal(&a->config, &b->config);
-}
-
 struct frontend_key frontend_key_of(int64_t id, const char *listen_address)
 {
     struct frontend_key key = {.id = id};

@@ -50,9 +50,6 @@ MUST_CHECK int frontend_target_subnet(const struct network *network, int family,
                                       const char *targets, struct ip_subnet *ret_subnet,
                                       bool *ret_has_subnet, struct error *error);
 
-/* Whether listen address, description and config are the same for clients. */
-bool frontend_equal(const struct network_frontend *a, const struct network_frontend *b);
-
 /* The place of a frontend in lists. */
 struct frontend_key {
     int64_t id;

@@ -3,7 +3,7 @@
 #include "base/buffer.h"
 #include "base/json_read.h"
 #include "rules/json_text.h"
-#include "rules/number.h"
+#include "mapper/number.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -60,35 +60,13 @@ static void fail_type(struct json_decoder *d, const struct json_place *place, co
     fail(d, place, message);
 }
 
-static json_t *parse(struct json_decoder *d, const struct buffer *text)
-{
-    /* As in Go, all numbers are doubles, and text after the value is ignored. */
-    const size_t flags =
-        JSON_DECODE_INT_AS_REAL | JSON_DISABLE_EOF_CHECK | JSON_DECODE_ANY | JSON_ALLOW_NUL;
-    json_error_t reason;
-    json_t *root = json_read(text->data, text->size, flags, &reason);
-
-    if (root == NULL && json_error_code(&reason) == json_error_out_of_memory) {
-        fail_no_memory(d);
-    } else if (root == NULL) {
-        d->rv = error_set(d->error, ERROR_INVALID, "Invalid JSON: %s at line %d, column %d",
-                          reason.text, reason.line, reason.column);
-    }
-    return root;
-}
-
 void json_decoder_init(struct json_decoder *d, const char *text, size_t size, unsigned depth_max,
                        struct arena *arena, struct error *error)
 {
-    struct buffer repaired = {0};
     json_t *root = NULL;
 
     *d = (struct json_decoder){.arena = arena, .error = error};
-    d->rv = json_text_repair(text, size, depth_max, &repaired, error);
-    if (d->rv == ERROR_NONE) {
-        root = parse(d, &repaired);
-    }
-    buffer_close(&repaired);
+    d->rv = json_text_parse_lenient(text, size, depth_max, &root, error);
     if (root != NULL && json_is_null(root)) {
         root = json_object();
         if (root == NULL) {

@@ -8,14 +8,11 @@
 #include "base/arena.h"
 #include "base/error.h"
 #include "base/string_map.h"
+#include "mapper/json_type.h"
 
 #include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
-
-/* Maximum number of items in one array of a body. Each item takes several times the memory of its
- * text. */
-#define JSON_ITEMS_MAX 4096
 
 struct json_decoder {
     struct arena *arena; /* For the results. */

@@ -1,5 +1,7 @@
 #include "rules/json_text.h"
 
+#include "base/buffer.h"
+#include "base/json_read.h"
 #include "base/utf8.h"
 
 #include <stdbool.h>
@@ -113,13 +115,21 @@ static void track(struct scan *scan)
     }
 }
 
+static int too_deep(const struct scan *scan, unsigned depth_max, struct error *error)
+{
+    return error_set(error, ERROR_INVALID,
+                     "Invalid JSON: nested more than %u deep at line %zu, column %zu", depth_max,
+                     scan->line, scan->at - scan->line_start + 1);
+}
+
 static bool is_blank(char c)
 {
     return c == ' ' || c == '\t' || c == '\n' || c == '\r';
 }
 
-int json_text_repair(const char *text, size_t size, unsigned depth_max, struct buffer *out,
-                     struct error *error)
+/* Appends the first value of TEXT to OUT, repaired. Doesn't check the syntax. */
+static int repair(const char *text, size_t size, unsigned depth_max, struct buffer *out,
+                  struct error *error)
 {
     struct scan scan = {.text = text, .size = size, .line = 1};
     bool ended = false;
@@ -140,13 +150,65 @@ int json_text_repair(const char *text, size_t size, unsigned depth_max, struct b
         }
         track(&scan);
         if (scan.depth > depth_max) {
-            return error_set(error, ERROR_INVALID,
-                             "Invalid JSON: nested more than %u deep at line %zu, column %zu",
-                             depth_max, scan.line, scan.at - scan.line_start + 1);
+            return too_deep(&scan, depth_max, error);
         }
         pass_character(&scan, out);
         ended = scan.depth == 0 && !scan.in_string && (c == '}' || c == ']');
     }
     buffer_append(out, text + scan.copied, scan.at - scan.copied);
     return buffer_failed(out) ? error_no_memory(error) : ERROR_NONE;
+}
+
+static int parse(const char *text, size_t size, size_t flags, json_t **ret_json,
+                 struct error *error)
+{
+    json_error_t reason;
+    json_t *json = json_read(text, size, flags, &reason);
+
+    if (json != NULL) {
+        *ret_json = json;
+        return ERROR_NONE;
+    }
+    if (json_error_code(&reason) == json_error_out_of_memory) {
+        return error_no_memory(error);
+    }
+    return error_set(error, ERROR_INVALID, "Invalid JSON: %s at line %d, column %d", reason.text,
+                     reason.line, reason.column);
+}
+
+int json_text_parse_lenient(const char *text, size_t size, unsigned depth_max, json_t **ret_json,
+                            struct error *error)
+{
+    /* As in Go, all numbers are doubles, and text after the value is ignored. */
+    const size_t flags =
+        JSON_DECODE_INT_AS_REAL | JSON_DISABLE_EOF_CHECK | JSON_DECODE_ANY | JSON_ALLOW_NUL;
+    struct buffer repaired = {0};
+    int rv = repair(text, size, depth_max, &repaired, error);
+
+    if (rv == ERROR_NONE) {
+        rv = parse(repaired.data, repaired.size, flags, ret_json, error);
+    }
+    buffer_close(&repaired);
+    return rv;
+}
+
+int json_text_parse_strict(const char *text, size_t size, unsigned depth_max, json_t **ret_json,
+                           struct error *error)
+{
+    struct scan scan = {.text = text, .size = size, .line = 1};
+
+    if (size == 0) {
+        return error_set(error, ERROR_INVALID, "The body is empty: send a JSON object");
+    }
+    for (; scan.at < size; scan.at++) {
+        if (scan.in_string && text[scan.at] == '\\') {
+            scan.at++;
+            continue;
+        }
+        track(&scan);
+        if (scan.depth > depth_max) {
+            return too_deep(&scan, depth_max, error);
+        }
+    }
+    return parse(text, size, JSON_REJECT_DUPLICATES, ret_json, error);
 }

@@ -1,11 +1,9 @@
 #include "rules/load_balancer.h"
 
+#include "entity/network_frontend.mapper.h"
 #include "rules/frontend.h"
 #include "rules/load_balancer_rules.h"
 #include "rules/normalise.h"
-#include "rules/text.h"
-
-#include <string.h>
 
 static bool normalise_port(struct network_load_balancer_port *port, const struct string_map *stored,
                            struct arena *arena)
@@ -73,45 +71,8 @@ int load_balancer_normalise(const struct network_load_balancer *current,
     return ERROR_NONE;
 }
 
-static bool same_backend(const struct network_load_balancer_backend *a,
-                         const struct network_load_balancer_backend *b)
-{
-    return text_equal(a->name, b->name) && text_equal(a->description, b->description) &&
-           text_equal(a->target_port, b->target_port) &&
-           text_equal(a->target_address, b->target_address);
-}
-
-static bool same_port(const struct network_load_balancer_port *a,
-                      const struct network_load_balancer_port *b)
-{
-    if (!text_equal(a->description, b->description) || !text_equal(a->protocol, b->protocol) ||
-        !text_equal(a->listen_port, b->listen_port) || a->n_target_backend != b->n_target_backend) {
-        return false;
-    }
-    for (size_t i = 0; i < a->n_target_backend; i++) {
-        if (!text_equal(a->target_backend[i], b->target_backend[i])) {
-            return false;
-        }
-    }
-    return true;
-}
-
 bool load_balancer_equal(const struct network_load_balancer *a,
                          const struct network_load_balancer *b)
 {
-    if (!frontend_equal(&a->frontend, &b->frontend) || a->n_backends != b->n_backends ||
-        a->n_ports != b->n_ports) {
-        return false;
-    }
-    for (size_t i = 0; i < a->n_backends; i++) {
-        if (!same_backend(&a->backends[i], &b->backends[i])) {
-            return false;
-        }
-    }
-    for (size_t i = 0; i < a->n_ports; i++) {
-        if (!same_port(&a->ports[i], &b->ports[i])) {
-            return false;
-        }
-    }
-    return true;
+    return json_type_equal(&network_load_balancer_json, a, b);
 }

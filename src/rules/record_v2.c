@@ -13,6 +13,13 @@ static const char *const names[RECORD_N_KINDS] = {
     [RECORD_FORWARD] = "forward",
 };
 
+static const struct json_type *const types[RECORD_N_KINDS] = {
+    [RECORD_PROJECT] = &project_v2_0_json,
+    [RECORD_NETWORK] = &network_v2_0_json,
+    [RECORD_LOAD_BALANCER] = &network_load_balancer_v2_0_json,
+    [RECORD_FORWARD] = &network_forward_v2_0_json,
+};
+
 const char *record_kind_name(enum record_kind kind)
 {
     return names[kind];
@@ -29,15 +36,12 @@ bool record_kind_parse(const char *name, size_t size, enum record_kind *ret_kind
     return false;
 }
 
+const struct json_type *record_v2_type(enum record_kind kind)
+{
+    return types[kind];
+}
+
 void record_v2_write(struct json_writer *w, enum record_kind kind, const void *object)
 {
-    if (kind == RECORD_PROJECT) {
-        project_to_json(w, object);
-    } else if (kind == RECORD_NETWORK) {
-        network_to_json(w, object);
-    } else if (kind == RECORD_LOAD_BALANCER) {
-        network_load_balancer_to_json(w, object);
-    } else {
-        network_forward_to_json(w, object);
-    }
+    json_type_write(w, types[kind], object);
 }

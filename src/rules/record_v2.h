@@ -3,6 +3,7 @@
 #define LBSTATE_RULES_RECORD_V2_H
 
 #include "base/json_writer.h"
+#include "mapper/json_type.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -22,7 +23,11 @@ const char *record_kind_name(enum record_kind kind);
 /* Returns false for an unknown kind. NAME need not end in a NUL. */
 bool record_kind_parse(const char *name, size_t size, enum record_kind *ret_kind);
 
-/* Writes OBJECT, the struct of KIND, as one JSON object without line breaks. */
+/* The generated table of the members that KIND has in /2.0. */
+const struct json_type *record_v2_type(enum record_kind kind);
+
+/* Writes OBJECT, the struct of KIND, as one JSON object without line breaks. Its revision must be
+ * set, and of a network also project_name. */
 void record_v2_write(struct json_writer *w, enum record_kind kind, const void *object);
 
 #endif

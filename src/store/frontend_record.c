@@ -4,8 +4,6 @@
 #include "rules/forward.h"
 #include "rules/load_balancer.h"
 
-#include <string.h>
-
 int frontend_record_get(struct store_tx *tx, int64_t network_id, const char *address,
                         struct frontend_record *record, struct error *error)
 {
@@ -103,73 +101,18 @@ int frontend_record_update(struct store_tx *tx, struct frontend_record *record, 
                                               frontend->listen_address, &record->lb, error);
 }
 
-/* Normalising changes the array in place, but the transaction may run again with the same body: so
- * each run gets a copy in its own arena. NULL: out of memory. */
-static void *copy_array(struct arena *arena, const void *from, size_t n, size_t size)
-{
-    void *copy = arena_calloc(arena, n, size);
-
-    if (copy != NULL && n > 0) {
-        memcpy(copy, from, n * size);
-    }
-    return copy;
-}
-
-static int merge_forward(const struct frontend_body *body, bool patch, struct arena *arena,
-                         struct network_forward *forward, struct error *error)
-{
-    const struct network_forward current = *forward;
-
-    if (!patch || body->has_ports) {
-        forward->n_ports = body->forward.n_ports;
-        forward->ports =
-            copy_array(arena, body->forward.ports, forward->n_ports, sizeof *forward->ports);
-        if (forward->ports == NULL) {
-            return error_no_memory(error);
-        }
-    }
-    return forward_normalise(&current, forward, arena, error);
-}
-
-static int merge_load_balancer(const struct frontend_body *body, bool patch, struct arena *arena,
-                               struct network_load_balancer *lb, struct error *error)
-{
-    const struct network_load_balancer current = *lb;
-
-    if (!patch || body->has_backends) {
-        lb->n_backends = body->lb.n_backends;
-        lb->backends = copy_array(arena, body->lb.backends, lb->n_backends, sizeof *lb->backends);
-        if (lb->backends == NULL) {
-            return error_no_memory(error);
-        }
-    }
-    if (!patch || body->has_ports) {
-        lb->n_ports = body->lb.n_ports;
-        lb->ports = copy_array(arena, body->lb.ports, lb->n_ports, sizeof *lb->ports);
-        if (lb->ports == NULL) {
-            return error_no_memory(error);
-        }
-    }
-    return load_balancer_normalise(&current, lb, arena, error);
-}
-
 int frontend_record_merge(const struct frontend_body *body, bool patch, struct arena *arena,
                           struct frontend_record *record, struct error *error)
 {
-    struct network_frontend *frontend = &record->frontend;
-    int rv;
+    const struct frontend_record current = *record;
+    int rv = body_apply(record->kind, body, patch, arena, &record->frontend, error);
 
-    if (!patch || body->has_description) {
-        frontend->description = body->frontend.description;
-    }
-    rv = config_merge(&frontend->config, &body->frontend.config, patch, arena, &frontend->config,
-                      error);
     if (rv != ERROR_NONE) {
         return rv;
     }
     return record->kind == FRONTEND_FORWARD
-               ? merge_forward(body, patch, arena, &record->forward, error)
-               : merge_load_balancer(body, patch, arena, &record->lb, error);
+               ? forward_normalise(&current.forward, &record->forward, arena, error)
+               : load_balancer_normalise(&current.lb, &record->lb, arena, error);
 }
 
 int frontend_record_validate(const struct frontend_record *current,

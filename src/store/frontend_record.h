@@ -38,7 +38,8 @@ MUST_CHECK int frontend_record_update(struct store_tx *tx, struct frontend_recor
                                       struct error *error);
 
 /* Applies BODY to RECORD, which is as it was read, or new and empty, and normalises the result.
- * PATCH: fields that BODY doesn't name stay. The address always stays. */
+ * PATCH: fields that BODY doesn't name stay. The address always stays, and so do fields that
+ * the body's version of the API doesn't have. */
 MUST_CHECK int frontend_record_merge(const struct frontend_body *body, bool patch,
                                      struct arena *arena, struct frontend_record *record,
                                      struct error *error);

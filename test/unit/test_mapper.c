@@ -319,7 +319,7 @@ static void rows_that_do_not_decode_are_corrupt(void **state)
                    "networks_load_balancers row 60: backends[0].name: expected a string, found a "
                    "number");
     assert_corrupt("UPDATE networks_load_balancers SET backends = '[{\"nam\":\"\"}]'",
-                   "networks_load_balancers row 60: backends[0].nam: unknown member");
+                   "networks_load_balancers row 60: backends[0].nam: unknown field");
     assert_corrupt("UPDATE networks_load_balancers SET ports = 'null'",
                    "networks_load_balancers row 60: ports: not JSON: an object or an array "
                    "was expected at column 1");

@@ -91,7 +91,7 @@ static const char *written(const struct sample *sample)
 static int read_sample(const char *text, struct sample *ret_sample)
 {
     struct json_t *json = parse_json(text);
-    int rv = json_type_read(&sample_json, json, "", &arena, ret_sample, &error);
+    int rv = json_type_read(&sample_json, json, JSON_MODE_STRICT, &arena, ret_sample, NULL, &error);
 
     release_json(json);
     return rv;
@@ -153,7 +153,7 @@ static void assert_refused(const char *text, const char *message)
 static void what_does_not_fit_is_told_with_its_path(void **state)
 {
     (void)state;
-    assert_refused("[]", "expected an object, found an array");
+    assert_refused("[]", "body: expected an object, found an array");
     assert_refused("{\"integer\":\"1\"}", "integer: expected an integer, found a string");
     assert_refused("{\"integer\":1.5}",
                    "integer: expected an integer, found a number with a fraction");
@@ -161,7 +161,7 @@ static void what_does_not_fit_is_told_with_its_path(void **state)
     assert_refused("{\"flag\":1}", "flag: expected a boolean, found a number");
     assert_refused("{\"real\":true}", "real: expected a number, found a boolean");
     assert_refused("{\"text\":{}}", "text: expected a string, found an object");
-    assert_refused("{\"text\":\"a\\u0000b\"}", "text: a string can't hold the character U+0000");
+    assert_refused("{\"text\":\"a\\u0000b\"}", "text: a string can't hold the character \\u0000");
     assert_refused("{\"colour\":2}", "colour: 2 is not a value of colour");
     assert_refused("{\"colour\":\"red\"}", "colour: expected an integer, found a string");
     assert_refused("{\"opt_integer\":\"\"}", "opt_integer: expected an integer, found a string");
@@ -172,8 +172,8 @@ static void what_does_not_fit_is_told_with_its_path(void **state)
     assert_refused("{\"children\":[{},{\"children\":[{\"integer\":[]}]}]}",
                    "children[1].children[0].integer: expected an integer, found an array");
     assert_refused("{\"children\":[1]}", "children[0]: expected an object, found a number");
-    assert_refused("{\"other\":1}", "other: unknown member");
-    assert_refused("{\"Text\":\"\"}", "Text: unknown member");
+    assert_refused("{\"other\":1}", "other: unknown field");
+    assert_refused("{\"Text\":\"\"}", "Text: unknown field");
 }
 
 /* DEPTH objects within each other. */
@@ -230,11 +230,13 @@ static void generated_functions_keep_the_directives_order(void **state)
     (void)state;
     assert_true(string_map_set(&balancer.frontend.config, &arena, "user.a", "<1>"));
     json_writer_init(&w, &buffer, false);
-    network_load_balancer_to_json(&w, &balancer);
+    network_load_balancer_v1_0_to_json(&w, &balancer);
     assert_string_equal(buffer_string(&buffer), expected);
 
     json = parse_json(expected);
-    assert_int_equal(network_load_balancer_from_json(json, "", &arena, &got, &error), ERROR_NONE);
+    assert_int_equal(json_type_read(&network_load_balancer_v1_0_json, json, JSON_MODE_STRICT,
+                                    &arena, &got, NULL, &error),
+                     ERROR_NONE);
     release_json(json);
     assert_int_equal(got.frontend.id, 0);
     assert_string_equal(got.frontend.listen_address, "203.0.113.7");
@@ -242,14 +244,12 @@ static void generated_functions_keep_the_directives_order(void **state)
     assert_string_equal(got.ports[0].target_backend[0], "b");
 
     json = parse_json("{\"backends\":[{\"target_port\":80}]}");
-    assert_int_equal(network_load_balancer_from_json(json, "", &arena, &got, &error),
+    assert_int_equal(json_type_read(&network_load_balancer_v1_0_json, json, JSON_MODE_STRICT,
+                                    &arena, &got, NULL, &error),
                      ERROR_INVALID);
     assert_string_equal(error.message,
                         "backends[0].target_port: expected a string, found a number");
-    assert_int_equal(network_load_balancer_from_json(json, "metadata", &arena, &got, &error),
-                     ERROR_INVALID);
-    assert_string_equal(error.message,
-                        "metadata.backends[0].target_port: expected a string, found a number");
+    assert_string_equal(error.field, "backends[0].target_port");
     release_json(json);
 }
 

@@ -1,6 +1,5 @@
 /* Request bodies, as leniently as Go's decoder takes them. */
 #include "rules/body.h"
-#include "rules/json_decoder.h"
 
 #include "base/buffer.h"
 #include "base/utf8.h"
@@ -10,26 +9,31 @@
 #include <stdlib.h>
 #include <string.h>
 
+static bool has(const struct frontend_body *body, const char *name)
+{
+    return body_has(FRONTEND_LOAD_BALANCER, body, name);
+}
+
 /* The body of a record, printed in a form that tests can compare. */
 static const char *print(struct arena *arena, const struct frontend_body *body)
 {
     char *text = arena_printf(arena, "%s|%s%s|", body->lb.frontend.listen_address,
-                              body->has_description ? "" : "-", body->lb.frontend.description);
+                              has(body, "description") ? "" : "-", body->lb.frontend.description);
 
-    if (!body->has_config) {
+    if (!has(body, "config")) {
         text = arena_printf(arena, "%s-", text);
     }
     for (size_t i = 0; i < body->lb.frontend.config.n_pairs; i++) {
         text = arena_printf(arena, "%s%s=%s,", text, body->lb.frontend.config.pairs[i].key,
                             body->lb.frontend.config.pairs[i].value);
     }
-    text = arena_printf(arena, "%s|%s", text, body->has_backends ? "" : "-");
+    text = arena_printf(arena, "%s|%s", text, has(body, "backends") ? "" : "-");
     for (size_t i = 0; i < body->lb.n_backends; i++) {
         const struct network_load_balancer_backend *b = &body->lb.backends[i];
         text = arena_printf(arena, "%s(%s,%s,%s,%s)", text, b->name, b->description, b->target_port,
                             b->target_address);
     }
-    text = arena_printf(arena, "%s|%s", text, body->has_ports ? "" : "-");
+    text = arena_printf(arena, "%s|%s", text, has(body, "ports") ? "" : "-");
     for (size_t i = 0; i < body->lb.n_ports; i++) {
         const struct network_load_balancer_port *p = &body->lb.ports[i];
         text =

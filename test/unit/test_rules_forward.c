@@ -337,7 +337,9 @@ static void bodies_are_read(void **state)
 
     (void)state;
     assert_int_equal(body_forward(text, sizeof text - 1, &arena, &body, &error), ERROR_NONE);
-    assert_true(body.has_description && body.has_config && body.has_ports);
+    assert_true(body_has(FRONTEND_FORWARD, &body, "description") &&
+                body_has(FRONTEND_FORWARD, &body, "config") &&
+                body_has(FRONTEND_FORWARD, &body, "ports"));
     assert_string_equal(body.forward.frontend.listen_address, "198.51.100.41");
     assert_string_equal(body.forward.frontend.description, "x");
     assert_string_equal(string_map_get(&body.forward.frontend.config, "target_address"),
@@ -352,7 +354,9 @@ static void bodies_are_read(void **state)
     assert_string_equal(body.forward.ports[1].target_address, "");
     assert_false(body.forward.ports[1].snat);
     assert_int_equal(body_forward("{\"ports\":null}", 14, &arena, &body, &error), ERROR_NONE);
-    assert_false(body.has_description || body.has_config || body.has_ports);
+    assert_false(body_has(FRONTEND_FORWARD, &body, "description") ||
+                 body_has(FRONTEND_FORWARD, &body, "config") ||
+                 body_has(FRONTEND_FORWARD, &body, "ports"));
     arena_close(&arena);
 }
 

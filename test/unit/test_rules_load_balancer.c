@@ -626,10 +626,10 @@ static void records_are_normalised(void **state)
     struct string_pair pairs[] = {
         {"healthcheck", ""}, {"healthcheck.interval", "5"}, {"user.a", ""}, {"user.foo", " bar "}};
     struct network_load_balancer_backend backends[] = {
-        {" b1 ", " c1 ", "80, 81,8080-8082", "  10.10.10.10 "},
-        {NULL, NULL, NULL, NULL},
-        {"b3", "", " , 80,", "FD42:1:2:3:0::10"},
-        {"b4", "", "80 - 90", "nonsense "},
+        {" b1 ", " c1 ", "80, 81,8080-8082", "  10.10.10.10 ", 1, BACKEND_ACTIVE},
+        {NULL, NULL, NULL, NULL, 1, BACKEND_ACTIVE},
+        {"b3", "", " , 80,", "FD42:1:2:3:0::10", 1, BACKEND_ACTIVE},
+        {"b4", "", "80 - 90", "nonsense ", 1, BACKEND_ACTIVE},
     };
     const char *names[] = {" b1 ", NULL};
     struct network_load_balancer_port ports[] = {
@@ -683,7 +683,8 @@ static struct network_load_balancer record(struct arena *arena)
 
     assert_true(string_map_set(&lb.frontend.config, arena, "user.a", "b"));
     lb.backends = arena_calloc(arena, 1, sizeof *lb.backends);
-    lb.backends[0] = (struct network_load_balancer_backend){"b1", "", "80", "10.10.10.10"};
+    lb.backends[0] =
+        (struct network_load_balancer_backend){"b1", "", "80", "10.10.10.10", 1, BACKEND_ACTIVE};
     lb.ports = arena_calloc(arena, 1, sizeof *lb.ports);
     lb.ports[0] = (struct network_load_balancer_port){
         .description = "", .protocol = "tcp", .listen_port = "80", .n_target_backend = 1};
@@ -703,7 +704,7 @@ static void records_are_compared_by_content(void **state)
     b.frontend.id = 7; /* Not content. */
     b.revision = 9;
     assert_true(load_balancer_equal(&a, &b));
-    for (int change = 0; change < 15; change++) {
+    for (int change = 0; change < 17; change++) {
         b = record(&arena);
         switch (change) {
         case 0:
@@ -750,6 +751,12 @@ static void records_are_compared_by_content(void **state)
             break;
         case 14:
             b.ports[0].description = "another";
+            break;
+        case 15:
+            b.backends[0].weight = 2;
+            break;
+        case 16:
+            b.backends[0].state = BACKEND_OFF;
             break;
         }
         assert_false(load_balancer_equal(&a, &b));

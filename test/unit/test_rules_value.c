@@ -2,7 +2,7 @@
 #include "rules/config_address.h"
 #include "rules/config_key.h"
 #include "rules/name.h"
-#include "rules/number.h"
+#include "mapper/number.h"
 #include "rules/port.h"
 #include "rules/text.h"
 #include "test/lib/cmocka_all.h"

@@ -10,9 +10,9 @@ static void append_json(struct buffer *text, const struct frontend_record *recor
 
     json_writer_init(&w, text, false);
     if (record->kind == FRONTEND_FORWARD) {
-        network_forward_to_json(&w, &record->forward);
+        network_forward_v1_0_to_json(&w, &record->forward);
     } else {
-        network_load_balancer_to_json(&w, &record->lb);
+        network_load_balancer_v1_0_to_json(&w, &record->lb);
     }
 }
 

@@ -39,12 +39,14 @@ void golden_embed(void **state)
     /* JSON has the members of both in one object, with the limits of each. */
     json = json_pack("{s:s, s:s, s:[s], s:i}", "name", "j", "description", "d", "tags", "t",
                      "width", 7);
-    golden_succeed(shelf_from_json(json, "", &golden.arena, &got, &golden.error));
+    golden_succeed(json_type_read(&shelf_json, json, JSON_MODE_STRICT, &golden.arena, &got, NULL,
+                                  &golden.error));
     assert_string_equal(got.common.name, "j");
     assert_int_equal(got.common.n_tags, 1);
     assert_int_equal(got.width.value, 7);
     json_object_set_new(json, "tags", json_pack("[s, s, s, s]", "1", "2", "3", "4"));
-    golden_fails(shelf_from_json(json, "", &golden.arena, &got, &golden.error), ERROR_INVALID,
-                 "tags: more than 3 items");
+    golden_fails(json_type_read(&shelf_json, json, JSON_MODE_STRICT, &golden.arena, &got, NULL,
+                                &golden.error),
+                 ERROR_INVALID, "tags: more than 3 items");
     json_decref(json);
 }

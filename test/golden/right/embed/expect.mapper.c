@@ -6,6 +6,7 @@ static const struct field shelf_members[] = {
         .name = "name",
         .kind = FIELD_TEXT,
         .offset = offsetof(struct shelf, common.name),
+        .is_key = true,
     },
     {
         .name = "description",
@@ -27,7 +28,7 @@ static const struct field shelf_members[] = {
     },
 };
 
-static const struct json_type shelf_json = {
+const struct json_type shelf_json = {
     .name = "shelf",
     .size = sizeof(struct shelf),
     .fields = shelf_members,
@@ -39,6 +40,7 @@ static const struct field crate_members[] = {
         .name = "name",
         .kind = FIELD_TEXT,
         .offset = offsetof(struct crate, shared.name),
+        .is_key = true,
     },
     {
         .name = "tags",
@@ -49,7 +51,7 @@ static const struct field crate_members[] = {
     },
 };
 
-static const struct json_type crate_json = {
+const struct json_type crate_json = {
     .name = "crate",
     .size = sizeof(struct crate),
     .fields = crate_members,
@@ -196,12 +198,6 @@ void shelf_to_json(struct json_writer *w, const struct shelf *object)
     json_type_write(w, &shelf_json, object);
 }
 
-int shelf_from_json(struct json_t *json, const char *path, struct arena *arena,
-                    struct shelf *ret_object, struct error *error)
-{
-    return json_type_read(&shelf_json, json, path, arena, ret_object, error);
-}
-
 static const struct db_stmt stmt_crate_objects_by_name = {
     .name = "crate.objects_by_name",
     .sql = "SELECT crates.id, crates.name, crates.description, crates.tags, "
@@ -320,10 +316,4 @@ int crate_create(struct db_tx *tx, const struct crate *object, int64_t now, int6
 void crate_to_json(struct json_writer *w, const struct crate *object)
 {
     json_type_write(w, &crate_json, object);
-}
-
-int crate_from_json(struct json_t *json, const char *path, struct arena *arena,
-                    struct crate *ret_object, struct error *error)
-{
-    return json_type_read(&crate_json, json, path, arena, ret_object, error);
 }

@@ -10,7 +10,6 @@
 #include <stdint.h>
 
 struct json_writer;
-struct json_t;
 
 /* The arena owns the objects and their memory. */
 struct shelf_list {
@@ -41,14 +40,9 @@ int shelf_create(struct db_tx *tx, const struct shelf *object, int64_t now, int6
 int shelf_update(struct db_tx *tx, const char *name, const struct shelf *object, int64_t now,
                  struct error *error);
 
-/* Writes the JSON object, with NULL text as "". */
+/* The JSON object, for the functions of mapper/json_type.h. */
+extern const struct json_type shelf_json;
 void shelf_to_json(struct json_writer *w, const struct shelf *object);
-
-/* Reads the JSON object strictly. Fields without a member become zero. PATH is
- * the object's name in messages, "" for a whole document. ARENA owns the
- * result. ERROR_INVALID. */
-int shelf_from_json(struct json_t *json, const char *path, struct arena *arena,
-                    struct shelf *ret_object, struct error *error);
 
 /* The arena owns the objects and their memory. */
 struct crate_list {
@@ -74,13 +68,8 @@ int crate_get_one(struct db_tx *tx, const char *name, struct arena *arena, struc
 int crate_create(struct db_tx *tx, const struct crate *object, int64_t now, int64_t *ret_id,
                  struct error *error);
 
-/* Writes the JSON object, with NULL text as "". */
+/* The JSON object, for the functions of mapper/json_type.h. */
+extern const struct json_type crate_json;
 void crate_to_json(struct json_writer *w, const struct crate *object);
-
-/* Reads the JSON object strictly. Fields without a member become zero. PATH is
- * the object's name in messages, "" for a whole document. ARENA owns the
- * result. ERROR_INVALID. */
-int crate_from_json(struct json_t *json, const char *path, struct arena *arena,
-                    struct crate *ret_object, struct error *error);
 
 #endif

@@ -15,7 +15,8 @@ void golden_json(void **state)
     struct shape shape;
 
     (void)state;
-    golden_succeed(shape_from_json(json, "", &golden.arena, &shape, &golden.error));
+    golden_succeed(json_type_read(&shape_json, json, JSON_MODE_STRICT, &golden.arena, &shape, NULL,
+                                  &golden.error));
     release_json(json);
     assert_int_equal(shape.n_points, 2);
     assert_int_equal(shape.points[1].y, -2);
@@ -27,8 +28,9 @@ void golden_json(void **state)
     assert_string_equal(buffer_string(&buffer), text);
 
     json = parse_json("{\"points\":[{\"x\":1},{\"z\":1}]}");
-    golden_fails(shape_from_json(json, "shape", &golden.arena, &shape, &golden.error),
-                 ERROR_INVALID, "shape.points[1].z: unknown member");
+    golden_fails(json_type_read(&shape_json, json, JSON_MODE_STRICT, &golden.arena, &shape, NULL,
+                                &golden.error),
+                 ERROR_INVALID, "points[1].z: unknown field");
     release_json(json);
     buffer_close(&buffer);
 }

@@ -25,7 +25,7 @@ static const struct field point_members[] = {
     },
 };
 
-static const struct json_type point_json = {
+const struct json_type point_json = {
     .name = "point",
     .size = sizeof(struct point),
     .fields = point_members,
@@ -80,7 +80,7 @@ static const struct field shape_members[] = {
     },
 };
 
-static const struct json_type shape_json = {
+const struct json_type shape_json = {
     .name = "shape",
     .size = sizeof(struct shape),
     .fields = shape_members,
@@ -92,19 +92,7 @@ void point_to_json(struct json_writer *w, const struct point *object)
     json_type_write(w, &point_json, object);
 }
 
-int point_from_json(struct json_t *json, const char *path, struct arena *arena,
-                    struct point *ret_object, struct error *error)
-{
-    return json_type_read(&point_json, json, path, arena, ret_object, error);
-}
-
 void shape_to_json(struct json_writer *w, const struct shape *object)
 {
     json_type_write(w, &shape_json, object);
-}
-
-int shape_from_json(struct json_t *json, const char *path, struct arena *arena,
-                    struct shape *ret_object, struct error *error)
-{
-    return json_type_read(&shape_json, json, path, arena, ret_object, error);
 }

@@ -15,7 +15,7 @@ static const struct field rule_match_members[] = {
     },
 };
 
-static const struct json_type rule_match_json = {
+const struct json_type rule_match_json = {
     .name = "rule_match",
     .size = sizeof(struct rule_match),
     .fields = rule_match_members,
@@ -37,7 +37,7 @@ static const struct field rule_step_members[] = {
     },
 };
 
-static const struct json_type rule_step_json = {
+const struct json_type rule_step_json = {
     .name = "rule_step",
     .size = sizeof(struct rule_step),
     .fields = rule_step_members,
@@ -49,21 +49,9 @@ void rule_match_to_json(struct json_writer *w, const struct rule_match *object)
     json_type_write(w, &rule_match_json, object);
 }
 
-int rule_match_from_json(struct json_t *json, const char *path, struct arena *arena,
-                         struct rule_match *ret_object, struct error *error)
-{
-    return json_type_read(&rule_match_json, json, path, arena, ret_object, error);
-}
-
 void rule_step_to_json(struct json_writer *w, const struct rule_step *object)
 {
     json_type_write(w, &rule_step_json, object);
-}
-
-int rule_step_from_json(struct json_t *json, const char *path, struct arena *arena,
-                        struct rule_step *ret_object, struct error *error)
-{
-    return json_type_read(&rule_step_json, json, path, arena, ret_object, error);
 }
 
 static const struct db_stmt stmt_rule_objects_by_name = {

@@ -10,25 +10,14 @@
 #include <stdint.h>
 
 struct json_writer;
-struct json_t;
 
-/* Writes the JSON object, with NULL text as "". */
+/* The JSON object, for the functions of mapper/json_type.h. */
+extern const struct json_type rule_match_json;
 void rule_match_to_json(struct json_writer *w, const struct rule_match *object);
 
-/* Reads the JSON object strictly. Fields without a member become zero. PATH is
- * the object's name in messages, "" for a whole document. ARENA owns the
- * result. ERROR_INVALID. */
-int rule_match_from_json(struct json_t *json, const char *path, struct arena *arena,
-                         struct rule_match *ret_object, struct error *error);
-
-/* Writes the JSON object, with NULL text as "". */
+/* The JSON object, for the functions of mapper/json_type.h. */
+extern const struct json_type rule_step_json;
 void rule_step_to_json(struct json_writer *w, const struct rule_step *object);
-
-/* Reads the JSON object strictly. Fields without a member become zero. PATH is
- * the object's name in messages, "" for a whole document. ARENA owns the
- * result. ERROR_INVALID. */
-int rule_step_from_json(struct json_t *json, const char *path, struct arena *arena,
-                        struct rule_step *ret_object, struct error *error);
 
 /* The arena owns the objects and their memory. */
 struct rule_list {

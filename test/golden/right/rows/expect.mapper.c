@@ -6,11 +6,13 @@ static const struct field wheel_members[] = {
         .name = "position",
         .kind = FIELD_TEXT,
         .offset = offsetof(struct wheel, position),
+        .is_key = true,
     },
     {
         .name = "size",
         .kind = FIELD_INTEGER,
         .offset = offsetof(struct wheel, size),
+        .is_key = true,
     },
     {
         .name = "spare",
@@ -30,7 +32,7 @@ static const struct field wheel_members[] = {
     },
 };
 
-static const struct json_type wheel_json = {
+const struct json_type wheel_json = {
     .name = "wheel",
     .size = sizeof(struct wheel),
     .fields = wheel_members,
@@ -40,12 +42,6 @@ static const struct json_type wheel_json = {
 void wheel_to_json(struct json_writer *w, const struct wheel *object)
 {
     json_type_write(w, &wheel_json, object);
-}
-
-int wheel_from_json(struct json_t *json, const char *path, struct arena *arena,
-                    struct wheel *ret_object, struct error *error)
-{
-    return json_type_read(&wheel_json, json, path, arena, ret_object, error);
 }
 
 static const struct db_stmt stmt_cart_objects = {

@@ -10,16 +10,10 @@
 #include <stdint.h>
 
 struct json_writer;
-struct json_t;
 
-/* Writes the JSON object, with NULL text as "". */
+/* The JSON object, for the functions of mapper/json_type.h. */
+extern const struct json_type wheel_json;
 void wheel_to_json(struct json_writer *w, const struct wheel *object);
-
-/* Reads the JSON object strictly. Fields without a member become zero. PATH is
- * the object's name in messages, "" for a whole document. ARENA owns the
- * result. ERROR_INVALID. */
-int wheel_from_json(struct json_t *json, const char *path, struct arena *arena,
-                    struct wheel *ret_object, struct error *error);
 
 /* The arena owns the objects and their memory. */
 struct cart_list {

@@ -12,10 +12,11 @@ static const struct field lamp_part_members[] = {
         .name = "weight",
         .kind = FIELD_INTEGER,
         .offset = offsetof(struct lamp_part, weight),
+        .is_added = true,
     },
 };
 
-static const struct json_type lamp_part_json = {
+const struct json_type lamp_part_json = {
     .name = "lamp_part",
     .size = sizeof(struct lamp_part),
     .fields = lamp_part_members,
@@ -31,7 +32,7 @@ static const struct field lamp_part_v1_0_members[] = {
     },
 };
 
-static const struct json_type lamp_part_v1_0_json = {
+const struct json_type lamp_part_v1_0_json = {
     .name = "lamp_part",
     .size = sizeof(struct lamp_part),
     .fields = lamp_part_v1_0_members,
@@ -47,7 +48,7 @@ static const struct field lamp_part_v1_1_members[] = {
     },
 };
 
-static const struct json_type lamp_part_v1_1_json = {
+const struct json_type lamp_part_v1_1_json = {
     .name = "lamp_part",
     .size = sizeof(struct lamp_part),
     .fields = lamp_part_v1_1_members,
@@ -68,7 +69,7 @@ static const struct field lamp_part_v2_0_members[] = {
     },
 };
 
-static const struct json_type lamp_part_v2_0_json = {
+const struct json_type lamp_part_v2_0_json = {
     .name = "lamp_part",
     .size = sizeof(struct lamp_part),
     .fields = lamp_part_v2_0_members,
@@ -81,6 +82,7 @@ static const struct field lamp_members[] = {
         .kind = FIELD_TEXT,
         .offset = offsetof(struct lamp, name),
         .max = 8,
+        .is_key = true,
     },
     {
         .name = "watts",
@@ -91,11 +93,13 @@ static const struct field lamp_members[] = {
         .name = "lumens",
         .kind = FIELD_INTEGER,
         .offset = offsetof(struct lamp, lumens),
+        .is_added = true,
     },
     {
         .name = "hue",
         .kind = FIELD_BOOL,
         .offset = offsetof(struct lamp, hue),
+        .is_added = true,
     },
     {
         .name = "parts",
@@ -124,10 +128,11 @@ static const struct field lamp_members[] = {
         .optional = true,
         .offset = offsetof(struct lamp, mood),
         .max = 4,
+        .is_added = true,
     },
 };
 
-static const struct json_type lamp_json = {
+const struct json_type lamp_json = {
     .name = "lamp",
     .size = sizeof(struct lamp),
     .fields = lamp_members,
@@ -140,6 +145,7 @@ static const struct field lamp_v1_0_members[] = {
         .kind = FIELD_TEXT,
         .offset = offsetof(struct lamp, name),
         .max = 8,
+        .is_key = true,
     },
     {
         .name = "watts",
@@ -169,7 +175,7 @@ static const struct field lamp_v1_0_members[] = {
     },
 };
 
-static const struct json_type lamp_v1_0_json = {
+const struct json_type lamp_v1_0_json = {
     .name = "lamp",
     .size = sizeof(struct lamp),
     .fields = lamp_v1_0_members,
@@ -182,6 +188,7 @@ static const struct field lamp_v1_1_members[] = {
         .kind = FIELD_TEXT,
         .offset = offsetof(struct lamp, name),
         .max = 8,
+        .is_key = true,
     },
     {
         .name = "watts",
@@ -216,7 +223,7 @@ static const struct field lamp_v1_1_members[] = {
     },
 };
 
-static const struct json_type lamp_v1_1_json = {
+const struct json_type lamp_v1_1_json = {
     .name = "lamp",
     .size = sizeof(struct lamp),
     .fields = lamp_v1_1_members,
@@ -229,6 +236,7 @@ static const struct field lamp_v2_0_members[] = {
         .kind = FIELD_TEXT,
         .offset = offsetof(struct lamp, name),
         .max = 8,
+        .is_key = true,
     },
     {
         .name = "lumens",
@@ -265,7 +273,7 @@ static const struct field lamp_v2_0_members[] = {
     },
 };
 
-static const struct json_type lamp_v2_0_json = {
+const struct json_type lamp_v2_0_json = {
     .name = "lamp",
     .size = sizeof(struct lamp),
     .fields = lamp_v2_0_members,
@@ -277,21 +285,9 @@ void lamp_part_to_json(struct json_writer *w, const struct lamp_part *object)
     json_type_write(w, &lamp_part_json, object);
 }
 
-int lamp_part_from_json(struct json_t *json, const char *path, struct arena *arena,
-                        struct lamp_part *ret_object, struct error *error)
-{
-    return json_type_read(&lamp_part_json, json, path, arena, ret_object, error);
-}
-
 void lamp_part_v1_0_to_json(struct json_writer *w, const struct lamp_part *object)
 {
     json_type_write(w, &lamp_part_v1_0_json, object);
-}
-
-int lamp_part_v1_0_from_json(struct json_t *json, const char *path, struct arena *arena,
-                             struct lamp_part *ret_object, struct error *error)
-{
-    return json_type_read(&lamp_part_v1_0_json, json, path, arena, ret_object, error);
 }
 
 void lamp_part_v1_1_to_json(struct json_writer *w, const struct lamp_part *object)
@@ -299,21 +295,9 @@ void lamp_part_v1_1_to_json(struct json_writer *w, const struct lamp_part *objec
     json_type_write(w, &lamp_part_v1_1_json, object);
 }
 
-int lamp_part_v1_1_from_json(struct json_t *json, const char *path, struct arena *arena,
-                             struct lamp_part *ret_object, struct error *error)
-{
-    return json_type_read(&lamp_part_v1_1_json, json, path, arena, ret_object, error);
-}
-
 void lamp_part_v2_0_to_json(struct json_writer *w, const struct lamp_part *object)
 {
     json_type_write(w, &lamp_part_v2_0_json, object);
-}
-
-int lamp_part_v2_0_from_json(struct json_t *json, const char *path, struct arena *arena,
-                             struct lamp_part *ret_object, struct error *error)
-{
-    return json_type_read(&lamp_part_v2_0_json, json, path, arena, ret_object, error);
 }
 
 static const struct db_stmt stmt_lamp_objects_by_name = {
@@ -447,21 +431,9 @@ void lamp_to_json(struct json_writer *w, const struct lamp *object)
     json_type_write(w, &lamp_json, object);
 }
 
-int lamp_from_json(struct json_t *json, const char *path, struct arena *arena,
-                   struct lamp *ret_object, struct error *error)
-{
-    return json_type_read(&lamp_json, json, path, arena, ret_object, error);
-}
-
 void lamp_v1_0_to_json(struct json_writer *w, const struct lamp *object)
 {
     json_type_write(w, &lamp_v1_0_json, object);
-}
-
-int lamp_v1_0_from_json(struct json_t *json, const char *path, struct arena *arena,
-                        struct lamp *ret_object, struct error *error)
-{
-    return json_type_read(&lamp_v1_0_json, json, path, arena, ret_object, error);
 }
 
 void lamp_v1_1_to_json(struct json_writer *w, const struct lamp *object)
@@ -469,19 +441,7 @@ void lamp_v1_1_to_json(struct json_writer *w, const struct lamp *object)
     json_type_write(w, &lamp_v1_1_json, object);
 }
 
-int lamp_v1_1_from_json(struct json_t *json, const char *path, struct arena *arena,
-                        struct lamp *ret_object, struct error *error)
-{
-    return json_type_read(&lamp_v1_1_json, json, path, arena, ret_object, error);
-}
-
 void lamp_v2_0_to_json(struct json_writer *w, const struct lamp *object)
 {
     json_type_write(w, &lamp_v2_0_json, object);
-}
-
-int lamp_v2_0_from_json(struct json_t *json, const char *path, struct arena *arena,
-                        struct lamp *ret_object, struct error *error)
-{
-    return json_type_read(&lamp_v2_0_json, json, path, arena, ret_object, error);
 }

@@ -10,35 +10,24 @@
 #include <stdint.h>
 
 struct json_writer;
-struct json_t;
 
-/* Writes the JSON object with the members of all versions, and NULL text as
- * "". */
+/* The JSON object as it is stored, for the functions of mapper/json_type.h. It
+ * has the members of all versions; those that the first version lacks aren't
+ * written if they have their default. */
+extern const struct json_type lamp_part_json;
 void lamp_part_to_json(struct json_writer *w, const struct lamp_part *object);
 
-/* Reads the JSON object strictly. Fields without a member become zero. PATH is
- * the object's name in messages, "" for a whole document. ARENA owns the
- * result. ERROR_INVALID. */
-int lamp_part_from_json(struct json_t *json, const char *path, struct arena *arena,
-                        struct lamp_part *ret_object, struct error *error);
-
-/* The same functions for version 1.0 of the API, with the members of that
- * version only. */
+/* The JSON object in version 1.0 of the API. */
+extern const struct json_type lamp_part_v1_0_json;
 void lamp_part_v1_0_to_json(struct json_writer *w, const struct lamp_part *object);
-int lamp_part_v1_0_from_json(struct json_t *json, const char *path, struct arena *arena,
-                             struct lamp_part *ret_object, struct error *error);
 
-/* The same functions for version 1.1 of the API, with the members of that
- * version only. */
+/* The JSON object in version 1.1 of the API. */
+extern const struct json_type lamp_part_v1_1_json;
 void lamp_part_v1_1_to_json(struct json_writer *w, const struct lamp_part *object);
-int lamp_part_v1_1_from_json(struct json_t *json, const char *path, struct arena *arena,
-                             struct lamp_part *ret_object, struct error *error);
 
-/* The same functions for version 2.0 of the API, with the members of that
- * version only. */
+/* The JSON object in version 2.0 of the API. */
+extern const struct json_type lamp_part_v2_0_json;
 void lamp_part_v2_0_to_json(struct json_writer *w, const struct lamp_part *object);
-int lamp_part_v2_0_from_json(struct json_t *json, const char *path, struct arena *arena,
-                             struct lamp_part *ret_object, struct error *error);
 
 /* The arena owns the objects and their memory. */
 struct lamp_list {
@@ -63,32 +52,22 @@ int lamp_get_one(struct db_tx *tx, const char *name, struct arena *arena, struct
  * ERROR_CONFLICT. */
 int lamp_create(struct db_tx *tx, const struct lamp *object, int64_t *ret_id, struct error *error);
 
-/* Writes the JSON object with the members of all versions, and NULL text as
- * "". */
+/* The JSON object as it is stored, for the functions of mapper/json_type.h. It
+ * has the members of all versions; those that the first version lacks aren't
+ * written if they have their default. */
+extern const struct json_type lamp_json;
 void lamp_to_json(struct json_writer *w, const struct lamp *object);
 
-/* Reads the JSON object strictly. Fields without a member become zero. PATH is
- * the object's name in messages, "" for a whole document. ARENA owns the
- * result. ERROR_INVALID. */
-int lamp_from_json(struct json_t *json, const char *path, struct arena *arena,
-                   struct lamp *ret_object, struct error *error);
-
-/* The same functions for version 1.0 of the API, with the members of that
- * version only. */
+/* The JSON object in version 1.0 of the API. */
+extern const struct json_type lamp_v1_0_json;
 void lamp_v1_0_to_json(struct json_writer *w, const struct lamp *object);
-int lamp_v1_0_from_json(struct json_t *json, const char *path, struct arena *arena,
-                        struct lamp *ret_object, struct error *error);
 
-/* The same functions for version 1.1 of the API, with the members of that
- * version only. */
+/* The JSON object in version 1.1 of the API. */
+extern const struct json_type lamp_v1_1_json;
 void lamp_v1_1_to_json(struct json_writer *w, const struct lamp *object);
-int lamp_v1_1_from_json(struct json_t *json, const char *path, struct arena *arena,
-                        struct lamp *ret_object, struct error *error);
 
-/* The same functions for version 2.0 of the API, with the members of that
- * version only. */
+/* The JSON object in version 2.0 of the API. */
+extern const struct json_type lamp_v2_0_json;
 void lamp_v2_0_to_json(struct json_writer *w, const struct lamp *object);
-int lamp_v2_0_from_json(struct json_t *json, const char *path, struct arena *arena,
-                        struct lamp *ret_object, struct error *error);
 
 #endif

@@ -1,4 +1,4 @@
-#include "rules/number.h"
+#include "mapper/number.h"
 
 #include <inttypes.h>
 #include <stdint.h>

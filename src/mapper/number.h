@@ -1,6 +1,6 @@
 /* number.h - converts a JSON number to the text that Incus stores in a config. */
-#ifndef LBSTATE_RULES_NUMBER_H
-#define LBSTATE_RULES_NUMBER_H
+#ifndef LBSTATE_MAPPER_NUMBER_H
+#define LBSTATE_MAPPER_NUMBER_H
 
 #define NUMBER_TEXT_SIZE 32
 
