@@ -31,6 +31,7 @@
 
 struct answer_cache;
 struct text_cache;
+struct watchers;
 struct change_feed;
 struct collection;
 struct collection_step;
@@ -61,7 +62,8 @@ struct api {
     /* At most one measurement runs: the engine needs the loop's thread pool, too. */
     bool measuring;
     struct operations operations; /* The latest ones, all finished. */
-    struct change_feed *feed;     /* NULL until the store is open, and after the feed is closed. */
+    struct change_feed *feed;     /* This and WATCHERS are set by watchers_open(). */
+    struct watchers *watchers;
     struct events events;
     struct event_sockets event_sockets;
     struct read_revision read_revision;
@@ -94,6 +96,7 @@ enum api_caller {
 
 /* A request in progress; lives in the arena of the HTTP request. */
 struct api_call {
+    void *data; /* For the handler. */
     struct api *api;
     struct http_request *http;
     enum api_caller caller;

@@ -67,6 +67,11 @@ void handle_internal_cluster_move(struct api_call *call);
 /* events_get.c */
 void handle_events_get(struct api_call *call);
 
+/* watch_get.c */
+void handle_watch_get(struct api_call *call);
+void handle_internal_cluster_changes_get(struct api_call *call);
+void handle_internal_cluster_records_get(struct api_call *call);
+
 /* operations.c */
 void handle_operations_get(struct api_call *call);
 void handle_operation_get(struct api_call *call);

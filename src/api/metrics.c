@@ -14,6 +14,7 @@
 #include <uv.h>
 
 #include "config.h"
+#include "api/watch/watchers.h"
 
 struct metrics_call {
     uv_work_t work;
@@ -161,6 +162,18 @@ static void write_events(struct buffer *out, const struct api *api)
     }
 }
 
+static void write_watchers(struct buffer *out, const struct api *api)
+{
+    struct watch_metrics watch = watchers_get_metrics(api->watchers);
+
+    prometheus_single(out, "lbstate_watchers", PROMETHEUS_GAUGE, "Open streams of /2.0/watch.",
+                      watch.watchers);
+    prometheus_single(out, "lbstate_watch_unsent_bytes", PROMETHEUS_GAUGE,
+                      "Lines that watchers haven't read yet.", watch.memory);
+    prometheus_single(out, "lbstate_watch_resets_total", PROMETHEUS_COUNTER,
+                      "Times that a watcher was told to start again.", watch.resets);
+}
+
 static void write_store(struct buffer *out, struct api *api)
 {
     static const char waiting[] = "lbstate_store_waiting_requests";
@@ -252,6 +265,7 @@ static void respond(struct api_call *call)
     }
     write_http(&out, api);
     write_events(&out, api);
+    write_watchers(&out, api);
     write_store(&out, api);
     complete = write_requests(&out, api) && write_statements(&out, api);
     if (!complete || buffer_failed(&out)) {

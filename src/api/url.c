@@ -39,6 +39,14 @@ void url_append(struct buffer *url, const char *project, const char *path, ...)
     }
 }
 
+void url_append_parameter(struct buffer *url, const char *name, const char *value)
+{
+    if (value != NULL) {
+        buffer_printf(url, "&%s=", name);
+        append_escaped(url, value, "");
+    }
+}
+
 void url_append_frontend(struct buffer *url, enum frontend_kind kind, const char *project,
                          const char *network, const char *listen_address)
 {

@@ -11,6 +11,9 @@
  * remain readable. */
 void url_append(struct buffer *url, const char *project, const char *path, ...);
 
+/* Appends "&NAME=VALUE" to a query, unless VALUE is NULL. */
+void url_append_parameter(struct buffer *url, const char *name, const char *value);
+
 /* Appends the URL of a load balancer or a forward. */
 void url_append_frontend(struct buffer *url, enum frontend_kind kind, const char *project,
                          const char *network, const char *listen_address);

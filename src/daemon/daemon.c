@@ -15,6 +15,7 @@
 #include "store/store.h"
 #include "tunnel/listen.h"
 #include "api/dispatch.h"
+#include "api/watch/watchers.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -71,7 +72,7 @@ static void on_cluster_closed(void *data)
     }
 }
 
-static void on_events_stopped(void *data)
+static void on_watchers_closed(void *data)
 {
     struct daemon *d = data;
 
@@ -80,6 +81,13 @@ static void on_events_stopped(void *data)
     } else {
         daemon_close_store(d);
     }
+}
+
+static void on_events_stopped(void *data)
+{
+    struct daemon *d = data;
+
+    watchers_close(&d->api, on_watchers_closed, d);
 }
 
 /* Subscribers to events are disconnected after the last change was answered, so that they
@@ -418,7 +426,10 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
     uv_timer_init(&d->loop, &d->tick);
     events_init(&d->api.events, "none");
     event_sockets_init(&d->api.event_sockets, &d->loop, &d->api.events, &event_limits);
-    rv = watch_signals(d, error);
+    rv = watchers_open(&d->api, &(struct watch_limits)WATCH_LIMITS_DEFAULT, error);
+    if (rv == ERROR_NONE) {
+        rv = watch_signals(d, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }

@@ -2,8 +2,7 @@
 
 #include <inttypes.h>
 
-#define PAGE_ENTRIES_MAX 256
-#define ROW_OVERHEAD     32 /* Bytes. */
+#define ROW_OVERHEAD 32 /* Bytes. */
 
 /* One pruning deletes at most this much, because it occupies the engine's thread. */
 #define PRUNE_ROWS_MAX 4096
@@ -73,7 +72,8 @@ int change_log_add(struct db_tx *tx, const struct change_entry *entry, struct er
 static int measure_page(struct db_tx *tx, int64_t after, struct arena *arena, size_t *ret_n,
                         struct error *error)
 {
-    const struct db_value params[] = {db_integer(after), db_integer(after + PAGE_ENTRIES_MAX)};
+    const struct db_value params[] = {db_integer(after),
+                                      db_integer(after + CHANGE_PAGE_ENTRIES_MAX)};
     struct db_rows rows;
     size_t n = 0;
     int rv = db_query(tx, &get_positions, params, arena, &rows, error);
@@ -124,6 +124,20 @@ int change_log_read(struct db_tx *tx, int64_t after, struct arena *arena,
     }
     *ret_page = page;
     return ERROR_NONE;
+}
+
+int change_log_has(struct db_tx *tx, int64_t revision, bool *ret_has, struct error *error)
+{
+    const struct db_value params[] = {db_integer(revision - 1), db_integer(revision)};
+    struct arena arena = {0};
+    struct db_rows rows;
+    int rv = db_query(tx, &get_positions, params, &arena, &rows, error);
+
+    if (rv == ERROR_NONE) {
+        *ret_has = rows.n_rows > 0;
+    }
+    arena_close(&arena);
+    return rv;
 }
 
 int change_log_get(struct db_tx *tx, int64_t revision, struct arena *arena,

@@ -14,7 +14,8 @@
 #include <stdint.h>
 
 /* Bytes of the entries on a page, without its first one. */
-#define CHANGE_PAGE_SIZE ((size_t)64 * 1024)
+#define CHANGE_PAGE_SIZE        ((size_t)64 * 1024)
+#define CHANGE_PAGE_ENTRIES_MAX 256
 
 struct change_entry {
     int64_t revision;
@@ -41,6 +42,9 @@ MUST_CHECK int change_log_add(struct db_tx *tx, const struct change_entry *entry
  * is empty if the log lacks that revision, because it is too old or too new. ERROR_CORRUPT. */
 MUST_CHECK int change_log_read(struct db_tx *tx, int64_t after, struct arena *arena,
                                struct change_page *ret_page, struct error *error);
+
+MUST_CHECK int change_log_has(struct db_tx *tx, int64_t revision, bool *ret_has,
+                              struct error *error);
 
 /* Gets the changes of REVISION, in ARENA. They aren't known if the log lacks them. */
 MUST_CHECK int change_log_get(struct db_tx *tx, int64_t revision, struct arena *arena,

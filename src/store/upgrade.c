@@ -21,7 +21,7 @@ static int read_version(struct db_snapshot *snapshot, int64_t *ret_version, stru
     return rv;
 }
 
-int64_t store_schema_version(struct store *store)
+int64_t store_copy_version(struct store *store)
 {
     struct store_upgrade *upgrade = &store->upgrade;
     struct db_snapshot *snapshot = db_replica_take(store->replica);
@@ -34,8 +34,14 @@ int64_t store_schema_version(struct store *store)
         upgrade->cookie = db_snapshot_schema(snapshot);
     }
     db_snapshot_unref(snapshot);
-    return upgrade->copy_version > upgrade->reported_version ? upgrade->copy_version
-                                                             : upgrade->reported_version;
+    return upgrade->copy_version;
+}
+
+int64_t store_schema_version(struct store *store)
+{
+    int64_t version = store_copy_version(store);
+
+    return version > store->upgrade.reported_version ? version : store->upgrade.reported_version;
 }
 
 void store_set_reports(struct store *store, int64_t version, const char *awaited)

@@ -12,8 +12,10 @@
 /* Bytes of the text that names the members that an update waits for, with its NUL. */
 #define STORE_AWAITED_SIZE 700
 
-/* Returns the schema version of this node's copy of the database, or a newer one that another
- * member has reported. 0: it isn't known yet. */
+/* Returns the schema version of this node's copy of the database. 0: it isn't known yet. */
+int64_t store_copy_version(struct store *store);
+
+/* The same, or a newer version that another member has reported. */
 int64_t store_schema_version(struct store *store);
 
 /* Passes on what the other members have reported. VERSION is the newest schema of their copies.

@@ -7,6 +7,7 @@
 #include "test/lib/engine.h"
 #include "test/lib/temp_dir.h"
 #include "api/dispatch.h"
+#include "api/watch/watchers.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -143,6 +144,8 @@ static void member_start(struct member *member, struct api_cluster *cluster, uin
                                .texts = text_cache_new(),
                                .timeout_ms = TIMEOUT_MS};
     events_init(&member->api.events, "none");
+    assert_int_equal(
+        watchers_open(&member->api, &(struct watch_limits)WATCH_LIMITS_DEFAULT, &error), 0);
     store_options.observer = member->api.observer;
     assert_int_equal(store_open(&store_options, on_ready, member, &member->api.store, &error), 0);
     store_set_leads(member->api.store, id == 1);
@@ -201,11 +204,14 @@ static void await_flag(struct api_cluster *cluster, const bool *flag)
 static void member_stop(struct member *member)
 {
     struct api_cluster *cluster = member->cluster;
+    bool are_watchers_closed = false;
 
     peers_close(member->api.peers, set_flag, &member->peers_closed);
     http_server_stop(member->api.http, 0, set_flag, &member->stopped);
     await_flag(cluster, &member->peers_closed);
     await_flag(cluster, &member->stopped);
+    watchers_close(&member->api, set_flag, &are_watchers_closed);
+    await_flag(cluster, &are_watchers_closed);
     store_close(member->api.store, 0, set_flag, &member->store_closed);
     await_flag(cluster, &member->store_closed);
     db_replica_free(member->no_replica);

@@ -153,6 +153,16 @@ void relay_look_elsewhere(struct relay *r)
     }
 }
 
+uint64_t relay_other_leader(const struct api *api)
+{
+    struct leadership_view view = {.place = LEADERSHIP_HERE};
+
+    if (api->leadership != NULL) {
+        leadership_get(api->leadership, &view);
+    }
+    return view.place == LEADERSHIP_MEMBER ? view.member_id : 0;
+}
+
 bool relay_is_clustered(const struct relay *r)
 {
     return r->call->api->leadership != NULL && r->kind != STORE_READ_LOCAL;

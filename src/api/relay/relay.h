@@ -27,6 +27,9 @@ struct relay_terms {
     const char *if_none_match;
 };
 
+/* Returns the member that leads; 0: none does, or this one. */
+uint64_t relay_other_leader(const struct api *api);
+
 /* True: another member relayed HTTP to this one. */
 bool relay_is_relayed(const struct http_request *http);
 

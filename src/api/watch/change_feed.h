@@ -2,15 +2,15 @@
  *
  * The feed reads each new entry once, from this node's replica, and passes it to its followers. A
  * follower that is behind gets its own pages of the log, so nothing is queued for it. While the
- * feed has followers, it also asks the leader twice a second for newer entries. That proves that
- * this member isn't cut off, and serves a member whose replica lags or is missing.
+ * feed has followers, it has a majority confirm the leader twice a second. That proves that this
+ * member isn't cut off. If the replica lags or is missing, the pages come from the leader.
  *
  * The feed needs SCHEMA_WITH_CHANGES. All functions and callbacks run on the loop. */
 #ifndef LBSTATE_API_WATCH_CHANGE_FEED_H
 #define LBSTATE_API_WATCH_CHANGE_FEED_H
 
 #include "base/queue.h"
-#include "store/change_log.h"
+#include "store/change_reader.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -40,25 +40,41 @@ struct change_follower {
     /* Private. */
     struct queue link;
     bool is_paused;
+    bool is_outdated; /* It follows an earlier history. */
+};
+
+/* Embedded in its owner. */
+struct change_waiter {
+    void *data;
+    int64_t after;
+    void (*done)(struct change_waiter *waiter);
+    struct queue link; /* Private. */
 };
 
 /* API is borrowed; its store must be open while the feed has followers. NULL: out of memory. */
 struct change_feed *change_feed_new(struct api *api);
 
-/* There must be no follower. Calls CLOSED on the loop after FEED is freed. */
+/* There must be no follower and no waiter. Calls CLOSED on the loop after FEED is freed. */
 void change_feed_close(struct change_feed *feed, void (*closed)(void *data), void *data);
 
-/* CURRENT is a revision that the cluster has just confirmed, and HISTORY is its history. No callback
+/* CURRENT is a revision that the cluster has just confirmed, or 0. HISTORY is the follower's. No callback
  * is called before this function returns. */
 void change_feed_add(struct change_feed *feed, struct change_follower *follower, int64_t current,
                      const char *history);
 void change_feed_remove(struct change_feed *feed, struct change_follower *follower);
 
-/* A paused follower gets no entries, but is still told of a new history and of a cut-off. */
+/* A paused follower gets no entries, but is still told of a new history and of a cut-off. Its owner may change its revision. */
 void change_feed_pause(struct change_feed *feed, struct change_follower *follower, bool is_paused);
 
 /* Passes what this node's replica has now to the followers that aren't behind, before it returns.
  * Must not be called by a follower's callback. */
 void change_feed_poll(struct change_feed *feed);
+
+/* Calls DONE once the replica has a revision above waiter->after, or after half a second at most,
+ * but not before this function returns. DONE must not add a waiter. */
+void change_feed_await(struct change_feed *feed, struct change_waiter *waiter);
+
+/* Returns the feed's reader of the replica, which others on the loop may use, too. */
+struct change_reader *change_feed_reader(struct change_feed *feed);
 
 #endif

@@ -1,0 +1,261 @@
+/* watch_get.c - GET /2.0/watch, and the requests with which other members feed their watchers. */
+#include "api/handlers.h"
+
+#include "api/relay/relay.h"
+#include "api/response.h"
+#include "api/watch/change_feed.h"
+#include "api/watch/change_transfer.h"
+#include "api/watch/moments.h"
+#include "api/watch/watchers.h"
+#include "store/journal.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define NAME_SIZE_MAX 255 /* Bytes of the name of a project or network in a filter. */
+
+struct watch_call {
+    struct store_request request;
+    struct watch_query query;
+    bool has_since;
+    const char *wanted_history; /* NULL: any. */
+    char history[STORE_HISTORY_SIZE];
+};
+
+/* -- The query ------------------------------------------------------------- */
+
+static int parse_kinds(const char *text, unsigned *ret_kinds, struct error *error)
+{
+    unsigned kinds = 0;
+
+    for (;;) {
+        size_t size = strcspn(text, ",");
+        enum record_kind kind;
+
+        if (!record_kind_parse(text, size, &kind)) {
+            return error_set(error, ERROR_INVALID,
+                             "kind must be project, network, load-balancer or forward, or several "
+                             "of them with commas");
+        }
+        kinds |= 1U << kind;
+        if (text[size] == '\0') {
+            *ret_kinds = kinds;
+            return ERROR_NONE;
+        }
+        text += size + 1;
+    }
+}
+
+static int parse_name(const char *name, const char *value, const char **ret_value,
+                      struct error *error)
+{
+    if (strlen(value) > NAME_SIZE_MAX) {
+        return error_set(error, ERROR_INVALID, "%s has more than %d bytes", name, NAME_SIZE_MAX);
+    }
+    *ret_value = value[0] == '\0' ? NULL : value;
+    return ERROR_NONE;
+}
+
+/* An empty value is the default. */
+static int parse_parameter(struct watch_call *w, const char *name, const char *value,
+                           struct error *error)
+{
+    struct record_filter *filter = &w->query.filter;
+
+    if (strcmp(name, "since") == 0) {
+        w->has_since = value[0] != '\0';
+        return !w->has_since || change_parse_revision(value, &w->query.since)
+                   ? ERROR_NONE
+                   : error_set(error, ERROR_INVALID, "since must be a revision: a number from 0");
+    }
+    if (strcmp(name, "kind") == 0) {
+        return value[0] == '\0' ? ERROR_NONE : parse_kinds(value, &filter->kinds, error);
+    }
+    if (strcmp(name, "history") == 0) {
+        return parse_name(name, value, &w->wanted_history, error);
+    }
+    if (strcmp(name, "project") == 0) {
+        return parse_name(name, value, &filter->project, error);
+    }
+    if (strcmp(name, "network") == 0) {
+        return parse_name(name, value, &filter->network, error);
+    }
+    return error_set(error, ERROR_INVALID,
+                     "Unknown query parameter \"%.64s\": a watch takes since, history, kind, "
+                     "project and network",
+                     name);
+}
+
+static int parse_query(const struct http_request *http, struct watch_call *w, struct error *error)
+{
+    const char *name = http->parameters;
+
+    w->query.filter.kinds = RECORD_KINDS_ALL;
+    for (size_t i = 0; i < http->n_parameters; i++) {
+        const char *value = name + strlen(name) + 1;
+        int rv = http_query_get(http, name) == value
+                     ? parse_parameter(w, name, value, error)
+                     : error_set(error, ERROR_INVALID, "%s is given more than once", name);
+
+        if (rv != ERROR_NONE) {
+            return error_in_field(error, "%s", name);
+        }
+        name = value + strlen(value) + 1;
+    }
+    w->query.wants_all = w->has_since && w->query.since == 0;
+    return ERROR_NONE;
+}
+
+/* -- The start of a stream ------------------------------------------------- */
+
+/* Checks that the log can continue after the client's revision. */
+static int check_since(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    struct watch_call *w = (struct watch_call *)request;
+    int64_t since = w->query.since;
+    bool is_kept = true;
+    int rv = journal_get_history(tx->db, w->history, error);
+
+    if (rv != ERROR_NONE || since == 0) {
+        return rv;
+    }
+    if (w->wanted_history != NULL && strcmp(w->wanted_history, w->history) != 0) {
+        error_set(error, ERROR_GONE,
+                  "The revision belongs to another history: begin again with since=0");
+        return error_in_field(error, "history");
+    }
+    if (since > request->revision) {
+        error_set(error, ERROR_GONE,
+                  "Revision %" PRId64 " belongs to another history, because the newest is %" PRId64
+                  ": begin again with since=0",
+                  since, request->revision);
+        return error_in_field(error, "since");
+    }
+    if (since < request->revision) {
+        rv = change_log_has(tx->db, since + 1, &is_kept, error);
+    }
+    if (rv == ERROR_NONE && !is_kept) {
+        error_set(error, ERROR_GONE,
+                  "The changes after revision %" PRId64
+                  " are no longer kept: begin again with since=0",
+                  since);
+        return error_in_field(error, "since");
+    }
+    return rv;
+}
+
+/* Takes the memory of BODY. */
+static void respond_with_position(struct api_call *call, const char *type, int64_t revision,
+                                  const char *history, struct buffer *body)
+{
+    char text[24];
+    const struct http_header headers[] = {
+        {"Content-Type", type}, {"Lbstate-Revision", text}, {"Lbstate-History", history}};
+
+    if (buffer_failed(body)) {
+        buffer_close(body);
+        api_fail(call, ERROR_NO_MEMORY, "Out of memory");
+        return;
+    }
+    snprintf(text, sizeof text, "%" PRId64, revision);
+    http_respond_take(call->http, 200, headers, 3, body);
+}
+
+static void start(struct api_call *call, struct watch_call *w, int64_t current, const char *history)
+{
+    struct error error;
+
+    w->query.current = current;
+    w->query.history = history;
+    if (!w->has_since) {
+        w->query.since = current;
+    }
+    if (call->http->is_head || relay_is_relayed(call->http)) {
+        /* A member that relays the request sends the stream itself. */
+        respond_with_position(call, WATCH_CONTENT_TYPE, current, history, &(struct buffer){0});
+    } else if (call->api->stopping) {
+        api_fail(call, ERROR_UNAVAILABLE, "lbstate is shutting down");
+    } else if (watchers_add(call, &w->query, &error) != ERROR_NONE) {
+        response_error(call, &error);
+    }
+}
+
+static void finish_check(struct api_call *call, struct store_request *done)
+{
+    struct watch_call *w = (struct watch_call *)done;
+
+    start(call, w, done->revision, w->history);
+}
+
+static void finish_relayed_check(struct api_call *call, const struct peer_request *answer)
+{
+    struct watch_call *w = call->data;
+    const char *history = peer_header_get(answer, "Lbstate-History");
+
+    if (history == NULL || strlen(history) != STORE_HISTORY_SIZE - 1) {
+        api_fail(call, ERROR_PROTOCOL, "The leader didn't name its history");
+    } else {
+        start(call, w, relay_revision(answer), history);
+    }
+}
+
+void handle_watch_get(struct api_call *call)
+{
+    struct watch_call *w = api_alloc(call, sizeof *w);
+    struct error error;
+
+    if (w == NULL) {
+        return;
+    }
+    if (parse_query(call->http, w, &error) != ERROR_NONE) {
+        response_error(call, &error);
+        return;
+    }
+    call->data = w;
+    call->reads_records = true;
+    call->finish_relayed = finish_relayed_check;
+    api_submit(call, &w->request, STORE_READ, "watch", check_since, finish_check);
+}
+
+/* -- For other members ----------------------------------------------------- */
+
+static void send_changes(struct change_waiter *waiter)
+{
+    struct api_call *call = waiter->data;
+    struct change_reader *reader = change_feed_reader(call->api->feed);
+    struct buffer body = {0};
+    struct change_page page;
+    struct error error;
+
+    if (change_reader_read(reader, waiter->after, &call->http->arena, &page, &error) !=
+        ERROR_NONE) {
+        response_error(call, &error);
+        return;
+    }
+    change_transfer_encode(&body, &page);
+    respond_with_position(call, "application/octet-stream", reader->position.revision,
+                          reader->position.history, &body);
+}
+
+void handle_internal_cluster_changes_get(struct api_call *call)
+{
+    struct change_waiter *waiter = api_alloc(call, sizeof *waiter);
+
+    if (waiter == NULL) {
+        return;
+    }
+    if (!change_parse_revision(http_query_get(call->http, "after"), &waiter->after) ||
+        waiter->after > INT64_MAX - CHANGE_PAGE_ENTRIES_MAX) {
+        api_fail(call, ERROR_INVALID, "The parameter \"after\" must be a revision");
+        return;
+    }
+    waiter->data = call;
+    waiter->done = send_changes;
+    change_feed_await(call->api->feed, waiter);
+}
+
+void handle_internal_cluster_records_get(struct api_call *call)
+{
+    moments_serve(watchers_use_moments(call->api->watchers), call);
+}

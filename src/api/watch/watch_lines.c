@@ -1,0 +1,84 @@
+#include "api/watch/watch_lines.h"
+
+#include <string.h>
+
+static void begin_line(struct json_writer *w, struct buffer *out, int64_t revision,
+                       const char *type)
+{
+    json_writer_init(w, out, false);
+    json_write_object_begin(w);
+    json_write_key(w, "revision");
+    json_write_integer(w, revision);
+    json_write_member(w, "type", type);
+}
+
+static void end_line(struct json_writer *w)
+{
+    json_write_object_end(w);
+    buffer_append_char(w->buffer, '\n');
+}
+
+void watch_lines_mark(struct buffer *out, int64_t revision, const char *type)
+{
+    struct json_writer w;
+
+    begin_line(&w, out, revision, type);
+    end_line(&w);
+}
+
+void watch_lines_change(struct buffer *out, int64_t revision, const struct change *change)
+{
+    struct json_writer w;
+
+    begin_line(&w, out, revision,
+               change->type == CHANGE_CREATE   ? "create"
+               : change->type == CHANGE_UPDATE ? "update"
+                                               : "delete");
+    json_write_member(&w, "kind", record_kind_name(change->kind));
+    json_write_member(&w, "project", change->project);
+    json_write_member(&w, "network", change->network);
+    json_write_member(&w, "name", change->name);
+    if (change->type != CHANGE_DELETE) {
+        json_write_key(&w, "record");
+        if (change->object != NULL) {
+            record_v2_write(&w, change->kind, change->object);
+        } else {
+            json_write_raw(&w, change->record, strlen(change->record));
+        }
+    }
+    end_line(&w);
+}
+
+/* Returns false if ENTRY doesn't describe all that has changed. */
+static bool add_entry(struct buffer *out, const struct change_entry *entry,
+                      const struct record_filter *filter)
+{
+    struct changes rest = entry->changes;
+    struct change change;
+
+    while (change_next(&rest, &change)) {
+        if (change.type == CHANGE_RESET) {
+            return false;
+        }
+        if (change.type != CHANGE_UNWATCHED && record_filter_passes(filter, &change)) {
+            watch_lines_change(out, entry->revision, &change);
+        }
+    }
+    return rest.size == 0;
+}
+
+int64_t watch_lines_page(struct buffer *out, const struct change_page *page,
+                         const struct record_filter *filter)
+{
+    for (size_t i = 0; i < page->n_entries; i++) {
+        const struct change_entry *entry = &page->entries[i];
+        size_t size = out->size;
+
+        if (!add_entry(out, entry, filter)) {
+            out->size = size;
+            watch_lines_mark(out, entry->revision, "reset");
+            return entry->revision;
+        }
+    }
+    return 0;
+}

@@ -1,0 +1,20 @@
+/* watch_lines.h - the lines of a watch (doc/watch.md). Pure functions, which append to a buffer
+ * that records a lack of memory. */
+#ifndef LBSTATE_API_WATCH_WATCH_LINES_H
+#define LBSTATE_API_WATCH_WATCH_LINES_H
+
+#include "store/change_log.h"
+#include "store/record_scan.h"
+
+/* TYPE is "progress" or "reset". */
+void watch_lines_mark(struct buffer *out, int64_t revision, const char *type);
+
+/* CHANGE is a create, an update or a delete. Its record is its OBJECT if it has one. */
+void watch_lines_change(struct buffer *out, int64_t revision, const struct change *change);
+
+/* Appends the changes of PAGE that pass FILTER. An entry that is a reset, or doesn't decode, ends
+ * the page with a line "reset". Returns the revision of that line; 0: there is none. */
+int64_t watch_lines_page(struct buffer *out, const struct change_page *page,
+                         const struct record_filter *filter);
+
+#endif
