@@ -154,8 +154,9 @@ struct api_call {
     void (*finish_relayed)(struct api_call *call, const struct peer_request *answer);
 };
 
-/* Writes the body of an error that the HTTP server answers by itself. */
-void api_error_body(unsigned status, const char *message, struct buffer *body);
+/* An http_server_options.error_body: writes the error in the form of the version in PATH. */
+const char *api_error_body(const char *path, unsigned status, const char *message,
+                           struct buffer *body);
 
 /* Returns zeroed memory of the call. On failure it answers the call and returns NULL. An answer
  * ends the call, and frees all its memory. */

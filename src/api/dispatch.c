@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "rules/project.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* Appends TEXT, escaped for HTML as Go does. */
@@ -91,21 +92,13 @@ static bool is_cross_site(const struct http_request *http)
     return site != NULL && (strcmp(site, "cross-site") == 0 || strcmp(site, "same-site") == 0);
 }
 
-/* True: PATH is ROOT, or below it. */
-static bool is_within(const char *path, const char *root)
-{
-    size_t size = strlen(root);
-
-    return strncmp(path, root, size) == 0 && (path[size] == '\0' || path[size] == '/');
-}
-
 /* True: the request needs the store. The metrics must be available when the daemon doesn't become
  * ready. */
 static bool needs_store(const struct api_call *call)
 {
     const char *path = call->http->path;
 
-    return call->is_v2 || (is_within(path, "/1.0") && strcmp(path, "/1.0/metrics") != 0);
+    return call->is_v2 || (url_is_within(path, "/1.0") && strcmp(path, "/1.0/metrics") != 0);
 }
 
 /* Returns why the client may not make this request; NULL if it may. ROUTE is NULL if the request has
@@ -160,6 +153,16 @@ static void respond_unavailable(struct api_call *call, const char *message)
     }
 }
 
+static void respond_wrong_method(struct api_call *call, const struct route *route)
+{
+    char allowed[sizeof "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS"];
+
+    snprintf(allowed, sizeof allowed, "%s%s%s%s%sOPTIONS", route->get != NULL ? "GET, HEAD, " : "",
+             route->post != NULL ? "POST, " : "", route->put != NULL ? "PUT, " : "",
+             route->patch != NULL ? "PATCH, " : "", route->delete != NULL ? "DELETE, " : "");
+    response_wrong_method(call, allowed);
+}
+
 static void dispatch(struct api_call *call, enum route_result result, const struct route *route,
                      api_handler handler)
 {
@@ -174,7 +177,9 @@ static void dispatch(struct api_call *call, enum route_result result, const stru
         api_fail(call, ERROR_NOT_FOUND, "not found");
         break;
     case ROUTE_NOT_IMPLEMENTED:
-        if (is_known_method(http->method)) {
+        if (call->is_v2) {
+            respond_wrong_method(call, route);
+        } else if (is_known_method(http->method)) {
             api_fail(call, ERROR_NOT_IMPLEMENTED, "not implemented");
         } else {
             api_fail(call, ERROR_NOT_FOUND, "Method \"%s\" not found", http->method);
@@ -198,7 +203,8 @@ static void admit(struct api_call *call)
     api_handler handler = NULL;
     enum route_result result = route_find(api_routes, api_n_routes, http->method, http->path,
                                           &http->arena, call->params, &handler, &route);
-    const char *refusal = result == ROUTE_NO_MEMORY ? NULL : find_refusal(call, route);
+    const char *refusal =
+        result == ROUTE_NO_MEMORY ? NULL : find_refusal(call, result == ROUTE_FOUND ? route : NULL);
 
     if (is_cross_site(http)) {
         api_fail(call, ERROR_FORBIDDEN, "Forbidden Sec-Fetch-Site header value");
@@ -234,7 +240,7 @@ static void handle(struct api *api, struct http_request *http, enum api_caller c
     call->api = api;
     call->http = http;
     call->caller = caller;
-    call->is_v2 = is_within(http->path, "/2.0");
+    call->is_v2 = url_is_within(http->path, "/2.0");
     project = http_query_get(http, "project");
     call->project = project == NULL || *project == '\0' ? PROJECT_DEFAULT : project;
     log_event(LOG_LEVEL_DEBUG, "api", "Request", LOG_TEXT("method", http->method),

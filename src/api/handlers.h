@@ -1,4 +1,4 @@
-/* handlers.h - the handlers of /1.0 and /internal, by source file. */
+/* handlers.h - the handlers of /1.0, /2.0 and /internal, by source file. */
 #ifndef LBSTATE_API_HANDLERS_H
 #define LBSTATE_API_HANDLERS_H
 
@@ -15,6 +15,17 @@
 
 #define API_DECLARE_COLLECTION(name, path, rename, callers) extern const struct collection name;
 API_COLLECTIONS(API_DECLARE_COLLECTION)
+
+/* Those that /2.0 has, with their paths. */
+#define API_COLLECTIONS_V2(X)                                                                      \
+    X(api_forwards, "/2.0/networks/{}/forwards")                                                   \
+    X(api_load_balancers, "/2.0/networks/{}/load-balancers")                                       \
+    X(api_networks, "/2.0/networks")                                                               \
+    X(api_projects, "/2.0/projects")
+
+/* root.c, transaction.c */
+void handle_v2_get(struct api_call *call);
+void handle_transactions_post(struct api_call *call);
 
 /* server.c */
 void handle_root_get(struct api_call *call);

@@ -1,12 +1,13 @@
 #include "api/response.h"
 
 #include "api/problem.h"
+#include "api/url.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#define HEADERS_MAX 4
+#define HEADERS_MAX 5
 
 void response_begin(struct response *response)
 {
@@ -17,6 +18,18 @@ void response_begin(struct response *response)
     buffer_init(&response->body);
     buffer_append(&response->body, envelope, sizeof envelope - 1);
     json_writer_init(&response->json, &response->body, false);
+}
+
+void response_begin_call(struct api_call *call)
+{
+    struct response *response = &call->response;
+
+    if (call->is_v2) {
+        buffer_init(&response->body);
+        json_writer_init(&response->json, &response->body, false);
+    } else {
+        response_begin(response);
+    }
 }
 
 /* Answers a request that was carried out, but whose answer needs more memory than there is. Only a
@@ -34,11 +47,11 @@ static void fail_without_memory(struct api_call *call)
     response_error(call, &error);
 }
 
-/* Ends the envelope, and sends BODY, which the HTTP server then owns. */
+/* Ends the envelope if there is one, and sends BODY, which the HTTP server then owns. */
 static void send_body(struct buffer *body, struct api_call *call, unsigned status,
                       const struct http_header *headers, size_t n_headers)
 {
-    buffer_append_string(body, RESPONSE_END);
+    buffer_append_string(body, call->is_v2 ? "\n" : RESPONSE_END);
     if (buffer_failed(body)) {
         buffer_close(body);
         fail_without_memory(call);
@@ -136,6 +149,39 @@ void response_created(struct api_call *call, struct buffer *url, int64_t revisio
     buffer_close(url);
 }
 
+void response_send_created(struct api_call *call, struct buffer *url, int64_t revision)
+{
+    const char *location = buffer_string(url);
+    char quoted[ETAG_SIZE + 2];
+    struct http_header headers[HEADERS_MAX] = {
+        {"Content-Type", "application/json"},
+        {"Location", location},
+        {"Etag", quoted},
+    };
+    struct revision_text revision_text;
+    size_t n_headers = 3;
+
+    if (location == NULL) {
+        response_discard(&call->response);
+        fail_without_memory(call);
+    } else {
+        snprintf(quoted, sizeof quoted, "\"%s\"", call->etag);
+        add_revision(headers, &n_headers, call, revision, &revision_text);
+        send_body(&call->response.body, call, 201, headers, n_headers);
+    }
+    buffer_close(url);
+}
+
+void response_no_content(struct api_call *call, int64_t revision)
+{
+    struct http_header headers[HEADERS_MAX];
+    struct revision_text revision_text;
+    size_t n_headers = 0;
+
+    add_revision(headers, &n_headers, call, revision, &revision_text);
+    http_respond(call->http, 204, headers, n_headers, "", 0);
+}
+
 void response_operation_begin(struct response *response, const char *id)
 {
     buffer_init(&response->body);
@@ -172,7 +218,7 @@ void response_operation(struct api_call *call, const struct operation *operation
     response_operation_send(&response, call, operation->id, revision);
 }
 
-void api_error_body(unsigned status, const char *message, struct buffer *body)
+static void write_error_v1(struct buffer *body, unsigned status, const char *message)
 {
     struct json_writer w;
 
@@ -192,6 +238,17 @@ void api_error_body(unsigned status, const char *message, struct buffer *body)
     buffer_append_char(body, '\n');
 }
 
+const char *api_error_body(const char *path, unsigned status, const char *message,
+                           struct buffer *body)
+{
+    if (url_is_within(path, "/2.0")) {
+        problem_write(body, status, message, "");
+        return PROBLEM_CONTENT_TYPE;
+    }
+    write_error_v1(body, status, message);
+    return "application/json";
+}
+
 /* Sends the envelope of an error. HEADERS has room for two more. */
 static void send_error(struct api_call *call, unsigned status, const char *message,
                        const char *field, struct http_header *headers, size_t n_headers)
@@ -205,7 +262,7 @@ static void send_error(struct api_call *call, unsigned status, const char *messa
     if (call->is_v2) {
         problem_write(&body, status, message, field);
     } else {
-        api_error_body(status, message, &body);
+        write_error_v1(&body, status, message);
     }
     if (buffer_failed(&body)) {
         char text[128];
@@ -239,6 +296,15 @@ void response_error(struct api_call *call, const struct error *error)
         headers[n_headers++] = (struct http_header){"Lbstate-Outcome", "unknown"};
     }
     send_error(call, status, error->message, error->field, headers, n_headers);
+}
+
+void response_wrong_method(struct api_call *call, const char *allowed)
+{
+    struct http_header headers[HEADERS_MAX] = {{"Allow", allowed}};
+    char message[128];
+
+    snprintf(message, sizeof message, "This path has only the methods %s", allowed);
+    send_error(call, 405, message, "", headers, 1);
 }
 
 void response_not_leader(struct api_call *call, bool unknown)

@@ -1,4 +1,4 @@
-/* response.h - answers in Incus' envelope. Each answer ends the call. */
+/* response.h - responses: in Incus' envelope, and without one for /2.0. Each answer ends the call. */
 #ifndef LBSTATE_API_RESPONSE_H
 #define LBSTATE_API_RESPONSE_H
 
@@ -11,6 +11,9 @@
  *     response_send(&r, call, etag, revision); */
 
 void response_begin(struct response *response);
+
+/* Begins call->response: as response_begin(), but without the envelope in /2.0. */
+void response_begin_call(struct api_call *call);
 
 /* Answers 200. ETAG (without quotes) and REVISION (0: unknown) become headers. */
 void response_send(struct response *response, struct api_call *call, const char *etag,
@@ -33,6 +36,15 @@ void response_empty(struct api_call *call, int64_t revision);
 
 /* Answers 201. URL (url.h) is sent as Location, and is closed. */
 void response_created(struct api_call *call, struct buffer *url, int64_t revision);
+
+/* For /2.0: answers 201 with call->response and call->etag. URL is sent as Location, and is closed. */
+void response_send_created(struct api_call *call, struct buffer *url, int64_t revision);
+
+/* For /2.0: answers 204. */
+void response_no_content(struct api_call *call, int64_t revision);
+
+/* For /2.0: answers 405. ALLOWED has the methods of the route, for the header Allow. */
+void response_wrong_method(struct api_call *call, const char *allowed);
 
 /* Answers 202 with a finished operation. */
 void response_operation(struct api_call *call, const struct operation *operation, int64_t revision);

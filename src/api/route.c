@@ -72,6 +72,7 @@ enum route_result route_find(const struct route *routes, size_t n_routes, const 
         }
         handler = handler_for(&routes[i], method);
         if (handler == NULL) {
+            *ret_route = &routes[i];
             return ROUTE_NOT_IMPLEMENTED;
         }
         n_params = count_params(routes[i].pattern);

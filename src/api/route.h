@@ -10,7 +10,7 @@ struct route {
     const char *pattern; /* "/1.0/networks/{}": {} is one segment, percent-decoded. */
     unsigned callers;    /* Bits of enum api_caller. All other clients get 403. */
     const struct collection *collection; /* For the handlers of collection.h; else NULL. */
-    api_handler get;                     /* NULL: the answer is 501. */
+    api_handler get;                     /* NULL: the answer is 501; 405 in /2.0. */
     api_handler post;
     api_handler put;
     api_handler patch;
@@ -25,7 +25,8 @@ enum route_result {
     ROUTE_NO_MEMORY,
 };
 
-/* Sets PARAMS to the segments in the places of {}, decoded, in ARENA. */
+/* Sets PARAMS to the segments in the places of {}, decoded, in ARENA. RET_ROUTE is also set with
+ * ROUTE_NOT_IMPLEMENTED. */
 enum route_result route_find(const struct route *routes, size_t n_routes, const char *method,
                              const char *path, struct arena *arena,
                              const char *params[API_PARAMS_MAX], api_handler *ret_handler,

@@ -17,6 +17,7 @@
     {path, callers, &records, collection_list, collection_create, NULL, NULL, NULL},               \
     {path "/{}", callers, &records, collection_get, rename, collection_update, collection_update,  \
      collection_delete},
+#define ROUTES_V2(records, path) ROUTES(records, path, NULL, READERS)
 // clang-format on
 
 const struct route api_routes[] = {
@@ -134,6 +135,8 @@ const struct route api_routes[] = {
     {.pattern = "/internal/cluster/version",
      .callers = ADMINS,
      .get = handle_internal_cluster_version_get},
-    API_COLLECTIONS(ROUTES)};
+    {.pattern = "/2.0", .callers = READERS, .get = handle_v2_get},
+    {.pattern = "/2.0/transactions", .callers = ADMINS, .post = handle_transactions_post},
+    API_COLLECTIONS(ROUTES) API_COLLECTIONS_V2(ROUTES_V2)};
 
 const size_t api_n_routes = sizeof api_routes / sizeof api_routes[0];

@@ -50,10 +50,31 @@ void url_append_parameter(struct buffer *url, const char *name, const char *valu
 void url_append_frontend(struct buffer *url, enum frontend_kind kind, const char *project,
                          const char *network, const char *listen_address)
 {
-    url_append(url, project,
-               kind == FRONTEND_FORWARD ? "/1.0/networks/{}/forwards/{}"
-                                        : "/1.0/networks/{}/load-balancers/{}",
-               network, listen_address);
+    url_append_record(url, "/1.0", kind == FRONTEND_FORWARD ? RECORD_FORWARD : RECORD_LOAD_BALANCER,
+                      project, network, listen_address);
+}
+
+void url_append_record(struct buffer *url, const char *root, enum record_kind kind,
+                       const char *project, const char *network, const char *name)
+{
+    buffer_append_string(url, root);
+    if (kind == RECORD_PROJECT) {
+        url_append(url, NULL, "/projects/{}", name);
+    } else if (kind == RECORD_NETWORK) {
+        url_append(url, project, "/networks/{}", name);
+    } else {
+        url_append(url, project,
+                   kind == RECORD_FORWARD ? "/networks/{}/forwards/{}"
+                                          : "/networks/{}/load-balancers/{}",
+                   network, name);
+    }
+}
+
+bool url_is_within(const char *path, const char *root)
+{
+    size_t size = strlen(root);
+
+    return strncmp(path, root, size) == 0 && (path[size] == '\0' || path[size] == '/');
 }
 
 char *url_clean_path(struct arena *arena, const char *path)

@@ -5,6 +5,7 @@
 #include "base/arena.h"
 #include "base/buffer.h"
 #include "rules/frontend.h"
+#include "rules/record_v2.h"
 
 /* Appends PATH, and "?project=P" unless PROJECT is NULL or "default". Each {} in PATH is replaced
  * by the next argument, percent-encoded as in RFC 3986; ':' isn't encoded, so that IPv6 addresses
@@ -17,6 +18,14 @@ void url_append_parameter(struct buffer *url, const char *name, const char *valu
 /* Appends the URL of a load balancer or a forward. */
 void url_append_frontend(struct buffer *url, enum frontend_kind kind, const char *project,
                          const char *network, const char *listen_address);
+
+/* Appends the URL of a record of any KIND below ROOT, "/1.0" or "/2.0". PROJECT and NETWORK are
+ * ignored if the record isn't in one. */
+void url_append_record(struct buffer *url, const char *root, enum record_kind kind,
+                       const char *project, const char *network, const char *name);
+
+/* True: PATH is ROOT, or below it. */
+bool url_is_within(const char *path, const char *root);
 
 /* Removes empty, "." and ".." segments from PATH, as Go's ServeMux does; a slash at the end stays.
  * NULL: no memory. */

@@ -318,7 +318,10 @@ static void write_failure(struct http_connection *connection, unsigned status, c
                           struct buffer *head, struct buffer *body)
 {
     const struct http_server_options *options = &connection->server->options;
-    struct http_header headers[3] = {{"Content-Type", "application/json"},
+    const struct http_request *request = &connection->request;
+    /* The path lies in the arena, which is empty once the request is answered. */
+    const char *path = request->path != NULL && request->arena.size > 0 ? request->path : "";
+    struct http_header headers[3] = {{"Content-Type", "text/plain"},
                                      {"X-Content-Type-Options", "nosniff"}};
     size_t n_headers = 2;
 
@@ -328,9 +331,8 @@ static void write_failure(struct http_connection *connection, unsigned status, c
         headers[n_headers++] = (struct http_header){"Retry-After", "1"};
     }
     if (options->error_body != NULL) {
-        options->error_body(status, message, body);
+        headers[0].value = options->error_body(path, status, message, body);
     } else {
-        headers[0].value = "text/plain";
         buffer_printf(body, "%s\n", message);
     }
     http_response_head(head, status, headers, n_headers, body->size, HTTP_CLOSE);
@@ -338,12 +340,12 @@ static void write_failure(struct http_connection *connection, unsigned status, c
 
 void http_answer_fail(struct http_connection *connection, unsigned status, const char *message)
 {
-    arena_close(&connection->request.arena);
     buffer_reset(&connection->answer_head);
     buffer_reset(&connection->answer_body);
     connection->keep_alive = false;
     connection->discarding = true;
     write_failure(connection, status, message, &connection->answer_head, &connection->answer_body);
+    arena_close(&connection->request.arena);
     if (buffer_failed(&connection->answer_head) || buffer_failed(&connection->answer_body)) {
         http_connection_close(connection);
         return;

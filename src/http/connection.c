@@ -291,6 +291,7 @@ void http_connection_read_request(struct http_connection *connection)
     connection->phase = PHASE_READING;
     connection->begun = false;
     connection->request.is_head = false;
+    connection->request.path = NULL;
     queue_remove(&connection->link);
     queue_push(&connection->server->connections, &connection->link);
     http_capacity_begin_turn(connection);

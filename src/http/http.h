@@ -170,9 +170,10 @@ struct http_server_options {
     const char *group; /* Of the socket; may be NULL. */
     struct http_limits limits;
     http_handler handler;
-    /* Writes the body of an answer without a handler (bad request, limit): {"type":"error",...} for
-     * /1.0. Appends to BODY. May be NULL. */
-    void (*error_body)(unsigned status, const char *message, struct buffer *body);
+    /* Writes the body of an answer without a handler (bad request, limit) to BODY, and returns its
+     * content type, a literal. PATH is "" until the request's head was read. May be NULL. */
+    const char *(*error_body)(const char *path, unsigned status, const char *message,
+                              struct buffer *body);
     void *data;
 };
 

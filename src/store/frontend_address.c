@@ -62,6 +62,18 @@ static int load_uplink(struct store_tx *tx, const struct network *network,
     return ERROR_NONE;
 }
 
+int frontend_address_find_free(struct store_tx *tx, struct frontend_address *address,
+                               const struct store_projects *projects, struct address_cache *cache,
+                               struct error *error)
+{
+    struct network uplink;
+    int rv = load_uplink(tx, address->network, &uplink, error);
+
+    return rv != ERROR_NONE ? rv
+                            : free_address_find(cache, tx, &uplink, &projects->effective,
+                                                address->ip.family, &address->ip, error);
+}
+
 int frontend_address_check_uplink(struct store_tx *tx, const struct frontend_address *address,
                                   const struct store_projects *projects, struct error *error)
 {

@@ -5,6 +5,7 @@
 
 #include "entity/network.h"
 #include "rules/frontend.h"
+#include "store/free_address.h"
 #include "store/lookup.h"
 #include "store/store.h"
 
@@ -16,6 +17,11 @@ struct frontend_address {
     char text[IP_TEXT_SIZE]; /* Canonical. */
     bool is_networks_own;    /* The network's own address on the uplink, without a frontend. */
 };
+
+/* Replaces the ip of ADDRESS by a free one of its family. Errors of free_address_find(). */
+MUST_CHECK int frontend_address_find_free(struct store_tx *tx, struct frontend_address *address,
+                                          const struct store_projects *projects,
+                                          struct address_cache *cache, struct error *error);
 
 /* The checks are separate functions because Incus makes other checks between them. The first and
  * the last fail with ERROR_CONFLICT and `Forward listen address "198.51.100.40/32" overlaps with

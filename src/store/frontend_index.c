@@ -12,19 +12,19 @@
 /* The stamp covers the columns from the address on. They must include all that clients see. */
 enum { COLUMN_ID, COLUMN_REVISION, COLUMN_ADDRESS };
 
-#define COLUMNS "id, revision, listen_address, description, config, ports"
-#define LOAD_BALANCERS                                                                             \
-    "SELECT " COLUMNS ", backends FROM networks_load_balancers WHERE network_id = ?"
-#define FORWARDS     "SELECT " COLUMNS " FROM networks_forwards WHERE network_id = ?"
-#define WITH_ADDRESS " AND listen_address = ?"
+#define COLUMNS        "id, revision, listen_address, description, config, ports"
+#define LOAD_BALANCERS "SELECT " COLUMNS ", backends FROM networks_load_balancers"
+#define FORWARDS       "SELECT " COLUMNS " FROM networks_forwards"
+#define OF_NETWORK     " WHERE network_id = ?"
+#define WITH_ADDRESS   OF_NETWORK " AND listen_address = ?"
 
 static const struct db_stmt select_all[] = {
     [FRONTEND_LOAD_BALANCER] = {.name = "network_load_balancer.versions",
-                                .sql = LOAD_BALANCERS,
+                                .sql = LOAD_BALANCERS OF_NETWORK,
                                 .n_params = 1,
                                 .n_columns = 7},
     [FRONTEND_FORWARD] = {.name = "network_forward.versions",
-                          .sql = FORWARDS,
+                          .sql = FORWARDS OF_NETWORK,
                           .n_params = 1,
                           .n_columns = 6},
 };
@@ -37,6 +37,17 @@ static const struct db_stmt select_one[] = {
     [FRONTEND_FORWARD] = {.name = "network_forward.version",
                           .sql = FORWARDS WITH_ADDRESS,
                           .n_params = 2,
+                          .n_columns = 6},
+};
+
+static const struct db_stmt select_by_id[] = {
+    [FRONTEND_LOAD_BALANCER] = {.name = "network_load_balancer.version_by_id",
+                                .sql = LOAD_BALANCERS " WHERE id = ?",
+                                .n_params = 1,
+                                .n_columns = 7},
+    [FRONTEND_FORWARD] = {.name = "network_forward.version_by_id",
+                          .sql = FORWARDS " WHERE id = ?",
+                          .n_params = 1,
                           .n_columns = 6},
 };
 
@@ -135,6 +146,30 @@ int frontend_index_find(struct store_tx *tx, enum frontend_kind kind, int64_t ne
         rv = sort(&search, ret_found, error);
     }
     buffer_close(&search.matches);
+    return rv;
+}
+
+static int set_stamp(void *data, const struct db_value *row, size_t n_columns, struct error *error)
+{
+    struct frontend_version *version = data;
+    size_t size;
+
+    (void)error;
+    version->stamp = stamp_of(row, n_columns, &size);
+    return ERROR_NONE;
+}
+
+int frontend_index_get(struct store_tx *tx, enum frontend_kind kind, int64_t id,
+                       struct frontend_version *ret_version, struct error *error)
+{
+    struct frontend_version version = {.id = id};
+    const struct db_copy_reader reader = {.data = &version, .row = set_stamp};
+    const struct db_value param = db_integer(id);
+    int rv = db_copy_query_each(tx->db, &select_by_id[kind], &param, &reader, error);
+
+    if (rv == ERROR_NONE) {
+        *ret_version = version;
+    }
     return rv;
 }
 

@@ -27,6 +27,10 @@ MUST_CHECK int frontend_index_find(struct store_tx *tx, enum frontend_kind kind,
                                    const struct ip *address, struct frontend_versions *ret_found,
                                    struct error *error);
 
+/* For reads only. Returns the version of the frontend with ID, which must exist in TX. */
+MUST_CHECK int frontend_index_get(struct store_tx *tx, enum frontend_kind kind, int64_t id,
+                                  struct frontend_version *ret_version, struct error *error);
+
 /* Counts a network's frontends of both kinds, but at most MAX of them. */
 MUST_CHECK int frontend_index_count(struct store_tx *tx, int64_t network_id, size_t max,
                                     size_t *ret_count, struct error *error);

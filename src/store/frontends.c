@@ -31,14 +31,11 @@ static int find_network(const struct store_frontend_request *r, struct store_tx 
         return rv;
     }
     rv = store_load_network(tx, ret_projects, r->network, ret_network, error);
-    if (rv != ERROR_NONE) {
-        return rv;
+    if (rv == ERROR_NONE && ret_network->type != NETWORK_OVN) {
+        rv = error_set(error, ERROR_INVALID, "Network driver \"%s\" does not support %ss",
+                       network_type_name(ret_network->type), frontend_kind_name(r->kind));
     }
-    if (ret_network->type != NETWORK_OVN) {
-        return error_set(error, ERROR_INVALID, "Network driver \"%s\" does not support %ss",
-                         network_type_name(ret_network->type), frontend_kind_name(r->kind));
-    }
-    return ERROR_NONE;
+    return store_blame(rv, "network", error);
 }
 
 static int not_found(const struct store_frontend_request *r, struct error *error)
@@ -96,6 +93,7 @@ int store_frontend_get(struct store_request *request, struct store_tx *tx, struc
     if (rv != ERROR_NONE) {
         return rv;
     }
+    r->owner = network.project_name;
     if (r->kind == FRONTEND_FORWARD) {
         r->forward = &record->forward;
     } else {
@@ -141,8 +139,9 @@ static int log_change(struct store_tx *tx, enum change_type type, const struct n
 
 static int already_exists(const struct store_frontend_request *r, struct error *error)
 {
-    return error_set(error, ERROR_CONFLICT, "A %s for that listen address already exists",
-                     frontend_kind_name(r->kind));
+    error_set(error, ERROR_CONFLICT, "A %s for that listen address already exists",
+              frontend_kind_name(r->kind));
+    return error_in_field(error, "listen_address");
 }
 
 /* Rejects an IPv4 address in IPv6 spelling ("::ffff:198.51.100.23") for a load balancer, as Incus
@@ -161,6 +160,25 @@ static int check_spelling(const struct store_frontend_request *r, const struct i
                      host);
 }
 
+/* Sets the ip and the text of ADDRESS to the body's address, or to a free one. */
+static int choose_address(const struct store_frontend_request *r, struct store_tx *tx,
+                          const struct store_projects *projects, struct frontend_address *address,
+                          struct error *error)
+{
+    static const uint8_t unspecified[sizeof address->ip.bytes];
+    int rv = frontend_parse_listen_address(r->kind, r->body->frontend.listen_address, &address->ip,
+                                           error);
+
+    if (rv == ERROR_NONE && r->addresses != NULL &&
+        memcmp(address->ip.bytes, unspecified, sizeof unspecified) == 0) {
+        rv = frontend_address_find_free(tx, address, projects, r->addresses, error);
+    }
+    if (rv == ERROR_NONE) {
+        ip_format(&address->ip, address->text);
+    }
+    return rv;
+}
+
 /* The checks have Incus' order, because the client gets the message of the first that fails. */
 static int create(struct store_frontend_request *r, struct store_tx *tx,
                   const struct store_projects *projects, const struct network *network,
@@ -173,19 +191,18 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
     int rv;
 
     if (!network->uplink_id.set) {
-        return error_set(error, ERROR_INVALID, "Isolated OVN network cannot use network %ss",
-                         frontend_kind_name(r->kind));
+        error_set(error, ERROR_INVALID, "Isolated OVN network cannot use network %ss",
+                  frontend_kind_name(r->kind));
+        return error_in_field(error, "network");
     }
     rv = frontend_record_merge(r->body, false, tx->arena, &record, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = frontend_parse_listen_address(r->kind, r->body->frontend.listen_address, &address.ip,
-                                       error);
+    rv = choose_address(r, tx, projects, &address, error);
     if (rv != ERROR_NONE) {
-        return rv;
+        return store_blame(rv, "listen_address", error);
     }
-    ip_format(&address.ip, address.text);
     record.frontend.listen_address = address.text;
     record.frontend.network_id = network->id;
     rv = frontend_record_exists(tx, r->kind, network->id, address.text, &exists, error);
@@ -197,7 +214,7 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
     }
     rv = frontend_address_check_own(tx, &address, error);
     if (rv != ERROR_NONE) {
-        return rv;
+        return store_blame(rv, "listen_address", error);
     }
     rv = frontend_record_validate(NULL, &record, &address.ip, network, error);
     if (rv != ERROR_NONE) {
@@ -211,7 +228,7 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
         rv = frontend_address_check_subnets(tx, &address, error);
     }
     if (rv != ERROR_NONE) {
-        return rv;
+        return store_blame(rv, "listen_address", error);
     }
     config_drop_empty(&record.frontend.config);
     rv = frontend_record_create(tx, &record, &id, error);
@@ -219,7 +236,7 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
         return already_exists(r, error);
     }
     if (rv == ERROR_NONE) {
-        rv = frontend_address_hold(tx, &address, id, error);
+        rv = store_blame(frontend_address_hold(tx, &address, id, error), "listen_address", error);
     }
     return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_CREATE, network, &record, error);
 }

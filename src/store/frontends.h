@@ -4,6 +4,7 @@
 
 #include "rules/body.h"
 #include "rules/frontend.h"
+#include "store/free_address.h"
 #include "store/frontend_index.h"
 #include "store/store.h"
 
@@ -17,12 +18,15 @@ struct store_frontend_request {
     const char *listen_address;       /* Any spelling; unused by create and list. */
     const struct frontend_body *body; /* Create and update. */
     bool patch;                       /* Update: keep fields that the body doesn't name. */
+    /* Create. If it isn't NULL, the address 0.0.0.0 or :: stands for a free one. */
+    struct address_cache *addresses;
 
     /* Outputs, in base.arena. */
     union {
         struct network_load_balancer *load_balancer; /* Get. */
         struct network_forward *forward;
     };
+    const char *owner;               /* Get: the project that owns the network. */
     struct frontend_version version; /* Find. */
     int64_t network_id; /* List: for frontend_index.h. The caller reads the records one by one. */
     /* Changes: base.result is the project that owns the network. */
@@ -34,7 +38,7 @@ struct store_frontend_request {
  *   get     as list, and ERROR_NOT_FOUND (frontend)
  *   find    as get; for reads only; it doesn't decode the record
  *   create  as list, ERROR_INVALID (the record, or an address that the uplink doesn't have),
- *           ERROR_CONFLICT (the address is taken by any network of the uplink)
+ *           ERROR_CONFLICT (the address is taken by any network of the uplink, or none is free)
  *   update  as get, ERROR_INVALID; without a difference it changes nothing
  *   delete  as get */
 MUST_CHECK int store_frontend_list(struct store_request *request, struct store_tx *tx,

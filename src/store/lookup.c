@@ -6,6 +6,14 @@
 
 #include <string.h>
 
+int store_blame(int rv, const char *field, struct error *error)
+{
+    bool is_refusal = rv == ERROR_INVALID || rv == ERROR_FORBIDDEN || rv == ERROR_NOT_FOUND ||
+                      rv == ERROR_CONFLICT;
+
+    return is_refusal && error->field[0] == '\0' ? error_in_field(error, "%s", field) : rv;
+}
+
 int store_find_projects(struct store_tx *tx, const char *project,
                         struct store_projects *ret_projects, struct error *error)
 {
@@ -14,7 +22,8 @@ int store_find_projects(struct store_tx *tx, const char *project,
 
     rv = project_get_one(tx->db, project, tx->arena, &projects.requested, error);
     if (rv != ERROR_NONE) {
-        return error_prefix(error, "Failed to load project \"%s\": ", project);
+        error_prefix(error, "Failed to load project \"%s\": ", project);
+        return store_blame(rv, "project", error);
     }
     projects.effective = projects.requested;
     if (!project_has_networks(&projects.requested)) {

@@ -12,7 +12,10 @@ struct store_projects {
     struct project effective; /* The project whose networks are used. */
 };
 
-/* ERROR_NOT_FOUND: `Failed to load project "x": Project not found`. */
+/* Returns RV. If it refuses the request, and ERROR has no field yet, names FIELD as the cause. */
+int store_blame(int rv, const char *field, struct error *error);
+
+/* ERROR_NOT_FOUND, in the field "project": `Failed to load project "x": Project not found`. */
 MUST_CHECK int store_find_projects(struct store_tx *tx, const char *project,
                                    struct store_projects *ret_projects, struct error *error);
 

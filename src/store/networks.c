@@ -193,8 +193,12 @@ static int check_limit(struct store_tx *tx, const struct project *project, struc
 {
     struct store_user *users;
     size_t n_users;
-    int rv = store_find_project_users(tx, project, &users, &n_users, error);
+    int rv;
 
+    if (project_allows_networks(project, SIZE_MAX)) {
+        return ERROR_NONE;
+    }
+    rv = store_find_project_users(tx, project, &users, &n_users, error);
     if (rv == ERROR_NONE && !project_allows_networks(project, n_users + 1)) {
         return error_set(error, ERROR_INVALID, "Networks limit has been reached for project");
     }
@@ -261,17 +265,18 @@ static int prepare(struct store_network_request *r, struct store_tx *tx,
 
     rv = check_name_allowed(projects, network->name, error);
     if (rv != ERROR_NONE) {
-        return rv;
+        return store_blame(rv, "name", error);
     }
     if (type == NULL || type[0] == '\0') {
         type = in_default ? "bridge" : "ovn";
     }
     if (!network_type_parse(type, &network->type)) {
-        return error_set(error, ERROR_INVALID, "Unknown driver");
+        error_set(error, ERROR_INVALID, "Unknown driver");
+        return error_in_field(error, "type");
     }
     if (!in_default && network->type != NETWORK_OVN) {
-        return error_set(error, ERROR_INVALID,
-                         "Network type does not support non-default projects");
+        error_set(error, ERROR_INVALID, "Network type does not support non-default projects");
+        return error_in_field(error, "type");
     }
     if (r->target != NULL) {
         return refuse_target(r, tx, network, error);
@@ -281,7 +286,8 @@ static int prepare(struct store_network_request *r, struct store_tx *tx,
         return rv;
     }
     if (exists) {
-        return error_set(error, ERROR_CONFLICT, "Network \"%s\" already exists", network->name);
+        error_set(error, ERROR_CONFLICT, "Network \"%s\" already exists", network->name);
+        return error_in_field(error, "name");
     }
     rv = check_limit(tx, &projects->effective, error);
     if (rv != ERROR_NONE) {
@@ -402,16 +408,25 @@ static int prepare_change(struct store_network_request *r, struct store_tx *tx,
             rv = store_uplink_choose_addresses(tx, current, network, &uplink, r->seed, error);
         }
     }
-    return rv != ERROR_NONE ? rv : store_dependents_check_network(tx, current, network, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    return store_blame(store_dependents_check_network(tx, current, network, error), "config",
+                       error);
 }
 
 static int update(struct store_network_request *r, struct store_tx *tx,
                   const struct store_projects *projects, const struct network *current,
                   struct error *error)
 {
+    const char *type = network_type_name(current->type);
     struct network network;
     int rv;
 
+    if (r->checks_type && r->body->type != NULL && strcmp(r->body->type, type) != 0) {
+        error_set(error, ERROR_INVALID, "type: expected \"%s\", the type of the network", type);
+        return error_in_field(error, "type");
+    }
     rv = merge(current, r->body, r->patch, tx->arena, &network, error);
     if (rv == ERROR_NONE) {
         rv = prepare_change(r, tx, &projects->effective, current, &network, error);

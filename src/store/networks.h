@@ -24,7 +24,8 @@ struct store_network_request {
     const char *target;              /* Create: the member named by ?target=, or NULL. */
     const struct network_body *body; /* Create, update, rename (its name). */
     bool patch;                      /* Update: keep fields that the body doesn't name. */
-    uint64_t seed;                   /* Create, update: seed for addresses chosen at random. */
+    bool checks_type; /* Update: refuse a body with another type. Incus ignores it. */
+    uint64_t seed;    /* Create, update: seed for addresses chosen at random. */
 
     /* Outputs, in base.arena. */
     struct store_network *networks; /* Ordered by project and name; get: one. */

@@ -9,6 +9,7 @@
 #include "rules/restricted_subnet.h"
 #include "rules/text.h"
 #include "store/dependents.h"
+#include "store/lookup.h"
 
 #include <string.h>
 
@@ -75,7 +76,7 @@ int store_project_get(struct store_request *request, struct store_tx *tx, struct
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = find_users(tx, project, error);
+    rv = r->without_users ? ERROR_NONE : find_users(tx, project, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -150,6 +151,7 @@ static int check_restricted_subnets(struct store_tx *tx, const struct project *c
     text_list_close(&list);
     if (rv == ERROR_INVALID) {
         error_prefix(error, "Invalid project configuration key \"%s\" value: ", key);
+        store_blame(rv, "config.restricted.networks.subnets", error);
     }
     return rv;
 }
@@ -186,8 +188,9 @@ int store_project_create(struct store_request *request, struct store_tx *tx, str
     }
     rv = project_create(tx->db, &project, &id, error);
     if (rv != ERROR_NONE) {
-        return error_prefix(
+        error_prefix(
             error, "Failed creating project \"%s\": Failed adding database record: ", project.name);
+        return store_blame(rv, "name", error);
     }
     return log_change(tx, CHANGE_CREATE, &project, error);
 }
@@ -211,7 +214,7 @@ static int update(struct store_project_request *r, struct store_tx *tx,
     config_drop_empty(&changed.config);
     rv = store_dependents_check_features(current, &changed, error);
     if (rv != ERROR_NONE) {
-        return rv;
+        return store_blame(rv, "config", error);
     }
     rv = project_validate(&changed, error);
     if (rv == ERROR_TOO_LARGE) {
@@ -225,7 +228,7 @@ static int update(struct store_project_request *r, struct store_tx *tx,
     }
     rv = store_dependents_check_project(tx, current, &changed, error);
     if (rv != ERROR_NONE) {
-        return rv;
+        return store_blame(rv, "config", error);
     }
     if (strcmp(current->project.description, changed.description) == 0 &&
         string_map_equal(&current->project.config, &changed.config)) {

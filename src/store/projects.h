@@ -20,6 +20,7 @@ struct store_project_request {
     const char *name;                /* Unused by create and list. */
     const struct project_body *body; /* Create, update, rename (its name). */
     bool patch;                      /* Update: keep fields that the body doesn't name. */
+    bool without_users;              /* Get: leave USED_BY empty. */
 
     /* Outputs, in base.arena. */
     struct store_project *projects; /* Ordered by name; get: one. */

@@ -64,7 +64,8 @@ int store_uplink_choose(struct store_tx *tx, struct network *network, const stru
         }
     }
     if (n_found == 0) {
-        return error_set(error, ERROR_INVALID, "No allowed uplink networks in project");
+        error_set(error, ERROR_INVALID, "No allowed uplink networks in project");
+        return error_in_field(error, "config.network");
     }
     /* With several allowed uplinks the client must name one: network_validate() reports that. */
     if (n_found == 1 && !string_map_set(&network->config, tx->arena, "network", found)) {
@@ -103,10 +104,11 @@ int store_uplink_find(struct store_tx *tx, const struct network *current, struct
     if (rv == ERROR_NOT_FOUND ||
         (rv == ERROR_NONE && !has_same_uplink(current, network) &&
          !(can_be_uplink(&uplink) && project_allows_uplink(project, name)))) {
-        return error_set(error, ERROR_INVALID,
-                         "Option \"network\" value \"%s\" is not one of the allowed uplink "
-                         "networks in project",
-                         name);
+        error_set(error, ERROR_INVALID,
+                  "Option \"network\" value \"%s\" is not one of the allowed uplink "
+                  "networks in project",
+                  name);
+        return error_in_field(error, "config.network");
     }
     if (rv != ERROR_NONE) {
         return rv;
@@ -147,7 +149,7 @@ int store_uplink_check_subnets(const struct network *current, const struct netwo
             rv = external_subnet_check_uplink(&subnets[i], uplink, error);
         }
     }
-    return rv;
+    return store_blame(rv, "config", error);
 }
 
 /* Bytes of a hardware address with Incus' prefix, "10:66:6a:xx:xx:xx", and a NUL. */
@@ -287,7 +289,7 @@ int store_uplink_choose_addresses(struct store_tx *tx, const struct network *cur
             lacks_address(current, uplink, i)) {
             error_clear(error); /* It had no address before the change either. */
         } else if (rv != ERROR_NONE) {
-            return rv;
+            return store_blame(rv, "config.network", error);
         }
     }
     return ERROR_NONE;
@@ -590,5 +592,5 @@ int store_uplink_hold(struct store_tx *tx, const struct network *network, struct
 {
     int rv = hold_addresses(tx, network, error);
 
-    return rv != ERROR_NONE ? rv : hold_subnets(tx, network, error);
+    return store_blame(rv != ERROR_NONE ? rv : hold_subnets(tx, network, error), "config", error);
 }

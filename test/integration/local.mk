@@ -31,6 +31,12 @@ CODE_TESTS += $(integration_tests) $(integration_scripts)
 check_PROGRAMS += test/integration/test_both_clients
 SOURCE_TESTS += $(integration_source_scripts) test/integration/test_both_clients
 
+api_v2_tests = test/integration/api_v2.py test/integration/api_v2_cluster.py
+CODE_TESTS += $(api_v2_tests)
+dist_check_SCRIPTS += $(api_v2_tests)
+EXTRA_DIST += test/integration/api_v2_common.py
+$(api_v2_tests:%=%.log): lbctl$(EXEEXT) lbstated$(EXEEXT)
+
 test_integration_test_backup_CPPFLAGS = $(AM_CPPFLAGS) -DTEST_DATA_DIR=\"$(abs_top_srcdir)/test/data\" \
 	-DTEST_OPERATIONS=\"$(abs_top_srcdir)/doc/operations.md\"
 test_integration_test_events_CPPFLAGS = $(AM_CPPFLAGS) -DTEST_DATA_DIR=\"$(abs_top_srcdir)/test/data\"

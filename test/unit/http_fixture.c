@@ -107,9 +107,12 @@ static void on_request(struct http_request *request, void *data)
     http_respond(request, 200, &text_header, 1, text, strlen(text));
 }
 
-static void write_error_body(unsigned status, const char *message, struct buffer *body)
+static const char *write_error_body(const char *path, unsigned status, const char *message,
+                                    struct buffer *body)
 {
+    (void)path;
     buffer_printf(body, "{\"error_code\":%u,\"error\":\"%s\"}\n", status, message);
+    return "application/json";
 }
 
 int fixture_set_up(void **state)

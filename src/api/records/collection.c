@@ -1,6 +1,8 @@
 #include "api/records/collection.h"
 
 #include "api/watch/lifecycle.h"
+#include "api/records/page.h"
+#include "api/records/record_call.h"
 #include "api/response.h"
 #include "api/relay/relay.h"
 
@@ -69,6 +71,10 @@ void collection_list(struct api_call *call)
 {
     call->reads_records = true;
     call->is_kept = true;
+    if (call->is_v2) {
+        page_submit(call);
+        return;
+    }
     list_read_query(call);
     if (call->collection->submit_list != NULL) {
         call->collection->submit_list(call);
@@ -100,6 +106,10 @@ void collection_get(struct api_call *call)
 {
     call->reads_records = true;
     call->is_kept = true;
+    if (call->is_v2) {
+        record_call_get(call);
+        return;
+    }
     if (call->collection->submit_get != NULL) {
         call->collection->submit_get(call);
         return;
@@ -138,6 +148,10 @@ static void finish_create(struct api_call *call, struct store_request *done)
 
 void collection_create(struct api_call *call)
 {
+    if (call->is_v2) {
+        record_call_write(call, RECORD_OP_CREATE);
+        return;
+    }
     call->status = 201;
     submit(call, STORE_WRITE, &call->collection->create, finish_create);
 }
@@ -168,10 +182,18 @@ static void finish_change(struct api_call *call, struct store_request *done)
 
 void collection_update(struct api_call *call)
 {
+    if (call->is_v2) {
+        record_call_write(call, api_is_patch(call) ? RECORD_OP_PATCH : RECORD_OP_UPDATE);
+        return;
+    }
     submit(call, STORE_WRITE, &call->collection->update, finish_change);
 }
 
 void collection_delete(struct api_call *call)
 {
+    if (call->is_v2) {
+        record_call_write(call, RECORD_OP_DELETE);
+        return;
+    }
     submit(call, STORE_WRITE, &call->collection->delete, finish_change);
 }

@@ -9,6 +9,43 @@
 #include "api/api.h"
 #include "api/records/list.h"
 #include "rules/etag.h"
+#include "rules/record_v2.h"
+
+#include <jansson.h>
+
+/* Names a record of /2.0, or its list. */
+struct record_ref {
+    const char *project; /* As requested; unused for a project. */
+    const char *network; /* Of a load balancer or forward. */
+    const char *name;
+};
+
+/* A record that was read. */
+struct record_view {
+    const void *object;  /* The struct of its kind. */
+    const char *project; /* Its own, which need not be the requested one. */
+    int64_t revision;
+};
+
+/* What /2.0 needs besides the steps. No function but the last depends on a call, because a
+ * transaction has many records. */
+struct collection_v2 {
+    enum record_kind kind;
+    const char *name_field; /* "name" or "listen_address". */
+    bool is_frontend; /* It is in a network, and its request is a struct store_frontend_request. */
+
+    /* Returns the request for the steps, in ARENA. It borrows the texts of REF. NULL: out of
+     * memory. */
+    struct store_request *(*new_request)(const struct record_ref *ref, bool is_patch,
+                                         struct arena *arena);
+    /* As the PREPARE of a create or an update, for a record of /2.0. */
+    int (*read_body)(struct store_request *request, json_t *record, bool is_create,
+                     struct arena *arena, struct error *error);
+    /* DONE is a finished get. */
+    struct record_view (*view)(const struct store_request *done);
+    /* Writes the record with ID to the response of CALL, on a thread of the store. */
+    int (*write_item)(struct api_call *call, struct store_tx *tx, int64_t id, struct error *error);
+};
 
 /* An operation on the records. */
 struct collection_step {
@@ -59,9 +96,11 @@ struct collection {
                     struct lifecycle_change *change);
     /* Answers a rename. NULL: a rename is answered like a creation. */
     void (*answer_rename)(struct api_call *call, int64_t revision);
+
+    struct collection_v2 v2; /* Zeroed if /2.0 doesn't have the kind. */
 };
 
-/* Handlers for routes that have a collection. */
+/* Handlers for routes that have a collection, in both versions. /2.0 has no rename. */
 void collection_list(struct api_call *call);
 void collection_get(struct api_call *call);
 void collection_create(struct api_call *call);

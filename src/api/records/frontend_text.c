@@ -16,6 +16,15 @@ static void append_json(struct buffer *text, const struct frontend_record *recor
     }
 }
 
+static void append_json_v2(struct buffer *text, const struct frontend_record *record)
+{
+    struct json_writer w;
+
+    json_writer_init(&w, text, false);
+    record_v2_write(&w, record->kind == FRONTEND_FORWARD ? RECORD_FORWARD : RECORD_LOAD_BALANCER,
+                    &record->frontend);
+}
+
 static int append_text(struct buffer *text, const struct frontend_record *record,
                        enum frontend_form form, struct error *error)
 {
@@ -24,6 +33,8 @@ static int append_text(struct buffer *text, const struct frontend_record *record
 
     if (form == FRONTEND_FORM_JSON) {
         append_json(text, record);
+    } else if (form == FRONTEND_FORM_JSON_V2) {
+        append_json_v2(text, record);
     } else if (form == FRONTEND_FORM_ETAG) {
         rv = frontend_record_etag(record, etag, error);
         buffer_append_string(text, etag);

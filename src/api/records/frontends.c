@@ -1,4 +1,4 @@
-/* frontends.c - /1.0/networks/NETWORK/load-balancers and /1.0/networks/NETWORK/forwards. */
+/* frontends.c - networks/NETWORK/load-balancers and networks/NETWORK/forwards, in /1.0 and /2.0. */
 #include "api/handlers.h"
 
 #include "api/records/collection.h"
@@ -21,20 +21,32 @@ struct frontend_call {
     struct frontend_body body;
 };
 
-static struct store_request *begin(struct api_call *call, enum frontend_kind kind)
+static struct store_request *new_request(enum frontend_kind kind, const struct record_ref *ref,
+                                         bool is_patch, struct arena *arena)
 {
-    struct frontend_call *f = api_alloc(call, sizeof *f);
+    struct frontend_call *f = arena_calloc(arena, 1, sizeof *f);
 
     if (f == NULL) {
         return NULL;
     }
     f->request.kind = kind;
-    f->request.project = call->project;
-    f->request.network = call->params[0];
-    f->request.listen_address = call->params[1];
+    f->request.project = ref->project;
+    f->request.network = ref->network;
+    f->request.listen_address = ref->name;
     f->request.body = &f->body;
-    f->request.patch = api_is_patch(call);
+    f->request.patch = is_patch;
     return &f->request.base;
+}
+
+static struct store_request *begin(struct api_call *call, enum frontend_kind kind)
+{
+    const struct record_ref ref = {call->project, call->params[0], call->params[1]};
+    struct store_request *request = new_request(kind, &ref, api_is_patch(call), &call->http->arena);
+
+    if (request == NULL) {
+        api_fail(call, ERROR_NO_MEMORY, "Out of memory");
+    }
+    return request;
 }
 
 static const char *new_name(const struct store_request *done)
@@ -94,7 +106,53 @@ static int etag(const struct store_request *done, char out[ETAG_SIZE], struct er
                                        : etag_load_balancer(r->load_balancer, out, error);
 }
 
+static int read_body_v2(struct store_request *request, json_t *record, bool is_create,
+                        struct arena *arena, struct error *error)
+{
+    struct frontend_call *f = (struct frontend_call *)request;
+
+    (void)is_create;
+    return body_v2(f->request.kind == FRONTEND_FORWARD ? RECORD_FORWARD : RECORD_LOAD_BALANCER,
+                   record, arena, &f->body, error);
+}
+
+static struct record_view view(const struct store_request *done)
+{
+    const struct store_frontend_request *r = (const struct store_frontend_request *)done;
+
+    return r->kind == FRONTEND_FORWARD
+               ? (struct record_view){r->forward, r->owner, r->forward->revision}
+               : (struct record_view){r->load_balancer, r->owner, r->load_balancer->revision};
+}
+
+static int write_item(struct api_call *call, struct store_tx *tx, int64_t id, struct error *error)
+{
+    struct frontend_reader reader = {
+        .tx = tx,
+        .cache = call->api->texts,
+        .kind =
+            call->collection->v2.kind == RECORD_FORWARD ? FRONTEND_FORWARD : FRONTEND_LOAD_BALANCER,
+    };
+    struct frontend_version version;
+    int rv = frontend_index_get(tx, reader.kind, id, &version, error);
+
+    if (rv == ERROR_NONE) {
+        rv = frontend_text_read(&reader, &version, FRONTEND_FORM_JSON_V2, error);
+    }
+    if (rv == ERROR_NONE) {
+        json_write_raw(&call->response.json, reader.text.data, reader.text.size);
+    }
+    buffer_close(&reader.text);
+    return rv;
+}
+
 /* -- Load balancers -------------------------------------------------------- */
+
+static struct store_request *new_load_balancer_request(const struct record_ref *ref, bool is_patch,
+                                                       struct arena *arena)
+{
+    return new_request(FRONTEND_LOAD_BALANCER, ref, is_patch, arena);
+}
 
 static struct store_request *begin_load_balancer(struct api_call *call)
 {
@@ -160,6 +218,13 @@ const struct collection api_load_balancers = {
     .etag = etag,
     .new_name = new_name,
     .append_url = append_url,
+    .v2 = {.kind = RECORD_LOAD_BALANCER,
+           .name_field = "listen_address",
+           .is_frontend = true,
+           .new_request = new_load_balancer_request,
+           .read_body = read_body_v2,
+           .view = view,
+           .write_item = write_item},
 };
 
 static int write_state(struct api_call *call, struct store_request *done, struct store_tx *tx,
@@ -184,6 +249,12 @@ void handle_load_balancer_state_get(struct api_call *call)
 }
 
 /* -- Forwards -------------------------------------------------------------- */
+
+static struct store_request *new_forward_request(const struct record_ref *ref, bool is_patch,
+                                                 struct arena *arena)
+{
+    return new_request(FRONTEND_FORWARD, ref, is_patch, arena);
+}
 
 static struct store_request *begin_forward(struct api_call *call)
 {
@@ -241,4 +312,11 @@ const struct collection api_forwards = {
     .etag = etag,
     .new_name = new_name,
     .append_url = append_url,
+    .v2 = {.kind = RECORD_FORWARD,
+           .name_field = "listen_address",
+           .is_frontend = true,
+           .new_request = new_forward_request,
+           .read_body = read_body_v2,
+           .view = view,
+           .write_item = write_item},
 };

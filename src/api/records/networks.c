@@ -1,4 +1,4 @@
-/* networks.c - /1.0/networks. */
+/* networks.c - /1.0/networks and /2.0/networks. */
 #include "api/handlers.h"
 
 #include "api/records/collection.h"
@@ -6,6 +6,7 @@
 #include "api/url.h"
 #include "api/records/used_by.h"
 #include "base/random.h"
+#include "entity/network.mapper.h"
 #include "rules/body.h"
 #include "rules/config_key.h"
 #include "rules/etag.h"
@@ -165,6 +166,56 @@ static void append_url(struct buffer *url, const struct store_request *done, con
     url_append(url, done->result, "/1.0/networks/{}", name);
 }
 
+static struct store_request *new_request_v2(const struct record_ref *ref, bool is_patch,
+                                            struct arena *arena)
+{
+    struct network_call *n = arena_calloc(arena, 1, sizeof *n);
+
+    if (n == NULL) {
+        return NULL;
+    }
+    n->request = (struct store_network_request){.project = ref->project,
+                                                .network = ref->name,
+                                                .body = &n->body,
+                                                .patch = is_patch,
+                                                .checks_type = true};
+    return &n->request.base;
+}
+
+static int read_body_v2(struct store_request *request, json_t *record, bool is_create,
+                        struct arena *arena, struct error *error)
+{
+    struct network_body *body = &((struct network_call *)request)->body;
+    int rv = body_v2(RECORD_NETWORK, record, arena, body, error);
+
+    if (rv == ERROR_NONE && is_create &&
+        network_validate_name(body->name == NULL ? "" : body->name, error) != ERROR_NONE) {
+        return error_in_field(error, "name");
+    }
+    return rv != ERROR_NONE ? rv : draw_seed(request, error);
+}
+
+static struct record_view view(const struct store_request *done)
+{
+    const struct network *network = &networks(done)->network;
+
+    return (struct record_view){network, network->project_name, network->revision};
+}
+
+static int write_item(struct api_call *call, struct store_tx *tx, int64_t id, struct error *error)
+{
+    struct network_selector selector = network_by_id(id);
+    struct network_list list;
+    struct arena arena = {0};
+    int rv = network_get_many(tx->db, &selector, 1, &arena, &list, error);
+
+    for (size_t i = 0; rv == ERROR_NONE && i < list.n_objects; i++) {
+        record_v2_write(&call->response.json, RECORD_NETWORK, &list.objects[i]);
+    }
+    arena_close(&arena);
+    return rv;
+}
+
 const struct collection api_networks = {
     .list = {.name = "network_list", .run = store_network_list, .prepare = prepare_list},
     .get = {.name = "network_get", .run = store_network_get, .prepare = prepare_get},
@@ -187,6 +238,12 @@ const struct collection api_networks = {
     .etag = etag,
     .new_name = new_name,
     .append_url = append_url,
+    .v2 = {.kind = RECORD_NETWORK,
+           .name_field = "name",
+           .new_request = new_request_v2,
+           .read_body = read_body_v2,
+           .view = view,
+           .write_item = write_item},
 };
 
 static void finish_state(struct api_call *call, struct store_request *done)

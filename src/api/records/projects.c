@@ -1,4 +1,4 @@
-/* projects.c - /1.0/projects. */
+/* projects.c - /1.0/projects and /2.0/projects. */
 #include "api/handlers.h"
 
 #include "api/records/collection.h"
@@ -7,6 +7,7 @@
 #include "api/url.h"
 #include "api/records/used_by.h"
 #include "base/clock.h"
+#include "entity/project.mapper.h"
 #include "rules/body.h"
 #include "rules/etag.h"
 #include "rules/project.h"
@@ -136,6 +137,53 @@ static int prepare_rename(struct api_call *call, struct store_request *request, 
     return read_named_body(call, request, error);
 }
 
+static struct store_request *new_request_v2(const struct record_ref *ref, bool is_patch,
+                                            struct arena *arena)
+{
+    struct project_call *p = arena_calloc(arena, 1, sizeof *p);
+
+    if (p == NULL) {
+        return NULL;
+    }
+    p->request = (struct store_project_request){
+        .name = ref->name, .body = &p->body, .patch = is_patch, .without_users = true};
+    return &p->request.base;
+}
+
+static int read_body_v2(struct store_request *request, json_t *record, bool is_create,
+                        struct arena *arena, struct error *error)
+{
+    struct project_body *body = &((struct project_call *)request)->body;
+    int rv = body_v2(RECORD_PROJECT, record, arena, body, error);
+
+    if (rv == ERROR_NONE && is_create &&
+        project_validate_name(body->name == NULL ? "" : body->name, error) != ERROR_NONE) {
+        return error_in_field(error, "name");
+    }
+    return rv;
+}
+
+static struct record_view view(const struct store_request *done)
+{
+    const struct project *project = &projects(done)->project;
+
+    return (struct record_view){project, project->name, project->revision};
+}
+
+static int write_item(struct api_call *call, struct store_tx *tx, int64_t id, struct error *error)
+{
+    struct project_selector selector = project_by_id(id);
+    struct project_list list;
+    struct arena arena = {0};
+    int rv = project_get_many(tx->db, &selector, 1, &arena, &list, error);
+
+    for (size_t i = 0; rv == ERROR_NONE && i < list.n_objects; i++) {
+        record_v2_write(&call->response.json, RECORD_PROJECT, &list.objects[i]);
+    }
+    arena_close(&arena);
+    return rv;
+}
+
 const struct collection api_projects = {
     .list = {.name = "project_list", .run = store_project_list},
     .get = {.name = "project_get", .run = store_project_get},
@@ -160,6 +208,12 @@ const struct collection api_projects = {
     .append_url = append_url,
     .project_of = project_of,
     .answer_rename = answer_rename,
+    .v2 = {.kind = RECORD_PROJECT,
+           .name_field = "name",
+           .new_request = new_request_v2,
+           .read_body = read_body_v2,
+           .view = view,
+           .write_item = write_item},
 };
 
 static void finish_state(struct api_call *call, struct store_request *done)

@@ -134,7 +134,7 @@ static int read_and_write(struct relay *r, struct store_request *request, struct
     response_discard(&call->response); /* Of an earlier try. */
     rv = r->run(request, tx, error);
     if (rv == ERROR_NONE) {
-        response_begin(&call->response);
+        response_begin_call(call);
         rv = call->write(call, request, tx, error);
     }
     if (rv == ERROR_NONE && call->is_kept) {

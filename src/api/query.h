@@ -1,0 +1,14 @@
+/* query.h - checks the query of a request to /2.0. Errors name the parameter as their field. */
+#ifndef LBSTATE_API_QUERY_H
+#define LBSTATE_API_QUERY_H
+
+#include "http/http.h"
+
+/* KNOWN has the names of all parameters, separated by blanks. ERROR_INVALID: a parameter is unknown,
+ * is repeated, or can't be decoded. */
+MUST_CHECK int query_check(const struct http_request *http, const char *known, struct error *error);
+
+/* Sets ERROR_INVALID for the parameter NAME, and returns it. */
+int query_refuse(struct error *error, const char *name, const char *reason);
+
+#endif

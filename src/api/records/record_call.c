@@ -1,0 +1,221 @@
+#include "api/records/record_call.h"
+
+#include "api/query.h"
+#include "api/relay/relay.h"
+#include "api/response.h"
+#include "api/url.h"
+#include "rules/body.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A write that changes nothing logs no record. Its stored result has the record, up to this size. */
+#define STORED_RECORD_SIZE_MAX (STORE_RESULT_SIZE_MAX - 1024)
+
+struct record_call {
+    /* The result of a write is the note of OP. If nothing was changed, the record's revision follows,
+     * then a blank, and the record unless it is too large. */
+    struct store_request base;
+    struct record_op op;
+    struct lifecycle_origin origin;
+    struct record_view view; /* Of a get. */
+    const char *unchanged;   /* The record as JSON if a write changed nothing; in base.arena. */
+};
+
+static void format_etag(int64_t revision, char out[ETAG_SIZE])
+{
+    snprintf(out, ETAG_SIZE, "%" PRId64, revision);
+}
+
+static struct record_ref ref_of(const struct api_call *call)
+{
+    if (call->collection->v2.is_frontend) {
+        return (struct record_ref){call->project, call->params[0], call->params[1]};
+    }
+    return (struct record_ref){call->project, NULL, call->params[0]};
+}
+
+/* NULL: the call has been answered. */
+static struct record_call *begin(struct api_call *call, enum record_op_type type,
+                                 const char *parameters)
+{
+    struct record_call *r = api_alloc(call, sizeof *r);
+    struct http_request *http = call->http;
+    json_t *record = NULL;
+    struct error error;
+    int rv;
+
+    if (r == NULL) {
+        return NULL;
+    }
+    r->op = (struct record_op){.type = type, .collection = call->collection, .ref = ref_of(call)};
+    rv = query_check(http, parameters, &error);
+    if (rv == ERROR_NONE && record_op_has_body(&r->op)) {
+        rv = body_v2_parse(http->body, http->body_size, &record, &error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = record_op_prepare(&r->op, record, &http->arena, &error);
+    }
+    json_decref(record);
+    if (rv != ERROR_NONE) {
+        response_error(call, &error);
+        return NULL;
+    }
+    return r;
+}
+
+/* -- Get ------------------------------------------------------------------- */
+
+static int find(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    struct record_call *r = (struct record_call *)request;
+
+    return record_op_find(&r->op, tx, &r->view, error);
+}
+
+static int write_found(struct api_call *call, struct store_request *done, struct store_tx *tx,
+                       struct error *error)
+{
+    const struct record_call *r = (const struct record_call *)done;
+
+    (void)tx;
+    (void)error;
+    format_etag(r->view.revision, call->etag);
+    record_v2_write(&call->response.json, call->collection->v2.kind, r->view.object);
+    return ERROR_NONE;
+}
+
+void record_call_get(struct api_call *call)
+{
+    struct record_call *r = begin(call, RECORD_OP_CHECK, "project consistency");
+
+    if (r != NULL) {
+        call->write = write_found;
+        api_submit(call, &r->base, STORE_READ, call->collection->get.name, find,
+                   response_send_written);
+    }
+}
+
+/* -- Writes ---------------------------------------------------------------- */
+
+static int get_etag(const struct api_call *call, struct store_request *request, struct store_tx *tx,
+                    char ret_etag[ETAG_SIZE], struct error *error)
+{
+    int rv = find(request, tx, error);
+
+    (void)call;
+    if (rv == ERROR_NONE) {
+        format_etag(((struct record_call *)request)->view.revision, ret_etag);
+    }
+    return rv;
+}
+
+/* Reads the record that the write left as it was, and appends it to RESULT. */
+static int add_unchanged(struct record_call *r, struct store_tx *tx, struct buffer *result,
+                         struct error *error)
+{
+    struct buffer text = {0};
+    struct json_writer w;
+    int rv = find(&r->base, tx, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    json_writer_init(&w, &text, false);
+    record_v2_write(&w, r->op.collection->v2.kind, r->view.object);
+    r->unchanged = buffer_failed(&text) ? NULL : arena_memdup(tx->arena, text.data, text.size);
+    buffer_printf(result, "%" PRId64 " ", r->view.revision);
+    buffer_append(result, text.data, text.size <= STORED_RECORD_SIZE_MAX ? text.size : 0);
+    buffer_close(&text);
+    return r->unchanged == NULL ? error_no_memory(error) : ERROR_NONE;
+}
+
+static int run_write(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    struct record_call *r = (struct record_call *)request;
+    struct record_run run = {.origin = &r->origin};
+    int rv = record_op_run(&r->op, &run, tx, error);
+
+    if (rv == ERROR_NONE && store_tx_changes(tx).size == 0) {
+        rv = add_unchanged(r, tx, &run.notes, error);
+    }
+    return record_run_end(&run, request, tx, rv, error);
+}
+
+/* Finds the record as the write left it, and its revision. REST follows the note in the result.
+ * Returns "" if the record is no longer known. */
+static const char *find_text(const struct record_call *r, const struct record_result *result,
+                             const char *rest, int64_t *ret_revision)
+{
+    struct changes changes = r->base.changes;
+    struct change change;
+    char *end;
+
+    if (result->is_changed) {
+        *ret_revision = r->base.revision;
+        return changes.data != NULL && change_next(&changes, &change) ? change.record : "";
+    }
+    *ret_revision = strtoll(rest, &end, 10);
+    return r->base.replayed ? end + (*end == ' ') : r->unchanged;
+}
+
+static void send_record(struct api_call *call, const struct record_call *r,
+                        const struct record_result *result, const char *rest)
+{
+    const struct collection_v2 *v2 = &call->collection->v2;
+    struct json_writer *w = &call->response.json;
+    struct buffer location = {0};
+    int64_t revision;
+    const char *text = find_text(r, result, rest, &revision);
+
+    response_begin_call(call);
+    if (text[0] != '\0') {
+        json_write_raw(w, text, strlen(text));
+    } else {
+        json_write_object_begin(w);
+        json_write_member(w, v2->name_field, result->name);
+        json_write_key(w, "revision");
+        json_write_integer(w, revision);
+        json_write_object_end(w);
+    }
+    format_etag(revision, call->etag);
+    if (r->op.type != RECORD_OP_CREATE) {
+        response_send(&call->response, call, call->etag, r->base.revision);
+        return;
+    }
+    url_append_record(&location, "/2.0", v2->kind, result->project, r->op.ref.network,
+                      result->name);
+    response_send_created(call, &location, r->base.revision);
+}
+
+static void finish_write(struct api_call *call, struct store_request *done)
+{
+    const struct record_call *r = (const struct record_call *)done;
+    const char *notes = done->result;
+    struct record_result result;
+    struct error error;
+
+    if (record_op_read_note(&r->op, &notes, &result, &error) != ERROR_NONE) {
+        response_error(call, &error);
+    } else if (r->op.type == RECORD_OP_DELETE) {
+        response_no_content(call, done->revision);
+    } else {
+        send_record(call, r, &result, notes);
+    }
+}
+
+void record_call_write(struct api_call *call, enum record_op_type type)
+{
+    struct record_call *r = begin(call, type, "project");
+
+    assert(type != RECORD_OP_CHECK);
+    if (r != NULL) {
+        lifecycle_get_origin(call, &r->origin);
+        call->get_etag = type == RECORD_OP_CREATE ? relay_get_no_etag : get_etag;
+        api_submit(call, &r->base, STORE_WRITE, record_op_step(&r->op)->name, run_write,
+                   finish_write);
+    }
+}

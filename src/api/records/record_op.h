@@ -1,0 +1,80 @@
+/* record_op.h - an operation of /2.0 on one record: a request of its own, or a part of a
+ * transaction.
+ *
+ * It runs the step of its collection that /1.0 runs. A replayed request doesn't run, so the response
+ * is made from the operation's inputs and from a short note, which is stored with the request's id.
+ * The notes of 1,000 operations fit into STORE_RESULT_SIZE_MAX, whatever their names. */
+#ifndef LBSTATE_API_RECORD_OP_H
+#define LBSTATE_API_RECORD_OP_H
+
+#include "api/records/collection.h"
+#include "api/watch/lifecycle.h"
+#include "rules/ip.h"
+#include "store/free_address.h"
+
+/* Bytes of a note: a digit, the longest address, and a comma. */
+#define RECORD_OP_NOTE_SIZE_MAX 41
+
+enum record_op_type {
+    RECORD_OP_CREATE,
+    RECORD_OP_UPDATE,
+    RECORD_OP_PATCH,
+    RECORD_OP_DELETE,
+    RECORD_OP_CHECK, /* Changes nothing. */
+    RECORD_OP_N_TYPES
+};
+
+struct record_op {
+    /* Set by the caller. A create may leave the name to record_op_prepare(). */
+    enum record_op_type type;
+    const struct collection *collection;
+    struct record_ref ref;
+
+    struct store_request *request; /* Private: for the steps of COLLECTION; never submitted. */
+};
+
+/* What the operations in one run of a request share. */
+struct record_run {
+    const struct lifecycle_origin *origin;
+    struct address_cache addresses;
+    struct buffer notes; /* One for each operation so far; records a lack of memory. */
+};
+
+/* Closes RUN, whose operations ended with the code RV, and makes its notes the result of REQUEST.
+ * Returns RV, or ERROR_NO_MEMORY. */
+MUST_CHECK int record_run_end(struct record_run *run, struct store_request *request,
+                              struct store_tx *tx, int rv, struct error *error);
+
+/* The result of an operation. */
+struct record_result {
+    const char *project; /* The record's own, which need not be the requested one. */
+    const char *name;    /* Canonical; may point to ADDRESS. */
+    bool is_changed;
+    char address[IP_TEXT_SIZE];
+};
+
+/* True for a create, an update and a patch. */
+bool record_op_has_body(const struct record_op *op);
+
+/* The step that OP runs; the get for a check. */
+const struct collection_step *record_op_step(const struct record_op *op);
+
+/* Decodes RECORD, and makes the checks that need no stored data. RECORD is NULL for a delete and a
+ * check. OP borrows from ARENA. ERROR_INVALID, with a field of the record; ERROR_NO_MEMORY. */
+MUST_CHECK int record_op_prepare(struct record_op *op, json_t *record, struct arena *arena,
+                                 struct error *error);
+
+/* Reads the record of OP into the arena of TX. Errors of the collection's get. */
+MUST_CHECK int record_op_find(const struct record_op *op, struct store_tx *tx,
+                              struct record_view *ret_view, struct error *error);
+
+/* Applies OP, logs its event and adds its note. Errors of the collection's step. */
+MUST_CHECK int record_op_run(const struct record_op *op, struct record_run *run,
+                             struct store_tx *tx, struct error *error);
+
+/* Reads the note of OP at *NOTES, and moves past it. ERROR_KEY_REUSED: there is none, so the stored
+ * result is that of another request. */
+MUST_CHECK int record_op_read_note(const struct record_op *op, const char **notes,
+                                   struct record_result *ret_result, struct error *error);
+
+#endif

@@ -1,0 +1,46 @@
+/* root.c - GET /2.0: the revision of the records, and its history. */
+#include "api/handlers.h"
+
+#include "api/query.h"
+#include "api/relay/relay.h"
+#include "api/response.h"
+#include "store/journal.h"
+
+struct root_request {
+    struct store_request base;
+    char history[STORE_HISTORY_SIZE];
+};
+
+static int read_history(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    return journal_get_history(tx->db, ((struct root_request *)request)->history, error);
+}
+
+static void finish(struct api_call *call, struct store_request *done)
+{
+    struct json_writer *w = &call->response.json;
+
+    response_begin_call(call);
+    json_write_object_begin(w);
+    json_write_key(w, "revision");
+    json_write_integer(w, done->revision);
+    json_write_member(w, "history", ((const struct root_request *)done)->history);
+    json_write_object_end(w);
+    response_send(&call->response, call, NULL, done->revision);
+}
+
+void handle_v2_get(struct api_call *call)
+{
+    struct root_request *r = api_alloc(call, sizeof *r);
+    struct error error;
+
+    if (r == NULL) {
+        return;
+    }
+    if (query_check(call->http, "project consistency", &error) != ERROR_NONE) {
+        response_error(call, &error);
+        return;
+    }
+    call->reads_records = true;
+    api_submit(call, &r->base, STORE_READ, "history_get", read_history, finish);
+}

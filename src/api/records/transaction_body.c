@@ -1,0 +1,250 @@
+#include "api/records/transaction_body.h"
+
+#include "api/handlers.h"
+#include "rules/body.h"
+#include "rules/text.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static const char *const op_names[RECORD_OP_N_TYPES] = {
+    [RECORD_OP_CREATE] = "create", [RECORD_OP_UPDATE] = "update", [RECORD_OP_PATCH] = "patch",
+    [RECORD_OP_DELETE] = "delete", [RECORD_OP_CHECK] = "check",
+};
+
+#define LIST_COLLECTION(name, path) &(name),
+static const struct collection *const collections[] = {API_COLLECTIONS_V2(LIST_COLLECTION)};
+
+int transaction_error_in(struct error *error, const char *path)
+{
+    size_t size = strlen(error->field);
+    bool begins_with_field =
+        size > 0 && strncmp(error->message, error->field, size) == 0 && error->message[size] == ':';
+
+    if (begins_with_field) {
+        error_prefix(error, "%s.", path);
+        return error_in_field(error, "%s", path);
+    }
+    error_in_field(error, "%s", path);
+    return error_prefix(error, "%s: ", error->field);
+}
+
+int transaction_error_in_op(struct error *error, size_t index)
+{
+    char path[sizeof "operations[]" + 20];
+
+    snprintf(path, sizeof path, "operations[%zu]", index);
+    return transaction_error_in(error, path);
+}
+
+static int refuse(const char *field, const char *reason, struct error *error)
+{
+    error_set(error, ERROR_INVALID, "%s: %s", field, reason);
+    return error_in_field(error, "%s", field);
+}
+
+/* Checks that OBJECT is one, and has only FIELDS, which are separated by blanks. */
+static int check_object(json_t *object, const char *fields, struct error *error)
+{
+    if (!json_is_object(object)) {
+        return error_set(error, ERROR_INVALID, "expected an object");
+    }
+    for (void *i = json_object_iter(object); i != NULL; i = json_object_iter_next(object, i)) {
+        const char *key = json_object_iter_key(i);
+
+        if (!text_in_words(key, fields)) {
+            return refuse(key, "unknown field", error);
+        }
+    }
+    return ERROR_NONE;
+}
+
+/* *RET_TEXT is in ARENA; NULL if the field is absent or "". */
+static int read_text(json_t *object, const char *field, struct arena *arena, const char **ret_text,
+                     struct error *error)
+{
+    json_t *value = json_object_get(object, field);
+    const char *text = value == NULL ? "" : json_string_value(value);
+
+    if (text == NULL || strlen(text) != json_string_length(value)) {
+        return refuse(field, "expected a string without NUL", error);
+    }
+    *ret_text = text[0] == '\0' ? NULL : arena_strdup(arena, text);
+    return text[0] != '\0' && *ret_text == NULL ? error_no_memory(error) : ERROR_NONE;
+}
+
+/* True: the field is the string TEXT. */
+static bool field_is(json_t *object, const char *field, const char *text)
+{
+    json_t *value = json_object_get(object, field);
+
+    return json_string_length(value) == strlen(text) && strcmp(json_string_value(value), text) == 0;
+}
+
+static int read_type_and_kind(json_t *object, struct record_op *op, struct error *error)
+{
+    size_t type = 0;
+
+    while (type < RECORD_OP_N_TYPES && !field_is(object, "op", op_names[type])) {
+        type++;
+    }
+    if (type == RECORD_OP_N_TYPES) {
+        return refuse("op", "expected create, update, patch, delete or check", error);
+    }
+    op->type = (enum record_op_type)type;
+    for (size_t i = 0; i < sizeof collections / sizeof collections[0]; i++) {
+        if (field_is(object, "kind", record_kind_name(collections[i]->v2.kind))) {
+            op->collection = collections[i];
+            return ERROR_NONE;
+        }
+    }
+    return refuse("kind", "expected project, network, load-balancer or forward", error);
+}
+
+static int read_ref(json_t *object, struct arena *arena, struct record_op *op, struct error *error)
+{
+    struct record_ref *ref = &op->ref;
+    int rv = read_text(object, "project", arena, &ref->project, error);
+
+    if (rv == ERROR_NONE) {
+        rv = read_text(object, "network", arena, &ref->network, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = read_text(object, "name", arena, &ref->name, error);
+    }
+    if (rv == ERROR_NONE && ref->name == NULL && op->type != RECORD_OP_CREATE) {
+        return refuse("name", "missing", error);
+    }
+    if (rv == ERROR_NONE && ref->network == NULL && op->collection->v2.is_frontend) {
+        return refuse("network", "missing", error);
+    }
+    return rv;
+}
+
+/* A project and a network may repeat their own names, as results and the lines of a watch do. */
+static int check_parents(const struct record_op *op, bool names_project, struct error *error)
+{
+    const struct record_ref *ref = &op->ref;
+    enum record_kind kind = op->collection->v2.kind;
+
+    if (kind == RECORD_PROJECT && names_project && strcmp(ref->project, ref->name) != 0) {
+        return refuse("project", "a project is in no other project", error);
+    }
+    if (ref->network != NULL &&
+        (kind == RECORD_PROJECT ||
+         (kind == RECORD_NETWORK && strcmp(ref->network, ref->name) != 0))) {
+        return refuse("network", "only load balancers and forwards are in a network", error);
+    }
+    return ERROR_NONE;
+}
+
+static int read_if_revision(json_t *object, struct transaction_op *t, struct error *error)
+{
+    json_t *value = json_object_get(object, "if_revision");
+
+    t->if_revision = value == NULL ? IF_REVISION_NONE : json_integer_value(value);
+    if (value == NULL) {
+        return ERROR_NONE;
+    }
+    if (!json_is_integer(value) || t->if_revision < 0) {
+        return refuse("if_revision", "expected a revision", error);
+    }
+    if (t->op.type == RECORD_OP_CREATE) {
+        return refuse("if_revision", "a create has no precondition", error);
+    }
+    if (t->if_revision == IF_REVISION_ABSENT && t->op.type != RECORD_OP_CHECK) {
+        return refuse("if_revision", "only a check can have 0", error);
+    }
+    return ERROR_NONE;
+}
+
+static int read_record(json_t *object, struct arena *arena, struct record_op *op,
+                       struct error *error)
+{
+    json_t *record = json_object_get(object, "record");
+
+    if (record == NULL && record_op_has_body(op)) {
+        return refuse("record", "missing", error);
+    }
+    if (record != NULL && !record_op_has_body(op)) {
+        return refuse("record", "only a create, an update and a patch have one", error);
+    }
+    return record_op_prepare(op, record, arena, error) == ERROR_NONE
+               ? ERROR_NONE
+               : transaction_error_in(error, "record");
+}
+
+static int read_op(json_t *object, const char *project, struct arena *arena,
+                   struct transaction_op *t, struct error *error)
+{
+    struct record_op *op = &t->op;
+    bool names_project;
+    int rv = check_object(object, "op kind project network name if_revision record", error);
+
+    if (rv == ERROR_NONE) {
+        rv = read_type_and_kind(object, op, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = read_ref(object, arena, op, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = read_if_revision(object, t, error);
+    }
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    names_project = op->ref.project != NULL;
+    op->ref.project = names_project ? op->ref.project : project;
+    rv = read_record(object, arena, op, error);
+    return rv != ERROR_NONE ? rv : check_parents(op, names_project, error);
+}
+
+static int read_body(json_t *json, const char *project, struct arena *arena,
+                     struct transaction_body *ret_body, struct error *error)
+{
+    json_t *dry_run = json_object_get(json, "dry_run");
+    json_t *operations = json_object_get(json, "operations");
+    struct transaction_body body = {.is_dry_run = json_is_true(dry_run),
+                                    .n_ops = json_array_size(operations)};
+    int rv = check_object(json, "dry_run operations", error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (dry_run != NULL && !json_is_boolean(dry_run)) {
+        return refuse("dry_run", "expected true or false", error);
+    }
+    if (!json_is_array(operations)) {
+        return refuse("operations", "expected an array", error);
+    }
+    if (body.n_ops > TRANSACTION_OPS_MAX) {
+        error_set(error, ERROR_TOO_LARGE, "operations: expected at most %d, found %zu",
+                  TRANSACTION_OPS_MAX, body.n_ops);
+        return error_in_field(error, "operations");
+    }
+    body.ops = arena_calloc(arena, body.n_ops, sizeof *body.ops);
+    if (body.ops == NULL) {
+        return error_no_memory(error);
+    }
+    for (size_t i = 0; i < body.n_ops; i++) {
+        if (read_op(json_array_get(operations, i), project, arena, &body.ops[i], error) !=
+            ERROR_NONE) {
+            return transaction_error_in_op(error, i);
+        }
+    }
+    *ret_body = body;
+    return ERROR_NONE;
+}
+
+int transaction_body_read(const char *text, size_t size, const char *project, struct arena *arena,
+                          struct transaction_body *ret_body, struct error *error)
+{
+    json_t *json = NULL;
+    int rv = body_v2_parse(text, size, &json, error);
+
+    if (rv == ERROR_NONE) {
+        rv = read_body(json, project, arena, ret_body, error);
+    }
+    json_decref(json);
+    return rv;
+}

@@ -1,0 +1,64 @@
+#include "store/tx_steps.h"
+
+#include "store/batch.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <time.h>
+
+static uint64_t thread_cpu_us(void)
+{
+    struct timespec now;
+
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+}
+
+struct store_steps store_steps_begin(const struct store_tx *tx)
+{
+    assert(tx->batch != NULL && tx->revision == 0);
+    return (struct store_steps){.n_recorded = tx->batch->recording.writes.size,
+                                .cpu_us = thread_cpu_us()};
+}
+
+int store_steps_check(const struct store_steps *steps, struct store_tx *tx, struct error *error)
+{
+    int rv = db_tx_flush(tx->db, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    /* A batch that runs on the engine records nothing: each statement is a message of its own. */
+    if (tx->batch->recording.writes.size - steps->n_recorded > STORE_STEPS_WRITTEN_MAX) {
+        return error_set(error, ERROR_TOO_LARGE,
+                         "The transaction writes more than %zu MiB: change fewer records at a time",
+                         STORE_STEPS_WRITTEN_MAX >> 20);
+    }
+    if (thread_cpu_us() - steps->cpu_us > STORE_STEPS_CPU_US_MAX) {
+        return error_set(error, ERROR_TOO_LARGE,
+                         "The transaction takes more than %" PRIu64
+                         " s of CPU time: send fewer operations at a time",
+                         STORE_STEPS_CPU_US_MAX / 1000000);
+    }
+    return ERROR_NONE;
+}
+
+int store_steps_undo(const struct store_steps *steps, struct store_tx *tx, struct error *error)
+{
+    struct store_batch *batch = tx->batch;
+    int rv = db_savepoint_rollback(tx->db, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    batch->recording.writes.size = steps->n_recorded;
+    buffer_reset(&tx->changes);
+    buffer_reset(&tx->events);
+    if (tx->revision != 0) {
+        assert(tx->revision == batch->revision);
+        batch->revision--;
+        tx->revision = 0;
+    }
+    /* The executor ends the savepoint that it began. */
+    return db_savepoint_begin(tx->db, error);
+}

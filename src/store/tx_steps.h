@@ -1,0 +1,36 @@
+/* tx_steps.h - limits and undoes a write that consists of many steps.
+ *
+ * The executor checks sizes only between requests, which suffices for a request with one step. The
+ * functions must be called in the RUN of a write. */
+#ifndef LBSTATE_STORE_TX_STEPS_H
+#define LBSTATE_STORE_TX_STEPS_H
+
+#include "store/store.h"
+
+/* Bytes of the statements of all steps, with their values. The engine runs them without a break for
+ * Raft. They share one message with the request's changes and with the rest of its batch. */
+#define STORE_STEPS_WRITTEN_MAX ((size_t)4 * 1024 * 1024)
+
+/* CPU time of all steps. Other writes wait meanwhile. */
+#define STORE_STEPS_CPU_US_MAX UINT64_C(2000000)
+
+/* The state before the first step. */
+struct store_steps {
+    size_t n_recorded;
+    uint64_t cpu_us;
+};
+
+/* To be called before RUN writes anything. */
+struct store_steps store_steps_begin(const struct store_tx *tx);
+
+/* To be called after each step. Returns the errors of its deferred writes. ERROR_TOO_LARGE: the
+ * steps exceed a limit. */
+MUST_CHECK int store_steps_check(const struct store_steps *steps, struct store_tx *tx,
+                                 struct error *error);
+
+/* Undoes all steps, drops what they logged and returns their revision. The request then succeeds as
+ * one that changed nothing. Errors are those of db/tx.h. */
+MUST_CHECK int store_steps_undo(const struct store_steps *steps, struct store_tx *tx,
+                                struct error *error);
+
+#endif
