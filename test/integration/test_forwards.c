@@ -266,9 +266,6 @@ static void a_networks_own_address_has_one_listener(void **state)
 
 static void a_network_that_has_forwards_stays(void **state)
 {
-    static const char tombstone[] = "{\"database\": \"global\", \"query\": \"SELECT kind, network, "
-                                    "name FROM store_tombstones ORDER BY revision\"}";
-    struct http_answer answer = {0};
     json_t *network;
     json_t *used_by;
 
@@ -285,12 +282,6 @@ static void a_network_that_has_forwards_stays(void **state)
                  "The uplink can't be changed, its addresses are used by forward \"198.18.0.1\"");
     assert_int_equal(world_status(sock, "DELETE", LIST "/198.18.0.1", NULL), 200);
     assert_int_equal(world_status(sock, "DELETE", "/1.0/networks/ovn0", NULL), 200);
-
-    assert_int_equal(http_call(sock, "POST", "/internal/sql", tombstone, &answer), HTTP_ANSWERED);
-    assert_int_equal(answer.status, 200);
-    assert_non_null(strstr(answer.body, "[[\"network-forward\",\"ovn0\",\"198.18.0.1\"],"
-                                        "[\"network\",\"ovn0\",\"ovn0\"]]"));
-    http_answer_close(&answer);
 }
 
 #define TEST(FUNCTION) cmocka_unit_test_setup_teardown(FUNCTION, world_set_up, world_tear_down)

@@ -404,28 +404,7 @@ static void change_without_a_difference_keeps_the_revision(void **state)
     free(revision);
 }
 
-/* To a watcher, a renamed record is gone under its old name, and changed under the new one. */
-static void renamed_record_leaves_a_tombstone(void **state)
-{
-    static const char query[] =
-        "{\"database\": \"global\", \"query\": \"SELECT kind, project, old.name, new.name "
-        "FROM store_tombstones old JOIN (SELECT name, revision FROM networks UNION ALL "
-        "SELECT name, revision FROM projects) new USING (revision) ORDER BY revision\"}";
-    struct http_answer answer = {0};
-
-    (void)state;
-    world_make(sock);
-    assert_int_equal(world_status(sock, "POST", "/1.0/projects", "{\"name\": \"p1\"}"), 201);
-    assert_int_equal(world_status(sock, "POST", "/1.0/networks/ovn0", "{\"name\": \"n\"}"), 201);
-    assert_int_equal(world_status(sock, "POST", "/1.0/projects/p1", "{\"name\": \"p2\"}"), 202);
-    assert_int_equal(world_status(sock, "POST", "/1.0/networks/ovn1", "{\"name\": \"n\"}"), 409);
-    assert_int_equal(http_call(sock, "POST", "/internal/sql", query, &answer), HTTP_ANSWERED);
-    assert_non_null(strstr(answer.body, "[[\"network\",\"default\",\"ovn0\",\"n\"],"
-                                        "[\"project\",\"p1\",\"p1\",\"p2\"]]"));
-    http_answer_close(&answer);
-}
-
-/* What a watcher finds at the newest revision: the record that was changed, or that it is gone. */
+/* The record that was changed has the newest revision. */
 static void each_change_has_its_revision(void **state)
 {
     static const struct {
@@ -437,15 +416,11 @@ static void each_change_has_its_revision(void **state)
     } steps[] = {
         {201, "POST", "/1.0/projects", "{\"name\": \"p1\"}", "project p1"},
         {200, "PATCH", "/1.0/projects/p1", "{\"description\": \"d\"}", "project p1"},
-        {200, "DELETE", "/1.0/projects/p1", NULL, "no project p1"},
         {200, "PATCH", "/1.0/networks/ovn0", "{\"description\": \"d\"}", "network ovn0"},
         {201, "POST", LIST, "{\"listen_address\": \"198.18.0.1\"}", "load balancer 198.18.0.1"},
         {200, "PATCH", LIST "/198.18.0.1", "{\"description\": \"d\"}", "load balancer 198.18.0.1"},
-        {200, "DELETE", LIST "/198.18.0.1", NULL, "no network-load-balancer 198.18.0.1"},
         {201, "POST", FORWARDS, "{\"listen_address\": \"198.18.0.2\"}", "forward 198.18.0.2"},
         {200, "PATCH", FORWARDS "/198.18.0.2", "{\"description\": \"d\"}", "forward 198.18.0.2"},
-        {200, "DELETE", FORWARDS "/198.18.0.2", NULL, "no network-forward 198.18.0.2"},
-        {200, "DELETE", "/1.0/networks/ovn0", NULL, "no network ovn0"},
     };
     static const char query[] =
         "{\"database\": \"global\", \"query\": \"SELECT record FROM ("
@@ -453,8 +428,7 @@ static void each_change_has_its_revision(void **state)
         "SELECT 'network ' || name, revision FROM networks UNION ALL "
         "SELECT 'load balancer ' || listen_address, revision FROM networks_load_balancers UNION "
         "ALL "
-        "SELECT 'forward ' || listen_address, revision FROM networks_forwards UNION ALL "
-        "SELECT 'no ' || kind || ' ' || name, revision FROM store_tombstones) "
+        "SELECT 'forward ' || listen_address, revision FROM networks_forwards) "
         "WHERE revision = (SELECT revision FROM store_revision)\"}";
 
     (void)state;
@@ -517,8 +491,6 @@ int main(void)
                                         world_tear_down),
         cmocka_unit_test_setup_teardown(change_without_a_difference_keeps_the_revision,
                                         world_set_up, world_tear_down),
-        cmocka_unit_test_setup_teardown(renamed_record_leaves_a_tombstone, world_set_up,
-                                        world_tear_down),
         cmocka_unit_test_setup_teardown(each_change_has_its_revision, world_set_up,
                                         world_tear_down),
         cmocka_unit_test_setup_teardown(revisions_belong_to_a_history, world_set_up,

@@ -206,6 +206,7 @@ static void the_dangerous_is_refused(void **state)
          "Statement 1: RETURNING is refused: " RETURNING_REASON},
         {"UPDATE store_revision SET revision = 0", "Statement 1: " STORE_REASON},
         {"SELECT 1; DELETE FROM main.[Store_Requests]", "Statement 2: " STORE_REASON},
+        {"DELETE FROM store_changes", "Statement 1: " STORE_REASON},
         {"INSERT INTO 'store_tombstones' SELECT 1", "Statement 1: " STORE_REASON},
         {"DROP TABLE \"schema\"", "Statement 1: " STORE_REASON},
         {"WITH x AS (SELECT revision FROM store_revision) DELETE FROM networks",

@@ -345,93 +345,6 @@ static void read_can_not_change(void **state)
     task_close(&task);
 }
 
-static int leave_tombstones(struct store_request *request, struct store_tx *tx, struct error *error)
-{
-    struct task *task = (struct task *)request;
-    int code = ERROR_NONE;
-
-    for (const char *c = task->value; code == ERROR_NONE && *c != '\0'; c++) {
-        code = store_tx_tombstone(tx, "network", "default", "net", task->key, error);
-    }
-    return code;
-}
-
-static void tombstone_has_the_revision(void **state)
-{
-    struct store_fixture *f = *state;
-    struct task *one = task_new_insert(f, "one", "x");
-    struct task *two = task_new_insert(f, "two", "xx");
-    struct task *three = task_new_insert(f, "three", "x");
-
-    store_fixture_open(f);
-    one->request.run = leave_tombstones;
-    two->request.run = leave_tombstones;
-    three->request.run = leave_tombstones;
-    task_perform(one, ERROR_NONE);
-    task_perform(two, ERROR_INTERNAL);
-    task_perform(three, ERROR_NONE);
-    task_free(one);
-    task_free(two);
-    task_free(three);
-    assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM store_tombstones"
-                                              " WHERE kind = 'network' AND project = 'default'"
-                                              " AND network = 'net'"),
-                     2);
-    assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM store_tombstones"), 2);
-    assert_int_equal(
-        store_fixture_integer(f, "SELECT revision FROM store_tombstones WHERE name = 'one'"), 1);
-    assert_int_equal(
-        store_fixture_integer(f, "SELECT revision FROM store_tombstones WHERE name = 'three'"), 2);
-}
-
-enum { N_OLD = 200 };
-
-static int insert_old(struct store_request *request, struct store_tx *tx, struct error *error)
-{
-    static const struct db_stmt requests = {
-        .name = "test.old_requests",
-        .sql = "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ?)"
-               " INSERT INTO store_requests (id, revision, result, committed_at)"
-               " SELECT 'old-' || i, -i, '', ? + i % 2 * 100000 FROM n",
-        .n_params = 2};
-    static const struct db_stmt tombstones = {
-        .name = "test.old_tombstones",
-        .sql = "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ?)"
-               " INSERT INTO store_tombstones (revision, kind, project, network, name, deleted_at)"
-               " SELECT -i, 'network', '', '', '', ? FROM n",
-        .n_params = 2};
-    /* The time is up for the first and not yet for the second. Every other request comes from a clock
-     * that was ahead. */
-    const int64_t kept_s = clock_wall_s() - STORE_REQUEST_KEPT_S - 60;
-    const struct db_value params[] = {db_integer(N_OLD), db_integer(kept_s)};
-    int code = task_insert(request, tx, error);
-
-    if (code == ERROR_NONE) {
-        code = db_exec_deferred(tx->db, &requests, params, error);
-    }
-    if (code == ERROR_NONE) {
-        code = db_exec_deferred(tx->db, &tombstones, params, error);
-    }
-    return code;
-}
-
-static void old_ids_are_pruned_bit_by_bit(void **state)
-{
-    struct store_fixture *f = *state;
-    struct task *task = task_new_insert(f, "a", "1");
-
-    store_fixture_open(f);
-    task->request.run = insert_old;
-    task_perform(task, ERROR_NONE);
-    task_free(task);
-    /* Its own batch removed 64, and twice the one id that was written. */
-    assert_int_equal(
-        store_fixture_integer(f, "SELECT COUNT(*) FROM store_requests WHERE id LIKE 'old-%'"),
-        N_OLD - 66);
-    assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM store_requests"), N_OLD - 65);
-    assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM store_tombstones"), N_OLD);
-}
-
 static int insert_as_text(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     int64_t revision;
@@ -525,8 +438,6 @@ int main(void)
         store_test(result_has_a_limit),
         store_test(ids_are_checked),
         store_test(read_can_not_change),
-        store_test(tombstone_has_the_revision),
-        store_test(old_ids_are_pruned_bit_by_bit),
         store_test(text_waits_behind_other_writes),
         store_test(newer_schema_is_refused),
     };

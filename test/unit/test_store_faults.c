@@ -128,7 +128,7 @@ static void lost_look_up_is_repeated(void **state)
     snprintf(again->request.id, sizeof again->request.id, "mine");
     task_perform(task, ERROR_NONE);
     proxy_set_fault(f->proxy, PROXY_CUT_BEFORE,
-                    "SELECT result FROM store_requests WHERE revision = ? AND id = ?", 0);
+                    "SELECT result, key_note FROM store_requests WHERE revision = ? AND id = ?", 0);
     task_perform(again, ERROR_NONE);
     assert_true(proxy_fault_happened(f->proxy));
     assert_true(again->request.replayed);
@@ -178,9 +178,7 @@ static void cut_at_any_statement_harms_nobody(void **state)
         {"SAVEPOINT s", 2, true},
         {"SELECT revision FROM store_revision WHERE id = 1", 1, true},
         {"INSERT INTO config (key, value) VALUES (?, ?)", 2, true},
-        {"INSERT INTO store_requests (id, revision, result, committed_at, event) VALUES (?, ?, ?, "
-         "?, ?)",
-         2, true},
+        {"INSERT INTO store_requests (id, revision, result, committed_at, key_note, is_short_lived) VALUES (?, ?, ?, ?, ?, ?)", 2, true},
         {"RELEASE s", 3, true},
         {"ROLLBACK TO s", 0, true},
         {"UPDATE store_revision SET revision = ? WHERE id = 1", 0, true},

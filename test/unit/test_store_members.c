@@ -298,8 +298,6 @@ static void a_removed_member_cannot_come_back_with_its_token(void **state)
     add_member(f, "n2", "127.0.0.2:8443", '2');
     assert_done(f, &call, store_member_delete);
     close_call(&call);
-    assert_int_equal(
-        store_fixture_integer(f, "SELECT count(*) FROM store_tombstones WHERE name = 'n2'"), 1);
     assert_refused(f, &join, store_member_join, ERROR_FORBIDDEN, "was removed");
 
     /* Its id isn't used again. */
@@ -673,8 +671,6 @@ static void a_rename_keeps_the_rest(void **state)
     close_call(&call);
     assert_int_equal(store_fixture_integer(f, "SELECT id FROM cluster_members WHERE name = 'n9'"),
                      2);
-    assert_int_equal(
-        store_fixture_integer(f, "SELECT count(*) FROM store_tombstones WHERE name = 'n2'"), 1);
     assert_refused(f, &call, store_member_rename, ERROR_NOT_FOUND, "Cluster member not found");
     store_fixture_close(f, 1000);
 }

@@ -1,0 +1,240 @@
+/* The change log as writes leave it, and the pruning of it and of request ids. */
+#include "test/lib/cmocka_all.h"
+
+#include "base/clock.h"
+#include "store/change_reader.h"
+#include "store/retention.h"
+#include "store/schema.h"
+#include "test/lib/store_fixture.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SECOND_US UINT64_C(1000000)
+
+/* Logs a delete of the network task->key for each character of task->value. */
+static int log_deletes(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    const struct task *task = (struct task *)request;
+    const struct change change = {.type = CHANGE_DELETE,
+                                  .kind = RECORD_NETWORK,
+                                  .project = "default",
+                                  .network = task->key,
+                                  .name = task->key};
+    int64_t revision;
+    int rv = store_tx_revision(tx, &revision, error);
+
+    for (const char *c = task->value; rv == ERROR_NONE && *c != '\0'; c++) {
+        rv = store_tx_log(tx, &change, error);
+    }
+    return rv;
+}
+
+static void perform(struct store_fixture *f, const char *key, const char *value,
+                    enum error_code code)
+{
+    struct task *task = task_new_insert(f, key, value);
+
+    task->request.run = log_deletes;
+    task_perform(task, code);
+    task_free(task);
+}
+
+static void assert_deletes(struct changes changes, const char *name, unsigned n)
+{
+    struct change change;
+
+    for (; n > 0; n--) {
+        assert_true(change_next(&changes, &change));
+        assert_int_equal(change.type, CHANGE_DELETE);
+        assert_int_equal(change.kind, RECORD_NETWORK);
+        assert_string_equal(change.project, "default");
+        assert_string_equal(change.name, name);
+    }
+    assert_false(change_next(&changes, &change));
+    assert_int_equal(changes.size, 0);
+}
+
+static void revision_has_one_entry_and_needs_a_change(void **state)
+{
+    struct store_fixture *f = *state;
+    char *large = calloc(1, STORE_CHANGES_SIZE_MAX / 4 + 1);
+    struct change_reader reader = {0};
+    struct arena arena = {0};
+    struct change_page page;
+    struct error error;
+
+    store_fixture_open(f);
+    memset(large, 'x', STORE_CHANGES_SIZE_MAX / 4);
+    perform(f, "one", "x", ERROR_NONE);
+    perform(f, "none", "", ERROR_INTERNAL);
+    perform(f, large, "xx", ERROR_TOO_LARGE);
+    perform(f, "three", "xxx", ERROR_NONE);
+    reader.store = f->store;
+    assert_int_equal(change_reader_read(&reader, 0, &arena, &page, &error), ERROR_NONE);
+    assert_int_equal(reader.position.revision, 2);
+    assert_int_equal(page.n_entries, 2);
+    assert_int_equal(page.entries[1].revision, 2);
+    assert_deletes(page.entries[0].changes, "one", 1);
+    assert_deletes(page.entries[1].changes, "three", 3);
+    assert_int_equal(change_reader_read(&reader, 2, &arena, &page, &error), ERROR_NONE);
+    assert_int_equal(page.n_entries, 0);
+    change_reader_close(&reader);
+    arena_close(&arena);
+    free(large);
+}
+
+static void replayed_write_has_its_changes(void **state)
+{
+    struct store_fixture *f = *state;
+
+    store_fixture_open(f);
+    for (int i = 0; i < 2; i++) {
+        struct task *task = task_new_insert(f, i == 0 ? "first" : "second", "xx");
+
+        task->request.run = log_deletes;
+        snprintf(task->request.id, sizeof task->request.id, "same");
+        task_perform(task, ERROR_NONE);
+        assert_int_equal(task->request.replayed, i == 1);
+        assert_deletes(task->request.changes, "first", 2);
+        task_free(task);
+    }
+}
+
+static void cut_encoding_does_not_decode(void **state)
+{
+    struct buffer encoded = {0};
+    struct change change = {.type = CHANGE_DELETE, .project = "p", .network = "n", .name = "a"};
+
+    (void)state;
+    change_encode(&encoded, &change);
+    for (size_t size = 0; size <= encoded.size; size++) {
+        struct changes changes = {encoded.data, size};
+
+        assert_int_equal(change_next(&changes, &change), size == encoded.size);
+    }
+    buffer_close(&encoded);
+}
+
+/* -- Pruning, at times that the test chooses ------------------------------- */
+
+enum { N_OLD = 10000 };
+
+/* Every tenth id is long-lived. The wall clock says that all are from 1970, or from 2286. */
+static const char old_rows[] =
+    "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 10000)"
+    " INSERT INTO store_requests (revision, id, result, committed_at, is_short_lived)"
+    " SELECT i, 'old-' || i, '', i % 2 * 9999999999, i % 10 != 1 FROM n;\n"
+    "INSERT INTO store_changes SELECT revision, 100 * revision, '', x'2d3000000000'"
+    " FROM store_requests;\n"
+    "UPDATE store_revision SET revision = 10000;\n";
+
+/* Does all that is due at NOW_US. Returns the number of transactions. */
+static unsigned prune(struct store_fixture *f, struct retention *retention, uint64_t now_us)
+{
+    const struct db_conn_options options = {.address = node_address(f->node)};
+    const struct db_context context = {.deadline_us = clock_monotonic_us() + 120 * SECOND_US};
+    struct db_conn *conn;
+    struct error error;
+    unsigned n = 0;
+
+    assert_int_equal(db_conn_open(&options, &context, &conn, &error), ERROR_NONE);
+    for (; retention_due_us(retention) <= now_us; n++) {
+        assert_int_equal(
+            retention_prune(retention, conn, &context, schema_of_program.version, now_us, &error),
+            ERROR_NONE);
+    }
+    db_conn_close(conn);
+    return n;
+}
+
+static int64_t count_ids(struct store_fixture *f)
+{
+    return store_fixture_integer(f, "SELECT count(*) FROM store_requests");
+}
+
+static void ids_are_pruned_by_their_age_without_a_write(void **state)
+{
+    struct store_fixture *f = *state;
+    struct retention retention = {.log_size = STORE_LOG_SIZE_DEFAULT};
+    const uint64_t late_s = RETENTION_STEP_S;
+
+    store_fixture_create(f, schema_of_program.version, schema_of_program.sql, old_rows);
+    store_fixture_open(f);
+    retention_note(&retention, 9000, 0, 0);
+    retention_note(&retention, N_OLD, 0, 100 * SECOND_US);
+
+    assert_int_equal(prune(f, &retention, STORE_SHORT_LIVED_ID_S * SECOND_US - 1), 0);
+    assert_in_range(prune(f, &retention, (STORE_SHORT_LIVED_ID_S + late_s) * SECOND_US), 2, 5);
+    assert_int_equal(count_ids(f), 900 + 1000);
+    prune(f, &retention, STORE_REQUEST_KEPT_S * SECOND_US - 1);
+    assert_int_equal(count_ids(f), 1000 + 1);
+    prune(f, &retention, (STORE_REQUEST_KEPT_S + late_s) * SECOND_US);
+    assert_int_equal(count_ids(f), 100 + 1);
+    prune(f, &retention, (100 + STORE_REQUEST_KEPT_S + late_s) * SECOND_US);
+    assert_int_equal(store_fixture_integer(f, "SELECT min(revision) FROM store_requests"), N_OLD);
+    assert_int_equal(retention_due_us(&retention), CLOCK_NEVER_US);
+    assert_int_equal(store_fixture_revision(f), N_OLD);
+}
+
+static void wall_clock_expires_no_id(void **state)
+{
+    struct store_fixture *f = *state;
+    struct task *again = task_new_insert(f, "b", "2");
+
+    store_fixture_create(f, schema_of_program.version, schema_of_program.sql, old_rows);
+    store_fixture_open(f);
+    perform(f, "a", "x", ERROR_NONE);
+    snprintf(again->request.id, sizeof again->request.id, "old-1");
+    task_perform(again, ERROR_NONE);
+    assert_true(again->request.replayed);
+    task_free(again);
+}
+
+static void log_keeps_its_newest_bytes(void **state)
+{
+    struct store_fixture *f = *state;
+    struct retention retention = {.log_size = 1600};
+
+    store_fixture_create(f, schema_of_program.version, schema_of_program.sql, old_rows);
+    store_fixture_open(f);
+    retention_note(&retention, N_OLD, 99, 0);
+    assert_int_equal(prune(f, &retention, 0), 0);
+    retention_note(&retention, N_OLD, 1, 0);
+    assert_in_range(prune(f, &retention, 0), 3, 5);
+    assert_int_equal(store_fixture_integer(f, "SELECT count(*) FROM store_changes"), 16);
+    assert_int_equal(store_fixture_integer(f, "SELECT max(revision) FROM store_changes"), N_OLD);
+}
+
+static void late_pruning_forgets_no_revision(void **state)
+{
+    struct retention retention = {.log_size = STORE_LOG_SIZE_DEFAULT};
+
+    (void)state;
+    for (int64_t second = 1; second <= 2000; second++) {
+        retention_note(&retention, second, 0, (uint64_t)second * SECOND_US);
+    }
+    assert_int_equal(retention.marks[retention.n_marks - 1].revision, 2000);
+    for (size_t i = 0; i < retention.n_marks; i++) {
+        assert_true((uint64_t)retention.marks[i].revision * SECOND_US < retention.marks[i].time_us);
+    }
+}
+
+#define STORE_TEST(FUNCTION)                                                                       \
+    cmocka_unit_test_setup_teardown(FUNCTION, store_fixture_set_up, store_fixture_tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORE_TEST(revision_has_one_entry_and_needs_a_change),
+        STORE_TEST(replayed_write_has_its_changes),
+        cmocka_unit_test(cut_encoding_does_not_decode),
+        STORE_TEST(ids_are_pruned_by_their_age_without_a_write),
+        STORE_TEST(wall_clock_expires_no_id),
+        STORE_TEST(log_keeps_its_newest_bytes),
+        cmocka_unit_test(late_pruning_forgets_no_revision),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
