@@ -48,7 +48,9 @@ int __wrap_sqlite3_open_v2(const char *filename, sqlite3 **ret_db, int flags, co
     int rv = __real_sqlite3_open_v2(filename, ret_db, flags, vfs);
 
     if (rv == SQLITE_OK) {
-        rv = sqlite3_exec(*ret_db, "PRAGMA temp_store = MEMORY", NULL, NULL, NULL);
+        /* Debian's SQLite would fill each freed page with zeros, and Raft would replicate them. */
+        rv = sqlite3_exec(*ret_db, "PRAGMA temp_store = MEMORY; PRAGMA secure_delete = FAST", NULL,
+                          NULL, NULL);
         if (rv == SQLITE_OK) {
             rv = engine_add_functions(*ret_db);
         }

@@ -5,13 +5,14 @@
 #include "store/frontends.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/store_fixture.h"
+#include "store/change_log.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 #define N_RECORDS "2000" /* Enough for several pages of each kind. */
 #define N_CREATES 64
-#define PAGES_MAX 5
+#define PAGES_MAX 6 /* Record, its index, address, id, revision, change log. */
 
 static atomic_size_t n_pages; /* Since the engine handed over the last change but one. */
 
@@ -130,10 +131,52 @@ static void new_load_balancer_writes_few_pages(void **state)
     assert_in_range(pages[N_CREATES / 2], 1, PAGES_MAX);
 }
 
+static int fill_log(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    static const struct db_stmt fill = {
+        .name = "load.changes",
+        .sql = "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 2000)"
+               " INSERT INTO store_changes SELECT i - 2001, 1000 * i, '', zeroblob(968) FROM n"};
+    int rv = store_tx_unwatched(tx, NULL, error);
+
+    (void)request;
+    return rv != ERROR_NONE ? rv : db_exec(tx->db, &fill, NULL, NULL, error);
+}
+
+static int prune_log(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    bool done;
+    int rv = store_tx_unwatched(tx, NULL, error);
+
+    (void)request;
+    return rv != ERROR_NONE ? rv : change_log_prune(tx->db, 100000, &done, error);
+}
+
+/* Pruning frees some 470 pages here. SQLite changes half of them before it frees them. */
+static void freed_pages_are_not_filled_with_zeros(void **state)
+{
+    struct store_fixture *f = *state;
+    struct task task;
+
+    store_fixture_open(f);
+    task_init(&task, f, STORE_WRITE, fill_log);
+    task_perform(&task, ERROR_NONE);
+    task_close(&task);
+    atomic_store(&n_pages, 0);
+    task_init(&task, f, STORE_WRITE, prune_log);
+    task_perform(&task, ERROR_NONE);
+    task_close(&task);
+    print_message("pages: %zu\n", atomic_load(&n_pages));
+    assert_in_range(store_fixture_integer(f, "SELECT count(*) FROM store_changes"), 100, 103);
+    assert_in_range(atomic_load(&n_pages), 1, 300);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(new_load_balancer_writes_few_pages, store_fixture_set_up,
+                                        store_fixture_tear_down),
+        cmocka_unit_test_setup_teardown(freed_pages_are_not_filled_with_zeros, store_fixture_set_up,
                                         store_fixture_tear_down),
     };
 
