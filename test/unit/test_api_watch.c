@@ -91,7 +91,8 @@ static void watcher_over_the_limit_gets_503(void **state)
     struct api_cluster *cluster = *state;
     int fds[2];
 
-    set_limits(cluster, (struct watch_limits){.watchers = 2, .memory_size = 1, .idle_ms = NEVER_MS});
+    set_limits(cluster,
+               (struct watch_limits){.watchers = 2, .memory_size = 1, .idle_ms = NEVER_MS});
     fds[0] = watch(cluster, "");
     fds[1] = watch(cluster, "");
     api_cluster_call(cluster, 1, "GET", "/2.0/watch", NULL, 503);
@@ -151,8 +152,9 @@ static void stalled_watcher_makes_room(void **state)
     struct api_cluster *cluster = *state;
     int stalled;
 
-    set_limits(cluster, (struct watch_limits){
-                            .watchers = 1, .memory_size = 500000, .stall_ms = 1, .idle_ms = NEVER_MS});
+    set_limits(cluster,
+               (struct watch_limits){
+                   .watchers = 1, .memory_size = 500000, .stall_ms = 1, .idle_ms = NEVER_MS});
     stalled = watch(cluster, "");
     add_large_project(cluster, "a");
     await_watchers(cluster, 0);

@@ -178,7 +178,9 @@ static void cut_at_any_statement_harms_nobody(void **state)
         {"SAVEPOINT s", 2, true},
         {"SELECT revision FROM store_revision WHERE id = 1", 1, true},
         {"INSERT INTO config (key, value) VALUES (?, ?)", 2, true},
-        {"INSERT INTO store_requests (id, revision, result, committed_at, key_note, is_short_lived) VALUES (?, ?, ?, ?, ?, ?)", 2, true},
+        {"INSERT INTO store_requests (id, revision, result, committed_at, key_note, "
+         "is_short_lived) VALUES (?, ?, ?, ?, ?, ?)",
+         2, true},
         {"RELEASE s", 3, true},
         {"ROLLBACK TO s", 0, true},
         {"UPDATE store_revision SET revision = ? WHERE id = 1", 0, true},

@@ -6,6 +6,7 @@
 #include "store/journal.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/store_fixture.h"
+#include "store/schema.h"
 
 #include <stdio.h>
 
@@ -60,21 +61,21 @@ static void assert_found(struct db_conn *conn, struct request_ids *ids, int64_t 
                                            clock_monotonic_us() + TIMEOUT_MS * UINT64_C(1000)};
     struct error error = ERROR_INIT;
     struct arena arena = {0};
-    int64_t found_revision = 0;
-    const char *result;
+    const struct journal_request added = {.revision = revision, .id = id, .result = ""};
+    struct journal_request wanted = {.id = id};
     bool found = false;
     struct db_tx tx;
 
     assert_int_equal(db_tx_begin(&tx, conn, DB_WRITE, &context, &error), ERROR_NONE);
     request_ids_begin(ids, committed);
-    assert_int_equal(journal_add_request(&tx, id, revision, "", NULL, &error), ERROR_NONE);
+    assert_int_equal(journal_add_request(&tx, SCHEMA_WITH_CHANGES, &added, &error), ERROR_NONE);
     assert_int_equal(
-        request_ids_find(ids, &tx, &arena, id, &found, &found_revision, &result, &error),
+        request_ids_find(ids, &tx, SCHEMA_WITH_CHANGES, &arena, &wanted, &found, &error),
         ERROR_NONE);
     if (!found) {
         fail_msg("%s isn't found", id);
     }
-    assert_int_equal(found_revision, revision);
+    assert_int_equal(wanted.revision, revision);
     db_tx_rollback(&tx);
     arena_close(&arena);
 }

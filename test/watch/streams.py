@@ -58,26 +58,26 @@ def each_change_of_each_kind_has_a_line(member):
 
 def filters_select_records_and_changes(member):
     before = write(member, "POST", "/1.0/projects",
-                   {"name": "p&q", "config": {"features.networks": "true"}})
+                   {"name": "p%q", "config": {"features.networks": "true"}})
     expected = {
         "kind=forward": ["198.19.0.4"],
         "kind=forward,load-balancer&project=default": ["198.19.0.4"],
-        "project=p%26q&kind=network,load-balancer": ["other", "198.19.0.3"],
+        "project=p%25q&kind=network,load-balancer": ["other", "198.19.0.3"],
         "network=other": ["other", "198.19.0.3"],
         "network=other&project=default": [],
     }
     live = {query: Watch(member, query) for query in expected}
-    add_network(member, "other", "p%26q")
-    write(member, "POST", "/1.0/networks/other/load-balancers?project=p%26q",
+    add_network(member, "other", "p%25q")
+    write(member, "POST", "/1.0/networks/other/load-balancers?project=p%25q",
           {"listen_address": "198.19.0.3"})
     last = write(member, "POST", FORWARDS, {"listen_address": "198.19.0.4"})
     for query, names in expected.items():
         for watch in (live[query], Watch(member, f"{query}&since={before}"),
                       Watch(member, f"{query}&since=0")):
             assert [line["name"] for line in watch.until(last)] == names, query
-    lines = Watch(member, "project=p%26q&since=0").until(last)
+    lines = Watch(member, "project=p%25q&since=0").until(last)
     assert [(line["project"], line["network"], line["name"]) for line in lines] == [
-        ("p&q", "", "p&q"), ("p&q", "other", "other"), ("p&q", "other", "198.19.0.3")]
+        ("p%q", "", "p%q"), ("p%q", "other", "other"), ("p%q", "other", "198.19.0.3")]
 
 
 def bad_queries_name_their_parameter(member):
