@@ -3,22 +3,20 @@
  * Each client has a connection of its own, and sends its next request when it has the answer to
  * the last one. The figures are printed one a line, NAME VALUE. */
 #include "bench/load.h"
+#include "bench/program.h"
 #include "bench/record.h"
 
 #include "base/clock.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <getopt.h>
 #include <inttypes.h>
-#include <netinet/tcp.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #define CLIENTS_MAX  1000
@@ -28,18 +26,17 @@
 
 struct client {
     int fd;
-    bool waits; /* For the answer to request. */
+    bool waits;      /* For the answer to request. */
+    bool has_record; /* In churn: it has created request.number, and deletes it next. */
     uint64_t asked_us;
     struct request request;
     struct connection connection;
 };
 
-static const struct protocol *const protocols[] = {&protocol_lbstate, &protocol_etcd,
-                                                   &protocol_ovsdb};
-
 static const char *const operation_names[OPERATION_MAX] = {
-    [OPERATION_CREATE] = "create",       [OPERATION_UPDATE] = "update", [OPERATION_GET] = "get",
-    [OPERATION_GET_LOCAL] = "get-local", [OPERATION_LIST] = "list",
+    [OPERATION_CREATE] = "create", [OPERATION_UPDATE] = "update",
+    [OPERATION_GET] = "get",       [OPERATION_GET_LOCAL] = "get-local",
+    [OPERATION_LIST] = "list",     [OPERATION_DELETE] = "churn",
 };
 
 static struct {
@@ -66,28 +63,15 @@ static char first_problem[PROBLEM_SIZE];
 static void usage(FILE *file)
 {
     fprintf(file,
-            "usage: load [OPTION]... lbstate|etcd|ovsdb create|update|get|get-local|list "
+            "usage: load [OPTION]... lbstate|etcd|ovsdb create|update|get|get-local|list|churn "
             "SERVER...\n"
+            "churn creates and deletes records in turn; it is for lbstate only.\n"
             "SERVER is the path of a socket, or 127.0.0.1:PORT; clients are spread over them.\n"
             "      --clients N   1 to 1000 (default: 1)\n"
             "      --seconds N   how long requests are sent (default: 3)\n"
             "      --first N     number of the first record that is created (default: 0)\n"
             "      --count N     end after as many requests\n"
             "Exit codes: 0 if there was no error; 1 if there was one, or no answer; 2 usage.\n");
-}
-
-static uint64_t read_number(const char *text, uint64_t min, uint64_t max)
-{
-    char *end = NULL;
-    unsigned long long value;
-
-    errno = 0;
-    value = strtoull(text, &end, 10);
-    if (errno != 0 || end == text || *end != '\0' || *text == '-' || value < min || value > max) {
-        fprintf(stderr, "load: %s is not a number of %" PRIu64 " to %" PRIu64 "\n", text, min, max);
-        exit(2);
-    }
-    return value;
 }
 
 static void read_options(int argc, char **argv)
@@ -102,16 +86,16 @@ static void read_options(int argc, char **argv)
     while ((option = getopt_long(argc, argv, "h", long_options, NULL)) != -1) {
         switch (option) {
         case 'c':
-            options.n_clients = read_number(optarg, 1, CLIENTS_MAX);
+            options.n_clients = program_read_number(optarg, 1, CLIENTS_MAX);
             break;
         case 's':
-            options.seconds = read_number(optarg, 1, SECONDS_MAX);
+            options.seconds = program_read_number(optarg, 1, SECONDS_MAX);
             break;
         case 'f':
-            options.first = read_number(optarg, 0, RECORD_MAX - 1);
+            options.first = program_read_number(optarg, 0, RECORD_MAX - 1);
             break;
         case 'n':
-            options.count = read_number(optarg, 1, RECORD_MAX);
+            options.count = program_read_number(optarg, 1, RECORD_MAX);
             break;
         case 'h':
             usage(stdout);
@@ -123,11 +107,7 @@ static void read_options(int argc, char **argv)
     }
     options.operation = OPERATION_MAX;
     if (argc - optind >= 3) {
-        for (size_t i = 0; i < sizeof protocols / sizeof *protocols; i++) {
-            if (strcmp(argv[optind], protocols[i]->name) == 0) {
-                options.protocol = protocols[i];
-            }
-        }
+        options.protocol = program_find_protocol(argv[optind]);
         for (int i = 0; i < OPERATION_MAX; i++) {
             if (strcmp(argv[optind + 1], operation_names[i]) == 0) {
                 options.operation = (enum operation)i;
@@ -139,50 +119,6 @@ static void read_options(int argc, char **argv)
         usage(stderr);
         exit(2);
     }
-}
-
-static void fail(const char *what)
-{
-    fprintf(stderr, "load: %s: %s\n", what, strerror(errno));
-    exit(1);
-}
-
-/* A connection to SERVER: the path of a socket, or an IPv4 address with a port. */
-static int open_connection(const char *server)
-{
-    struct sockaddr_un local = {.sun_family = AF_UNIX};
-    struct sockaddr_in remote = {.sin_family = AF_INET};
-    const struct sockaddr *address = (const struct sockaddr *)&local;
-    socklen_t size = sizeof local;
-    const char *colon = strrchr(server, ':');
-    char host[INET_ADDRSTRLEN];
-    const int on = 1;
-    int fd;
-
-    if (strchr(server, '/') != NULL) {
-        if ((size_t)snprintf(local.sun_path, sizeof local.sun_path, "%s", server) >=
-            sizeof local.sun_path) {
-            errno = ENAMETOOLONG;
-            fail(server);
-        }
-    } else {
-        snprintf(host, sizeof host, "%.*s", colon == NULL ? 0 : (int)(colon - server), server);
-        if (inet_pton(AF_INET, host, &remote.sin_addr) != 1) {
-            errno = EINVAL;
-            fail(server);
-        }
-        remote.sin_port = htons((uint16_t)read_number(colon + 1, 1, UINT16_MAX));
-        address = (const struct sockaddr *)&remote;
-        size = sizeof remote;
-    }
-    fd = socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd == -1 || connect(fd, address, size) == -1) {
-        fail(server);
-    }
-    if (address->sa_family == AF_INET) {
-        setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    }
-    return fd;
 }
 
 static void count_bad(const char *problem)
@@ -211,7 +147,7 @@ static void watch(struct client *client, int change, uint32_t more)
     struct epoll_event event = {.events = EPOLLIN | EPOLLET | more, .data.ptr = client};
 
     if (epoll_ctl(epoll, change, client->fd, &event) == -1) {
-        fail("epoll");
+        program_fail("epoll");
     }
 }
 
@@ -243,7 +179,13 @@ static void ask(struct client *client, uint64_t now_us)
     }
     request->operation = options.operation;
     request->version = n_asked;
-    if (options.operation == OPERATION_CREATE) {
+    if (options.operation == OPERATION_DELETE && client->has_record) {
+        client->has_record = false;
+    } else if (options.operation == OPERATION_DELETE) {
+        client->has_record = true;
+        request->operation = OPERATION_CREATE;
+        request->number = options.first + n_asked;
+    } else if (options.operation == OPERATION_CREATE) {
         request->number = options.first + n_asked;
     } else if (options.operation == OPERATION_LIST) {
         request->number = 0;
@@ -262,7 +204,7 @@ static void count_good(uint64_t latency_us)
     if ((n_good & (n_good - 1)) == 0) {
         latencies_us = realloc(latencies_us, (n_good == 0 ? 1 : 2 * n_good) * sizeof *latencies_us);
         if (latencies_us == NULL) {
-            fail("latencies");
+            program_fail("latencies");
         }
     }
     latencies_us[n_good++] = latency_us > UINT32_MAX ? UINT32_MAX : (uint32_t)latency_us;
@@ -281,7 +223,7 @@ static void receive(struct client *client)
         char *room = buffer_reserve(in, RECEIVE_SIZE);
 
         if (room == NULL) {
-            fail("an answer");
+            program_fail("an answer");
         }
         size = recv(client->fd, room, RECEIVE_SIZE, MSG_DONTWAIT);
         in->size += size > 0 ? (size_t)size : 0;
@@ -317,13 +259,13 @@ static void run(char **servers, size_t n_servers)
 
     epoll = epoll_create1(EPOLL_CLOEXEC);
     if (epoll == -1) {
-        fail("epoll");
+        program_fail("epoll");
     }
     for (size_t i = 0; i < options.n_clients; i++) {
-        clients[i].fd = open_connection(servers[i % n_servers]);
+        clients[i].fd = program_connect(servers[i % n_servers]);
         clients[i].connection.state = calloc(1, options.protocol->state_size);
         if (clients[i].connection.state == NULL) {
-            fail("a connection");
+            program_fail("a connection");
         }
         watch(&clients[i], EPOLL_CTL_ADD, 0);
     }
@@ -350,19 +292,6 @@ static void run(char **servers, size_t n_servers)
     close(epoll);
 }
 
-static int compare(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a;
-    uint32_t y = *(const uint32_t *)b;
-
-    return (x > y) - (x < y);
-}
-
-static double percentile_ms(double percent)
-{
-    return latencies_us[(size_t)((double)(n_good - 1) * percent / 100)] / 1000.0;
-}
-
 static void print_figures(void)
 {
     printf("asked %" PRIu64 "\ngood %zu\nbad %zu\n", n_asked, n_good, n_bad);
@@ -370,9 +299,7 @@ static void print_figures(void)
         /* Clients do nothing but wait. So this holds also where answers take longer than the run,
          * or a single one does. */
         printf("rate %.1f\n", (double)(options.n_clients * n_good) * 1e6 / (double)waited_us);
-        qsort(latencies_us, n_good, sizeof *latencies_us, compare);
-        printf("p50_ms %.3f\np99_ms %.3f\nmax_ms %.3f\n", percentile_ms(50), percentile_ms(99),
-               percentile_ms(100));
+        program_print_times("", latencies_us, n_good);
     }
     if (n_bad > 0) {
         printf("problem %s\n", first_problem);

@@ -94,6 +94,26 @@ static bool contains(const struct buffer *in, size_t size, const char *text)
     return memmem(in->data, size, text, strlen(text)) != NULL;
 }
 
+static void consume(struct connection *connection, size_t size)
+{
+    buffer_consume(&connection->in, size);
+    memset(connection->state, 0, sizeof(struct state));
+}
+
+/* As measure(), after it has answered the requests with which the server tests the connection. */
+static size_t next_message(struct connection *connection)
+{
+    for (;;) {
+        size_t size = measure(connection->state, &connection->in);
+
+        if (size == 0 || size >= 100 || !contains(&connection->in, size, "\"method\":\"echo\"")) {
+            return size;
+        }
+        buffer_append_string(&connection->out, "{\"id\":\"echo\",\"result\":[],\"error\":null}");
+        consume(connection, size);
+    }
+}
+
 static enum answer read_answer(struct connection *connection, const struct request *request,
                                char problem[PROBLEM_SIZE])
 {
@@ -105,26 +125,44 @@ static enum answer read_answer(struct connection *connection, const struct reque
     };
     struct buffer *in = &connection->in;
     enum answer answer = ANSWER_PARTIAL;
-    size_t size;
+    size_t size = next_message(connection);
 
-    while (answer == ANSWER_PARTIAL && (size = measure(connection->state, in)) > 0) {
-        if (size < 100 && contains(in, size, "\"method\":\"echo\"")) {
-            /* It asks whether its client is alive. */
-            buffer_append_string(&connection->out,
-                                 "{\"id\":\"echo\",\"result\":[],\"error\":null}");
-        } else if (!contains(in, size, signs[request->operation]) ||
-                   contains(in, size, "\"error\":\"") ||
-                   (request->operation == OPERATION_LIST &&
-                    size < RECORD_LISTED * RECORD_SIZE_MIN)) {
+    if (size > 0) {
+        if (!contains(in, size, signs[request->operation]) || contains(in, size, "\"error\":\"") ||
+            (request->operation == OPERATION_LIST && size < RECORD_LISTED * RECORD_SIZE_MIN)) {
             snprintf(problem, PROBLEM_SIZE, "%.*s", (int)size, in->data);
             answer = ANSWER_BAD;
         } else {
             answer = ANSWER_GOOD;
         }
-        buffer_consume(in, size);
-        memset(connection->state, 0, sizeof(struct state));
+        consume(connection, size);
     }
     return answer;
+}
+
+static void watch(struct connection *connection)
+{
+    buffer_printf(&connection->out,
+                  "{\"id\":0,\"method\":\"monitor_cond\",\"params\":[\"bench\",0,"
+                  "{\"%s\":[{\"select\":{\"initial\":false}}]}]}",
+                  record_set(RECORD_LISTED));
+}
+
+static enum answer read_changes(struct connection *connection, struct buffer *text,
+                                char problem[PROBLEM_SIZE])
+{
+    struct buffer *in = &connection->in;
+    size_t size;
+
+    while ((size = next_message(connection)) > 0) {
+        if (contains(in, size, "\"error\":\"")) {
+            snprintf(problem, PROBLEM_SIZE, "%.*s", (int)size, in->data);
+            return ANSWER_BAD;
+        }
+        buffer_append(text, in->data, size);
+        consume(connection, size);
+    }
+    return text->size > 0 ? ANSWER_GOOD : ANSWER_PARTIAL;
 }
 
 const struct protocol protocol_ovsdb = {
@@ -134,4 +172,6 @@ const struct protocol protocol_ovsdb = {
                   1 << OPERATION_LIST,
     .ask = ask,
     .read = read_answer,
+    .watch = watch,
+    .read_changes = read_changes,
 };

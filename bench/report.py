@@ -1,7 +1,10 @@
 """What bench/run found out, as a table and as a plot."""
 import html
 import math
+import re
 import statistics
+
+Key = tuple[str, int]
 
 SYSTEMS = ("lbstate", "etcd", "ovsdb")
 OPERATIONS = {
@@ -34,9 +37,13 @@ COSTS = {
     "routed": ("create of a routed network, {} records", "ms"),
     "describe": ("change of its description, {} records", "ms"),
     "import": ("import without a change, for each 1,000 of {} records", "ms"),
+    "notify": ("acknowledgement to notification, median, {} watchers", "ms"),
+    "notify-p99": ("acknowledgement to notification, 99th percentile, {} watchers", "ms"),
+    "request-notify": ("request to notification, median, {} watchers", "ms"),
+    "watcher-memory": ("memory of {} idle watchers", "MB"),
 }
 
-# What lbstate is to reach: so many times the figure of etcd, or a figure with its unit.
+# What lbstate is to reach: so many times the figure of etcd or of the best peer, or a figure with its unit.
 GOALS = {
     ("create", 1): (1, "etcd"),
     ("create", 16): (2, "etcd"),
@@ -56,43 +63,53 @@ GOALS = {
     ("write-pause", 100000): (50, "ms"),
     ("list-pause", 100000): (50, "ms"),
     ("idle", 100000): (0.5, "%"),
+    ("notify", 100): (1, "best peer"),
+    ("notify", 1000): (1, "best peer"),
+    ("watcher-memory", 1000): (10, "MB"),
 }
 
 
-def number(value):
+def number(value: float) -> str:
     """With three digits that matter."""
     if value >= 100:
         return f"{value:,.0f}"
     return f"{value:.{max(0, 2 - math.floor(math.log10(value)))}f}" if value > 0 else "0"
 
 
+def markdown(rows: list[list[str]]) -> str:
+    """A table that can be read as it is. The first row has the headings."""
+    widths = [max(map(len, column)) for column in zip(*rows)]
+    rows = [rows[0], ["-" * width for width in widths], *rows[1:]]
+    return "".join("| " + " | ".join(map(str.ljust, row, widths)) + " |\n" for row in rows)
+
+
 class Results:
     """The figures of all rounds. A key is what was measured, and the clients or records."""
 
-    def __init__(self):
+    def __init__(self) -> None:
         self.values = {}  # key -> system -> a value for each round
         self.problems = []  # Cells that don't count.
 
-    def add(self, system, key, value):
+    def add(self, system: str, key: Key, value: float) -> None:
         self.values.setdefault(key, {}).setdefault(system, []).append(value)
 
-    def add_problem(self, system, key, text):
+    def add_problem(self, system: str, key: Key, text: str) -> None:
         self.values.setdefault(key, {}).setdefault(system, [])
         self.problems.append(f"{system}, {self.text(key)}: {text}")
 
     @staticmethod
-    def text(key):
+    def text(key: Key) -> str:
         what, amount = key
         if what in OPERATIONS:
             return f"{OPERATIONS[what]}, {amount} client{'s' if amount > 1 else ''}"
-        return COSTS[what][0].format(f"{amount:,}").replace(" 1 clients", " 1 client")
+        return re.sub(r" 1 (client|watcher)s", r" 1 \1", COSTS[what][0].format(f"{amount:,}"))
 
     def median(self, system, key):
         """None if no round counts."""
         values = self.values[key].get(system)
         return statistics.median(values) if values else None
 
-    def cell(self, system, key):
+    def cell(self, system: str, key: Key) -> str:
         values = self.values[key].get(system)
         if values is None:
             return "-"
@@ -105,7 +122,7 @@ class Results:
             text += f" ±{(max(values) - min(values)) / median * 50:.0f} %"
         return text
 
-    def ratio(self, key, peer):
+    def ratio(self, key: Key, peer: str) -> float | None:
         ours = self.median("lbstate", key)
         theirs = self.median(peer, key)
         return ours / theirs if ours is not None and theirs else None
@@ -115,6 +132,9 @@ class Results:
         if key not in GOALS:
             return "", ""
         limit, of = GOALS[key]
+        if of == "best peer":
+            ours, *peers = medians = [self.median(system, key) for system in SYSTEMS]
+            return "< both", "" if None in medians else "yes" if ours < limit * min(peers) else "no"
         is_rate = key[0] in OPERATIONS
         text = f"{'≥' if is_rate else '≤'} {limit} {'× etcd' if of == 'etcd' else of}"
         reached = self.ratio(key, "etcd") if of == "etcd" else self.median("lbstate", key)
@@ -127,20 +147,16 @@ class Results:
         return sorted(self.values, key=lambda key: (order.index(key[0]), key[1]))
 
     def table(self):
-        """Markdown that can be read as it is."""
         rows = [["", *SYSTEMS, "lbstate / etcd", "lbstate / ovsdb", "goal", "reached"]]
         for key in self.keys():
             ratios = [self.ratio(key, peer) for peer in SYSTEMS[1:]]
             rows.append([self.text(key), *(self.cell(system, key) for system in SYSTEMS),
                          *("" if ratio is None else f"{ratio:.2f}" for ratio in ratios),
                          *self.goal(key)])
-        widths = [max(map(len, column)) for column in zip(*rows)]
-        rows.insert(1, ["-" * width for width in widths])
-        lines = ["| " + " | ".join(map(str.ljust, row, widths)) + " |\n" for row in rows]
         problems = [f"- {problem}\n" for problem in self.problems]
         if problems:
             problems.insert(0, "\nDon't count, because clients got errors:\n\n")
-        return "".join(lines + problems)
+        return markdown(rows) + "".join(problems)
 
     def plot(self, title):
         """SVG: the rates as bars on a logarithmic scale."""

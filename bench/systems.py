@@ -11,6 +11,8 @@ import statistics
 import subprocess
 import time
 import urllib.request
+from collections.abc import Iterable
+from typing import Any
 
 NODES = range(3)
 PATIENCE = 120  # Seconds for anything that a cluster should do by itself.
@@ -48,7 +50,9 @@ def free_ports(count):
 class Cluster:
     """What the systems have in common. A subclass has name, command_of(), form() and leader()."""
 
-    def __init__(self, directory, build):
+    name: str
+
+    def __init__(self, directory: str, build: str) -> None:
         self.directory = os.path.join(directory, self.name)
         self.build = build
         self.processes = [None for _ in NODES]
@@ -57,7 +61,7 @@ class Cluster:
             os.makedirs(self.path(node), mode=0o700)
         self.addresses = [f"127.0.0.1:{port}" for port in free_ports(len(NODES))]
 
-    def __enter__(self):
+    def __enter__(self) -> "Cluster":
         try:
             self.form()
             for node in NODES:
@@ -68,7 +72,7 @@ class Cluster:
             raise
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: object) -> None:
         self.close()
 
     def close(self):
@@ -78,19 +82,19 @@ class Cluster:
     def path(self, node, *names):
         return os.path.join(self.directory, str(node), *names)
 
-    def servers(self):
+    def servers(self) -> list[str]:
         """Where clients connect to, one a node."""
         return [self.path(node, "socket") for node in NODES]
 
     # -- Processes -------------------------------------------------------------
 
-    def start(self, node, *more):
+    def start(self, node: int, *more: str) -> None:
         with open(self.path(node, "log"), "ab") as log:
             self.processes[node] = subprocess.Popen(
                 [*self.command_of(node), *more], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                 start_new_session=True)  # An interrupt of the terminal is for bench/run alone.
 
-    def kill(self, nodes):
+    def kill(self, nodes: Iterable[int]) -> None:
         """kill -9, as a power failure would end them."""
         running = [self.processes[node] for node in nodes if self.processes[node]]
         for process in running:
@@ -108,22 +112,30 @@ class Cluster:
                     end = "".join(log.readlines()[-5:])
                 raise BenchError(f"node {node + 1} of {self.name} ended by itself:\n{end}")
 
-    def wait_leader(self):
+    def wait_leader(self) -> int:
         """The node that leads."""
         wait_until(f"{self.name} has a leader", lambda: self.leader() is not None)
         return self.leader()
 
     # -- Load ------------------------------------------------------------------
 
-    def load(self, operation, servers=None, **options):
-        """Starts the load generator; figures() waits for what it tells."""
+    def protocol(self) -> str:
+        """The system's name for bench/load and bench/watch."""
+        return self.name
+
+    def run(self, program: str, *words: str, **options: int) -> "subprocess.Popen[str]":
+        """Starts a program of bench/; figures() waits for what it tells."""
         arguments = [f"--{name}={value}" for name, value in options.items()]
         return subprocess.Popen(
-            [os.path.join(self.build, "bench", "load"), *arguments, self.name, operation,
-             *(servers or self.servers())],
+            [os.path.join(self.build, "bench", program), *arguments, self.protocol(), *words],
             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
-    def figures(self, load):
+    def load(self, operation: str, servers: list[str] | None = None,
+             **options: int) -> "subprocess.Popen[str]":
+        """Starts the load generator."""
+        return self.run("load", operation, *(servers or self.servers()), **options)
+
+    def figures(self, load: "subprocess.Popen[str]") -> dict[str, Any]:
         out, errors = load.communicate()
         self.check()
         if not out:
@@ -146,13 +158,13 @@ class Cluster:
             self.fill(self.next_record, missing)
             self.next_record = size
 
-    def create(self, **options):
+    def create(self, **options: int) -> dict[str, Any]:
         """Creates records that aren't there yet."""
         figures = self.figures(self.load("create", first=self.next_record, **options))
         self.next_record += int(figures["asked"])
         return figures
 
-    def first_write(self, node):
+    def first_write(self, node: int) -> float:
         """Seconds until a create by way of this node is acknowledged.
 
         A new client tries every 50 ms, because some systems hold a request for seconds that
@@ -209,9 +221,13 @@ class Cluster:
         """Bytes that a node has had written to its disk, on the average."""
         return statistics.mean(self._of_processes("io", "write_bytes:"))
 
+    def memories(self) -> list[float]:
+        """MB of each node."""
+        return [size / 1024 for size in self._of_processes("status", "VmRSS:")]
+
     def memory(self):
         """MB of a node."""
-        return statistics.median(self._of_processes("status", "VmRSS:")) / 1024
+        return statistics.median(self.memories())
 
     def disk(self):
         """MB of a node."""
@@ -222,21 +238,25 @@ class Cluster:
 class Lbstate(Cluster):
     name = "lbstate"
 
+    def __init__(self, directory: str, build: str) -> None:
+        super().__init__(directory, build)
+        self.programs = build  # The folder of lbstated and lbctl.
+
     def lbctl(self, *words):
-        return command(os.path.join(self.build, "lbctl"), "--socket", self.servers()[0], *words)
+        return command(os.path.join(self.programs, "lbctl"), "--socket", self.servers()[0], *words)
 
     def status(self):
         return json.loads(self.lbctl("query", "/internal/cluster/status"))
 
     def command_of(self, node):
-        return [os.path.join(self.build, "lbstated"), "--state-dir", self.path(node, "state"),
+        return [os.path.join(self.programs, "lbstated"), "--state-dir", self.path(node, "state"),
                 "--socket", self.servers()[node]]
 
     def wait_ready(self, node):
         def is_ready():
             self.check()
             return subprocess.run(
-                [os.path.join(self.build, "lbctl"), "--socket", self.servers()[node], "query",
+                [os.path.join(self.programs, "lbctl"), "--socket", self.servers()[node], "query",
                  "/internal/ready"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL).returncode == 0
         wait_until(f"node {node + 1} of lbstate is ready", is_ready)
 
@@ -260,6 +280,19 @@ class Lbstate(Cluster):
     def leader(self):
         return next((node for node, member in enumerate(self.status()["members"])
                      if member["leads"]), None)
+
+
+class Baseline(Lbstate):
+    """lbstate of an earlier commit."""
+
+    name = "baseline"
+
+    def __init__(self, directory: str, build: str, programs: str) -> None:
+        super().__init__(directory, build)
+        self.programs = programs
+
+    def protocol(self) -> str:
+        return Lbstate.name
 
 
 class Etcd(Cluster):

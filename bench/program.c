@@ -1,0 +1,103 @@
+#include "bench/program.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <netinet/tcp.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+
+const struct protocol *program_find_protocol(const char *name)
+{
+    static const struct protocol *const protocols[] = {&protocol_lbstate, &protocol_etcd,
+                                                       &protocol_ovsdb};
+
+    for (size_t i = 0; i < sizeof protocols / sizeof *protocols; i++) {
+        if (strcmp(name, protocols[i]->name) == 0) {
+            return protocols[i];
+        }
+    }
+    return NULL;
+}
+
+uint64_t program_read_number(const char *text, uint64_t min, uint64_t max)
+{
+    char *end = NULL;
+    unsigned long long value;
+
+    errno = 0;
+    value = strtoull(text, &end, 10);
+    if (errno != 0 || end == text || *end != '\0' || *text == '-' || value < min || value > max) {
+        fprintf(stderr, "%s: %s is not a number of %" PRIu64 " to %" PRIu64 "\n",
+                program_invocation_short_name, text, min, max);
+        exit(2);
+    }
+    return value;
+}
+
+void program_fail(const char *what)
+{
+    fprintf(stderr, "%s: %s: %s\n", program_invocation_short_name, what, strerror(errno));
+    exit(1);
+}
+
+int program_connect(const char *server)
+{
+    struct sockaddr_un local = {.sun_family = AF_UNIX};
+    struct sockaddr_in remote = {.sin_family = AF_INET};
+    const struct sockaddr *address = (const struct sockaddr *)&local;
+    socklen_t size = sizeof local;
+    const char *colon = strrchr(server, ':');
+    char host[INET_ADDRSTRLEN];
+    const int on = 1;
+    int fd;
+
+    if (strchr(server, '/') != NULL) {
+        if ((size_t)snprintf(local.sun_path, sizeof local.sun_path, "%s", server) >=
+            sizeof local.sun_path) {
+            errno = ENAMETOOLONG;
+            program_fail(server);
+        }
+    } else {
+        snprintf(host, sizeof host, "%.*s", colon == NULL ? 0 : (int)(colon - server), server);
+        if (inet_pton(AF_INET, host, &remote.sin_addr) != 1) {
+            errno = EINVAL;
+            program_fail(server);
+        }
+        remote.sin_port = htons((uint16_t)program_read_number(colon + 1, 1, UINT16_MAX));
+        address = (const struct sockaddr *)&remote;
+        size = sizeof remote;
+    }
+    fd = socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd == -1 || connect(fd, address, size) == -1) {
+        program_fail(server);
+    }
+    if (address->sa_family == AF_INET) {
+        setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    }
+    return fd;
+}
+
+static int compare(const void *a, const void *b)
+{
+    uint32_t x = *(const uint32_t *)a;
+    uint32_t y = *(const uint32_t *)b;
+
+    return (x > y) - (x < y);
+}
+
+void program_print_times(const char *prefix, uint32_t *times_us, size_t n_times)
+{
+    size_t last = n_times - 1;
+    uint32_t p50_us;
+    uint32_t p99_us;
+
+    qsort(times_us, n_times, sizeof *times_us, compare);
+    p50_us = times_us[last / 2];
+    p99_us = times_us[last * 99 / 100];
+    printf("%sp50_ms %.3f\n%sp99_ms %.3f\n%smax_ms %.3f\n", prefix, p50_us / 1000.0, prefix,
+           p99_us / 1000.0, prefix, times_us[last] / 1000.0);
+}

@@ -1,0 +1,23 @@
+/* program.h - what bench/load and bench/watch share. A failure ends the program with a message. */
+#ifndef LBSTATE_BENCH_PROGRAM_H
+#define LBSTATE_BENCH_PROGRAM_H
+
+#include "bench/load.h"
+
+/* NULL: there is none of that name. */
+const struct protocol *program_find_protocol(const char *name);
+
+/* Exits with 2 unless TEXT is a number of MIN to MAX. */
+uint64_t program_read_number(const char *text, uint64_t min, uint64_t max);
+
+/* Prints WHAT and errno, and exits with 1. */
+void program_fail(const char *what) __attribute__((noreturn));
+
+/* Returns a blocking connection to SERVER: the path of a socket, or an IPv4 address with a port. */
+int program_connect(const char *server);
+
+/* Sorts the times, of which there is at least one, and prints PREFIXp50_ms, PREFIXp99_ms and
+ * PREFIXmax_ms. */
+void program_print_times(const char *prefix, uint32_t *times_us, size_t n_times);
+
+#endif
