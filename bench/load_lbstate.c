@@ -111,7 +111,6 @@ static enum answer read_changes(struct connection *connection, struct buffer *te
 {
     struct state *state = connection->state;
     struct buffer *in = &connection->in;
-    const char *line_end;
 
     if (!state->watches) {
         size_t size = measure(in);
@@ -126,16 +125,8 @@ static enum answer read_changes(struct connection *connection, struct buffer *te
         buffer_consume(in, size);
         state->watches = true;
     }
-    while ((line_end = memchr(in->data, '\n', in->size)) != NULL) {
-        size_t chunk_size = strtoul(in->data, NULL, 16);
-        size_t size = (size_t)(line_end + 1 - in->data) + chunk_size + 2;
-
-        if (in->size < size) {
-            break;
-        }
-        buffer_append(text, line_end + 1, chunk_size);
-        buffer_consume(in, size);
-    }
+    buffer_append(text, in->data, in->size);
+    buffer_reset(in);
     return ends_with_progress(text) ? ANSWER_GOOD : ANSWER_PARTIAL;
 }
 

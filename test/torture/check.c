@@ -1,35 +1,23 @@
 #include "test/torture/check.h"
 
 #include "test/torture/check_record.h"
+#include "test/torture/checker.h"
 #include "test/torture/nodes.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#define DESCRIPTION_SIZE 256
-#define STATES_SIZE      512
+#define STATES_SIZE 512
 
 static const char *const rule_names[CHECK_RULES] = {
-    [CHECK_RECORD] = "record",       [CHECK_ORIGIN] = "origin",       [CHECK_REVISION] = "revision",
-    [CHECK_ORDER] = "order",         [CHECK_MONOTONIC] = "monotonic", [CHECK_SNAPSHOT] = "snapshot",
-    [CHECK_CONVERGED] = "converged", [CHECK_ANSWER] = "answer",       [CHECK_COMPLETE] = "complete",
-};
-
-/* Pointers into a history, in an order of their own. */
-struct view {
-    const struct operation **operations;
-    size_t n_operations;
-};
-
-struct checker {
-    const struct history *history;
-    struct view values;    /* Writes that have a value, by value. */
-    struct view revisions; /* Applied writes, by key and revision. */
-    struct view unknown_deletes;
-    unsigned n_keys;
-    struct check_report *report;
+    [CHECK_RECORD] = "record",           [CHECK_ORIGIN] = "origin",
+    [CHECK_REVISION] = "revision",       [CHECK_ORDER] = "order",
+    [CHECK_MONOTONIC] = "monotonic",     [CHECK_SNAPSHOT] = "snapshot",
+    [CHECK_CONVERGED] = "converged",     [CHECK_ANSWER] = "answer",
+    [CHECK_COMPLETE] = "complete",       [CHECK_WATCH] = "watch",
+    [CHECK_TRANSACTION] = "transaction",
 };
 
 const char *check_rule_name(enum check_rule rule)
@@ -37,64 +25,9 @@ const char *check_rule_name(enum check_rule rule)
     return rule_names[rule];
 }
 
-static void violation(struct checker *c, enum check_rule rule, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-
-static void violation(struct checker *c, enum check_rule rule, const char *format, ...)
-{
-    struct check_violation *v = &c->report->violations[c->report->n_kept];
-    va_list args;
-
-    if (c->report->n_violations[rule]++ >= CHECK_VIOLATIONS_MAX) {
-        return;
-    }
-    c->report->n_kept++;
-    v->rule = rule;
-    va_start(args, format);
-    vsnprintf(v->text, sizeof v->text, format, args);
-    va_end(args);
-}
-
-static struct view view_make(const struct history *history,
-                             bool (*belongs)(const struct operation *operation),
-                             int (*compare)(const void *a, const void *b))
-{
-    struct view view = {.operations = calloc(history->n_operations + 1, sizeof *view.operations)};
-
-    if (view.operations == NULL) {
-        fprintf(stderr, "check: out of memory\n");
-        abort();
-    }
-    for (size_t i = 0; i < history->n_operations; i++) {
-        if (belongs(&history->operations[i])) {
-            view.operations[view.n_operations++] = &history->operations[i];
-        }
-    }
-    qsort(view.operations, view.n_operations, sizeof *view.operations, compare);
-    return view;
-}
-
-static bool is_applied_write(const struct operation *o)
-{
-    return history_is_write(o->kind) && o->outcome == HISTORY_OK;
-}
-
-static bool is_read(const struct operation *o)
-{
-    return !history_is_write(o->kind) && o->outcome == HISTORY_OK;
-}
-
 static bool writes_value(const struct operation *o)
 {
     return history_has_value(o->kind);
-}
-
-static int compare_values(const void *a, const void *b)
-{
-    const struct operation *x = *(const struct operation *const *)a;
-    const struct operation *y = *(const struct operation *const *)b;
-
-    return (x->value > y->value) - (x->value < y->value);
 }
 
 static int compare_revisions(const void *a, const void *b)
@@ -129,17 +62,6 @@ static int compare_returned(const void *a, const void *b)
     return (x->returned_us > y->returned_us) - (x->returned_us < y->returned_us);
 }
 
-/* The write of VALUE, or NULL. */
-static const struct operation *writer_of(const struct checker *c, uint64_t value)
-{
-    const struct operation wanted = {.value = value};
-    const struct operation *key = &wanted;
-    const struct operation **found =
-        bsearch(&key, c->values.operations, c->values.n_operations, sizeof key, compare_values);
-
-    return found == NULL ? NULL : *found;
-}
-
 /* -- Rules ------------------------------------------------------------------ */
 
 static void check_values_once(struct checker *c)
@@ -148,9 +70,10 @@ static void check_values_once(struct checker *c)
         const struct operation *o = c->values.operations[i];
 
         if (o->value == HISTORY_ABSENT || o->value == HISTORY_FOREIGN) {
-            violation(c, CHECK_COMPLETE, "a write has a value that stands for something else");
+            checker_violation(c, CHECK_COMPLETE,
+                              "a write has a value that stands for something else");
         } else if (i > 0 && c->values.operations[i - 1]->value == o->value) {
-            violation(c, CHECK_COMPLETE, "two writes have the value %" PRIu64, o->value);
+            checker_violation(c, CHECK_COMPLETE, "two writes have the value %" PRIu64, o->value);
         }
     }
 }
@@ -163,10 +86,10 @@ static void check_origin(struct checker *c)
         const char *wrong = NULL;
         char text[DESCRIPTION_SIZE];
 
-        if (!is_read(o) || o->value == HISTORY_ABSENT) {
+        if (!checker_is_read(o) || o->value == HISTORY_ABSENT) {
             continue;
         }
-        writer = writer_of(c, o->value);
+        writer = checker_writer_of(c, o->value);
         if (writer == NULL) {
             wrong = "nobody wrote that";
         } else if (writer->key != o->key) {
@@ -178,14 +101,14 @@ static void check_origin(struct checker *c)
         }
         if (wrong != NULL) {
             history_describe(o, text, sizeof text);
-            violation(c, CHECK_ORIGIN, "%s: %s", text, wrong);
+            checker_violation(c, CHECK_ORIGIN, "%s: %s", text, wrong);
         }
     }
 }
 
 static void check_revisions(struct checker *c)
 {
-    struct view all = view_make(c->history, is_applied_write, compare_revisions);
+    struct view all = checker_view(c->history, checker_is_applied_write, compare_revisions);
     char text[DESCRIPTION_SIZE];
     char other[DESCRIPTION_SIZE];
 
@@ -194,11 +117,13 @@ static void check_revisions(struct checker *c)
 
         if (o->revision <= 0) {
             history_describe(o, text, sizeof text);
-            violation(c, CHECK_REVISION, "%s: it was told no revision", text);
-        } else if (i > 0 && all.operations[i - 1]->revision == o->revision) {
+            checker_violation(c, CHECK_REVISION, "%s: it was told no revision", text);
+        } else if (i > 0 && all.operations[i - 1]->revision == o->revision &&
+                   (o->transaction == 0 || o->transaction != all.operations[i - 1]->transaction)) {
             history_describe(o, text, sizeof text);
             history_describe(all.operations[i - 1], other, sizeof other);
-            violation(c, CHECK_REVISION, "%s, and %s: one revision for two changes", text, other);
+            checker_violation(c, CHECK_REVISION, "%s, and %s: one revision for two changes", text,
+                              other);
         }
     }
     free(all.operations);
@@ -206,7 +131,7 @@ static void check_revisions(struct checker *c)
 
 static bool has_revision(const struct operation *o)
 {
-    return (is_applied_write(o) || is_read(o)) && o->revision > 0;
+    return (checker_is_applied_write(o) || checker_is_read(o)) && o->revision > 0;
 }
 
 static void went_back(struct checker *c, enum check_rule rule, const struct operation *o,
@@ -217,15 +142,16 @@ static void went_back(struct checker *c, enum check_rule rule, const struct oper
 
     history_describe(o, text, sizeof text);
     history_describe(before, other, sizeof other);
-    violation(c, rule, "%s: but before it was invoked, this had its answer: %s", text, other);
+    checker_violation(c, rule, "%s: but before it was invoked, this had its answer: %s", text,
+                      other);
 }
 
 /* Goes through invocations and keeps, of all that had returned before, the one with the
  * highest revision. */
 static void check_order(struct checker *c)
 {
-    struct view invoked = view_make(c->history, has_revision, compare_invoked);
-    struct view returned = view_make(c->history, has_revision, compare_returned);
+    struct view invoked = checker_view(c->history, has_revision, compare_invoked);
+    struct view returned = checker_view(c->history, has_revision, compare_returned);
     const struct operation *highest = NULL;
     size_t n_returned = 0;
 
@@ -258,8 +184,8 @@ static bool is_local_read(const struct operation *o)
 /* As check_order(), for the local reads of each node. */
 static void check_monotonic(struct checker *c)
 {
-    struct view invoked = view_make(c->history, is_local_read, compare_invoked);
-    struct view returned = view_make(c->history, is_local_read, compare_returned);
+    struct view invoked = checker_view(c->history, is_local_read, compare_invoked);
+    struct view returned = checker_view(c->history, is_local_read, compare_returned);
     const struct operation *highest[NODES_MAX] = {NULL};
     size_t n_returned = 0;
 
@@ -283,28 +209,6 @@ static void check_monotonic(struct checker *c)
     }
     free(invoked.operations);
     free(returned.operations);
-}
-
-/* The last applied write of READ's record up to READ's revision, or NULL. */
-static const struct operation *last_write_before(const struct checker *c,
-                                                 const struct operation *read)
-{
-    size_t low = 0;
-    size_t high = c->revisions.n_operations;
-
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-        const struct operation *o = c->revisions.operations[middle];
-
-        if (o->key < read->key || (o->key == read->key && o->revision <= read->revision)) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low > 0 && c->revisions.operations[low - 1]->key == read->key
-               ? c->revisions.operations[low - 1]
-               : NULL;
 }
 
 /* Whether a write that nobody knows the outcome of may have taken effect behind LAST, which is
@@ -336,7 +240,7 @@ static bool unknown_delete_before(const struct checker *c, const struct operatio
 
 static void check_snapshot(struct checker *c, const struct operation *read)
 {
-    const struct operation *last = last_write_before(c, read);
+    const struct operation *last = checker_last_write(c, read->key, read->revision);
     uint64_t due = last == NULL || last->kind == HISTORY_DELETE ? HISTORY_ABSENT : last->value;
     const struct operation *writer;
     char text[DESCRIPTION_SIZE];
@@ -350,7 +254,7 @@ static void check_snapshot(struct checker *c, const struct operation *read)
             return;
         }
     } else {
-        writer = writer_of(c, read->value);
+        writer = checker_writer_of(c, read->value);
         if (writer == NULL || (writer->outcome == HISTORY_UNKNOWN && may_follow(writer, last))) {
             return; /* An unknown origin is another rule's. */
         }
@@ -361,7 +265,8 @@ static void check_snapshot(struct checker *c, const struct operation *read)
     } else {
         snprintf(other, sizeof other, "none, so it is absent");
     }
-    violation(c, CHECK_SNAPSHOT, "%s: the last change up to that revision is %s", text, other);
+    checker_violation(c, CHECK_SNAPSHOT, "%s: the last change up to that revision is %s", text,
+                      other);
 }
 
 static void check_snapshots(struct checker *c)
@@ -369,7 +274,7 @@ static void check_snapshots(struct checker *c)
     for (size_t i = 0; i < c->history->n_operations; i++) {
         const struct operation *o = &c->history->operations[i];
 
-        if (is_read(o) && o->revision > 0) {
+        if (checker_is_read(o) && o->revision > 0) {
             check_snapshot(c, o);
         }
     }
@@ -393,13 +298,13 @@ static void check_converged(struct checker *c)
         }
         if (o->outcome != HISTORY_OK) {
             history_describe(o, text, sizeof text);
-            violation(c, CHECK_CONVERGED, "%s: the node doesn't answer", text);
+            checker_violation(c, CHECK_CONVERGED, "%s: the node doesn't answer", text);
         } else if (first[o->key] == NULL) {
             first[o->key] = o;
         } else if (first[o->key]->value != o->value) {
             history_describe(o, text, sizeof text);
             history_describe(first[o->key], other, sizeof other);
-            violation(c, CHECK_CONVERGED, "%s, but %s", text, other);
+            checker_violation(c, CHECK_CONVERGED, "%s, but %s", text, other);
         }
     }
     free(first);
@@ -413,7 +318,7 @@ static void check_answers(struct checker *c)
 
         if (o->error[0] != '\0') {
             history_describe(o, text, sizeof text);
-            violation(c, CHECK_ANSWER, "%s: %s", text, o->error);
+            checker_violation(c, CHECK_ANSWER, "%s: %s", text, o->error);
         }
     }
 }
@@ -431,12 +336,13 @@ static void check_records(struct checker *c)
         }
         history_describe(at, text, sizeof text);
         if (verdict == CHECK_BROKEN) {
-            violation(c, CHECK_RECORD,
-                      "%s: there is no order of the operations that explains it; until then "
-                      "the record could be %s",
-                      text, states);
+            checker_violation(
+                c, CHECK_RECORD,
+                "%s: there is no order of the operations that explains it; until then "
+                "the record could be %s",
+                text, states);
         } else {
-            violation(c, CHECK_COMPLETE, "%s: too many possibilities to decide", text);
+            checker_violation(c, CHECK_COMPLETE, "%s: too many possibilities to decide", text);
         }
     }
 }
@@ -454,6 +360,7 @@ void check_begin_window(struct history *history, int64_t now_us)
         }
     }
     history->n_operations = n;
+    history->n_events = 0;
 }
 
 bool check_history(const struct history *history, struct check_report *ret_report)
@@ -463,13 +370,14 @@ bool check_history(const struct history *history, struct check_report *ret_repor
 
     memset(ret_report, 0, sizeof *ret_report);
     for (size_t i = 0; i < history->n_operations; i++) {
-        if (history->operations[i].key >= c.n_keys) {
-            c.n_keys = history->operations[i].key + 1;
-        }
+        c.n_keys = MAX(c.n_keys, history->operations[i].key + 1);
     }
-    c.values = view_make(history, writes_value, compare_values);
-    c.revisions = view_make(history, is_applied_write, compare_keys_and_revisions);
-    c.unknown_deletes = view_make(history, is_unknown_delete, compare_invoked);
+    for (size_t i = 0; i < history->n_events; i++) {
+        c.n_keys = MAX(c.n_keys, history->events[i].key + 1);
+    }
+    c.values = checker_view(history, writes_value, checker_compare_values);
+    c.revisions = checker_view(history, checker_is_applied_write, compare_keys_and_revisions);
+    c.unknown_deletes = checker_view(history, is_unknown_delete, compare_invoked);
     check_values_once(&c);
     check_origin(&c);
     check_revisions(&c);
@@ -479,6 +387,10 @@ bool check_history(const struct history *history, struct check_report *ret_repor
     check_converged(&c);
     check_answers(&c);
     check_records(&c);
+    timeline_init(&c.timeline, history, c.n_keys);
+    check_watchers(&c);
+    check_transactions(&c);
+    timeline_close(&c.timeline);
     free(c.values.operations);
     free(c.revisions.operations);
     free(c.unknown_deletes.operations);

@@ -1,42 +1,26 @@
 #include "test/torture/client.h"
 
 #include "test/lib/http_client.h"
+#include "test/torture/call.h"
 #include "test/torture/record.h"
+#include "test/torture/transaction.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 
-#define TRY_PAUSE_MS     5  /* Before another node is asked. */
 #define HASTY_ONE_IN     40 /* Requests with little patience. */
 #define HASTY_MS_MAX     200
 #define NODE_STATE_MS    30000
 #define CONVERGE_STEP_MS 50
-#define VALUES_A_CLIENT  UINT64_C(10000000)
-
-/* What one operation sends, as often as it has to. */
-struct call {
-    const char *method;
-    char path[RECORD_PATH_SIZE + 64];
-    char body[RECORD_BODY_SIZE]; /* "": none. */
-    char key_header[96];         /* "": it has no Idempotency-Key. */
-    char match_header[CLIENT_ETAG_SIZE + 16];
-    int64_t deadline_us;
-    bool may_repeat; /* It can be sent again when its outcome is unknown. */
-};
 
 /* -- One operation ---------------------------------------------------------- */
 
 static void make_call(struct client *client, struct operation *o, struct call *call)
 {
-    const struct client_plan *plan = client->plan;
-
-    memset(call, 0, sizeof *call);
     record_path(o->key, call->path);
     if (history_has_value(o->kind)) {
-        o->value = (client->number + 1) * VALUES_A_CLIENT + ++client->n_values;
+        o->value = call_new_value(client);
         record_body(o->key, o->value, call->body);
     }
     switch (o->kind) {
@@ -65,75 +49,19 @@ static void make_call(struct client *client, struct operation *o, struct call *c
                  o->kind == HISTORY_LIST ? "" : "&consistency=local");
         break;
     }
-    call->may_repeat = !history_is_write(o->kind);
-    if (history_is_write(o->kind) && rng_below(&client->rng, 100) < plan->keyed_percent) {
-        snprintf(call->key_header, sizeof call->key_header,
-                 "Idempotency-Key: torture-%" PRIx64 "-%u-%" PRIu64, plan->run, client->number,
-                 ++client->n_calls);
-        call->may_repeat = true;
+    if (history_is_write(o->kind)) {
+        call_make_write(call);
     }
-}
-
-static enum http_outcome send_once(const struct client *client, unsigned node,
-                                   const struct call *call, int timeout_ms,
-                                   struct http_answer *ret_answer)
-{
-    const char *headers[4] = {NULL};
-    struct http_request request = {
-        .method = call->method,
-        .path = call->path,
-        .headers = headers,
-        .body = call->body[0] == '\0' ? NULL : call->body,
-        .body_size = strlen(call->body),
-    };
-    size_t n = 0;
-
-    if (request.body != NULL) {
-        headers[n++] = "Content-Type: application/json";
-    }
-    if (call->key_header[0] != '\0') {
-        headers[n++] = call->key_header;
-    }
-    if (call->match_header[0] != '\0') {
-        headers[n++] = call->match_header;
-    }
-    return http_send(client->plan->nodes->sockets[node], &request, timeout_ms, ret_answer);
-}
-
-/* True if STATUS is how the record's state refuses such an operation. */
-static bool refuses(enum history_kind kind, int status)
-{
-    switch (kind) {
-    case HISTORY_CREATE:
-        return status == 409;
-    case HISTORY_UPDATE:
-    case HISTORY_DELETE:
-        return status == 404;
-    case HISTORY_SWAP:
-        return status == 404 || status == 412;
-    default:
-        return false;
-    }
-}
-
-static void note_error(struct operation *o, const struct http_answer *answer)
-{
-    const char *text = strstr(answer->body, "\"error\":\"");
-
-    snprintf(o->error, sizeof o->error, "status %d: %.*s", answer->status, HISTORY_ERROR_SIZE - 32,
-             text == NULL ? answer->body : text + strlen("\"error\":\""));
-    o->error[strcspn(o->error, "\"\n")] = '\0';
 }
 
 /* What a successful answer says. VALUES: see client_read(). */
 static void take_answer(struct client *client, struct operation *o,
                         const struct http_answer *answer, uint64_t *values)
 {
-    char *revision = http_answer_header(answer, "Lbstate-Revision");
     char *etag = http_answer_header(answer, "Etag");
 
     o->outcome = HISTORY_OK;
-    o->revision = revision == NULL ? 0 : strtoll(revision, NULL, 10);
+    o->revision = call_revision(answer);
     if (o->kind == HISTORY_GET) {
         o->value = record_value(answer->body);
         if (etag != NULL && strlen(etag) < CLIENT_ETAG_SIZE) {
@@ -145,98 +73,29 @@ static void take_answer(struct client *client, struct operation *o,
         o->outcome = HISTORY_FAILED;
         snprintf(o->error, sizeof o->error, "the list doesn't decode");
     }
-    free(revision);
     free(etag);
 }
 
-enum verdict { FINISHED, ASK_ANOTHER };
-
-/* True if the node that answered STATUS can't be blamed, and another one, or the same a little later,
- * may do what was asked. EXCUSED: it was being stopped or started when it was asked. */
-static bool is_excused(const struct client *client, unsigned node, int status, bool excused)
-{
-    struct nodes *nodes = client->plan->nodes;
-
-    return (status == 503 && (excused || atomic_load(&nodes->excused[node]))) ||
-           (status == 507 && nodes_now_us() < atomic_load(&nodes->full_until_us));
-}
-
-/* MAYBE_APPLIED is set if an earlier try was sent and had no answer, EXCUSED if the node
- * was being stopped or started when this one was sent: it may be ready by now. */
-static enum verdict judge_answer(struct client *client, struct operation *o,
-                                 const struct http_answer *answer, bool maybe_applied, bool excused,
-                                 uint64_t *values)
-{
-    char *outcome = http_answer_header(answer, "Lbstate-Outcome");
-    bool unknown = outcome != NULL && strcmp(outcome, "unknown") == 0;
-    enum verdict verdict = FINISHED;
-
-    free(outcome);
-    o->status = answer->status;
-    if (answer->status >= 200 && answer->status < 300) {
-        take_answer(client, o, answer, values);
-    } else if (refuses(o->kind, answer->status)) {
-        o->outcome = HISTORY_REFUSED;
-    } else if (o->kind == HISTORY_GET && answer->status == 404) {
-        o->outcome = HISTORY_OK;
-        o->value = HISTORY_ABSENT;
-    } else if (is_excused(client, o->node, answer->status, excused)) {
-        verdict = ASK_ANOTHER;
-    } else {
-        note_error(o, answer);
-        o->outcome =
-            history_is_write(o->kind) && (maybe_applied || unknown || answer->status == 500)
-                ? HISTORY_UNKNOWN
-                : HISTORY_FAILED;
-    }
-    return verdict;
-}
-
 /* Sets outcome, status, revision and, of a read, value. */
-static void carry_out(struct client *client, struct operation *o, const struct call *call,
+static void carry_out(struct client *client, struct operation *o, struct call *call,
                       uint64_t *values)
 {
-    bool maybe_applied = false;
+    struct http_answer answer;
 
-    for (;;) {
-        int64_t left_ms = (call->deadline_us - nodes_now_us()) / 1000;
-        bool excused = atomic_load(&client->plan->nodes->excused[o->node]);
-        struct http_answer answer = {0};
-        enum http_outcome sent;
-
-        if (left_ms <= 0) {
-            o->outcome = maybe_applied ? HISTORY_UNKNOWN : HISTORY_FAILED;
-            return;
-        }
-        o->tries++;
-        sent = send_once(client, o->node, call, (int)left_ms, &answer);
-        if (sent == HTTP_ANSWERED) {
-            enum verdict verdict = judge_answer(client, o, &answer, maybe_applied, excused, values);
-
-            http_answer_close(&answer);
-            if (verdict == FINISHED) {
-                return;
-            }
-        } else if (sent == HTTP_MALFORMED) {
-            snprintf(o->error, sizeof o->error, "the answer isn't HTTP");
-            o->outcome = HISTORY_UNKNOWN;
-            return;
-        } else if (sent == HTTP_NO_ANSWER) {
-            maybe_applied = history_is_write(o->kind);
-            if (!call->may_repeat) {
-                o->outcome = HISTORY_UNKNOWN;
-                return;
-            }
-        }
-        o->node = o->node % client->plan->nodes->n_nodes + 1;
-        nodes_pause_ms(MIN(TRY_PAUSE_MS, left_ms));
+    if (!call_send(call, o, &answer)) {
+        return;
     }
-}
-
-static void note(struct client *client, const struct operation *o)
-{
-    history_add(&client->history, o);
-    atomic_fetch_add(&client->plan->n_operations, 1);
+    if (answer.status >= 200 && answer.status < 300) {
+        take_answer(client, o, &answer, values);
+    } else if (call_is_refusal(o->kind, answer.status)) {
+        o->outcome = HISTORY_REFUSED;
+    } else if (o->kind == HISTORY_GET && answer.status == 404) {
+        o->outcome = HISTORY_OK;
+        o->value = HISTORY_ABSENT;
+    } else {
+        call_note_error(call, o, &answer);
+    }
+    http_answer_close(&answer);
 }
 
 /* Lists are one operation a record. */
@@ -244,13 +103,13 @@ static void note_list(struct client *client, struct operation *o, const uint64_t
 {
     if (o->outcome != HISTORY_OK && o->kind != HISTORY_FINAL) {
         o->key = 0;
-        note(client, o);
+        call_note(client, o);
         return;
     }
     for (unsigned key = 0; key < client->plan->n_keys; key++) {
         o->key = key;
         o->value = values[key];
-        note(client, o);
+        call_note(client, o);
     }
 }
 
@@ -261,13 +120,10 @@ static void work(struct client *client, enum history_kind kind, unsigned node, u
     struct operation o = {.kind = kind, .client = client->number, .node = node, .key = key};
     uint64_t values[CLIENT_KEYS_MAX] = {0};
     unsigned rewound = atomic_load(&plan->nodes->rewound);
-    struct call call;
+    struct call call = {.client = client, .timeout_ms = timeout_ms};
 
     make_call(client, &o, &call);
-    o.invoked_us = nodes_now_us();
-    call.deadline_us = o.invoked_us + (int64_t)timeout_ms * 1000;
     carry_out(client, &o, &call, values);
-    o.returned_us = nodes_now_us();
     /* A new member begins with an empty database. After a power failure local reads may go back, too
      * (doc/api.md). */
     rewound |= atomic_load(&plan->nodes->rewound);
@@ -278,7 +134,7 @@ static void work(struct client *client, enum history_kind kind, unsigned node, u
         atomic_fetch_add(&client->plan->n_acknowledged, 1);
     }
     if (history_is_write(kind) || kind == HISTORY_GET) {
-        note(client, &o);
+        call_note(client, &o);
     } else {
         note_list(client, &o, values);
     }
@@ -321,7 +177,11 @@ static void *live(void *data)
         if (rng_below(&client->rng, HASTY_ONE_IN) == 0) {
             timeout_ms = 1 + (int)rng_below(&client->rng, HASTY_MS_MAX);
         }
-        work(client, choose_kind(client, key), node, key, timeout_ms);
+        if (rng_below(&client->rng, 100) < plan->transaction_percent) {
+            transaction_run(client, node, timeout_ms);
+        } else {
+            work(client, choose_kind(client, key), node, key, timeout_ms);
+        }
     }
     return NULL;
 }

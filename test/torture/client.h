@@ -15,7 +15,7 @@
 #include <stdatomic.h>
 
 #define CLIENT_CATCH_UP_MS 300000
-#define CLIENT_KEYS_MAX    64
+#define CLIENT_KEYS_MAX    HISTORY_KEYS_MAX
 #define CLIENT_ETAG_SIZE   160
 
 /* The same for all clients of a run; not changed while they run. */
@@ -23,9 +23,10 @@ struct client_plan {
     struct nodes *nodes;
     uint64_t seed;
     unsigned n_keys;
-    unsigned keyed_percent; /* Of writes: those with an Idempotency-Key. */
-    int timeout_ms;         /* Of most requests; a few have much less. */
-    uint64_t run;           /* Sets the values and keys of this run apart from others'. */
+    unsigned keyed_percent;       /* Of writes: those with an Idempotency-Key. */
+    unsigned transaction_percent; /* Of what a client does. */
+    int timeout_ms;               /* Of most requests; a few have much less. */
+    uint64_t run;                 /* Sets the values and keys of this run apart from others'. */
     atomic_bool finished;
     atomic_uint_fast64_t n_acknowledged; /* Writes, of all clients. */
     atomic_size_t n_operations;          /* In the histories of all clients. */

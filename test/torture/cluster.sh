@@ -144,6 +144,10 @@ says 'too few'
 grep -v '"kind":"create","outcome":"ok"' "$dir/history.jsonl" >"$work/history.jsonl"
 expect 1 test/torture/torture-check "$work/history.jsonl"
 says 'rule "origin" is broken'
+# So is a change that one watcher lacks.
+grep -v '"event":"create","watcher":2' "$dir/history.jsonl" >"$work/history.jsonl"
+expect 1 test/torture/torture-check "$work/history.jsonl"
+says 'rule "watch" is broken'
 # One that is asked to end ends, and is judged.
 rm "$dir/history.jsonl"
 test/torture/torture --dir "$dir" --seed 1 --time 3600 --window 1 --faults none --min-ops 1 >"$work/out" 2>&1 &

@@ -7,7 +7,11 @@
  *
  *     ?    unknown outcome         !    refused      x   failed
  *     rN   revision                kN   key (0)      nN  node (1)
- *     e    the client was told of an error */
+ *     e    the client was told of an error
+ *     tN   transaction             aN   revision when it was sent again
+ *
+ * An event is a watcher, a type, and likewise: w0 begin r0 | w0 create 1 r1 k1 | w0 progress r1.
+ * It happens after all operations. */
 #ifndef LBSTATE_TEST_TORTURE_HISTORY_TEXT_H
 #define LBSTATE_TEST_TORTURE_HISTORY_TEXT_H
 

@@ -6,8 +6,14 @@ TORTURE_CHECK_SOURCES = \
 	test/torture/check.h \
 	test/torture/check_record.c \
 	test/torture/check_record.h \
+	test/torture/check_transaction.c \
+	test/torture/check_watch.c \
+	test/torture/checker.c \
+	test/torture/checker.h \
 	test/torture/history.c \
-	test/torture/history.h
+	test/torture/history.h \
+	test/torture/timeline.c \
+	test/torture/timeline.h
 
 check_PROGRAMS += test/torture/torture-check
 test_torture_torture_check_SOURCES = test/torture/check_main.c $(TORTURE_CHECK_SOURCES)
@@ -21,6 +27,15 @@ test_torture_test_check_SOURCES = \
 	test/torture/history_text.h \
 	$(TORTURE_CHECK_SOURCES)
 test_torture_test_check_LDADD = $(JANSSON_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += test/torture/test_check_watch
+CODE_TESTS += test/torture/test_check_watch
+test_torture_test_check_watch_SOURCES = \
+	test/torture/test_check_watch.c \
+	test/torture/history_text.c \
+	test/torture/history_text.h \
+	$(TORTURE_CHECK_SOURCES)
+test_torture_test_check_watch_LDADD = $(JANSSON_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += test/torture/test_check_random
 CODE_TESTS += test/torture/test_check_random
@@ -46,6 +61,8 @@ test_torture_test_run_LDADD = $(JANSSON_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += test/torture/torture
 test_torture_torture_SOURCES = \
+	test/torture/call.c \
+	test/torture/call.h \
 	test/torture/client.c \
 	test/torture/client.h \
 	test/torture/deaths.c \
@@ -60,6 +77,8 @@ test_torture_torture_SOURCES = \
 	test/torture/options.h \
 	test/torture/others.c \
 	test/torture/others.h \
+	test/torture/pages.c \
+	test/torture/pages.h \
 	test/torture/query.c \
 	test/torture/query.h \
 	test/torture/record.c \
@@ -69,7 +88,13 @@ test_torture_torture_SOURCES = \
 	test/torture/report.c \
 	test/torture/report.h \
 	test/torture/rng.h \
+	test/torture/stream.c \
+	test/torture/stream.h \
 	test/torture/torture.c \
+	test/torture/transaction.c \
+	test/torture/transaction.h \
+	test/torture/watcher.c \
+	test/torture/watcher.h \
 	$(TORTURE_CHECK_SOURCES)
 test_torture_torture_CPPFLAGS = $(AM_CPPFLAGS) -DTOP_DIR=\"$(abs_top_srcdir)\"
 test_torture_torture_LDADD = $(test_libraries) $(JANSSON_LIBS)

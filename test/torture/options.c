@@ -29,6 +29,8 @@ static void usage(FILE *file)
         "      --others N        further records, which nobody changes, up to %d (default: 0)\n"
         "      --timeout MS      a client's patience (default: 20000)\n"
         "      --keyed PERCENT   writes with an Idempotency-Key (default: 50)\n"
+        "      --transactions PERCENT  of what clients do (default: 20)\n"
+        "      --watchers N      0 to %d; the second one reads slowly (default: 4)\n"
         "      --faults LIST     names with commas between them, or none (default: all of\n"
         "                        these but all9)\n"
         "      --lag N           entries of the log that a node lacks at \"lag\" (default: 8400)\n"
@@ -52,8 +54,8 @@ static void usage(FILE *file)
         "  all9                  kill -9 of all nodes at once\n"
         "SIGTERM and SIGINT end it early: it is judged by what it did.\n"
         "Exit codes: 0 all rules hold; 1 one is broken; 2 usage; 3 it couldn't be run;\n"
-        "77 too few operations.\n",
-        OPTIONS_CLIENTS_MAX, CLIENT_KEYS_MAX, OTHERS_MAX);
+        "77 too little was checked.\n",
+        OPTIONS_CLIENTS_MAX, CLIENT_KEYS_MAX, OTHERS_MAX, HISTORY_WATCHERS_MAX);
 }
 
 static unsigned read_number(const char *text, unsigned min, unsigned max)
@@ -84,6 +86,8 @@ void options_read(int argc, char **argv, struct options *o)
         {"others", required_argument, NULL, 'o'},
         {"timeout", required_argument, NULL, 'w'},
         {"keyed", required_argument, NULL, 'i'},
+        {"transactions", required_argument, NULL, 'T'},
+        {"watchers", required_argument, NULL, 'a'},
         {"faults", required_argument, NULL, 'f'},
         {"lag", required_argument, NULL, 'L'},
         {"leader-kills", required_argument, NULL, 'l'},
@@ -101,6 +105,8 @@ void options_read(int argc, char **argv, struct options *o)
                           .keys = 6,
                           .timeout_ms = 20000,
                           .keyed_percent = 50,
+                          .transaction_percent = 20,
+                          .watchers = 4,
                           .lag_entries = 8400,
                           .min_ops = 1000,
                           .faults = FAULTS_NAMES};
@@ -138,6 +144,12 @@ void options_read(int argc, char **argv, struct options *o)
             break;
         case 'i':
             o->keyed_percent = read_number(optarg, 0, 100);
+            break;
+        case 'T':
+            o->transaction_percent = read_number(optarg, 0, 100);
+            break;
+        case 'a':
+            o->watchers = read_number(optarg, 0, HISTORY_WATCHERS_MAX);
             break;
         case 'f':
             o->faults = optarg;

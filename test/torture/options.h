@@ -24,6 +24,8 @@ struct options {
     unsigned others; /* Records that nobody changes. */
     unsigned timeout_ms;
     unsigned keyed_percent;
+    unsigned transaction_percent;
+    unsigned watchers;
     unsigned leader_kills; /* 0: faults by chance. */
     unsigned lag_entries;
     unsigned min_ops;

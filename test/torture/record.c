@@ -3,13 +3,12 @@
 #include "test/torture/history.h"
 
 #include <inttypes.h>
-#include <jansson.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define ADDRESS "198.18.0."
+#define ADDRESS    "198.18.0."
+#define FIRST_HOST 101 /* So that addresses have the order of the keys, also as text. */
 
 const char *const record_networks[] = {
     "{\"name\": \"torture-uplink\", \"type\": \"physical\", \"config\": {"
@@ -22,9 +21,26 @@ const char *const record_networks[] = {
     NULL,
 };
 
+void record_name(unsigned key, char name[RECORD_NAME_SIZE])
+{
+    snprintf(name, RECORD_NAME_SIZE, ADDRESS "%u", key + FIRST_HOST);
+}
+
+bool record_key(const char *name, unsigned n_keys, unsigned *ret_key)
+{
+    unsigned host;
+
+    if (name == NULL || sscanf(name, ADDRESS "%u", &host) != 1 || host < FIRST_HOST ||
+        host - FIRST_HOST >= n_keys) {
+        return false;
+    }
+    *ret_key = host - FIRST_HOST;
+    return true;
+}
+
 void record_path(unsigned key, char path[RECORD_PATH_SIZE])
 {
-    snprintf(path, RECORD_PATH_SIZE, RECORD_LIST "/" ADDRESS "%u", key + 1);
+    snprintf(path, RECORD_PATH_SIZE, RECORD_LIST "/" ADDRESS "%u", key + FIRST_HOST);
 }
 
 void record_body(unsigned key, uint64_t value, char body[RECORD_BODY_SIZE])
@@ -36,10 +52,10 @@ void record_body(unsigned key, uint64_t value, char body[RECORD_BODY_SIZE])
              "\"target_port\": \"80\"}],"
              "\"ports\": [{\"protocol\": \"tcp\", \"listen_port\": \"80\","
              "\"target_backend\": [\"b%" PRIu64 "\"]}]}",
-             key + 1, value, value, value, value);
+             key + FIRST_HOST, value, value, value, value);
 }
 
-static uint64_t value_of(json_t *record)
+uint64_t record_value_of(json_t *record)
 {
     const char *description;
     const char *config;
@@ -65,7 +81,7 @@ static uint64_t value_of(json_t *record)
 uint64_t record_value(const char *answer)
 {
     json_t *envelope = json_loads(answer, 0, NULL);
-    uint64_t value = value_of(json_object_get(envelope, "metadata"));
+    uint64_t value = record_value_of(json_object_get(envelope, "metadata"));
 
     json_decref(envelope);
     return value;
@@ -85,14 +101,13 @@ int record_values(const char *answer, uint64_t *values, unsigned n_keys)
     json_array_foreach(list, i, record)
     {
         const char *address = json_string_value(json_object_get(record, "listen_address"));
-        unsigned number;
+        unsigned key;
 
-        if (address == NULL || sscanf(address, ADDRESS "%u", &number) != 1 || number == 0 ||
-            number > n_keys || values[number - 1] != HISTORY_ABSENT) {
+        if (!record_key(address, n_keys, &key) || values[key] != HISTORY_ABSENT) {
             rv = -1;
             break;
         }
-        values[number - 1] = value_of(record);
+        values[key] = record_value_of(record);
     }
     json_decref(envelope);
     return rv;

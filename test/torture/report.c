@@ -134,6 +134,28 @@ void report_add(struct report *report, const struct history *history, int64_t st
     free(times);
 }
 
+void report_add_counts(struct report *report, const size_t counts[CHECK_COUNTS])
+{
+    for (int i = 0; i < CHECK_COUNTS; i++) {
+        report->checked[i] += counts[i];
+    }
+}
+
+static void print_checked(FILE *file, const size_t n[CHECK_COUNTS])
+{
+    fprintf(file,
+            "watchers: %zu changes; resumed %zu times; fell behind the log: %zu resets, %zu times "
+            "410\n",
+            n[COUNT_CHANGES], n[COUNT_RESUMED], n[COUNT_RESETS], n[COUNT_GONE]);
+    fprintf(file, "compared with the watchers: %zu of %zu acknowledged writes, %zu reads\n",
+            n[COUNT_WATCHED_WRITES], n[COUNT_WRITES], n[COUNT_WATCHED_READS]);
+    fprintf(file,
+            "transactions: %zu acknowledged, %zu of them repeated; %zu applied without a response; "
+            "%zu refused; %zu dry runs\n",
+            n[COUNT_APPLIED], n[COUNT_REPEATED], n[COUNT_APPLIED_UNKNOWN], n[COUNT_REFUSED],
+            n[COUNT_DRY_RUNS]);
+}
+
 static void print_operations(FILE *file, const struct report *report)
 {
     fprintf(file, "%zu operations in %.1f s, %.0f a second\n", report->n_operations,
@@ -210,7 +232,40 @@ static void print_pauses(FILE *file, struct report *report)
 void report_print(FILE *file, struct report *report)
 {
     print_operations(file, report);
+    print_checked(file, report->checked);
     print_pauses(file, report);
+}
+
+bool report_is_enough(FILE *file, const struct report *report, const struct options *o)
+{
+    const size_t *n = report->checked;
+    size_t watched = o->watchers > 0 ? o->min_ops : 0;
+    size_t transactions = o->transaction_percent > 0 ? o->min_ops / 1000 : 0;
+    const struct {
+        const char *what;
+        size_t count;
+        size_t min;
+    } needs[] = {
+        {"operations", report->n_operations, o->min_ops},
+        {"changes at the watchers", n[COUNT_CHANGES], watched / 50},
+        {"writes compared with the watchers", n[COUNT_WATCHED_WRITES],
+         watched > 0 ? n[COUNT_WRITES] / 2 : 0},
+        {"resumed streams", n[COUNT_RESUMED], o->watchers > 2 ? o->min_ops / 1000 : 0},
+        {"acknowledged transactions", n[COUNT_APPLIED], transactions},
+        {"refused transactions", n[COUNT_REFUSED], transactions},
+        {"dry runs", n[COUNT_DRY_RUNS], transactions},
+        {"repeated transactions", n[COUNT_REPEATED], o->keyed_percent > 0 ? transactions : 0},
+    };
+    bool is_enough = true;
+
+    for (size_t i = 0; i < sizeof needs / sizeof *needs; i++) {
+        if (needs[i].count < needs[i].min) {
+            fprintf(file, "%zu %s are too few to prove anything: at least %zu\n", needs[i].count,
+                    needs[i].what, needs[i].min);
+            is_enough = false;
+        }
+    }
+    return is_enough;
 }
 
 void report_close(struct report *report)

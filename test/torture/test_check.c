@@ -381,10 +381,7 @@ static void a_history_survives_its_file(void **state)
         history_from_text(&history, examples[i].history);
         rewind(file);
         assert_int_equal(ftruncate(fileno(file), 0), 0);
-        for (size_t j = 0; j < history.n_operations; j++) {
-            assert_int_equal(history_write_line(file, &history.operations[j]), 0);
-        }
-        assert_int_equal(fflush(file), 0);
+        assert_int_equal(history_write(file, &history), 0);
         assert_int_equal(history_read(&again, path), 0);
         assert_int_equal(again.n_operations, history.n_operations);
         for (size_t j = 0; j < history.n_operations; j++) {

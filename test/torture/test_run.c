@@ -9,6 +9,40 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+/* -- How much was checked ----------------------------------------------------- */
+
+static void a_run_that_checked_too_little_proves_nothing(void **state)
+{
+    static const enum check_count needed[] = {COUNT_CHANGES, COUNT_WATCHED_WRITES, COUNT_RESUMED,
+                                              COUNT_APPLIED, COUNT_REFUSED,        COUNT_DRY_RUNS,
+                                              COUNT_REPEATED};
+    const struct options options = {
+        .min_ops = 1000, .watchers = 4, .transaction_percent = 20, .keyed_percent = 50};
+    const struct options plain = {.min_ops = 1000};
+    struct report report = {.n_operations = 1000};
+    size_t counts[CHECK_COUNTS];
+    FILE *file = tmpfile();
+
+    (void)state;
+    assert_non_null(file);
+    assert_true(report_is_enough(file, &report, &plain));
+    for (size_t i = 0; i < CHECK_COUNTS; i++) {
+        counts[i] = 100;
+    }
+    report_add_counts(&report, counts);
+    assert_true(report_is_enough(file, &report, &options));
+    assert_int_equal(ftell(file), 0);
+    for (size_t i = 0; i < sizeof needed / sizeof *needed; i++) {
+        struct report lacking = report;
+
+        lacking.checked[needed[i]] = 0;
+        assert_false(report_is_enough(file, &lacking, &options));
+    }
+    report.n_operations--;
+    assert_false(report_is_enough(file, &report, &plain));
+    fclose(file);
+}
+
 /* -- Pauses ------------------------------------------------------------------- */
 
 /* Writes were acknowledged at 1, 10, 11, 50 and 52 ms. */
@@ -161,6 +195,7 @@ static void a_death_that_nobody_caused_is_told(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_run_that_checked_too_little_proves_nothing),
         cmocka_unit_test(a_pause_is_the_longest_time_without_an_acknowledged_write),
         cmocka_unit_test(windows_add_up),
         cmocka_unit_test(a_death_that_nobody_caused_is_told),

@@ -6,6 +6,7 @@
 #include "test/torture/options.h"
 #include "test/torture/others.h"
 #include "test/torture/report.h"
+#include "test/torture/watcher.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -27,7 +28,8 @@ struct run {
     struct nodes nodes;
     struct client_plan plan;
     struct client clients[OPTIONS_CLIENTS_MAX + 1]; /* The last one is the observer. */
-    struct history history;                         /* Of one window. */
+    struct watcher watchers[HISTORY_WATCHERS_MAX];
+    struct history history; /* Of one window. */
     struct report report;
     struct check_report violations;
 };
@@ -89,10 +91,29 @@ static int run_clients(struct run *run, int64_t end_us)
         note_final_state(run);
     }
     for (unsigned i = 0; i <= OBSERVER; i++) {
-        for (size_t j = 0; j < run->clients[i].history.n_operations; j++) {
-            history_add(&run->history, &run->clients[i].history.operations[j]);
-        }
-        client_close(&run->clients[i]);
+        history_move(&run->history, &run->clients[i].history);
+    }
+    return rv;
+}
+
+/* The same while the watchers follow the records. */
+static int run_watched(struct run *run, int64_t end_us)
+{
+    unsigned n_started = 0;
+    int64_t last_revision;
+    int rv = 0;
+
+    while (rv == 0 && n_started < run->options->watchers) {
+        rv = watcher_start(&run->watchers[n_started]);
+        n_started += rv == 0;
+    }
+    if (rv == 0) {
+        rv = run_clients(run, end_us);
+    }
+    last_revision = rv == 0 ? history_last_revision(&run->history) : 0;
+    for (unsigned i = 0; i < n_started; i++) {
+        watcher_stop(&run->watchers[i], last_revision);
+        history_move(&run->history, &run->watchers[i].history);
     }
     return rv;
 }
@@ -105,10 +126,7 @@ static int write_history(const struct run *run)
 
     snprintf(path, sizeof path, "%s/history.jsonl", run->nodes.dir);
     file = fopen(path, "we");
-    rv = file == NULL ? -1 : 0;
-    for (size_t i = 0; rv == 0 && i < run->history.n_operations; i++) {
-        rv = history_write_line(file, &run->history.operations[i]);
-    }
+    rv = file == NULL ? -1 : history_write(file, &run->history);
     if (file == NULL || fclose(file) != 0) {
         fprintf(stderr, "torture: can't write %s: %s\n", path, strerror(errno));
         rv = -1;
@@ -129,7 +147,7 @@ static int run_window(struct run *run, int64_t end_us)
         return EXIT_CANT_RUN;
     }
     start_us = nodes_now_us();
-    status = run_clients(run, end_us) == 0 ? EXIT_SUCCESS : EXIT_CANT_RUN;
+    status = run_watched(run, end_us) == 0 ? EXIT_SUCCESS : EXIT_CANT_RUN;
     report_add(&run->report, &run->history, start_us, nodes_now_us(),
                n_spans < faults.n_spans ? &faults.spans[n_spans] : NULL, faults.n_spans - n_spans);
     if (write_history(run) != 0) {
@@ -139,6 +157,7 @@ static int run_window(struct run *run, int64_t end_us)
         check_print(stdout, &run->violations);
         status = EXIT_FAILURE;
     }
+    report_add_counts(&run->report, run->violations.counts);
     return status;
 }
 
@@ -156,6 +175,9 @@ static int run_windows(struct run *run)
         client_init(&run->clients[i], &run->plan, i);
     }
     client_init(&run->clients[OBSERVER], &run->plan, OBSERVER);
+    for (unsigned i = 0; i < o->watchers; i++) {
+        watcher_init(&run->watchers[i], &run->plan, i);
+    }
     if (o->others > 0 &&
         (client_prepare(&run->plan) != 0 || others_create(&run->nodes, o->others) != 0)) {
         return EXIT_CANT_RUN;
@@ -185,9 +207,7 @@ static int conclude(struct run *run, int status)
                faults.deaths.n_died, faults.n_wrong);
         return EXIT_FAILURE;
     }
-    if (status == EXIT_SUCCESS && run->report.n_operations < run->options->min_ops) {
-        printf("%zu operations are too few to prove anything: at least %u\n",
-               run->report.n_operations, run->options->min_ops);
+    if (status == EXIT_SUCCESS && !report_is_enough(stdout, &run->report, run->options)) {
         return EXIT_TOO_FEW;
     }
     if (status == EXIT_SUCCESS) {
@@ -228,6 +248,7 @@ int main(int argc, char **argv)
     run.plan.seed = o.seed;
     run.plan.n_keys = o.keys;
     run.plan.keyed_percent = o.keyed_percent;
+    run.plan.transaction_percent = o.transaction_percent;
     run.plan.timeout_ms = (int)o.timeout_ms;
     run.plan.run = (uint64_t)time(NULL) << 20 | ((uint64_t)getpid() & 0xfffff);
     if (faults_init(&faults, &run.plan, o.leader_kills > 0 ? "none" : o.faults) != 0) {
