@@ -3,8 +3,8 @@
 #include "entity/network.mapper.h"
 #include "entity/network_frontend.mapper.h"
 #include "entity/project.mapper.h"
+#include "entity/request_body.mapper.h"
 #include "rules/config_key.h"
-#include "rules/json_decoder.h"
 #include "rules/json_text.h"
 #include "rules/network.h"
 
@@ -18,20 +18,12 @@ static const struct json_type *const frontend_types[][2] = {
         {[BODY_V1] = &network_forward_v1_0_json, [BODY_V2] = &network_forward_v2_0_json},
 };
 
-/* Reads a record. Incus has a prefix for a config that isn't an object. */
-static int read_record(const struct json_type *type, json_t *json, enum body_version version,
-                       struct arena *arena, void *ret_object, uint64_t *ret_given,
-                       struct error *error)
+static int read_json(const struct json_type *type, json_t *json, enum body_version version,
+                     struct arena *arena, void *ret_object, uint64_t *ret_given,
+                     struct error *error)
 {
-    static const char wrong_config[] = "config: expected ";
-    int rv = json_type_read(type, json, version == BODY_V1 ? JSON_MODE_LENIENT : JSON_MODE_STRICT,
-                            arena, ret_object, ret_given, error);
-
-    if (rv == ERROR_INVALID && version == BODY_V1 &&
-        strncmp(error->message, wrong_config, strlen(wrong_config)) == 0) {
-        return error_prefix(error, "JSON data not valid for ConfigMap: ");
-    }
-    return rv;
+    return json_type_read(type, json, version == BODY_V1 ? JSON_MODE_LENIENT : JSON_MODE_STRICT,
+                          arena, ret_object, ret_given, error);
 }
 
 static int read_project(json_t *json, enum body_version version, struct arena *arena,
@@ -40,7 +32,7 @@ static int read_project(json_t *json, enum body_version version, struct arena *a
     const struct json_type *type = version == BODY_V1 ? &project_v1_0_json : &project_v2_0_json;
     struct project project;
     uint64_t given;
-    int rv = read_record(type, json, version, arena, &project, &given, error);
+    int rv = read_json(type, json, version, arena, &project, &given, error);
 
     if (rv != ERROR_NONE) {
         return rv;
@@ -61,7 +53,7 @@ static int read_network(json_t *json, enum body_version version, struct arena *a
     const struct json_type *type = version == BODY_V1 ? &network_v1_0_json : &network_v2_0_json;
     struct network network;
     uint64_t given;
-    int rv = read_record(type, json, version, arena, &network, &given, error);
+    int rv = read_json(type, json, version, arena, &network, &given, error);
 
     if (rv != ERROR_NONE) {
         return rv;
@@ -82,7 +74,7 @@ static int read_frontend(enum frontend_kind kind, json_t *json, enum body_versio
 {
     struct frontend_body body = {.version = version};
     int rv =
-        read_record(frontend_types[kind][version], json, version, arena, &body, &body.given, error);
+        read_json(frontend_types[kind][version], json, version, arena, &body, &body.given, error);
 
     if (rv == ERROR_NONE) {
         *ret_body = body;
@@ -145,6 +137,30 @@ int body_apply(enum frontend_kind kind, const struct frontend_body *body, bool p
 
 /* -- /1.0 ------------------------------------------------------------------ */
 
+/* Adds Incus' prefix to the error for a config that isn't an object. Returns RV. */
+static int explain_config(int rv, struct error *error)
+{
+    static const char start[] = "config: expected ";
+
+    if (rv == ERROR_INVALID && strncmp(error->message, start, strlen(start)) == 0) {
+        return error_prefix(error, "JSON data not valid for ConfigMap: ");
+    }
+    return rv;
+}
+
+int body_read(const struct json_type *type, const char *text, size_t size, struct arena *arena,
+              void *ret_object, uint64_t *ret_given, struct error *error)
+{
+    json_t *json;
+    int rv = json_text_parse_lenient(text, size, BODY_DEPTH_MAX, &json, error);
+
+    if (rv == ERROR_NONE) {
+        rv = read_json(type, json, BODY_V1, arena, ret_object, ret_given, error);
+        json_decref(json);
+    }
+    return rv;
+}
+
 static int parse_kind(enum record_kind kind, const char *text, size_t size, struct arena *arena,
                       void *ret_body, struct error *error)
 {
@@ -155,24 +171,7 @@ static int parse_kind(enum record_kind kind, const char *text, size_t size, stru
         rv = read_kind(kind, json, BODY_V1, arena, ret_body, error);
         json_decref(json);
     }
-    return rv;
-}
-
-static void read_config(struct json_decoder *d, struct string_map *ret_config, bool *ret_has)
-{
-    const struct json_place place = {.key = "config"};
-    bool failed = d->rv != ERROR_NONE;
-    json_t *config = json_read_object(d, d->root, &place);
-
-    if (!failed && d->rv == ERROR_INVALID) {
-        error_prefix(d->error, "JSON data not valid for ConfigMap: ");
-    }
-    *ret_config = (struct string_map){0};
-    *ret_has = config != NULL;
-    if (config != NULL) {
-        /* The limit bounds the time, because inserting into the sorted map takes quadratic time. */
-        json_read_map(d, config, &place, BODY_CONFIG_KEYS_MAX, ret_config);
-    }
+    return explain_config(rv, error);
 }
 
 int body_load_balancer(const char *text, size_t size, struct arena *arena,
@@ -202,34 +201,20 @@ int body_project(const char *text, size_t size, struct arena *arena, struct proj
 int body_config(const char *text, size_t size, struct arena *arena, struct string_map *ret_config,
                 bool *ret_has_config, struct error *error)
 {
-    struct string_map config;
-    struct json_decoder d;
-    bool has_config;
-    int rv;
+    struct config_body body;
+    uint64_t given;
+    int rv = body_read(&config_body_json, text, size, arena, &body, &given, error);
 
-    json_decoder_init(&d, text, size, BODY_DEPTH_MAX, arena, error);
-    read_config(&d, &config, &has_config);
-    rv = json_decoder_close(&d);
-    if (rv == ERROR_NONE) {
-        *ret_config = config;
-        *ret_has_config = has_config;
+    if (rv != ERROR_NONE) {
+        return explain_config(rv, error);
     }
-    return rv;
+    *ret_config = body.config;
+    *ret_has_config = json_type_has(&config_body_json, given, "config");
+    return ERROR_NONE;
 }
 
 int body_sql(const char *text, size_t size, struct arena *arena, struct sql_body *ret_body,
              struct error *error)
 {
-    struct sql_body body = {.database = "", .query = ""};
-    struct json_decoder d;
-    int rv;
-
-    json_decoder_init(&d, text, size, BODY_DEPTH_MAX, arena, error);
-    json_read_member(&d, d.root, NULL, "database", &body.database);
-    json_read_member(&d, d.root, NULL, "query", &body.query);
-    rv = json_decoder_close(&d);
-    if (rv == ERROR_NONE) {
-        *ret_body = body;
-    }
-    return rv;
+    return body_read(&sql_body_json, text, size, arena, ret_body, NULL, error);
 }

@@ -18,14 +18,14 @@
 #include "entity/network.h"
 #include "entity/network_frontend.h"
 #include "entity/project.h"
+#include "entity/request_body.h"
 #include "rules/frontend.h"
 #include "rules/record_v2.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 
-#define BODY_DEPTH_MAX       64
-#define BODY_CONFIG_KEYS_MAX 4096
+#define BODY_DEPTH_MAX 64
 
 enum body_version { BODY_V1, BODY_V2 };
 
@@ -57,10 +57,10 @@ struct project_body {
     bool has_config;
 };
 
-struct sql_body {
-    const char *database; /* "" if absent. */
-    const char *query;
-};
+/* Reads a body of /1.0 by any table, as json_type_read() does. */
+MUST_CHECK int body_read(const struct json_type *type, const char *text, size_t size,
+                         struct arena *arena, void *ret_object, uint64_t *ret_given,
+                         struct error *error);
 
 MUST_CHECK int body_load_balancer(const char *text, size_t size, struct arena *arena,
                                   struct frontend_body *ret_body, struct error *error);

@@ -1,5 +1,6 @@
 #include "rules/network.h"
 
+#include "entity/network.mapper.h"
 #include "rules/config_address.h"
 #include "rules/name.h"
 #include "rules/network_range.h"
@@ -10,34 +11,27 @@
 #include <stdio.h>
 #include <string.h>
 
-static const struct {
-    enum network_type type;
-    const char *name;
-} types[] = {
-    {NETWORK_BRIDGE, "bridge"},
-    {NETWORK_OVN, "ovn"},
-    {NETWORK_PHYSICAL, "physical"},
-};
+static const struct field *type_field(void)
+{
+    return json_type_find(&network_json, "type");
+}
 
 bool network_type_parse(const char *word, enum network_type *ret_type)
 {
-    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
-        if (strcmp(types[i].name, word) == 0) {
-            *ret_type = types[i].type;
-            return true;
-        }
+    int type;
+
+    if (!field_enum_parse(type_field(), word, strlen(word), &type)) {
+        return false;
     }
-    return false;
+    *ret_type = (enum network_type)type;
+    return true;
 }
 
 const char *network_type_name(enum network_type type)
 {
-    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
-        if (types[i].type == type) {
-            return types[i].name;
-        }
-    }
-    return "unknown";
+    const char *name = field_enum_name(type_field(), (int)type);
+
+    return name == NULL ? "unknown" : name;
 }
 
 const char *network_state_name(enum network_state state)

@@ -1,16 +1,14 @@
-/* record_json.h - writes the values of those fields of a record that clients may change, as an
- * array. ETags are computed from it. */
+/* record_json.h - writes a record as the array of values from which Incus computes its ETag. */
 #ifndef LBSTATE_RULES_RECORD_JSON_H
 #define LBSTATE_RULES_RECORD_JSON_H
 
 #include "base/json_writer.h"
-#include "entity/network.h"
-#include "entity/network_frontend.h"
-#include "entity/project.h"
+#include "mapper/json_type.h"
+#include "rules/record_v2.h"
 
-void record_write_load_balancer(struct json_writer *w, const struct network_load_balancer *lb);
-void record_write_forward(struct json_writer *w, const struct network_forward *forward);
-void record_write_network(struct json_writer *w, const struct network *network);
-void record_write_project(struct json_writer *w, const struct project *project);
+/* RECORD is the struct of KIND, and TYPE one of its tables. With the table of /1.0, the arrays are
+ * those that etag.h lists. */
+void record_write_values(struct json_writer *w, enum record_kind kind, const struct json_type *type,
+                         const void *record);
 
 #endif

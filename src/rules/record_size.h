@@ -4,7 +4,7 @@
  * that would make such a record is refused with ERROR_TOO_LARGE. Older versions may have stored
  * larger records, which may shrink step by step: a change is accepted if CURRENT, the record before
  * the change, is at least as large as the changed one. CURRENT may be NULL. The other error is
- * ERROR_NO_MEMORY. */
+ * ERROR_NO_MEMORY. Members that /1.0 lacks count only where they differ from their default. */
 #ifndef LBSTATE_RULES_RECORD_SIZE_H
 #define LBSTATE_RULES_RECORD_SIZE_H
 

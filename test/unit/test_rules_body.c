@@ -303,7 +303,7 @@ static void config_keys_are_limited(void **state)
     for (int extra = 0; extra < 2; extra++) {
         buffer_reset(&text);
         buffer_append_string(&text, "{\"config\":{");
-        for (int i = BODY_CONFIG_KEYS_MAX + extra; i > 0; i--) {
+        for (int i = JSON_ITEMS_MAX + extra; i > 0; i--) {
             buffer_printf(&text, "\"user.%d\":%d%s", i, i, i > 1 ? "," : "}}");
         }
         if (extra == 0) {
@@ -311,7 +311,7 @@ static void config_keys_are_limited(void **state)
                 body_config(text.data, text.size, &arena, &config, &has_config, &error),
                 ERROR_NONE);
             assert_true(has_config);
-            assert_int_equal(config.n_pairs, BODY_CONFIG_KEYS_MAX);
+            assert_int_equal(config.n_pairs, JSON_ITEMS_MAX);
             assert_string_equal(string_map_get(&config, "user.77"), "77");
         } else {
             assert_int_equal(
