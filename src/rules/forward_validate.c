@@ -1,5 +1,6 @@
 #include "rules/forward.h"
 
+#include "rules/cause.h"
 #include "rules/frontend.h"
 #include "rules/listen_ports.h"
 #include "rules/port.h"
@@ -166,16 +167,18 @@ static int check_port(const struct network_forward_port *port, size_t index,
     }
     rv = check_target(port->target_address, index, rules, error);
     if (rv != ERROR_NONE) {
-        return rv;
+        return cause_field(rv, "target_address", error);
     }
     rv = listen_ports_add(taken, port->protocol, port->listen_port, index, &n_listen_ports, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
     if (port->snat && type != NETWORK_BRIDGE) {
-        return error_set(error, ERROR_INVALID, "SNAT can only be used with bridge networks");
+        error_set(error, ERROR_INVALID, "SNAT can only be used with bridge networks");
+        return error_in_field(error, "snat");
     }
-    return check_target_ports(port->target_port, index, n_listen_ports, error);
+    rv = check_target_ports(port->target_port, index, n_listen_ports, error);
+    return cause_field(rv, "target_port", error);
 }
 
 int forward_validate(const struct network_forward *current, const struct network_forward *forward,
@@ -193,7 +196,8 @@ int forward_validate(const struct network_forward *current, const struct network
         char address[IP_TEXT_SIZE];
 
         ip_format(listen, address);
-        return error_set(error, ERROR_INVALID, "Cannot use unspecified address: \"%s\"", address);
+        error_set(error, ERROR_INVALID, "Cannot use unspecified address: \"%s\"", address);
+        return error_in_field(error, "listen_address");
     }
     rv = frontend_target_subnet(network, listen->family, "targets", &subnet, &has_subnet, error);
     if (rv != ERROR_NONE) {
@@ -211,13 +215,14 @@ int forward_validate(const struct network_forward *current, const struct network
     if (*default_text != '\0') {
         rv = check_default_target(default_text, &rules, &default_target, error);
         if (rv != ERROR_NONE) {
-            return rv;
+            return cause_config(rv, "target_address", error);
         }
         rules.default_target = &default_target;
     }
     rv = frontend_check_n_ports(forward->n_ports, error);
     for (size_t i = 0; rv == ERROR_NONE && i < forward->n_ports; i++) {
         rv = check_port(&forward->ports[i], i, &rules, network->type, &taken, error);
+        rv = cause_item(rv, "ports", i, error);
     }
     return rv != ERROR_NONE ? rv : record_check_forward(current, forward, error);
 }

@@ -1,5 +1,6 @@
 #include "rules/frontend.h"
 
+#include "rules/cause.h"
 #include "rules/config_address.h"
 #include "rules/config_key.h"
 #include "rules/external_subnet.h"
@@ -25,8 +26,9 @@ int frontend_parse_listen_address(enum frontend_kind kind, const char *raw, stru
                                   struct error *error)
 {
     if (!ip_parse(raw, ret_ip)) {
-        return error_set(error, ERROR_INVALID, "Invalid %s listen address %s",
-                         frontend_kind_name(kind), raw);
+        error_set(error, ERROR_INVALID, "Invalid %s listen address %s", frontend_kind_name(kind),
+                  raw);
+        return error_in_field(error, "listen_address");
     }
     return ERROR_NONE;
 }
@@ -36,7 +38,7 @@ int frontend_check_uplink(const struct ip *listen, const struct network *uplink,
 {
     const struct ip_subnet host = external_subnet_of_host(listen);
 
-    return external_subnet_check_uplink(&host, uplink, error);
+    return cause_field(external_subnet_check_uplink(&host, uplink, error), "listen_address", error);
 }
 
 int frontend_check_project(const struct ip *listen, const char *uplink_name,
@@ -44,15 +46,17 @@ int frontend_check_project(const struct ip *listen, const char *uplink_name,
 {
     const struct ip_subnet host = external_subnet_of_host(listen);
 
-    return external_subnet_check_project(&host, uplink_name, project_config, error);
+    return cause_field(external_subnet_check_project(&host, uplink_name, project_config, error),
+                       "listen_address", error);
 }
 
 int frontend_check_config(const struct string_map *config, const struct config_rule *rules,
                           struct error *error)
 {
     if (config->n_pairs > FRONTEND_CONFIG_KEYS_MAX) {
-        return error_set(error, ERROR_INVALID, "Too many options: %zu, at most %d", config->n_pairs,
-                         FRONTEND_CONFIG_KEYS_MAX);
+        error_set(error, ERROR_INVALID, "Too many options: %zu, at most %d", config->n_pairs,
+                  FRONTEND_CONFIG_KEYS_MAX);
+        return error_in_field(error, "config");
     }
     for (size_t i = 0; i < config->n_pairs; i++) {
         const struct string_pair *pair = &config->pairs[i];
@@ -64,9 +68,10 @@ int frontend_check_config(const struct string_map *config, const struct config_r
         }
         rule = config_rule_find(rules, pair->key);
         if (rule == NULL) {
-            return error_set(error, ERROR_INVALID, "Invalid option %s", TEXT_QUOTED(pair->key));
+            error_set(error, ERROR_INVALID, "Invalid option %s", TEXT_QUOTED(pair->key));
+            return error_in_field(error, "config.%s", pair->key);
         }
-        rv = config_rule_check(rule, pair->value, error);
+        rv = cause_config(config_rule_check(rule, pair->value, error), pair->key, error);
         if (rv != ERROR_NONE) {
             return rv;
         }
@@ -77,8 +82,9 @@ int frontend_check_config(const struct string_map *config, const struct config_r
 int frontend_check_n_ports(size_t n_ports, struct error *error)
 {
     if (n_ports > FRONTEND_PORTS_MAX) {
-        return error_set(error, ERROR_INVALID, "Too many ports: %zu, at most %d", n_ports,
-                         FRONTEND_PORTS_MAX);
+        error_set(error, ERROR_INVALID, "Too many ports: %zu, at most %d", n_ports,
+                  FRONTEND_PORTS_MAX);
+        return error_in_field(error, "ports");
     }
     return ERROR_NONE;
 }

@@ -1,5 +1,6 @@
 #include "rules/listen_ports.h"
 
+#include "rules/cause.h"
 #include "rules/port.h"
 #include "rules/text.h"
 
@@ -8,10 +9,11 @@
 int listen_ports_check_protocol(const char *protocol, size_t index, struct error *error)
 {
     if (strcmp(protocol, "tcp") != 0 && strcmp(protocol, "udp") != 0) {
-        return error_set(error, ERROR_INVALID,
-                         "Invalid port protocol in port specification %zu, protocol must be "
-                         "one of: tcp, udp",
-                         index);
+        error_set(error, ERROR_INVALID,
+                  "Invalid port protocol in port specification %zu, protocol must be "
+                  "one of: tcp, udp",
+                  index);
+        return error_in_field(error, "protocol");
     }
     return ERROR_NONE;
 }
@@ -41,8 +43,8 @@ int listen_ports_add(struct listen_ports *taken, const char *protocol, const cha
     int rv = ERROR_NONE;
 
     if (*listen_port == '\0') {
-        return error_set(error, ERROR_INVALID, "Missing listen port in port specification %zu",
-                         index);
+        error_set(error, ERROR_INVALID, "Missing listen port in port specification %zu", index);
+        return error_in_field(error, "listen_port");
     }
     if (!text_list_init(&list, listen_port)) {
         return error_no_memory(error);
@@ -64,5 +66,5 @@ int listen_ports_add(struct listen_ports *taken, const char *protocol, const cha
     }
     text_list_close(&list);
     *ret_n = n;
-    return rv;
+    return cause_field(rv, "listen_port", error);
 }

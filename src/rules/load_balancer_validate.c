@@ -1,5 +1,6 @@
 #include "rules/load_balancer.h"
 
+#include "rules/cause.h"
 #include "rules/frontend.h"
 #include "rules/listen_ports.h"
 #include "rules/load_balancer_rules.h"
@@ -75,7 +76,7 @@ static int count_target_ports(const char *text, size_t backend, size_t *ret_n, s
         error_prefix(error, "Invalid backend port specification %zu in backend specification %zu: ",
                      element, backend);
     }
-    return rv;
+    return cause_field(rv, "target_port", error);
 }
 
 static bool has_target(const struct network_load_balancer *lb, const char *address)
@@ -136,8 +137,9 @@ static int check_backends(const struct network_load_balancer *lb, const struct i
 {
     known->n_items = 0;
     if (lb->n_backends > LB_BACKENDS_MAX) {
-        return error_set(error, ERROR_INVALID, "Too many backends: %zu, at most %d", lb->n_backends,
-                         LB_BACKENDS_MAX);
+        error_set(error, ERROR_INVALID, "Too many backends: %zu, at most %d", lb->n_backends,
+                  LB_BACKENDS_MAX);
+        return error_in_field(error, "backends");
     }
     for (size_t i = 0; i < lb->n_backends; i++) {
         const struct network_load_balancer_backend *backend = &lb->backends[i];
@@ -147,20 +149,23 @@ static int check_backends(const struct network_load_balancer *lb, const struct i
         int rv;
 
         if (text_has_space(backend->name)) {
-            return error_set(error, ERROR_INVALID,
-                             "Name cannot contain white space in backend specification %zu", i);
+            error_set(error, ERROR_INVALID,
+                      "Name cannot contain white space in backend specification %zu", i);
+            return error_in_field(error, "backends[%zu].name", i);
         }
         at = find_backend(known, backend->name, &found);
         if (found) {
-            return error_set(error, ERROR_INVALID, "Duplicate name %s in backend specification %zu",
-                             TEXT_QUOTED(backend->name), i);
+            error_set(error, ERROR_INVALID, "Duplicate name %s in backend specification %zu",
+                      TEXT_QUOTED(backend->name), i);
+            return error_in_field(error, "backends[%zu].name", i);
         }
-        rv = check_target(backend, listen, subnet, current, error);
+        rv = cause_field(check_target(backend, listen, subnet, current, error), "target_address",
+                         error);
         if (rv == ERROR_NONE) {
             rv = count_target_ports(backend->target_port, i, &item.n_ports, error);
         }
         if (rv != ERROR_NONE) {
-            return rv;
+            return cause_item(rv, "backends", i, error);
         }
         memmove(known->items + at + 1, known->items + at,
                 (known->n_items - at) * sizeof known->items[0]);
@@ -182,15 +187,17 @@ static int check_target_backends(const struct network_load_balancer_port *port, 
         size_t at = find_backend(known, name, &found);
 
         if (!found) {
-            return error_set(error, ERROR_INVALID,
-                             "Invalid target backend name %s in port specification %zu",
-                             TEXT_QUOTED(name), index);
+            error_set(error, ERROR_INVALID,
+                      "Invalid target backend name %s in port specification %zu", TEXT_QUOTED(name),
+                      index);
+            return error_in_field(error, "target_backend[%zu]", i);
         }
         if (known->items[at].n_ports > 1 && known->items[at].n_ports != n_listen_ports) {
-            return error_set(error, ERROR_INVALID,
-                             "Mismatch of listen port(s) and target port(s) count for backend %s "
-                             "in port specification %zu",
-                             TEXT_QUOTED(name), index);
+            error_set(error, ERROR_INVALID,
+                      "Mismatch of listen port(s) and target port(s) count for backend %s "
+                      "in port specification %zu",
+                      TEXT_QUOTED(name), index);
+            return error_in_field(error, "target_backend[%zu]", i);
         }
     }
     return ERROR_NONE;
@@ -214,6 +221,7 @@ static int check_ports(const struct network_load_balancer *lb, const struct know
         if (rv == ERROR_NONE) {
             rv = check_target_backends(port, i, n_listen_ports, known, error);
         }
+        rv = cause_item(rv, "ports", i, error);
     }
     return rv;
 }

@@ -1,6 +1,7 @@
 #include "rules/network.h"
 
 #include "entity/network.mapper.h"
+#include "rules/cause.h"
 #include "rules/config_address.h"
 #include "rules/name.h"
 #include "rules/network_range.h"
@@ -52,10 +53,12 @@ int network_validate_name(const char *name, struct error *error)
     int rv;
 
     if (*name == '\0') {
-        return error_set(error, ERROR_INVALID, "No name provided");
+        error_set(error, ERROR_INVALID, "No name provided");
+        return error_in_field(error, "name");
     }
     if (strcmp(name, "none") == 0) {
-        return error_set(error, ERROR_INVALID, "Invalid network name: 'none' is a reserved name");
+        error_set(error, ERROR_INVALID, "Invalid network name: 'none' is a reserved name");
+        return error_in_field(error, "name");
     }
     rv = name_validate(name, error);
     if (rv == ERROR_NONE && strchr(name, ':') != NULL) {
@@ -64,7 +67,7 @@ int network_validate_name(const char *name, struct error *error)
     if (rv != ERROR_NONE) {
         error_prefix(error, "Invalid network name: ");
     }
-    return rv;
+    return cause_field(rv, "name", error);
 }
 
 /* Checks the name of a bridge. A bridge is an interface of the host, so its name must follow the
@@ -79,7 +82,7 @@ static int check_bridge_name(const struct network *network, struct error *error)
             error_prefix(error, "Invalid network name: ");
         }
     }
-    return rv;
+    return cause_field(rv, "name", error);
 }
 
 static size_t count_dots(const char *text)
@@ -161,7 +164,7 @@ static int check_value(const struct network *network, const struct config_rule *
                      "Invalid value for network %s option %s: ", text_quote(&quoted, network->name),
                      TEXT_QUOTED(key));
     }
-    return rv;
+    return cause_config(rv, key, error);
 }
 
 /* Checks keys that aren't in the table of the type. */
@@ -178,8 +181,9 @@ static int check_other_key(const struct network *network, const struct string_pa
     if (rule != NULL) {
         return check_value(network, rule, pair->key, pair->value, error);
     }
-    return error_set(error, ERROR_INVALID, "Invalid option for network %s option %s",
-                     text_quote(&quoted, network->name), TEXT_QUOTED(pair->key));
+    error_set(error, ERROR_INVALID, "Invalid option for network %s option %s",
+              text_quote(&quoted, network->name), TEXT_QUOTED(pair->key));
+    return error_in_field(error, "config.%s", pair->key);
 }
 
 static int check_ovn(const struct network *network, struct error *error)
@@ -198,25 +202,29 @@ static int check_ovn(const struct network *network, struct error *error)
             char text[IP_TEXT_SIZE];
 
             ip_format(&reserved, text);
-            return error_set(error, ERROR_INVALID,
-                             "'ipv4.address' cannot be set to %s because it is reserved for OVN "
-                             "load-balancer health checks",
-                             text);
+            error_set(error, ERROR_INVALID,
+                      "'ipv4.address' cannot be set to %s because it is reserved for OVN "
+                      "load-balancer health checks",
+                      text);
+            return error_in_field(error, "config.ipv4.address");
         }
     }
     if (ip_subnet_parse(string_map_get_or_empty(config, "ipv6.address"), &subnet) &&
         subnet.prefix > 64) {
-        return error_set(error, ERROR_INVALID, "IPv6 subnet must be at least a /64");
+        error_set(error, ERROR_INVALID, "IPv6 subnet must be at least a /64");
+        return error_in_field(error, "config.ipv6.address");
     }
     if (*string_map_get_or_empty(config, "network") == '\0') {
-        return error_set(error, ERROR_INVALID, "Option \"network\" is required");
+        error_set(error, ERROR_INVALID, "Option \"network\" is required");
+        return error_in_field(error, "config.network");
     }
     if (config_is_true(string_map_get_or_empty(config, "ipv6.l3only")) &&
         (*v6_dhcp == '\0' || config_is_true(v6_dhcp)) &&
         !config_is_true(string_map_get_or_empty(config, "ipv6.dhcp.stateful"))) {
-        return error_set(error, ERROR_INVALID,
-                         "The ipv6.dhcp.stateful setting must be enabled when using ipv6.l3only "
-                         "mode with ipv6.dhcp enabled");
+        error_set(error, ERROR_INVALID,
+                  "The ipv6.dhcp.stateful setting must be enabled when using ipv6.l3only "
+                  "mode with ipv6.dhcp enabled");
+        return error_in_field(error, "config.ipv6.dhcp.stateful");
     }
     return ERROR_NONE;
 }
@@ -240,6 +248,7 @@ static int check_names(const struct network *network, const struct network *curr
     for (size_t i = 0; rv == ERROR_NONE && i < config->n_pairs; i++) {
         if (!same_name || !is_kept(current, network, config->pairs[i].key)) {
             rv = check_dynamic_key(network, config->pairs[i].key, error);
+            rv = cause_config(rv, config->pairs[i].key, error);
         }
     }
     return rv;
@@ -253,7 +262,8 @@ int network_validate_change(const struct network *current, const struct network 
     int rv;
 
     if (rules == NULL) {
-        return error_set(error, ERROR_INVALID, "Unknown driver");
+        error_set(error, ERROR_INVALID, "Unknown driver");
+        return error_in_field(error, "type");
     }
     rv = check_names(network, current, error);
     for (const struct config_rule *rule = rules; rv == ERROR_NONE && rule->key != NULL; rule++) {

@@ -1,5 +1,6 @@
 #include "rules/network_range.h"
 
+#include "rules/cause.h"
 #include "rules/config_key.h"
 #include "rules/text.h"
 
@@ -123,5 +124,8 @@ int network_check_bridge_ranges(const struct network *network, struct error *err
 {
     int rv = check_family(network, 4, error);
 
-    return rv != ERROR_NONE ? rv : check_family(network, 6, error);
+    if (rv != ERROR_NONE) {
+        return cause_config(rv, "ipv4.ovn.ranges", error);
+    }
+    return cause_config(check_family(network, 6, error), "ipv6.ovn.ranges", error);
 }

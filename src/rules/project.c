@@ -1,5 +1,6 @@
 #include "rules/project.h"
 
+#include "rules/cause.h"
 #include "rules/config_address.h"
 #include "rules/config_key.h"
 #include "rules/name.h"
@@ -77,10 +78,11 @@ int project_validate_name(const char *name, struct error *error)
 
     if (rv != ERROR_NONE) {
         error_prefix(error, "Invalid project name: ");
-        return rv;
+        return cause_field(rv, "name", error);
     }
     if (strchr(name, '_') != NULL) {
-        return error_set(error, ERROR_INVALID, "Project names may not contain underscores");
+        error_set(error, ERROR_INVALID, "Project names may not contain underscores");
+        return error_in_field(error, "name");
     }
     return ERROR_NONE;
 }
@@ -123,8 +125,9 @@ int project_validate(const struct project *project, struct error *error)
             continue;
         }
         if (rule == NULL && !subnets) {
-            return error_set(error, ERROR_INVALID, "Invalid project configuration key %s",
-                             TEXT_QUOTED(pair->key));
+            error_set(error, ERROR_INVALID, "Invalid project configuration key %s",
+                      TEXT_QUOTED(pair->key));
+            return error_in_field(error, "config.%s", pair->key);
         }
         rv = subnets ? check_restricted_subnets(pair->value, error)
                      : config_rule_check(rule, pair->value, error);
@@ -133,13 +136,13 @@ int project_validate(const struct project *project, struct error *error)
                          "Invalid project configuration key %s value: ", TEXT_QUOTED(pair->key));
         }
         if (rv != ERROR_NONE) {
-            return rv;
+            return cause_config(rv, pair->key, error);
         }
     }
     if (config_is_true(string_map_get_or_empty(&project->config, "restricted")) &&
         config_is_false(string_map_get_or_empty(&project->config, "features.profiles"))) {
-        return error_set(error, ERROR_INVALID,
-                         "Projects without their own profiles cannot be restricted");
+        error_set(error, ERROR_INVALID, "Projects without their own profiles cannot be restricted");
+        return error_in_field(error, "config.restricted");
     }
     return record_check_project(NULL, project, error);
 }
