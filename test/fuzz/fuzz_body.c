@@ -10,6 +10,7 @@
 #include "rules/network.h"
 #include "rules/project.h"
 
+#include <jansson.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -160,6 +161,33 @@ static void check_project(const struct project_body *body)
     }
 }
 
+/* A load balancer that /2.0 accepts is the same after it was written and read again. */
+static void check_v2(const char *text, size_t size, struct arena *arena)
+{
+    struct error error = ERROR_INIT;
+    struct frontend_body bodies[2];
+    struct buffer written = {0};
+    struct json_writer w;
+    json_t *json;
+    int rv = body_v2_parse(text, size, &json, &error);
+
+    if (rv == ERROR_NONE) {
+        rv = body_v2(RECORD_LOAD_BALANCER, json, arena, &bodies[0], &error);
+        json_decref(json);
+    }
+    if (rv != ERROR_NONE) {
+        CHECK(rv == ERROR_INVALID && error.message[0] != '\0');
+        return;
+    }
+    json_writer_init(&w, &written, false);
+    record_v2_write(&w, RECORD_LOAD_BALANCER, &bodies[0].lb);
+    CHECK(body_v2_parse(written.data, written.size, &json, &error) == ERROR_NONE);
+    CHECK(body_v2(RECORD_LOAD_BALANCER, json, arena, &bodies[1], &error) == ERROR_NONE);
+    CHECK(load_balancer_equal(&bodies[0].lb, &bodies[1].lb));
+    json_decref(json);
+    buffer_close(&written);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const char *text = (const char *)data;
@@ -193,6 +221,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check_text(sql_body.database);
         check_text(sql_body.query);
     }
+    check_v2(text, size, &arena);
     arena_close(&arena);
     return 0;
 }

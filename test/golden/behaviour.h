@@ -54,7 +54,8 @@ int64_t golden_integer(const char *sql);
     DO(several)                                                                                    \
     DO(timestamps)                                                                                 \
     DO(types)                                                                                      \
-    DO(versions)
+    DO(versions)                                                                                   \
+    DO(members)
 
 #define GOLDEN_DECLARE(CASE) void golden_##CASE(void **state);
 GOLDEN_CASES(GOLDEN_DECLARE)

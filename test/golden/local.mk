@@ -31,7 +31,8 @@ test_golden_behaviour_SOURCES = test/golden/behaviour.c test/golden/behaviour.h 
 	test/golden/right/rows/expect.mapper.c test/golden/right/cost/behaviour.c \
 	test/golden/right/cost/expect.mapper.c test/golden/right/versions/behaviour.c \
 	test/golden/right/versions/expect.mapper.c test/golden/right/embed/behaviour.c \
-	test/golden/right/embed/expect.mapper.c
+	test/golden/right/embed/expect.mapper.c test/golden/right/members/behaviour.c \
+	test/golden/right/members/expect.mapper.c
 test_golden_behaviour_CPPFLAGS = $(AM_CPPFLAGS) -DCASES_DIR='"$(abs_top_srcdir)/test/golden/right"'
 
 dist_check_SCRIPTS += test/golden/golden.sh test/golden/messages.sh test/golden/types.sh
@@ -48,6 +49,8 @@ update-golden: src/generate/generate-database$(EXEEXT)
 EXTRA_DIST += \
 	test/golden/right/embed/input.h test/golden/right/embed/schema.sql \
 	test/golden/right/embed/expect.mapper.h \
+	test/golden/right/members/input.h test/golden/right/members/schema.sql \
+	test/golden/right/members/expect.mapper.h \
 	test/golden/right/delete/input.h test/golden/right/delete/schema.sql \
 	test/golden/right/delete/expect.mapper.h \
 	test/golden/right/ignore/input.h test/golden/right/ignore/schema.sql \
