@@ -34,6 +34,12 @@ int store_steps_check(const struct store_steps *steps, struct store_tx *tx, stru
                          "The transaction writes more than %zu MiB: change fewer records at a time",
                          STORE_STEPS_WRITTEN_MAX >> 20);
     }
+    if (steps->n_config_keys > STORE_STEPS_CONFIG_KEYS_MAX) {
+        return error_set(error, ERROR_TOO_LARGE,
+                         "The transaction changes projects and networks with more than %d config "
+                         "keys: change fewer records at a time",
+                         STORE_STEPS_CONFIG_KEYS_MAX);
+    }
     if (thread_cpu_us() - steps->cpu_us > STORE_STEPS_CPU_US_MAX) {
         return error_set(error, ERROR_TOO_LARGE,
                          "The transaction takes more than %" PRIu64

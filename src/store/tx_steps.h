@@ -11,12 +11,17 @@
  * Raft. They share one message with the request's changes and with the rest of its batch. */
 #define STORE_STEPS_WRITTEN_MAX ((size_t)4 * 1024 * 1024)
 
+/* Config keys that all steps may replace or delete. One short statement deletes all keys of a project
+ * or network, so the bytes don't show this work. */
+#define STORE_STEPS_CONFIG_KEYS_MAX 50000
+
 /* CPU time of all steps. Other writes wait meanwhile. */
 #define STORE_STEPS_CPU_US_MAX UINT64_C(2000000)
 
-/* The state before the first step. */
 struct store_steps {
-    size_t n_recorded;
+    /* The caller adds the keys of each project and network before a step changes or deletes it. */
+    size_t n_config_keys;
+    size_t n_recorded; /* Private: before the first step, as is the next. */
     uint64_t cpu_us;
 };
 

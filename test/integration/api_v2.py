@@ -8,7 +8,7 @@ import sys
 sys.dont_write_bytecode = True
 from api_v2_common import (CURRENT, LBS, equal, expect, get, lb_op, load_balancer, make_networks,
                            names, op, ovn, pages, refused, revision, running_cluster, step,
-                           transact)
+                           transact, wait_for)
 
 TRANSACTIONS = "/2.0/transactions"
 
@@ -233,7 +233,8 @@ def transactions_apply_all_or_nothing(server):
             (400, ".record", op("patch", "network", "ovn0")), (400, ".record", op("delete", "network", "a", {})),
             (400, ".network", op("delete", "forward", "198.18.0.1")),
             (400, ".network", op("delete", "network", "a", network="b")),
-            (400, ".if_revision", op("delete", "network", "a", if_revision=0)),
+            (412, ".if_revision", op("delete", "network", "ovn0", if_revision=0)),
+            (400, ".if_revision", op("create", "project", None, {"name": "a"}, if_revision=1)),
             (400, ".if_revision", op("delete", "network", "a", if_revision="1")),
             (400, ".colour", op("delete", "network", "a", colour=1)), (400, "", [])]:
         refused_ops(status, f"operations[3]{field}", server, operations + [last])
@@ -290,10 +291,32 @@ def limits_change_nothing(server):
                for i in range(1000)], "writes more than 4 MiB")
     equal(get(server, f"{forwards}/{large[0]}")["config"], {})
 
+    config = {f"user.{i}": "1" for i in range(4000)}
+    for i in range(13):
+        expect(201, server, "POST", "/2.0/projects", {"name": f"large{i}", "config": config})
+    too_large([op("delete", "project", f"large{i}") for i in range(13)], "more than 50000 config keys")
+
     # Each of these patches checks all 3,000 listen addresses against 200 routes.
     routes = ",".join(["198.18.0.0/15"] + [f"100.65.{i}.0/24" for i in range(200)])
     expect(200, server, "PATCH", "/2.0/networks/up", {"config": {"ipv4.routes": routes}})
     too_large([op("patch", "network", "up", {"config": {"user.n": str(i)}}) for i in range(1000)], "CPU time")
+
+
+def repeated_writes_outlive_the_change_log(server):
+    server.stop()
+    server.start(CURRENT, "--change-log-size", "1")
+    create = "POST", LBS, load_balancer("0.0.0.0")
+    transaction = "POST", TRANSACTIONS, {"operations": [lb_op("create", None, {"listen_address": "::"})]}
+    created = expect(201, server, *create, Idempotency_Key="old-create")
+    results = expect(200, server, *transaction, Idempotency_Key="old-transaction").body
+    for letter in "abc":
+        expect(200, server, "PATCH", created.headers["Location"], {"description": letter * 900000})
+    wait_for("the log to be pruned",
+             lambda: server.count("SELECT min(revision) FROM store_changes") > results["revision"])
+    again = expect(201, server, *create, Idempotency_Key="old-create")
+    equal(again.body, {field: created.body[field] for field in ("listen_address", "revision")})
+    equal(again.headers["Location"], created.headers["Location"])
+    equal(expect(200, server, *transaction, Idempotency_Key="old-transaction").body, results)
 
 
 with running_cluster(CURRENT) as cluster:
@@ -301,6 +324,7 @@ with running_cluster(CURRENT) as cluster:
     for test in (every_kind_through_all_routes, errors_name_their_field,
                  http_server_answers_in_the_form_of_the_path, repeated_writes_get_their_first_response,
                  free_addresses_respect_the_uplink, lists_of_networks_agree_with_the_old_api,
-                 transactions_apply_all_or_nothing, pages_list_each_record_once, limits_change_nothing):
+                 transactions_apply_all_or_nothing, pages_list_each_record_once, limits_change_nothing,
+                 repeated_writes_outlive_the_change_log):
         step(test.__name__)
         test(cluster.members[0])

@@ -51,6 +51,12 @@ with running_cluster(CURRENT, CURRENT, CURRENT) as cluster:
     step("a follower")
     requests_are_relayed(first)
 
+    step("a spare, which has no records")
+    leader.call("PATCH", "/1.0", {"config": {"cluster.max_standby": "0"}})
+    spare = cluster.add(CURRENT)
+    wait_for("a spare", lambda: leader.statuses()[spare.name]["raft_role"] == "spare")
+    requests_are_relayed(spare)
+
     step("a large transaction")
     transact(first, [
         op("patch", "network", "up", {"config": {"ipv6.routes": "2001:db8:aaaa:bbbb:cccc:dddd:eeee:f000/116"}}),

@@ -25,6 +25,7 @@ struct record_view {
     const void *object;  /* The struct of its kind. */
     const char *project; /* Its own, which need not be the requested one. */
     int64_t revision;
+    size_t n_config_rows; /* Keys of its config that are rows of another table. */
 };
 
 /* What /2.0 needs besides the steps. No function but the last depends on a call, because a

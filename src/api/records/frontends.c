@@ -121,8 +121,8 @@ static struct record_view view(const struct store_request *done)
     const struct store_frontend_request *r = (const struct store_frontend_request *)done;
 
     return r->kind == FRONTEND_FORWARD
-               ? (struct record_view){r->forward, r->owner, r->forward->revision}
-               : (struct record_view){r->load_balancer, r->owner, r->load_balancer->revision};
+               ? (struct record_view){r->forward, r->owner, r->forward->revision, 0}
+               : (struct record_view){r->load_balancer, r->owner, r->load_balancer->revision, 0};
 }
 
 static int write_item(struct api_call *call, struct store_tx *tx, int64_t id, struct error *error)

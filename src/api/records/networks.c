@@ -199,7 +199,8 @@ static struct record_view view(const struct store_request *done)
 {
     const struct network *network = &networks(done)->network;
 
-    return (struct record_view){network, network->project_name, network->revision};
+    return (struct record_view){network, network->project_name, network->revision,
+                                network->config.n_pairs};
 }
 
 static int write_item(struct api_call *call, struct store_tx *tx, int64_t id, struct error *error)

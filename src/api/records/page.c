@@ -12,10 +12,10 @@
 /* A large record counts as one more (store_tx_count()) for each so many bytes. */
 #define RECORD_SIZE_USUAL 2048
 
-/* -- Cursors: "PROJECT.NAME" of the last record, both in hexadecimal digits, so that a client needn't
- * encode them. ------------------------------------------------------------- */
+/* -- Cursors --------------------------------------------------------------- */
 
-static const char hex_digits[] = "0123456789abcdef";
+/* A cursor is "PROJECT.NAME" of the last record (struct page_key). Both texts are hexadecimal, so
+ * that a client needn't encode them. */
 
 static void append_hex(struct buffer *out, const char *text)
 {
@@ -29,7 +29,7 @@ static void append_hex(struct buffer *out, const char *text)
 static const char *take_hex(char **text, char end)
 {
     char *decoded = *text;
-    size_t size = strspn(decoded, hex_digits);
+    size_t size = strspn(decoded, "0123456789abcdef");
 
     if (size % 2 != 0 || decoded[size] != end) {
         return NULL;
@@ -98,7 +98,8 @@ static int read_query(struct http_request *http, struct store_page_request *r, s
     r->limit = limit == NULL ? PAGE_LIMIT_DEFAULT : strtoul(limit, NULL, 10);
     if (r->limit < 1 || r->limit > PAGE_LIMIT_MAX ||
         (limit != NULL && limit[strspn(limit, "0123456789")] != '\0')) {
-        return query_refuse(error, "limit", "expected 1 to 10000");
+        error_set(error, ERROR_INVALID, "limit: expected 1 to %d", PAGE_LIMIT_MAX);
+        return error_in_field(error, "limit");
     }
     r->all_projects = all_projects != NULL && strcmp(all_projects, "true") == 0;
     if (all_projects != NULL && !r->all_projects && strcmp(all_projects, "false") != 0) {
@@ -114,14 +115,15 @@ static int write_page(struct api_call *call, struct store_request *done, struct 
     const struct buffer *body = &call->response.body;
     struct json_writer *w = &call->response.json;
     size_t n = 0;
+    int rv;
 
     json_write_object_begin(w);
     json_write_key(w, "items");
     json_write_array_begin(w);
     for (; n < r->n_keys && body->size <= PAGE_SIZE_MAX; n++) {
         size_t size = body->size;
-        int rv = call->collection->v2.write_item(call, tx, r->keys[n].id, error);
 
+        rv = call->collection->v2.write_item(call, tx, r->keys[n].id, error);
         if (rv == ERROR_NONE) {
             rv = buffer_failed(body)
                      ? error_no_memory(error)
@@ -134,11 +136,9 @@ static int write_page(struct api_call *call, struct store_request *done, struct 
     json_write_array_end(w);
     json_write_key(w, "revision");
     json_write_integer(w, done->revision);
-    if (write_next(w, n < r->n_keys || r->has_more ? &r->keys[n - 1] : NULL, error) != ERROR_NONE) {
-        return (int)error->code;
-    }
+    rv = write_next(w, n < r->n_keys || r->has_more ? &r->keys[n - 1] : NULL, error);
     json_write_object_end(w);
-    return buffer_failed(body) ? error_no_memory(error) : ERROR_NONE;
+    return rv == ERROR_NONE && buffer_failed(body) ? error_no_memory(error) : rv;
 }
 
 void page_submit(struct api_call *call)

@@ -167,7 +167,7 @@ static struct record_view view(const struct store_request *done)
 {
     const struct project *project = &projects(done)->project;
 
-    return (struct record_view){project, project->name, project->revision};
+    return (struct record_view){project, project->name, project->revision, project->config.n_pairs};
 }
 
 static int write_item(struct api_call *call, struct store_tx *tx, int64_t id, struct error *error)

@@ -21,33 +21,6 @@ struct transaction {
 
 /* -- On the store's thread ------------------------------------------------- */
 
-static int check_precondition(const struct transaction_op *t, struct store_tx *tx,
-                              struct error *error)
-{
-    const bool is_check = t->op.type == RECORD_OP_CHECK;
-    struct record_view view;
-    int rv;
-
-    if (t->if_revision == IF_REVISION_NONE && !is_check) {
-        return ERROR_NONE;
-    }
-    rv = record_op_find(&t->op, tx, &view, error);
-    /* The step of a change reports the missing record. */
-    if (rv == ERROR_NOT_FOUND && (!is_check || t->if_revision == IF_REVISION_ABSENT)) {
-        error_clear(error);
-        return ERROR_NONE;
-    }
-    if (rv == ERROR_NOT_FOUND) {
-        error_set(error, ERROR_PRECONDITION, "The record doesn't exist");
-    } else if (rv != ERROR_NONE || t->if_revision == IF_REVISION_NONE ||
-               (t->if_revision == view.revision && t->if_revision != IF_REVISION_ABSENT)) {
-        return rv;
-    } else {
-        error_set(error, ERROR_PRECONDITION, "The record has revision %" PRId64, view.revision);
-    }
-    return error_in_field(error, "%s", t->if_revision == IF_REVISION_NONE ? "name" : "if_revision");
-}
-
 /* A step names the fields of the record, and the project and network that it doesn't find. Makes the
  * field of its ERROR one of the operation. */
 static int locate_error(struct error *error)
@@ -60,36 +33,78 @@ static int locate_error(struct error *error)
                : transaction_error_in(error, "record");
 }
 
+/* VIEW is NULL if the record doesn't exist. */
+static int check_precondition(const struct transaction_op *t, const struct record_view *view,
+                              struct error *error)
+{
+    if (view == NULL) {
+        /* The step of a change reports the missing record. */
+        if (t->op.type != RECORD_OP_CHECK || t->if_revision == IF_REVISION_ABSENT) {
+            return ERROR_NONE;
+        }
+        error_set(error, ERROR_PRECONDITION, "The record doesn't exist");
+        return error_in_field(error, "%s",
+                              t->if_revision == IF_REVISION_NONE ? "name" : "if_revision");
+    }
+    if (t->if_revision == IF_REVISION_NONE || t->if_revision == view->revision) {
+        return ERROR_NONE;
+    }
+    error_set(error, ERROR_PRECONDITION, "The record has revision %" PRId64, view->revision);
+    return error_in_field(error, "if_revision");
+}
+
+/* Reads the record as it is before the operation, for the precondition and the limits. */
+static int inspect(const struct transaction_op *t, struct store_steps *steps, struct store_tx *tx,
+                   struct error *error)
+{
+    const struct record_op *op = &t->op;
+    const bool is_check = op->type == RECORD_OP_CHECK;
+    struct record_view view;
+    int rv;
+
+    if (op->type == RECORD_OP_CREATE ||
+        (op->collection->v2.is_frontend && !is_check && t->if_revision == IF_REVISION_NONE)) {
+        return ERROR_NONE;
+    }
+    rv = record_op_find(op, tx, &view, error);
+    if (rv == ERROR_NOT_FOUND) {
+        error_clear(error);
+        return check_precondition(t, NULL, error);
+    }
+    if (rv != ERROR_NONE) {
+        return locate_error(error);
+    }
+    steps->n_config_keys += is_check ? 0 : view.n_config_rows;
+    return check_precondition(t, &view, error);
+}
+
 /* What an operation reads is freed at its end, so that memory doesn't grow with their number. */
-static int run_op(const struct transaction_op *t, struct record_run *run, struct store_tx *tx,
-                  struct error *error)
+static int run_op(const struct transaction_op *t, struct record_run *run, struct store_steps *steps,
+                  struct store_tx *tx, struct error *error)
 {
     struct arena *arena = tx->arena;
     struct arena scratch = {0};
     int rv;
 
     tx->arena = &scratch;
-    rv = check_precondition(t, tx, error);
+    rv = inspect(t, steps, tx, error);
     if (rv == ERROR_NONE && record_op_run(&t->op, run, tx, error) != ERROR_NONE) {
         rv = locate_error(error);
     }
     tx->arena = arena;
     arena_close(&scratch);
-    return rv;
+    return rv != ERROR_NONE ? rv : store_steps_check(steps, tx, error);
 }
 
 static int run_transaction(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     const struct transaction *t = (const struct transaction *)request;
-    const struct store_steps steps = store_steps_begin(tx);
+    struct store_steps steps = store_steps_begin(tx);
     struct record_run run = {.origin = &t->origin};
     int rv = ERROR_NONE;
 
     for (size_t i = 0; rv == ERROR_NONE && i < t->body.n_ops; i++) {
-        rv = run_op(&t->body.ops[i], &run, tx, error);
-        if (rv == ERROR_NONE) {
-            rv = store_steps_check(&steps, tx, error);
-        }
+        rv = run_op(&t->body.ops[i], &run, &steps, tx, error);
         /* No operation is the cause of an error of the server. */
         if (rv != ERROR_NONE && error_http_status(error->code) < 499) {
             transaction_error_in_op(error, i);

@@ -152,8 +152,8 @@ static int read_if_revision(json_t *object, struct transaction_op *t, struct err
     if (t->op.type == RECORD_OP_CREATE) {
         return refuse("if_revision", "a create has no precondition", error);
     }
-    if (t->if_revision == IF_REVISION_ABSENT && t->op.type != RECORD_OP_CHECK) {
-        return refuse("if_revision", "only a check can have 0", error);
+    if (t->if_revision == 0 && t->op.type == RECORD_OP_CHECK) {
+        t->if_revision = IF_REVISION_ABSENT;
     }
     return ERROR_NONE;
 }

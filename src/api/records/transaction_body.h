@@ -6,9 +6,10 @@
 
 #define TRANSACTION_OPS_MAX 1000
 
-/* Values of IF_REVISION other than revisions. */
+/* Values of IF_REVISION other than revisions. A record that was never changed, as the default
+ * project, has the revision 0. */
 #define IF_REVISION_NONE   (-1)
-#define IF_REVISION_ABSENT 0 /* The record must not exist. */
+#define IF_REVISION_ABSENT (-2) /* The record must not exist. */
 
 struct transaction_op {
     struct record_op op;
