@@ -16,6 +16,9 @@
 /* A write that may have been applied is tried again only while the store certainly has its id. */
 #define RETRY_US_MAX ((STORE_REQUEST_KEPT_S - STORE_SHORT_LIVED_ID_S) * UINT64_C(1000000))
 
+/* A spare learns the schema's version from the other members, within a second after its start. */
+#define SCHEMA_WAIT_US UINT64_C(3000000)
+
 uint64_t relay_time_left_us(const struct relay *r)
 {
     uint64_t now_us = clock_monotonic_us();
@@ -168,8 +171,39 @@ bool relay_is_clustered(const struct relay *r)
     return r->call->api->leadership != NULL && r->kind != STORE_READ_LOCAL;
 }
 
+/* True: R can wait until this member knows the schema's version. */
+static bool can_await_schema(const struct relay *r)
+{
+    return relay_is_clustered(r) && !r->terms.is_relayed &&
+           store_schema_version(r->call->api->store) == 0 &&
+           clock_monotonic_us() - r->call->http->received_us < SCHEMA_WAIT_US;
+}
+
+/* Checks that the cluster has the schema that R needs. This can't be left to the leader: an old one
+ * would ignore what it doesn't know. False: R has been answered, or waits for its next try. */
+static bool check_schema(struct relay *r)
+{
+    struct api_call *call = r->call;
+    struct error error;
+
+    if (call->min_schema == 0 ||
+        store_require_schema(call->api->store, call->min_schema, &error) == ERROR_NONE) {
+        return true;
+    }
+    if (can_await_schema(r) && relay_time_left_us(r) > 0) {
+        leadership_get(call->api->leadership, &r->view);
+        await_leader(r, r->view.epoch);
+    } else {
+        relay_end_with_error(r, &error);
+    }
+    return false;
+}
+
 void relay_start_try(struct relay *r)
 {
+    if (!check_schema(r)) {
+        return;
+    }
     if (!relay_is_clustered(r)) {
         relay_run_here(r);
         return;
@@ -257,10 +291,6 @@ void api_submit(struct api_call *call, struct store_request *request, enum store
     }
     if (call->is_v2 && call->min_schema < SCHEMA_WITH_CHANGES) {
         call->min_schema = SCHEMA_WITH_CHANGES;
-    }
-    if (rv == ERROR_NONE && call->min_schema > 0) {
-        /* This can't be left to the leader: an old one would ignore what it doesn't know. */
-        rv = store_require_schema(call->api->store, call->min_schema, &error);
     }
     if (rv != ERROR_NONE) {
         response_error(call, &error);
