@@ -149,6 +149,8 @@ struct api_call {
     bool recursive;     /* For a list; see list.h. */
     const char *filter; /* For a list; NULL: none. */
     void (*finish)(struct api_call *call, struct store_request *done);
+    /* Set by a handler before api_submit() if the leader must get another target than the client's. */
+    const char *relay_target;
     /* Set by a handler before api_submit() if the client must not get the leader's answer as it is.
      * Called instead of FINISH if the leader's status is 2xx; answers the call. */
     void (*finish_relayed)(struct api_call *call, const struct peer_request *answer);

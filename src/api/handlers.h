@@ -78,6 +78,10 @@ void handle_internal_cluster_move(struct api_call *call);
 /* events_get.c */
 void handle_events_get(struct api_call *call);
 
+/* legacy_events_serve.c */
+void handle_internal_cluster_events_get(struct api_call *call);
+void handle_internal_cluster_stored_events_get(struct api_call *call);
+
 /* watch_get.c */
 void handle_watch_get(struct api_call *call);
 void handle_internal_cluster_changes_get(struct api_call *call);

@@ -1,10 +1,8 @@
 /* routes.c - all routes of the API, in one table. */
 #include "api/records/collection.h"
-#include "api/watch/event_feed.h"
 #include "api/records/export.h"
 #include "api/handlers.h"
 #include "api/route.h"
-#include "api/watch/stored_events.h"
 
 /* Administrators, also through the member that relays their request. */
 #define ADMINS (CALLER_ADMIN | CALLER_MEMBER)

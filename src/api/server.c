@@ -225,13 +225,9 @@ static int get_etag(const struct api_call *call, struct store_request *request, 
 
 static void finish_change(struct api_call *call, struct store_request *done)
 {
-    struct lifecycle_change change = {0};
-
     if (call->api->cluster != NULL) {
         cluster_refresh(call->api->cluster); /* The cluster's settings may have changed. */
     }
-    describe(call, done, &change);
-    lifecycle_publish(call, done, &change);
     response_empty(call, done->revision);
 }
 

@@ -130,6 +130,9 @@ struct cluster_task {
     const char *name;    /* The member concerned; for enable: this node's new name. */
     const char *address; /* For enable, move, enter and meet. */
     bool force;          /* For remove: the member needn't be reachable. */
+    /* For remove; may be NULL. Adds the event to the transaction that deletes the member's record.
+     * Runs on the store's thread. */
+    int (*log_removal)(struct cluster_task *task, struct store_tx *tx, struct error *error);
     /* An attempt may have taken effect, in part or in full. The caller sets
      * it for an earlier attempt, the task for its own. */
     bool has_begun;

@@ -275,13 +275,21 @@ static void on_record(struct store_request *done)
     tasks_advance_soon(r->base.task->cluster);
 }
 
+static int run_delete(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    struct cluster_task *task = ((struct removal *)request->data)->base.task;
+    int rv = store_member_delete(request, tx, error);
+
+    return rv == ERROR_NONE && task->log_removal != NULL ? task->log_removal(task, tx, error) : rv;
+}
+
 static void delete_record(struct cluster *c, struct removal *r)
 {
     store_request_init(&r->record.base);
     r->record.base.data = r;
     r->record.base.kind = STORE_WRITE;
     r->record.base.name = "cluster_member_delete";
-    r->record.base.run = store_member_delete;
+    r->record.base.run = run_delete;
     r->record.base.done = on_record;
     r->record.base.deadline_us = r->base.task->deadline_us;
     r->record.name = r->base.task->name;

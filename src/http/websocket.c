@@ -158,8 +158,12 @@ static void on_written(uv_write_t *write, int status)
     buffer_reset(&websocket->output);
     if (status != 0) {
         websocket_cut(websocket);
-    } else {
-        flush(websocket);
+        return;
+    }
+    flush(websocket);
+    if (websocket->phase == PHASE_OPEN && !websocket->writing &&
+        websocket->options.drained != NULL) {
+        websocket->options.drained(websocket->options.data);
     }
 }
 
@@ -192,6 +196,13 @@ static void flush(struct websocket *websocket)
     }
 }
 
+size_t websocket_unsent_size(const struct websocket *websocket)
+{
+    return websocket->phase != PHASE_OPEN
+               ? 0
+               : wslay_event_get_queued_msg_length(websocket->frames) + websocket->output.size;
+}
+
 void websocket_send(struct websocket *websocket, const char *text, size_t size)
 {
     const struct wslay_event_msg message = {
@@ -200,8 +211,7 @@ void websocket_send(struct websocket *websocket, const char *text, size_t size)
     if (websocket->phase != PHASE_OPEN) {
         return;
     }
-    if (wslay_event_get_queued_msg_length(websocket->frames) + websocket->output.size + size >
-        websocket->options.queue_size) {
+    if (websocket_unsent_size(websocket) + size > websocket->options.queue_size) {
         begin_to_close(websocket, WEBSOCKET_POLICY, "Too slow: too many unread events");
     } else if (wslay_event_queue_msg(websocket->frames, &message) != 0) {
         begin_to_close(websocket, WEBSOCKET_INTERNAL, "Out of memory");

@@ -35,6 +35,8 @@ struct websocket_options {
     size_t queue_size;         /* Bytes of texts that may wait for the client. */
     unsigned ping_interval_ms; /* The first ping is sent at once. */
     unsigned close_timeout_ms;
+    /* May be NULL. Called from the loop when a write has ended and no text waits. */
+    void (*drained)(void *data);
     /* Called once when everything is closed, from the loop, never from a function of this header.
      * The WebSocket is freed when it returns. */
     void (*closed)(void *data);
@@ -51,6 +53,9 @@ MUST_CHECK int websocket_open(const struct websocket_options *options, int fd, c
 /* Queues a text in UTF-8. If there is no room or memory for it, the WebSocket is closed, and the
  * client gets the reason. Does nothing once the WebSocket is closing. */
 void websocket_send(struct websocket *websocket, const char *text, size_t size);
+
+/* Returns the bytes that wait for the client. */
+size_t websocket_unsent_size(const struct websocket *websocket);
 
 /* Begins to close: finishes the current frame, and drops the rest of the queue. REASON has at most
  * 123 bytes. */

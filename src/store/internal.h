@@ -108,9 +108,6 @@ struct store {
     uv_timer_t timer;
     unsigned n_handles;       /* Not closed yet. */
     struct queue outstanding; /* All submitted requests whose DONE wasn't called yet. */
-    size_t n_writes;          /* Writes in OUTSTANDING. */
-    struct store_progress progress;
-    bool is_progress_old; /* PROGRESS is from before this node's election. */
     uint64_t timer_us;    /* When the timer fires; CLOCK_NEVER_US: it is off. */
     store_ready ready;    /* NULL after it was called. */
     void *ready_data;

@@ -191,9 +191,7 @@ void store_set_leads(struct store *store, bool leads)
         store->serving = false; /* Another leader may have changed the schema. */
         store->history[0] = '\0';
         error_clear(&store->failure);
-        if (leads) {
-            store->is_progress_old = true;
-        } else {
+        if (!leads) {
             store_refuse_waiting_locked(store);
         }
         wake_workers_locked(store);
@@ -298,24 +296,6 @@ static void free_store(struct store *store)
     free(store);
 }
 
-/* A read may see a change before its write is answered, so reads count only between writes. */
-static void note_progress(struct store *store, const struct store_request *done)
-{
-    struct store_progress *progress = &store->progress;
-    int64_t found = done->changed ? done->revision - 1 : done->revision;
-    bool counts = done->kind == STORE_WRITE ? !done->replayed
-                                            : done->kind == STORE_READ && store->n_writes == 0;
-
-    if (!counts || done->error.code != ERROR_NONE || done->revision < progress->revision) {
-        return;
-    }
-    if (found > progress->revision) {
-        progress->inherited = found;
-    }
-    progress->revision = done->revision;
-    store->is_progress_old = false;
-}
-
 static void report_finished(struct store *store)
 {
     struct queue finished;
@@ -329,8 +309,6 @@ static void report_finished(struct store *store)
         struct store_request *request = queue_object(link, struct store_request, queue);
 
         queue_remove(&request->outstanding);
-        store->n_writes -= request->kind == STORE_WRITE;
-        note_progress(store, request);
         request->done(request);
     }
 }
@@ -596,7 +574,6 @@ void store_submit(struct store *store, struct store_request *request)
     request->context =
         (struct db_context){.deadline_us = request->deadline_us, .canceled = &request->canceled};
     queue_push(&store->outstanding, &request->outstanding);
-    store->n_writes += request->kind == STORE_WRITE;
     check_submitted(store, request, &request->error);
     request->id_is_new = request->id_is_fresh && request->id[0] != '\0';
     if (request->error.code == ERROR_NONE && request->kind == STORE_WRITE &&
@@ -637,16 +614,6 @@ void store_close(struct store *store, unsigned drain_ms, store_closed closed, vo
     set_timer(store, store->drain_us);
     /* on_async() continues in the loop's next turn, so that CLOSED isn't called from here. */
     uv_async_send(&store->async);
-}
-
-struct store_progress store_get_progress(const struct store *store)
-{
-    return store->is_progress_old ? (struct store_progress){0} : store->progress;
-}
-
-bool store_has_writes(const struct store *store)
-{
-    return store->n_writes > 0;
 }
 
 void store_metrics(struct store *store, struct store_metrics *ret_metrics)

@@ -75,6 +75,7 @@ struct store_tx {
     size_t n_records;              /* Private: see store_tx_count(). */
     struct buffer changes;         /* Private. */
     struct buffer events;          /* Private. */
+    size_t n_events;               /* Private. */
 };
 
 /* The revision of this request's change: one more than that of the previous change. The first call
@@ -166,6 +167,7 @@ struct store_request {
     /* What the write logged, in ARENA. They aren't known if it changed nothing, or was replayed
      * and the log no longer has them. */
     struct changes changes;
+    size_t n_events;    /* That the write logged, also in a try whose answer was lost. */
     struct arena arena; /* Holds RUN's outputs; the owner closes it after DONE. */
 
     /* RUN sets this text, in the arena, if the answer can't be made from the inputs alone. The
@@ -258,19 +260,6 @@ void store_close(struct store *store, unsigned drain_ms, store_closed closed, vo
  * recovered from an incomplete log, has another one. "" until this node has read it. */
 #define STORE_HISTORY_SIZE 33
 void store_history(struct store *store, char ret_history[STORE_HISTORY_SIZE]);
-
-/* What the STORE_READ and STORE_WRITE requests whose DONE was called have shown. Both numbers are 0
- * from this node's election to the first of these requests. */
-struct store_progress {
-    int64_t revision; /* The highest one. No write of this store will make a change up to it. */
-    /* The last change that DONE didn't report as made: another leader made it, or the answer to its
-     * commit was lost. 0: none. */
-    int64_t inherited;
-};
-struct store_progress store_get_progress(const struct store *store);
-
-/* True: a write was submitted, and its DONE hasn't been called. */
-bool store_has_writes(const struct store *store);
 
 struct store_metrics {
     uint64_t batches;        /* Committed. */

@@ -46,6 +46,7 @@ int store_tx_log_event(struct store_tx *tx, const char *text, size_t size, struc
 {
     assert(tx->batch != NULL && size > 0 && text[size - 1] == '\n');
     buffer_append(&tx->events, text, size);
+    tx->n_events++;
     return check_size(tx, error);
 }
 
@@ -89,6 +90,7 @@ int store_tx_record(struct store_tx *tx, struct error *error)
         return error_set(error, ERROR_TOO_LARGE, "The result of %s has more than %d bytes",
                          request->name, STORE_RESULT_SIZE_MAX);
     }
+    tx->request->n_events = tx->n_events;
     if (tx->schema >= SCHEMA_WITH_CHANGES) {
         rv = add_entry(tx, error);
     } else {

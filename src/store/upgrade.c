@@ -44,6 +44,32 @@ int64_t store_schema_version(struct store *store)
     return version > store->upgrade.reported_version ? version : store->upgrade.reported_version;
 }
 
+int store_read_now(struct store *store,
+                   int (*read)(struct db_tx *tx, void *data, struct error *error), void *data,
+                   struct error *error)
+{
+    const struct db_context context = DB_CONTEXT_BACKGROUND;
+    struct db_snapshot *snapshot = db_replica_take(store->replica);
+    struct db_conn *conn = NULL;
+    struct db_tx tx;
+    int rv;
+
+    if (snapshot == NULL) {
+        return error_set(error, ERROR_UNAVAILABLE, "This node has no copy of the database");
+    }
+    rv = db_copy_open_snapshot(snapshot, NULL, &conn, error);
+    if (rv == ERROR_NONE) {
+        rv = db_tx_begin(&tx, conn, DB_READ, &context, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = read(&tx, data, error);
+        db_tx_rollback(&tx);
+    }
+    db_conn_close(conn);
+    db_snapshot_unref(snapshot);
+    return rv;
+}
+
 void store_set_reports(struct store *store, int64_t version, const char *awaited)
 {
     struct store_upgrade *upgrade = &store->upgrade;

@@ -18,6 +18,12 @@ int64_t store_copy_version(struct store *store);
 /* The same, or a newer version that another member has reported. */
 int64_t store_schema_version(struct store *store);
 
+/* Runs READ on this node's newest copy, whichever schema that has. READ must be short, because the
+ * loop waits. ERROR_UNAVAILABLE: there is no copy. Errors of READ and of db/tx.h. */
+MUST_CHECK int store_read_now(struct store *store,
+                              int (*read)(struct db_tx *tx, void *data, struct error *error),
+                              void *data, struct error *error);
+
 /* Passes on what the other members have reported. VERSION is the newest schema of their copies.
  * AWAITED, which is copied, names the members that hold the update back; "": there is none. */
 void store_set_reports(struct store *store, int64_t version, const char *awaited);

@@ -72,6 +72,19 @@ if command -v incus >/dev/null; then
         fail "incus monitor hears nothing: $(cat "$work/monitor")"
 fi
 
+# -- Members, tokens and groups -------------------------------------------------------------
+
+lb 2 cluster group create g1 >/dev/null || fail "node2 creates no group"
+lb 3 cluster set node1 user.a=1 >/dev/null || fail "node3 changes no member"
+lb 2 cluster add node4 >/dev/null || fail "node2 creates no token"
+lb 3 cluster revoke-token node4 >/dev/null || fail "node3 revokes no token"
+for k in 1 2 3; do
+    await_said 1 $k cluster-token-revoked
+    [[ $(grep -o '"cluster-[a-z-]*' "$work/heard$k" | tr -d '\n') == \
+        '"cluster-group-created"cluster-member-updated"cluster-token-created"cluster-token-revoked' ]] ||
+        fail "node$k doesn't tell each change of the cluster once: $(cat "$work/heard$k")"
+done
+
 # -- Another member leads -----------------------------------------------------------------
 
 lb "$first" cluster transfer >/dev/null || fail "node$first can't give leadership away"
@@ -106,6 +119,11 @@ for k in 1 2 3; do
     await_said "$(wc -l <"$work/created")" $k project-created
     grep project-created "$work/heard$k" | grep -o 'projects/[a-z0-9-]*' | sort | diff "$work/created" - ||
         fail "node$k doesn't tell each change once"
+done
+lb "$first" cluster remove "node$second" --force >/dev/null || fail "node$second isn't removed"
+for k in 1 2 3; do
+    [[ $k -eq $second ]] ||
+        await_said 1 $k "cluster-member-removed\",\"source\":\"/1.0/cluster/members/node$second\""
 done
 if [[ -e $work/monitor ]]; then
     await after-kill cat "$work/monitor"

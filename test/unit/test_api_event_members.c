@@ -1,22 +1,306 @@
-/* Events on their way from the member that makes the changes to listeners on all: real API servers
- * and stores on one engine, with who leads as the test says. */
+/* Subscribers of /1.0/events on each member: real API servers, stores and WebSockets on one engine.
+ * The test says who leads. Member 3 is a spare. test/upgrade covers a schema without the log. */
 #include "api/requestor.h"
+#include "base/clock.h"
+#include "test/lib/api_cluster.h"
 #include "test/lib/cmocka_all.h"
-#include "test/lib/event_fixture.h"
+#include "test/lib/fake_cluster.h"
 
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
 
-/* -- What is told -------------------------------------------------------------------- */
+#define HEARD_MAX 16
+#define NEVER_MS  (6000 * 1000)
+#define CUT_OFF   "Events may be missing: no member leads, or this one is cut off"
 
-static void each_change_is_told_on_each_member(void **state)
+/* A WebSocket client on the test's loop. */
+struct ear {
+    int fd; /* 0: not connected. */
+    uv_poll_t poll;
+    struct buffer input;
+    unsigned status; /* Of the handshake; 0: no response yet. */
+    unsigned n_heard;
+    char *heard[HEARD_MAX]; /* The first events. */
+    unsigned close_code;
+    char reason[128];
+};
+
+struct fixture {
+    struct api_cluster *cluster;
+    struct cluster clusters[CLUSTER_SIZE + 1];
+    struct ear ears[CLUSTER_SIZE + 1];
+};
+
+/* -- The client ------------------------------------------------------------ */
+
+static void take_text(struct ear *ear, const char *text, size_t size)
 {
-    struct event_fixture *f = *state;
+    unsigned number;
 
+    assert_int_equal(text[size - 1], '\n');
+    if (sscanf(text, "{\"number\":%u,", &number) == 1) {
+        assert_int_equal(number, ear->n_heard);
+    } else {
+        assert_in_range(ear->n_heard, 0, HEARD_MAX - 1);
+        ear->heard[ear->n_heard] = strndup(text, size);
+    }
+    ear->n_heard++;
+}
+
+/* Returns the size of the frame at DATA; 0: it is incomplete. */
+static size_t take_frame(struct ear *ear, const char *data, size_t size)
+{
+    const unsigned char *bytes = (const unsigned char *)data;
+    size_t head = size >= 2 && bytes[1] == 126 ? 4 : 2;
+    size_t length;
+
+    if (size < head) {
+        return 0;
+    }
+    length = head == 2 ? bytes[1] : (size_t)bytes[2] << 8 | bytes[3];
+    if (size < head + length) {
+        return 0;
+    }
+    if (bytes[0] == 0x81) {
+        take_text(ear, data + head, length);
+    } else if (bytes[0] == 0x88) {
+        ear->close_code = (unsigned)bytes[2] << 8 | bytes[3];
+        snprintf(ear->reason, sizeof ear->reason, "%.*s", (int)length - 2, data + 4);
+    }
+    return head + length;
+}
+
+/* Takes what the server has sent by now. */
+static void hear(struct ear *ear)
+{
+    char chunk[16384];
+    ssize_t n = recv(ear->fd, chunk, sizeof chunk, MSG_DONTWAIT);
+    const char *text;
+    size_t used = 0;
+    size_t size;
+
+    if (n <= 0) {
+        return;
+    }
+    buffer_append(&ear->input, chunk, (size_t)n);
+    text = buffer_string(&ear->input);
+    if (ear->status == 0 && strstr(text, "\r\n\r\n") != NULL) {
+        ear->status = (unsigned)atoi(text + strlen("HTTP/1.1 "));
+        used = (size_t)(strstr(text, "\r\n\r\n") + 4 - text);
+    }
+    while (ear->status == 101 && (size = take_frame(ear, text + used, ear->input.size - used)) > 0) {
+        used += size;
+    }
+    memmove(ear->input.data, text + used, ear->input.size - used);
+    ear->input.size -= used;
+}
+
+static void on_readable(uv_poll_t *poll, int status, int events)
+{
+    (void)status;
+    (void)events;
+    hear(poll->data);
+}
+
+static void set_reading(struct ear *ear, bool reads)
+{
+    assert_int_equal(reads ? uv_poll_start(&ear->poll, UV_READABLE, on_readable)
+                           : uv_poll_stop(&ear->poll),
+                     0);
+}
+
+static void hang_up(struct fixture *f, uint64_t id)
+{
+    struct ear *ear = &f->ears[id];
+
+    if (ear->fd == 0) {
+        return;
+    }
+    uv_close((uv_handle_t *)&ear->poll, NULL);
+    close(ear->fd);
+    uv_run(&f->cluster->loop, UV_RUN_NOWAIT);
+    buffer_close(&ear->input);
+    for (unsigned i = 0; i < HEARD_MAX; i++) {
+        free(ear->heard[i]);
+    }
+    *ear = (struct ear){.fd = 0};
+}
+
+static void connect_to(struct fixture *f, uint64_t id, const char *query, unsigned timeout_ms)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    struct ear *ear = &f->ears[id];
+
+    hang_up(f, id);
+    strcpy(address.sun_path, f->cluster->members[id].path);
+    ear->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    assert_int_equal(connect(ear->fd, (struct sockaddr *)&address, sizeof address), 0);
+    assert_true(dprintf(ear->fd,
+                        "GET /1.0/events?%s HTTP/1.1\r\nHost: lbstate\r\nConnection: Upgrade\r\n"
+                        "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+                        "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n"
+                        "Lbstate-Timeout-Ms: %u\r\n\r\n",
+                        query, timeout_ms) > 0);
+    assert_int_equal(uv_poll_init(&f->cluster->loop, &ear->poll, ear->fd), 0);
+    ear->poll.data = ear;
+    set_reading(ear, true);
+}
+
+/* Runs the loop until *VALUE is at least WANTED, and expects it to be equal. */
+static void await_value(struct fixture *f, const unsigned *value, unsigned wanted)
+{
+    const uint64_t deadline_us = clock_monotonic_us() + 120 * UINT64_C(1000000);
+
+    while (*value == 0 || *value < wanted) {
+        if (clock_monotonic_us() > deadline_us) {
+            fail_msg("waited in vain for %u, and have %u", wanted, *value);
+        }
+        api_cluster_turn(f->cluster);
+    }
+    assert_int_equal(*value, wanted);
+}
+
+static void listen_for(struct fixture *f, uint64_t id, const char *query, unsigned status)
+{
+    connect_to(f, id, query, 120000);
+    await_value(f, &f->ears[id].status, status);
+}
+
+static void listen_on(struct fixture *f, uint64_t id)
+{
+    listen_for(f, id, "all-projects=true&type=lifecycle", 101);
+}
+
+static void listen_on_all(struct fixture *f)
+{
     for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
         listen_on(f, id);
     }
+}
+
+static void await_heard(struct fixture *f, uint64_t id, unsigned n)
+{
+    await_value(f, &f->ears[id].n_heard, n);
+    assert_int_equal(f->ears[id].close_code, 0);
+}
+
+static void await_close(struct fixture *f, uint64_t id, unsigned code, const char *reason)
+{
+    await_value(f, &f->ears[id].close_code, code);
+    assert_string_equal(f->ears[id].reason, reason);
+}
+
+/* The event number I of member ID is of PATH, by USER at LOCATION. */
+static void expect_event(struct fixture *f, uint64_t id, unsigned i, const char *path,
+                         const char *user, const char *location)
+{
+    json_t *event = json_loads(f->ears[id].heard[i], 0, NULL);
+    const char *source;
+    const char *username;
+    const char *protocol;
+    const char *found;
+
+    assert_non_null(event);
+    assert_int_equal(json_unpack(event, "{s:s, s:{s:s, s:{s:s, s:s}}}", "location", &found,
+                                 "metadata", "source", &source, "requestor", "username", &username,
+                                 "protocol", &protocol),
+                     0);
+    assert_string_equal(source, path);
+    assert_string_equal(username, user);
+    assert_string_equal(location, found);
+    assert_string_equal(protocol, user[0] == 'n' ? "cluster" : "unix");
+    json_decref(event);
+}
+
+/* -- The cluster ----------------------------------------------------------- */
+
+static void create_project(struct fixture *f, uint64_t id, const char *name)
+{
+    char body[64];
+
+    snprintf(body, sizeof body, "{\"name\":\"%s\"}", name);
+    api_cluster_call(f->cluster, id, "POST", "/1.0/projects", body, 201);
+}
+
+static const char *own_user(void)
+{
+    static char name[USER_NAME_SIZE];
+
+    while (user_is_pending(getuid())) {
+        usleep(1000);
+    }
+    user_name(getuid(), name);
+    return name;
+}
+
+static uint64_t published(struct fixture *f, uint64_t id)
+{
+    return f->cluster->members[id].api.events.published[EVENT_LIFECYCLE];
+}
+
+static int set_up(void **state)
+{
+    struct event_socket_limits limits = EVENT_SOCKET_LIMITS_DEFAULT;
+    struct fixture *f = calloc(1, sizeof *f);
+    void *cluster;
+
+    assert_non_null(f);
+    assert_int_equal(api_cluster_set_up_spare(&cluster, 3), 0);
+    f->cluster = cluster;
+    limits.ping_interval_ms = NEVER_MS;
+    limits.close_timeout_ms = NEVER_MS;
+    limits.patience_ms = NEVER_MS;
+    for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
+        struct api *api = &f->cluster->members[id].api;
+
+        fake_cluster_open(&f->clusters[id], &f->cluster->loop, CLUSTER_SIZE);
+        f->clusters[id].own_id = id;
+        snprintf(f->clusters[id].own_name, sizeof f->clusters[id].own_name, "n%d", (int)id);
+        api->cluster = &f->clusters[id];
+        event_sockets_init(&api->event_sockets, &f->cluster->loop, &api->events, &limits);
+    }
+    create_project(f, 1, "first"); /* A cluster never has revision 0. */
+    *state = f;
+    return 0;
+}
+
+static void count(void *data)
+{
+    ++*(unsigned *)data;
+}
+
+static int tear_down(void **state)
+{
+    struct fixture *f = *state;
+    void *cluster = f->cluster;
+    unsigned n_stopped = 0;
+
+    for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
+        hang_up(f, id);
+        event_sockets_stop(&f->cluster->members[id].api.event_sockets, count, &n_stopped);
+    }
+    await_value(f, &n_stopped, CLUSTER_SIZE);
+    for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
+        f->cluster->members[id].api.cluster = NULL;
+        fake_cluster_close(&f->clusters[id]);
+    }
+    assert_int_equal(api_cluster_tear_down(&cluster), 0);
+    free(f);
+    return 0;
+}
+
+/* -- What is sent ---------------------------------------------------------- */
+
+static void each_change_is_told_on_each_member(void **state)
+{
+    struct fixture *f = *state;
+
+    listen_on_all(f);
     create_project(f, 1, "p1");
     create_project(f, 2, "p2");
     create_project(f, 3, "p3");
@@ -26,12 +310,37 @@ static void each_change_is_told_on_each_member(void **state)
         expect_event(f, id, 1, "/1.0/projects/p2", own_user(), "n2");
         expect_event(f, id, 2, "/1.0/projects/p3", own_user(), "n3");
         assert_string_equal(f->ears[id].heard[2], f->ears[1].heard[2]);
-        assert_int_equal(f->ears[id].n_missed, 0);
-        /* Each member passes on its own changes only. */
-        assert_int_equal(f->cluster->members[id].api.event_sockets.feed.next, id == 1 ? 3 : 0);
-        /* Nothing is to come: another one needn't wait. */
-        begin_to_listen(f, id, 120000);
-        assert_true(f->ears[id].answered);
+        assert_int_equal(published(f, id), id == 1 ? 1 + 3 : 0);
+    }
+}
+
+/* The operation is published when the request is answered. */
+static void leader_sends_the_event_before_it_answers(void **state)
+{
+    struct fixture *f = *state;
+
+    create_project(f, 1, "p1");
+    listen_for(f, 1, "all-projects=true", 101);
+    api_cluster_call(f->cluster, 1, "POST", "/1.0/projects/p1", "{\"name\":\"p2\"}", 202);
+    await_heard(f, 1, 2);
+    expect_event(f, 1, 0, "/1.0/projects/p2", own_user(), "n1");
+    assert_non_null(strstr(f->ears[1].heard[1], "{\"type\":\"operation\""));
+}
+
+static void each_member_serves_the_events_of_one_project(void **state)
+{
+    struct fixture *f = *state;
+
+    create_project(f, 1, "p1");
+    for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
+        listen_for(f, id, "project=p2", 404);
+        listen_for(f, id, "project=p1", 101);
+    }
+    create_project(f, 1, "xp1");
+    api_cluster_call(f->cluster, 1, "PATCH", "/1.0/projects/p1", "{\"description\":\"d\"}", 200);
+    for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
+        await_heard(f, id, 1);
+        expect_event(f, id, 0, "/1.0/projects/p1", own_user(), "n1");
     }
 }
 
@@ -54,7 +363,7 @@ static void requestor_is_whom_the_member_names(void **state)
         {2, "", "n2"},
         {0, "unix 4000000000 alice", NULL},
     };
-    struct event_fixture *f = *state;
+    struct fixture *f = *state;
 
     listen_on(f, 1);
     for (unsigned i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -99,14 +408,13 @@ static void requestor_of_a_token_is_not_believed(void **state)
 /* A client that sends its write once more is answered once more. */
 static void repeated_write_is_told_once(void **state)
 {
-    struct event_fixture *f = *state;
+    struct fixture *f = *state;
 
     listen_on(f, 1);
     listen_on(f, 3);
     for (int i = 0; i < 3; i++) {
         struct client_call call;
 
-        /* The new leader hasn't told it itself. */
         api_cluster_lead(f->cluster, i == 2 ? 2 : 1);
         client_call_init(&call, f->cluster, 3, "POST", "/1.0/projects", "{\"name\":\"p1\"}");
         client_call_header(&call, "Idempotency-Key", "key-1");
@@ -114,6 +422,7 @@ static void repeated_write_is_told_once(void **state)
         client_call_close(&call);
     }
     create_project(f, 3, "p2");
+    assert_int_equal(published(f, 1) + published(f, 2), 1 + 2);
     for (uint64_t id = 1; id <= 3; id += 2) {
         await_heard(f, id, 2);
         expect_event(f, id, 0, "/1.0/projects/p1", own_user(), "n3");
@@ -121,27 +430,9 @@ static void repeated_write_is_told_once(void **state)
     }
 }
 
-/* The member that made the change may have had no time to tell it. */
-static void repeated_write_is_told_by_the_new_leader(void **state)
-{
-    struct event_fixture *f = *state;
-
-    for (uint64_t leader = 1; leader <= 2; leader++) {
-        struct client_call call;
-
-        api_cluster_lead(f->cluster, leader);
-        client_call_init(&call, f->cluster, leader, "POST", "/1.0/projects", "{\"name\":\"p1\"}");
-        client_call_header(&call, "Idempotency-Key", "key-1");
-        client_call_perform(&call, 201);
-        client_call_close(&call);
-        assert_int_equal(f->ears[2].n_heard, leader - 1);
-    }
-    expect_event(f, 2, 0, "/1.0/projects/p1", own_user(), "n2");
-}
-
 static void location_follows_a_new_name(void **state)
 {
-    struct event_fixture *f = *state;
+    struct fixture *f = *state;
 
     listen_on(f, 1);
     f->clusters[1].enabled = false;
@@ -156,362 +447,165 @@ static void location_follows_a_new_name(void **state)
     expect_event(f, 1, 2, "/1.0/projects/p3", own_user(), "other");
 }
 
-/* A member that nobody listens on asks for nothing any more, and begins anew. */
 static void new_listener_hears_nothing_old(void **state)
 {
-    struct event_fixture *f = *state;
-    struct ear *ear = &f->ears[2];
+    struct fixture *f = *state;
 
-    listen_on(f, 2);
+    listen_on_all(f);
     create_project(f, 1, "p1");
-    await_heard(f, 2, 1);
-    ear->n_listeners = 0;
-    while (ear->relay.runs) {
-        ear->relay.needed_us = 0; /* As if it were long ago. */
-        api_cluster_turn(f->cluster);
-    }
+    listen_on_all(f);
     create_project(f, 1, "p2");
-    listen_on(f, 2);
-    create_project(f, 1, "p3");
-    await_heard(f, 2, 2);
-    expect_event(f, 2, 1, "/1.0/projects/p3", own_user(), "n1");
-}
-
-/* -- Another member leads ---------------------------------------------------------------- */
-
-static void listeners_hear_on_when_another_member_leads(void **state)
-{
-    static const uint64_t leaders[] = {3, 2, 1, 2};
-    struct event_fixture *f = *state;
-    int64_t n_kept = 0;
-    char name[8];
-
-    create_project(f, 1, "before"); /* Nobody is told of it when member 1 leads again. */
-    for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
-        free(f->ears[id].n_heard > 0 ? f->ears[id].heard[0] : NULL);
-        f->ears[id].n_heard = 0;
-        listen_on(f, id);
-    }
-    create_project(f, 2, "p0");
-    /* A new leader tells its own changes before it has heard the last ones of the old leader. */
     for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
         await_heard(f, id, 1);
+        expect_event(f, id, 0, "/1.0/projects/p2", own_user(), "n1");
     }
+}
+
+/* -- Many events ----------------------------------------------------------- */
+
+#define BURST 1000 /* Events of one revision, with 1 MB together. */
+
+struct burst {
+    struct store_request request;
+    unsigned first;
+    unsigned n_done;
+};
+
+static int log_burst(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    int rv = store_tx_unwatched(tx, NULL, error);
+
+    for (unsigned i = 0; rv == ERROR_NONE && i < BURST; i++) {
+        char text[1024];
+        int size = snprintf(text, sizeof text, "{\"number\":%u,\"filler\":\"%960s\"}\n",
+                            ((struct burst *)request)->first + i, "");
+
+        rv = store_tx_log_event(tx, text, (size_t)size, error);
+    }
+    return rv;
+}
+
+static int prune_log(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    static const struct db_stmt prune = {.name = "prune", .sql = "DELETE FROM store_changes"};
+    int rv = store_tx_unwatched(tx, NULL, error);
+
+    (void)request;
+    return rv == ERROR_NONE ? db_exec(tx->db, &prune, NULL, NULL, error) : rv;
+}
+
+static void on_written(struct store_request *request)
+{
+    count(&((struct burst *)request)->n_done);
+}
+
+static void write_on_leader(struct fixture *f, store_run run, unsigned first)
+{
+    struct burst burst = {.first = first};
+
+    store_request_init(&burst.request);
+    burst.request.kind = STORE_WRITE;
+    burst.request.name = "test";
+    burst.request.run = run;
+    burst.request.done = on_written;
+    store_submit(f->cluster->members[1].api.store, &burst.request);
+    await_value(f, &burst.n_done, 1);
+    assert_int_equal(burst.request.error.code, ERROR_NONE);
+    arena_close(&burst.request.arena);
+}
+
+/* Together the events exceed a client's queue. The client of member 2 reads only at the end. */
+static void large_transactions_close_no_client(void **state)
+{
+    struct fixture *f = *state;
+
+    listen_on_all(f);
+    set_reading(&f->ears[2], false);
     for (unsigned i = 0; i < 4; i++) {
-        /* Nobody can ask it yet when it makes its first change. */
-        f->cluster->members[leaders[i]].unreachable = true;
-        api_cluster_lead(f->cluster, leaders[i]);
-        snprintf(name, sizeof name, "p%u", i + 1);
-        create_project(f, leaders[i], name);
-        f->cluster->members[leaders[i]].unreachable = false;
-        for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
-            await_heard(f, id, i + 2);
-        }
+        write_on_leader(f, log_burst, i * BURST);
     }
-    for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
-        assert_int_equal(f->ears[id].n_missed, 0);
-        for (unsigned i = 1; i <= 4; i++) {
-            char path[32];
-            char location[8];
-
-            snprintf(path, sizeof path, "/1.0/projects/p%u", i);
-            snprintf(location, sizeof location, "n%u", (unsigned)leaders[i - 1]);
-            expect_event(f, id, i, path, own_user(), location);
-        }
-        n_kept += f->cluster->members[id].api.event_sockets.feed.next;
-    }
-    /* Each change is told to the others by the member that made it, and by no other. */
-    assert_int_equal(n_kept, 6);
+    await_heard(f, 1, 4 * BURST);
+    await_heard(f, 3, 4 * BURST);
+    set_reading(&f->ears[2], true);
+    await_heard(f, 2, 4 * BURST);
 }
 
-/* From now on the other members get nothing from the feed of member ID. */
-static void mute_feed(struct event_fixture *f, uint64_t id)
+static void client_that_falls_behind_the_log_is_closed(void **state)
 {
-    for (uint64_t other = 1; other <= CLUSTER_SIZE; other++) {
-        struct event_follower *follower = &f->ears[other].relay;
-
-        if (follower->asking) {
-            peer_cancel(follower->options.api->peers, &follower->request);
-        }
-    }
-    f->cluster->members[id].unreachable = true;
-    f->cluster->members[id].api.event_sockets.feed.read_until_us = UINT64_MAX;
-}
-
-/* The events need more than one answer. Member 3 reads its own database, member 2 asks it. */
-static void listeners_hear_on_when_the_leader_dies(void **state)
-{
-    enum { N = STORED_EVENTS_MAX + 2 };
-    struct event_fixture *f = *state;
-    char text[32];
-
-    f->ears[1].listener.types = EVENT_TYPE_BIT(EVENT_LIFECYCLE); /* A rename has an operation. */
-    create_project(f, 1, "before");
-    listen_on(f, 2);
-    listen_on(f, 3);
-    mute_feed(f, 1);
-    for (unsigned i = 0; i < N; i++) {
-        snprintf(text, sizeof text, "p%u", i);
-        create_project(f, 1, text);
-    }
-    api_cluster_call(
-        f->cluster, 1, "POST", "/internal/sql",
-        "{\"database\":\"global\",\"query\":\"UPDATE projects SET description = 'a'\"}", 200);
-    api_cluster_call(f->cluster, 1, "POST", "/1.0/projects/p0", "{\"name\":\"renamed\"}", 202);
-    api_cluster_call(f->cluster, 1, "PATCH", "/1.0", "{\"config\":{\"user.a\":\"b\"}}", 200);
-    assert_int_equal(f->ears[2].n_heard + f->ears[3].n_heard, 0);
-    api_cluster_lead(f->cluster, 3);
-    await_heard(f, 3, N + 2);
-    create_project(f, 2, "after");
-    for (uint64_t id = 2; id <= 3; id++) {
-        await_heard(f, id, N + 3);
-        for (unsigned i = 0; i < N + 2; i++) {
-            assert_string_equal(strstr(f->ears[id].heard[i], "metadata"),
-                                strstr(f->ears[1].heard[i + 1], "metadata"));
-        }
-        expect_event(f, id, N + 2, "/1.0/projects/after", own_user(), "n2");
-        assert_int_equal(f->ears[id].n_missed, 0);
-    }
-}
-
-static void event_that_was_not_stored_is_missed(void **state)
-{
-    struct event_fixture *f = *state;
-
-    listen_on(f, 2);
-    mute_feed(f, 1);
-    create_project(f, 1, "p0");
-    f->cluster->members[1].api.event_sockets.feed.read_until_us = 0;
-    create_project(f, 1, "p1");
-    api_cluster_lead(f->cluster, 3);
-    await_missed(f, 2, "Events may be missing: n1 was the leader, and doesn't answer any more");
-    /* Who connects again hears what comes then. */
-    listen_on(f, 2);
-    create_project(f, 3, "p2");
-    await_heard(f, 2, 2);
-    expect_event(f, 2, 1, "/1.0/projects/p2", own_user(), "n3");
-    assert_int_equal(f->ears[2].n_missed, 1);
-}
-
-static void stored_events_that_do_not_come_are_missed(void **state)
-{
-    struct event_fixture *f = *state;
-
-    listen_on(f, 2);
-    f->ears[2].relay.options.patience_ms = 100;
-    mute_feed(f, 1);
-    f->cluster->members[3].unreachable = true;
-    api_cluster_lead(f->cluster, 3);
-    await_missed(f, 2, "Events may be missing: n1 was the leader, and doesn't answer any more");
-}
-
-static void what_a_restarted_leader_forgot_is_fetched(void **state)
-{
-    struct event_fixture *f = *state;
-
-    listen_on(f, 2);
-    mute_feed(f, 1);
-    create_project(f, 1, "p1");
-    f->cluster->members[1].api.event_sockets.feed.id ^= 1;
-    f->cluster->members[1].unreachable = false;
-    await_heard(f, 2, 1);
-    create_project(f, 1, "p2");
-    await_heard(f, 2, 2);
-    expect_event(f, 2, 0, "/1.0/projects/p1", own_user(), "n1");
-    assert_int_equal(f->ears[2].n_missed, 0);
-}
-
-/* More than one answer has room for: all of it comes, though another member leads. */
-static void old_leader_tells_all_that_it_has(void **state)
-{
-    enum { SIZE = 100 * 1000, N = 10 };
-    struct event_fixture *f = *state;
-    char *metadata = malloc(SIZE);
-    const struct event event = {
-        .type = EVENT_LIFECYCLE, .metadata = metadata, .metadata_size = SIZE};
-
-    assert_non_null(metadata);
-    memset(metadata, 'x', SIZE);
-    metadata[0] = metadata[SIZE - 1] = '"';
-    listen_on(f, 2);
-    for (int i = 0; i < N; i++) {
-        events_publish(&f->cluster->members[1].api.events, &event);
-    }
-    api_cluster_lead(f->cluster, 3);
-    await_heard(f, 2, N);
-    create_project(f, 3, "p1");
-    await_heard(f, 2, N + 1);
-    assert_int_equal(f->ears[2].n_missed, 0);
-    free(metadata);
-}
-
-/* It was another one's turn before it could be asked. */
-static void events_of_a_short_lead_are_fetched(void **state)
-{
-    struct event_fixture *f = *state;
-    struct leadership *leadership = &f->cluster->members[2].leadership;
-
-    listen_on(f, 2);
-    fake_leadership_set(leadership, LEADERSHIP_MEMBER, 3);
-    while (f->ears[2].relay.leader_id != 3) {
-        api_cluster_turn(f->cluster);
-    }
-    fake_leadership_set(&f->cluster->members[3].leadership, LEADERSHIP_HERE, 3);
-    store_set_leads(f->cluster->members[3].api.store, true);
-    create_project(f, 3, "p1");
-    api_cluster_lead(f->cluster, 1);
-    await_heard(f, 2, 1);
-    expect_event(f, 2, 0, "/1.0/projects/p1", own_user(), "n3");
-    assert_int_equal(f->ears[2].n_missed, 0);
-}
-
-/* Member 3 creates p1 as the leader, and the others don't learn that it leads. NEXT leads then. */
-static void lead_unnoticed(struct event_fixture *f, uint64_t next, bool stores_event)
-{
-    struct member *third = &f->cluster->members[3];
-
-    listen_on(f, 2);
-    create_project(f, 1, "p0");
-    await_heard(f, 2, 1);
-    fake_leadership_set(&third->leadership, LEADERSHIP_HERE, 3);
-    store_set_leads(third->api.store, true);
-    event_feed_update(&third->api.event_sockets.feed, &third->api);
-    third->api.event_sockets.feed.read_until_us = stores_event ? UINT64_MAX : 0;
-    create_project(f, 3, "p1");
-    api_cluster_lead(f->cluster, next);
-}
-
-static void events_of_an_unnoticed_leader_are_fetched(void **state)
-{
-    struct event_fixture *f = *state;
-
-    lead_unnoticed(f, 1, true);
-    /* The event of p2 isn't stored. That is no loss, because the feed has it. */
-    f->cluster->members[1].api.event_sockets.feed.n_stored = EVENT_FEED_STORED_MAX;
-    create_project(f, 1, "p2");
-    await_heard(f, 2, 3);
-    expect_event(f, 2, 1, "/1.0/projects/p1", own_user(), "n3");
-    expect_event(f, 2, 2, "/1.0/projects/p2", own_user(), "n1");
-    assert_int_equal(f->ears[2].n_missed, 0);
-}
-
-static void new_leader_fetches_events_of_an_unnoticed_one(void **state)
-{
-    struct event_fixture *f = *state;
-
-    lead_unnoticed(f, 2, true);
-    api_cluster_call(f->cluster, 2, "GET", "/1.0/projects", NULL, 200);
-    await_heard(f, 2, 2);
-    expect_event(f, 2, 1, "/1.0/projects/p1", own_user(), "n3");
-    assert_int_equal(f->ears[2].n_missed, 0);
-}
-
-static void unstored_event_of_an_unnoticed_leader_is_missed(void **state)
-{
-    struct event_fixture *f = *state;
-
-    lead_unnoticed(f, 1, false);
-    create_project(f, 1, "p2");
-    await_missed(f, 2, "Events may be missing: a leader made a change without sending its event");
-}
-
-/* It answers nothing, and its connections stay. */
-static void leader_that_is_cut_off_is_not_awaited(void **state)
-{
-    struct event_fixture *f = *state;
-
-    listen_on(f, 2);
-    f->ears[2].relay.options.patience_ms = EVENT_FOLLOWER_PATIENCE_MS;
-    /* It thinks that it still leads, and so has the question wait. */
-    api_cluster_lead(f->cluster, 3);
-    fake_leadership_set(&f->cluster->members[1].leadership, LEADERSHIP_HERE, 1);
-    create_project(f, 3, "p1");
-    await_heard(f, 2, 1);
-    assert_int_equal(f->ears[2].n_missed, 0);
-}
-
-static void member_without_a_leader_hears_nothing(void **state)
-{
-    struct event_fixture *f = *state;
+    struct fixture *f = *state;
 
     listen_on(f, 1);
-    listen_on(f, 2);
-    f->ears[1].relay.options.patience_ms = 100;
-    f->ears[2].relay.options.patience_ms = 100;
+    set_reading(&f->ears[1], false);
+    write_on_leader(f, log_burst, 0);
+    write_on_leader(f, log_burst, BURST);
+    write_on_leader(f, prune_log, 0);
+    set_reading(&f->ears[1], true);
+    await_close(f, 1, 1008, "Too slow: too many unread events");
+}
+
+/* -- Another member leads -------------------------------------------------- */
+
+/* Each leader is unreachable from its change on, as if it had died. */
+static void listeners_hear_on_when_another_member_leads(void **state)
+{
+    struct fixture *f = *state;
+    char text[32];
+
+    listen_on_all(f);
+    for (unsigned i = 0; i < 4; i++) {
+        uint64_t leader = 1 + i % 2;
+
+        snprintf(text, sizeof text, "p%u", i);
+        f->cluster->members[leader].unreachable = true;
+        create_project(f, leader, text);
+        f->cluster->members[3 - leader].unreachable = false;
+        api_cluster_lead(f->cluster, 3 - leader);
+    }
+    for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
+        await_heard(f, id, 4);
+        for (unsigned i = 0; i < 4; i++) {
+            snprintf(text, sizeof text, "/1.0/projects/p%u", i);
+            expect_event(f, id, i, text, own_user(), i % 2 == 0 ? "n1" : "n2");
+        }
+    }
+}
+
+static void member_without_a_leader_closes_and_refuses(void **state)
+{
+    struct fixture *f = *state;
+
+    for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
+        f->cluster->members[id].api.event_sockets.limits.patience_ms = 100;
+    }
+    listen_on_all(f);
     api_cluster_lead(f->cluster, 0);
-    await_missed(f, 1, "Events may be missing: no member leads, or this one is cut off");
-    await_missed(f, 2, "Events may be missing: no member leads, or this one is cut off");
-    begin_to_listen(f, 2, 100);
-    end_waiting(f, 2);
-    assert_int_equal(f->ears[2].waiter.error.code, ERROR_UNAVAILABLE);
-    assert_string_equal(f->ears[2].waiter.error.message, "No member leads: set by the test");
-    begin_to_listen(f, 2, 120000);
-    api_cluster_lead(f->cluster, 3);
-    end_waiting(f, 2);
-    assert_int_equal(f->ears[2].waiter.error.code, ERROR_NONE);
-}
-
-static void answer_not_found(struct http_request *request, void *data)
-{
-    (void)data;
-    http_respond(request, 404, NULL, 0, "not found", 9);
-}
-
-/* Of the release before this one: it has no such path. */
-static void leader_of_an_older_version_is_named(void **state)
-{
-    struct event_fixture *f = *state;
-    struct member *first = &f->cluster->members[1];
-    struct http_server *real = first->api.http;
-    char path[120];
-    const struct http_server_options options = {.loop = &f->cluster->loop,
-                                                .path = path,
-                                                .limits = HTTP_LIMITS_DEFAULT,
-                                                .handler = answer_not_found};
-    struct error error;
-
-    snprintf(path, sizeof path, "%s/old", f->cluster->dir);
-    assert_int_equal(http_server_start(&options, &f->old_server, &error), ERROR_NONE);
-    api_cluster_lead(f->cluster, 3);
-    listen_on(f, 2);
-    first->api.http = f->old_server;
+    for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
+        await_close(f, id, 1011, CUT_OFF);
+    }
+    connect_to(f, 2, "", 100);
+    await_value(f, &f->ears[2].status, 503);
+    connect_to(f, 2, "", 120000);
     api_cluster_lead(f->cluster, 1);
-    await_missed(f, 2,
-                 "Events may be missing: n1 is the leader, and its version doesn't send events to "
-                 "other members");
-    begin_to_listen(f, 2, 120000);
-    end_waiting(f, 2);
-    assert_int_equal(f->ears[2].waiter.error.code, ERROR_UNAVAILABLE);
-    assert_non_null(
-        strstr(f->ears[2].waiter.error.message, "connect to that member, or upgrade it"));
-    first->api.http = real;
-    http_server_stop(f->old_server, 0, set_flag, &f->old_server_stopped);
-    await_flag(f, &f->old_server_stopped);
+    await_value(f, &f->ears[2].status, 101);
 }
+
+#define member_test(TEST) cmocka_unit_test_setup_teardown(TEST, set_up, tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         member_test(each_change_is_told_on_each_member),
+        member_test(leader_sends_the_event_before_it_answers),
+        member_test(each_member_serves_the_events_of_one_project),
         member_test(requestor_is_whom_the_member_names),
         cmocka_unit_test(requestor_of_a_token_is_not_believed),
         member_test(repeated_write_is_told_once),
-        member_test(repeated_write_is_told_by_the_new_leader),
         member_test(location_follows_a_new_name),
         member_test(new_listener_hears_nothing_old),
+        member_test(large_transactions_close_no_client),
+        member_test(client_that_falls_behind_the_log_is_closed),
         member_test(listeners_hear_on_when_another_member_leads),
-        member_test(listeners_hear_on_when_the_leader_dies),
-        member_test(event_that_was_not_stored_is_missed),
-        member_test(stored_events_that_do_not_come_are_missed),
-        member_test(what_a_restarted_leader_forgot_is_fetched),
-        member_test(old_leader_tells_all_that_it_has),
-        member_test(events_of_a_short_lead_are_fetched),
-        member_test(events_of_an_unnoticed_leader_are_fetched),
-        member_test(new_leader_fetches_events_of_an_unnoticed_one),
-        member_test(unstored_event_of_an_unnoticed_leader_is_missed),
-        member_test(leader_that_is_cut_off_is_not_awaited),
-        member_test(member_without_a_leader_hears_nothing),
-        member_test(leader_of_an_older_version_is_named),
+        member_test(member_without_a_leader_closes_and_refuses),
     };
 
     return cmocka_run_group_tests_name("api_event_members", tests, NULL, NULL);

@@ -15,12 +15,10 @@ struct ear {
     bool leaves;
 };
 
-static void on_event(struct events_subscriber *listener, const struct event *event,
-                     const char *text, size_t size)
+static void on_event(struct events_subscriber *listener, const char *text, size_t size)
 {
     struct ear *ear = (struct ear *)(void *)listener;
 
-    assert_non_null(event->location);
     if (text == NULL) {
         ear->n_lost++;
     } else {
@@ -32,19 +30,18 @@ static void on_event(struct events_subscriber *listener, const struct event *eve
     }
 }
 
-static void listen(struct events *events, struct ear *ear, unsigned types, const char *project)
+static void listen(struct events *events, struct ear *ear, unsigned types)
 {
     *ear = (struct ear){
-        .listener = {.types = types, .project = project, .deliver = on_event},
+        .listener = {.types = types, .deliver = on_event},
     };
     events_add(events, &ear->listener);
 }
 
-static void publish(struct events *events, enum event_type type, const char *project)
+static void publish(struct events *events, enum event_type type)
 {
     const struct event event = {.type = type,
                                 .timestamp = "2026-11-22T18:54:29.734850Z",
-                                .project = project,
                                 .metadata = "{\"a\":1}",
                                 .metadata_size = 7};
 
@@ -58,7 +55,7 @@ static void event_is_as_incus_sends_it(void **state)
                               .location = "n2",
                               .metadata = "{}",
                               .metadata_size = 2};
-    struct event now = {.type = EVENT_LIFECYCLE, .metadata = "{}", .metadata_size = 2};
+    struct event now = {.type = EVENT_OPERATION, .metadata = "{}", .metadata_size = 2};
     char before[CLOCK_TEXT_SIZE];
     char after[CLOCK_TEXT_SIZE];
     struct events events;
@@ -67,11 +64,11 @@ static void event_is_as_incus_sends_it(void **state)
 
     (void)state;
     events_init(&events, "none");
-    listen(&events, &ear, EVENT_TYPES_ALL, NULL);
-    publish(&events, EVENT_LIFECYCLE, "p1");
+    listen(&events, &ear, EVENT_TYPES_ALL);
+    publish(&events, EVENT_OPERATION);
     assert_string_equal(ear.last,
-                        "{\"type\":\"lifecycle\",\"timestamp\":\"2026-11-22T18:54:29.734850Z\","
-                        "\"metadata\":{\"a\":1},\"location\":\"none\",\"project\":\"p1\"}\n");
+                        "{\"type\":\"operation\",\"timestamp\":\"2026-11-22T18:54:29.734850Z\","
+                        "\"metadata\":{\"a\":1},\"location\":\"none\"}\n");
     events_publish(&events, &elsewhere);
     assert_string_equal(ear.last,
                         "{\"type\":\"operation\",\"timestamp\":\"2026-11-22T18:54:29.734850Z\","
@@ -79,43 +76,51 @@ static void event_is_as_incus_sends_it(void **state)
     clock_wall_text(before);
     events_publish(&events, &now);
     clock_wall_text(after);
-    memcpy(stamp, ear.last + strlen("{\"type\":\"lifecycle\",\"timestamp\":\""),
+    memcpy(stamp, ear.last + strlen("{\"type\":\"operation\",\"timestamp\":\""),
            CLOCK_TEXT_SIZE - 1);
     assert_true(strcmp(before, stamp) <= 0);
     assert_true(strcmp(stamp, after) <= 0);
 }
 
-static void types_and_projects_are_kept_apart(void **state)
+static void event_ends_with_its_project(void **state)
+{
+    const struct event event = {.type = EVENT_LIFECYCLE,
+                                .timestamp = "t",
+                                .location = "n1",
+                                .project = "a<b",
+                                .metadata = "{}",
+                                .metadata_size = 2};
+    struct buffer text = {0};
+
+    (void)state;
+    event_write(&text, &event);
+    assert_string_equal(buffer_string(&text),
+                        "{\"type\":\"lifecycle\",\"timestamp\":\"t\",\"metadata\":{},"
+                        "\"location\":\"n1\",\"project\":\"a\\u003cb\"}\n");
+    buffer_reset(&text);
+    event_write_ending(&text, "a<b");
+    assert_string_equal(buffer_string(&text), ",\"project\":\"a\\u003cb\"}\n");
+    buffer_close(&text);
+}
+
+static void types_are_kept_apart(void **state)
 {
     struct events events;
     struct ear all;
-    struct ear p1;
     struct ear logging;
 
     (void)state;
     events_init(&events, "none");
-    assert_false(events_are_wanted(&events, EVENT_LIFECYCLE, "p1"));
-    listen(&events, &logging, EVENT_TYPE_BIT(EVENT_LOGGING), NULL);
-    assert_false(events_are_wanted(&events, EVENT_LIFECYCLE, "p1"));
-    listen(&events, &p1, EVENT_TYPES_ALL, "p1");
-    assert_true(events_are_wanted(&events, EVENT_LIFECYCLE, "p1"));
-    assert_false(events_are_wanted(&events, EVENT_LIFECYCLE, "p2"));
-    assert_true(events_are_wanted(&events, EVENT_LIFECYCLE, NULL));
-    listen(&events, &all, EVENT_TYPE_BIT(EVENT_LIFECYCLE) | EVENT_TYPE_BIT(EVENT_OPERATION), NULL);
-
-    publish(&events, EVENT_LIFECYCLE, "p1");
-    publish(&events, EVENT_LIFECYCLE, "p2");
-    publish(&events, EVENT_OPERATION, NULL); /* Of no project: for all. */
-    publish(&events, EVENT_LOGGING, NULL);
-    assert_int_equal(all.n_heard, 3);
-    assert_int_equal(p1.n_heard, 3);
+    listen(&events, &logging, EVENT_TYPE_BIT(EVENT_LOGGING));
+    listen(&events, &all, EVENT_TYPES_ALL);
+    publish(&events, EVENT_OPERATION);
+    publish(&events, EVENT_LOGGING);
+    assert_int_equal(all.n_heard, 2);
     assert_int_equal(logging.n_heard, 1);
-
-    events_remove(&p1.listener);
-    publish(&events, EVENT_LIFECYCLE, "p1");
-    assert_int_equal(p1.n_heard, 3);
-    assert_int_equal(all.n_heard, 4);
-    assert_int_equal(events.published[EVENT_LIFECYCLE], 3);
+    events_remove(&all.listener);
+    publish(&events, EVENT_OPERATION);
+    assert_int_equal(all.n_heard, 2);
+    assert_int_equal(events.published[EVENT_OPERATION], 2);
 }
 
 static void listener_may_leave_while_it_hears(void **state)
@@ -126,71 +131,31 @@ static void listener_may_leave_while_it_hears(void **state)
 
     (void)state;
     events_init(&events, "none");
-    listen(&events, &first, EVENT_TYPES_ALL, NULL);
-    listen(&events, &second, EVENT_TYPES_ALL, NULL);
+    listen(&events, &first, EVENT_TYPES_ALL);
+    listen(&events, &second, EVENT_TYPES_ALL);
     first.leaves = true;
-    publish(&events, EVENT_LIFECYCLE, NULL);
-    publish(&events, EVENT_LIFECYCLE, NULL);
+    publish(&events, EVENT_OPERATION);
+    publish(&events, EVENT_OPERATION);
     assert_int_equal(first.n_heard, 1);
     assert_int_equal(second.n_heard, 2);
-}
-
-/* A write that is repeated is answered once more, and may have been told by another member. */
-static void change_is_told_once(void **state)
-{
-    struct event event = {.type = EVENT_LIFECYCLE, .metadata = "{}", .metadata_size = 2};
-    const struct event foreign = {.type = EVENT_LIFECYCLE, .location = "n2", .revision = 7};
-    struct events events;
-    struct ear ear;
-
-    (void)state;
-    events_init(&events, "none");
-    listen(&events, &ear, EVENT_TYPES_ALL, NULL);
-    event.revision = 5;
-    events_publish(&events, &event);
-    events_publish(&events, &event);
-    assert_int_equal(ear.n_heard, 1);
-    events_pass_on(&events, &foreign, "seven\n", 6);
-    events_pass_on(&events, &foreign, "seven\n", 6);
-    assert_string_equal(ear.last, "seven\n");
-    assert_int_equal(ear.n_heard, 2);
-    event.revision = 7;
-    events_publish(&events, &event);
-    assert_int_equal(ear.n_heard, 2);
-    /* Answers may overtake each other. */
-    event.revision = 6;
-    events_publish(&events, &event);
-    assert_int_equal(ear.n_heard, 3);
-    /* So old that its own place is taken: it was told long ago. */
-    event.revision = 6 + EVENTS_REVISIONS_MAX;
-    events_publish(&events, &event);
-    event.revision = 6;
-    events_publish(&events, &event);
-    assert_int_equal(ear.n_heard, 4);
-    /* Of no change. */
-    event.revision = 0;
-    events_publish(&events, &event);
-    events_publish(&events, &event);
-    assert_int_equal(ear.n_heard, 6);
-    assert_int_equal(events.published[EVENT_LIFECYCLE], 5);
 }
 
 /* A listener must know that it missed something. */
 static void lost_event_is_told(void **state)
 {
-    const struct event event = {.type = EVENT_LIFECYCLE, .project = "p1"};
+    const struct event event = {.type = EVENT_OPERATION};
     struct events events;
-    struct ear p1;
-    struct ear p2;
+    struct ear all;
+    struct ear logging;
 
     (void)state;
     events_init(&events, "none");
-    listen(&events, &p1, EVENT_TYPES_ALL, "p1");
-    listen(&events, &p2, EVENT_TYPES_ALL, "p2");
+    listen(&events, &all, EVENT_TYPES_ALL);
+    listen(&events, &logging, EVENT_TYPE_BIT(EVENT_LOGGING));
     events_publish(&events, &event);
-    assert_int_equal(p1.n_lost, 1);
-    assert_int_equal(p1.n_heard, 0);
-    assert_int_equal(p2.n_lost, 0);
+    assert_int_equal(all.n_lost, 1);
+    assert_int_equal(all.n_heard, 0);
+    assert_int_equal(logging.n_lost, 0);
 }
 
 static void types_have_names(void **state)
@@ -211,9 +176,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(event_is_as_incus_sends_it),
-        cmocka_unit_test(types_and_projects_are_kept_apart),
+        cmocka_unit_test(types_are_kept_apart),
         cmocka_unit_test(listener_may_leave_while_it_hears),
-        cmocka_unit_test(change_is_told_once),
+        cmocka_unit_test(event_ends_with_its_project),
         cmocka_unit_test(lost_event_is_told),
         cmocka_unit_test(types_have_names),
     };

@@ -7,6 +7,7 @@
 #include "test/lib/proxy.h"
 #include "test/lib/ws_client.h"
 #include "api/dispatch.h"
+#include "api/watch/watchers.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -37,11 +38,18 @@ static void on_store_closed(void *data)
     uv_close((uv_handle_t *)&f->stop, NULL);
 }
 
-static void on_events_stopped(void *data)
+static void on_watchers_closed(void *data)
 {
     struct fixture *f = data;
 
     store_close(f->store, PATIENCE_MS, on_store_closed, f);
+}
+
+static void on_events_stopped(void *data)
+{
+    struct fixture *f = data;
+
+    watchers_close(&f->api, on_watchers_closed, f);
 }
 
 static void on_http_stopped(void *data)
@@ -94,7 +102,8 @@ static void start(struct fixture *f, unsigned timeout_ms)
     const struct event_socket_limits limits = {.subscribers = 8,
                                                .queue_size = 65536,
                                                .ping_interval_ms = PATIENCE_MS,
-                                               .close_timeout_ms = 10};
+                                               .close_timeout_ms = 10,
+                                               .patience_ms = PATIENCE_MS};
     struct store_options store_options = {
         .loop = &f->loop, .engine_address = proxy_address(f->proxy), .replica = engine_replica()};
     struct http_server_options http_options = {
@@ -122,6 +131,8 @@ static void start(struct fixture *f, unsigned timeout_ms)
     assert_non_null(f->api.requests);
     events_init(&f->api.events, "none");
     event_sockets_init(&f->api.event_sockets, &f->loop, &f->api.events, &limits);
+    assert_int_equal(watchers_open(&f->api, &(struct watch_limits)WATCH_LIMITS_DEFAULT, &error),
+                     ERROR_NONE);
     assert_int_equal(http_server_start(&http_options, &f->http, &error), ERROR_NONE);
     f->api.http = f->http;
     assert_int_equal(pthread_create(&f->thread, NULL, run, f), 0);

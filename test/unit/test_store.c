@@ -73,10 +73,8 @@ static void requests_share_batches(void **state)
     struct store_metrics metrics;
 
     store_fixture_open(f);
-    assert_false(store_has_writes(f->store));
     task_hold(&gate, f, STORE_WRITE);
     assert_int_equal(store_fixture_metrics(f).waiting_writes, 0); /* It runs. */
-    assert_true(store_has_writes(f->store));
     for (int i = 0; i < N_MANY; i++) {
         snprintf(keys[i], sizeof keys[i], "key-%d", i);
         tasks[i] = task_new_insert(f, keys[i], "x");
@@ -96,7 +94,6 @@ static void requests_share_batches(void **state)
     assert_int_equal(metrics.batch_requests, 1 + N_MANY);
     assert_int_equal(metrics.batch_largest, STORE_BATCH_MAX);
     assert_int_equal(metrics.waiting_writes, 0);
-    assert_false(store_has_writes(f->store));
     assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM config"), N_MANY);
     assert_int_equal(store_fixture_revision(f), N_MANY);
 }

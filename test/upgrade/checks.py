@@ -9,12 +9,12 @@ import time
 import uuid
 
 from cluster import Unavailable, step, wait_for
+from subscriber import Subscriber
 
 BALANCERS = "/1.0/networks/ovn0/load-balancers"
 FORWARDS = "/1.0/networks/ovn0/forwards"
 FORWARD = {"listen_address": "198.19.255.1", "config": {"user.a": "1", "user.b": "\"2\""}}
-WEBSOCKET = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
-             "Sec-WebSocket-Key": "AAAAAAAAAAAAAAAAAAAAAA=="}
+CREATED = "network-load-balancer-created"
 
 
 def write(members, method, target, body):
@@ -27,7 +27,8 @@ class Workload:
     """Creates load balancers through all members in turn, while its with statement lasts.
 
     A refusal fails the test. So does a write that is applied twice, because it then conflicts.
-    EARLY_RELEASE is one that may lack the export, and sends events only as the leader.
+    Each member gets a subscriber at its first check, which must stay connected while the member runs.
+    EARLY_RELEASE is one that may lack the export, and has no events for a mixed cluster.
     """
 
     def __init__(self, cluster, early_release=None):
@@ -35,6 +36,7 @@ class Workload:
         self.cluster = cluster
         self.members = itertools.cycle(list(cluster.members))
         self.acknowledged = []
+        self.subscribers = {}  # To each, the index of the first write that it must get.
         self.longest_s = 0
         self.stopping = threading.Event()
 
@@ -52,8 +54,9 @@ class Workload:
         self.stopping.set()
         if not failure:
             self.writer.result()
-            for member in self.cluster.running():
+            for member in self.cluster.replicas():
                 self.check_reads(member, self.acknowledged)
+            self.check_events(self.acknowledged)
             step(f"{len(self.acknowledged)} writes; the longest took {self.longest_s:.1f} s")
 
     def run(self):
@@ -90,21 +93,55 @@ class Workload:
             (records,) = json.loads(member.lbctl("export"))["load_balancers"].values()
             assert not missing(records), f"the export of {member.name} lacks {missing(records)}"
 
+    def subscribe(self):
+        subscribed = [subscriber.process for subscriber in self.subscribers]
+        for member in self.cluster.running():
+            if member.process not in subscribed:
+                subscriber = wait_for(f"a subscriber on {member.name}", lambda: Subscriber(member))
+                self.subscribers[subscriber] = len(self.acknowledged) + 1
+
+    def connected(self):
+        return [subscriber for subscriber in self.subscribers if subscriber.process.poll() is None]
+
+    def check_events(self, addresses):
+        """Each subscriber must have had the event of each of ADDRESSES once since it connected."""
+        for subscriber in self.connected():
+            wanted = addresses[self.subscribers[subscriber]:]
+            subscriber.await_events(CREATED, wanted)
+            heard = subscriber.names(CREATED)
+            assert len(heard) == len(set(heard)), f"{subscriber.name} repeated an event: {heard}"
+            if subscriber.keeps_order:
+                assert heard == sorted(heard, key=ipaddress.ip_address), (subscriber.name, heard)
+
+    def check_member_event(self):
+        """The previous release doesn't store these events."""
+        member = self.cluster.running()[-1]
+        before = {subscriber: len(subscriber.names("cluster-member-updated"))
+                  for subscriber in self.connected()}
+        write(self.members, "PATCH", f"/1.0/cluster/members/{member.name}",
+              {"description": str(uuid.uuid4())})
+        self.check_events(self.await_writes())
+        for subscriber, n in before.items():
+            assert subscriber.names("cluster-member-updated")[n:] == [member.name], subscriber.name
+
     def check(self):
         """Checks all running members."""
+        if not self.early_release or self.cluster.running()[0].schema() > 2:
+            self.subscribe()
         addresses = self.await_writes()
-        for member in self.cluster.running():
+        self.check_events(addresses)
+        if len(self.cluster.members) > 1:
+            self.check_member_event()
+        for member in self.cluster.replicas():
             wait_for(f"{member.name} to be ready", member.is_ready)
             self.check_reads(member, addresses)
             check_sql_write(member)
-            wait_for(f"an event on {member.name}",
-                     lambda: (self.early_release and not member.leads()) or receives_event(member))
             if len(self.cluster.members) > 1:
                 wait_for(f"LAG 0 of {member.name}",
                          lambda: member.statuses()[member.name]["lag"] == 0)
 
     def check_with_each_leader(self):
-        for member in self.cluster.running():
+        for member in self.cluster.replicas():
             member.take_lead()
             self.check()
 
@@ -124,13 +161,17 @@ def check_sql_write(member):
     assert member.get("/1.0/networks/up")["description"] == text
 
 
-def receives_event(member):
-    with member.send("GET", "/1.0/events?type=lifecycle", headers=WEBSOCKET) as response:
-        if response.status != 101:
-            raise Unavailable(response.read())
-        member.call("PATCH", "/1.0/projects/default", {"description": str(uuid.uuid4())})
-        # The server's frames aren't masked, and each event ends with a newline.
-        return any(b'"project-updated"' in line for line in itertools.islice(response.fp, 1000))
+def check_watch(member, since, addresses):
+    """A watch from revision SINCE must have exactly ADDRESSES as its first creations."""
+    def attempt():
+        with member.send("GET", f"/2.0/watch?since={since}&kind=load-balancer") as response:
+            if response.status == 503:
+                raise Unavailable(response.read())
+            assert response.status == 200, response.read()
+            lines = (line for line in map(json.loads, response) if line["type"] != "progress")
+            return list(itertools.islice(lines, len(addresses)))
+    lines = wait_for(f"a watch on {member.name}", attempt)
+    assert [(line["type"], line["name"]) for line in lines] == [("create", a) for a in addresses]
 
 
 def await_listed(member, text):
@@ -152,12 +193,13 @@ def use_next_feature(member):
     return member.request("POST", "/1.0/next-notes")
 
 
-def await_refusal(member, awaited):
-    """The new feature must get 503, in the end with exactly the AWAITED members."""
+def await_refusal(member, awaited, method="POST", target="/1.0/next-notes"):
+    """A new feature must get 503, in the end with exactly the AWAITED members."""
     def attempt():
-        status, body = use_next_feature(member)
+        status, body = member.request(method, target)
         assert status == 503, body
-        if not body["error"].endswith(f"are removed: {awaited}"):
-            raise Unavailable(body["error"])
+        message = body["detail" if target.startswith("/2.0") else "error"]
+        if not message.endswith(f"are removed: {awaited}"):
+            raise Unavailable(message)
         return True
     wait_for(f"{member.name} to name {awaited}", attempt)

@@ -59,6 +59,7 @@ class Member:
         self.log = folder / f"{name}.log"
         self.release = None
         self.process = None
+        self.is_spare = False
 
     def start(self, release, *options, ready=True):
         step(f"{self.name} starts {release.lbstated}")
@@ -157,6 +158,20 @@ class Cluster:
 
     def running(self):
         return [member for member in self.members if member.process]
+
+    def replicas(self):
+        return [member for member in self.running() if not member.is_spare]
+
+    def add_spare(self, release):
+        """Adds a member that never has a copy of the database."""
+        first = self.running()[0]
+        wait_for("no stand-bys", lambda: [first.call(
+            "PATCH", "/1.0", {"config": {"cluster.max_standby": "0"}})])
+        member = self.add(release)
+        member.is_spare = True
+        wait_for("the role", lambda: [first.call(
+            "PATCH", f"/1.0/cluster/members/{member.name}", {"roles": ["database-client"]})])
+        return member
 
     def add(self, release, ready=True):
         """Starts a single server, or a node that joins the running ones."""

@@ -6,7 +6,7 @@ CODE_TESTS += $(upgrade_code_tests)
 dist_check_SCRIPTS += $(upgrade_source_tests) $(upgrade_code_tests) test/upgrade/build-release \
 	test/upgrade/engines.sh test/upgrade/engines.py test/upgrade/older_release.py
 EXTRA_DIST += test/upgrade/README.md test/upgrade/checks.py test/upgrade/cluster.py \
-	test/upgrade/next_update.sql
+	test/upgrade/subscriber.py test/upgrade/next_update.sql
 
 # This tree's daemon with one more schema version. Its schema object replaces that of libstore.a.
 check_PROGRAMS += test/upgrade/lbstated-next

@@ -31,6 +31,8 @@ with running_cluster(CURRENT, CURRENT, NEXT) as cluster, Workload(cluster) as wo
     step("An old member that joins holds the update back, also when it is dead")
     n3.take_lead()
     n4 = cluster.add(CURRENT)
+    for subscriber in workload.connected():
+        subscriber.await_events("cluster-member-added", ["n4"])
     n2.restart(NEXT)
     await_refusal(n3, "n4 (older version)")
     n4.stop(signal.SIGKILL)

@@ -1,19 +1,30 @@
 #!/usr/bin/env -S python3 -B
 """A rolling upgrade from the previous release, with kills and steps back."""
-from checks import Workload, await_listed, await_program_schema, await_refusal
-from cluster import CURRENT, NEXT, build_release, running_cluster, step
+from checks import Workload, await_listed, await_program_schema, await_refusal, check_watch
+from cluster import CURRENT, NEXT, build_release, running_cluster, step, wait_for
 
 PREVIOUS = build_release()
+
+
+def await_refusal_of_v2(member, awaited):
+    for target in "/2.0/projects", "/2.0/watch":
+        await_refusal(member, awaited, "GET", target)
+
 
 with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster) as workload:
     n1, n2, n3 = cluster.members
     schema = n1.schema()
 
-    step("One new member")
+    step("One new member, and a new spare")
     n1.restart(CURRENT)
+    workload.subscribe()
+    n1.take_lead()
+    spare = cluster.add_spare(CURRENT)
     workload.check_with_each_leader()
     await_listed(n1, "VERSION")
     assert "(schema" not in n1.lbctl("cluster", "list", "--format", "csv")
+    for member in n1, spare:
+        await_refusal_of_v2(member, "n2 (older version), n3 (older version)")
 
     step("Two new members")
     workload.kill_as_leader(n2, CURRENT)
@@ -26,19 +37,28 @@ with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster)
 
     step("Three versions")
     n1.restart(NEXT)
-    workload.check()
     n2.restart(CURRENT)
-    # NEXT can lead only if this tree has the schema of the previous release.
-    for member in cluster.members:
-        member.ask_to_lead()
-        workload.check()
-        await_refusal(n1, "n2 (older version), n3 (older version)")
+    workload.check()
+    await_refusal(n1, "n2 (older version), n3 (older version), n4 (older version)")
+
+    step("The last old member holds the update back")
+    n1.restart(CURRENT)
+    n1.take_lead()
+    workload.check()
+    await_refusal_of_v2(n1, "n3 (older version)")
     assert n1.schema() == schema
 
     step("All members are new")
-    n1.restart(CURRENT)
-    workload.check()
     n3.restart(CURRENT)
     await_program_schema(n3)
     workload.check_with_each_leader()
     assert "VERSION" not in n1.lbctl("cluster", "list")
+
+    step("The change log begins at the update")
+    updated = n1.count("SELECT min(revision) - 1 FROM store_changes")
+    n_before = n1.count(f"SELECT COUNT(*) FROM networks_load_balancers WHERE revision <= {updated}")
+    addresses = workload.await_writes()
+    for member in cluster.members:
+        wait_for("/2.0", lambda: member.request("GET", "/2.0/projects")[0] == 200)
+        check_watch(member, updated, addresses[n_before:])
+        assert member.request("GET", f"/2.0/watch?since={updated - 1}")[0] == 410

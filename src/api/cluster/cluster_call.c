@@ -4,6 +4,7 @@
 #include "api/relay/relay.h"
 #include "api/requestor.h"
 #include "api/response.h"
+#include "api/url.h"
 #include "base/log.h"
 #include "rules/cluster_member.h"
 #include "rules/project.h"
@@ -132,22 +133,28 @@ void cluster_call_run_on_leader(struct api_call *call, struct cluster_call_task 
     submit(call, task);
 }
 
-void cluster_call_changed(struct api_call *call, const struct store_request *done,
-                          const char *action, struct buffer *source, const char *old_name)
+void cluster_call_describe_member(struct lifecycle_change *change, const char *action,
+                                  const char *name)
 {
-    struct lifecycle_change change = {
-        .action = action, .project = PROJECT_DEFAULT, .source = *source, .old_name = old_name};
+    change->action = action;
+    change->project = PROJECT_DEFAULT;
+    url_append(&change->source, NULL, "/1.0/cluster/members/{}", name);
+}
+
+void cluster_call_changed(struct api_call *call, const struct store_request *done)
+{
+    struct lifecycle_change change = {0};
     struct requestor requestor;
 
-    buffer_init(source);
+    call->describe(call, done, &change);
     requestor_get(call->http, &requestor);
     cluster_refresh(call->api->cluster);
     log_event(
-        LOG_LEVEL_INFO, "api", "Changed the cluster", LOG_TEXT("action", action),
+        LOG_LEVEL_INFO, "api", "Changed the cluster", LOG_TEXT("action", change.action),
         LOG_TEXT("user", requestor.username),
         LOG_TEXT("source", buffer_failed(&change.source) ? "" : buffer_string(&change.source)),
-        LOG_TEXT("old_name", old_name == NULL ? "" : old_name));
-    lifecycle_publish(call, done, &change);
+        LOG_TEXT("old_name", change.old_name == NULL ? "" : change.old_name));
+    buffer_close(&change.source);
 }
 
 void cluster_call_operation(struct api_call *call, const char *description, int64_t revision)

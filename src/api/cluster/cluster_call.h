@@ -59,12 +59,14 @@ void cluster_call_run_on_leader(struct api_call *call, struct cluster_call_task 
                                 void (*start)(struct cluster *cluster, struct cluster_task *task),
                                 void (*finish)(struct api_call *call));
 
-/* Makes the leader read the records again, and publishes the event of the change. Must be called
- * after each change of members, tokens or groups, before the call is answered. DONE changed the
- * records; ACTION is Incus' ("cluster-member-updated"); SOURCE is the URL of the record, and is
- * closed; OLD_NAME is NULL unless the record was renamed. */
-void cluster_call_changed(struct api_call *call, const struct store_request *done,
-                          const char *action, struct buffer *source, const char *old_name);
+/* For an api_call.describe: fills CHANGE for ACTION, which is Incus' ("cluster-member-updated"), on
+ * the member NAME. */
+void cluster_call_describe_member(struct lifecycle_change *change, const char *action,
+                                  const char *name);
+
+/* Makes the leader read the records again, and logs what call->describe says of DONE. Must be called
+ * after each change of members, tokens or groups, before the call is answered. */
+void cluster_call_changed(struct api_call *call, const struct store_request *done);
 
 /* Answers 202 with a finished operation. */
 void cluster_call_operation(struct api_call *call, const char *description, int64_t revision);

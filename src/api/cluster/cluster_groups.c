@@ -4,7 +4,6 @@
 
 #include "api/cluster/cluster_call.h"
 #include "api/records/collection.h"
-#include "api/watch/lifecycle.h"
 #include "api/url.h"
 #include "entity/cluster_group.mapper.h"
 #include "entity/cluster_member.mapper.h"
@@ -454,12 +453,6 @@ static const char *project_of(const char *name)
     return PROJECT_DEFAULT;
 }
 
-static void publish(struct api_call *call, const struct store_request *done,
-                    struct lifecycle_change *change)
-{
-    cluster_call_changed(call, done, change->action, &change->source, change->old_name);
-}
-
 const struct collection api_cluster_groups = {
     .list = {.name = "cluster_group_list", .run = list_groups},
     .get = {.name = "cluster_group_get", .run = get_group},
@@ -486,5 +479,5 @@ const struct collection api_cluster_groups = {
     .new_name = new_name,
     .append_url = append_url,
     .project_of = project_of,
-    .publish = publish,
+    .changed = cluster_call_changed,
 };

@@ -7,6 +7,7 @@
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "api/url.h"
+#include "api/watch/lifecycle.h"
 #include "base/clock.h"
 #include "cluster/names.h"
 #include "rules/cluster_body.h"
@@ -26,6 +27,7 @@
 struct members_call {
     struct store_member_request request;
     struct api_call *call;
+    const char *action; /* Of the event of a write. */
     struct store_member_change change;
     struct cluster_raft_roles raft_roles;
     struct cluster_task task; /* evacuate: runs before and after the transaction. */
@@ -290,18 +292,19 @@ static int get_etag(const struct api_call *call, struct store_request *request, 
                : cluster_member_etag(member, roles->names, roles->n_names, ret_etag, error);
 }
 
-static void publish(struct api_call *call, const struct store_request *done, const char *action,
-                    const char *name, const char *old_name)
+static void describe(const struct api_call *call, const struct store_request *done,
+                     struct lifecycle_change *change)
 {
-    struct buffer url = {0};
+    const struct members_call *m = (const struct members_call *)done;
+    const char *new_name = m->request.new_name;
 
-    url_append(&url, NULL, "/1.0/cluster/members/{}", name);
-    cluster_call_changed(call, done, action, &url, old_name);
+    cluster_call_describe_member(change, m->action, new_name != NULL ? new_name : call->params[0]);
+    change->old_name = new_name != NULL ? call->params[0] : NULL;
 }
 
-static void finish_update(struct api_call *call, struct store_request *done)
+static void finish_change(struct api_call *call, struct store_request *done)
 {
-    publish(call, done, "cluster-member-updated", call->params[0], NULL);
+    cluster_call_changed(call, done);
     response_empty(call, done->revision);
 }
 
@@ -330,9 +333,11 @@ static void change(struct api_call *call, bool patch)
     }
     set_raft_roles(m);
     m->request.change = &m->change;
+    m->action = "cluster-member-updated";
+    call->describe = describe;
     call->get_etag = get_etag;
     api_submit(call, &m->request.base, STORE_WRITE, "cluster_member_update", store_member_update,
-               finish_update);
+               finish_change);
 }
 
 void handle_cluster_member_put(struct api_call *call)
@@ -343,14 +348,6 @@ void handle_cluster_member_put(struct api_call *call)
 void handle_cluster_member_patch(struct api_call *call)
 {
     change(call, true);
-}
-
-static void finish_rename(struct api_call *call, struct store_request *done)
-{
-    const struct members_call *m = (const struct members_call *)done;
-
-    publish(call, done, "cluster-member-renamed", m->request.new_name, m->request.name);
-    response_empty(call, done->revision);
 }
 
 void handle_cluster_member_post(struct api_call *call)
@@ -370,17 +367,43 @@ void handle_cluster_member_post(struct api_call *call)
     }
     set_raft_roles(m);
     call->get_etag = get_etag;
+    call->describe = describe;
+    m->action = "cluster-member-renamed";
     m->request.new_name = body->server_name;
     api_submit(call, &m->request.base, STORE_WRITE, "cluster_member_rename", store_member_rename,
-               finish_rename);
+               finish_change);
+}
+
+/* -- Removal --------------------------------------------------------------- */
+
+struct removal_call {
+    struct cluster_call_task base;
+    struct lifecycle_origin origin;
+};
+
+static void describe_removal(const struct api_call *call, const struct store_request *done,
+                             struct lifecycle_change *change)
+{
+    (void)done;
+    cluster_call_describe_member(change, "cluster-member-removed", call->params[0]);
+}
+
+static int log_removal(struct cluster_task *task, struct store_tx *tx, struct error *error)
+{
+    const struct removal_call *removal = queue_object(task, struct removal_call, base.task);
+    struct lifecycle_change change = {0};
+    int rv;
+
+    describe_removal(removal->base.call, NULL, &change);
+    rv = lifecycle_log(&removal->origin, &change, tx, error);
+    buffer_close(&change.source);
+    return rv;
 }
 
 static void finish_delete(struct api_call *call)
 {
-    /* The records were changed by cluster_remove(), not by a request to the store. */
-    const struct store_request removal = {.changed = true};
-
-    publish(call, &removal, "cluster-member-removed", call->params[0], NULL);
+    lifecycle_flush(call->api, 1);
+    cluster_call_changed(call, NULL);
     response_empty(call, 0);
 }
 
@@ -450,15 +473,20 @@ static void start_removal(struct cluster *cluster, struct cluster_task *task)
 void handle_cluster_member_delete(struct api_call *call)
 {
     const char *force = http_query_get(call->http, "force");
-    struct cluster_call_task *task;
+    struct removal_call *removal;
 
-    if (cluster_call_check(call, NOT_CLUSTERED) && (task = api_alloc(call, sizeof *task)) != NULL) {
-        task->task.name = call->params[0];
-        task->task.force = force != NULL && strcmp(force, "1") == 0;
-        task->ends_absent = true;
-        cluster_call_run_on_leader(call, task, "cluster_member_remove", start_removal,
-                                   finish_delete);
+    if (!cluster_call_check(call, NOT_CLUSTERED) ||
+        (removal = api_alloc(call, sizeof *removal)) == NULL) {
+        return;
     }
+    lifecycle_get_origin(call, &removal->origin);
+    removal->base.task.name = call->params[0];
+    removal->base.task.force = force != NULL && strcmp(force, "1") == 0;
+    removal->base.task.log_removal = log_removal;
+    removal->base.ends_absent = true;
+    call->describe = describe_removal;
+    cluster_call_run_on_leader(call, &removal->base, "cluster_member_remove", start_removal,
+                               finish_delete);
 }
 
 /* -- Evacuation ------------------------------------------------------------ */
@@ -494,7 +522,7 @@ static void finish_evacuate(struct api_call *call, struct store_request *done)
 {
     struct members_call *m = (struct members_call *)done;
 
-    publish(call, done, "cluster-member-evacuated", call->params[0], NULL);
+    cluster_call_changed(call, done);
     m->revision = done->revision;
     m->is_recorded = true;
     run_task(m, cluster_settle, on_settled);
@@ -541,7 +569,7 @@ static void finish_restore_relayed(struct api_call *call, const struct peer_requ
 
 static void finish_restore(struct api_call *call, struct store_request *done)
 {
-    publish(call, done, "cluster-member-restored", call->params[0], NULL);
+    cluster_call_changed(call, done);
     cluster_call_operation(call, "Restoring cluster member", done->revision);
 }
 
@@ -571,6 +599,8 @@ void handle_cluster_member_state_post(struct api_call *call)
     set_raft_roles(m);
     m->change.state = evacuate ? CLUSTER_MEMBER_EVACUATED : "";
     m->request.change = &m->change;
+    m->action = evacuate ? "cluster-member-evacuated" : "cluster-member-restored";
+    call->describe = describe;
     call->finish_relayed = evacuate ? finish_evacuate_relayed : finish_restore_relayed;
     if (evacuate) {
         submit_evacuation(m);

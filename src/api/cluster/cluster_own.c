@@ -5,7 +5,6 @@
 #include "api/cluster/cluster_call.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
-#include "api/url.h"
 #include "cluster/moves.h"
 #include "cluster/names.h"
 #include "rules/cluster_body.h"
@@ -82,15 +81,19 @@ static void finish_distributed(struct api_call *call)
     response_empty(call, 0);
 }
 
+static void describe(const struct api_call *call, const struct store_request *done,
+                     struct lifecycle_change *change)
+{
+    (void)done;
+    cluster_call_describe_member(change, "cluster-member-updated", call->http->peer.name);
+}
+
 static void finish_change(struct api_call *call, struct store_request *done)
 {
     struct own_call *own = (struct own_call *)done;
 
-    struct buffer url = {0};
-
     if (done->changed || done->replayed) {
-        url_append(&url, NULL, "/1.0/cluster/members/{}", call->http->peer.name);
-        cluster_call_changed(call, done, "cluster-member-updated", &url, NULL);
+        cluster_call_changed(call, done);
     }
     if (own->change.next_key_pin == NULL || own->change.next_key_pin[0] == '\0') {
         response_empty(call, done->revision);
@@ -163,6 +166,7 @@ void handle_internal_cluster_member_patch(struct api_call *call)
     }
     own->request.id = (int64_t)call->http->peer.member_id;
     own->request.change = &own->change;
+    call->describe = describe;
     api_submit(call, &own->request.base, STORE_WRITE, "cluster_member_own", store_member_update,
                finish_change);
 }

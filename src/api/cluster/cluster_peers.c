@@ -4,7 +4,6 @@
 
 #include "api/cluster/cluster_call.h"
 #include "api/response.h"
-#include "api/url.h"
 #include "base/clock.h"
 #include "cluster/join.h"
 #include "cluster/names.h"
@@ -190,6 +189,14 @@ static void on_distributed(struct cluster_task *done)
     send_joined(j->call, j);
 }
 
+static void describe_join(const struct api_call *call, const struct store_request *done,
+                          struct lifecycle_change *change)
+{
+    (void)call;
+    cluster_call_describe_member(change, "cluster-member-added",
+                                 ((const struct joining *)done)->body.name);
+}
+
 /* Distributes the member directory with the new member, then answers with it. Members that can't be
  * reached now get the directory later, so the wait for them is short. The new member itself can't
  * be reached before it has this answer. */
@@ -197,11 +204,9 @@ static void finish_join(struct api_call *call, struct store_request *done)
 {
     struct joining *j = (struct joining *)done;
     uint64_t wait_until_us = clock_monotonic_us() + DISTRIBUTION_WAIT_US;
-    struct buffer url = {0};
     struct error error;
 
-    url_append(&url, NULL, "/1.0/cluster/members/{}", j->body.name);
-    cluster_call_changed(call, done, "cluster-member-added", &url, NULL);
+    cluster_call_changed(call, done);
     if (done->replayed) {
         error_set(&error, ERROR_UNAVAILABLE,
                   "The record was added, but the answer was lost: try again");
@@ -300,6 +305,7 @@ void handle_internal_cluster_join(struct api_call *call)
     if (prepare_join(call, j, &error) != ERROR_NONE) {
         response_error(call, &error);
     } else {
+        call->describe = describe_join;
         api_submit(call, &j->request.base, STORE_WRITE, "cluster_join", run_join, finish_join);
     }
 }

@@ -5,12 +5,14 @@
 #include "api/cluster/cluster_call.h"
 #include "api/handlers.h"
 #include "api/response.h"
+#include "api/watch/lifecycle.h"
 #include "base/clock.h"
 #include "base/random.h"
 #include "cluster/names.h"
 #include "rules/cluster_body.h"
 #include "rules/cluster_member.h"
 #include "rules/name.h"
+#include "rules/project.h"
 #include "store/members.h"
 #include "api/relay/relay.h"
 
@@ -21,6 +23,7 @@
 
 struct tokens_call {
     struct store_member_request request;
+    const char *action; /* Of the event. */
     struct cluster_token token;
     char pin[PIN_TEXT_SIZE];
     char proof_key[PIN_TEXT_SIZE];
@@ -115,12 +118,13 @@ static void write_operation(struct json_writer *w, struct api_call *call,
 
 /* -- Creating a token ------------------------------------------------------ */
 
-static void publish(struct api_call *call, const struct store_request *done, const char *action)
+static void describe(const struct api_call *call, const struct store_request *done,
+                     struct lifecycle_change *change)
 {
-    struct buffer url = {0};
-
-    buffer_append_string(&url, "/1.0/cluster/members");
-    cluster_call_changed(call, done, action, &url, NULL);
+    (void)call;
+    change->action = ((const struct tokens_call *)done)->action;
+    change->project = PROJECT_DEFAULT;
+    buffer_append_string(&change->source, "/1.0/cluster/members");
 }
 
 static void finish_create(struct api_call *call, struct store_request *done)
@@ -130,7 +134,7 @@ static void finish_create(struct api_call *call, struct store_request *done)
     struct error error;
     bool any = false;
 
-    publish(call, done, "cluster-token-created");
+    cluster_call_changed(call, done);
     if (done->replayed) {
         /* Only the first answer had the secret, and it was lost. */
         error_set(&error, ERROR_UNKNOWN_OUTCOME,
@@ -226,6 +230,8 @@ void handle_cluster_members_post(struct api_call *call)
     }
     call->get_etag = relay_get_no_etag;
     call->status = 202;
+    call->describe = describe;
+    t->action = "cluster-token-created";
     api_submit(call, &t->request.base, STORE_WRITE, "cluster_token_create",
                store_member_token_create, finish_create);
 }
@@ -290,7 +296,7 @@ bool cluster_token_write(struct json_writer *w, struct api_call *call,
 
 static void finish_revoke(struct api_call *call, struct store_request *done)
 {
-    publish(call, done, "cluster-token-revoked");
+    cluster_call_changed(call, done);
     response_empty(call, done->revision);
 }
 
@@ -299,6 +305,8 @@ void cluster_token_revoke(struct api_call *call, const char *id)
     struct tokens_call *t = api_alloc(call, sizeof *t);
 
     if (t != NULL) {
+        call->describe = describe;
+        t->action = "cluster-token-revoked";
         t->token.operation_id = id;
         t->request.token = &t->token;
         t->request.now_s = clock_wall_s();

@@ -118,15 +118,10 @@ void collection_get(struct api_call *call)
     submit(call, STORE_READ, &call->collection->get, response_send_written);
 }
 
-static void publish(struct api_call *call, const struct store_request *done)
+static void note_change(struct api_call *call, const struct store_request *done)
 {
-    struct lifecycle_change change = {0};
-
-    describe(call, done, &change);
-    if (call->collection->publish != NULL) {
-        call->collection->publish(call, done, &change);
-    } else {
-        lifecycle_publish(call, done, &change);
+    if (call->collection->changed != NULL) {
+        call->collection->changed(call, done);
     }
 }
 
@@ -142,7 +137,7 @@ static void answer_created(struct api_call *call, const struct store_request *do
 
 static void finish_create(struct api_call *call, struct store_request *done)
 {
-    publish(call, done);
+    note_change(call, done);
     answer_created(call, done);
 }
 
@@ -160,7 +155,7 @@ static void finish_rename(struct api_call *call, struct store_request *done)
 {
     const struct collection *collection = call->collection;
 
-    publish(call, done);
+    note_change(call, done);
     if (collection->answer_rename != NULL) {
         collection->answer_rename(call, done->revision);
     } else {
@@ -176,7 +171,7 @@ void collection_rename(struct api_call *call)
 
 static void finish_change(struct api_call *call, struct store_request *done)
 {
-    publish(call, done);
+    note_change(call, done);
     response_empty(call, done->revision);
 }
 

@@ -92,9 +92,8 @@ struct collection {
     void (*append_url)(struct buffer *url, const struct store_request *done, const char *name);
     /* Returns the project of the events of record NAME. NULL: it is DONE's result. */
     const char *(*project_of)(const char *name);
-    /* Replaces lifecycle_publish(). May be NULL. */
-    void (*publish)(struct api_call *call, const struct store_request *done,
-                    struct lifecycle_change *change);
+    /* Called after a write, before it is answered. May be NULL. */
+    void (*changed)(struct api_call *call, const struct store_request *done);
     /* Answers a rename. NULL: a rename is answered like a creation. */
     void (*answer_rename)(struct api_call *call, int64_t revision);
 

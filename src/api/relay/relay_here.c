@@ -33,6 +33,9 @@ static void send_result(struct relay *r)
     if (r->request->error.code != ERROR_NONE) {
         relay_end_with_error(r, &r->request->error);
     } else if (!relay_end_if_key_is_reused(r)) {
+        if (r->kind == STORE_WRITE && (r->request->changed || r->request->replayed)) {
+            lifecycle_flush(r->call->api, r->request->n_events);
+        }
         relay_detach(r);
         r->call->finish(r->call, r->request);
     }

@@ -139,7 +139,7 @@ void relay_send_to_leader(struct relay *r)
     peer->data = r;
     peer->member_id = r->view.member_id;
     peer->method = http->method;
-    peer->target = http->target;
+    peer->target = r->call->relay_target != NULL ? r->call->relay_target : http->target;
     peer->body = http->body;
     peer->body_size = http->body_size;
     peer->headers = r->headers;

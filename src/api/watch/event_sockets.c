@@ -1,17 +1,33 @@
 #include "api/watch/event_sockets.h"
 
+#include "api/watch/change_feed.h"
 #include "base/log.h"
 #include "http/websocket_handshake.h"
 
+#include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+/* A client gets no further page of the log while more than this part of its queue is in use. */
+#define QUEUE_PARTS 32
+
+/* A close frame has room for 123 bytes of text. */
+#define REASON_SIZE 124
+
 struct event_socket {
-    struct events_subscriber subscriber;
     struct event_sockets *sockets;
-    struct websocket *websocket;
     struct queue link;
-    char project[]; /* "": all projects. */
+    struct websocket *websocket;
+    struct events_subscriber subscriber;
+    struct buffer ending; /* Of the events of the client's project; empty for all projects. */
+
+    enum { SOURCE_NONE, SOURCE_LOG, SOURCE_LEGACY } source; /* Of lifecycle events. */
+    struct legacy_subscriber legacy;
+    struct change_feed *feed;
+    struct change_follower follower;
+    char history[STORE_HISTORY_SIZE];
+    bool is_paused; /* FOLLOWER waits until the client has read its queue. */
 };
 
 void event_sockets_init(struct event_sockets *sockets, uv_loop_t *loop, struct events *hub,
@@ -19,65 +35,130 @@ void event_sockets_init(struct event_sockets *sockets, uv_loop_t *loop, struct e
 {
     *sockets = (struct event_sockets){.loop = loop, .hub = hub, .limits = *limits};
     queue_init(&sockets->sockets);
-    event_feed_init(&sockets->feed, loop, hub);
+    legacy_events_init(&sockets->legacy, limits->patience_ms);
 }
 
-static void close_all(struct event_sockets *sockets, enum websocket_code code, const char *reason)
+/* -- Sending --------------------------------------------------------------- */
+
+/* Disconnects the client, which then reads the records again. */
+static void close_as_incomplete(struct event_socket *socket, const char *reason)
 {
-    for (struct queue *link = sockets->sockets.next; link != &sockets->sockets; link = link->next) {
-        websocket_close(queue_object(link, struct event_socket, link)->websocket, code, reason);
+    char text[REASON_SIZE];
+
+    snprintf(text, sizeof text, "Events may be missing: %.100s", reason);
+    websocket_close(socket->websocket, WEBSOCKET_INTERNAL, text);
+}
+
+static void send_lifecycle(struct event_socket *socket, const char *text, size_t size)
+{
+    const struct buffer *ending = &socket->ending;
+
+    if ((socket->subscriber.types & EVENT_TYPE_BIT(EVENT_LIFECYCLE)) != 0 &&
+        (ending->size == 0 || (size >= ending->size && memcmp(text + size - ending->size,
+                                                              ending->data, ending->size) == 0))) {
+        websocket_send(socket->websocket, text, size);
     }
 }
 
-static void on_missed(void *data, const char *reason)
+static void on_event(struct events_subscriber *subscriber, const char *text, size_t size)
 {
-    close_all(data, WEBSOCKET_INTERNAL, reason);
-}
+    struct event_socket *socket = queue_object(subscriber, struct event_socket, subscriber);
 
-void event_sockets_await(struct event_sockets *sockets, struct api *api,
-                         struct event_follower_waiter *waiter)
-{
-    const struct event_follower_options options = {.api = api,
-                                                   .n_subscribers = &sockets->n_sockets,
-                                                   .patience_ms = EVENT_FOLLOWER_PATIENCE_MS,
-                                                   .missed = on_missed,
-                                                   .data = sockets};
-
-    if (!sockets->follower.open) {
-        event_follower_open(&sockets->follower, &options);
-    }
-    event_follower_await(&sockets->follower, waiter);
-}
-
-/* Sends an event to the client. If an event is lost, disconnects the client, which then reads the
- * records again. */
-static void on_event(struct events_subscriber *subscriber, const struct event *event,
-                     const char *text, size_t size)
-{
-    struct event_socket *socket =
-        (struct event_socket *)(void *)((char *)subscriber -
-                                        offsetof(struct event_socket, subscriber));
-
-    (void)event;
     if (text == NULL) {
-        websocket_close(socket->websocket, WEBSOCKET_INTERNAL, "Lost an event");
+        close_as_incomplete(socket, "out of memory");
     } else {
         websocket_send(socket->websocket, text, size);
     }
 }
 
-static void on_follower_closed(void *data)
+static void on_page(struct change_follower *follower, const struct change_page *page,
+                    uint64_t page_id)
 {
-    struct event_sockets *sockets = data;
+    struct event_socket *socket = follower->data;
 
-    sockets->stopped(sockets->stopped_data);
+    (void)page_id;
+    for (size_t i = 0; i < page->n_entries; i++) {
+        const char *line = page->entries[i].events;
+        size_t left = page->entries[i].events_size;
+        const char *end;
+
+        while (left > 0 && (end = memchr(line, '\n', left)) != NULL) {
+            size_t size = (size_t)(end + 1 - line);
+
+            send_lifecycle(socket, line, size);
+            line += size;
+            left -= size;
+        }
+    }
+    if (websocket_unsent_size(socket->websocket) > socket->sockets->limits.queue_size / QUEUE_PARTS) {
+        socket->is_paused = true;
+        change_feed_pause(socket->feed, follower, true);
+    }
 }
 
-static void on_feed_closed(void *data)
+static void on_drained(void *data)
 {
-    struct event_sockets *sockets = data;
+    struct event_socket *socket = data;
 
-    event_follower_close(&sockets->follower, on_follower_closed, sockets);
+    if (socket->source == SOURCE_LOG && socket->is_paused) {
+        socket->is_paused = false;
+        change_feed_pause(socket->feed, &socket->follower, false);
+    }
+}
+
+static void on_lost(struct change_follower *follower, enum change_loss loss)
+{
+    struct event_socket *socket = follower->data;
+
+    socket->source = SOURCE_NONE;
+    switch (loss) {
+    case CHANGE_LOSS_PRUNED:
+        websocket_close(socket->websocket, WEBSOCKET_POLICY, "Too slow: too many unread events");
+        break;
+    case CHANGE_LOSS_HISTORY:
+        close_as_incomplete(socket, "the database has another history");
+        break;
+    case CHANGE_LOSS_CUT_OFF:
+        close_as_incomplete(socket, EVENTS_CUT_OFF);
+        break;
+    }
+}
+
+static void follow_log(struct event_socket *socket, int64_t revision)
+{
+    socket->source = SOURCE_LOG;
+    socket->follower = (struct change_follower){.data = socket,
+                                                .revision = revision,
+                                                .patience_ms = socket->sockets->limits.patience_ms,
+                                                .take = on_page,
+                                                .lost = on_lost};
+    change_feed_add(socket->feed, &socket->follower, revision, socket->history);
+}
+
+static void on_legacy_event(struct legacy_subscriber *legacy, const char *text, size_t size)
+{
+    send_lifecycle(legacy->data, text, size);
+}
+
+static void on_legacy_ended(struct legacy_subscriber *legacy, const char *reason)
+{
+    struct event_socket *socket = legacy->data;
+
+    assert(socket->source == SOURCE_LEGACY);
+    if (reason == NULL) {
+        follow_log(socket, legacy->revision);
+    } else {
+        socket->source = SOURCE_NONE;
+        close_as_incomplete(socket, reason);
+    }
+}
+
+/* -- Clients --------------------------------------------------------------- */
+
+static void free_socket(struct event_socket *socket)
+{
+    buffer_close(&socket->ending);
+    free(socket);
 }
 
 static void on_closed(void *data)
@@ -85,41 +166,75 @@ static void on_closed(void *data)
     struct event_socket *socket = data;
     struct event_sockets *sockets = socket->sockets;
 
+    if (socket->source == SOURCE_LOG) {
+        change_feed_remove(socket->feed, &socket->follower);
+    } else if (socket->source == SOURCE_LEGACY) {
+        legacy_events_remove(&socket->legacy);
+    }
     events_remove(&socket->subscriber);
     queue_remove(&socket->link);
-    free(socket);
+    free_socket(socket);
     sockets->n_sockets--;
     if (sockets->n_sockets == 0 && sockets->stopped != NULL) {
-        event_feed_close(&sockets->feed, on_feed_closed, sockets);
+        legacy_events_close(&sockets->legacy, sockets->stopped, sockets->stopped_data);
     }
 }
 
-static struct event_socket *new_socket(struct event_sockets *sockets, unsigned types,
-                                       const char *project)
+static struct event_socket *new_socket(struct event_sockets *sockets, struct change_feed *feed,
+                                       const struct event_subscription *subscription)
 {
-    size_t size = project == NULL ? 1 : strlen(project) + 1;
-    struct event_socket *socket = calloc(1, sizeof *socket + size);
+    struct event_socket *socket = calloc(1, sizeof *socket);
 
-    if (socket != NULL) {
-        socket->sockets = sockets;
-        memcpy(socket->project, project == NULL ? "" : project, size);
-        socket->subscriber.types = types;
-        socket->subscriber.project = project == NULL ? NULL : socket->project;
-        socket->subscriber.deliver = on_event;
+    if (socket == NULL) {
+        return NULL;
+    }
+    socket->sockets = sockets;
+    socket->feed = feed;
+    socket->subscriber =
+        (struct events_subscriber){.types = subscription->types, .deliver = on_event};
+    socket->legacy = (struct legacy_subscriber){.data = socket,
+                                                .revision = subscription->revision,
+                                                .take = on_legacy_event,
+                                                .ended = on_legacy_ended};
+    memcpy(socket->history, subscription->history, sizeof socket->history);
+    if (subscription->project != NULL) {
+        event_write_ending(&socket->ending, subscription->project);
+    }
+    if (buffer_failed(&socket->ending)) {
+        free_socket(socket);
+        return NULL;
     }
     return socket;
 }
 
-int event_sockets_add(struct event_sockets *sockets, struct http_request *request, unsigned types,
-                      const char *project, struct error *error)
+static void subscribe(struct event_socket *socket, bool is_legacy)
+{
+    struct event_sockets *sockets = socket->sockets;
+
+    queue_push(&sockets->sockets, &socket->link);
+    sockets->n_sockets++;
+    events_add(sockets->hub, &socket->subscriber);
+    if (is_legacy) {
+        socket->source = SOURCE_LEGACY;
+        legacy_events_add(&sockets->legacy, &socket->legacy);
+    } else {
+        follow_log(socket, socket->legacy.revision);
+    }
+}
+
+int event_sockets_add(struct event_sockets *sockets, struct change_feed *feed,
+                      struct http_request *request, const struct event_subscription *subscription,
+                      struct error *error)
 {
     struct websocket_options options = {
         .loop = sockets->loop,
         .queue_size = sockets->limits.queue_size,
         .ping_interval_ms = sockets->limits.ping_interval_ms,
         .close_timeout_ms = sockets->limits.close_timeout_ms,
+        .drained = on_drained,
         .closed = on_closed,
     };
+    bool is_legacy = subscription->is_legacy; /* SUBSCRIPTION may end with REQUEST. */
     char accept[WEBSOCKET_ACCEPT_SIZE];
     struct event_socket *socket;
     struct buffer input = {0};
@@ -133,26 +248,24 @@ int event_sockets_add(struct event_sockets *sockets, struct http_request *reques
     if (!websocket_accept(http_header_get(request, "Sec-WebSocket-Key"), accept)) {
         return error_set(error, ERROR_INTERNAL, "libcrypto can't compute a SHA-1");
     }
-    socket = new_socket(sockets, types, project);
+    socket = new_socket(sockets, feed, subscription);
     if (socket == NULL) {
         return error_no_memory(error);
     }
     rv = http_take_socket(request, &fd, &input, error);
     if (rv != ERROR_NONE) {
-        free(socket);
+        free_socket(socket);
         return rv;
     }
     options.data = socket;
     if (websocket_open(&options, fd, accept, &input, &socket->websocket, &open_error) ==
         ERROR_NONE) {
-        queue_push(&sockets->sockets, &socket->link);
-        events_add(sockets->hub, &socket->subscriber);
-        sockets->n_sockets++;
+        subscribe(socket, is_legacy);
     } else {
         /* The client sees the end of its connection. */
         log_event(LOG_LEVEL_WARNING, "api", "Failed opening a WebSocket",
                   LOG_TEXT("error", open_error.message));
-        free(socket);
+        free_socket(socket);
     }
     buffer_close(&input);
     return ERROR_NONE;
@@ -163,8 +276,11 @@ void event_sockets_stop(struct event_sockets *sockets, void (*stopped)(void *dat
     sockets->stopped = stopped;
     sockets->stopped_data = data;
     if (sockets->n_sockets == 0) {
-        event_feed_close(&sockets->feed, on_feed_closed, sockets);
-    } else {
-        close_all(sockets, WEBSOCKET_GOING_AWAY, "lbstate is shutting down");
+        legacy_events_close(&sockets->legacy, stopped, data);
+        return;
+    }
+    for (struct queue *link = sockets->sockets.next; link != &sockets->sockets; link = link->next) {
+        websocket_close(queue_object(link, struct event_socket, link)->websocket,
+                        WEBSOCKET_GOING_AWAY, "lbstate is shutting down");
     }
 }

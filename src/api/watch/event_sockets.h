@@ -1,56 +1,65 @@
-/* event_sockets.h - the clients of /1.0/events: WebSockets that subscribe to the hub. Also connects
- * the hub to those of the other members. */
+/* event_sockets.h - the clients of /1.0/events. Each WebSocket follows the change log for lifecycle
+ * events, and subscribes to the hub for the others. */
 #ifndef LBSTATE_API_EVENT_SOCKETS_H
 #define LBSTATE_API_EVENT_SOCKETS_H
 
-#include "api/watch/event_feed.h"
-#include "api/watch/event_follower.h"
 #include "api/watch/events.h"
+#include "api/watch/legacy_events.h"
 #include "http/http.h"
 #include "http/websocket.h"
+#include "store/store.h"
+
+struct change_feed;
 
 struct event_socket_limits {
-    unsigned subscribers;      /* Maximum number of clients at the same time. */
-    size_t queue_size;         /* Maximum bytes of events that wait for one client. */
+    unsigned subscribers; /* Maximum number of clients at the same time. */
+    /* Maximum bytes of events that wait for one client. It must hold those of a transaction. */
+    size_t queue_size;
     unsigned ping_interval_ms; /* As in Incus. */
     unsigned close_timeout_ms; /* Time that a client has to close its end. */
+    unsigned patience_ms;      /* Without a leader; more than the slowest election. */
 };
 
 #define EVENT_SOCKET_LIMITS_DEFAULT                                                                \
     {                                                                                              \
-        .subscribers = 128, .queue_size = 512 * 1024, .ping_interval_ms = 10 * 1000,               \
-        .close_timeout_ms = 5 * 1000,                                                              \
+        .subscribers = 128, .queue_size = 2 * 1024 * 1024, .ping_interval_ms = 10 * 1000,          \
+        .close_timeout_ms = 5 * 1000, .patience_ms = 10 * 1000,                                    \
     }
 
 struct event_sockets {
     uv_loop_t *loop;
     struct events *hub;
     struct event_socket_limits limits;
-    unsigned n_sockets;             /* Open now. */
-    struct event_feed feed;         /* Events for other members. */
-    struct event_follower follower; /* Events from other members. */
-    struct queue sockets;           /* Private. */
+    unsigned n_sockets;          /* Open now. */
+    struct legacy_events legacy; /* Replaces the change log until the schema has one. */
+    struct queue sockets;        /* Private. */
     void (*stopped)(void *data);
     void *stopped_data;
+};
+
+/* What a client wants, and where its lifecycle events begin. */
+struct event_subscription {
+    unsigned types;      /* A set of EVENT_TYPE_BIT(). */
+    const char *project; /* NULL: all projects. */
+    int64_t revision;    /* One that the cluster has just confirmed. */
+    char history[STORE_HISTORY_SIZE];
+    bool is_legacy; /* The schema may lack the change log; see legacy_events_add(). */
 };
 
 /* LOOP and HUB are borrowed. */
 void event_sockets_init(struct event_sockets *sockets, uv_loop_t *loop, struct events *hub,
                         const struct event_socket_limits *limits);
 
-/* Waits until a client can be added: see event_follower_await(). API must have a cluster. */
-void event_sockets_await(struct event_sockets *sockets, struct api *api,
-                         struct event_follower_waiter *waiter);
-
-/* Subscribes the client of REQUEST, which asked for a WebSocket, and answers and ends REQUEST.
- * PROJECT is NULL for all projects. On an error the caller must answer; ERROR_UNAVAILABLE: there
+/* Subscribes the client of REQUEST, which asked for a WebSocket, and answers and ends REQUEST. FEED
+ * is borrowed until the client is gone. On an error the caller must answer; ERROR_UNAVAILABLE: there
  * are too many clients. */
-MUST_CHECK int event_sockets_add(struct event_sockets *sockets, struct http_request *request,
-                                 unsigned types, const char *project, struct error *error);
+MUST_CHECK int event_sockets_add(struct event_sockets *sockets, struct change_feed *feed,
+                                 struct http_request *request,
+                                 const struct event_subscription *subscription,
+                                 struct error *error);
 
 /* Disconnects all clients with the reason that the server stops. No client may be added after that.
- * STOPPED is called on the loop when all are gone, or before the function returns if there are
- * none. */
+ * STOPPED is called on the loop when all are gone, maybe before the function returns. */
 void event_sockets_stop(struct event_sockets *sockets, void (*stopped)(void *data), void *data);
 
 #endif

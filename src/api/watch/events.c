@@ -45,23 +45,16 @@ void events_remove(struct events_subscriber *subscriber)
     queue_remove(&subscriber->link);
 }
 
-static bool is_for(const struct events_subscriber *subscriber, enum event_type type,
-                   const char *project)
+void event_write_ending(struct buffer *out, const char *project)
 {
-    return (subscriber->types & EVENT_TYPE_BIT(type)) != 0 &&
-           (subscriber->project == NULL || project == NULL ||
-            strcmp(subscriber->project, project) == 0);
-}
+    struct json_writer w;
 
-bool events_are_wanted(const struct events *events, enum event_type type, const char *project)
-{
-    for (struct queue *link = events->subscribers.next; link != &events->subscribers;
-         link = link->next) {
-        if (is_for(queue_object(link, struct events_subscriber, link), type, project)) {
-            return true;
-        }
+    if (project != NULL) {
+        buffer_append_string(out, ",\"project\":");
+        json_writer_init(&w, out, true);
+        json_write_string(&w, project);
     }
-    return false;
+    buffer_append_string(out, "}\n");
 }
 
 void event_write(struct buffer *out, const struct event *event)
@@ -75,65 +68,19 @@ void event_write(struct buffer *out, const struct event *event)
     json_write_key(&w, "metadata");
     json_write_raw(&w, event->metadata, event->metadata_size);
     json_write_member(&w, "location", event->location);
-    if (event->project != NULL) {
-        json_write_member(&w, "project", event->project);
-    }
-    json_write_object_end(&w);
-    buffer_append_char(out, '\n');
-}
-
-int events_compare_revision(const struct events *events, int64_t revision)
-{
-    int64_t latest = events->revisions[(uint64_t)revision % EVENTS_REVISIONS_MAX];
-
-    return (latest > revision) - (latest < revision);
-}
-
-/* Records that the change REVISION was published. Returns false if it was published before, or is
- * too old to decide that. */
-static bool note_revision(struct events *events, int64_t revision)
-{
-    int64_t *latest = &events->revisions[(uint64_t)revision % EVENTS_REVISIONS_MAX];
-
-    if (revision == 0) {
-        return true;
-    }
-    if (revision <= *latest) {
-        return false;
-    }
-    *latest = revision;
-    return true;
-}
-
-/* Calls the subscribers of EVENT. TEXT is NULL if the event is lost. */
-static void deliver(struct events *events, const struct event *event, const char *text, size_t size)
-{
-    struct queue *link = events->subscribers.next;
-
-    while (link != &events->subscribers) {
-        struct events_subscriber *subscriber = queue_object(link, struct events_subscriber, link);
-
-        link = link->next;
-        if (is_for(subscriber, event->type, event->project)) {
-            subscriber->deliver(subscriber, event, text, size);
-        }
-    }
+    event_write_ending(out, event->project);
 }
 
 void events_publish(struct events *events, const struct event *event)
 {
+    struct queue *link = events->subscribers.next;
     struct event whole = *event;
     char now[CLOCK_TEXT_SIZE];
     struct buffer text = {0};
+    bool is_lost;
 
-    assert(event->type < EVENT_N_TYPES);
-    if (!note_revision(events, event->revision)) {
-        return;
-    }
+    assert(event->type < EVENT_N_TYPES && event->project == NULL);
     events->published[event->type]++;
-    if (!events_are_wanted(events, event->type, event->project)) {
-        return;
-    }
     if (whole.location == NULL) {
         whole.location = events->location;
     }
@@ -144,20 +91,14 @@ void events_publish(struct events *events, const struct event *event)
     if (whole.metadata != NULL) {
         event_write(&text, &whole);
     }
-    if (whole.metadata == NULL || buffer_failed(&text)) {
-        deliver(events, &whole, NULL, 0);
-    } else {
-        deliver(events, &whole, text.data, text.size);
+    is_lost = whole.metadata == NULL || buffer_failed(&text);
+    while (link != &events->subscribers) {
+        struct events_subscriber *subscriber = queue_object(link, struct events_subscriber, link);
+
+        link = link->next;
+        if ((subscriber->types & EVENT_TYPE_BIT(event->type)) != 0) {
+            subscriber->deliver(subscriber, is_lost ? NULL : text.data, is_lost ? 0 : text.size);
+        }
     }
     buffer_close(&text);
-}
-
-void events_pass_on(struct events *events, const struct event *event, const char *text, size_t size)
-{
-    struct event foreign = *event;
-
-    foreign.is_foreign = true;
-    if (note_revision(events, event->revision)) {
-        deliver(events, &foreign, text, size);
-    }
 }

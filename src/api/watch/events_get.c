@@ -1,21 +1,23 @@
 /* events_get.c - GET /1.0/events. */
 #include "api/handlers.h"
 
-#include "api/cluster/cluster_call.h"
+#include "api/relay/relay.h"
 #include "api/response.h"
+#include "api/url.h"
 #include "http/websocket_handshake.h"
 #include "rules/config_key.h"
-#include "rules/project.h"
+#include "store/journal.h"
 #include "store/projects.h"
-#include "api/relay/relay.h"
+#include "store/schema.h"
+#include "store/upgrade.h"
 
+#include <stdio.h>
 #include <string.h>
 
 struct events_call {
-    struct store_project_request project; /* Checks that the project exists. */
-    struct event_follower_waiter waiter;
-    unsigned types;
-    bool all_projects;
+    struct store_project_request project; /* Checks that it exists, and finds the revision. */
+    struct event_subscription subscription;
+    struct legacy_waiter waiter;
 };
 
 /* Parses types such as "lifecycle,logging". If TEXT is NULL or empty, returns all types. */
@@ -61,63 +63,110 @@ static void add_socket(struct api_call *call, const struct events_call *events)
 {
     struct error error;
 
-    if (event_sockets_add(&call->api->event_sockets, call->http, events->types,
-                          events->all_projects ? NULL : call->project, &error) != ERROR_NONE) {
+    if (event_sockets_add(&call->api->event_sockets, call->api->feed, call->http,
+                          &events->subscription, &error) != ERROR_NONE) {
         response_error(call, &error);
     }
 }
 
-static void on_follower_ready(struct event_follower_waiter *waiter)
+static void on_legacy_ready(struct legacy_waiter *waiter, const struct error *error)
 {
-    struct api_call *call = waiter->data;
-
-    if (waiter->error.code == ERROR_NONE) {
-        add_socket(call, queue_object(waiter, struct events_call, waiter));
+    if (error == NULL) {
+        add_socket(waiter->data, queue_object(waiter, struct events_call, waiter));
     } else {
-        response_error(call, &waiter->error);
+        response_error(waiter->data, error);
     }
 }
 
-static void upgrade(struct api_call *call, struct events_call *events)
+static void upgrade(struct api_call *call, struct events_call *events, int64_t revision)
 {
+    events->subscription.revision = revision;
     if (!websocket_is_asked(call->http)) {
         refuse_handshake(call);
-    } else if (call->api->cluster == NULL) {
-        add_socket(call, events);
+    } else if (events->subscription.is_legacy) {
+        events->waiter =
+            (struct legacy_waiter){.data = call, .revision = revision, .done = on_legacy_ready};
+        legacy_events_await(&call->api->event_sockets.legacy, call->api, &events->waiter);
     } else {
-        events->waiter = (struct event_follower_waiter){
-            .data = call, .deadline_us = cluster_call_deadline_us(call), .done = on_follower_ready};
-        event_sockets_await(&call->api->event_sockets, call->api, &events->waiter);
+        add_socket(call, events);
     }
 }
 
-static void finish_find(struct api_call *call, struct store_request *done)
+static int find_start(struct store_request *request, struct store_tx *tx, struct error *error)
 {
-    upgrade(call, (struct events_call *)(void *)done);
+    struct events_call *events = (struct events_call *)request;
+    int rv = store_project_get(request, tx, error);
+
+    return rv == ERROR_NONE && tx->schema >= SCHEMA_WITH_HISTORY
+               ? journal_get_history(tx->db, events->subscription.history, error)
+               : rv;
+}
+
+static void finish(struct api_call *call, struct store_request *done)
+{
+    upgrade(call, (struct events_call *)done, done->revision);
+}
+
+static void finish_relayed(struct api_call *call, const struct peer_request *answer)
+{
+    struct events_call *events = call->data;
+    const char *history = peer_header_get(answer, "Lbstate-History");
+
+    if (history == NULL) {
+        api_fail(call, ERROR_UNAVAILABLE,
+                 "The leader didn't name its history: connect to the leader, or upgrade it");
+        return;
+    }
+    snprintf(events->subscription.history, STORE_HISTORY_SIZE, "%s", history);
+    upgrade(call, events, relay_revision(answer));
+}
+
+/* Reads the project linearizably. A member without a usable replica gets it from the leader. */
+static void submit(struct api_call *call, struct events_call *events)
+{
+    struct api *api = call->api;
+    struct buffer url = {0};
+
+    url_append(&url, NULL, "/1.0/projects/{}", call->project);
+    if (!buffer_failed(&url)) {
+        call->relay_target = arena_memdup(&call->http->arena, url.data, url.size);
+    }
+    buffer_close(&url);
+    if (call->relay_target == NULL) {
+        api_fail(call, ERROR_NO_MEMORY, "Out of memory");
+        return;
+    }
+    /* This precedes the read. So the log has all changes after the revision that is read. */
+    events->subscription.is_legacy =
+        api->leadership != NULL && store_schema_version(api->store) < SCHEMA_WITH_CHANGES;
+    events->project.name = call->project;
+    call->data = events;
+    call->reads_records = true;
+    call->finish_relayed = finish_relayed;
+    api_submit(call, &events->project.base, STORE_READ, "events_get", find_start, finish);
 }
 
 void handle_events_get(struct api_call *call)
 {
     struct events_call *events = api_alloc(call, sizeof *events);
-    const char *project = http_query_get(call->http, "project");
+    const char *project;
+    bool all_projects;
     struct error error;
 
     if (events == NULL) {
         return;
     }
-    events->all_projects = config_is_true(http_query_get(call->http, "all-projects"));
-    if (events->all_projects && project != NULL && *project != '\0') {
+    project = http_query_get(call->http, "project");
+    all_projects = config_is_true(http_query_get(call->http, "all-projects"));
+    events->subscription.project = all_projects ? NULL : call->project;
+    if (all_projects && project != NULL && *project != '\0') {
         api_fail(call, ERROR_INVALID, "Cannot specify a project when requesting all projects");
-    } else if (parse_types(http_query_get(call->http, "type"), &events->types, &error) !=
-               ERROR_NONE) {
+    } else if (parse_types(http_query_get(call->http, "type"), &events->subscription.types,
+                           &error) != ERROR_NONE) {
         response_error(call, &error);
     } else if (call->api->stopping) {
         api_fail(call, ERROR_UNAVAILABLE, "lbstate is shutting down");
-    } else if (events->all_projects || strcmp(call->project, PROJECT_DEFAULT) == 0) {
-        upgrade(call, events);
     } else {
-        events->project.name = call->project;
-        api_submit(call, &events->project.base, STORE_READ, "project_get", store_project_get,
-                   finish_find);
+        submit(call, events);
     }
 }

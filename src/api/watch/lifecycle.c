@@ -1,8 +1,10 @@
 #include "api/watch/lifecycle.h"
 
+#include "api/watch/change_feed.h"
 #include "base/clock.h"
 #include "base/log.h"
 
+#include <assert.h>
 #include <stdio.h>
 
 static void write_metadata(struct buffer *out, const struct requestor *requestor,
@@ -28,29 +30,6 @@ static void write_metadata(struct buffer *out, const struct requestor *requestor
     json_write_member(&w, "address", requestor->address);
     json_write_object_end(&w);
     json_write_object_end(&w);
-}
-
-static void publish(struct api_call *call, struct event *event, struct lifecycle_change *change)
-{
-    struct events *events = &call->api->events;
-    struct buffer metadata = {0};
-    struct requestor requestor;
-
-    event_feed_update(&call->api->event_sockets.feed, call->api);
-    /* A user's name is looked up only if somebody reads the event, because that takes time. */
-    if (!buffer_failed(&change->source) &&
-        (events_are_wanted(events, event->type, event->project) || log_enabled(LOG_LEVEL_DEBUG))) {
-        requestor_get(call->http, &requestor);
-        write_metadata(&metadata, &requestor, change);
-        log_event(LOG_LEVEL_DEBUG, "api", "Changed a record", LOG_TEXT("action", change->action),
-                  LOG_TEXT("source", buffer_string(&change->source)),
-                  LOG_TEXT("user", requestor.username), LOG_INTEGER("uid", requestor.uid),
-                  LOG_TEXT("location", event->location));
-    }
-    event->metadata = buffer_failed(&metadata) ? NULL : metadata.data;
-    event->metadata_size = metadata.size;
-    events_publish(events, event);
-    buffer_close(&metadata);
 }
 
 /* Sets the event's location: the member whose client sent the request, as in Incus. REQUESTOR names
@@ -90,6 +69,7 @@ static int log_change(const struct lifecycle_origin *origin, const struct lifecy
     struct buffer text = {0};
     int rv;
 
+    assert(change->project != NULL);
     clock_wall_text(now);
     write_metadata(&metadata, &origin->requestor, change);
     event.metadata = metadata.data;
@@ -98,6 +78,10 @@ static int log_change(const struct lifecycle_origin *origin, const struct lifecy
     rv = buffer_failed(&metadata) || buffer_failed(&text)
              ? error_no_memory(error)
              : store_tx_log_event(tx, text.data, text.size, error);
+    if (rv == ERROR_NONE) {
+        log_event(LOG_LEVEL_DEBUG, "api", "Changing a record", LOG_INTEGER("uid", origin->requestor.uid),
+                  LOG_TEXT("location", origin->location), LOG_TEXT("event", buffer_string(&metadata)));
+    }
     buffer_close(&text);
     buffer_close(&metadata);
     return rv;
@@ -112,19 +96,11 @@ int lifecycle_log(const struct lifecycle_origin *origin, const struct lifecycle_
     return change->action == NULL ? ERROR_NONE : log_change(origin, change, tx, error);
 }
 
-void lifecycle_publish(struct api_call *call, const struct store_request *done,
-                       struct lifecycle_change *change)
+void lifecycle_flush(struct api *api, size_t n_logged)
 {
-    char location[MEMBER_NAME_MAX + 1];
-    struct event event = {.type = EVENT_LIFECYCLE,
-                          .revision = done->revision,
-                          .location = location,
-                          .project = change->project};
-
-    /* A replayed request changed a record in an earlier try, whose answer was lost. */
-    if (done->changed || done->replayed) {
-        find_location(call, location);
-        publish(call, &event, change);
+    api->events.published[EVENT_LIFECYCLE] += n_logged;
+    if (api->event_sockets.n_sockets > 0) {
+        legacy_events_poll(&api->event_sockets.legacy);
+        change_feed_poll(api->feed);
     }
-    buffer_close(&change->source);
 }

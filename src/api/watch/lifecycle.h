@@ -28,9 +28,8 @@ MUST_CHECK int lifecycle_log(const struct lifecycle_origin *origin,
                              const struct lifecycle_change *change, struct store_tx *tx,
                              struct error *error);
 
-/* Publishes CHANGE for DONE, which succeeded, and closes its source. Publishes nothing if DONE
- * changed nothing. Must be called before the call is answered. */
-void lifecycle_publish(struct api_call *call, const struct store_request *done,
-                       struct lifecycle_change *change);
+/* Sends the events that have been committed to the subscribers of this member, and counts N_LOGGED
+ * of them as published. To be called after a write, before it is answered. */
+void lifecycle_flush(struct api *api, size_t n_logged);
 
 #endif
