@@ -1,6 +1,7 @@
 ACLOCAL_AMFLAGS = -I m4
 AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir)/src -I$(top_builddir)/src -I$(top_srcdir)/include \
-	-I$(top_srcdir) -I$(top_builddir) $(CMOCKA_CFLAGS) $(CRYPTO_CFLAGS) $(CURL_CFLAGS) \
+	-I$(top_builddir)/include -I$(top_srcdir) -I$(top_builddir) \
+	$(CMOCKA_CFLAGS) $(CRYPTO_CFLAGS) $(CURL_CFLAGS) \
 	$(ENGINE_CFLAGS) $(JANSSON_CFLAGS) $(LLHTTP_CFLAGS) $(SQLITE_CFLAGS) $(SSL_CFLAGS) \
 	$(SYSTEMD_CFLAGS) $(UV_CFLAGS) $(YAML_CFLAGS)
 AM_CFLAGS = $(LBSTATE_CFLAGS)

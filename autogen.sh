@@ -30,6 +30,7 @@ export LC_ALL
     done
     list api_sources src/api/*.[ch] src/api/*/*.[ch]
     list base_sources $(ls src/base/*.[ch] | grep -v /llhttp_)
+    list client_sources $(ls src/client/*.[ch] | grep -v '\.mapper\.c$')
     list entity_headers $(ls src/entity/*.h | grep -v '\.mapper\.h$')
     list entity_mapper_sources $(ls src/entity/*.h | sed -n '/\.mapper\.h$/d; s/h$/mapper.c/p')
     list entity_mapper_headers $(ls src/entity/*.h | sed -n '/\.mapper\.h$/d; s/h$/mapper.h/p')

@@ -9,6 +9,7 @@ EXTRA_DIST += \
 	doc/generate-database.md \
 	doc/glossary.md \
 	doc/incus-compatibility.md \
+	doc/library.md \
 	doc/metrics.md \
 	doc/operations.md \
 	doc/upgrade.md \

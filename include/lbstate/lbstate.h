@@ -3,7 +3,8 @@
  * lbstated speaks Incus' REST API (/1.0): a request is a method, a path and a
  * JSON body; an answer is a JSON value, the metadata of Incus' envelope. This
  * library carries both as text and leaves the choice of a JSON library to its
- * user.
+ * user. For /2.0, which has no envelope, the metadata is the whole body.
+ * records.h, transaction.h and watch.h have typed calls for /2.0.
  *
  *     struct lbstate_client *client;
  *     struct lbstate_error error;

@@ -1,8 +1,8 @@
 #include "config.h"
 
 #include "base/clock.h"
+#include "client/call.h"
 #include "client/fail.h"
-#include "client/transfer.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -38,6 +38,17 @@ static void init_curl(void)
 const char *lbstate_version(void)
 {
     return PACKAGE_VERSION;
+}
+
+int client_check_socket(const char *path, struct lbstate_error *error)
+{
+    size_t size_max = sizeof((struct sockaddr_un *)NULL)->sun_path - 1;
+
+    if (path == NULL || path[0] == '\0' || strlen(path) > size_max) {
+        return client_fail(error, LBSTATE_INVALID,
+                           "The path of the socket must have 1 to %zu bytes", size_max);
+    }
+    return LBSTATE_OK;
 }
 
 static int check_options(const struct lbstate_options *options, struct lbstate_error *error)
@@ -103,13 +114,10 @@ int lbstate_open(const char *socket_path, const struct lbstate_options *options,
             socket_path = LBSTATE_SOCKET_DEFAULT;
         }
     }
-    if (socket_path[0] == '\0' ||
-        strlen(socket_path) >= sizeof((struct sockaddr_un *)NULL)->sun_path) {
-        return client_fail(error, LBSTATE_INVALID,
-                           "The path of the socket must have 1 to %zu bytes",
-                           sizeof((struct sockaddr_un *)NULL)->sun_path - 1);
+    rv = client_check_socket(socket_path, error);
+    if (rv == LBSTATE_OK) {
+        rv = check_options(options, error);
     }
-    rv = check_options(options, error);
     if (rv != LBSTATE_OK) {
         return rv;
     }
@@ -133,6 +141,11 @@ int lbstate_open(const char *socket_path, const struct lbstate_options *options,
 const char *lbstate_socket(const struct lbstate_client *client)
 {
     return client->settings.socket;
+}
+
+const struct transfer_settings *client_settings(const struct lbstate_client *client)
+{
+    return &client->settings;
 }
 
 static struct transfer *transfer_of(struct queue *link)
@@ -272,26 +285,16 @@ static int drive(struct lbstate_client *client, const struct transfer_call *call
     return client_fail(error, LBSTATE_NO_MEMORY, "curl failed: %s", curl_multi_strerror(rv));
 }
 
-static int enqueue(struct lbstate_client *client, const struct lbstate_request *request,
-                   struct transfer **ret_transfer, struct lbstate_error *error)
-{
-    int rv = transfer_new(&client->settings, request, ret_transfer, error);
-
-    if (rv == LBSTATE_OK) {
-        queue_push(&client->waiting, &(*ret_transfer)->link);
-    }
-    return rv;
-}
-
 int lbstate_start(struct lbstate_client *client, const struct lbstate_request *request,
                   lbstate_done done, void *data, struct lbstate_error *error)
 {
     struct transfer *transfer;
-    int rv = enqueue(client, request, &transfer, error);
+    int rv = transfer_new(&client->settings, request, &transfer, error);
 
     if (rv == LBSTATE_OK) {
         transfer->done = done;
         transfer->data = data;
+        queue_push(&client->waiting, &transfer->link);
     }
     return rv;
 }
@@ -304,28 +307,25 @@ int lbstate_wait(struct lbstate_client *client, struct lbstate_error *error)
     return drive(client, NULL, error);
 }
 
-/* TAKE may be NULL; see stream.h. */
-static int call_and_wait(struct lbstate_client *client, const struct lbstate_request *request,
-                         client_take take, void *take_data, struct lbstate_response *ret_response,
-                         struct lbstate_error *error)
+/* Runs TRANSFER to its end, and frees it. */
+static int call_and_wait(struct lbstate_client *client, struct transfer *transfer,
+                         struct lbstate_response *ret_response, struct lbstate_error *error)
 {
     struct transfer_call call = {.response = ret_response, .error = error};
-    struct transfer *transfer;
     int rv;
 
     if (client->calling_back) {
+        transfer_free(transfer);
         return client_fail(error, LBSTATE_INVALID, "A callback can't make blocking calls");
     }
-    rv = enqueue(client, request, &transfer, error);
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
     transfer->call = &call;
-    transfer->take = take;
-    transfer->take_data = take_data;
+    queue_push(&client->waiting, &transfer->link);
     rv = drive(client, &call, error);
     if (call.finished) {
         return call.code;
+    }
+    if (transfer->running && transfer->writes) {
+        rv = client_unknown_outcome(error, "curl failed");
     }
     /* The transfer points to this function's stack, so it must not stay queued. */
     withdraw(client, transfer);
@@ -336,7 +336,28 @@ static int call_and_wait(struct lbstate_client *client, const struct lbstate_req
 int lbstate_call(struct lbstate_client *client, const struct lbstate_request *request,
                  struct lbstate_response *ret_response, struct lbstate_error *error)
 {
-    return call_and_wait(client, request, NULL, NULL, ret_response, error);
+    struct transfer *transfer;
+    int rv = transfer_new(&client->settings, request, &transfer, error);
+
+    return rv == LBSTATE_OK ? call_and_wait(client, transfer, ret_response, error) : rv;
+}
+
+int client_call(struct lbstate_client *client, const struct lbstate_request *request, bool writes,
+                struct lbstate_response *ret_response, struct lbstate_problem *problem)
+{
+    struct transfer_settings settings = client->settings;
+    struct transfer *transfer;
+    int rv;
+
+    settings.project = NULL;
+    settings.target = NULL;
+    rv = transfer_new(&settings, request, &transfer, &problem->error);
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    transfer->writes = writes;
+    transfer->problem = problem;
+    return call_and_wait(client, transfer, ret_response, &problem->error);
 }
 
 int client_stream(struct lbstate_client *client, const char *path, client_take take, void *data,
@@ -344,8 +365,15 @@ int client_stream(struct lbstate_client *client, const char *path, client_take t
 {
     const struct lbstate_request request = {.method = "GET", .path = path};
     struct lbstate_response response = {0};
-    int rv = call_and_wait(client, &request, take, data, &response, error);
+    struct transfer *transfer;
+    int rv = transfer_new(&client->settings, &request, &transfer, error);
 
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    transfer->take = take;
+    transfer->take_data = data;
+    rv = call_and_wait(client, transfer, &response, error);
     lbstate_response_close(&response);
     return rv;
 }

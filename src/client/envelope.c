@@ -1,5 +1,7 @@
 #include "client/envelope.h"
 
+#include "client/fail.h"
+
 #include <jansson.h>
 #include <string.h>
 
@@ -121,24 +123,11 @@ static bool slice_is(const struct slice *slice, const char *text)
 static void copy_string(const struct slice *slice, char *out, size_t out_size)
 {
     json_t *value = NULL;
-    size_t size = 0;
 
     if (slice->data != NULL) {
         value = json_loadb(slice->data, slice->size, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
     }
-    if (json_is_string(value)) {
-        const char *text = json_string_value(value);
-
-        size = strlen(text);
-        if (size >= out_size) {
-            size = out_size - 1;
-            while (size > 0 && ((unsigned char)text[size] & 0xc0) == 0x80) {
-                size--;
-            }
-        }
-        memcpy(out, text, size);
-    }
-    out[size] = '\0';
+    client_copy_text(out, out_size, json_string_value(value));
     json_decref(value);
 }
 

@@ -6,29 +6,27 @@
 # what isn't linked with systemd's library.
 lib_LTLIBRARIES += liblbstate.la
 include_lbstatedir = $(includedir)/lbstate
-include_lbstate_HEADERS = include/lbstate/lbstate.h
+include_lbstate_HEADERS = include/lbstate/lbstate.h include/lbstate/transaction.h \
+	include/lbstate/types.h include/lbstate/watch.h
+nodist_include_lbstate_HEADERS = $(client_header)
 liblbstate_la_CPPFLAGS = $(AM_CPPFLAGS)
-liblbstate_la_LDFLAGS = $(AM_LDFLAGS) -version-info 0:0:0 -no-undefined -export-symbols-regex '^lbstate_'
+liblbstate_la_LDFLAGS = $(AM_LDFLAGS) -version-info 1:0:1 -no-undefined -export-symbols-regex '^lbstate_'
 liblbstate_la_LIBADD = $(CURL_LIBS) $(JANSSON_LIBS)
 liblbstate_la_SOURCES = \
 	src/base/buffer.c src/base/buffer.h \
 	src/base/clock.c src/base/clock.h \
+	src/base/json_read.c src/base/json_read.h \
+	src/base/json_writer.c src/base/json_writer.h \
 	src/base/queue.h \
+	src/base/utf8.c src/base/utf8.h \
 	$(client_sources)
+nodist_liblbstate_la_SOURCES = $(client_tables)
 noinst_LIBRARIES += libclient.a
 client_libraries = libclient.a libbase.a $(CURL_LIBS) $(JANSSON_LIBS)
 libclient_a_CPPFLAGS = $(liblbstate_la_CPPFLAGS)
 libclient_a_SOURCES = $(client_sources)
-client_sources = \
-	src/client/client.c \
-	src/client/envelope.c src/client/envelope.h \
-	src/client/fail.c src/client/fail.h \
-	src/client/forward.c \
-	src/client/load_balancer.c \
-	src/client/path.c \
-	src/client/records.c src/client/records.h \
-	src/client/stream.h \
-	src/client/transfer.c src/client/transfer.h
+nodist_libclient_a_SOURCES = $(client_tables)
+$(liblbstate_la_OBJECTS) $(libclient_a_OBJECTS): $(client_header)
 EXTRA_DIST += src/client/README.md
 pkgconfigdir = $(libdir)/pkgconfig
 pkgconfig_DATA = src/client/lbstate.pc

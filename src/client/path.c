@@ -1,12 +1,25 @@
-#include "base/buffer.h"
+#include "client/path.h"
+
 #include "client/fail.h"
 
 #include <stdarg.h>
 #include <string.h>
 
-/* The characters that RFC 3986 allows in a path segment, without the sub-delimiters, which some
- * servers treat specially. The colon is allowed, for IPv6 addresses. */
-static const char plain[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~:";
+/* The characters that RFC 3986 allows everywhere. A path segment may also have colons, for IPv6
+ * addresses. The sub-delimiters are encoded, because some servers treat them specially. */
+#define UNRESERVED "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~"
+
+/* Percent-encodes the characters of TEXT that aren't in ALLOWED. */
+static void append_encoded(struct buffer *out, const char *text, const char *allowed)
+{
+    for (const char *p = text; *p != '\0'; p++) {
+        if (strchr(allowed, *p) != NULL) {
+            buffer_append_char(out, *p);
+        } else {
+            buffer_printf(out, "%%%02X", (unsigned)(unsigned char)*p);
+        }
+    }
+}
 
 static void append_part(struct buffer *path, const char *part)
 {
@@ -14,12 +27,16 @@ static void append_part(struct buffer *path, const char *part)
     bool dots = strcmp(part, ".") == 0 || strcmp(part, "..") == 0;
 
     buffer_append_char(path, '/');
-    for (const char *p = part; *p != '\0'; p++) {
-        if (!dots && strchr(plain, *p) != NULL) {
-            buffer_append_char(path, *p);
-        } else {
-            buffer_printf(path, "%%%02X", (unsigned)(unsigned char)*p);
-        }
+    append_encoded(path, part, dots ? "" : UNRESERVED ":");
+}
+
+void path_add_query(struct buffer *target, const char *name, const char *value)
+{
+    bool has_query = target->size > 0 && memchr(target->data, '?', target->size) != NULL;
+
+    if (value != NULL) {
+        buffer_printf(target, "%c%s=", has_query ? '&' : '?', name);
+        append_encoded(target, value, UNRESERVED);
     }
 }
 

@@ -1,8 +1,10 @@
 #include "client/transfer.h"
 
 #include "base/clock.h"
+#include "base/json_read.h"
 #include "client/envelope.h"
 #include "client/fail.h"
+#include "client/path.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -131,20 +133,6 @@ static bool set_headers(struct transfer *transfer, const struct lbstate_request 
     return add_header(transfer, "Expect", "");
 }
 
-/* Adds NAME=VALUE to the query of TARGET. Returns false if there is no memory. */
-static bool add_query(struct transfer *transfer, struct buffer *target, const char *name,
-                      const char *value)
-{
-    char *escaped = curl_easy_escape(transfer->easy, value, 0);
-    const char *so_far = buffer_string(target);
-
-    if (escaped != NULL && so_far != NULL) {
-        buffer_printf(target, "%c%s=%s", strchr(so_far, '?') == NULL ? '?' : '&', name, escaped);
-    }
-    curl_free(escaped);
-    return escaped != NULL && so_far != NULL;
-}
-
 /* curl gets path and query as CURLOPT_REQUEST_TARGET, which it doesn't parse. If it parsed them, it
  * could lose the query without memory, as curl 7.88 does. */
 static bool set_target(struct transfer *transfer, const struct lbstate_request *request)
@@ -156,10 +144,10 @@ static bool set_target(struct transfer *transfer, const struct lbstate_request *
     bool ok;
 
     buffer_append_string(&target, request->path);
-    ok = (project == NULL || add_query(transfer, &target, "project", project)) &&
-         (settings->target == NULL || add_query(transfer, &target, "target", settings->target));
+    path_add_query(&target, "project", project);
+    path_add_query(&target, "target", settings->target);
     text = buffer_string(&target);
-    ok = ok && text != NULL &&
+    ok = text != NULL &&
          curl_easy_setopt(transfer->easy, CURLOPT_REQUEST_TARGET, text) == CURLE_OK &&
          curl_easy_setopt(transfer->easy, CURLOPT_URL, URL) == CURLE_OK;
     buffer_close(&target);
@@ -216,6 +204,8 @@ int transfer_new(const struct transfer_settings *settings, const struct lbstate_
     transfer->timeout_ms = request->timeout_ms != 0 ? request->timeout_ms : settings->timeout_ms;
     transfer->writes = strcmp(request->method, "GET") != 0;
     transfer->raw = request->raw != 0;
+    transfer->is_v2 =
+        strcspn(request->path + 1, "/?") == 3 && strncmp(request->path, "/2.0", 4) == 0;
     transfer->easy = curl_easy_init();
     if (transfer->easy == NULL) {
         goto err_after_alloc;
@@ -300,16 +290,11 @@ void transfer_free(struct transfer *transfer)
     free(transfer);
 }
 
-static int unknown(struct lbstate_error *error, const char *reason)
-{
-    return client_fail(error, LBSTATE_UNKNOWN_OUTCOME, "Whether the change was made is unknown: %s",
-                       reason);
-}
-
 /* There is no memory for the answer, so the outcome of a write is unknown. */
 static int no_memory_for_answer(const struct transfer *transfer, struct lbstate_error *error)
 {
-    return transfer->writes ? unknown(error, "out of memory") : client_no_memory(error);
+    return transfer->writes ? client_unknown_outcome(error, "out of memory")
+                            : client_no_memory(error);
 }
 
 /* There was no complete answer. The error depends on whether the daemon may have got the request,
@@ -331,7 +316,7 @@ static int broken(struct transfer *transfer, CURLcode result, struct lbstate_err
         } else if (no_memory) {
             reason = "out of memory";
         }
-        return unknown(error, reason);
+        return client_unknown_outcome(error, reason);
     }
     if (transfer->answer_too_large) {
         return client_fail(error, LBSTATE_TOO_LARGE, "The answer is larger than %zu bytes",
@@ -362,26 +347,42 @@ static int broken(struct transfer *transfer, CURLcode result, struct lbstate_err
                        transfer->settings->socket, reason);
 }
 
-/* If there is no such header, *RET_VALUE doesn't change. */
-static bool copy_header(struct transfer *transfer, const char *name, char **ret_value)
+const char *transfer_header(struct transfer *transfer, const char *name)
 {
     struct curl_header *header;
 
     if (curl_easy_header(transfer->easy, name, 0, CURLH_HEADER, -1, &header) != CURLHE_OK) {
+        return NULL;
+    }
+    return header->value;
+}
+
+/* If there is no such header, *RET_VALUE doesn't change. */
+static bool copy_header(struct transfer *transfer, const char *name, char **ret_value)
+{
+    const char *value = transfer_header(transfer, name);
+
+    if (value == NULL) {
         return true;
     }
-    *ret_value = strdup(header->value);
+    *ret_value = strdup(value);
     return *ret_value != NULL;
 }
 
-/* The envelope can't express that the daemon doesn't know the outcome. */
-static bool outcome_is_unknown(struct transfer *transfer)
+/* Returns the error that the daemon has answered with. MESSAGE may be empty. */
+static int refused(struct transfer *transfer, long status, const char *message,
+                   struct lbstate_error *error)
 {
-    struct curl_header *header;
+    /* The envelope can't express that the daemon doesn't know the outcome. */
+    const char *outcome = transfer_header(transfer, "Lbstate-Outcome");
+    bool is_unknown = outcome != NULL && strcmp(outcome, "unknown") == 0;
 
-    return curl_easy_header(transfer->easy, "Lbstate-Outcome", 0, CURLH_HEADER, -1, &header) ==
-               CURLHE_OK &&
-           strcmp(header->value, "unknown") == 0;
+    error->code = is_unknown ? LBSTATE_UNKNOWN_OUTCOME : LBSTATE_REFUSED;
+    error->http_status = (int)status;
+    client_copy_text(error->message, sizeof error->message,
+                     message[0] != '\0' ? message
+                                        : "The daemon returned an error without a message");
+    return (int)error->code;
 }
 
 static int not_understood(struct transfer *transfer, long status, struct lbstate_error *error)
@@ -398,13 +399,90 @@ static int not_understood(struct transfer *transfer, long status, struct lbstate
                        transfer->settings->socket, status);
 }
 
+/* Reads the problem details of API 2.0. A daemon without that API answers with an envelope. */
+static int read_problem(struct transfer *transfer, long status,
+                        const struct lbstate_response *response, struct lbstate_error *error)
+{
+    json_error_t reason;
+    json_t *json = json_read(response->metadata, response->metadata_size, JSON_ALLOW_NUL, &reason);
+    const char *detail = json_string_value(json_object_get(json, "detail"));
+    const json_t *operation = json_object_get(json, "operation");
+    struct lbstate_problem *problem = transfer->problem;
+    int rv;
+
+    if (json == NULL && json_error_code(&reason) == json_error_out_of_memory) {
+        return no_memory_for_answer(transfer, error);
+    }
+    if (detail == NULL) {
+        detail = json_string_value(json_object_get(json, "error"));
+        if (detail != NULL && status == 404) {
+            detail = "This lbstated has no API 2.0: upgrade it";
+        }
+    }
+    rv = detail != NULL ? refused(transfer, status, detail, error)
+                        : not_understood(transfer, status, error);
+    if (problem != NULL) {
+        client_copy_text(problem->field, sizeof problem->field,
+                         json_string_value(json_object_get(json, "field")));
+        problem->operation = json_is_integer(operation) ? (int)json_integer_value(operation) : -1;
+    }
+    json_decref(json);
+    return rv;
+}
+
+/* Narrows the metadata of RESPONSE from the whole body to that of the envelope. */
+static int open_envelope(struct transfer *transfer, long status, struct lbstate_response *response,
+                         struct lbstate_error *error)
+{
+    struct envelope envelope;
+
+    if (!envelope_parse(response->metadata, response->metadata_size, &envelope)) {
+        return not_understood(transfer, status, error);
+    }
+    if (envelope.is_error || status >= 400) {
+        return refused(transfer, status, envelope.error, error);
+    }
+    response->metadata = envelope.metadata;
+    response->metadata_size = envelope.metadata_size;
+    return LBSTATE_OK;
+}
+
+/* RESPONSE has the whole body. */
+static int read_answer(struct transfer *transfer, long status, struct lbstate_response *response,
+                       struct lbstate_error *error)
+{
+    int rv = LBSTATE_OK;
+
+    if (!transfer->is_v2) {
+        rv = open_envelope(transfer, status, response, error);
+    } else if (status >= 400) {
+        rv = read_problem(transfer, status, response, error);
+    }
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    if (status < 200 || status > 299) {
+        return not_understood(transfer, status, error);
+    }
+    if (response->metadata_size == 0) {
+        free(response->private_body);
+        response->private_body = strdup("null");
+        response->metadata = response->private_body;
+        response->metadata_size = strlen("null");
+    }
+    if (response->metadata == NULL || !copy_header(transfer, "etag", &response->etag) ||
+        !copy_header(transfer, "location", &response->location)) {
+        return no_memory_for_answer(transfer, error);
+    }
+    return LBSTATE_OK;
+}
+
 int transfer_outcome(struct transfer *transfer, CURLcode result,
                      struct lbstate_response *ret_response, struct lbstate_error *error)
 {
     struct lbstate_response response = {0};
-    struct envelope envelope;
-    size_t size;
     long status = 0;
+    int rv;
 
     if (result != CURLE_OK) {
         return broken(transfer, result, error);
@@ -417,45 +495,13 @@ int transfer_outcome(struct transfer *transfer, CURLcode result,
     if (buffer_string(&transfer->answer) == NULL) {
         return no_memory_for_answer(transfer, error);
     }
-    response.private_body = buffer_detach(&transfer->answer, &size);
-    if (transfer->raw) {
-        response.http_status = (int)status;
-        response.metadata = response.private_body;
-        response.metadata_size = size;
-        *ret_response = response;
-        return LBSTATE_OK;
-    }
-    if (!envelope_parse(response.private_body, size, &envelope)) {
-        lbstate_response_close(&response);
-        return not_understood(transfer, status, error);
-    }
-    if (envelope.is_error || status >= 400) {
-        enum lbstate_code code =
-            outcome_is_unknown(transfer) ? LBSTATE_UNKNOWN_OUTCOME : LBSTATE_REFUSED;
-
-        lbstate_response_close(&response);
-        client_fail(error, code, "%s",
-                    envelope.error[0] != '\0' ? envelope.error
-                                              : "The daemon returned an error without a message");
-        error->http_status = (int)status;
-        return (int)code;
-    }
-    if (status < 200 || status > 299) {
-        lbstate_response_close(&response);
-        return not_understood(transfer, status, error);
-    }
     response.http_status = (int)status;
-    response.metadata = envelope.metadata;
-    response.metadata_size = envelope.metadata_size;
-    if (response.metadata == NULL) {
-        /* The body is longer than this text. */
-        response.metadata = strcpy(response.private_body, "null");
-        response.metadata_size = strlen("null");
-    }
-    if (!copy_header(transfer, "etag", &response.etag) ||
-        !copy_header(transfer, "location", &response.location)) {
+    response.private_body = buffer_detach(&transfer->answer, &response.metadata_size);
+    response.metadata = response.private_body;
+    rv = transfer->raw ? LBSTATE_OK : read_answer(transfer, status, &response, error);
+    if (rv != LBSTATE_OK) {
         lbstate_response_close(&response);
-        return no_memory_for_answer(transfer, error);
+        return rv;
     }
     *ret_response = response;
     return LBSTATE_OK;

@@ -5,7 +5,7 @@
 #include "base/buffer.h"
 #include "base/queue.h"
 #include "client/stream.h"
-#include "lbstate/lbstate.h"
+#include "lbstate/types.h"
 
 #include <curl/curl.h>
 #include <stdbool.h>
@@ -44,6 +44,9 @@ struct transfer {
     client_take take; /* If set, gets the body of a 200 instead of ANSWER. */
     void *take_data;
 
+    struct lbstate_problem *problem; /* If set, gets the field and operation of a refusal. */
+    bool writes; /* The request may change records. transfer_new() sets it by the method. */
+
     uint64_t deadline_us; /* Monotonic; 0 until the transfer begins. */
 
     /* Private. */
@@ -56,8 +59,8 @@ struct transfer {
     char *body;           /* Copy of the request's body; may be NULL. */
     struct buffer answer; /* The received part of the body. */
     bool answer_too_large;
-    bool writes; /* The method changes records. */
-    bool raw;    /* The response is the whole answer. */
+    bool raw;   /* The response is the whole answer. */
+    bool is_v2; /* The answer has no envelope. */
 };
 
 /* Checks and copies the request. */
@@ -75,6 +78,9 @@ bool transfer_may_retry(struct transfer *transfer, CURLcode result);
 
 /* The curl handle must not be in a multi handle. TRANSFER may be NULL. */
 void transfer_free(struct transfer *transfer);
+
+/* Returns a header of the answer, valid until the next call; NULL if there is none. */
+const char *transfer_header(struct transfer *transfer, const char *name);
 
 /* To be called when curl is done, with its RESULT. Returns the result of the transfer. */
 int transfer_outcome(struct transfer *transfer, CURLcode result,

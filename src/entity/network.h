@@ -30,6 +30,7 @@
 //generate-database:mapper method -e network DeleteOne-by-ID
 //
 //generate-database:mapper json -e network versions=1.0,2.0 name type description config project_name *
+//generate-database:mapper client -e network network kind=2 in=project
 
 /* The numbers are those of Incus. */
 enum network_type {

@@ -151,10 +151,8 @@ static void read_target(struct generator *generator, struct source *source, stru
 static bool find_command(const char *text, enum command *ret_command)
 {
     static const char *const names[] = {
-        [COMMAND_TARGET] = "target",
-        [COMMAND_STMT] = "stmt",
-        [COMMAND_METHOD] = "method",
-        [COMMAND_JSON] = "json",
+        [COMMAND_TARGET] = "target", [COMMAND_STMT] = "stmt",     [COMMAND_METHOD] = "method",
+        [COMMAND_JSON] = "json",     [COMMAND_CLIENT] = "client",
     };
 
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
@@ -204,12 +202,12 @@ static void read_directive(struct generator *generator, struct source *source,
     word = next_word(&words);
     if (word == NULL) {
         report(diagnostics, token->at, "a command is missing");
-        report_note(diagnostics, "the commands are: target, stmt, method, json");
+        report_note(diagnostics, "the commands are: target, stmt, method, json, client");
         return;
     }
     if (!find_command(word->text, &directive.command)) {
         report(diagnostics, word->at, "unknown command `%s`", word->text);
-        report_note(diagnostics, "the commands are: target, stmt, method, json");
+        report_note(diagnostics, "the commands are: target, stmt, method, json, client");
         return;
     }
     if (directive.command == COMMAND_TARGET) {
@@ -225,6 +223,10 @@ static void read_directive(struct generator *generator, struct source *source,
         } else {
             *MEMORY_APPEND(&generator->arena, directive.words, directive.n_words) = *word;
         }
+    }
+    if (directive.command == COMMAND_CLIENT) {
+        *MEMORY_APPEND(&generator->arena, source->clients, source->n_clients) = directive;
+        return;
     }
     check_words(generator, &directive);
     *MEMORY_APPEND(&generator->arena, source->directives, source->n_directives) = directive;

@@ -1,4 +1,5 @@
 /* generate-database: see README.md of this folder. */
+#include "generate/client.h"
 #include "generate/directive.h"
 #include "generate/emit.h"
 #include "generate/entity.h"
@@ -20,12 +21,15 @@ struct options {
     const char *schema;
     const char *output_dir;
     const char *source_prefix;
-    const char *report; /* NULL: no report. */
+    const char *report;        /* NULL: no report. */
+    const char *client_header; /* NULL: not wanted. */
+    const char *client_source;
 };
 
 static const char usage[] =
     "Usage: generate-database --schema FILE --output-dir DIR [--source-prefix PREFIX]\n"
-    "                         [--report FILE] HEADER...\n"
+    "                         [--report FILE] [--client-header FILE]\n"
+    "                         [--client-source FILE] HEADER...\n"
     "\n"
     "Writes a mapper pair (.h and .c) for each annotated header, after it has checked\n"
     "every statement against the schema.\n"
@@ -34,6 +38,8 @@ static const char usage[] =
     "  --output-dir DIR       folder for the mappers\n"
     "  --source-prefix PREFIX text before the names in #include, such as entity/\n"
     "  --report FILE          file for a report with the cost and plan of each statement\n"
+    "  --client-header FILE   file for the types and functions of liblbstate\n"
+    "  --client-source FILE   file for their tables and definitions\n"
     "  --help                 print this text\n";
 
 /* Returns 0 to continue, else the exit status plus 1. */
@@ -44,6 +50,8 @@ static int read_options(int argc, char **argv, struct options *options)
         {"output-dir", required_argument, NULL, 'o'},
         {"source-prefix", required_argument, NULL, 'p'},
         {"report", required_argument, NULL, 'r'},
+        {"client-header", required_argument, NULL, 'c'},
+        {"client-source", required_argument, NULL, 'C'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0},
     };
@@ -62,6 +70,12 @@ static int read_options(int argc, char **argv, struct options *options)
             break;
         case 'r':
             options->report = optarg;
+            break;
+        case 'c':
+            options->client_header = optarg;
+            break;
+        case 'C':
+            options->client_source = optarg;
             break;
         case 'h':
             fputs(usage, stdout);
@@ -233,10 +247,30 @@ static bool write_report(const struct generator *generator, const char *path)
     return good;
 }
 
+/* PATH may be NULL. */
+static bool write_client(struct generator *generator, const struct client *client, const char *path,
+                         void (*emit)(struct arena *, const struct client *, struct buffer *))
+{
+    struct buffer text = {0};
+    bool good;
+
+    if (path == NULL) {
+        return true;
+    }
+    emit(&generator->arena, client, &text);
+    if (buffer_failed(&text)) {
+        memory_exhausted();
+    }
+    good = output_write(path, &text);
+    buffer_close(&text);
+    return good;
+}
+
 int main(int argc, char **argv)
 {
     struct options options = {.source_prefix = ""};
     struct generator generator = {.diagnostics.arena = &generator.arena};
+    struct client client = {0};
     int status = read_options(argc, argv, &options);
 
     if (status != 0) {
@@ -253,9 +287,12 @@ int main(int argc, char **argv)
     check_across_sources(&generator);
     if (generator.diagnostics.n_items == 0) {
         judge_all(&generator, options.schema);
+        client_resolve(&generator, &client);
     }
     diagnostics_print(&generator.diagnostics, stderr);
     status = generator.diagnostics.n_items > 0 || !write_all(&generator, &options) ||
+             !write_client(&generator, &client, options.client_header, emit_client_header) ||
+             !write_client(&generator, &client, options.client_source, emit_client_source) ||
              (options.report != NULL && !write_report(&generator, options.report));
     arena_close(&generator.arena);
     return status;

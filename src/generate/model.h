@@ -106,7 +106,7 @@ struct enumeration {
     size_t n_values;
 };
 
-enum command { COMMAND_TARGET, COMMAND_STMT, COMMAND_METHOD, COMMAND_JSON };
+enum command { COMMAND_TARGET, COMMAND_STMT, COMMAND_METHOD, COMMAND_JSON, COMMAND_CLIENT };
 
 struct parameter {
     struct location at;
@@ -278,6 +278,8 @@ struct source {
     struct word target; /* text is NULL if there is none. */
     struct directive *directives;
     size_t n_directives;
+    struct directive *clients; /* The client directives, which DIRECTIVES lacks; see client.h. */
+    size_t n_clients;
     struct record *records;
     size_t n_records;
     struct enumeration *enumerations;

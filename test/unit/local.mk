@@ -75,7 +75,8 @@ test_unit_test_api_sql_SOURCES = test/unit/test_api_sql.c $(api_cluster_sources)
 test_unit_test_api_requests_SOURCES = test/unit/test_api_requests.c $(api_cluster_world_sources)
 test_unit_test_api_user_SOURCES = test/unit/test_api_user.c $(api_cluster_sources)
 test_unit_test_api_user_LINK = $(LINK) -Wl,--wrap=getpwuid_r
-test_unit_test_client_SOURCES = test/unit/test_client.c src/base/buffer.c src/client/envelope.c
+test_unit_test_client_SOURCES = test/unit/test_client.c src/base/buffer.c src/client/envelope.c \
+	src/client/fail.c
 test_unit_test_client_LINK = $(LIBTOOL_LINK)
 test_unit_test_client_LDADD = $(test_libraries) liblbstate.la $(CMOCKA_LIBS) $(JANSSON_LIBS)
 test_unit_test_client_memory_LINK = $(LINK) $(wrap_allocations_and_json)

@@ -1,0 +1,28 @@
+/* call.h - the client's functions for the code of API 2.0. */
+#ifndef LBSTATE_CLIENT_CALL_H
+#define LBSTATE_CLIENT_CALL_H
+
+#include "client/shape.h"
+#include "client/transfer.h"
+
+/* The settings are the client's. */
+const struct transfer_settings *client_settings(const struct lbstate_client *client);
+
+/* LBSTATE_INVALID: PATH can't be that of a Unix socket. */
+int client_check_socket(const char *path, struct lbstate_error *error);
+
+/* Works as lbstate_call(), but adds neither the client's project nor its target to the query.
+ * WRITES: the request may change records. */
+int client_call(struct lbstate_client *client, const struct lbstate_request *request, bool writes,
+                struct lbstate_response *ret_response, struct lbstate_problem *problem);
+
+/* The same, but decodes the response as shape_decode() does, and stores the pointer at RET_OBJECT,
+ * unless that is NULL. The outcome of a write whose response can't be decoded is unknown. */
+int client_call_for(struct lbstate_client *client, const struct lbstate_request *request,
+                    bool writes, const struct shape *shape, void *ret_object,
+                    struct lbstate_problem *problem);
+
+/* Parses JSON from the daemon. LBSTATE_PROTOCOL, LBSTATE_NO_MEMORY. */
+int client_parse(const char *text, size_t size, json_t **ret_json, struct lbstate_error *error);
+
+#endif

@@ -1,0 +1,184 @@
+#include "generate/client.h"
+
+#include "generate/member.h"
+#include "generate/memory.h"
+#include "generate/naming.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define API_VERSION "2.0"
+
+/* A watch selects kinds by the bits of an unsigned. */
+#define KIND_MAX 31
+
+const struct client_type *client_find_type(const struct client *client, const char *entity)
+{
+    for (size_t i = 0; i < client->n_types; i++) {
+        if (strcmp(client->types[i].entity->name, entity) == 0) {
+            return &client->types[i];
+        }
+    }
+    return NULL;
+}
+
+static void read_parameter(struct generator *generator, const struct parameter *parameter,
+                           struct client_type *type)
+{
+    const char *value = parameter->value;
+    bool is_valid = false;
+
+    if (strcmp(parameter->name, "kind") == 0) {
+        unsigned long kind = strtoul(value, NULL, 10);
+
+        is_valid = value[strspn(value, "0123456789")] == '\0' && kind >= 1 && kind <= KIND_MAX;
+        type->kind = is_valid ? (unsigned)kind : 0;
+    } else if (strcmp(parameter->name, "in") == 0) {
+        type->n_parents = strcmp(value, "project") == 0 ? 1 : 2;
+        is_valid = type->n_parents == 1 || strcmp(value, "network") == 0;
+    }
+    if (!is_valid) {
+        report(&generator->diagnostics, parameter->at, "invalid parameter `%s=%s`", parameter->name,
+               value);
+        report_note(&generator->diagnostics,
+                    "the parameters of client are kind=1 to kind=%d, and in=project or in=network",
+                    KIND_MAX);
+    }
+}
+
+/* Returns why the library can't have MEMBER, or NULL. */
+static const char *find_obstacle(const struct client *client, const struct member *member)
+{
+    if (member->optional || member->kind == TYPE_DOUBLE) {
+        return "the library has neither doubles nor opt_ types";
+    }
+    if (member->kind == TYPE_ENUM && member->n_values == 0) {
+        return "name its values with values=";
+    }
+    if (member->kind == TYPE_OBJECTS && client_find_type(client, member->tag) == NULL) {
+        return "write a client directive for its items before this one";
+    }
+    if (member->kind == TYPE_INTEGER && member->default_value.text != NULL &&
+        (!member->has_range || (member->minimum <= 0 && member->maximum >= 0))) {
+        return "the library sends 0 as the default: exclude 0 with range=";
+    }
+    return NULL;
+}
+
+static bool is_in_version(const struct entity *entity, const struct member *member, size_t version)
+{
+    for (size_t i = 0; i < entity->n_json; i++) {
+        if (entity->json[i] == member) {
+            return entity_has_member_in(entity, member, version);
+        }
+    }
+    return false;
+}
+
+static void collect_members(struct generator *generator, const struct client *client,
+                            struct client_type *type)
+{
+    const struct entity *entity = type->entity;
+    size_t version = entity_find_version(entity, API_VERSION);
+    bool has_revision = false;
+
+    for (size_t i = 0; i < entity->record->n_members; i++) {
+        struct member *member = &entity->record->members[i];
+        const char *obstacle = find_obstacle(client, member);
+
+        if (!is_in_version(entity, member, version)) {
+            continue;
+        }
+        if (obstacle != NULL) {
+            report(&generator->diagnostics, member->at, "`%s` can't be a field of the client",
+                   member->name);
+            report_note(&generator->diagnostics, "%s", obstacle);
+        }
+        *MEMORY_APPEND(&generator->arena, type->members, type->n_members) = member;
+        type->n_slots += member_is_array_or_map(member) ? 2 : 1;
+        if (member->is_primary && member->kind == TYPE_TEXT) {
+            type->key = member;
+        }
+        has_revision |= member->kind == TYPE_INTEGER && strcmp(member->name, "revision") == 0;
+    }
+    if (type->n_slots >= CLIENT_SLOTS) {
+        report(&generator->diagnostics, type->at, "`struct %s` has too many fields for the client",
+               entity->name);
+        report_note(&generator->diagnostics,
+                    "the ABI has room for %d; an array or a map counts twice", CLIENT_SLOTS - 1);
+    }
+    if (type->kind != 0 && (type->key == NULL || !has_revision)) {
+        report(&generator->diagnostics, type->at, "`struct %s` can't be a kind of record",
+               entity->name);
+        report_note(&generator->diagnostics,
+                    "its JSON needs a text with primary=yes, and an int64_t revision");
+    }
+}
+
+static void resolve_type(struct generator *generator, struct source *source,
+                         const struct directive *directive, struct client *client)
+{
+    const struct entity *entity = source_find_entity(source, directive->entity.text);
+    struct client_type type = {.at = directive->at, .entity = entity};
+
+    if (directive->n_words != 1 || !naming_is_snake(directive->words[0].text)) {
+        report(&generator->diagnostics, directive->at, "the client's struct needs one name");
+        report_note(&generator->diagnostics, "write it without lbstate_, such as `load_balancer`");
+        return;
+    }
+    if (entity == NULL || entity_find_version(entity, API_VERSION) == entity->n_versions) {
+        report(&generator->diagnostics, directive->entity.at, "`struct %s` has no version `%s`",
+               directive->entity.text, API_VERSION);
+        report_note(&generator->diagnostics, "list it in versions= of a json directive");
+        return;
+    }
+    type.name = directive->words[0].text;
+    for (size_t i = 0; i < client->n_types; i++) {
+        if (client->types[i].entity == entity || strcmp(client->types[i].name, type.name) == 0) {
+            report(&generator->diagnostics, directive->at, "duplicate directive: client `%s`",
+                   type.name);
+            return;
+        }
+    }
+    for (size_t i = 0; i < directive->n_parameters; i++) {
+        read_parameter(generator, &directive->parameters[i], &type);
+    }
+    collect_members(generator, client, &type);
+    *MEMORY_APPEND(&generator->arena, client->types, client->n_types) = type;
+}
+
+static void order_kinds(struct generator *generator, struct client *client)
+{
+    for (size_t i = 0; i < client->n_types; i++) {
+        client->n_kinds += client->types[i].kind != 0;
+    }
+    client->kinds = memory_calloc(&generator->arena, KIND_MAX, sizeof(const struct client_type *));
+    for (size_t i = 0; i < client->n_types; i++) {
+        const struct client_type *type = &client->types[i];
+
+        if (type->kind == 0) {
+            continue;
+        }
+        if (type->kind > client->n_kinds || client->kinds[type->kind - 1] != NULL) {
+            report(&generator->diagnostics, type->at, "kind=%u is taken, or leaves a gap",
+                   type->kind);
+            report_note(&generator->diagnostics, "number the kinds of all headers from 1");
+        }
+        client->kinds[type->kind - 1] = type;
+    }
+}
+
+void client_resolve(struct generator *generator, struct client *ret_client)
+{
+    struct client client = {0};
+
+    for (size_t i = 0; i < generator->n_sources; i++) {
+        struct source *source = &generator->sources[i];
+
+        for (size_t j = 0; j < source->n_clients; j++) {
+            resolve_type(generator, source, &source->clients[j], &client);
+        }
+    }
+    order_kinds(generator, &client);
+    *ret_client = client;
+}

@@ -1,0 +1,43 @@
+/* client.h - the types of liblbstate: what the `client` directives declare, and its two files. */
+#ifndef LBSTATE_GENERATE_CLIENT_H
+#define LBSTATE_GENERATE_CLIENT_H
+
+#include "base/buffer.h"
+#include "generate/model.h"
+
+/* include/lbstate/types.h has the same number, as LBSTATE_SLOTS. */
+#define CLIENT_SLOTS 16
+
+/* A public struct. */
+struct client_type {
+    struct location at;
+    const char *name; /* Without "lbstate_". */
+    const struct entity *entity;
+    struct member **members; /* In the order of their declarations, so that new ones come last. */
+    size_t n_members;
+    unsigned n_slots;
+
+    /* For a kind of record. */
+    unsigned kind; /* Its value in enum lbstate_kind; 0: the struct is only a part of records. */
+    unsigned n_parents; /* 1: it is in a project. 2: it is in a network of a project. */
+    const struct member *key;
+};
+
+struct client {
+    struct client_type *types; /* Each comes after the types of its arrays. */
+    size_t n_types;
+    const struct client_type **kinds; /* By their numbers. */
+    size_t n_kinds;
+};
+
+/* The entities must have no errors. Reports those of the directives. */
+void client_resolve(struct generator *generator, struct client *ret_client);
+
+/* Returns the type of the entity with this name, or NULL. */
+const struct client_type *client_find_type(const struct client *client, const char *entity);
+
+/* Write lbstate/records.h, and the tables and functions behind it. */
+void emit_client_header(struct arena *arena, const struct client *client, struct buffer *out);
+void emit_client_source(struct arena *arena, const struct client *client, struct buffer *out);
+
+#endif
