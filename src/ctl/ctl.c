@@ -126,8 +126,7 @@ void ctl_print_error(const struct ctl *ctl, const char *name, const struct lbsta
     buffer_close(&line);
 }
 
-/* A verb succeeds only if its output was written. */
-static int check_output(const struct ctl *ctl, struct lbstate_error *error)
+int ctl_check_output(const struct ctl *ctl, struct lbstate_error *error)
 {
     if (fflush(ctl->out) != 0 || ferror(ctl->out)) {
         return ctl_fail(error, LBSTATE_PROTOCOL, "Can't write the output: %s", strerror(errno));
@@ -157,7 +156,7 @@ static int run_verb(struct ctl *ctl, struct arguments *arguments, const char *pr
         rv = arguments->verb->run(ctl, error);
         free(word);
     }
-    return rv == LBSTATE_OK ? check_output(ctl, error) : rv;
+    return rv == LBSTATE_OK ? ctl_check_output(ctl, error) : rv;
 }
 
 static bool works_in_project(const struct arguments *arguments)
@@ -178,11 +177,11 @@ static int run(struct ctl *ctl, struct arguments *arguments, struct lbstate_erro
 
     if (arguments->values[OPTION_HELP] != NULL) {
         verb_help(ctl->out, arguments->verbs, arguments->n_verbs);
-        return check_output(ctl, error);
+        return ctl_check_output(ctl, error);
     }
     if (arguments->values[OPTION_VERSION] != NULL) {
         fprintf(ctl->out, "%s\n", PACKAGE_VERSION);
-        return check_output(ctl, error);
+        return ctl_check_output(ctl, error);
     }
     if (arguments->verb->verbs != NULL) {
         verb_help(ctl->err, arguments->verbs, arguments->n_verbs);

@@ -49,6 +49,9 @@ int ctl_read_input(struct ctl *ctl, size_t size_max, char **ret_text, size_t *re
  * failed; NULL if there is only one. */
 void ctl_print_error(const struct ctl *ctl, const char *name, const struct lbstate_error *error);
 
+/* Flushes ctl->out. A verb succeeds only if its output was written. */
+int ctl_check_output(const struct ctl *ctl, struct lbstate_error *error);
+
 enum ctl_exit ctl_exit_of(enum lbstate_code code);
 
 /* Sets code and message of ERROR, and returns CODE. */

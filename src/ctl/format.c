@@ -16,7 +16,7 @@ static int print(FILE *out, struct buffer *text, struct lbstate_error *error)
     if (buffer_failed(text)) {
         rv = ctl_no_memory(error);
     } else if (text->size > 0) {
-        /* check_output() checks the result at the end, by ferror(). */
+        /* ctl_check_output() checks the result at the end, by ferror(). */
         (void)fwrite(text->data, 1, text->size, out);
     }
     buffer_close(text);

@@ -40,6 +40,12 @@ const struct option_info option_table[OPTION_MAX] = {
     [OPTION_CONFIG] = {"config", 'c', "KEY=VALUE", "A config key; can be given several times"},
     [OPTION_REQUEST] = {"request", 'X', "METHOD", "GET (the default), POST, PUT, PATCH or DELETE"},
     [OPTION_DATA] = {"data", 'd', "JSON", "The body of the request"},
+    [OPTION_KIND] = {"kind", '\0', "KIND",
+                     "Only project, network, load-balancer or forward, or\n"
+                     "several with commas"},
+    [OPTION_NETWORK] = {"network", '\0', "NETWORK", "Only this network and the records in it"},
+    [OPTION_SINCE] = {"since", '\0', "REVISION", "Begin after this revision; 0: with all records"},
+    [OPTION_HISTORY] = {"history", '\0', "HISTORY", "The history that --since belongs to"},
     [OPTION_TARGET] = {"target", '\0', "MEMBER", "The member of the cluster to use"},
     [OPTION_RAW] = {"raw", '\0', NULL, "Print the whole answer, also if it is an error"},
     [OPTION_WAIT] = {"wait", '\0', NULL, "No effect; for scripts written for incus"},
@@ -119,6 +125,20 @@ static const struct verb root_verbs[] = {
      .no_project = true,
      .words = "",
      .example = "lbctl version"},
+    {.name = "watch",
+     .summary = "Print each change of the records as it happens",
+     .run = verb_watch_follow,
+     .words = "",
+     .options = 1U << OPTION_ALL_PROJECTS | 1U << OPTION_KIND | 1U << OPTION_NETWORK |
+                1U << OPTION_SINCE | 1U << OPTION_HISTORY,
+     .notes =
+         "Prints the revision, type, kind, name and description of each change, until it is\n"
+         "interrupted. --format json prints the lines of /2.0/watch, with whole records.\n"
+         "\n"
+         "After a lost connection it goes on where it was. If the daemon no longer has the\n"
+         "changes, it prints a reset and all records. --timeout is the silence after which it\n"
+         "connects again (default: 5).",
+     .example = "lbctl watch --since 0 | head -n 3"},
     {.name = NULL},
 };
 

@@ -31,12 +31,18 @@ enum option_id {
     OPTION_DATA_FILE,
     OPTION_LOCAL,
     OPTION_DRY_RUN,
+    OPTION_KIND,
+    OPTION_NETWORK,
+    OPTION_SINCE,
+    OPTION_HISTORY,
     OPTION_TARGET,
     OPTION_RAW,
     OPTION_WAIT,
     OPTION_VERSION,
     OPTION_MAX
 };
+
+_Static_assert(OPTION_MAX <= 32, "A verb has its options as the bits of an unsigned");
 
 struct option_info {
     const char *name;
@@ -215,5 +221,8 @@ int verb_query_send(struct ctl *ctl, struct lbstate_error *error);
 
 /* version.c */
 int verb_version_show(struct ctl *ctl, struct lbstate_error *error);
+
+/* watch.c */
+int verb_watch_follow(struct ctl *ctl, struct lbstate_error *error);
 
 #endif
