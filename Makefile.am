@@ -81,6 +81,7 @@ include test/lib/local.mk
 include test/unit/local.mk
 include test/golden/local.mk
 include test/integration/local.mk
+include test/library/local.mk
 include test/conformance/local.mk
 include test/fuzz/local.mk
 include test/torture/local.mk

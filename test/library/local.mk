@@ -1,0 +1,24 @@
+# Included by the Makefile.am at the top.
+library_programs = test/library/test_records test/library/test_watch
+library_scripts = test/library/haproxy.sh test/library/members.sh
+check_PROGRAMS += $(library_programs) test/library/follow contrib/haproxy/lbstate-haproxy
+dist_check_SCRIPTS += $(library_scripts) test/library/install.sh
+CODE_TESTS += $(library_programs) $(library_scripts)
+SOURCE_TESTS += test/library/install.sh
+EXTRA_DIST += contrib/haproxy/README.md test/library/README.md test/library/abi.c \
+	test/library/released/lbstate/lbstate.h
+
+library_ldadd = $(test_libraries) $(client_libraries) $(SQLITE_LIBS) $(CMOCKA_LIBS)
+test_library_test_records_LINK = $(LINK) $(wrap_allocations_and_json)
+test_library_test_records_LDADD = $(library_ldadd)
+test_library_test_watch_LINK = $(LINK) $(wrap_allocations_and_json)
+test_library_test_watch_LDADD = $(library_ldadd)
+test_library_follow_LDADD = $(client_libraries) $(UV_LIBS)
+contrib_haproxy_lbstate_haproxy_LDADD = $(client_libraries)
+
+# So that one test can be run in a fresh folder.
+$(test_library_test_records_OBJECTS) $(test_library_test_watch_OBJECTS) \
+$(test_library_follow_OBJECTS) $(contrib_haproxy_lbstate_haproxy_OBJECTS): $(client_header)
+$(library_programs:%=%.log) $(library_scripts:.sh=.log) test/library/install.log: \
+	lbctl$(EXEEXT) lbstated$(EXEEXT) liblbstate.la test/library/follow$(EXEEXT) \
+	contrib/haproxy/lbstate-haproxy$(EXEEXT)
