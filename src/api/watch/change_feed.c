@@ -52,9 +52,9 @@ struct change_feed {
     struct fetch newest;    /* For the follower with the highest revision. */
     struct fetch older;
 
-    uint64_t contact_us; /* When the last probe that succeeded began. */
+    /* Ticks since a probe succeeded. A pause of this process doesn't count as silence. */
+    unsigned n_silent;
     enum probe probe;
-    uint64_t probe_us;
     struct leadership_waiter voters;
     struct read_revision_waiter leader;
 
@@ -277,8 +277,8 @@ static void on_voters_asked(struct leadership_waiter *waiter)
     struct change_feed *feed = waiter->data;
 
     feed->probe = PROBE_NONE;
-    if (waiter->error.code == ERROR_NONE && feed->probe_us > feed->contact_us) {
-        feed->contact_us = feed->probe_us;
+    if (waiter->error.code == ERROR_NONE) {
+        feed->n_silent = 0;
     }
 }
 
@@ -287,8 +287,8 @@ static void on_leader_asked(struct read_revision_waiter *waiter)
     struct change_feed *feed = waiter->data;
 
     feed->probe = PROBE_NONE;
-    if (waiter->revision > 0 && feed->probe_us > feed->contact_us) {
-        feed->contact_us = feed->probe_us;
+    if (waiter->revision > 0) {
+        feed->n_silent = 0;
     }
     if (waiter->revision > feed->confirmed.revision) {
         feed->confirmed.revision = waiter->revision;
@@ -301,9 +301,8 @@ static void start_probe(struct change_feed *feed)
     struct api *api = feed->api;
     struct leadership_view view;
 
-    feed->probe_us = clock_monotonic_us();
     if (api->leadership == NULL) {
-        feed->contact_us = feed->probe_us;
+        feed->n_silent = 0;
         return;
     }
     leadership_get(api->leadership, &view);
@@ -321,7 +320,7 @@ static void start_probe(struct change_feed *feed)
 
 static void end_lost_followers(struct change_feed *feed)
 {
-    uint64_t silent_ms = (clock_monotonic_us() - feed->contact_us) / 1000;
+    uint64_t silent_ms = (uint64_t)++feed->n_silent * TICK_MS;
     struct queue unchecked;
     struct queue *link;
 
@@ -333,7 +332,7 @@ static void end_lost_followers(struct change_feed *feed)
         queue_push(&feed->followers, link);
         if (follower->is_outdated) {
             lose(follower, CHANGE_LOSS_HISTORY);
-        } else if (silent_ms > follower->patience_ms) {
+        } else if (silent_ms >= follower->patience_ms) {
             lose(follower, CHANGE_LOSS_CUT_OFF);
         }
     }
@@ -498,7 +497,7 @@ void change_feed_add(struct change_feed *feed, struct change_follower *follower,
         feed->confirmed.revision = current;
     }
     if (current > 0 || !feed->runs) {
-        feed->contact_us = clock_monotonic_us();
+        feed->n_silent = 0;
     }
     follower->is_paused = false;
     follower->is_outdated = false;
