@@ -133,6 +133,7 @@ def slow_watcher_starts_again_and_delays_nobody(member):
         assert summary(quick.until(last)) == [(last, "create", "load-balancer", address(i))]
     daemons.wait_for("the log to be pruned", lambda: log_size(member) < 1.2 * 2**20)
     assert log_size(member) > 2**20 - 50_000
+    assert "INSERT INTO store_changes" not in member.lbctl("sql", ".dump")
     assert 0 < metric(member, "lbstate_watch_unsent_bytes") < 200_000
     assert [line["type"] for line in slow.until(last)].count("reset") == 1
     assert slow.records == quick.records
