@@ -42,10 +42,7 @@ static int read_position(struct change_reader *reader, struct db_tx *tx, uint64_
     if (snapshot_number == reader->snapshot_number) {
         return ERROR_NONE;
     }
-    rv = journal_get_revision(tx, &position.revision, error);
-    if (rv == ERROR_NONE) {
-        rv = journal_get_history(tx, position.history, error);
-    }
+    rv = journal_get_position(tx, &position.revision, position.history, error);
     if (rv == ERROR_NONE) {
         reader->position = position;
         reader->snapshot_number = snapshot_number;

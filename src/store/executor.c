@@ -260,7 +260,7 @@ static int begin_on_copy(struct store_batch *batch, struct error *error)
         rv = load_revision(batch, error);
     }
     if (batch->on_copy && rv == ERROR_NONE && batch->revision - batch->ids.known > IDS_BEHIND_MAX) {
-        rv = request_ids_follow(&batch->ids, &batch->tx, error);
+        rv = request_ids_follow(&batch->ids, &batch->tx, batch->schema, error);
     }
     if (batch->on_copy && rv != ERROR_NONE) {
         db_tx_rollback(&batch->tx);
@@ -342,6 +342,7 @@ static int clean(struct worker *worker, struct store_batch *batch, struct error 
     if (now_us >= retention_due_us(&batch->retention)) {
         rv = retention_prune(&batch->retention, worker->conn, &worker->context, batch->schema,
                              now_us, error);
+        batch->ids.short_lived_pruned = batch->retention.short_lived_pruned;
         /* Due at 0: the log is too large. Writes wait, or they could outrun the pruning. */
         worker->chore_us =
             retention_due_us(&batch->retention) == 0 ? 0 : clock_monotonic_us() + PRUNING_PAUSE_US;

@@ -48,10 +48,7 @@ static int serve(struct store_batch *batch, struct error *error)
     if (batch->schema >= SCHEMA_WITH_HISTORY) {
         rv = db_tx_begin(&db, worker->conn, DB_READ, &worker->context, error);
         if (rv == ERROR_NONE) {
-            rv = journal_get_history(&db, history, error);
-            if (rv == ERROR_NONE) {
-                rv = journal_get_revision(&db, &revision, error);
-            }
+            rv = journal_get_position(&db, &revision, history, error);
             db_tx_rollback(&db);
         }
     }

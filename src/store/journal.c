@@ -31,8 +31,8 @@ static const struct db_stmt commit = {
 
 static const struct db_stmt get_history = {
     .name = "store_revision.get_history",
-    .sql = "SELECT history FROM store_revision WHERE id = 1",
-    .n_columns = 1,
+    .sql = "SELECT history, revision FROM store_revision WHERE id = 1",
+    .n_columns = 2,
 };
 
 static const struct db_stmt has_history = {
@@ -60,11 +60,20 @@ static const struct db_stmt find_request = {
     .n_columns = 2,
 };
 
+static const struct db_stmt get_requests_3 = {
+    .name = "store_requests.get",
+    .sql =
+        "SELECT revision, id, 0 FROM store_requests WHERE revision > ? ORDER BY revision LIMIT ?",
+    .n_params = 2,
+    .n_columns = 3,
+};
+
 static const struct db_stmt get_requests = {
     .name = "store_requests.get",
-    .sql = "SELECT revision, id FROM store_requests WHERE revision > ? ORDER BY revision LIMIT ?",
+    .sql = "SELECT revision, id, is_short_lived FROM store_requests WHERE revision > ?"
+           " ORDER BY revision LIMIT ?",
     .n_params = 2,
-    .n_columns = 2,
+    .n_columns = 3,
 };
 
 static const struct db_stmt get_oldest_request = {
@@ -165,16 +174,26 @@ int journal_commit(struct db_conn *conn, const struct db_context *context,
 
 int journal_get_history(struct db_tx *tx, char ret_history[STORE_HISTORY_SIZE], struct error *error)
 {
+    int64_t revision;
+
+    return journal_get_position(tx, &revision, ret_history, error);
+}
+
+int journal_get_position(struct db_tx *tx, int64_t *ret_revision,
+                         char ret_history[STORE_HISTORY_SIZE], struct error *error)
+{
     struct arena arena = {0};
     struct db_rows rows;
     int rv = db_query(tx, &get_history, NULL, &arena, &rows, error);
 
     if (rv == ERROR_NONE && (rows.n_rows != 1 || rows.values[0].type != DB_TEXT ||
-                             rows.values[0].bytes.size != STORE_HISTORY_SIZE - 1)) {
+                             rows.values[0].bytes.size != STORE_HISTORY_SIZE - 1 ||
+                             rows.values[1].type != DB_INTEGER)) {
         rv = error_set(error, ERROR_CORRUPT, "The database has no history");
     }
     if (rv == ERROR_NONE) {
         memcpy(ret_history, rows.values[0].bytes.data, STORE_HISTORY_SIZE);
+        *ret_revision = rows.values[1].integer;
     }
     arena_close(&arena);
     return rv;
@@ -216,15 +235,16 @@ int journal_find_request(struct db_tx *tx, int64_t schema, struct arena *arena,
     return ERROR_NONE;
 }
 
-int journal_get_requests(struct db_tx *tx, int64_t after, size_t max, struct arena *arena,
-                         struct db_rows *ret_rows, struct error *error)
+int journal_get_requests(struct db_tx *tx, int64_t schema, int64_t after, size_t max,
+                         struct arena *arena, struct db_rows *ret_rows, struct error *error)
 {
     const struct db_value params[] = {db_integer(after), db_integer((int64_t)max)};
-    int rv = db_query(tx, &get_requests, params, arena, ret_rows, error);
+    const struct db_stmt *stmt = schema < SCHEMA_WITH_CHANGES ? &get_requests_3 : &get_requests;
+    int rv = db_query(tx, stmt, params, arena, ret_rows, error);
 
     for (size_t i = 0; rv == ERROR_NONE && i < ret_rows->n_rows; i++) {
-        if (ret_rows->values[2 * i].type != DB_INTEGER ||
-            ret_rows->values[2 * i + 1].type != DB_TEXT) {
+        if (ret_rows->values[3 * i].type != DB_INTEGER ||
+            ret_rows->values[3 * i + 1].type != DB_TEXT) {
             rv = error_set(error, ERROR_CORRUPT, "A request's record doesn't decode");
         }
     }

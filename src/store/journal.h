@@ -32,6 +32,10 @@ MUST_CHECK int journal_commit(struct db_conn *conn, const struct db_context *con
 MUST_CHECK int journal_get_history(struct db_tx *tx, char ret_history[STORE_HISTORY_SIZE],
                                    struct error *error);
 
+/* Gets both, with one statement. */
+MUST_CHECK int journal_get_position(struct db_tx *tx, int64_t *ret_revision,
+                                    char ret_history[STORE_HISTORY_SIZE], struct error *error);
+
 /* Starts a new history, for a database that lost changes. A database with an older schema has no
  * history yet, and gets one when it is updated. */
 MUST_CHECK int journal_renew_history(struct db_tx *tx, struct error *error);
@@ -52,8 +56,8 @@ MUST_CHECK int journal_find_request(struct db_tx *tx, int64_t schema, struct are
                                     struct journal_request *request, bool *ret_found,
                                     struct error *error);
 
-/* Gets revision and id of up to MAX requests with revisions above AFTER, in order. */
-MUST_CHECK int journal_get_requests(struct db_tx *tx, int64_t after, size_t max,
+/* Gets revision, id and is_short_lived of up to MAX requests with revisions above AFTER, in order. */
+MUST_CHECK int journal_get_requests(struct db_tx *tx, int64_t schema, int64_t after, size_t max,
                                     struct arena *arena, struct db_rows *ret_rows,
                                     struct error *error);
 

@@ -6,14 +6,14 @@
 #define ROWS_MAX  1000 /* Rows read at once. */
 
 /* FNV-1a. */
-static uint64_t hash_id(const struct request_ids *ids, const char *id)
+static uint32_t hash_id(const struct request_ids *ids, const char *id)
 {
     uint64_t hash = UINT64_C(0xcbf29ce484222325) ^ ids->seed;
 
     for (; *id != '\0'; id++) {
         hash = (hash ^ (unsigned char)*id) * UINT64_C(0x100000001b3);
     }
-    return hash ^ hash >> 32;
+    return (uint32_t)(hash ^ hash >> 32);
 }
 
 void request_ids_begin(struct request_ids *ids, int64_t revision)
@@ -43,6 +43,14 @@ static void add(struct request_ids *ids, const struct request_id_slot *slot)
     ids->n_used++;
 }
 
+/* OLDEST is the lowest revision in the table. */
+static bool may_be_stored(const struct request_ids *ids, const struct request_id_slot *slot,
+                          int64_t oldest)
+{
+    return slot->revision != 0 && slot->revision >= oldest &&
+           !(slot->is_short_lived && slot->revision < ids->short_lived_pruned);
+}
+
 /* Makes room for N more slots in a new array, which omits ids that the table no longer has. */
 static int make_room(struct request_ids *ids, size_t n, struct db_tx *tx, struct error *error)
 {
@@ -54,7 +62,7 @@ static int make_room(struct request_ids *ids, size_t n, struct db_tx *tx, struct
         return rv;
     }
     for (size_t i = 0; i < ids->n_slots; i++) {
-        n += ids->slots[i].revision >= oldest && ids->slots[i].revision != 0;
+        n += may_be_stored(ids, &ids->slots[i], oldest);
     }
     next.n_used = 0;
     next.n_slots = SLOTS_MIN;
@@ -66,7 +74,7 @@ static int make_room(struct request_ids *ids, size_t n, struct db_tx *tx, struct
         return error_no_memory(error);
     }
     for (size_t i = 0; i < ids->n_slots; i++) {
-        if (ids->slots[i].revision >= oldest && ids->slots[i].revision != 0) {
+        if (may_be_stored(ids, &ids->slots[i], oldest)) {
             add(&next, &ids->slots[i]);
         }
     }
@@ -75,7 +83,8 @@ static int make_room(struct request_ids *ids, size_t n, struct db_tx *tx, struct
     return ERROR_NONE;
 }
 
-int request_ids_follow(struct request_ids *ids, struct db_tx *tx, struct error *error)
+int request_ids_follow(struct request_ids *ids, struct db_tx *tx, int64_t schema,
+                       struct error *error)
 {
     struct db_rows rows = {.n_rows = ROWS_MAX};
     int rv = ERROR_NONE;
@@ -83,15 +92,16 @@ int request_ids_follow(struct request_ids *ids, struct db_tx *tx, struct error *
     while (rv == ERROR_NONE && rows.n_rows == ROWS_MAX) {
         struct arena arena = {0};
 
-        rv = journal_get_requests(tx, ids->known, ROWS_MAX, &arena, &rows, error);
+        rv = journal_get_requests(tx, schema, ids->known, ROWS_MAX, &arena, &rows, error);
         if (rv == ERROR_NONE && 4 * (ids->n_used + rows.n_rows) >= 3 * ids->n_slots) {
             rv = make_room(ids, rows.n_rows, tx, error);
         }
         for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-            const struct db_value *row = &rows.values[2 * i];
+            const struct db_value *row = &rows.values[3 * i];
             const struct request_id_slot slot = {
                 .hash = hash_id(ids, row[1].bytes.data),
                 .revision = row[0].integer,
+                .is_short_lived = row[2].type == DB_INTEGER && row[2].integer != 0,
             };
 
             add(ids, &slot);
@@ -108,8 +118,8 @@ int request_ids_follow(struct request_ids *ids, struct db_tx *tx, struct error *
 int request_ids_find(struct request_ids *ids, struct db_tx *tx, int64_t schema, struct arena *arena,
                      struct journal_request *request, bool *ret_found, struct error *error)
 {
-    uint64_t hash = hash_id(ids, request->id);
-    int rv = request_ids_follow(ids, tx, error);
+    uint32_t hash = hash_id(ids, request->id);
+    int rv = request_ids_follow(ids, tx, schema, error);
 
     *ret_found = false;
     if (rv != ERROR_NONE || ids->n_slots == 0) {

@@ -17,8 +17,9 @@
 #include <stdint.h>
 
 struct request_id_slot {
-    uint64_t hash;
     int64_t revision; /* 0: the slot is free. */
+    uint32_t hash;
+    bool is_short_lived;
 };
 
 /* To create an empty index, zero everything except the seed. */
@@ -27,8 +28,9 @@ struct request_ids {
     struct request_id_slot *slots;
     size_t n_slots; /* A power of two. */
     size_t n_used;
-    int64_t committed; /* The store's revision when the current transaction began. */
-    int64_t known;     /* All ids up to this revision are in SLOTS. */
+    int64_t committed;          /* The store's revision when the current transaction began. */
+    int64_t known;              /* All ids up to this revision are in SLOTS. */
+    int64_t short_lived_pruned; /* Set by the owner: such ids up to this revision are deleted. */
 };
 
 /* To be called when a transaction begins on a database with REVISION. */
@@ -36,7 +38,8 @@ void request_ids_begin(struct request_ids *ids, int64_t revision);
 
 /* Reads the ids that were added since the last call. request_ids_find() does this, too; calling it
  * more often keeps that short. ERROR_NO_MEMORY, and the errors of db_query(). */
-MUST_CHECK int request_ids_follow(struct request_ids *ids, struct db_tx *tx, struct error *error);
+MUST_CHECK int request_ids_follow(struct request_ids *ids, struct db_tx *tx, int64_t schema,
+                                  struct error *error);
 
 /* Looks for the id of REQUEST. If it is found, sets REQUEST's revision, and the fields that
  * journal_find_request() sets. Errors as above. */

@@ -19,7 +19,8 @@ struct proxy;
 
 /* The statement by which it looks for the id of a request whose COMMIT was in doubt. */
 #define STORE_LOOK_UP                                                                              \
-    "SELECT revision, id FROM store_requests WHERE revision > ? ORDER BY revision LIMIT ?"
+    "SELECT revision, id, is_short_lived FROM store_requests WHERE revision > ?"                   \
+    " ORDER BY revision LIMIT ?"
 
 enum proxy_fault {
     PROXY_CUT_BEFORE,     /* The engine never gets the statement. */

@@ -6,6 +6,7 @@
 #include "store/retention.h"
 #include "store/schema.h"
 #include "test/lib/store_fixture.h"
+#include "store/request_ids.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -192,6 +193,34 @@ static void wall_clock_expires_no_id(void **state)
     task_free(again);
 }
 
+static void index_drops_pruned_ids_behind_an_old_key(void **state)
+{
+    struct store_fixture *f = *state;
+    struct request_ids ids = {.short_lived_pruned = N_OLD};
+    const struct db_conn_options options = {.address = node_address(f->node)};
+    const struct db_context context = {.deadline_us = clock_monotonic_us() + 120 * SECOND_US};
+    struct journal_request key = {.id = "old-1"};
+    struct arena arena = {0};
+    struct db_conn *conn;
+    struct error error;
+    struct db_tx tx;
+    bool found;
+
+    store_fixture_create(f, schema_of_program.version, schema_of_program.sql, old_rows);
+    assert_int_equal(db_conn_open(&options, &context, &conn, &error), ERROR_NONE);
+    assert_int_equal(db_tx_begin(&tx, conn, DB_READ, &context, &error), ERROR_NONE);
+    request_ids_begin(&ids, N_OLD);
+    assert_int_equal(
+        request_ids_find(&ids, &tx, schema_of_program.version, &arena, &key, &found, &error),
+        ERROR_NONE);
+    assert_true(found);
+    assert_in_range(ids.n_used, N_OLD / 10, N_OLD / 2);
+    db_tx_rollback(&tx);
+    db_conn_close(conn);
+    request_ids_close(&ids);
+    arena_close(&arena);
+}
+
 static void log_keeps_its_newest_bytes(void **state)
 {
     struct store_fixture *f = *state;
@@ -232,6 +261,7 @@ int main(void)
         cmocka_unit_test(cut_encoding_does_not_decode),
         STORE_TEST(ids_are_pruned_by_their_age_without_a_write),
         STORE_TEST(wall_clock_expires_no_id),
+        STORE_TEST(index_drops_pruned_ids_behind_an_old_key),
         STORE_TEST(log_keeps_its_newest_bytes),
         cmocka_unit_test(late_pruning_forgets_no_revision),
     };
