@@ -1,5 +1,6 @@
 # Included by the Makefile.am at the top.
 EXTRA_DIST += \
+	doc/api-2.md \
 	doc/api.md \
 	doc/architecture.md \
 	doc/cluster-protocol.md \
@@ -15,7 +16,8 @@ EXTRA_DIST += \
 	doc/upgrade.md \
 	doc/quick-start.md \
 	doc/recovery.md \
-	doc/threads.md
+	doc/threads.md \
+	doc/watch.md
 
 # generate-database isn't installed, so neither is its page.
 dist_man_MANS = doc/man/lbctl.1 doc/man/lbstated.8

@@ -131,52 +131,73 @@ static const char old_rows[] =
     " FROM store_requests;\n"
     "UPDATE store_revision SET revision = 10000;\n";
 
-/* Does all that is due at NOW_US. Returns the number of transactions. */
-static unsigned prune(struct store_fixture *f, struct retention *retention, uint64_t now_us)
+static const struct db_context context = DB_CONTEXT_BACKGROUND;
+
+/* These tests open no store, whose executor would prune, too. */
+static struct db_conn *connect_to_old_rows(struct store_fixture *f)
 {
     const struct db_conn_options options = {.address = node_address(f->node)};
-    const struct db_context context = {.deadline_us = clock_monotonic_us() + 120 * SECOND_US};
     struct db_conn *conn;
+    struct error error;
+
+    store_fixture_create(f, schema_of_program.version, schema_of_program.sql, old_rows);
+    assert_int_equal(db_conn_open(&options, &context, &conn, &error), ERROR_NONE);
+    return conn;
+}
+
+/* Does all that is due at NOW_US. Returns the number of transactions. */
+static unsigned prune(struct db_conn *conn, struct retention *retention, uint64_t now_us)
+{
     struct error error;
     unsigned n = 0;
 
-    assert_int_equal(db_conn_open(&options, &context, &conn, &error), ERROR_NONE);
     for (; retention_due_us(retention) <= now_us; n++) {
         assert_int_equal(
             retention_prune(retention, conn, &context, schema_of_program.version, now_us, &error),
             ERROR_NONE);
     }
-    db_conn_close(conn);
     return n;
 }
 
-static int64_t count_ids(struct store_fixture *f)
+static int64_t integer(struct db_conn *conn, const char *sql)
 {
-    return store_fixture_integer(f, "SELECT count(*) FROM store_requests");
+    struct arena arena = {0};
+    struct db_rows rows;
+    struct error error;
+    int64_t value;
+
+    assert_int_equal(db_conn_query_sql(conn, &context, sql, 1, &arena, &rows, &error), ERROR_NONE);
+    value = rows.values[0].integer;
+    arena_close(&arena);
+    return value;
+}
+
+static int64_t count_ids(struct db_conn *conn)
+{
+    return integer(conn, "SELECT count(*) FROM store_requests");
 }
 
 static void ids_are_pruned_by_their_age_without_a_write(void **state)
 {
-    struct store_fixture *f = *state;
+    struct db_conn *conn = connect_to_old_rows(*state);
     struct retention retention = {.log_size = STORE_LOG_SIZE_DEFAULT};
     const uint64_t late_s = RETENTION_STEP_S;
 
-    store_fixture_create(f, schema_of_program.version, schema_of_program.sql, old_rows);
-    store_fixture_open(f);
     retention_note(&retention, 9000, 0, 0);
     retention_note(&retention, N_OLD, 0, 100 * SECOND_US);
 
-    assert_int_equal(prune(f, &retention, STORE_SHORT_LIVED_ID_S * SECOND_US - 1), 0);
-    assert_in_range(prune(f, &retention, (STORE_SHORT_LIVED_ID_S + late_s) * SECOND_US), 2, 5);
-    assert_int_equal(count_ids(f), 900 + 1000);
-    prune(f, &retention, STORE_REQUEST_KEPT_S * SECOND_US - 1);
-    assert_int_equal(count_ids(f), 1000 + 1);
-    prune(f, &retention, (STORE_REQUEST_KEPT_S + late_s) * SECOND_US);
-    assert_int_equal(count_ids(f), 100 + 1);
-    prune(f, &retention, (100 + STORE_REQUEST_KEPT_S + late_s) * SECOND_US);
-    assert_int_equal(store_fixture_integer(f, "SELECT min(revision) FROM store_requests"), N_OLD);
+    assert_int_equal(prune(conn, &retention, STORE_SHORT_LIVED_ID_S * SECOND_US - 1), 0);
+    assert_in_range(prune(conn, &retention, (STORE_SHORT_LIVED_ID_S + late_s) * SECOND_US), 2, 5);
+    assert_int_equal(count_ids(conn), 900 + 1000);
+    prune(conn, &retention, STORE_REQUEST_KEPT_S * SECOND_US - 1);
+    assert_int_equal(count_ids(conn), 1000 + 1);
+    prune(conn, &retention, (STORE_REQUEST_KEPT_S + late_s) * SECOND_US);
+    assert_int_equal(count_ids(conn), 100 + 1);
+    prune(conn, &retention, (100 + STORE_REQUEST_KEPT_S + late_s) * SECOND_US);
+    assert_int_equal(integer(conn, "SELECT min(revision) FROM store_requests"), N_OLD);
     assert_int_equal(retention_due_us(&retention), CLOCK_NEVER_US);
-    assert_int_equal(store_fixture_revision(f), N_OLD);
+    assert_int_equal(integer(conn, "SELECT revision FROM store_revision"), N_OLD);
+    db_conn_close(conn);
 }
 
 static void wall_clock_expires_no_id(void **state)
@@ -195,19 +216,14 @@ static void wall_clock_expires_no_id(void **state)
 
 static void index_drops_pruned_ids_behind_an_old_key(void **state)
 {
-    struct store_fixture *f = *state;
+    struct db_conn *conn = connect_to_old_rows(*state);
     struct request_ids ids = {.short_lived_pruned = N_OLD};
-    const struct db_conn_options options = {.address = node_address(f->node)};
-    const struct db_context context = {.deadline_us = clock_monotonic_us() + 120 * SECOND_US};
     struct journal_request key = {.id = "old-1"};
     struct arena arena = {0};
-    struct db_conn *conn;
     struct error error;
     struct db_tx tx;
     bool found;
 
-    store_fixture_create(f, schema_of_program.version, schema_of_program.sql, old_rows);
-    assert_int_equal(db_conn_open(&options, &context, &conn, &error), ERROR_NONE);
     assert_int_equal(db_tx_begin(&tx, conn, DB_READ, &context, &error), ERROR_NONE);
     request_ids_begin(&ids, N_OLD);
     assert_int_equal(
@@ -223,17 +239,16 @@ static void index_drops_pruned_ids_behind_an_old_key(void **state)
 
 static void log_keeps_its_newest_bytes(void **state)
 {
-    struct store_fixture *f = *state;
+    struct db_conn *conn = connect_to_old_rows(*state);
     struct retention retention = {.log_size = 1600};
 
-    store_fixture_create(f, schema_of_program.version, schema_of_program.sql, old_rows);
-    store_fixture_open(f);
     retention_note(&retention, N_OLD, 99, 0);
-    assert_int_equal(prune(f, &retention, 0), 0);
+    assert_int_equal(prune(conn, &retention, 0), 0);
     retention_note(&retention, N_OLD, 1, 0);
-    assert_in_range(prune(f, &retention, 0), 3, 5);
-    assert_int_equal(store_fixture_integer(f, "SELECT count(*) FROM store_changes"), 16);
-    assert_int_equal(store_fixture_integer(f, "SELECT max(revision) FROM store_changes"), N_OLD);
+    assert_in_range(prune(conn, &retention, 0), 3, 5);
+    assert_int_equal(integer(conn, "SELECT count(*) FROM store_changes"), 16);
+    assert_int_equal(integer(conn, "SELECT max(revision) FROM store_changes"), N_OLD);
+    db_conn_close(conn);
 }
 
 static void late_pruning_forgets_no_revision(void **state)
