@@ -63,7 +63,7 @@ int program_connect(const char *server)
         }
     } else {
         snprintf(host, sizeof host, "%.*s", colon == NULL ? 0 : (int)(colon - server), server);
-        if (inet_pton(AF_INET, host, &remote.sin_addr) != 1) {
+        if (colon == NULL || inet_pton(AF_INET, host, &remote.sin_addr) != 1) {
             errno = EINVAL;
             program_fail(server);
         }

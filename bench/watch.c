@@ -47,7 +47,7 @@ static struct {
     uint64_t n_watchers;
     uint64_t n_writes; /* With those of the warm-up; 0: the watchers are idle. */
     uint64_t first;
-} options = {.n_watchers = 1, .n_writes = WARM_UP_WRITES + 100, .first = RECORD_LISTED};
+} options;
 
 static int epoll;
 static struct client watchers[WATCHERS_MAX];
@@ -81,6 +81,9 @@ static void read_options(int argc, char **argv)
     };
     int option;
 
+    options.n_watchers = 1;
+    options.n_writes = WARM_UP_WRITES + 100;
+    options.first = RECORD_LISTED;
     while ((option = getopt_long(argc, argv, "h", long_options, NULL)) != -1) {
         switch (option) {
         case 'w':
