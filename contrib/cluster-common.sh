@@ -59,7 +59,7 @@ setting() {
 
 # Reads the settings of the cluster in directory $1. Sets $dir, $id, $n (number of nodes), $net
 # (namespaces or loopback), $prefix (of the addresses), $port, $voters, $disk (MB, or nothing) and
-# $log_level.
+# $log_level; also $change_log_size, which is empty for the default.
 open_cluster() {
     set_dir "$1"
     [ -f "$dir/$marker" ] || fail "$dir holds no test cluster: contrib/cluster start creates one"
@@ -71,6 +71,7 @@ open_cluster() {
     voters=$(setting voters)
     disk=$(setting disk)
     log_level=$(setting log_level)
+    change_log_size=$(setting change_log_size)
 }
 
 # Sets $build to the absolute path of a build folder that has all programs in $@.

@@ -108,8 +108,8 @@ struct store {
     uv_timer_t timer;
     unsigned n_handles;       /* Not closed yet. */
     struct queue outstanding; /* All submitted requests whose DONE wasn't called yet. */
-    uint64_t timer_us;    /* When the timer fires; CLOCK_NEVER_US: it is off. */
-    store_ready ready;    /* NULL after it was called. */
+    uint64_t timer_us;        /* When the timer fires; CLOCK_NEVER_US: it is off. */
+    store_ready ready;        /* NULL after it was called. */
     void *ready_data;
     bool closing;
     bool failed_open;  /* store_open() failed: free the store without calling CLOSED. */

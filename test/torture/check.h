@@ -26,9 +26,9 @@ enum check_rule {
  * a bound every such write would have to be considered to the end of the history. */
 #define CHECK_UNKNOWN_US INT64_C(60000000)
 
-/* A watcher may be told to start again only if it is at least this many changes behind. The default
- * change log has 32 MiB, and a change of ours takes less than 2 KiB of it. */
-#define CHECK_LOG_CHANGES 16384
+/* A watcher may be told to start again only if it is at least this many changes behind. The change
+ * log has at least 4 MiB, and a change of ours takes less than 2 KiB of it. */
+#define CHECK_LOG_CHANGES 2048
 
 #define CHECK_TEXT_SIZE      1024
 #define CHECK_VIOLATIONS_MAX 20 /* Kept of each rule; all are counted. */

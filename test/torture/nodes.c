@@ -20,6 +20,9 @@
 #define CLUSTER          TOP_DIR "/contrib/cluster"
 #define KILL             TOP_DIR "/contrib/kill"
 
+/* Small enough that a slow watcher falls behind it within a window. See CHECK_LOG_CHANGES. */
+#define CHANGE_LOG "--change-log-size", "4"
+
 int64_t nodes_now_us(void)
 {
     struct timespec now;
@@ -100,8 +103,9 @@ int nodes_start(struct nodes *nodes, const char *dir, unsigned n_nodes, unsigned
 {
     char number[16];
     char size[16];
-    const char *const with_disks[] = {CLUSTER, "start", "--disk", size, "-n", number, dir, NULL};
-    const char *const without[] = {CLUSTER, "start", "-n", number, dir, NULL};
+    const char *const with_disks[] = {CLUSTER, "start", CHANGE_LOG, "--disk", size,
+                                      "-n",    number,  dir,        NULL};
+    const char *const without[] = {CLUSTER, "start", CHANGE_LOG, "-n", number, dir, NULL};
     int code;
 
     snprintf(number, sizeof number, "%u", n_nodes);

@@ -93,7 +93,8 @@ static void hear(struct ear *ear)
         ear->status = (unsigned)atoi(text + strlen("HTTP/1.1 "));
         used = (size_t)(strstr(text, "\r\n\r\n") + 4 - text);
     }
-    while (ear->status == 101 && (size = take_frame(ear, text + used, ear->input.size - used)) > 0) {
+    while (ear->status == 101 &&
+           (size = take_frame(ear, text + used, ear->input.size - used)) > 0) {
         used += size;
     }
     memmove(ear->input.data, text + used, ear->input.size - used);
@@ -109,9 +110,8 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 
 static void set_reading(struct ear *ear, bool reads)
 {
-    assert_int_equal(reads ? uv_poll_start(&ear->poll, UV_READABLE, on_readable)
-                           : uv_poll_stop(&ear->poll),
-                     0);
+    assert_int_equal(
+        reads ? uv_poll_start(&ear->poll, UV_READABLE, on_readable) : uv_poll_stop(&ear->poll), 0);
 }
 
 static void hang_up(struct fixture *f, uint64_t id)

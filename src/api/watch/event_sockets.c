@@ -90,7 +90,8 @@ static void on_page(struct change_follower *follower, const struct change_page *
             left -= size;
         }
     }
-    if (websocket_unsent_size(socket->websocket) > socket->sockets->limits.queue_size / QUEUE_PARTS) {
+    if (websocket_unsent_size(socket->websocket) >
+        socket->sockets->limits.queue_size / QUEUE_PARTS) {
         socket->is_paused = true;
         change_feed_pause(socket->feed, follower, true);
     }

@@ -36,8 +36,8 @@ struct event {
     enum event_type type;
     const char *timestamp; /* In the format of clock_wall_text(); NULL: now. */
     const char *location;  /* The name of the member; NULL: the one given to events_init(). */
-    const char *project; /* NULL, except in lifecycle events. */
-    const char *metadata; /* One JSON value; NULL: there was no memory for it. */
+    const char *project;   /* NULL, except in lifecycle events. */
+    const char *metadata;  /* One JSON value; NULL: there was no memory for it. */
     size_t metadata_size;
 };
 

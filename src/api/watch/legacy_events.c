@@ -136,7 +136,8 @@ static bool take_stored(struct legacy_events *l, const json_t *page, int64_t las
     if (is_complete) {
         advance(l, end < last ? end : last);
     }
-    if (get_bool(page, "log") && (!is_complete || (l->revision >= end && !get_bool(page, "more")))) {
+    if (get_bool(page, "log") &&
+        (!is_complete || (l->revision >= end && !get_bool(page, "more")))) {
         stop(l, NULL);
     } else if (!is_complete && l->source.gap_end == 0 && l->source.id != 0) {
         /* This member leads, and the previous leader may still send the event. */
@@ -222,7 +223,8 @@ static void refuse_old_leader(struct legacy_events *l)
     const struct directory_member *member = directory_by_id(directory, l->source.id);
     char reason[MEMBER_NAME_MAX + 128];
 
-    snprintf(reason, sizeof reason, "%s leads, and can't send events until all members are upgraded",
+    snprintf(reason, sizeof reason,
+             "%s leads, and can't send events until all members are upgraded",
              member == NULL ? "a member" : member->name);
     directory_free(directory);
     stop(l, reason);

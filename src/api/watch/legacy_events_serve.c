@@ -132,7 +132,8 @@ static int write_feed(struct api_call *call, struct json_writer *w, struct error
     const char *feed = http_query_get(call->http, "feed");
     int64_t next = 0;
     bool has_position = feed != NULL && strcmp(feed, FEED) == 0 &&
-                        change_parse_revision(http_query_get(call->http, "next"), &next) && next > 0;
+                        change_parse_revision(http_query_get(call->http, "next"), &next) &&
+                        next > 0;
     struct page page = {.w = w, .after = has_position ? next - 1 : INT64_MAX, .ends_at_gap = true};
     struct leadership_view view;
     bool at_gap;

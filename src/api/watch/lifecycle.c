@@ -79,8 +79,9 @@ static int log_change(const struct lifecycle_origin *origin, const struct lifecy
              ? error_no_memory(error)
              : store_tx_log_event(tx, text.data, text.size, error);
     if (rv == ERROR_NONE) {
-        log_event(LOG_LEVEL_DEBUG, "api", "Changing a record", LOG_INTEGER("uid", origin->requestor.uid),
-                  LOG_TEXT("location", origin->location), LOG_TEXT("event", buffer_string(&metadata)));
+        log_event(LOG_LEVEL_DEBUG, "api", "Changing a record",
+                  LOG_INTEGER("uid", origin->requestor.uid), LOG_TEXT("location", origin->location),
+                  LOG_TEXT("event", buffer_string(&metadata)));
     }
     buffer_close(&text);
     buffer_close(&metadata);
