@@ -94,9 +94,9 @@ static bool sees_all_networks(const struct project *project)
     return project_allows_network(project, "");
 }
 
-/* Writes the networks of the default project that PROJECT sees only because it names them. */
-static int write_named_networks(struct buffer *out, const struct project *project,
-                                struct error *error)
+/* Writes the networks of the default project that PROJECT sees only because it names them. Returns
+ * the text of OUT; NULL: out of memory. */
+static const char *write_named_networks(struct buffer *out, const struct project *project)
 {
     struct json_writer w;
     struct text_list list;
@@ -104,7 +104,7 @@ static int write_named_networks(struct buffer *out, const struct project *projec
 
     if (!text_list_init(&list,
                         string_map_get_or_empty(&project->config, "restricted.networks.access"))) {
-        return error_no_memory(error);
+        return NULL;
     }
     json_writer_init(&w, out, false);
     json_write_array_begin(&w);
@@ -116,7 +116,7 @@ static int write_named_networks(struct buffer *out, const struct project *projec
     }
     json_write_array_end(&w);
     text_list_close(&list);
-    return buffer_string(out) == NULL ? error_no_memory(error) : ERROR_NONE;
+    return buffer_string(out);
 }
 
 static int find_networks(struct store_page_request *r, struct store_tx *tx, struct error *error)
@@ -124,15 +124,19 @@ static int find_networks(struct store_page_request *r, struct store_tx *tx, stru
     struct db_value params[PARAMS_MAX];
     struct store_projects projects;
     struct buffer named = {0};
+    const char *names;
     int rv = store_find_projects(tx, r->project, &projects, error);
 
-    if (rv == ERROR_NONE) {
-        rv = write_named_networks(&named, &projects.requested, error);
+    if (rv != ERROR_NONE) {
+        return rv;
     }
-    if (rv == ERROR_NONE) {
+    names = write_named_networks(&named, &projects.requested);
+    if (names == NULL) {
+        rv = error_no_memory(error);
+    } else {
         params[2] =
             sees_all_networks(&projects.requested) ? db_integer(projects.effective.id) : db_null();
-        params[3] = db_text(named.data);
+        params[3] = db_text(names);
         rv = find_keys(r, tx, &select_networks, params, error);
     }
     buffer_close(&named);

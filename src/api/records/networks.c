@@ -188,9 +188,8 @@ static int read_body_v2(struct store_request *request, json_t *record, bool is_c
     struct network_body *body = &((struct network_call *)request)->body;
     int rv = body_v2(RECORD_NETWORK, record, arena, body, error);
 
-    if (rv == ERROR_NONE && is_create &&
-        network_validate_name(body->name == NULL ? "" : body->name, error) != ERROR_NONE) {
-        return error_in_field(error, "name");
+    if (rv == ERROR_NONE && is_create) {
+        rv = network_validate_name(body->name == NULL ? "" : body->name, error);
     }
     return rv != ERROR_NONE ? rv : draw_seed(request, error);
 }

@@ -156,9 +156,8 @@ static int read_body_v2(struct store_request *request, json_t *record, bool is_c
     struct project_body *body = &((struct project_call *)request)->body;
     int rv = body_v2(RECORD_PROJECT, record, arena, body, error);
 
-    if (rv == ERROR_NONE && is_create &&
-        project_validate_name(body->name == NULL ? "" : body->name, error) != ERROR_NONE) {
-        return error_in_field(error, "name");
+    if (rv == ERROR_NONE && is_create) {
+        rv = project_validate_name(body->name == NULL ? "" : body->name, error);
     }
     return rv;
 }
