@@ -17,7 +17,7 @@ struct clause {
     bool negated; /* `not`: no element on the path may match. */
     bool differs; /* `ne`: one element on the path that differs is enough. */
     const char *path;
-    const struct filter_field *field; /* The field at the end of PATH. */
+    enum filter_type type; /* Of the field at the end of PATH. */
 
     /* The value, by the type of the field. */
     struct filter_pattern pattern;
@@ -106,16 +106,49 @@ static int read_value(struct words *words, struct arena *arena, const char **ret
     return ERROR_NONE;
 }
 
-static const struct filter_field *find_field(const struct filter_field *fields, const char *path)
+static enum filter_type type_of(const struct field *member)
+{
+    switch (member->kind) {
+    case FIELD_BOOL:
+        return FILTER_BOOL;
+    case FIELD_INTEGER:
+        return FILTER_INTEGER;
+    case FIELD_ENUM:
+        return member->names == NULL ? FILTER_INTEGER : FILTER_STRING;
+    case FIELD_STRINGS:
+        return FILTER_STRINGS;
+    case FIELD_MAP:
+        return FILTER_MAP;
+    case FIELD_OBJECTS:
+        return FILTER_OBJECTS;
+    default:
+        return FILTER_STRING;
+    }
+}
+
+static bool begins_path(const char *name, const char *path)
 {
     size_t size = strcspn(path, ".");
 
-    for (; fields->name != NULL; fields++) {
-        if (strlen(fields->name) == size && strncmp(fields->name, path, size) == 0) {
-            return fields;
+    return strlen(name) == size && strncmp(name, path, size) == 0;
+}
+
+/* Returns the field that PATH begins with; without a name if there is none. */
+static struct filter_field find_field(const struct filter_field *fields, const char *path)
+{
+    for (; fields->name != NULL || fields->members != NULL; fields++) {
+        if (fields->name != NULL && begins_path(fields->name, path)) {
+            return *fields;
+        }
+        for (size_t i = 0; fields->name == NULL && i < fields->members->n_fields; i++) {
+            const struct field *member = &fields->members->fields[i];
+
+            if (begins_path(member->name, path)) {
+                return (struct filter_field){member->name, type_of(member), member->items};
+            }
         }
     }
-    return NULL;
+    return (struct filter_field){0};
 }
 
 /* Returns the part of PATH after the first dot, or NULL. */
@@ -126,35 +159,32 @@ static const char *path_rest(const char *path)
     return dot == NULL ? NULL : dot + 1;
 }
 
-/* Finds the field at the end of PATH. */
-static int resolve(const struct filter_field *fields, const char *path,
-                   const struct filter_field **ret_field, struct error *error)
+/* Finds the type of the field at the end of PATH. */
+static int resolve(const struct filter_field *fields, const char *path, enum filter_type *ret_type,
+                   struct error *error)
 {
-    const char *rest = path;
-    const struct filter_field *field;
+    struct filter_field field = find_field(fields, path);
+    const char *rest = path_rest(path);
 
-    do {
-        field = find_field(fields, rest);
-        if (field == NULL) {
-            break;
-        }
+    while (field.name != NULL && rest != NULL && field.type == FILTER_OBJECTS) {
+        const struct filter_field items[] = {{.members = field.members}, {0}};
+
+        field = find_field(items, rest);
         rest = path_rest(rest);
-        fields = field->fields;
-    } while (rest != NULL && field->type == FILTER_OBJECTS);
-
-    if (field == NULL || (rest != NULL && field->type != FILTER_MAP)) {
+    }
+    if (field.name == NULL || (rest != NULL && field.type != FILTER_MAP)) {
         return error_set(error, ERROR_INVALID, "Invalid type \"invalid\" for field %s",
                          TEXT_QUOTED(path));
     }
-    if (field->type == FILTER_OBJECTS) {
+    if (field.type == FILTER_OBJECTS) {
         return error_set(error, ERROR_INVALID, "Invalid slice type \"struct\" for field %s",
                          TEXT_QUOTED(path));
     }
-    if (field->type == FILTER_MAP && rest == NULL) {
+    if (field.type == FILTER_MAP && rest == NULL) {
         return error_set(error, ERROR_INVALID, "Invalid type \"map\" for field %s",
                          TEXT_QUOTED(path));
     }
-    *ret_field = field;
+    *ret_type = field.type;
     return ERROR_NONE;
 }
 
@@ -214,7 +244,7 @@ static int parse_strings(const char *value, json_t **ret_strings, struct error *
 
 static int parse_value(struct clause *clause, const char *value, struct error *error)
 {
-    switch (clause->field->type) {
+    switch (clause->type) {
     case FILTER_BOOL:
         return parse_boolean(value, &clause->boolean, error);
     case FILTER_INTEGER:
@@ -290,7 +320,7 @@ static int add_clause(struct filter *filter, const struct spelled *spelled, stru
     clause->negated = spelled->negated;
     clause->differs = strcmp(spelled->operator, "ne") == 0;
     clause->path = spelled->path;
-    rv = resolve(filter->fields, spelled->path, &clause->field, error);
+    rv = resolve(filter->fields, spelled->path, &clause->type, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -437,13 +467,14 @@ static bool match_string(const struct clause *clause, const char *value, bool *n
 static bool match_object(const struct clause *clause, const struct filter_field *fields,
                          const char *path, json_t *object, bool *no_memory)
 {
-    const struct filter_field *field = find_field(fields, path);
-    json_t *value = json_object_get(object, field->name);
+    const struct filter_field field = find_field(fields, path);
+    const struct filter_field items[] = {{.members = field.members}, {0}};
+    json_t *value = json_object_get(object, field.name);
     bool equal = false;
     json_t *element;
     size_t i;
 
-    switch (field->type) {
+    switch (field.type) {
     case FILTER_STRING:
         equal = match_string(clause, json_string_value(value), no_memory);
         break;
@@ -462,7 +493,7 @@ static bool match_object(const struct clause *clause, const struct filter_field 
     case FILTER_OBJECTS:
         json_array_foreach(value, i, element)
         {
-            if (match_object(clause, field->fields, path_rest(path), element, no_memory)) {
+            if (match_object(clause, items, path_rest(path), element, no_memory)) {
                 return true;
             }
         }

@@ -29,6 +29,7 @@
 #define LBSTATE_RULES_FILTER_H
 
 #include "base/error.h"
+#include "mapper/json_type.h"
 #include "rules/ip.h"
 
 #include <stdbool.h>
@@ -48,11 +49,11 @@ enum filter_type {
     FILTER_OBJECTS, /* A list of records. */
 };
 
-/* A member of a record's JSON. A table ends with a field without a name. */
+/* A member of a record's JSON. A table ends with a zeroed entry. */
 struct filter_field {
-    const char *name;
+    const char *name; /* NULL: the entry stands for all of MEMBERS. */
     enum filter_type type;
-    const struct filter_field *fields; /* FILTER_OBJECTS only. */
+    const struct json_type *members; /* With a name: those of the items of FILTER_OBJECTS. */
 };
 
 struct filter;

@@ -18,11 +18,11 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static const struct filter_field part_fields[] = {
-    {.name = "name", .type = FILTER_STRING},
-    {.name = "words", .type = FILTER_STRINGS},
-    {0},
+static const struct field part_members[] = {
+    {.name = "name", .kind = FIELD_TEXT},
+    {.name = "words", .kind = FIELD_STRINGS},
 };
+static const struct json_type part_json = {.fields = part_members, .n_fields = 2};
 
 static const struct filter_field fields[] = {
     {.name = "name", .type = FILTER_STRING},
@@ -31,7 +31,7 @@ static const struct filter_field fields[] = {
     {.name = "size", .type = FILTER_INTEGER},
     {.name = "words", .type = FILTER_STRINGS},
     {.name = "config", .type = FILTER_MAP},
-    {.name = "parts", .type = FILTER_OBJECTS, .fields = part_fields},
+    {.name = "parts", .type = FILTER_OBJECTS, .members = &part_json},
     {0},
 };
 

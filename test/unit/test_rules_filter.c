@@ -6,11 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const struct filter_field backend_fields[] = {
-    {.name = "name", .type = FILTER_STRING},
-    {.name = "tags", .type = FILTER_STRINGS},
-    {0},
+static const struct field backend_members[] = {
+    {.name = "name", .kind = FIELD_TEXT},
+    {.name = "tags", .kind = FIELD_STRINGS},
 };
+static const struct json_type backend_json = {.fields = backend_members, .n_fields = 2};
 
 static const struct filter_field fields[] = {
     {.name = "name", .type = FILTER_STRING},
@@ -19,7 +19,7 @@ static const struct filter_field fields[] = {
     {.name = "weight", .type = FILTER_INTEGER},
     {.name = "used_by", .type = FILTER_STRINGS},
     {.name = "config", .type = FILTER_MAP},
-    {.name = "backends", .type = FILTER_OBJECTS, .fields = backend_fields},
+    {.name = "backends", .type = FILTER_OBJECTS, .members = &backend_json},
     {0},
 };
 

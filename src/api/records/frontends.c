@@ -6,6 +6,7 @@
 #include "api/records/frontend_text.h"
 #include "api/response.h"
 #include "api/url.h"
+#include "entity/network_frontend.mapper.h"
 #include "rules/body.h"
 #include "rules/etag.h"
 #include "rules/health.h"
@@ -171,29 +172,8 @@ static int read_load_balancer(struct api_call *call, struct store_request *reque
                               &((struct frontend_call *)request)->body, error);
 }
 
-static const struct filter_field backend_fields[] = {
-    {.name = "name", .type = FILTER_STRING},
-    {.name = "description", .type = FILTER_STRING},
-    {.name = "target_port", .type = FILTER_STRING},
-    {.name = "target_address", .type = FILTER_STRING},
-    {0},
-};
-
-static const struct filter_field load_balancer_port_fields[] = {
-    {.name = "description", .type = FILTER_STRING},
-    {.name = "protocol", .type = FILTER_STRING},
-    {.name = "listen_port", .type = FILTER_STRING},
-    {.name = "target_backend", .type = FILTER_STRINGS},
-    {0},
-};
-
 static const struct filter_field load_balancer_fields[] = {
-    {.name = "description", .type = FILTER_STRING},
-    {.name = "config", .type = FILTER_MAP},
-    {.name = "backends", .type = FILTER_OBJECTS, .fields = backend_fields},
-    {.name = "ports", .type = FILTER_OBJECTS, .fields = load_balancer_port_fields},
-    {.name = "listen_address", .type = FILTER_STRING},
-    {.name = "location", .type = FILTER_STRING},
+    {.members = &network_load_balancer_v1_0_json},
     {0},
 };
 
@@ -272,22 +252,8 @@ static int read_forward(struct api_call *call, struct store_request *request, st
                         &((struct frontend_call *)request)->body, error);
 }
 
-static const struct filter_field forward_port_fields[] = {
-    {.name = "description", .type = FILTER_STRING},
-    {.name = "protocol", .type = FILTER_STRING},
-    {.name = "listen_port", .type = FILTER_STRING},
-    {.name = "target_port", .type = FILTER_STRING},
-    {.name = "target_address", .type = FILTER_STRING},
-    {.name = "snat", .type = FILTER_BOOL},
-    {0},
-};
-
 static const struct filter_field forward_fields[] = {
-    {.name = "description", .type = FILTER_STRING},
-    {.name = "config", .type = FILTER_MAP},
-    {.name = "ports", .type = FILTER_OBJECTS, .fields = forward_port_fields},
-    {.name = "listen_address", .type = FILTER_STRING},
-    {.name = "location", .type = FILTER_STRING},
+    {.members = &network_forward_v1_0_json},
     {0},
 };
 

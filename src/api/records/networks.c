@@ -144,11 +144,13 @@ static void append_record_url(struct buffer *url, const struct store_request *do
 }
 
 static const struct filter_field fields[] = {
-    {.name = "config", .type = FILTER_MAP},      {.name = "description", .type = FILTER_STRING},
-    {.name = "name", .type = FILTER_STRING},     {.name = "type", .type = FILTER_STRING},
-    {.name = "used_by", .type = FILTER_STRINGS}, {.name = "managed", .type = FILTER_BOOL},
-    {.name = "status", .type = FILTER_STRING},   {.name = "locations", .type = FILTER_STRINGS},
-    {.name = "project", .type = FILTER_STRING},  {0},
+    {.members = &network_v1_0_json},
+    {.name = "used_by", .type = FILTER_STRINGS},
+    {.name = "managed", .type = FILTER_BOOL},
+    {.name = "status", .type = FILTER_STRING},
+    {.name = "locations", .type = FILTER_STRINGS},
+    {.name = "project", .type = FILTER_STRING},
+    {0},
 };
 
 static int etag(const struct store_request *done, char out[ETAG_SIZE], struct error *error)

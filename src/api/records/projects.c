@@ -80,9 +80,7 @@ static void append_record_url(struct buffer *url, const struct store_request *do
 }
 
 static const struct filter_field fields[] = {
-    {.name = "config", .type = FILTER_MAP},
-    {.name = "description", .type = FILTER_STRING},
-    {.name = "name", .type = FILTER_STRING},
+    {.members = &project_v1_0_json},
     {.name = "used_by", .type = FILTER_STRINGS},
     {0},
 };
