@@ -115,6 +115,10 @@ enum import_verdict {
 bool import_judge(const struct import_record *record, const json_t *existing,
                   enum import_verdict *ret_verdict);
 
+/* True: RECORD has a backend whose weight or state isn't the default. Only /2.0 can set these, and
+ * only /2.0 can reset them. */
+bool import_needs_v2(enum import_kind kind, const json_t *record);
+
 /* Returns the canonical form of a listen address; other text is returned as it is. A new string;
  * NULL: no memory. */
 json_t *import_address(const char *text);

@@ -10,6 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define WEIGHT_DEFAULT 1
+#define STATE_DEFAULT  "active"
+
 static bool is_feature(const char *key)
 {
     return strncmp(key, "features.", strlen("features.")) == 0;
@@ -132,6 +135,19 @@ static json_t *append(json_t *array, json_t *new)
     return array;
 }
 
+/* Returns the member KEY of BACKEND, or FALLBACK if it is absent or null. Takes ownership of
+ * FALLBACK. */
+static json_t *member_or(const json_t *backend, const char *key, json_t *fallback)
+{
+    json_t *value = json_object_get(backend, key);
+
+    if (value == NULL || json_is_null(value)) {
+        return fallback;
+    }
+    json_decref(fallback);
+    return json_incref(value);
+}
+
 static json_t *canonical_backends(const json_t *backends)
 {
     json_t *canonical = json_array();
@@ -141,10 +157,13 @@ static json_t *canonical_backends(const json_t *backends)
 
         canonical = append(
             canonical,
-            json_pack("{s:s, s:o, s:o, s:o}", "name", member_text(backend, "name"), "description",
-                      trimmed(json_object_get(backend, "description")), "target_port",
-                      canonical_ports(json_object_get(backend, "target_port")), "target_address",
-                      canonical_address(json_object_get(backend, "target_address"))));
+            json_pack("{s:s, s:o, s:o, s:o, s:o, s:o}", "name", member_text(backend, "name"),
+                      "description", trimmed(json_object_get(backend, "description")),
+                      "target_port", canonical_ports(json_object_get(backend, "target_port")),
+                      "target_address",
+                      canonical_address(json_object_get(backend, "target_address")), "weight",
+                      member_or(backend, "weight", json_integer(WEIGHT_DEFAULT)), "state",
+                      member_or(backend, "state", json_string(STATE_DEFAULT))));
     }
     return canonical;
 }
@@ -297,6 +316,28 @@ bool import_judge(const struct import_record *record, const json_t *existing,
         *ret_verdict = is_untouched(record, existing) ? IMPORT_UNTOUCHED : IMPORT_DIFFERENT;
     }
     return true;
+}
+
+bool import_needs_v2(enum import_kind kind, const json_t *record)
+{
+    const json_t *backends =
+        kind == IMPORT_LOAD_BALANCER ? json_object_get(record, "backends") : NULL;
+
+    for (size_t i = 0; i < json_array_size(backends); i++) {
+        const json_t *backend = json_array_get(backends, i);
+        const json_t *weight = json_object_get(backend, "weight");
+        const json_t *state = json_object_get(backend, "state");
+
+        if (weight != NULL && !json_is_null(weight) &&
+            json_integer_value(weight) != WEIGHT_DEFAULT) {
+            return true;
+        }
+        if (state != NULL && !json_is_null(state) &&
+            strcmp(member_text(backend, "state"), STATE_DEFAULT) != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 json_t *import_address(const char *text)

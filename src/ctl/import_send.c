@@ -9,6 +9,10 @@
  * For many records, the daemon's records are fetched first (import_index.c), which saves the first
  * two requests for existing ones.
  *
+ * Requests go to /1.0, which every daemon serves, also during an upgrade. A load balancer is written
+ * through /2.0 if it has weights or states in the file or in the daemon. To learn the latter, the
+ * GET of a load balancer tries /2.0 first.
+ *
  * Each lane works on one record at a time: the callback of a request starts the next one. There are
  * as many lanes as connections. */
 #include "ctl/import.h"
@@ -46,6 +50,7 @@ struct lane {
     struct sender *sender;
     struct import_record *record;              /* NULL: idle. */
     char *path;                                /* The record's path, for GET, PUT and PATCH. */
+    bool is_v2;                                /* PATH is that of /2.0. */
     char conflict[LBSTATE_ERROR_MESSAGE_SIZE]; /* The daemon's message when the record exists. */
 };
 
@@ -127,6 +132,48 @@ static bool start_taking(struct lane *lane, const char *method, const char *path
     return started;
 }
 
+/* Makes the path of the record's collection, or, unless NAME is NULL, of a record in it. */
+static int make_path(const struct lane *lane, const char *name, char **ret_path,
+                     struct lbstate_error *error)
+{
+    const struct import_record *record = lane->record;
+
+    switch (record->kind) {
+    case IMPORT_SERVER:
+        return lbstate_path(ret_path, error, "1.0", NULL);
+    case IMPORT_PROJECT:
+        return lbstate_path(ret_path, error, "1.0", "projects", name, NULL);
+    case IMPORT_LOAD_BALANCER:
+        return lbstate_path(ret_path, error, lane->is_v2 ? "2.0" : "1.0", "networks",
+                            record->network, "load-balancers", name, NULL);
+    case IMPORT_FORWARD:
+        return lbstate_path(ret_path, error, "1.0", "networks", record->network, "forwards", name,
+                            NULL);
+    default:
+        return lbstate_path(ret_path, error, "1.0", "networks", name, NULL);
+    }
+}
+
+/* Sets the lane's path. On failure returns false; the record has failed, too. */
+static bool choose_version(struct lane *lane, bool is_v2)
+{
+    struct lbstate_error error;
+
+    free(lane->path);
+    lane->path = NULL;
+    lane->is_v2 = is_v2;
+    if (make_path(lane, lane->record->name, &lane->path, &error) != LBSTATE_OK) {
+        fail(lane, &error);
+        return false;
+    }
+    return true;
+}
+
+static bool file_needs_v2(const struct lane *lane)
+{
+    return import_needs_v2(lane->record->kind, lane->record->record);
+}
+
 static void take_next(struct lane *lane);
 
 static void on_updated(void *data, const struct lbstate_response *response,
@@ -153,9 +200,15 @@ static bool complete(struct lane *lane)
 static void on_existing(void *data, const struct lbstate_response *response,
                         const struct lbstate_error *error);
 
-/* Replaces a record that exists and differs. ETAG is NULL if the record was found in the index. */
-static bool replace(struct lane *lane, const char *etag)
+static bool get_existing(struct lane *lane, bool is_v2)
 {
+    return choose_version(lane, is_v2) && start(lane, "GET", lane->path, NULL, NULL, on_existing);
+}
+
+/* Replaces EXISTING, which differs. ETAG is NULL if the record was found in the index. */
+static bool replace(struct lane *lane, const json_t *existing, const char *etag)
+{
+    const bool needs_v2 = file_needs_v2(lane) || import_needs_v2(lane->record->kind, existing);
     struct lbstate_error error;
 
     if (lane->sender->ctl->arguments->values[OPTION_UPDATE] == NULL) {
@@ -167,8 +220,9 @@ static bool replace(struct lane *lane, const char *etag)
         lane->record->due = IMPORT_DUE_REPLACE;
         return false;
     }
-    if (etag == NULL) {
-        return start(lane, "GET", lane->path, NULL, NULL, on_existing);
+    /* Each version has its own ETags. */
+    if (etag == NULL || needs_v2 != lane->is_v2) {
+        return get_existing(lane, needs_v2);
     }
     return start_taking(lane, "PUT", lane->path, import_body(lane->record), etag, on_updated);
 }
@@ -193,7 +247,15 @@ static bool compare(struct lane *lane, const json_t *existing, const char *etag)
     case IMPORT_DIFFERENT:
         break;
     }
-    return replace(lane, etag);
+    return replace(lane, existing, etag);
+}
+
+/* True: ERROR may mean that the daemon or its cluster doesn't have /2.0 yet. No record has weights
+ * then. */
+static bool may_lack_v2(const struct lbstate_error *error)
+{
+    return error->http_status == 404 ||
+           (error->http_status == 503 && strstr(error->message, "needs a newer schema") != NULL);
 }
 
 static void on_existing(void *data, const struct lbstate_response *response,
@@ -204,7 +266,9 @@ static void on_existing(void *data, const struct lbstate_response *response,
     json_t *existing;
     bool started = false;
 
-    if (response == NULL) {
+    if (response == NULL && lane->is_v2 && !file_needs_v2(lane) && may_lack_v2(error)) {
+        started = get_existing(lane, false);
+    } else if (response == NULL) {
         if (error->code == LBSTATE_REFUSED && error->http_status == 404 &&
             lane->conflict[0] != '\0') {
             /* The POST conflicted with another record, and its message says more. */
@@ -292,7 +356,7 @@ static void on_created(void *data, const struct lbstate_response *response,
         started = start(lane, "GET", lane->path, NULL, NULL, on_settings);
     } else if (error->code == LBSTATE_REFUSED && error->http_status == 409) {
         memcpy(lane->conflict, error->message, sizeof lane->conflict);
-        started = start(lane, "GET", lane->path, NULL, NULL, on_existing);
+        started = get_existing(lane, lane->record->kind == IMPORT_LOAD_BALANCER);
     } else {
         fail(lane, error);
     }
@@ -301,24 +365,15 @@ static void on_created(void *data, const struct lbstate_response *response,
     }
 }
 
-/* Makes the path of the record's collection, or, unless NAME is NULL, of a record in it. */
-static int make_path(const struct import_record *record, const char *name, char **ret_path,
-                     struct lbstate_error *error)
+/* True: ADDRESS is 0.0.0.0 or ::, in any spelling. */
+static bool is_unspecified(const char *address)
 {
-    switch (record->kind) {
-    case IMPORT_SERVER:
-        return lbstate_path(ret_path, error, "1.0", NULL);
-    case IMPORT_PROJECT:
-        return lbstate_path(ret_path, error, "1.0", "projects", name, NULL);
-    case IMPORT_LOAD_BALANCER:
-        return lbstate_path(ret_path, error, "1.0", "networks", record->network, "load-balancers",
-                            name, NULL);
-    case IMPORT_FORWARD:
-        return lbstate_path(ret_path, error, "1.0", "networks", record->network, "forwards", name,
-                            NULL);
-    default:
-        return lbstate_path(ret_path, error, "1.0", "networks", name, NULL);
-    }
+    json_t *canonical = import_address(address);
+    const char *text = json_string_value(canonical);
+    bool result = text != NULL && (strcmp(text, "0.0.0.0") == 0 || strcmp(text, "::") == 0);
+
+    json_decref(canonical);
+    return result;
 }
 
 /* Returns whether a request was started. */
@@ -330,7 +385,13 @@ static bool create(struct lane *lane)
     json_t *body;
     bool started = false;
 
-    if (make_path(record, NULL, &collection, &error) != LBSTATE_OK) {
+    /* /2.0 would choose an address, and another one in each repetition of the import. */
+    if (lane->is_v2 && is_unspecified(record->name)) {
+        ctl_fail(&error, LBSTATE_REFUSED, "Address \"%s\" is an unspecified address", record->name);
+        fail(lane, &error);
+        return false;
+    }
+    if (make_path(lane, NULL, &collection, &error) != LBSTATE_OK) {
         fail(lane, &error);
         return false;
     }
@@ -349,12 +410,10 @@ static bool create(struct lane *lane)
 static bool begin(struct lane *lane)
 {
     struct import_record *record = lane->record;
-    struct lbstate_error error;
     const json_t *existing;
 
     lane->conflict[0] = '\0';
-    if (make_path(record, record->name, &lane->path, &error) != LBSTATE_OK) {
-        fail(lane, &error);
+    if (!choose_version(lane, file_needs_v2(lane))) {
         return false;
     }
     if (record->due == IMPORT_DUE_SETTINGS) {

@@ -246,6 +246,41 @@ static void what_is_in_the_way_is_told(void **state)
     fake_daemon_stop(daemon);
 }
 
+/* A cluster that is being upgraded, and has the load balancer. */
+static void lack_version_2(void *data, const struct fake_request *request,
+                           struct fake_answer *answer)
+{
+    (void)data;
+    if (strncmp(request->target, "/2.0/", strlen("/2.0/")) == 0) {
+        fake_error(answer, 503, "The request needs a newer schema than the cluster has");
+    } else if (strcmp(request->method, "POST") == 0) {
+        fake_error(answer, 409, "A load balancer for that listen address already exists");
+    } else {
+        answer->body = strdup("{\"type\":\"sync\",\"metadata\":{\"listen_address\":\"192.0.2.1\","
+                              "\"backends\":[{\"name\":\"a\"}]}}");
+    }
+}
+
+static void only_weights_need_version_2(void **state)
+{
+#define FILE_WITH(ADDRESS, MEMBERS)                                                                \
+    "{\"p/n\":[{\"listen_address\":\"" ADDRESS "\",\"backends\":[{\"name\":\"a\"," MEMBERS "}]}]}"
+    struct fake_daemon *daemon = fake_daemon_start(lack_version_2, NULL);
+    const char *socket = fake_daemon_socket(daemon);
+
+    (void)state;
+    assert_int_equal(lbctl_with(FILE_WITH("192.0.2.1", "\"weight\":1,\"state\":\"active\""), socket,
+                                "import", "-"),
+                     0);
+    assert_non_null(strstr(ctl_printed.err, "load balancers: 0 created, 1 unchanged"));
+    assert_int_equal(lbctl_with(FILE_WITH("192.0.2.1", "\"weight\":2"), socket, "import", "-"), 1);
+    assert_non_null(strstr(ctl_printed.err, "needs a newer schema"));
+    assert_int_equal(lbctl_with(FILE_WITH("0::0", "\"state\":\"off\""), socket, "import", "-"), 1);
+    assert_non_null(strstr(ctl_printed.err, "is an unspecified address"));
+    ctl_run_end();
+    fake_daemon_stop(daemon);
+}
+
 static void forwards_are_imported_last(void **state)
 {
     static const char text[] =
@@ -566,6 +601,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_is_in_the_way_is_told),
+        cmocka_unit_test(only_weights_need_version_2),
         cmocka_unit_test(forwards_are_imported_last),
         cmocka_unit_test(what_a_dump_leaves_in_doubt_is_told),
         cmocka_unit_test(another_project_than_the_one_that_is_named_is_refused),
