@@ -48,21 +48,35 @@ static bool same_key(const struct json_type *type, const void *a, const void *b)
 }
 
 /* Returns the item of the array FIELD in OBJECT that has the key of ITEM, or NULL. The search begins
- * at index START, because most changes keep the order. */
+ * at *NEXT, the index after the last match, because most changes keep the order. */
 static const void *find_item(const struct field *field, const void *object, const void *item,
-                             size_t start)
+                             size_t *next)
 {
     const char *items = *(const char *const *)field_of(field, object);
     size_t n = field_count(field, object);
 
     for (size_t i = 0; i < n; i++) {
-        const char *other = items + (start + i) % n * field->items->size;
+        size_t index = (*next + i) % n;
 
-        if (same_key(field->items, other, item)) {
-            return other;
+        if (same_key(field->items, items + index * field->items->size, item)) {
+            *next = index + 1;
+            return items + index * field->items->size;
         }
     }
     return NULL;
+}
+
+/* True: an item of the array FIELD in OBJECT has a MEMBER that differs from its default. */
+static bool is_used(const struct field *field, const void *object, const struct field *member)
+{
+    const char *items = *(const char *const *)field_of(field, object);
+
+    for (size_t i = 0; i < field_count(field, object); i++) {
+        if (!field_is_default(member, items + i * field->items->size)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Sets the members that the version SENT lacks in the N new ITEMS of the array STORED in OBJECT. */
@@ -71,13 +85,16 @@ static void keep_members(const struct field *stored, const struct json_type *sen
 {
     for (size_t i = 0; i < stored->items->n_fields; i++) {
         const struct field *member = &stored->items->fields[i];
+        size_t next = 0;
+        bool must_search;
 
         if (json_type_find(sent, member->name) != NULL) {
             continue;
         }
+        must_search = is_used(stored, object, member);
         for (size_t j = 0; j < n; j++) {
             char *item = items + j * sent->size;
-            const void *old = find_item(stored, object, item, j);
+            const void *old = must_search ? find_item(stored, object, item, &next) : NULL;
 
             if (old == NULL) {
                 field_set_default(member, item);
