@@ -7,6 +7,7 @@
 #include "cluster/switch_over.h"
 #include "daemon/removed.h"
 #include "daemon/lost_files.h"
+#include "node/state_stamp.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -271,6 +272,9 @@ int bring_up(struct bring_up *parts, const struct daemon_settings *settings,
         rv = choose_latency(parts, settings,
                             node_id(parts->node) != 0 ? node_id(parts->node) : node_options.id,
                             error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = state_stamp_check(node_state_dir(parts->node), &parts->is_restored, error);
     }
     if (rv != ERROR_NONE) {
         return rv;

@@ -19,6 +19,7 @@
 struct bring_up {
     struct node *node;
     bool node_runs;
+    bool is_restored; /* The state directory is a copy (node/state_stamp.h). */
     struct certificate *certificate;
     struct directory_holder *directory;
     struct tunnel *tunnel;

@@ -12,6 +12,7 @@
 #include "cluster/cluster.h"
 #include "cluster/moves.h"
 #include "daemon/daemon_internal.h"
+#include "node/state_stamp.h"
 #include "store/store.h"
 #include "tunnel/listen.h"
 #include "api/dispatch.h"
@@ -270,6 +271,14 @@ static void on_ready(struct store *store, const struct error *error, void *data)
     }
 }
 
+/* Runs on the store's thread. */
+static void on_new_history(void *data)
+{
+    const struct daemon *d = data;
+
+    state_stamp_renew(node_state_dir(d->parts.node));
+}
+
 /* Each client needs a descriptor. */
 static void raise_file_limit(void)
 {
@@ -443,6 +452,8 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
     }
     store_options.engine_address = node_address(d->parts.node);
     store_options.replica = node_replica(d->parts.node);
+    store_options.is_restored = d->parts.is_restored;
+    store_options.on_new_history = on_new_history;
     rv = store_open(&store_options, on_ready, d, &d->store, error);
     if (rv != ERROR_NONE) {
         return rv;

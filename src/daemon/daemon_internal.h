@@ -5,6 +5,7 @@
 #include "api/api.h"
 #include "daemon/bring_up.h"
 #include "daemon/notice_checker.h"
+#include "daemon/restored.h"
 #include "daemon/resume.h"
 #include "store/holdings.h"
 
@@ -34,9 +35,10 @@ struct daemon {
     bool stopping;
     struct error error; /* Why the daemon stops; no error: because of a signal. */
 
-    uv_timer_t tick; /* For the next two. */
+    uv_timer_t tick; /* For the next three. */
     struct notice_checker *notices;
     struct resume resume;
+    struct restored restored;
 
     uv_work_t marking;    /* Writes the mark of removed.h. */
     uint64_t given_up_by; /* The member that continues without this one; 0: none. */

@@ -90,6 +90,7 @@ static void on_tick(uv_timer_t *timer)
     if (cluster_enabled(d->cluster)) {
         notice_checker_tick(d->notices);
         resume_tick(&d->resume);
+        restored_tick(&d->restored);
     }
 }
 
@@ -111,6 +112,10 @@ int membership_watch(struct daemon *d, struct error *error)
                                 .raft_address = node_raft_address(d->parts.node),
                                 .enable_checked = on_enable_checked,
                                 .data = d};
+    d->restored = (struct restored){.loop = &d->loop,
+                                    .cluster = d->cluster,
+                                    .store = d->store,
+                                    .state_dir = node_state_dir(d->parts.node)};
     d->tick.data = d;
     uv_timer_start(&d->tick, on_tick, 0, TICK_MS);
     return ERROR_NONE;

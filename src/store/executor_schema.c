@@ -1,9 +1,13 @@
-/* The executor's work on the schema: finds it when this node begins to lead, and updates it. */
+/* The executor's work on the schema: finds it when this node begins to lead, and updates it. A
+ * restored database also gets a new history then. */
 #include "base/clock.h"
 #include "base/log.h"
 #include "store/batch.h"
 #include "store/journal.h"
 #include "store/schema.h"
+
+#include <inttypes.h>
+#include <stdio.h>
 
 /* Pause after an update has failed for a lasting reason. Writes wait during each attempt. */
 #define RETRY_PAUSE_US (10 * UINT64_C(1000000))
@@ -36,6 +40,63 @@ static int count_members_after(struct worker *worker, uint64_t id, int64_t *ret_
     return rv;
 }
 
+/* Writes a new history and a CHANGE_RESET under the next revision. */
+static int write_history(struct store_batch *batch, struct error *error)
+{
+    struct store_request request = {.name = "history_renew", .id_is_short_lived = true};
+    struct store_tx tx = {.db = &batch->tx,
+                          .arena = &request.arena,
+                          .schema = batch->schema,
+                          .request = &request,
+                          .batch = batch};
+    int rv = journal_renew_history(tx.db, error);
+
+    if (rv == ERROR_NONE) {
+        rv = store_tx_log(&tx, &(struct change){.type = CHANGE_RESET}, error);
+    }
+    if (rv == ERROR_NONE) {
+        snprintf(request.id, sizeof request.id, "history-%" PRId64, tx.revision);
+        rv = store_tx_record(&tx, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = journal_set_revision(tx.db, tx.revision, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = db_tx_flush(tx.db, error);
+    }
+    buffer_close(&tx.changes);
+    arena_close(&request.arena);
+    return rv;
+}
+
+/* After an unknown outcome or a crash this is done again, which is harmless. */
+static int renew_history(struct store_batch *batch, struct error *error)
+{
+    struct worker *worker = batch->worker;
+    struct store *store = worker->store;
+    enum db_outcome outcome;
+    int rv;
+
+    worker_renew(worker);
+    batch->revision_known = false;
+    rv = db_tx_begin(&batch->tx, worker->conn, DB_WRITE, &worker->context, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    rv = write_history(batch, error);
+    if (rv != ERROR_NONE) {
+        db_tx_rollback(&batch->tx);
+        return rv;
+    }
+    rv = db_tx_commit(&batch->tx, &outcome, error);
+    if (rv == ERROR_NONE && atomic_exchange(&store->is_restored, false)) {
+        log_event(LOG_LEVEL_WARNING, "store", "The state directory was a copy: began a new history",
+                  LOG_INTEGER("revision", batch->revision));
+        store->on_new_history(store->ready_data);
+    }
+    return rv;
+}
+
 static int serve(struct store_batch *batch, struct error *error)
 {
     struct worker *worker = batch->worker;
@@ -44,8 +105,11 @@ static int serve(struct store_batch *batch, struct error *error)
     struct db_tx db;
     int rv = ERROR_NONE;
 
+    if (batch->schema >= SCHEMA_WITH_HISTORY && store_is_restored(worker->store)) {
+        rv = renew_history(batch, error);
+    }
     worker_renew(worker);
-    if (batch->schema >= SCHEMA_WITH_HISTORY) {
+    if (rv == ERROR_NONE && batch->schema >= SCHEMA_WITH_HISTORY) {
         rv = db_tx_begin(&db, worker->conn, DB_READ, &worker->context, error);
         if (rv == ERROR_NONE) {
             rv = journal_get_position(&db, &revision, history, error);

@@ -101,6 +101,8 @@ struct store {
     struct db_replica *replica;
     char *engine_address;
     size_t log_size;
+    atomic_bool is_restored; /* As in struct store_options. */
+    void (*on_new_history)(void *data);
 
     /* Used by the loop's thread only, except ASYNC and ID_PREFIX. */
     uv_loop_t *loop;
@@ -110,7 +112,7 @@ struct store {
     struct queue outstanding; /* All submitted requests whose DONE wasn't called yet. */
     uint64_t timer_us;        /* When the timer fires; CLOCK_NEVER_US: it is off. */
     store_ready ready;        /* NULL after it was called. */
-    void *ready_data;
+    void *ready_data;         /* Never changes. */
     bool closing;
     bool failed_open;  /* store_open() failed: free the store without calling CLOSED. */
     uint64_t drain_us; /* While closing: when unfinished requests are canceled. */
@@ -206,7 +208,7 @@ bool store_is_serving(struct store *store);
 /* Starts serving these requests. HISTORY: see store_history(). Does nothing if EPOCH is over. */
 void store_serve(struct store *store, uint64_t epoch, const char history[STORE_HISTORY_SIZE]);
 
-/* Sets the history that this node's snapshot has. */
+/* Sets the history that this node's snapshot has, unless the executor has told a newer one. */
 void store_set_history(struct store *store, const char history[STORE_HISTORY_SIZE]);
 
 /* Moves the requests of store->behind back to the local readers' queue: there may be a newer

@@ -105,7 +105,9 @@ void store_serve(struct store *store, uint64_t epoch, const char history[STORE_H
 void store_set_history(struct store *store, const char history[STORE_HISTORY_SIZE])
 {
     pthread_mutex_lock(&store->mutex);
-    memcpy(store->history, history, STORE_HISTORY_SIZE);
+    if (!store->serving || store->history[0] == '\0') {
+        memcpy(store->history, history, STORE_HISTORY_SIZE);
+    }
     pthread_mutex_unlock(&store->mutex);
 }
 
@@ -114,6 +116,16 @@ void store_history(struct store *store, char ret_history[STORE_HISTORY_SIZE])
     pthread_mutex_lock(&store->mutex);
     memcpy(ret_history, store->history, STORE_HISTORY_SIZE);
     pthread_mutex_unlock(&store->mutex);
+}
+
+bool store_is_restored(struct store *store)
+{
+    return atomic_load(&store->is_restored);
+}
+
+bool store_keep_history(struct store *store)
+{
+    return atomic_exchange(&store->is_restored, false);
 }
 
 void store_wake_behind_locked(struct store *store)
@@ -466,6 +478,8 @@ int store_open(const struct store_options *options, store_ready ready, void *dat
     store->observer = options->observer;
     store->replica = options->replica;
     store->log_size = options->log_size > 0 ? options->log_size : STORE_LOG_SIZE_DEFAULT;
+    atomic_init(&store->is_restored, options->is_restored);
+    store->on_new_history = options->on_new_history;
     store->loop = options->loop;
     store->ready = ready;
     store->ready_data = data;

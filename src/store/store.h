@@ -196,6 +196,12 @@ struct store_options {
     struct db_replica *replica; /* Of this node's engine; outlives the store. */
     struct observer *observer;  /* May be NULL. */
     size_t log_size; /* Bytes of the change log that this node keeps as the leader; 0: default. */
+    /* The database is a restored copy, so its next revisions may have been used before. When this
+     * node leads, the store begins a new history before it serves. */
+    bool is_restored;
+    /* Called on the executor's thread when that history is committed, with the DATA of
+     * store_open(). May block. Needed only with IS_RESTORED. */
+    void (*on_new_history)(void *data);
 };
 
 /* Starts the threads. READY, which may be NULL, is called once on the loop, unless the store is
@@ -256,10 +262,17 @@ void store_cancel(struct store_request *request);
 typedef void (*store_closed)(void *data);
 void store_close(struct store *store, unsigned drain_ms, store_closed closed, void *data);
 
-/* The id of the history that the revisions belong to. A database that was created anew, or
- * recovered from an incomplete log, has another one. "" until this node has read it. */
+/* The id of the history that the revisions belong to. A database that was created anew, restored,
+ * or recovered from an incomplete log has another one. "" until this node has read it. */
 #define STORE_HISTORY_SIZE 33
 void store_history(struct store *store, char ret_history[STORE_HISTORY_SIZE]);
+
+/* True: store_options.is_restored still applies. */
+bool store_is_restored(struct store *store);
+
+/* Ends store_options.is_restored without a new history, because another leader serves. False: it
+ * had ended before. */
+bool store_keep_history(struct store *store);
 
 struct store_metrics {
     uint64_t batches;        /* Committed. */

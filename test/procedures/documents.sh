@@ -72,6 +72,8 @@ backup_and_restore() {
     write n1 d
     must block n1 Restore 2
     has n1 a b
+    must block n1 Restore 3
+    must grep -x copy "$(state_of n1)/stamp"
     mv "$(state_of n1).old.~1~" "$work/replaced.disk"
     load n2 replaced
     start n2
