@@ -1,5 +1,6 @@
 #include "base/etag_list.h"
 #include "base/log.h"
+#include "http/body.h"
 #include "http/capacity.h"
 #include "http/connection_state.h"
 #include "http/response.h"
@@ -54,7 +55,7 @@ static void on_written(uv_write_t *write, int status)
     struct http_connection *connection = write->data;
 
     buffer_close(&connection->answer_head);
-    buffer_close(&connection->answer_body);
+    http_body_release(connection);
     if (connection->phase == PHASE_CLOSED) {
         return;
     }
@@ -82,10 +83,10 @@ static void count_answer(struct http_connection *connection, unsigned status)
     }
 }
 
-/* Writes answer_head and answer_body. One of them may be empty. */
+/* Writes the head and the body. One of them may be empty. */
 static void write_buffers(struct http_connection *connection)
 {
-    const struct buffer *buffers[] = {&connection->answer_head, &connection->answer_body};
+    const struct buffer *buffers[] = {&connection->answer_head, http_body_get(connection)};
     uv_buf_t parts[2];
     unsigned n_parts = 0;
 
@@ -102,8 +103,11 @@ static void write_buffers(struct http_connection *connection)
         return;
     }
     connection->unsent = connection->pipe.write_queue_size;
+    if (connection->unsent == 0) {
+        http_body_release(connection); /* The kernel has it; on_written() follows later. */
+    }
     http_capacity_begin_turn(connection);
-    http_capacity_count_memory(connection);
+    http_capacity_count_answer(connection);
     http_connection_start_timer(connection, http_connection_limits(connection)->idle_timeout_ms);
 }
 
@@ -192,20 +196,12 @@ static bool has_body(const struct http_request *request, unsigned status)
     return !request->is_head && !http_response_is_bodiless(status);
 }
 
-static void take_body(struct http_connection *connection, struct buffer *body)
-{
-    buffer_close(&connection->answer_body);
-    connection->answer_body = *body;
-    buffer_init(body);
-    buffer_trim(&connection->answer_body); /* The answer may wait for a slow client. */
-}
-
 /* Frees REQUEST, in whose arena headers and body may lie, and sends the answer. */
 static void end_answer(struct http_request *request, unsigned status)
 {
     struct http_connection *connection = request->connection;
 
-    if (buffer_failed(&connection->answer_head) || buffer_failed(&connection->answer_body)) {
+    if (buffer_failed(&connection->answer_head) || buffer_failed(http_body_get(connection))) {
         http_answer_end_source(connection);
         fail_without_memory(connection, request->method, status);
         return;
@@ -217,7 +213,12 @@ static void end_answer(struct http_request *request, unsigned status)
 void http_respond(struct http_request *request, unsigned status, const struct http_header *headers,
                   size_t n_headers, const char *body, size_t body_size)
 {
-    if (begin_answer(request, &status, headers, n_headers, body_size)) {
+    if (body_size >= HTTP_BODY_LARGE && has_body(request, status)) {
+        struct buffer copy = {0};
+
+        buffer_append(&copy, body, body_size);
+        http_respond_take(request, status, headers, n_headers, &copy);
+    } else if (begin_answer(request, &status, headers, n_headers, body_size)) {
         if (has_body(request, status)) {
             buffer_append(&request->connection->answer_head, body, body_size);
         }
@@ -233,7 +234,7 @@ void http_respond_take(struct http_request *request, unsigned status,
     buffer_init(body);
     if (begin_answer(request, &status, headers, n_headers, own.size)) {
         if (has_body(request, status) || buffer_failed(&own)) {
-            take_body(request->connection, &own);
+            http_body_take(request->connection, &own);
         }
         end_answer(request, status);
     }
@@ -273,7 +274,7 @@ void http_source_send(struct http_source *source, struct buffer *part)
 
     assert(connection->source == source && part->size > 0 && part->size <= source->size);
     source->size -= part->size;
-    take_body(connection, part);
+    http_body_take(connection, part);
     if (source->size == 0) {
         http_answer_end_source(connection);
     }
@@ -341,7 +342,7 @@ static void write_failure(struct http_connection *connection, unsigned status, c
 void http_answer_fail(struct http_connection *connection, unsigned status, const char *message)
 {
     buffer_reset(&connection->answer_head);
-    buffer_reset(&connection->answer_body);
+    http_body_release(connection);
     connection->keep_alive = false;
     connection->discarding = true;
     write_failure(connection, status, message, &connection->answer_head, &connection->answer_body);

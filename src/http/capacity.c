@@ -117,7 +117,8 @@ static struct http_connection *find_stalled(const struct http_connection *newcom
         struct http_connection *connection = http_connection_of_link(link);
         uint64_t since_us = still_since_us(connection);
 
-        if (since_us < *ret_since_us && connection->memory >= memory_min &&
+        if (since_us < *ret_since_us &&
+            (connection->memory >= memory_min || connection->shared_body != NULL) &&
             may_replace(newcomer, connection, resource)) {
             found = connection;
             *ret_since_us = since_us;
@@ -314,4 +315,12 @@ bool http_capacity_count_memory(struct http_connection *connection)
         log_memory(server, false);
     }
     return true;
+}
+
+void http_capacity_count_answer(struct http_connection *connection)
+{
+    http_capacity_count_memory(connection);
+    if (connection->shared_body != NULL) {
+        make_room_in_memory(connection);
+    }
 }

@@ -33,6 +33,9 @@ void http_capacity_begin_turn(struct http_connection *connection);
  * because requests in handlers use the rest. */
 bool http_capacity_count_memory(struct http_connection *connection);
 
+/* The same after an answer has begun, which is sent even if there is no room. */
+void http_capacity_count_answer(struct http_connection *connection);
+
 /* Logs that there is room again, if so. Must be called after a connection ended. */
 void http_capacity_review(struct http_server *server);
 

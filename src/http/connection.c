@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "http/body.h"
 #include "http/capacity.h"
 #include "http/connection_state.h"
 
@@ -38,7 +39,6 @@ static void on_closed(uv_handle_t *handle)
     arena_close(&connection->request.arena);
     buffer_close(&connection->input);
     buffer_close(&connection->answer_head);
-    buffer_close(&connection->answer_body);
     queue_remove(&connection->link);
     free(connection);
     http_capacity_review(server);
@@ -53,6 +53,9 @@ void http_connection_close(struct http_connection *connection)
     connection->phase = PHASE_CLOSED;
     http_answer_end_source(connection);
     uv_close((uv_handle_t *)&connection->pipe, on_closed);
+    /* At once, because one turn of the loop can close hundreds of connections to make room. libuv
+     * writes nothing after uv_close(). */
+    http_body_release(connection);
     if (connection->hangup.is_open) {
         http_hangup_close(&connection->hangup, on_closed);
     }

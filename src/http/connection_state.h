@@ -40,16 +40,17 @@ struct http_connection {
     struct buffer input; /* Bytes that were read before their turn, at most HTTP_READ_SIZE. */
     size_t input_used;   /* Bytes of INPUT that were parsed. */
     struct buffer answer_head;
-    struct buffer answer_body;
-    struct http_source *source; /* Of the rest of the answer; NULL: there is no rest. */
-    size_t unsent;              /* Bytes of the answer that were left when the timer ran last. */
-    size_t discarded;           /* Number of discarded bytes. */
+    struct buffer answer_body;            /* See body.h. Empty if there is a SHARED_BODY. */
+    struct http_shared_body *shared_body; /* May be NULL. */
+    struct http_source *source;           /* Of the rest of the answer; NULL: there is no rest. */
+    size_t unsent;    /* Bytes of the answer that were left when the timer ran last. */
+    size_t discarded; /* Number of discarded bytes. */
     /* For capacity.c. */
     /* Monotonic time when the connection began to wait for its client, or when the client last
      * read. */
     uint64_t still_since_us;
     size_t last_unsent; /* Bytes of the answer that were left at that time. */
-    size_t memory;      /* Bytes that count against the limit. */
+    size_t memory;      /* Bytes that count against the limit, without SHARED_BODY. */
     bool input_waits;   /* The socket has unread bytes. */
 };
 

@@ -28,6 +28,7 @@ void peer_connection_close(struct peer_connection *connection)
     }
     queue_remove(&connection->link);
     connection->member->n_connections--;
+    peer_connection_end_response(connection);
     uv_close((uv_handle_t *)&connection->pipe, on_closed);
 }
 
@@ -58,6 +59,17 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret_buf)
     ret_buf->len = PEER_READ_SIZE;
 }
 
+static void admit_large(struct peer_connection *connection)
+{
+    if (connection->member->n_large < PEER_LARGE_MAX) {
+        connection->member->n_large++;
+        connection->reading = READING_LARGE;
+    } else {
+        connection->reading = READING_PAUSED;
+        uv_read_stop((uv_stream_t *)&connection->pipe);
+    }
+}
+
 static void on_bytes(struct peer_connection *connection, const char *data, size_t size)
 {
     struct peer_response *response = &connection->response;
@@ -71,6 +83,8 @@ static void on_bytes(struct peer_connection *connection, const char *data, size_
     } else if (response->complete) {
         /* A member that answers before it has read the whole request won't read the rest. */
         peers_answered(connection, response->keep_alive && used == size && !connection->writing);
+    } else if (response->is_large && connection->reading == READING_ANY) {
+        admit_large(connection);
     }
 }
 
@@ -86,6 +100,29 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
         fail(connection, ERROR_IO, "The member closed the connection without an answer");
     } else if (n < 0) {
         fail_uv(connection, "Failed receiving from the member", (int)n);
+    }
+}
+
+void peer_connection_end_response(struct peer_connection *connection)
+{
+    struct peer_member *member = connection->member;
+    bool was_large = connection->reading == READING_LARGE;
+
+    connection->reading = READING_ANY;
+    if (!was_large) {
+        return;
+    }
+    assert(member->n_large > 0);
+    member->n_large--;
+    for (struct queue *link = member->busy.next; link != &member->busy; link = link->next) {
+        struct peer_connection *next = queue_object(link, struct peer_connection, link);
+
+        /* If reading can't start, the request ends at its deadline. */
+        if (next->reading == READING_PAUSED &&
+            uv_read_start((uv_stream_t *)&next->pipe, on_alloc, on_read) == 0) {
+            admit_large(next);
+            break;
+        }
     }
 }
 

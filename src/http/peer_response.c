@@ -109,6 +109,7 @@ static int on_headers_complete(llhttp_t *llhttp)
     }
     request->status = llhttp->status_code;
     response->keep_alive = llhttp_should_keep_alive(llhttp) != 0;
+    response->is_large = !bodiless && llhttp->content_length > PEER_RESPONSE_LARGE;
     response->in_body = true;
     return bodiless ? 1 : 0;
 }

@@ -19,6 +19,7 @@ struct peer_response {
     bool begun;      /* A byte of the answer has arrived. */
     bool complete;   /* The whole answer has arrived. */
     bool keep_alive; /* The connection can be used again; valid once complete. */
+    bool is_large;   /* The header has announced more than PEER_RESPONSE_LARGE bytes. */
 
     /* Private. */
     llhttp_t llhttp;

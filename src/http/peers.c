@@ -117,6 +117,7 @@ void peers_answered(struct peer_connection *connection, bool reusable)
     if (reusable) {
         connection->request = NULL;
         request->connection = NULL;
+        peer_connection_end_response(connection);
         peer_response_close(&connection->response);
         connection->kept = true;
         connection->idle_until_us = clock_monotonic_us() + PEER_IDLE_MS * UINT64_C(1000);

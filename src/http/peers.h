@@ -24,6 +24,10 @@
 #define PEER_IDLE_MS           60000
 #define PEER_RESPONSE_SIZE_MAX (64 * 1024 * 1024)
 
+/* Responses of more bytes are received from a member only a few at a time, to bound their memory. */
+#define PEER_RESPONSE_LARGE ((size_t)256 * 1024)
+#define PEER_LARGE_MAX      4
+
 struct peers;
 
 struct peer_header {

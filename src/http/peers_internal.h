@@ -18,6 +18,7 @@ struct peer_member {
     struct queue idle; /* Connections, the last used one last. */
     struct queue busy; /* Connections, each with a request. */
     unsigned n_connections;
+    unsigned n_large;     /* Connections that are READING_LARGE. */
     struct queue waiting; /* Requests. */
     size_t n_waiting;
     bool dispatching;
@@ -47,6 +48,7 @@ struct peer_connection {
     struct peer_response response;
     struct buffer head; /* Of the request. */
     bool writing;
+    enum { READING_ANY, READING_PAUSED, READING_LARGE } reading;
     uv_pipe_t pipe;
     uv_write_t write;
 };
@@ -59,6 +61,10 @@ MUST_CHECK int peer_connection_open(struct peer_member *member,
 
 /* Sends REQUEST. peers_answered() or peers_broken() reports the end, maybe before this returns. */
 void peer_connection_send(struct peer_connection *connection, struct peer_request *request);
+
+/* Must be called when the connection no longer receives its response. Lets the next large response
+ * continue. */
+void peer_connection_end_response(struct peer_connection *connection);
 
 /* Removes the connection from its member, and its request from the connection. Its memory is freed
  * when its handle is closed. */

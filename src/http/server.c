@@ -86,6 +86,7 @@ int http_server_listen(const struct http_server_options *options, int fd,
     server->options.path = NULL;
     server->options.group = NULL;
     queue_init(&server->connections);
+    queue_init(&server->shared_bodies);
     uv_pipe_init(options->loop, &server->listener, 0);
     uv_timer_init(options->loop, &server->drain_timer);
     server->listener.data = server;

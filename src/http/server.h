@@ -35,7 +35,8 @@ struct http_server {
     bool stopping;
     void (*stopped)(void *data);
     void *stopped_data;
-    struct queue connections; /* Idle ones are in the order in which they became idle. */
+    struct queue connections;   /* Idle ones are in the order in which they became idle. */
+    struct queue shared_bodies; /* Of body.c; the newest is last. */
     struct http_capacity capacity;
     struct http_metrics metrics;
     char read_buffer[HTTP_READ_SIZE]; /* Each read is processed before the next one. */

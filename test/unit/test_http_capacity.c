@@ -337,6 +337,42 @@ static void members_have_places_of_their_own(void **state)
     close(fds[0]);
 }
 
+/* Answers of different sizes share no memory. */
+static void ask_for(struct client *client, unsigned size)
+{
+    char request[64];
+
+    snprintf(request, sizeof request, GET("/large?%u"), size);
+    client_send_text(client, request);
+}
+
+static void equal_answers_count_once(void **state)
+{
+    enum { N = 20, SIZE = 1000 * 1000 };
+    struct fixture *fixture = *state;
+    struct client clients[N];
+    struct answer answer;
+
+    fixture->limits.memory_size = 4 * SIZE;
+    fixture_start(fixture);
+    for (unsigned i = 0; i < N; i++) {
+        client_connect(fixture, &clients[i]);
+        ask_for(&clients[i], SIZE);
+    }
+    fixture_wait(fixture, &fixture->n_handled, N);
+    assert_in_range(metrics_of(fixture).memory, SIZE, SIZE + N * 4096);
+    client_close(&clients[0]);
+    for (unsigned i = 1; i < N; i++) {
+        client_read(&clients[i], true, &answer);
+        assert_int_equal(answer.body_size, SIZE);
+        answer_close(&answer);
+        client_close(&clients[i]);
+    }
+    fixture_wait_connections(fixture, 0);
+    assert_int_equal(metrics_of(fixture).memory, 0);
+    assert_int_equal(metrics_of(fixture).gave_way, 0);
+}
+
 static void unread_answers_are_bounded(void **state)
 {
     enum { N = 60, SIZE = 1000 * 1000 };
@@ -353,7 +389,7 @@ static void unread_answers_are_bounded(void **state)
     client_connect(fixture, &reader);
     for (unsigned i = 0; i < N; i++) {
         client_connect(fixture, &clients[i]);
-        client_send_text(&clients[i], GET("/large?1000000"));
+        ask_for(&clients[i], 1000000 + i);
         fixture_wait(fixture, &fixture->n_handled, 2 * i + 1);
         most = metrics_of(fixture).memory > most ? metrics_of(fixture).memory : most;
         /* Who reads gets all of it. */
@@ -388,12 +424,12 @@ static void slow_readers_are_left_alone_while_there_is_room(void **state)
     fixture_start(fixture);
     for (unsigned i = 0; i < 6; i++) {
         client_connect(fixture, &clients[i]);
-        client_send_text(&clients[i], GET("/large?1000000"));
+        ask_for(&clients[i], 1000000 + i);
         fixture_wait(fixture, &fixture->n_handled, i + 1);
     }
     for (unsigned i = 0; i < 6; i++) {
         client_read(&clients[i], true, &answer);
-        assert_int_equal(answer.body_size, 1000000);
+        assert_int_equal(answer.body_size, 1000000 + i);
         answer_close(&answer);
         client_close(&clients[i]);
     }
@@ -411,7 +447,7 @@ static void stalled_readers_go_early(void **state)
     fixture_start(fixture);
     for (unsigned i = 0; i < 6; i++) {
         client_connect(fixture, &clients[i]);
-        client_send_text(&clients[i], GET("/large?1000000"));
+        ask_for(&clients[i], 1000000 + i);
         fixture_wait(fixture, &fixture->n_handled, i + 1);
         assert_in_range(metrics_of(fixture).memory, 1000000, 5 * 1024 * 1024);
     }
@@ -522,6 +558,7 @@ int main(void)
         TEST(the_log_tells_once),
         TEST(descriptors_are_left_to_others),
         TEST(members_have_places_of_their_own),
+        TEST(equal_answers_count_once),
         TEST(unread_answers_are_bounded),
         TEST(slow_readers_are_left_alone_while_there_is_room),
         TEST(stalled_readers_go_early),

@@ -72,6 +72,31 @@ static void large_bodies_go_both_ways(void **state)
     free(body);
 }
 
+/* The first ones are canceled, and the others take their places. */
+static void large_answers_take_turns(void **state)
+{
+    enum { N = 3 * PEER_LARGE_MAX, SIZE = 4000000 };
+    struct pool *pool = *state;
+    struct call calls[N];
+
+    for (size_t i = 0; i < N; i++) {
+        call_init(&calls[i], pool, "GET", "/large?4000000");
+        call_submit(&calls[i]);
+    }
+    fixture_wait(pool->fixture, &pool->fixture->n_handled, N);
+    uv_run(&pool->fixture->loop, UV_RUN_NOWAIT);
+    for (size_t i = 0; i < PEER_LARGE_MAX; i++) {
+        peer_cancel(pool->peers, &calls[i].request);
+    }
+    for (size_t i = 0; i < N; i++) {
+        call_await(&calls[i]);
+        assert_int_equal(calls[i].request.error.code,
+                         i < PEER_LARGE_MAX ? ERROR_CANCELED : ERROR_NONE);
+        assert_true(i < PEER_LARGE_MAX || calls[i].request.response_size == SIZE);
+        call_close(&calls[i]);
+    }
+}
+
 static void head_and_empty_answers_have_no_body(void **state)
 {
     struct pool *pool = *state;
@@ -346,6 +371,7 @@ int main(void)
         pool_test(request_and_answer_go_through),
         pool_test(connection_is_used_again),
         pool_test(large_bodies_go_both_ways),
+        pool_test(large_answers_take_turns),
         pool_test(head_and_empty_answers_have_no_body),
         pool_test(adopted_connections_count_as_others),
         pool_test(connections_are_limited),
