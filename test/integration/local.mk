@@ -28,6 +28,14 @@ check_PROGRAMS += $(integration_tests) test/integration/listen \
 dist_check_SCRIPTS += $(integration_scripts) $(integration_source_scripts) \
 	$(integration_long_scripts) test/integration/enter_kill.sh
 CODE_TESTS += $(integration_tests) $(integration_scripts)
+integration_python = \
+	test/integration/read_socket.py \
+	test/integration/restore_history.py \
+	test/integration/unread_lists.py
+dist_check_SCRIPTS += $(integration_python)
+CODE_TESTS += $(integration_python)
+EXTRA_DIST += test/integration/records.py
+$(integration_python:%=%.log): lbctl$(EXEEXT) lbstated$(EXEEXT)
 check_PROGRAMS += test/integration/test_both_clients
 SOURCE_TESTS += $(integration_source_scripts) test/integration/test_both_clients
 

@@ -4,6 +4,7 @@
 #include "test/lib/cmocka_all.h"
 #include "api/dispatch.h"
 
+#include <regex.h>
 #include <string.h>
 
 static void get_one(struct api_call *call)
@@ -84,6 +85,52 @@ static void no_two_routes_fit_one_path(void **state)
     }
 }
 
+/* A new route is closed to readers until it is added here. */
+static bool is_for_readers(const char *pattern)
+{
+    regex_t regex;
+    bool matches;
+
+    assert_int_equal(regcomp(&regex,
+                             "^/$|^/internal/ready$|^/2\\.0/(watch|openapi\\.json)$|^/[12]\\.0("
+                             "|/projects(/[{][}](/state)?)?"
+                             "|/networks(/[{][}](/state|/leases)?)?"
+                             "|/networks/[{][}]/(load-balancers|forwards)(/[{][}](/state)?)?)$",
+                             REG_EXTENDED | REG_NOSUB),
+                     0);
+    matches = regexec(&regex, pattern, 0, NULL, 0) == 0;
+    regfree(&regex);
+    return matches;
+}
+
+static void each_route_names_its_callers(void **state)
+{
+    static const char *const methods[] = {"GET", "POST", "PUT", "PATCH", "DELETE"};
+    const struct route unnamed = {.pattern = "/", .get = get_one};
+
+    (void)state;
+    for (size_t i = 0; i < api_n_routes; i++) {
+        const struct route *route = &api_routes[i];
+        bool is_join = strcmp(route->pattern, "/internal/cluster/join") == 0;
+        bool is_public = strncmp(route->pattern, "/internal/cluster/", 18) != 0;
+
+        for (size_t j = 0; j < sizeof methods / sizeof methods[0]; j++) {
+            const char *method = methods[j];
+
+            if (route_allows(route, CALLER_READER, method) !=
+                    (j == 0 && is_for_readers(route->pattern)) ||
+                route_allows(route, CALLER_TOKEN, method) != is_join ||
+                route_allows(route, CALLER_MEMBER, method) == is_join ||
+                (is_public && !route_allows(route, CALLER_ADMIN, method))) {
+                fail_msg("%s %s has the wrong callers", method, route->pattern);
+            }
+        }
+    }
+    for (unsigned caller = CALLER_ADMIN; caller <= CALLER_TOKEN; caller <<= 1) {
+        assert_false(route_allows(&unnamed, (enum api_caller)caller, "GET"));
+    }
+}
+
 static void urls_are_escaped(void **state)
 {
     struct buffer url = {0};
@@ -139,6 +186,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(paths_find_their_handlers),
         cmocka_unit_test(no_two_routes_fit_one_path),
+        cmocka_unit_test(each_route_names_its_callers),
         cmocka_unit_test(urls_are_escaped),
         cmocka_unit_test(paths_are_cleaned_as_go_does),
     };

@@ -88,8 +88,8 @@ static void large_answers_take_turns(void **state)
     for (size_t i = 0; i < PEER_LARGE_MAX; i++) {
         peer_cancel(pool->peers, &calls[i].request);
     }
+    fixture_wait(pool->fixture, &pool->n_done, N);
     for (size_t i = 0; i < N; i++) {
-        call_await(&calls[i]);
         assert_int_equal(calls[i].request.error.code,
                          i < PEER_LARGE_MAX ? ERROR_CANCELED : ERROR_NONE);
         assert_true(i < PEER_LARGE_MAX || calls[i].request.response_size == SIZE);

@@ -1,0 +1,95 @@
+#!/usr/bin/env python3
+"""The read-only socket of a real daemon: what it serves, and that its clients leave room for others."""
+import contextlib
+import copy
+import json
+import os
+import re
+import resource
+import socket
+import stat
+
+from records import (BALANCERS, CURRENT, LIMIT_S, add_networks, expect, running_cluster, step,
+                     wait_for)
+
+ALLOWED = ["/", "/1.0", "/1.0/projects", "/1.0/projects/default/state", "/1.0/networks/ovn0",
+           BALANCERS + "?recursion=1", BALANCERS + "/198.18.0.1", "/1.0/networks/ovn0/forwards",
+           "/internal/ready", "/2.0", "/2.0/openapi.json", "/2.0/networks/ovn0/load-balancers"]
+REFUSED = [("GET", "/internal/sql?database=global"), ("GET", "/internal/export"),
+           ("GET", "/1.0/cluster/members"), ("GET", "/1.0/operations"), ("GET", "/1.0/events"),
+           ("GET", "/1.0/metrics"), ("GET", "/1.0/networks/../metrics"), ("GET", "/1.0/%6detrics"),
+           ("POST", "/1.0/projects"), ("PATCH", "/1.0"), ("DELETE", BALANCERS + "/198.18.0.1"),
+           ("POST", "/2.0/projects"), ("POST", "/2.0/transactions")]
+# What a member sends with a request that it relays.
+AS_MEMBER = {"Lbstate-Request-Id": "a-1", "Lbstate-Request-Fresh": "1"}
+
+
+def restart_with_read_socket(member):
+    """Returns MEMBER as a client of that socket sees it."""
+    member.stop()
+    member.start(CURRENT, "--read-socket", member.socket + ".read")
+    reader = copy.copy(member)
+    reader.socket += ".read"
+    return reader
+
+
+def check_routes(member, reader):
+    expect(stat.S_IMODE(os.stat(reader.socket).st_mode), 0o660)
+    for target in ALLOWED:
+        expect(reader.request("GET", target), member.request("GET", target), target)
+        expect(reader.request("GET", target)[0], 200, target)
+    before = member.request("GET", "/2.0")
+    for method, target in REFUSED:
+        status, body = reader.request(method, target, {"name": "p1"}, AS_MEMBER)
+        expect(status, 403, f"{method} {target}")
+        assert "can only be used to read" in body["detail" if "/2.0" in target else "error"], body
+    expect(member.request("GET", "/2.0"), before)
+    with reader.send("GET", "/2.0/watch?since=0&kind=load-balancer") as response:
+        expect(json.loads(response.readline())["name"], "198.18.0.1")
+
+
+def connect(stack, member, request):
+    client = stack.enter_context(socket.socket(socket.AF_UNIX))
+    client.settimeout(LIMIT_S)
+    client.connect(member.socket)
+    with contextlib.suppress(ConnectionError):
+        client.sendall(request)
+    return client
+
+
+def check_room(member, reader):
+    """Readers ask for more watches than the daemon has descriptors."""
+    resource.prlimit(member.process.pid, resource.RLIMIT_NOFILE, (600, 600))
+    with contextlib.ExitStack() as stack:
+        idle = connect(stack, member, b"")
+        statuses = set()
+        for _ in range(700):
+            client = connect(stack, reader, b"GET /2.0/watch HTTP/1.1\r\nHost: lbstate\r\n\r\n")
+            with contextlib.suppress(ConnectionError):
+                statuses.update(re.findall(rb"^HTTP/1.1 (\d+)", client.recv(64)))
+        expect(statuses, {b"200", b"503"})
+        idle.sendall(b"GET /1.0 HTTP/1.1\r\nHost: lbstate\r\n\r\n")
+        expect(idle.recv(12), b"HTTP/1.1 200")
+        member.call("POST", "/1.0/projects", {"name": "p1"})
+        with member.send("GET", "/2.0/watch") as response:
+            expect(response.status, 200)
+    wait_for("room for readers", lambda: reader.request("GET", "/2.0")[0] == 200)
+
+
+with running_cluster(CURRENT) as cluster:
+    first = cluster.members[0]
+    add_networks(first)
+    first.call("POST", BALANCERS, {"listen_address": "198.18.0.1"})
+    step("a single server")
+    check_routes(first, restart_with_read_socket(first))
+
+    step("a member that doesn't lead")
+    second = cluster.add(CURRENT)
+    second_reader = restart_with_read_socket(second)
+    assert first.leads()
+    check_routes(second, second_reader)
+
+    step("too many readers")
+    check_room(second, second_reader)
+    second.stop()
+    assert not os.path.exists(second_reader.socket)
