@@ -11,6 +11,7 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 /* Time that a client has after a refusal to finish sending, or the idle timeout if that is
  * shorter. */
@@ -301,6 +302,11 @@ int http_take_socket(struct http_request *request, int *ret_fd, struct buffer *r
     fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
     if (fd < 0) {
         return error_errno(error, ERROR_IO, errno, "Failed taking a client's socket");
+    }
+    if (!http_capacity_can_give_away(connection->server, fd)) {
+        close(fd);
+        return error_set(error, ERROR_UNAVAILABLE,
+                         "Too many open files: there is no room for a stream");
     }
     buffer_consume(&connection->input, connection->input_used);
     connection->input_used = 0;

@@ -139,17 +139,28 @@ static unsigned count_all(const struct http_server *server)
 }
 
 /* Returns an upper bound of the number of free descriptors. The kernel assigns the lowest free
- * number, so only numbers above that of NEWCOMER can be free. */
-static size_t count_spare_descriptors(const struct http_connection *newcomer)
+ * number, so only numbers above the newest one, FD, can be free. */
+static size_t count_spare_above(int fd)
 {
     struct rlimit limit;
-    uv_os_fd_t fd;
 
-    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 ||
-        uv_fileno((const uv_handle_t *)&newcomer->pipe, &fd) != 0) {
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0) {
         return SIZE_MAX;
     }
     return limit.rlim_cur > (rlim_t)fd ? (size_t)(limit.rlim_cur - (rlim_t)fd) - 1 : 0;
+}
+
+static size_t count_spare_descriptors(const struct http_connection *newcomer)
+{
+    uv_os_fd_t fd;
+
+    return uv_fileno((const uv_handle_t *)&newcomer->pipe, &fd) == 0 ? count_spare_above(fd)
+                                                                     : SIZE_MAX;
+}
+
+bool http_capacity_can_give_away(const struct http_server *server, int fd)
+{
+    return count_spare_above(fd) >= server->options.limits.spare_descriptors;
 }
 
 /* Returns the resource that a new client lacks. N_SPARE is an upper bound and may be large although

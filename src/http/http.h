@@ -157,7 +157,8 @@ void http_source_fail(struct http_source *source);
  * was answered with 101, but the caller must write that answer. The caller owns the non-blocking
  * socket RET_FD, and RET_INPUT, the bytes that the client sent after its request. The server no
  * longer counts or stops the client. After an error the request must still be answered.
- * ERROR_CANCELED: the client is gone. */
+ * ERROR_CANCELED: the client is gone. ERROR_UNAVAILABLE: too few descriptors would be left.
+ * ERROR_IO. */
 MUST_CHECK int http_take_socket(struct http_request *request, int *ret_fd, struct buffer *ret_input,
                                 struct error *error);
 

@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""The read-only socket of a real daemon: what it serves, and that its clients leave room for others."""
+"""The read-only socket: what it serves, and that its clients leave room for others."""
 import contextlib
 import copy
 import json
 import os
-import re
 import resource
 import socket
 import stat
@@ -12,6 +11,7 @@ import stat
 from records import (BALANCERS, CURRENT, LIMIT_S, add_networks, expect, running_cluster, step,
                      wait_for)
 
+N_FILES = 600
 ALLOWED = ["/", "/1.0", "/1.0/projects", "/1.0/projects/default/state", "/1.0/networks/ovn0",
            BALANCERS + "?recursion=1", BALANCERS + "/198.18.0.1", "/1.0/networks/ovn0/forwards",
            "/internal/ready", "/2.0", "/2.0/openapi.json", "/2.0/networks/ovn0/load-balancers"]
@@ -59,15 +59,16 @@ def connect(stack, member, request):
 
 def check_room(member, reader):
     """Readers ask for more watches than the daemon has descriptors."""
-    resource.prlimit(member.process.pid, resource.RLIMIT_NOFILE, (600, 600))
     with contextlib.ExitStack() as stack:
         idle = connect(stack, member, b"")
         statuses = set()
-        for _ in range(700):
+        for _ in range(N_FILES + 50):
             client = connect(stack, reader, b"GET /2.0/watch HTTP/1.1\r\nHost: lbstate\r\n\r\n")
-            with contextlib.suppress(ConnectionError):
-                statuses.update(re.findall(rb"^HTTP/1.1 (\d+)", client.recv(64)))
-        expect(statuses, {b"200", b"503"})
+            status = client.recv(12)
+            statuses.add(status)
+            if status != b"HTTP/1.1 200":
+                client.close()
+        expect(statuses, {b"HTTP/1.1 200", b"HTTP/1.1 503"})
         idle.sendall(b"GET /1.0 HTTP/1.1\r\nHost: lbstate\r\n\r\n")
         expect(idle.recv(12), b"HTTP/1.1 200")
         member.call("POST", "/1.0/projects", {"name": "p1"})
@@ -76,6 +77,7 @@ def check_room(member, reader):
     wait_for("room for readers", lambda: reader.request("GET", "/2.0")[0] == 200)
 
 
+resource.setrlimit(resource.RLIMIT_NOFILE, (N_FILES, N_FILES))
 with running_cluster(CURRENT) as cluster:
     first = cluster.members[0]
     add_networks(first)

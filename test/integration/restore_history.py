@@ -95,7 +95,8 @@ def single_server(cluster):
 
 
 def await_stamp(member):
-    wait_for(f"the stamp of {member.name}", lambda: (member.state / "stamp").read_text() != "copy\n")
+    stamp = member.state / "stamp"
+    wait_for(f"the stamp of {member.name}", lambda: stamp.read_text() != "copy\n")
 
 
 def three_members(cluster):
