@@ -98,6 +98,9 @@ void handle_network_leases_get(struct api_call *call);
 void handle_network_state_get(struct api_call *call);
 void handle_project_state_get(struct api_call *call);
 
+/* openapi.c */
+void handle_openapi_get(struct api_call *call);
+
 /* metrics.c */
 void handle_metrics_get(struct api_call *call);
 

@@ -134,6 +134,7 @@ const struct route api_routes[] = {
      .callers = ADMINS,
      .get = handle_internal_cluster_version_get},
     {.pattern = "/2.0", .callers = READERS, .get = handle_v2_get},
+    {.pattern = "/2.0/openapi.json", .callers = READERS, .get = handle_openapi_get},
     {.pattern = "/2.0/transactions", .callers = ADMINS, .post = handle_transactions_post},
     API_COLLECTIONS(ROUTES) API_COLLECTIONS_V2(ROUTES_V2)};
 

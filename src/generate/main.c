@@ -6,6 +6,7 @@
 #include "generate/judge.h"
 #include "generate/lexer.h"
 #include "generate/memory.h"
+#include "generate/openapi.h"
 #include "generate/output.h"
 #include "generate/reader.h"
 #include "generate/report.h"
@@ -24,10 +25,13 @@ struct options {
     const char *report;        /* NULL: no report. */
     const char *client_header; /* NULL: not wanted. */
     const char *client_source;
+    const char *openapi_template; /* This and OPENAPI are both NULL, or neither. */
+    const char *openapi;
 };
 
 static const char usage[] =
     "Usage: generate-database --schema FILE --output-dir DIR [--source-prefix PREFIX]\n"
+    "                         [--openapi-template FILE --openapi FILE]\n"
     "                         [--report FILE] [--client-header FILE]\n"
     "                         [--client-source FILE] HEADER...\n"
     "\n"
@@ -36,6 +40,9 @@ static const char usage[] =
     "\n"
     "  --schema FILE          SQL that creates the tables\n"
     "  --output-dir DIR       folder for the mappers\n"
+    "  --openapi FILE         file for the OpenAPI document\n"
+    "  --openapi-template FILE\n"
+    "                         that document without the schemas of the structs\n"
     "  --source-prefix PREFIX text before the names in #include, such as entity/\n"
     "  --report FILE          file for a report with the cost and plan of each statement\n"
     "  --client-header FILE   file for the types and functions of liblbstate\n"
@@ -48,6 +55,8 @@ static int read_options(int argc, char **argv, struct options *options)
     static const struct option known[] = {
         {"schema", required_argument, NULL, 's'},
         {"output-dir", required_argument, NULL, 'o'},
+        {"openapi", required_argument, NULL, 'a'},
+        {"openapi-template", required_argument, NULL, 't'},
         {"source-prefix", required_argument, NULL, 'p'},
         {"report", required_argument, NULL, 'r'},
         {"client-header", required_argument, NULL, 'c'},
@@ -64,6 +73,12 @@ static int read_options(int argc, char **argv, struct options *options)
             break;
         case 'o':
             options->output_dir = optarg;
+            break;
+        case 'a':
+            options->openapi = optarg;
+            break;
+        case 't':
+            options->openapi_template = optarg;
             break;
         case 'p':
             options->source_prefix = optarg;
@@ -85,7 +100,8 @@ static int read_options(int argc, char **argv, struct options *options)
             return 2;
         }
     }
-    if (options->schema == NULL || options->output_dir == NULL || optind == argc) {
+    if (options->schema == NULL || options->output_dir == NULL || optind == argc ||
+        (options->openapi == NULL) != (options->openapi_template == NULL)) {
         fputs(usage, stderr);
         return 2;
     }
@@ -271,6 +287,7 @@ int main(int argc, char **argv)
     struct options options = {.source_prefix = ""};
     struct generator generator = {.diagnostics.arena = &generator.arena};
     struct client client = {0};
+    struct buffer openapi = {0};
     int status = read_options(argc, argv, &options);
 
     if (status != 0) {
@@ -289,11 +306,16 @@ int main(int argc, char **argv)
         judge_all(&generator, options.schema);
         client_resolve(&generator, &client);
     }
+    if (generator.diagnostics.n_items == 0 && options.openapi != NULL) {
+        openapi_make(&generator, options.openapi_template, &openapi);
+    }
     diagnostics_print(&generator.diagnostics, stderr);
     status = generator.diagnostics.n_items > 0 || !write_all(&generator, &options) ||
              !write_client(&generator, &client, options.client_header, emit_client_header) ||
              !write_client(&generator, &client, options.client_source, emit_client_source) ||
+             (options.openapi != NULL && !output_write(options.openapi, &openapi)) ||
              (options.report != NULL && !write_report(&generator, options.report));
+    buffer_close(&openapi);
     arena_close(&generator.arena);
     return status;
 }

@@ -1,0 +1,14 @@
+/* openapi.h - makes an OpenAPI 3.1 document from a template (json_template.h) and the headers.
+ *
+ * The template's info.version names a version of the API. Each struct with JSON in that version
+ * adds two schemas to components.schemas: NAME for responses, and NAME_input for requests. */
+#ifndef LBSTATE_GENERATE_OPENAPI_H
+#define LBSTATE_GENERATE_OPENAPI_H
+
+#include "base/buffer.h"
+#include "generate/model.h"
+
+/* Appends the document to OUT, or reports errors. The headers must have no errors. */
+void openapi_make(struct generator *generator, const char *template_path, struct buffer *out);
+
+#endif

@@ -1,0 +1,295 @@
+#!/usr/bin/python3
+"""The OpenAPI document describes what a real daemon does, by the judgement of python3-jsonschema.
+
+The interpreter is Debian's, because another one in PATH doesn't see Debian's packages.
+"""
+import copy
+import itertools
+import json
+import pathlib
+import re
+import subprocess
+import tempfile
+
+import jsonschema
+
+from records import CURRENT, NETWORK, UPLINK, expect, running_cluster, step
+
+SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
+METHODS = ["get", "post", "put", "patch", "delete"]
+BALANCERS = "/2.0/networks/ovn0/load-balancers"
+BALANCER = {
+    "listen_address": "198.18.0.1", "config": {"healthcheck": "true"},
+    "backends": [{"name": "b1", "target_address": "10.0.0.5", "weight": 1000, "state": "drain"}],
+    "ports": [{"protocol": "tcp", "listen_port": "80", "target_backend": ["b1"]}]}
+FORWARD = {"listen_address": "198.18.0.2", "ports": [
+    {"protocol": "udp", "listen_port": "53", "target_address": "10.0.0.6"}]}
+RECORDS = [("/2.0/projects", {"name": "p1"}), ("/2.0/networks", UPLINK), ("/2.0/networks", NETWORK),
+           (BALANCERS, BALANCER), ("/2.0/networks/ovn0/forwards", FORWARD)]
+
+
+def objects_in(value):
+    if isinstance(value, dict):
+        yield value
+    if isinstance(value, (dict, list)):
+        for inner in value.values() if isinstance(value, dict) else value:
+            yield from objects_in(inner)
+
+
+class Api:
+    """Sends requests, and validates them and their responses."""
+
+    def __init__(self, server):
+        self.server = server
+        self.document = server.request("GET", "/2.0/openapi.json")[1]
+        self.succeeded = set()
+        self.failed = set()
+        # The document allows later releases more fields, but this one must have no others.
+        for schema in objects_in(self.document["components"]["schemas"]):
+            if schema.get("type") == "object" and "properties" in schema:
+                schema.setdefault("additionalProperties", False)
+
+    def resolve(self, value):
+        if "$ref" not in value:
+            return value
+        target = self.document
+        for key in value["$ref"].split("/")[1:]:
+            target = target[key]
+        return target
+
+    def validator(self, schema):
+        components = self.document["components"]
+        return jsonschema.Draft202012Validator({**schema, "components": components})
+
+    def accepts(self, name, value):
+        return self.validator({"$ref": f"#/components/schemas/{name}"}).is_valid(value)
+
+    def operations(self):
+        return {(path, method) for path, item in self.document["paths"].items()
+                for method in METHODS if method in item}
+
+    def parameters(self, path, method):
+        item = self.document["paths"][path]
+        return [self.resolve(p) for part in (item, item[method])
+                for p in part.get("parameters", [])]
+
+    def find_path(self, target):
+        [path] = [p for p in self.document["paths"]
+                  if re.fullmatch(re.sub(r"{\w+}", "[^/]+", p), target.partition("?")[0])]
+        return path
+
+    def check_request(self, path, method, target, body, headers):
+        declared = {(p["in"], p["name"]) for p in self.parameters(path, method)}
+        used = {("query", n) for n in re.findall(r"[?&]([^=]+)", target)}
+        used |= {("header", n) for n in headers}
+        expect(used - declared, set(), f"undeclared parameters of {target}")
+        if body is not None:
+            content = self.resolve(self.document["paths"][path][method]["requestBody"])["content"]
+            self.validator(content["application/json"]["schema"]).validate(body)
+
+    def check_head(self, method, target, response):
+        """Returns the validator of the body; None: there must be no body."""
+        path = self.find_path(target)
+        responses = self.document["paths"][path][method]["responses"]
+        is_success = response.status < 400
+        described = self.resolve(responses[str(response.status) if is_success else "default"])
+        (self.succeeded if is_success else self.failed).add((path, method))
+        for name, header in described.get("headers", {}).items():
+            header = self.resolve(header)
+            text = response.getheader(name)
+            assert text is not None or not header.get("required"), f"{target} lacks {name}"
+            if text is not None:
+                is_number = self.resolve(header["schema"]).get("type") == "integer"
+                self.validator(header["schema"]).validate(int(text) if is_number else text)
+        if "content" in described:
+            media = described["content"][response.getheader("Content-Type")]
+            return self.validator(media["schema"])
+
+    def call(self, status, method, target, body=None, headers=()):
+        if status < 400:
+            self.check_request(self.find_path(target), method, target, body, dict(headers))
+        with self.server.send(method.upper(), target, body, headers) as response:
+            text = response.read()
+            expect(response.status, status, f"{method} {target}: {text[:300]}")
+            validator = self.check_head(method, target, response)
+            if status >= 400 and status != 431:
+                expect(response.getheader("Content-Type"), "application/problem+json")
+        if validator is None:
+            return expect(text, b"")
+        validator.validate(json.loads(text))
+        return json.loads(text)
+
+
+def check_document(api):
+    expect(api.server.request("GET", "/2.0/openapi.json")[1],
+           json.loads(pathlib.Path("src/api/openapi.json").read_text()), "the installed file")
+    for value in objects_in(api.document):
+        api.resolve(value)
+        if "schema" in value:
+            jsonschema.Draft202012Validator.check_schema(value["schema"])
+    for schema in api.document["components"]["schemas"].values():
+        jsonschema.Draft202012Validator.check_schema(schema)
+    ids = [api.document["paths"][path][method]["operationId"] for path, method in api.operations()]
+    expect(len(set(ids)), len(ids), "different ids of operations")
+    for path, method in api.operations():
+        expect({p["name"] for p in api.parameters(path, method) if p["in"] == "path"},
+               set(re.findall(r"{(\w+)}", path)), path)
+
+
+def check_routes(api):
+    """The paths are those of the table of routes, and only their methods are allowed."""
+    table = (SOURCE / "src/api/routes.c").read_text()
+    routes = set(re.findall(r'\.pattern = "(/2\.0[^"]*)"', table))
+    for path in re.findall(r'X\(\w+, "(/2\.0[^"]*)"', (SOURCE / "src/api/handlers.h").read_text()):
+        routes |= {path, path + "/{}"}
+    expect({re.sub(r"{\w+}", "{}", path) for path in api.document["paths"]}, routes)
+    for path, method in itertools.product(api.document["paths"], METHODS):
+        target = re.sub(r"{\w+}", "x", path) + "?unknown=1"
+        if (path, method) in api.operations():
+            expect(api.call(400, method, target)["field"], "unknown", target)
+        else:
+            expect(api.server.request(method.upper(), target)[0], 405, f"{method} {path}")
+
+
+def create_and_change(api):
+    """Returns the URLs of the records."""
+    urls = []
+    for collection, body in RECORDS:
+        key = {"Idempotency-Key": f"key{len(urls)}", "Lbstate-Timeout-Ms": "120000"}
+        record = api.call(201, "post", collection, body, key)
+        expect(api.call(201, "post", collection, body, key), record)
+        api.call(409, "post", collection, body)
+        url = f"{collection}/{record.get('name') or record['listen_address']}"
+        etag = f'"{record["revision"]}"'
+        expect(api.call(200, "get", url + "?consistency=linearizable"), record)
+        api.call(304, "get", url, headers={"If-None-Match": etag})
+        api.call(422, "delete", url, headers=key)
+        api.call(200, "put", url, {**record, "description": "new"}, {"If-Match": etag})
+        api.call(412, "put", url, record, {"If-Match": etag})
+        api.call(200, "patch", url, {"config": {"user.a": "1", "user.b": None}})
+        assert api.call(200, "get", collection + "?consistency=local")["items"]
+        urls.append(url)
+    page = api.call(200, "get", "/2.0/networks?project=default&all-projects=true&limit=1")
+    api.call(200, "get", f"/2.0/networks?all-projects=true&cursor={page['next']}")
+    return urls
+
+
+def check_transactions(api):
+    where = {"kind": "load-balancer", "network": "ovn0"}
+    operations = [
+        {"op": "create", **where, "record": {"listen_address": "0.0.0.0"}},
+        {"op": "patch", **where, "name": "198.18.0.1", "record": {"description": "old"}},
+        {"op": "check", "kind": "network", "project": "default", "name": "none", "if_revision": 0},
+        {"op": "update", "kind": "project", "name": "p1", "record": {"description": "other"}}]
+    result = api.call(200, "post", "/2.0/transactions", {"dry_run": True, "operations": operations})
+    api.call(200, "post", "/2.0/transactions?project=default", {"operations": operations[1:]})
+    operations.append({"op": "delete", **where, "name": "198.18.0.1", "if_revision": 1})
+    expect(api.call(412, "post", "/2.0/transactions", {"operations": operations})["operation"], 4)
+    too_many = {"operations": [operations[2]] * 1001}
+    api.call(413, "post", "/2.0/transactions", too_many)
+    assert not api.accepts("transaction", too_many)
+    assert not api.accepts("transaction_result", {**result, "results": [{"changed": True}]})
+
+
+def check_refusals(api):
+    """The validator and the daemon refuse the same requests, and the validator wrong responses."""
+    for change in {"weight": 0}, {"weight": 1001}, {"state": "on"}, {"name": 1}, {"wieght": 1}:
+        body = {"backends": [{**BALANCER["backends"][0], **change}]}
+        assert not api.accepts("network_load_balancer_input", body), change
+        expect(api.call(400, "patch", BALANCERS + "/198.18.0.1", body)["field"],
+               f"backends[0].{next(iter(change))}")
+    record = api.call(200, "get", BALANCERS + "/198.18.0.1")
+    for spoil in (lambda r: r.pop("revision"), lambda r: r.update(location=""),
+                  lambda r: r.update(ports=None), lambda r: r["config"].update(a=1),
+                  lambda r: r["backends"][0].update(state="on"),
+                  lambda r: r["backends"][0].pop("weight")):
+        wrong = copy.deepcopy(record)
+        spoil(wrong)
+        assert not api.accepts("network_load_balancer_written", wrong), wrong
+    assert not api.accepts("problem", api.server.request("GET", "/1.0/projects/none")[1])
+    api.call(404, "get", "/2.0/projects/none")
+    api.call(410, "get", "/2.0/watch?since=1&history=other")
+    api.call(431, "get", "/2.0", headers={f"X-{i}": "1" for i in range(101)})
+
+
+def check_watch(api, urls):
+    target = "/2.0/watch?since=0&kind=project,network,load-balancer,forward"
+    api.check_request("/2.0/watch", "get", target, None, {})
+    seen = set()
+    with api.server.send("GET", target) as response:
+        validator = api.check_head("get", target, response)
+
+        def read_until(wanted):
+            while True:
+                line = json.loads(response.readline())
+                validator.validate(line)
+                assert not validator.is_valid({**line, "record": {}}), line
+                seen.add((line["type"], line.get("kind")))
+                if wanted.items() <= line.items():
+                    return
+
+        read_until({"type": "progress"})
+        for url in reversed(urls):
+            api.call(200, "patch", url, {"description": "last"})
+            api.call(204, "delete", url)
+        read_until({"type": "delete", "kind": "project"})
+        api.server.lbctl("sql", "UPDATE projects SET description = 'by SQL'")
+        read_until({"type": "reset"})
+    kinds = api.document["components"]["schemas"]["kind"]["enum"]
+    expect(seen, {*itertools.product(["create", "update", "delete"], kinds),
+                  ("progress", None), ("reset", None)})
+
+
+def check_generator(folder):
+    """Types and tags that no record has yet, and wrong templates."""
+    (folder / "a.h").write_text("""//generate-database:mapper target a.mapper
+//generate-database:mapper json -e a versions=1.0,2.0 *
+struct a {
+    struct opt_double x;
+    const char *text; //db: max=8
+    bool gone; //db: until=2.0
+};
+""")
+
+    def generate(template):
+        (folder / "in.json").write_text(template)
+        return subprocess.run(
+            ["src/generate/generate-database", "--schema", SOURCE / "src/schema/schema.sql",
+             "--output-dir", folder, "--openapi-template", folder / "in.json",
+             "--openapi", folder / "out.json", folder / "a.h"], capture_output=True, text=True)
+
+    frame = '{"info": {"version": "2.0"}, "x-rows": [{}, {}], "components": {"schemas": {%s}}}'
+    for template, message in [("{", "line 1: "), ("{}", "info.version or components.schemas"),
+                              (frame % '"a": {}', "duplicate schema `a`"),
+                              (frame % '"x-each": {"b": {}}', "duplicate member `b`"),
+                              (frame % '"x-each": {"${b}": {}}', "`${b}` names no string")]:
+        result = generate(template)
+        assert result.returncode == 1 and message in result.stderr, result
+        assert not list(folder.glob("*mapper*")) and not (folder / "out.json").exists()
+    expect(generate(frame % "").stderr, "")
+    expect(json.loads((folder / "out.json").read_text())["components"]["schemas"]["a_input"], {
+        "type": "object", "additionalProperties": False,
+        "properties": {"x": {"type": ["number", "null"]},
+                       "text": {"type": "string", "maxLength": 8}}})
+
+
+def main(server):
+    api = Api(server)
+    step("the document and the routes")
+    check_document(api)
+    check_routes(api)
+    step("responses")
+    api.call(200, "get", "/2.0")
+    api.call(200, "get", "/2.0/openapi.json")
+    urls = create_and_change(api)
+    check_transactions(api)
+    check_refusals(api)
+    check_watch(api, urls)
+    expect(api.succeeded, api.operations(), "operations with a validated success")
+    expect(api.failed, api.operations(), "operations with a validated problem")
+
+
+with tempfile.TemporaryDirectory() as temporary:
+    check_generator(pathlib.Path(temporary))
+with running_cluster(CURRENT) as cluster:
+    main(cluster.members[0])
