@@ -1,11 +1,9 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S python3 -B
 """/2.0 on a single server: records, lists, conditions, free addresses and transactions."""
 import ipaddress
 import json
 import socket
-import sys
 
-sys.dont_write_bytecode = True
 from api_v2_common import (CURRENT, LBS, equal, expect, get, lb_op, load_balancer, make_networks,
                            names, op, ovn, pages, refused, revision, running_cluster, step,
                            transact, wait_for)
@@ -55,13 +53,15 @@ def check_kind(server, kind, collection, name_field, body):
     equal(expect(200, server, "PUT", path, record, If_Match=etag).body, record)
     equal(revision(server), record["revision"])
     for method in "PUT", "PATCH", "DELETE":
-        refused(412, None, server, method, path, None if method == "DELETE" else record, If_Match='"1"')
+        refused(412, None, server, method, path, None if method == "DELETE" else record,
+                If_Match='"1"')
     refused(400, name_field, server, "PUT", path, {**record, name_field: "198.19.9.9"})
     patched = expect(200, server, "PATCH", path, {"description": "new", "config": {"user.a": "1"}},
                      If_Match=etag, Content_Type="application/merge-patch+json").body
     equal(patched, {**record, "description": "new", "config": {**record["config"], "user.a": "1"},
                     "revision": record["revision"] + 1})
-    equal(expect(200, server, "PATCH", path, {"config": {"user.a": None}}).body["config"], record["config"])
+    equal(expect(200, server, "PATCH", path, {"config": {"user.a": None}}).body["config"],
+          record["config"])
     replaced = expect(200, server, "PUT", path, {"config": record["config"]}).body
     equal((replaced["description"], replaced.get("ports", [])), ("", []))
     equal(get(server, path), replaced)
@@ -72,7 +72,8 @@ def check_kind(server, kind, collection, name_field, body):
     refused(400, "recursion", server, "GET", f"{collection}?recursion=1")
     refused(400, "target", server, "DELETE", f"{path}?target=n1")
     deleted = expect(204, server, "DELETE", path, If_Match=f'"{replaced["revision"]}"')
-    equal((deleted.body, int(deleted.headers["Lbstate-Revision"])), (None, replaced["revision"] + 1))
+    equal((deleted.body, int(deleted.headers["Lbstate-Revision"])),
+          (None, replaced["revision"] + 1))
     for method in "GET", "PUT", "PATCH", "DELETE":
         refused(404, None, server, method, path, record if method[0] == "P" else None)
 
@@ -81,12 +82,14 @@ def check_kind(server, kind, collection, name_field, body):
     before = revision(server)
     result = transact(server, [
         op("check", kind, name, if_revision=0, **where), op("create", kind, None, body, **where),
-        op("check", kind, name, if_revision=before + 1, **where), op("update", kind, name, body, **where),
+        op("check", kind, name, if_revision=before + 1, **where),
+        op("update", kind, name, body, **where),
         op("patch", kind, name, {"description": "x"}, **where), op("delete", kind, name, **where)])
     ref = {"kind": kind, "project": name if kind == "project" else "default", "name": name,
            "network": {"project": "", "network": name}.get(kind, "ovn0")}
     assert all(item == {**ref, "changed": item["changed"]} for item in result["results"]), result
-    equal([result["results"][i]["changed"] for i in (0, 1, 2, 4, 5)], [False, True, False, True, True])
+    equal([result["results"][i]["changed"] for i in (0, 1, 2, 4, 5)],
+          [False, True, False, True, True])
     equal((result["revision"], revision(server)), (before + 1, before + 1))
     expect(404, server, "GET", path)
 
@@ -109,14 +112,17 @@ def errors_name_their_field(server):
     refused(404, None, server, "GET", "/2.0/missing")
     refused(400, "project", server, "GET", "/2.0/networks?project=a&project=b")
     refused(400, None, server, "GET", "/2.0/networks?project=%zz")
-    for query in "limit=0", "limit=10001", "limit=1x", "limit=-1", "cursor=zz", "cursor=.00", "all-projects=1":
+    for query in ("limit=0", "limit=10001", "limit=1x", "limit=-1", "cursor=zz", "cursor=.00",
+                  "all-projects=1"):
         refused(400, query.split("=")[0], server, "GET", f"/2.0/networks?{query}")
     # /1.0 chooses no address.
-    assert server.request("POST", LBS.replace("/2.0", "/1.0"), {"listen_address": "0.0.0.0"})[0] == 400
+    assert server.request("POST", LBS.replace("/2.0", "/1.0"),
+                          {"listen_address": "0.0.0.0"})[0] == 400
 
 
 def http_server_answers_in_the_form_of_the_path(server):
-    for root, content_type, field in ("/2.0", "problem+json", "status"), ("/1.0", "json", "error_code"):
+    for root, content_type, field in ("/2.0", "problem+json", "status"), ("/1.0", "json",
+                                                                          "error_code"):
         with socket.socket(socket.AF_UNIX) as client:
             client.connect(server.socket)
             client.sendall(f"POST {root}/projects HTTP/1.1\r\nHost: x\r\n"
@@ -167,26 +173,34 @@ def free_addresses_respect_the_uplink(server):
 
     transact(server, [
         op("create", "network", record={"name": "small", "type": "physical", "config": {
-            "parent": "eth1", "ipv4.gateway": "203.0.113.1/24", "ipv4.ovn.ranges": "203.0.113.2-203.0.113.5",
-            "ipv4.routes": "127.0.0.0/8,203.0.113.0/28,100.64.0.0/24", "ipv6.routes": "2001:db8:6::/126"}}),
+            "parent": "eth1", "ipv4.gateway": "203.0.113.1/24",
+            "ipv4.ovn.ranges": "203.0.113.2-203.0.113.5",
+            "ipv4.routes": "127.0.0.0/8,203.0.113.0/28,100.64.0.0/24",
+            "ipv6.routes": "2001:db8:6::/126"}}),
         op("create", "project", record={"name": "narrow", "config": {
-            "features.networks": "true", "restricted": "true", "restricted.networks.uplinks": "small",
+            "features.networks": "true", "restricted": "true",
+            "restricted.networks.uplinks": "small",
             "restricted.networks.subnets": "up:198.18.0.0/24,small:100.64.0.128/30"}}),
         op("create", "network", record=ovn("s0", "small")),
-        op("create", "network", record=ovn("s1", "small", **{"ipv4.address": "203.0.113.9/30", "ipv4.nat": "false"})),
+        op("create", "network",
+           record=ovn("s1", "small", **{"ipv4.address": "203.0.113.9/30", "ipv4.nat": "false"})),
         op("create", "network", record=ovn("s2", "small"), project="narrow"),
         op("create", "forward", record={"listen_address": "203.0.113.7"}, network="s1")])
-    equal(allocate(5, "s0"), ["203.0.113.6", "203.0.113.12", "203.0.113.13", "203.0.113.14", "100.64.0.1"])
+    equal(allocate(5, "s0"),
+          ["203.0.113.6", "203.0.113.12", "203.0.113.13", "203.0.113.14", "100.64.0.1"])
     equal(allocate(3, "s0", "::"), ["2001:db8:6::1", "2001:db8:6::2", "2001:db8:6::3"])
-    refused(409, "listen_address", server, "POST", "/2.0/networks/s0/forwards", {"listen_address": "::"})
+    refused(409, "listen_address", server, "POST", "/2.0/networks/s0/forwards",
+            {"listen_address": "::"})
     equal(allocate(2, "s2", project="narrow"), ["100.64.0.129", "100.64.0.130"])
     refused(409, "listen_address", server, "POST", "/2.0/networks/s2/forwards?project=narrow",
             {"listen_address": "0.0.0.0"})
 
     # A search sees what earlier operations of its transaction took and freed.
     results = transact(server, [
-        lb_op("create", None, {"listen_address": address}, "s0") for address in ("0.0.0.0", "100.64.0.3", "0.0.0.0")
-    ] + [lb_op("delete", "2001:DB8:6:0::2", None, "s0"), lb_op("create", None, {"listen_address": "::"}, "s0")])["results"]
+        lb_op("create", None, {"listen_address": address}, "s0")
+        for address in ("0.0.0.0", "100.64.0.3", "0.0.0.0")
+    ] + [lb_op("delete", "2001:DB8:6:0::2", None, "s0"),
+         lb_op("create", None, {"listen_address": "::"}, "s0")])["results"]
     equal([result["name"] for result in results],
           ["100.64.0.2", "100.64.0.3", "100.64.0.4", "2001:db8:6::2", "2001:db8:6::2"])
 
@@ -198,45 +212,53 @@ def lists_of_networks_agree_with_the_old_api(server):
             "restricted": "true", "restricted.networks.access": "s1,ovn0,missing,s1"}}),
         op("patch", "project", "narrow", {"config": {"restricted.networks.access": "s0,ovn0"}}),
         op("create", "network", record=ovn("s1", "small"), project="narrow")])
-    for query in "project=default", "project=plain", "project=few", "project=narrow", "all-projects=true":
+    for query in ("project=default", "project=plain", "project=few", "project=narrow",
+                  "all-projects=true"):
         old = [(n["project"], n["name"]) for n in server.get(f"/1.0/networks?recursion=1&{query}")]
         assert len(old) > 1, old
         for limit in 1, 2, 1000:
-            found = [(n["project"], n["name"]) for page in pages(server, f"/2.0/networks?{query}&limit={limit}")
+            found = [(n["project"], n["name"])
+                     for page in pages(server, f"/2.0/networks?{query}&limit={limit}")
                      for n in page]
             equal(found, old if query.startswith("all") else sorted(old, key=lambda pair: pair[1]))
     equal(names(server, "/2.0/projects?limit=2"), ["default", "few", "narrow", "plain"])
     # A project without networks of its own uses those of the default project.
-    result = transact(server, [lb_op("create", None, {"listen_address": "0.0.0.0"}, "s0", project="plain")])
+    result = transact(server,
+                      [lb_op("create", None, {"listen_address": "0.0.0.0"}, "s0", project="plain")])
     equal(result["results"][0]["project"], "default")
 
 
 def transactions_apply_all_or_nothing(server):
-    operations = [op("create", "project", record={"name": "t", "config": {"features.networks": "true"}}),
+    operations = [op("create", "project",
+                     record={"name": "t", "config": {"features.networks": "true"}}),
                   op("create", "network", record=ovn("net"), project="t"),
                   lb_op("create", None, load_balancer("0.0.0.0"), "net", project="t")]
     lb = {"network": "net", "project": "t"}
-    for status, field, last in [
-            (404, ".name", lb_op("delete", "198.19.0.9")),
-            (404, ".network", lb_op("delete", "198.19.0.9", network="missing")),
-            (404, ".project", lb_op("delete", "198.19.0.9", project="missing")),
-            (412, ".if_revision", op("patch", "network", "ovn0", {}, if_revision=10**9)),
-            (412, ".if_revision", op("check", "network", "ovn0", if_revision=0)),
-            (412, ".if_revision", op("check", "network", "missing", if_revision=1)),
-            (412, ".name", op("check", "network", "missing")),
-            (409, ".record.listen_address", lb_op("create", None, {"listen_address": "198.18.0.1"})),
-            (400, "", op("delete", "network", "net", project="t")),
-            (400, ".record.backends[0].weight",
-             lb_op("patch", "198.18.0.1", {"backends": [{"name": "b", "weight": 0}]}, **lb)),
-            (400, ".op", op("rename", "network", "ovn0")), (400, ".kind", op("check", "group", "a")),
-            (400, ".name", op("delete", "network")), (400, ".name", op("delete", "network", 5)),
-            (400, ".record", op("patch", "network", "ovn0")), (400, ".record", op("delete", "network", "a", {})),
-            (400, ".network", op("delete", "forward", "198.18.0.1")),
-            (400, ".network", op("delete", "network", "a", network="b")),
-            (412, ".if_revision", op("delete", "network", "ovn0", if_revision=0)),
-            (400, ".if_revision", op("create", "project", None, {"name": "a"}, if_revision=1)),
-            (400, ".if_revision", op("delete", "network", "a", if_revision="1")),
-            (400, ".colour", op("delete", "network", "a", colour=1)), (400, "", [])]:
+    failures = [
+        (404, ".name", lb_op("delete", "198.19.0.9")),
+        (404, ".network", lb_op("delete", "198.19.0.9", network="missing")),
+        (404, ".project", lb_op("delete", "198.19.0.9", project="missing")),
+        (412, ".if_revision", op("patch", "network", "ovn0", {}, if_revision=10**9)),
+        (412, ".if_revision", op("check", "network", "ovn0", if_revision=0)),
+        (412, ".if_revision", op("check", "network", "missing", if_revision=1)),
+        (412, ".name", op("check", "network", "missing")),
+        (409, ".record.listen_address",
+         lb_op("create", None, {"listen_address": "198.18.0.1"})),
+        (400, "", op("delete", "network", "net", project="t")),
+        (400, ".record.backends[0].weight",
+         lb_op("patch", "198.18.0.1", {"backends": [{"name": "b", "weight": 0}]}, **lb)),
+        (400, ".op", op("rename", "network", "ovn0")),
+        (400, ".kind", op("check", "group", "a")),
+        (400, ".name", op("delete", "network")), (400, ".name", op("delete", "network", 5)),
+        (400, ".record", op("patch", "network", "ovn0")),
+        (400, ".record", op("delete", "network", "a", {})),
+        (400, ".network", op("delete", "forward", "198.18.0.1")),
+        (400, ".network", op("delete", "network", "a", network="b")),
+        (412, ".if_revision", op("delete", "network", "ovn0", if_revision=0)),
+        (400, ".if_revision", op("create", "project", None, {"name": "a"}, if_revision=1)),
+        (400, ".if_revision", op("delete", "network", "a", if_revision="1")),
+        (400, ".colour", op("delete", "network", "a", colour=1)), (400, "", [])]
+    for status, field, last in failures:
         refused_ops(status, f"operations[3]{field}", server, operations + [last])
     refused(400, "dry_run", server, "POST", TRANSACTIONS, {"dry_run": 1, "operations": []})
     refused(400, "operations", server, "POST", TRANSACTIONS, {"dry_run": True})
@@ -248,12 +270,17 @@ def transactions_apply_all_or_nothing(server):
                  Idempotency_Key="try").body
     equal((dry["revision"], dry["dry_run"], revision(server)), (before, True, before))
     expect(404, server, "GET", "/2.0/projects/t")
-    real = expect(200, server, "POST", TRANSACTIONS, {"operations": operations}, Idempotency_Key="try").body
+    real = expect(200, server, "POST", TRANSACTIONS, {"operations": operations},
+                  Idempotency_Key="try").body
     equal(real, {"revision": before + 1, "dry_run": False, "results": dry["results"]})
-    equal(get(server, "/2.0/networks/net/load-balancers/198.18.0.1?project=t")["revision"], before + 1)
-    events = server.lbctl("sql", "--format", "csv", f"SELECT events FROM store_changes WHERE revision = {before + 1}")
-    for text in ("project-created", "/1.0/projects/t", "network-created", "/1.0/networks/net?project=t",
-                 "network-load-balancer-created", "/1.0/networks/net/load-balancers/198.18.0.1?project=t"):
+    equal(get(server, "/2.0/networks/net/load-balancers/198.18.0.1?project=t")["revision"],
+          before + 1)
+    events = server.lbctl("sql", "--format", "csv",
+                          f"SELECT events FROM store_changes WHERE revision = {before + 1}")
+    for text in ("project-created", "/1.0/projects/t", "network-created",
+                 "/1.0/networks/net?project=t",
+                 "network-load-balancer-created",
+                 "/1.0/networks/net/load-balancers/198.18.0.1?project=t"):
         equal(events.count(f'"{text}"'), 1)
 
 
@@ -277,7 +304,8 @@ def limits_change_nothing(server):
     refused(413, "operations", server, "POST", TRANSACTIONS,
             {"operations": [op("check", "project", "default")] * 1001})
     forwards = "/2.0/networks/ovn0/forwards"
-    large = [expect(201, server, "POST", forwards, {"listen_address": "::", "description": "x" * 900000})
+    large = [expect(201, server, "POST", forwards,
+                    {"listen_address": "::", "description": "x" * 900000})
              .body["listen_address"] for _ in range(11)]
     equal([len(page) for page in pages(server, f"{forwards}?limit=100")], [10, 1])
 
@@ -294,19 +322,22 @@ def limits_change_nothing(server):
     config = {f"user.{i}": "1" for i in range(4000)}
     for i in range(13):
         expect(201, server, "POST", "/2.0/projects", {"name": f"large{i}", "config": config})
-    too_large([op("delete", "project", f"large{i}") for i in range(13)], "more than 50000 config keys")
+    too_large([op("delete", "project", f"large{i}") for i in range(13)],
+              "more than 50000 config keys")
 
     # Each of these patches checks all 3,000 listen addresses against 200 routes.
     routes = ",".join(["198.18.0.0/15"] + [f"100.65.{i}.0/24" for i in range(200)])
     expect(200, server, "PATCH", "/2.0/networks/up", {"config": {"ipv4.routes": routes}})
-    too_large([op("patch", "network", "up", {"config": {"user.n": str(i)}}) for i in range(1000)], "CPU time")
+    too_large([op("patch", "network", "up", {"config": {"user.n": str(i)}}) for i in range(1000)],
+              "CPU time")
 
 
 def repeated_writes_outlive_the_change_log(server):
     server.stop()
     server.start(CURRENT, "--change-log-size", "1")
     create = "POST", LBS, load_balancer("0.0.0.0")
-    transaction = "POST", TRANSACTIONS, {"operations": [lb_op("create", None, {"listen_address": "::"})]}
+    transaction = "POST", TRANSACTIONS, {"operations": [lb_op("create", None,
+                                                              {"listen_address": "::"})]}
     created = expect(201, server, *create, Idempotency_Key="old-create")
     results = expect(200, server, *transaction, Idempotency_Key="old-transaction").body
     for letter in "abc":
@@ -322,9 +353,11 @@ def repeated_writes_outlive_the_change_log(server):
 with running_cluster(CURRENT) as cluster:
     make_networks(cluster.members[0])
     for test in (every_kind_through_all_routes, errors_name_their_field,
-                 http_server_answers_in_the_form_of_the_path, repeated_writes_get_their_first_response,
+                 http_server_answers_in_the_form_of_the_path,
+                 repeated_writes_get_their_first_response,
                  free_addresses_respect_the_uplink, lists_of_networks_agree_with_the_old_api,
-                 transactions_apply_all_or_nothing, pages_list_each_record_once, limits_change_nothing,
+                 transactions_apply_all_or_nothing, pages_list_each_record_once,
+                 limits_change_nothing,
                  repeated_writes_outlive_the_change_log):
         step(test.__name__)
         test(cluster.members[0])

@@ -1,10 +1,8 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S python3 -B
 """/2.0 through members that don't lead, and transactions across the death of the leader."""
 import concurrent.futures
 import signal
-import sys
 
-sys.dont_write_bytecode = True
 from api_v2_common import (CURRENT, LBS, equal, expect, get, lb_op, load_balancer, make_networks,
                            names, op, ovn, refused, revision, running_cluster, send, step, transact,
                            wait_for)
@@ -20,7 +18,8 @@ def requests_are_relayed(member):
     equal(get(member, LBS)["items"], [created.body])
     expect(304, member, "GET", path, If_None_Match=etag)
     refused(412, None, member, "PATCH", path, {"description": "x"}, If_Match='"1"')
-    refused(404, "operations[0].name", member, "POST", TRANSACTIONS, {"operations": [lb_op("delete", "::1")]})
+    refused(404, "operations[0].name", member, "POST", TRANSACTIONS,
+            {"operations": [lb_op("delete", "::1")]})
     dry = transact(member, [lb_op("delete", "198.18.0.1")], dry_run=True)
     equal((dry["revision"], dry["results"][0]["changed"]), (revision(member), True))
     expect(204, member, "DELETE", path, If_Match=etag)
@@ -34,7 +33,8 @@ def write_pairs(member, n, on_tenth):
         body = {"operations": [lb_op("create", None, {"listen_address": "0.0.0.0"})] * 2}
 
         def attempt():
-            response = send(member, "POST", TRANSACTIONS, body, Idempotency_Key=f"{member.name}-{i}")
+            response = send(member, "POST", TRANSACTIONS, body,
+                            Idempotency_Key=f"{member.name}-{i}")
             assert response.status in (200, 500, 503), response
             return response.status == 200 and response.body
 
@@ -59,12 +59,14 @@ with running_cluster(CURRENT, CURRENT, CURRENT) as cluster:
 
     step("a large transaction")
     transact(first, [
-        op("patch", "network", "up", {"config": {"ipv6.routes": "2001:db8:aaaa:bbbb:cccc:dddd:eeee:f000/116"}}),
+        op("patch", "network", "up",
+           {"config": {"ipv6.routes": "2001:db8:aaaa:bbbb:cccc:dddd:eeee:f000/116"}}),
         op("create", "project", record={"name": PROJECT, "config": {"features.networks": "true"}}),
         op("create", "network", record=ovn("elevenchars"), project=PROJECT)])
     record = {"listen_address": "::", "description": "web",
               "backends": [{"name": f"b{i}", "target_address": f"fd00::1{i}"} for i in range(2)],
-              "ports": [{"protocol": "tcp", "listen_port": "80,443", "target_backend": ["b0", "b1"]}]}
+              "ports": [{"protocol": "tcp", "listen_port": "80,443",
+                         "target_backend": ["b0", "b1"]}]}
     large = {"operations": [lb_op("create", None, record, "elevenchars", project=PROJECT)] * 1000}
     response = expect(200, first, "POST", TRANSACTIONS, large, Idempotency_Key="large").body
     addresses = [result["name"] for result in response["results"]]
@@ -79,5 +81,6 @@ with running_cluster(CURRENT, CURRENT, CURRENT) as cluster:
 
     step("the new leader repeats the large response")
     equal(expect(200, second, "POST", TRANSACTIONS, large, Idempotency_Key="large").body, response)
-    equal(names(second, f"/2.0/networks/elevenchars/load-balancers?project={PROJECT}", "listen_address"),
+    equal(names(second, f"/2.0/networks/elevenchars/load-balancers?project={PROJECT}",
+                "listen_address"),
           sorted(addresses))

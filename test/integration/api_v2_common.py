@@ -36,7 +36,7 @@ def revision(member):
 
 
 def refused(status, field, member, *request, **headers):
-    """Checks that the request gets a problem with FIELD and changes nothing. Returns the problem."""
+    """Checks that a request gets a problem with FIELD and changes nothing. Returns the problem."""
     before = revision(member)
     response = expect(status, member, *request, **headers)
     assert response.headers["Content-Type"] == "application/problem+json", response.headers
@@ -51,7 +51,8 @@ def equal(found, expected):
 
 
 def transact(member, operations, **options):
-    return expect(200, member, "POST", "/2.0/transactions", {"operations": operations, **options}).body
+    return expect(200, member, "POST", "/2.0/transactions",
+                  {"operations": operations, **options}).body
 
 
 def op(verb, kind, name=None, record=None, **fields):
@@ -66,7 +67,8 @@ def lb_op(verb, name=None, record=None, network="ovn0", **fields):
 def load_balancer(address):
     """A usual record."""
     return {"listen_address": address, "description": "web", "config": {"user.team": "a"},
-            "backends": [{"name": f"b{i}", "target_address": f"10.10.10.1{i}", "target_port": "8080"}
+            "backends": [{"name": f"b{i}", "target_address": f"10.10.10.1{i}",
+                          "target_port": "8080"}
                          for i in range(2)],
             "ports": [{"protocol": "tcp", "listen_port": "80,443", "target_backend": ["b0", "b1"]}]}
 
@@ -80,7 +82,8 @@ def ovn(name, uplink="up", **config):
 def make_networks(member):
     transact(member, [
         op("create", "network", record={"name": "up", "type": "physical", "config": {
-            "parent": "eth0", "ipv4.gateway": "192.0.2.1/24", "ipv4.ovn.ranges": "192.0.2.100-192.0.2.200",
+            "parent": "eth0", "ipv4.gateway": "192.0.2.1/24",
+            "ipv4.ovn.ranges": "192.0.2.100-192.0.2.200",
             "ipv4.routes": "198.18.0.0/15", "ipv6.routes": "2001:db8:5::/48"}}),
         op("create", "network", record=ovn("ovn0"))])
 

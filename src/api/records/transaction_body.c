@@ -127,12 +127,12 @@ static int check_parents(const struct record_op *op, bool names_project, struct 
     const struct record_ref *ref = &op->ref;
     enum record_kind kind = op->collection->v2.kind;
 
-    if (kind == RECORD_PROJECT && names_project && strcmp(ref->project, ref->name) != 0) {
+    if (kind == RECORD_PROJECT && names_project && !text_equal(ref->project, ref->name)) {
         return refuse("project", "a project is in no other project", error);
     }
     if (ref->network != NULL &&
         (kind == RECORD_PROJECT ||
-         (kind == RECORD_NETWORK && strcmp(ref->network, ref->name) != 0))) {
+         (kind == RECORD_NETWORK && !text_equal(ref->network, ref->name)))) {
         return refuse("network", "only load balancers and forwards are in a network", error);
     }
     return ERROR_NONE;
