@@ -48,17 +48,18 @@ int join_request_decode(const char *body, size_t size, struct join_request *ret_
     const char *key_pin;
     json_int_t schema;
     json_int_t oldest = 0;
+    json_int_t newest = 0;
     int rv;
 
-    if (root == NULL || json_unpack_ex(root, &reason, 0, "{s:s, s:s, s:s, s:s, s:s, s:I, s?I}",
+    if (root == NULL || json_unpack_ex(root, &reason, 0, "{s:s, s:s, s:s, s:s, s:s, s:I, s?I, s?I}",
                                        "name", &name, "fingerprint", &fingerprint, "address",
                                        &address, "raft_address", &raft_address, "key_pin", &key_pin,
-                                       "schema", &schema, "oldest_schema", &oldest) != 0) {
+                                       "schema", &schema, "oldest_schema", &oldest, "newest_schema", &newest) != 0) {
         rv = error_set(error, ERROR_INVALID, "The request to join doesn't decode: %s", reason.text);
         json_decref(root);
         return rv;
     }
-    request.schema_version = schema;
+    request.schema_version = newest > 0 ? newest : schema;
     request.oldest_schema = oldest > 0 ? oldest : schema;
     rv = member_name_check(name, error);
     if (rv == ERROR_NONE && address[0] != '\0') {
@@ -95,6 +96,7 @@ int join_request_decode(const char *body, size_t size, struct join_request *ret_
 static int encode_request(const struct join_token *token, const struct join_options *options,
                           struct buffer *out, struct error *error)
 {
+    int64_t oldest = schema_oldest_served(schema_of_program.version);
     uint8_t pin[PIN_SIZE];
     char pin_text[PIN_TEXT_SIZE];
     struct json_writer w;
@@ -108,10 +110,13 @@ static int encode_request(const struct join_token *token, const struct join_opti
     json_write_member(&w, "address", options->address == NULL ? "" : options->address);
     json_write_member(&w, "raft_address", options->raft_address);
     json_write_member(&w, "key_pin", pin_text);
+    /* A leader with 0.1.0 reads only "schema", and admits only nodes with its own. */
     json_write_key(&w, "schema");
-    json_write_integer(&w, schema_of_program.version);
+    json_write_integer(&w, oldest > SCHEMA_WITH_EVENTS ? oldest : SCHEMA_WITH_EVENTS);
     json_write_key(&w, "oldest_schema");
-    json_write_integer(&w, schema_oldest_served(schema_of_program.version));
+    json_write_integer(&w, oldest);
+    json_write_key(&w, "newest_schema");
+    json_write_integer(&w, schema_of_program.version);
     json_write_object_end(&w);
     return buffer_string(out) == NULL ? error_no_memory(error) : ERROR_NONE;
 }

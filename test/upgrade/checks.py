@@ -1,5 +1,6 @@
 """Writes to a cluster, and checks of what every member must offer during an upgrade."""
 import concurrent.futures
+import contextlib
 import ipaddress
 import itertools
 import json
@@ -102,6 +103,16 @@ class Workload:
 
     def connected(self):
         return [subscriber for subscriber in self.subscribers if subscriber.process.poll() is None]
+
+    @contextlib.contextmanager
+    def frozen(self, member):
+        """Stops MEMBER for the with statement. Yields its subscriber, which isn't checked meanwhile."""
+        (subscriber,) = (s for s in self.subscribers if s.process is member.process)
+        first = self.subscribers.pop(subscriber)
+        member.process.send_signal(signal.SIGSTOP)
+        yield subscriber
+        member.process.send_signal(signal.SIGCONT)
+        self.subscribers[subscriber] = first
 
     def check_events(self, addresses):
         """Each subscriber must have had the event of each of ADDRESSES once since it connected."""

@@ -1,7 +1,9 @@
 #!/usr/bin/env -S python3 -B
 """A rolling upgrade from the previous release, with kills and steps back."""
+import signal
+
 from checks import Workload, await_listed, await_program_schema, await_refusal, check_watch
-from cluster import CURRENT, NEXT, build_release, running_cluster, step, wait_for
+from cluster import CURRENT, LIMIT_S, NEXT, build_release, running_cluster, step, wait_for
 
 PREVIOUS = build_release()
 
@@ -18,7 +20,7 @@ with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster)
     step("One new member, and a new spare")
     n1.restart(CURRENT)
     workload.subscribe()
-    n1.take_lead()
+    n2.take_lead()
     spare = cluster.add_spare(CURRENT)
     workload.check_with_each_leader()
     await_listed(n1, "VERSION")
@@ -26,8 +28,14 @@ with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster)
     for member in n1, spare:
         await_refusal_of_v2(member, "n2 (older version), n3 (older version)")
 
-    step("Two new members")
-    workload.kill_as_leader(n2, CURRENT)
+    step("Two new members. The spare gets the stored events of an old leader that died")
+    n2.take_lead()
+    workload.check_events(workload.await_writes())
+    with workload.frozen(spare):
+        workload.await_writes()
+        n2.stop(signal.SIGKILL)
+        workload.await_writes()
+    n2.start(CURRENT)
     workload.check_with_each_leader()
 
     step("Steps back, after a kill and after a clean stop")
@@ -35,9 +43,19 @@ with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster)
     n2.restart(PREVIOUS)
     workload.check_with_each_leader()
 
+    step("An event that an old leader has neither sent nor stored closes the connection")
+    n2.take_lead()
+    with workload.frozen(spare) as subscriber:
+        for _ in range(2):  # The spare's waiting request may get the first one.
+            workload.check_member_event()
+        n2.restart(CURRENT, signal.SIGKILL)
+    subscriber.reader.result(LIMIT_S)
+    assert subscriber.ending == (
+        1011, "Events may be missing: a leader has neither sent nor stored an event"), subscriber.ending
+    del workload.subscribers[subscriber]
+
     step("Three versions")
     n1.restart(NEXT)
-    n2.restart(CURRENT)
     workload.check()
     await_refusal(n1, "n2 (older version), n3 (older version), n4 (older version)")
 
@@ -48,17 +66,15 @@ with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster)
     await_refusal_of_v2(n1, "n3 (older version)")
     assert n1.schema() == schema
 
-    step("All members are new")
+    step("All members are new. The change log begins at the update")
     n3.restart(CURRENT)
     await_program_schema(n3)
-    workload.check_with_each_leader()
-    assert "VERSION" not in n1.lbctl("cluster", "list")
-
-    step("The change log begins at the update")
+    addresses = workload.await_writes()
     updated = n1.count("SELECT min(revision) - 1 FROM store_changes")
     n_before = n1.count(f"SELECT COUNT(*) FROM networks_load_balancers WHERE revision <= {updated}")
-    addresses = workload.await_writes()
     for member in cluster.members:
         wait_for("/2.0", lambda: member.request("GET", "/2.0/projects")[0] == 200)
         check_watch(member, updated, addresses[n_before:])
         assert member.request("GET", f"/2.0/watch?since={updated - 1}")[0] == 410
+    workload.check_with_each_leader()
+    assert "VERSION" not in n1.lbctl("cluster", "list")
