@@ -51,10 +51,11 @@ int join_request_decode(const char *body, size_t size, struct join_request *ret_
     json_int_t newest = 0;
     int rv;
 
-    if (root == NULL || json_unpack_ex(root, &reason, 0, "{s:s, s:s, s:s, s:s, s:s, s:I, s?I, s?I}",
-                                       "name", &name, "fingerprint", &fingerprint, "address",
-                                       &address, "raft_address", &raft_address, "key_pin", &key_pin,
-                                       "schema", &schema, "oldest_schema", &oldest, "newest_schema", &newest) != 0) {
+    if (root == NULL ||
+        json_unpack_ex(root, &reason, 0, "{s:s, s:s, s:s, s:s, s:s, s:I, s?I, s?I}", "name", &name,
+                       "fingerprint", &fingerprint, "address", &address, "raft_address",
+                       &raft_address, "key_pin", &key_pin, "schema", &schema, "oldest_schema",
+                       &oldest, "newest_schema", &newest) != 0) {
         rv = error_set(error, ERROR_INVALID, "The request to join doesn't decode: %s", reason.text);
         json_decref(root);
         return rv;

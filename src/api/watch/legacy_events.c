@@ -37,6 +37,11 @@ static void advance(struct legacy_events *l, int64_t revision)
 
 /* -- Subscribers ----------------------------------------------------------- */
 
+static bool is_needed(const struct legacy_events *l)
+{
+    return !queue_empty(&l->subscribers) || !queue_empty(&l->waiters);
+}
+
 /* REASON is NULL for success. */
 static void end_waiters(struct legacy_events *l, const char *reason)
 {
@@ -131,6 +136,8 @@ static bool pass_on(struct legacy_events *l, const json_t *events, int64_t last)
 static bool take_stored(struct legacy_events *l, const json_t *page, int64_t last)
 {
     int64_t end = get_integer(page, "revision");
+    /* This member leads, and the previous leader may still send what it hasn't stored. */
+    bool is_draining = l->source.id != 0 && l->source.gap_end == 0;
     bool is_complete = pass_on(l, json_object_get(page, "events"), last);
 
     if (is_complete) {
@@ -139,14 +146,12 @@ static bool take_stored(struct legacy_events *l, const json_t *page, int64_t las
     if (get_bool(page, "log") &&
         (!is_complete || (l->revision >= end && !get_bool(page, "more")))) {
         stop(l, NULL);
-    } else if (!is_complete && l->source.gap_end == 0 && l->source.id != 0) {
-        /* This member leads, and the previous leader may still send the event. */
-    } else if (!is_complete) {
-        stop(l, "a leader has neither sent nor stored an event");
-    } else {
-        return get_bool(page, "more") && l->revision < last;
+        return false;
     }
-    return false;
+    if (!is_complete && !is_draining) {
+        stop(l, "a leader has neither sent nor stored an event");
+    }
+    return is_complete && get_bool(page, "more") && l->revision < last;
 }
 
 /* -- While this member leads ----------------------------------------------- */
@@ -177,11 +182,11 @@ static bool read_replica(struct legacy_events *l)
     return more;
 }
 
-void legacy_events_poll(struct legacy_events *l)
+void legacy_events_poll(struct legacy_events *l, int64_t revision)
 {
     struct leadership_view view;
 
-    if (queue_empty(&l->subscribers) && queue_empty(&l->waiters)) {
+    if (!is_needed(l) || l->revision >= revision) {
         return;
     }
     leadership_get(l->api->leadership, &view);
@@ -334,13 +339,13 @@ static void update(struct legacy_events *l)
     if (l->api->stopping) {
         end_waiters(l, "lbstate is shutting down");
     }
-    if (queue_empty(&l->subscribers) && queue_empty(&l->waiters)) {
+    if (!is_needed(l)) {
         stop(l, NULL);
         return;
     }
     leadership_get(l->api->leadership, &view);
     choose_source(l, &view);
-    legacy_events_poll(l);
+    legacy_events_poll(l, INT64_MAX);
     if (clock_monotonic_us() - l->contact_us > l->patience_ms * UINT64_C(1000)) {
         stop(l, EVENTS_CUT_OFF);
     }
@@ -374,7 +379,7 @@ void legacy_events_await(struct legacy_events *l, struct api *api, struct legacy
         uv_timer_init(api->loop, &l->timer);
         l->timer.data = l;
     }
-    if (queue_empty(&l->subscribers) && queue_empty(&l->waiters)) {
+    if (!is_needed(l)) {
         stop(l, NULL); /* Forgets the position of earlier subscribers. */
         l->revision = waiter->revision;
         l->contact_us = clock_monotonic_us();
@@ -404,7 +409,7 @@ static void on_timer_closed(uv_handle_t *handle)
 
 void legacy_events_close(struct legacy_events *l, void (*closed)(void *data), void *data)
 {
-    assert(queue_empty(&l->subscribers) && queue_empty(&l->waiters));
+    assert(!is_needed(l));
     if (l->api == NULL) {
         closed(data);
         return;

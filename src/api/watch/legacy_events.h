@@ -103,8 +103,8 @@ void legacy_events_await(struct legacy_events *legacy, struct api *api,
 void legacy_events_add(struct legacy_events *legacy, struct legacy_subscriber *subscriber);
 void legacy_events_remove(struct legacy_subscriber *subscriber);
 
-/* If this member leads, passes on the events that its replica has now. */
-void legacy_events_poll(struct legacy_events *legacy);
+/* If this member leads and hasn't passed on REVISION yet, passes on what its replica has now. */
+void legacy_events_poll(struct legacy_events *legacy, int64_t revision);
 
 /* Writes the metadata of the second response from this node's replica. ERROR_NOT_FOUND: its schema
  * stores no events. ERROR_UNAVAILABLE: there is no replica. ERROR_NO_MEMORY. */
