@@ -206,6 +206,7 @@ static void member_stop(struct member *member)
     struct api_cluster *cluster = member->cluster;
     bool are_watchers_closed = false;
 
+    member->unreachable = true; /* Another member may still fetch changes. */
     peers_close(member->api.peers, set_flag, &member->peers_closed);
     http_server_stop(member->api.http, 0, set_flag, &member->stopped);
     await_flag(cluster, &member->peers_closed);

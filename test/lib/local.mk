@@ -34,6 +34,7 @@ test_lib_libtest_a_SOURCES = \
 # Servers that forward to each other, and who leads them.
 api_cluster_sources = test/lib/api_cluster.c test/lib/api_cluster.h \
 	$(fake_cluster_sources)
+event_fixture_sources = test/lib/event_fixture.c test/lib/event_fixture.h $(api_cluster_sources)
 
 # A cluster that is as a test says, in the place of the real one.
 fake_cluster_sources = test/lib/fake_moves.c test/lib/fake_cluster.c test/lib/fake_cluster.h \

@@ -1,304 +1,19 @@
 /* Subscribers of /1.0/events on each member: real API servers, stores and WebSockets on one engine.
- * The test says who leads. Member 3 is a spare. test/upgrade covers a schema without the log. */
+ * The test says who leads. test/upgrade covers a schema without the log. */
 #include "api/requestor.h"
-#include "base/clock.h"
-#include "test/lib/api_cluster.h"
 #include "test/lib/cmocka_all.h"
-#include "test/lib/fake_cluster.h"
+#include "test/lib/event_fixture.h"
 
-#include <jansson.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/un.h>
-#include <unistd.h>
 
-#define HEARD_MAX 16
-#define NEVER_MS  (6000 * 1000)
-#define CUT_OFF   "Events may be missing: no member leads, or this one is cut off"
-
-/* A WebSocket client on the test's loop. */
-struct ear {
-    int fd; /* 0: not connected. */
-    uv_poll_t poll;
-    struct buffer input;
-    unsigned status; /* Of the handshake; 0: no response yet. */
-    unsigned n_heard;
-    char *heard[HEARD_MAX]; /* The first events. */
-    unsigned close_code;
-    char reason[128];
-};
-
-struct fixture {
-    struct api_cluster *cluster;
-    struct cluster clusters[CLUSTER_SIZE + 1];
-    struct ear ears[CLUSTER_SIZE + 1];
-};
-
-/* -- The client ------------------------------------------------------------ */
-
-static void take_text(struct ear *ear, const char *text, size_t size)
-{
-    unsigned number;
-
-    assert_int_equal(text[size - 1], '\n');
-    if (sscanf(text, "{\"number\":%u,", &number) == 1) {
-        assert_int_equal(number, ear->n_heard);
-    } else {
-        assert_in_range(ear->n_heard, 0, HEARD_MAX - 1);
-        ear->heard[ear->n_heard] = strndup(text, size);
-    }
-    ear->n_heard++;
-}
-
-/* Returns the size of the frame at DATA; 0: it is incomplete. */
-static size_t take_frame(struct ear *ear, const char *data, size_t size)
-{
-    const unsigned char *bytes = (const unsigned char *)data;
-    size_t head = size >= 2 && bytes[1] == 126 ? 4 : 2;
-    size_t length;
-
-    if (size < head) {
-        return 0;
-    }
-    length = head == 2 ? bytes[1] : (size_t)bytes[2] << 8 | bytes[3];
-    if (size < head + length) {
-        return 0;
-    }
-    if (bytes[0] == 0x81) {
-        take_text(ear, data + head, length);
-    } else if (bytes[0] == 0x88) {
-        ear->close_code = (unsigned)bytes[2] << 8 | bytes[3];
-        snprintf(ear->reason, sizeof ear->reason, "%.*s", (int)length - 2, data + 4);
-    }
-    return head + length;
-}
-
-/* Takes what the server has sent by now. */
-static void hear(struct ear *ear)
-{
-    char chunk[16384];
-    ssize_t n = recv(ear->fd, chunk, sizeof chunk, MSG_DONTWAIT);
-    const char *text;
-    size_t used = 0;
-    size_t size;
-
-    if (n <= 0) {
-        return;
-    }
-    buffer_append(&ear->input, chunk, (size_t)n);
-    text = buffer_string(&ear->input);
-    if (ear->status == 0 && strstr(text, "\r\n\r\n") != NULL) {
-        ear->status = (unsigned)atoi(text + strlen("HTTP/1.1 "));
-        used = (size_t)(strstr(text, "\r\n\r\n") + 4 - text);
-    }
-    while (ear->status == 101 &&
-           (size = take_frame(ear, text + used, ear->input.size - used)) > 0) {
-        used += size;
-    }
-    memmove(ear->input.data, text + used, ear->input.size - used);
-    ear->input.size -= used;
-}
-
-static void on_readable(uv_poll_t *poll, int status, int events)
-{
-    (void)status;
-    (void)events;
-    hear(poll->data);
-}
-
-static void set_reading(struct ear *ear, bool reads)
-{
-    assert_int_equal(
-        reads ? uv_poll_start(&ear->poll, UV_READABLE, on_readable) : uv_poll_stop(&ear->poll), 0);
-}
-
-static void hang_up(struct fixture *f, uint64_t id)
-{
-    struct ear *ear = &f->ears[id];
-
-    if (ear->fd == 0) {
-        return;
-    }
-    uv_close((uv_handle_t *)&ear->poll, NULL);
-    close(ear->fd);
-    uv_run(&f->cluster->loop, UV_RUN_NOWAIT);
-    buffer_close(&ear->input);
-    for (unsigned i = 0; i < HEARD_MAX; i++) {
-        free(ear->heard[i]);
-    }
-    *ear = (struct ear){.fd = 0};
-}
-
-static void connect_to(struct fixture *f, uint64_t id, const char *query, unsigned timeout_ms)
-{
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    struct ear *ear = &f->ears[id];
-
-    hang_up(f, id);
-    strcpy(address.sun_path, f->cluster->members[id].path);
-    ear->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    assert_int_equal(connect(ear->fd, (struct sockaddr *)&address, sizeof address), 0);
-    assert_true(dprintf(ear->fd,
-                        "GET /1.0/events?%s HTTP/1.1\r\nHost: lbstate\r\nConnection: Upgrade\r\n"
-                        "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
-                        "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n"
-                        "Lbstate-Timeout-Ms: %u\r\n\r\n",
-                        query, timeout_ms) > 0);
-    assert_int_equal(uv_poll_init(&f->cluster->loop, &ear->poll, ear->fd), 0);
-    ear->poll.data = ear;
-    set_reading(ear, true);
-}
-
-/* Runs the loop until *VALUE is at least WANTED, and expects it to be equal. */
-static void await_value(struct fixture *f, const unsigned *value, unsigned wanted)
-{
-    const uint64_t deadline_us = clock_monotonic_us() + 120 * UINT64_C(1000000);
-
-    while (*value == 0 || *value < wanted) {
-        if (clock_monotonic_us() > deadline_us) {
-            fail_msg("waited in vain for %u, and have %u", wanted, *value);
-        }
-        api_cluster_turn(f->cluster);
-    }
-    assert_int_equal(*value, wanted);
-}
-
-static void listen_for(struct fixture *f, uint64_t id, const char *query, unsigned status)
-{
-    connect_to(f, id, query, 120000);
-    await_value(f, &f->ears[id].status, status);
-}
-
-static void listen_on(struct fixture *f, uint64_t id)
-{
-    listen_for(f, id, "all-projects=true&type=lifecycle", 101);
-}
-
-static void listen_on_all(struct fixture *f)
-{
-    for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
-        listen_on(f, id);
-    }
-}
-
-static void await_heard(struct fixture *f, uint64_t id, unsigned n)
-{
-    await_value(f, &f->ears[id].n_heard, n);
-    assert_int_equal(f->ears[id].close_code, 0);
-}
-
-static void await_close(struct fixture *f, uint64_t id, unsigned code, const char *reason)
-{
-    await_value(f, &f->ears[id].close_code, code);
-    assert_string_equal(f->ears[id].reason, reason);
-}
-
-/* The event number I of member ID is of PATH, by USER at LOCATION. */
-static void expect_event(struct fixture *f, uint64_t id, unsigned i, const char *path,
-                         const char *user, const char *location)
-{
-    json_t *event = json_loads(f->ears[id].heard[i], 0, NULL);
-    const char *source;
-    const char *username;
-    const char *protocol;
-    const char *found;
-
-    assert_non_null(event);
-    assert_int_equal(json_unpack(event, "{s:s, s:{s:s, s:{s:s, s:s}}}", "location", &found,
-                                 "metadata", "source", &source, "requestor", "username", &username,
-                                 "protocol", &protocol),
-                     0);
-    assert_string_equal(source, path);
-    assert_string_equal(username, user);
-    assert_string_equal(location, found);
-    assert_string_equal(protocol, user[0] == 'n' ? "cluster" : "unix");
-    json_decref(event);
-}
-
-/* -- The cluster ----------------------------------------------------------- */
-
-static void create_project(struct fixture *f, uint64_t id, const char *name)
-{
-    char body[64];
-
-    snprintf(body, sizeof body, "{\"name\":\"%s\"}", name);
-    api_cluster_call(f->cluster, id, "POST", "/1.0/projects", body, 201);
-}
-
-static const char *own_user(void)
-{
-    static char name[USER_NAME_SIZE];
-
-    while (user_is_pending(getuid())) {
-        usleep(1000);
-    }
-    user_name(getuid(), name);
-    return name;
-}
-
-static uint64_t published(struct fixture *f, uint64_t id)
-{
-    return f->cluster->members[id].api.events.published[EVENT_LIFECYCLE];
-}
-
-static int set_up(void **state)
-{
-    struct event_socket_limits limits = EVENT_SOCKET_LIMITS_DEFAULT;
-    struct fixture *f = calloc(1, sizeof *f);
-    void *cluster;
-
-    assert_non_null(f);
-    assert_int_equal(api_cluster_set_up_spare(&cluster, 3), 0);
-    f->cluster = cluster;
-    limits.ping_interval_ms = NEVER_MS;
-    limits.close_timeout_ms = NEVER_MS;
-    limits.patience_ms = NEVER_MS;
-    for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
-        struct api *api = &f->cluster->members[id].api;
-
-        fake_cluster_open(&f->clusters[id], &f->cluster->loop, CLUSTER_SIZE);
-        f->clusters[id].own_id = id;
-        snprintf(f->clusters[id].own_name, sizeof f->clusters[id].own_name, "n%d", (int)id);
-        api->cluster = &f->clusters[id];
-        event_sockets_init(&api->event_sockets, &f->cluster->loop, &api->events, &limits);
-    }
-    create_project(f, 1, "first"); /* A cluster never has revision 0. */
-    *state = f;
-    return 0;
-}
-
-static void count(void *data)
-{
-    ++*(unsigned *)data;
-}
-
-static int tear_down(void **state)
-{
-    struct fixture *f = *state;
-    void *cluster = f->cluster;
-    unsigned n_stopped = 0;
-
-    for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
-        hang_up(f, id);
-        event_sockets_stop(&f->cluster->members[id].api.event_sockets, count, &n_stopped);
-    }
-    await_value(f, &n_stopped, CLUSTER_SIZE);
-    for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
-        f->cluster->members[id].api.cluster = NULL;
-        fake_cluster_close(&f->clusters[id]);
-    }
-    assert_int_equal(api_cluster_tear_down(&cluster), 0);
-    free(f);
-    return 0;
-}
+#define CUT_OFF "Events may be missing: no member leads, or this one is cut off"
 
 /* -- What is sent ---------------------------------------------------------- */
 
 static void each_change_is_told_on_each_member(void **state)
 {
-    struct fixture *f = *state;
+    struct event_fixture *f = *state;
 
     listen_on_all(f);
     create_project(f, 1, "p1");
@@ -317,7 +32,7 @@ static void each_change_is_told_on_each_member(void **state)
 /* The operation is published when the request is answered. */
 static void leader_sends_the_event_before_it_answers(void **state)
 {
-    struct fixture *f = *state;
+    struct event_fixture *f = *state;
 
     create_project(f, 1, "p1");
     listen_for(f, 1, "all-projects=true", 101);
@@ -329,7 +44,7 @@ static void leader_sends_the_event_before_it_answers(void **state)
 
 static void each_member_serves_the_events_of_one_project(void **state)
 {
-    struct fixture *f = *state;
+    struct event_fixture *f = *state;
 
     create_project(f, 1, "p1");
     for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
@@ -363,7 +78,7 @@ static void requestor_is_whom_the_member_names(void **state)
         {2, "", "n2"},
         {0, "unix 4000000000 alice", NULL},
     };
-    struct fixture *f = *state;
+    struct event_fixture *f = *state;
 
     listen_on(f, 1);
     for (unsigned i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -408,7 +123,7 @@ static void requestor_of_a_token_is_not_believed(void **state)
 /* A client that sends its write once more is answered once more. */
 static void repeated_write_is_told_once(void **state)
 {
-    struct fixture *f = *state;
+    struct event_fixture *f = *state;
 
     listen_on(f, 1);
     listen_on(f, 3);
@@ -432,7 +147,7 @@ static void repeated_write_is_told_once(void **state)
 
 static void location_follows_a_new_name(void **state)
 {
-    struct fixture *f = *state;
+    struct event_fixture *f = *state;
 
     listen_on(f, 1);
     f->clusters[1].enabled = false;
@@ -449,7 +164,7 @@ static void location_follows_a_new_name(void **state)
 
 static void new_listener_hears_nothing_old(void **state)
 {
-    struct fixture *f = *state;
+    struct event_fixture *f = *state;
 
     listen_on_all(f);
     create_project(f, 1, "p1");
@@ -496,10 +211,10 @@ static int prune_log(struct store_request *request, struct store_tx *tx, struct 
 
 static void on_written(struct store_request *request)
 {
-    count(&((struct burst *)request)->n_done);
+    increment(&((struct burst *)request)->n_done);
 }
 
-static void write_on_leader(struct fixture *f, store_run run, unsigned first)
+static void write_on_leader(struct event_fixture *f, store_run run, unsigned first)
 {
     struct burst burst = {.first = first};
 
@@ -517,7 +232,7 @@ static void write_on_leader(struct fixture *f, store_run run, unsigned first)
 /* Together the events exceed a client's queue. The client of member 2 reads only at the end. */
 static void large_transactions_close_no_client(void **state)
 {
-    struct fixture *f = *state;
+    struct event_fixture *f = *state;
 
     listen_on_all(f);
     set_reading(&f->ears[2], false);
@@ -532,7 +247,7 @@ static void large_transactions_close_no_client(void **state)
 
 static void client_that_falls_behind_the_log_is_closed(void **state)
 {
-    struct fixture *f = *state;
+    struct event_fixture *f = *state;
 
     listen_on(f, 1);
     set_reading(&f->ears[1], false);
@@ -548,7 +263,7 @@ static void client_that_falls_behind_the_log_is_closed(void **state)
 /* Each leader is unreachable from its change on, as if it had died. */
 static void listeners_hear_on_when_another_member_leads(void **state)
 {
-    struct fixture *f = *state;
+    struct event_fixture *f = *state;
     char text[32];
 
     listen_on_all(f);
@@ -572,7 +287,7 @@ static void listeners_hear_on_when_another_member_leads(void **state)
 
 static void member_without_a_leader_closes_and_refuses(void **state)
 {
-    struct fixture *f = *state;
+    struct event_fixture *f = *state;
 
     for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
         f->cluster->members[id].api.event_sockets.limits.patience_ms = 100;
@@ -605,7 +320,7 @@ static void requests_of_an_older_schema_point_to_the_log(void **state)
         {"/internal/cluster/events/stored?after=-1", 400, "must be a revision"},
         {"/internal/cluster/events/stored", 400, "must be a revision"},
     };
-    struct fixture *f = *state;
+    struct event_fixture *f = *state;
 
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct client_call call;
@@ -618,7 +333,8 @@ static void requests_of_an_older_schema_point_to_the_log(void **state)
     }
 }
 
-#define member_test(TEST) cmocka_unit_test_setup_teardown(TEST, set_up, tear_down)
+#define member_test(TEST)                                                                          \
+    cmocka_unit_test_setup_teardown(TEST, event_fixture_set_up, event_fixture_tear_down)
 
 int main(void)
 {
