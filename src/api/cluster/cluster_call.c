@@ -21,15 +21,8 @@ bool cluster_call_check(struct api_call *call, const char *message)
     return false;
 }
 
-bool cluster_call_check_peer(struct api_call *call, enum http_peer_kind kind)
+bool cluster_call_check_clustered(struct api_call *call)
 {
-    struct error error;
-
-    if (call->http->peer.kind != kind) {
-        error_set(&error, ERROR_FORBIDDEN, "Only members of the cluster can send this request");
-        response_error(call, &error);
-        return false;
-    }
     return cluster_call_check(call, "Server is not clustered");
 }
 

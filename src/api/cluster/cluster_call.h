@@ -17,9 +17,8 @@ struct cluster_raft_roles {
  * 400. */
 bool cluster_call_check(struct api_call *call, const char *message);
 
-/* Returns false if the client isn't of KIND, or this server isn't in a cluster; the call has then
- * been answered, with 403 or 400. */
-bool cluster_call_check_peer(struct api_call *call, enum http_peer_kind kind);
+/* The same for requests of other nodes, which all get one message. */
+bool cluster_call_check_clustered(struct api_call *call);
 
 void cluster_call_raft_roles(const struct cluster_status *status,
                              struct cluster_raft_roles *ret_roles);

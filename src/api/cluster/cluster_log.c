@@ -123,8 +123,7 @@ void handle_internal_cluster_log_get(struct api_call *call)
 {
     struct log_call *l;
 
-    if (!cluster_call_check_peer(call, HTTP_PEER_MEMBER) ||
-        (l = api_alloc(call, sizeof *l)) == NULL) {
+    if (!cluster_call_check_clustered(call) || (l = api_alloc(call, sizeof *l)) == NULL) {
         return;
     }
     l->call = call;

@@ -136,7 +136,7 @@ void handle_internal_cluster_state_get(struct api_call *call)
     struct json_writer w;
     struct error error;
 
-    if (!cluster_call_check_peer(call, HTTP_PEER_MEMBER)) {
+    if (!cluster_call_check_clustered(call)) {
         return;
     }
     json_writer_init(&w, &body, false);

@@ -134,8 +134,7 @@ void handle_internal_cluster_member_patch(struct api_call *call)
     struct own_call *own;
     struct error error;
 
-    if (!cluster_call_check_peer(call, HTTP_PEER_MEMBER) ||
-        (own = api_alloc(call, sizeof *own)) == NULL) {
+    if (!cluster_call_check_clustered(call) || (own = api_alloc(call, sizeof *own)) == NULL) {
         return;
     }
     if (relay_is_relayed(call->http)) {

@@ -44,7 +44,7 @@ void handle_internal_cluster_heartbeat(struct api_call *call)
     struct buffer body = {0};
     struct error error;
 
-    if (!cluster_call_check_peer(call, HTTP_PEER_MEMBER)) {
+    if (!cluster_call_check_clustered(call)) {
         return;
     }
     if (cluster_receive_heartbeat(call->api->cluster, call->http->peer.member_id, call->http->body,
@@ -60,7 +60,7 @@ void handle_internal_cluster_version_get(struct api_call *call)
 {
     struct buffer body = {0};
 
-    if (!cluster_call_check_peer(call, HTTP_PEER_MEMBER)) {
+    if (!cluster_call_check_clustered(call)) {
         return;
     }
     if (call->api->stopping) { /* It may come back with an older program. */
@@ -92,7 +92,7 @@ void handle_internal_cluster_leader(struct api_call *call)
 {
     struct raft_request *request;
 
-    if (!cluster_call_check_peer(call, HTTP_PEER_MEMBER) ||
+    if (!cluster_call_check_clustered(call) ||
         (request = api_alloc(call, sizeof *request)) == NULL) {
         return;
     }
@@ -290,7 +290,7 @@ void handle_internal_cluster_join(struct api_call *call)
     struct joining *j;
     struct error error;
 
-    if (!cluster_call_check_peer(call, HTTP_PEER_TOKEN)) {
+    if (!cluster_call_check_clustered(call)) {
         return;
     }
     leadership_get(cluster_leadership(call->api->cluster), &view);

@@ -36,7 +36,7 @@ void handle_internal_cluster_removed(struct api_call *call)
 {
     struct cluster *cluster = call->api->cluster;
 
-    if (!cluster_call_check_peer(call, HTTP_PEER_MEMBER)) {
+    if (!cluster_call_check_clustered(call)) {
         return;
     }
     if (has_flag(call->http, "deleted")) {
@@ -50,7 +50,7 @@ void handle_internal_cluster_removed(struct api_call *call)
 
 void handle_internal_cluster_recovered(struct api_call *call)
 {
-    if (cluster_call_check_peer(call, HTTP_PEER_MEMBER)) {
+    if (cluster_call_check_clustered(call)) {
         pass_on(call, has_flag(call->http, "in_place"));
     }
 }
