@@ -42,6 +42,10 @@ done
 
 # The example is what the daemon takes, also when its lines are put in force.
 sed 's/^#\([a-z]\)/\1/' "${srcdir:-.}/contrib/lbstated.conf" >"$folder/lbstated.conf"
+# The package makes its group.
+group=$(sed -n 's/^read-socket-group = //p' "$folder/lbstated.conf")
+grep -qx "m lbstate $group" "${srcdir:-.}/contrib/systemd/lbstate.sysusers"
+sed -i "s/= $group\$/= root/" "$folder/lbstated.conf"
 # Its token is in no file here.
 "$LBSTATED" --config="$folder/lbstated.conf" --join="@$folder/gone" --check --state-dir="$folder" &&
     exit 1
