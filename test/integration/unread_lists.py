@@ -12,8 +12,8 @@ from records import BALANCERS, CURRENT, LIMIT_S, add_networks, expect, running_c
 
 N_CLIENTS = 300
 MIB = 1024 * 1024
-# The limit, the caches, and the responses that are being made.
-GROWTH_MAX = (128 + 48) * MIB
+# The limit; the caches, the responses that are being made, and what malloc keeps.
+GROWTH_MAX = (128 + 80) * MIB
 LIST = BALANCERS + "?recursion=1"
 
 
