@@ -12,6 +12,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,6 +27,9 @@
 /* Pages of moments that are made at once. Their memory is counted only when they are done. */
 #define READS_MAX 4
 
+/* So many new watchers are a burst, after which free memory is returned to the system. */
+#define BURST_WATCHERS 256
+
 struct watchers {
     struct api *api;
     struct watch_limits limits;
@@ -34,6 +38,8 @@ struct watchers {
     struct watch_metrics metrics;
     struct moments moments;
     unsigned n_reads;
+    unsigned n_added; /* Since memory was last returned. */
+    bool has_added;   /* Since the last tick. */
     uv_timer_t timer;
 
     /* The lines of the last page, for further watchers with the same filter. */
@@ -421,6 +427,16 @@ static void tick(struct watcher *watcher, uint64_t now_us)
     }
 }
 
+/* A watcher's request needs twenty times the memory of its stream, and malloc() would keep it. */
+static void trim_after_burst(struct watchers *watchers)
+{
+    if (!watchers->has_added && watchers->n_added >= BURST_WATCHERS) {
+        malloc_trim(0);
+        watchers->n_added = 0;
+    }
+    watchers->has_added = false;
+}
+
 static void on_tick(uv_timer_t *timer)
 {
     struct watchers *watchers = timer->data;
@@ -436,6 +452,7 @@ static void on_tick(uv_timer_t *timer)
         tick(watcher, now_us);
     }
     wake_waiting(watchers);
+    trim_after_burst(watchers);
     if (!moments_expire(&watchers->moments, now_us > patience_us ? now_us - patience_us : 0) &&
         queue_empty(&watchers->all)) {
         uv_timer_stop(timer);
@@ -581,6 +598,8 @@ int watchers_add(struct api_call *call, const struct watch_query *query, struct 
         return ERROR_NONE; /* The client sees the end of its connection. */
     }
     watchers->metrics.watchers++;
+    watchers->n_added++;
+    watchers->has_added = true;
     queue_push(&watchers->all, &watcher->link);
     change_feed_add(api->feed, &watcher->follower, watcher->current, watcher->history);
     start_timer(watchers);
