@@ -38,6 +38,7 @@ struct collection_step;
 struct lifecycle_change;
 struct relay;
 struct leadership;
+struct node;
 struct peer_request;
 struct peers;
 
@@ -47,6 +48,7 @@ struct api {
     struct store *store;
     struct leadership *leadership; /* This and PEERS are NULL if there is no cluster. */
     struct peers *peers;
+    struct node *node;            /* May be NULL. */
     struct observer *observer;    /* Metrics of SQL statements. */
     struct observer *requests;    /* Metrics of requests to the store, by name. */
     struct answer_cache *answers; /* NULL: answers aren't kept. */

@@ -4,6 +4,7 @@
 #include "api/cluster/cluster_health.h"
 #include "api/response.h"
 #include "api/relay/relay.h"
+#include "node/node.h"
 
 void handle_ready_get(struct api_call *call)
 {
@@ -41,6 +42,10 @@ void handle_revision_get(struct api_call *call)
     struct store_request *request = api_alloc(call, sizeof *request);
 
     if (request != NULL) {
+        /* That member has watchers or readers, which wait until it learns of each commit. */
+        if (call->api->node != NULL && relay_is_relayed(call->http)) {
+            node_announce_commits(call->api->node);
+        }
         call->write = write_nothing;
         call->is_kept = true;
         api_submit(call, request, STORE_READ, "revision_get", read_nothing, response_send_written);

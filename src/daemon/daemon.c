@@ -465,6 +465,7 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
     if (rv != ERROR_NONE) {
         return rv;
     }
+    d->api.node = d->parts.node;
     d->api.store = d->store;
     d->api.cluster = d->cluster;
     d->api.leadership = cluster_leadership(d->cluster);

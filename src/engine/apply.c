@@ -46,8 +46,14 @@ int __wrap_VfsApply(sqlite3_vfs *vfs, const char *filename, unsigned n, unsigned
                     void *frames)
 {
     struct engine_control *control = engine_state();
-    int rv = __real_VfsApply(vfs, filename, n, pages, frames);
+    int rv;
 
+#if !defined(LBSTATE_ENGINE_COWSQL)
+    if (control != NULL) {
+        engine_announce_commits(control); /* The leader's own disk may have made the majority. */
+    }
+#endif
+    rv = __real_VfsApply(vfs, filename, n, pages, frames);
     if (rv == 0) {
         wal.applied = true;
         wal.n_pages += n;

@@ -141,6 +141,11 @@ int __wrap_raft_step(struct raft *raft, struct raft_event *event, struct raft_up
     if (rv != 0 && own != NULL && event->type == RAFT_SUBMIT) {
         engine_answer_refused_promotion(raft, event->submit.entries, rv);
     }
+    if (rv == 0 && own != NULL) {
+        raft->update = update; /* The notices join the messages of this step. */
+        engine_announce_commits(own);
+        raft->update = NULL;
+    }
     if (own != NULL) {
         report_leader(own);
     }
@@ -202,6 +207,7 @@ void __wrap_recvCb(struct raft_io *io, struct raft_message *message)
 {
     __real_recvCb(io, message);
     if (own != NULL) {
+        engine_announce_commits(own);
         report_leader(own);
     }
 }

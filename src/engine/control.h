@@ -89,4 +89,9 @@ void engine_control_set_latency(struct engine_control *control, unsigned latency
  * the engine starts. */
 void engine_control_set_heartbeat(struct engine_control *control, unsigned ms);
 
+/* Makes a leader tell its followers of each commit at once, for the next ENGINE_ANNOUNCE_MS.
+ * Thread-safe. */
+#define ENGINE_ANNOUNCE_MS 1500
+void engine_control_announce_commits(struct engine_control *control);
+
 #endif

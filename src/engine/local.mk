@@ -23,6 +23,7 @@ libcorrections_a_SOURCES += \
 	src/engine/catch_up.c \
 	src/engine/checksum.c \
 	src/engine/clock.c \
+	src/engine/commit_notice.c \
 	src/engine/committed.c \
 	src/engine/configuration.c \
 	src/engine/control.c \

@@ -138,12 +138,14 @@ struct db;
 
 /* Results of progressState(). */
 #define PROGRESS_PROBE    0 /* The leader looks for the last entry that the member has. */
+#define PROGRESS_PIPELINE 1 /* The leader sends each new entry at once. */
 #define PROGRESS_SNAPSHOT 2 /* The member is being sent a snapshot. */
 
 void snapshotDestroy(struct raft_snapshot *snapshot);
 raft_index logLastIndex(struct raft_log *log);
 raft_index logSnapshotIndex(struct raft_log *log);
 raft_term logTermOf(struct raft_log *log, raft_index index);
+int replicationProgress(struct raft *raft, unsigned i);
 int progressState(struct raft *raft, unsigned i);
 raft_index progressMatchIndex(const struct raft *raft, unsigned i);
 unsigned configurationVoterCount(const struct raft_configuration *configuration);

@@ -21,6 +21,7 @@ struct engine_control {
     /* Set by any thread. */
     atomic_uint latency_ms;   /* The latency set last; 0: none was set. */
     atomic_uint heartbeat_ms; /* The interval set last; 0: none was set. */
+    atomic_uint announce_ms;  /* For how much longer commits are announced. */
 
     struct engine_follower follower; /* changed is NULL if there is no follower. */
 
@@ -40,6 +41,9 @@ struct engine_control {
     uint64_t
         shown_index; /* Applied before the start, but missing in the log; 0: nothing is hidden. */
     unsigned hidden_ms;
+
+    /* Used by commit_notice.c only: what each server of the configuration was told last. */
+    uint64_t announced[ENGINE_SERVERS_MAX];
 
     /* Used by clock.c only. */
     struct uv_timer_s *clock; /* The timer of Raft's clock; NULL until the engine starts. */
@@ -144,6 +148,15 @@ void engine_finish_deletions(void);
  * waits for a processor doesn't count, so that a busy machine interrupts no statement. Tests lower
  * the limit before an engine starts. */
 extern unsigned statement_ms_max;
+
+/* -- commit_notice.c -- */
+
+/* To be called when the commit index may have risen, or a follower may have stored entries. With
+ * cowsql that must be within a step. */
+void engine_announce_commits(struct engine_control *control);
+
+/* To be called at each tick, with the time since the last one. */
+void engine_age_announcements(struct engine_control *control, unsigned passed_ms);
 
 /* -- clock.c -- */
 

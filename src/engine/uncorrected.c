@@ -61,6 +61,11 @@ void engine_control_set_heartbeat(struct engine_control *control, unsigned ms)
     (void)ms;
 }
 
+void engine_control_announce_commits(struct engine_control *control)
+{
+    (void)control;
+}
+
 /* The engine calls this function on its own thread. raft_start() loads the last snapshot, so the
  * thread must have its control before. */
 int __wrap_raft_start(struct raft *raft)

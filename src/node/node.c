@@ -411,6 +411,11 @@ void node_set_heartbeat(struct node *node, unsigned ms)
     engine_control_set_heartbeat(node->control, ms);
 }
 
+void node_announce_commits(struct node *node)
+{
+    engine_control_announce_commits(node->control);
+}
+
 int node_open(const char *state_dir, struct node **ret_node, struct error *error)
 {
     struct node *node = calloc(1, sizeof *node);

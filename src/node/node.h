@@ -86,6 +86,10 @@ void node_set_latency(struct node *node, unsigned latency_ms);
  * milliseconds. The same restrictions apply as for node_set_latency(). */
 void node_set_heartbeat(struct node *node, unsigned ms);
 
+/* Makes a leader tell its followers of each commit at once, for the next ENGINE_ANNOUNCE_MS. The
+ * same restrictions apply. */
+void node_announce_commits(struct node *node);
+
 /* Hands over leadership if another voter takes it (handover.h), and stops the engine that
  * node_run() started. The handover takes at most 30 times latency_ms, and at most half of
  * TIMEOUT_MS. The engine may hang when it stops. So the process ends with _exit(0) after

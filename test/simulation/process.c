@@ -155,6 +155,9 @@ static struct engine_control *make_control(struct folder *folder)
     }
     control->snapshot_threshold = settings.snapshot_threshold;
     engine_control_set_latency(control, LATENCY_MS);
+    if (random_percent(50)) {
+        atomic_store(&control->announce_ms, UINT_MAX);
+    }
     return control;
 }
 

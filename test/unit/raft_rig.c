@@ -68,6 +68,7 @@ static int on_send(struct raft_io *io, struct raft_io_send *request,
     assert_string_equal(message->server_address, addresses[message->server_id]);
     if (message->type == RAFT_APPEND_ENTRIES) {
         sent->previous = message->append_entries.prev_log_index;
+        sent->commit = message->append_entries.leader_commit;
     } else if (message->type == RAFT_APPEND_ENTRIES_RESULT) {
         sent->n_successes += message->append_entries_result.rejected == 0;
         sent->acknowledged = message->append_entries_result.last_log_index;
@@ -417,6 +418,11 @@ int rig_remove(raft_id id)
 int rig_transfer(raft_id id)
 {
     return settled(raft_transfer(rig.raft, node.request, id, NULL));
+}
+
+void rig_announce_commits(void)
+{
+    engine_control_announce_commits(node.control);
 }
 
 void rig_take_snapshots(void)

@@ -14,6 +14,7 @@
 /* What the node sent last to one member. */
 struct rig_sent {
     raft_index previous;     /* The entry before those that it sent. */
+    raft_index commit;       /* The commit index that it sent with them. */
     raft_index acknowledged; /* The last entry that it confirmed. */
     unsigned n_successes;    /* Responses that reject nothing. */
     bool vote_granted;
@@ -97,6 +98,9 @@ int rig_transfer(raft_id id);
 
 /* Makes the node take a snapshot whenever it has applied an entry, and keep one entry. */
 void rig_take_snapshots(void);
+
+/* Makes the node tell its followers of commits at once. */
+void rig_announce_commits(void);
 
 /* The current configuration. The result is valid until the next call. */
 const char *rig_voters(void);

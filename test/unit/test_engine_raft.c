@@ -229,6 +229,36 @@ static void first_entries_arent_appended_behind_a_snapshot(void)
     assert_int_equal(rig.sent[2].n_successes, 2);
 }
 
+/* Elects the node. Its entry 2 is committed when member 3 has stored it. No time passes. */
+static void commit_first_entry(void)
+{
+    rig_elect();
+    rig_respond(2, 0, 1);
+    rig_respond(3, 0, 2);
+    assert_int_equal(rig.raft->commit_index, 2);
+}
+
+static void commit_waits_for_a_heartbeat(void)
+{
+    rig_start("123");
+    commit_first_entry();
+    assert_int_equal(rig.sent[3].commit, 1);
+}
+
+static void commit_is_announced_to_each_member_that_has_the_entry(void)
+{
+    rig_start("123");
+    rig_announce_commits();
+    commit_first_entry();
+    assert_int_equal(rig.sent[3].commit, 2);
+    rig.sent[2].commit = 0;
+    rig.sent[3].commit = 0;
+    rig_respond(3, 0, 2);
+    rig_respond(2, 0, 2);
+    assert_int_equal(rig.sent[2].commit, 2);
+    assert_int_equal(rig.sent[3].commit, 0);
+}
+
 static void restored_member_gets_entries_again(void)
 {
     rig_start("123");
@@ -307,6 +337,8 @@ int main(void)
         RIG_TEST(messages_of_an_earlier_term_arent_acknowledged, 0, ""),
         RIG_TEST(first_entries_arent_appended_behind_a_snapshot, 0, ""),
         RIG_TEST(leader_continues_after_a_newer_snapshot, 0, ""),
+        RIG_TEST(commit_waits_for_a_heartbeat, 0, ""),
+        RIG_TEST(commit_is_announced_to_each_member_that_has_the_entry, 0, ""),
         RIG_TEST(restored_member_gets_entries_again, 0, ""),
         RIG_TEST(entries_up_to_a_recovery_arrive_twice, 0, ""),
         RIG_TEST(leader_replaces_a_committed_entry, 1, DIVERGED),
