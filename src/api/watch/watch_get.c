@@ -8,12 +8,13 @@
 #include "api/watch/moments.h"
 #include "api/watch/watchers.h"
 #include "store/journal.h"
+#include "api/query.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#define NAME_SIZE_MAX 255 /* Bytes of the name of a project or network in a filter. */
+#define PARAMETER_SIZE_MAX 255 /* Bytes. */
 
 struct watch_call {
     struct store_request request;
@@ -34,9 +35,9 @@ static int parse_kinds(const char *text, unsigned *ret_kinds, struct error *erro
         enum record_kind kind;
 
         if (!record_kind_parse(text, size, &kind)) {
-            return error_set(error, ERROR_INVALID,
-                             "kind must be project, network, load-balancer or forward, or several "
-                             "of them with commas");
+            return query_refuse(
+                error, "kind",
+                "expected project, network, load-balancer or forward, or several with commas");
         }
         kinds |= 1U << kind;
         if (text[size] == '\0') {
@@ -47,64 +48,47 @@ static int parse_kinds(const char *text, unsigned *ret_kinds, struct error *erro
     }
 }
 
-static int parse_name(const char *name, const char *value, const char **ret_value,
-                      struct error *error)
+/* *RET_VALUE is NULL if the parameter is missing or empty. */
+static int get_text(const struct http_request *http, const char *name, const char **ret_value,
+                    struct error *error)
 {
-    if (strlen(value) > NAME_SIZE_MAX) {
-        return error_set(error, ERROR_INVALID, "%s has more than %d bytes", name, NAME_SIZE_MAX);
+    const char *value = http_query_get(http, name);
+
+    if (value != NULL && strlen(value) > PARAMETER_SIZE_MAX) {
+        return query_refuse(error, name, "expected at most 255 bytes");
     }
-    *ret_value = value[0] == '\0' ? NULL : value;
+    *ret_value = value == NULL || value[0] == '\0' ? NULL : value;
     return ERROR_NONE;
-}
-
-/* An empty value is the default. */
-static int parse_parameter(struct watch_call *w, const char *name, const char *value,
-                           struct error *error)
-{
-    struct record_filter *filter = &w->query.filter;
-
-    if (strcmp(name, "since") == 0) {
-        w->has_since = value[0] != '\0';
-        return !w->has_since || change_parse_revision(value, &w->query.since)
-                   ? ERROR_NONE
-                   : error_set(error, ERROR_INVALID, "since must be a revision: a number from 0");
-    }
-    if (strcmp(name, "kind") == 0) {
-        return value[0] == '\0' ? ERROR_NONE : parse_kinds(value, &filter->kinds, error);
-    }
-    if (strcmp(name, "history") == 0) {
-        return parse_name(name, value, &w->wanted_history, error);
-    }
-    if (strcmp(name, "project") == 0) {
-        return parse_name(name, value, &filter->project, error);
-    }
-    if (strcmp(name, "network") == 0) {
-        return parse_name(name, value, &filter->network, error);
-    }
-    return error_set(error, ERROR_INVALID,
-                     "Unknown query parameter \"%.64s\": a watch takes since, history, kind, "
-                     "project and network",
-                     name);
 }
 
 static int parse_query(const struct http_request *http, struct watch_call *w, struct error *error)
 {
-    const char *name = http->parameters;
+    struct record_filter *filter = &w->query.filter;
+    const char *since = NULL;
+    const char *kinds = NULL;
+    const struct {
+        const char *name;
+        const char **value;
+    } parameters[] = {{"since", &since},
+                      {"history", &w->wanted_history},
+                      {"kind", &kinds},
+                      {"project", &filter->project},
+                      {"network", &filter->network}};
+    int rv = query_check(http, "since history kind project network", error);
 
-    w->query.filter.kinds = RECORD_KINDS_ALL;
-    for (size_t i = 0; i < http->n_parameters; i++) {
-        const char *value = name + strlen(name) + 1;
-        int rv = http_query_get(http, name) == value
-                     ? parse_parameter(w, name, value, error)
-                     : error_set(error, ERROR_INVALID, "%s is given more than once", name);
-
-        if (rv != ERROR_NONE) {
-            return error_in_field(error, "%s", name);
-        }
-        name = value + strlen(value) + 1;
+    for (size_t i = 0; rv == ERROR_NONE && i < sizeof parameters / sizeof parameters[0]; i++) {
+        rv = get_text(http, parameters[i].name, parameters[i].value, error);
     }
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (since != NULL && !change_parse_revision(since, &w->query.since)) {
+        return query_refuse(error, "since", "expected a revision");
+    }
+    w->has_since = since != NULL;
     w->query.wants_all = w->has_since && w->query.since == 0;
-    return ERROR_NONE;
+    filter->kinds = RECORD_KINDS_ALL;
+    return kinds == NULL ? ERROR_NONE : parse_kinds(kinds, &filter->kinds, error);
 }
 
 /* -- The start of a stream ------------------------------------------------- */
