@@ -50,14 +50,14 @@ LBSTATE_PUBLIC void lbstate_transaction_delete(struct lbstate_transaction *trans
                                                int64_t if_revision);
 
 /* Changes nothing, but lets the transaction fail unless the record has IF_REVISION. 0: unless it
- * doesn't exist. */
+ * doesn't exist. LBSTATE_ANY_REVISION: unless it exists. */
 LBSTATE_PUBLIC void lbstate_transaction_check(struct lbstate_transaction *transaction,
                                               enum lbstate_kind kind, const char *project,
                                               const char *network, const char *name,
                                               int64_t if_revision);
 
 /* Sends the transaction, which stays as it is. RET_RESULT may be NULL. The problem names the failed
- * operation. */
+ * operation. LBSTATE_TOO_LARGE: its JSON has more than LBSTATE_BODY_SIZE_MAX bytes. */
 LBSTATE_PUBLIC int lbstate_transaction_commit(struct lbstate_client *client,
                                               const struct lbstate_transaction *transaction,
                                               struct lbstate_transaction_result **ret_result,

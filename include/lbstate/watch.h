@@ -71,9 +71,10 @@ struct lbstate_change {
 enum lbstate_watch_event_type {
     /* All changes of one revision that pass the filters; at least one. */
     LBSTATE_WATCH_CHANGES = 1,
-    /* Forget all records: the changes create all records of one moment, parents first. There may be
-     * none. This event comes first for since=0, and whenever the daemon can't tell what has changed.
-     * With a new history, its revision may be lower than the one before. */
+    /* Forget all records: the changes create all records of one moment, parents first. There may
+     * be none. This event comes first for since=0. It comes again if the daemon can't tell what has
+     * changed, which includes changes that a watch at the revision 0 has missed while it was
+     * disconnected. With a new history, its revision may be lower than the one before. */
     LBSTATE_WATCH_ALL,
     /* All changes up to the revision were delivered. It follows each burst of changes, and comes at
      * least once a second while the watch is connected. */

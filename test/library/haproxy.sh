@@ -126,4 +126,4 @@ await '^fd42::11:8080$' fetch '[2001:db8:5::10]'
 send DELETE networks/ovn0/load-balancers/198.51.100.10
 await '(7)' fetch 198.51.100.10
 await '^fd42::11:8080$' fetch '[2001:db8:5::10]'
-exit $((n_failed > 0))
+((n_failed == 0))

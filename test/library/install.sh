@@ -30,11 +30,11 @@ read -ra flags < <(PKG_CONFIG_PATH=${library%/*}/pkgconfig PKG_CONFIG_SYSROOT_DI
     PKG_CONFIG_ALLOW_SYSTEM_CFLAGS=1 PKG_CONFIG_ALLOW_SYSTEM_LIBS=1 pkg-config --cflags --libs lbstate)
 strict=(-Wall -Wextra -pedantic -Werror)
 abi=$top/test/library/abi.c
-"${cc[@]}" -o "$work/example" "$top/contrib/haproxy/lbstate-haproxy.c" "${flags[@]}" &&
-    clang -c -std=c99 "${strict[@]}" -I"$released" -o "$work/old.o" "$abi" &&
-    clang -c -std=c11 "${strict[@]}" -I"$headers/.." -DWITH_API_2 -o "$work/new.o" "$abi" &&
-    clang -c -x c++ -std=c++11 "${strict[@]}" -I"$headers/.." -DWITH_API_2 -o "$work/cxx.o" "$abi" ||
-    die "a program doesn't compile"
+"${cc[@]}" -o "$work/example" "$top/contrib/haproxy/lbstate-haproxy.c" "${flags[@]}" ||
+    fail "the example doesn't build"
+clang -c -std=c99 "${strict[@]}" -I"$released" -o "$work/old.o" "$abi"
+clang -c -std=c11 "${strict[@]}" -I"$headers/.." -DWITH_API_2 -o "$work/new.o" "$abi"
+clang -c -x c++ -std=c++11 "${strict[@]}" -I"$headers/.." -DWITH_API_2 -o "$work/cxx.o" "$abi"
 for header in "$headers"/*.h; do
     clang -fsyntax-only -std=c99 "${strict[@]}" -I"$headers/.." -x c "$header" ||
         fail "$header doesn't compile alone"
@@ -42,12 +42,13 @@ done
 
 "$LBSTATED" --state-dir "$work/state" --socket "$work/socket" 2>"$work/lbstated.log" &
 extra=$!
+disown
 await default "$LBCTL" --socket "$work/socket" project list
 for program in old new cxx; do
-    "${cc[@]}" -o "$work/$program" "$work/$program.o" "${flags[@]}" &&
-        "$work/$program" "$work/socket" >"$work/$program.out" || die "$program doesn't link or run"
+    "${cc[@]}" -o "$work/$program" "$work/$program.o" "${flags[@]}" || die "$program doesn't build"
+    "$work/$program" "$work/socket" >"$work/$program.out" || die "$program doesn't run"
     diff "$work/old.out" "$work/$program.out" || fail "the ABI has changed for $program"
 done
 [[ $(tail -n 2 "$work/old.out") == $'200 ["/1.0/projects/default"]\n2 404' ]] ||
     fail "the released program got: $(tail -n 2 "$work/old.out")"
-exit $((n_failed > 0))
+((n_failed == 0))

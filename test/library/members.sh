@@ -80,12 +80,13 @@ same "going on" "$(lb 2 watch -q --all-projects "${position[@]}" | head -n 1 | c
     'create project c "\x1b[2J\x9b\n"'
 lb 2 watch -q --project c --format json "${position[@]}" | sed -n '/"create"/{p;n;p;q}' >"$work/json"
 same "the exit code after a closed pipe" "${PIPESTATUS[0]}" 0
-grep -q '^{"revision":[0-9]*,"type":"create","kind":"project",.*"\\u001B\[2J\\u009B\\n"' "$work/json" &&
-    grep -q '^{"revision":[0-9]*,"type":"progress"}$' "$work/json" || fail "JSON: $(cat "$work/json")"
+grep -q '^{"revision":[0-9]*,"type":"create","kind":"project",.*"\\u001B\[2J\\u009B\\n"' "$work/json" ||
+    fail "the change as JSON: $(cat "$work/json")"
+grep -q '^{"revision":[0-9]*,"type":"progress"}$' "$work/json" || fail "JSON has no progress line"
 same "another history" "$(lb 2 watch -q --since 1 --history x | head -n 2 | cut -d' ' -f2-4)" \
     $'reset: all records\ncreate project default'
 
-for wrong in --since=-1 --since=1x --kind=project, --kind=lb --history=x --format=yaml --network=; do
+for wrong in --since=-1 --since=1x '--kind=project,' --kind=lb --history=x --format=yaml --network=; do
     lb 1 watch "$wrong" 2>/dev/null
     same "the exit code of $wrong" $? 2
 done
@@ -93,4 +94,4 @@ lb 1 watch --since 0 >/dev/full 2>/dev/null
 same "the exit code with a full disk" $? 1
 lb 9 watch 2>/dev/null
 same "the exit code without a daemon" $? 3
-exit $((n_failed > 0))
+((n_failed == 0))
