@@ -59,6 +59,7 @@ for k in 1 2; do
     await " b$((k * 20))\$" cat "$work/followed"
     grep -q "^lost .*/node$k/" "$work/followed" || fail "the loss of node$k wasn't reported"
     "$top/contrib/cluster" start-node "$k" "$dir" >/dev/null || die "node$k doesn't start"
+    await 'Survives 1 more failure' lb "$k" cluster list
 done
 await ' b40$' cat "$work/watched"
 
