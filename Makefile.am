@@ -76,6 +76,7 @@ include src/api/local.mk
 include src/daemon/local.mk
 include src/client/local.mk
 include src/ctl/local.mk
+include src/traffic/local.mk
 include test/local.mk
 include test/lib/local.mk
 include test/unit/local.mk

@@ -17,6 +17,7 @@ EXTRA_DIST += \
 	doc/quick-start.md \
 	doc/recovery.md \
 	doc/threads.md \
+	doc/traffic-protocol.md \
 	doc/watch.md
 
 # generate-database isn't installed, so neither is its page.

@@ -1,0 +1,78 @@
+/* forwarding.h - makes the kernel translate the packets of services.
+ *
+ * The rules are in one nftables table. A thread of this module applies them, because loading many
+ * takes a second. All functions and callbacks run on the loop, and none of them blocks, except the
+ * last two. */
+#ifndef LBSTATE_TRAFFIC_FORWARDING_H
+#define LBSTATE_TRAFFIC_FORWARDING_H
+
+#include "base/buffer.h"
+#include "traffic/service.h"
+
+#include <uv.h>
+
+struct forwarding;
+
+struct forwarding_options {
+    uv_loop_t *loop;
+    void *data;
+
+    /* Called before forwarding_open() returns, for each address that an earlier run held. */
+    void (*on_adopted)(void *data, const struct ip *address);
+
+    /* The kernel has all that was set before the commit with NUMBER, except refused services.
+     * FAILURE isn't NULL if it has refused the table as a whole. The module then tries again each
+     * second, and calls this again. It also rebuilds a table that somebody else has changed. */
+    void (*on_committed)(void *data, uint64_t number, const char *failure);
+
+    /* The kernel has refused this service, and has none of its rules. Called before ON_COMMITTED.
+     * REASON is NULL when a later try has succeeded. */
+    void (*on_refused)(void *data, const struct ip *address, const char *reason);
+
+    /* A target of this held service, whose state isn't TARGET_ACTIVE, has no connection left. TAG
+     * is that of forwarding_set(). Called once for each tag and backend. */
+    void (*on_drained)(void *data, const struct ip *address, int64_t tag, size_t backend);
+};
+
+/* An existing table stays as it is until the first commit, which replaces its contents at once.
+ * ERROR_FORBIDDEN: the process lacks CAP_NET_ADMIN. ERROR_IO, ERROR_NO_MEMORY. */
+MUST_CHECK int forwarding_open(const struct forwarding_options *options,
+                               struct forwarding **ret_forwarding, struct error *error);
+
+/* Leaves the rules in the kernel. No callback follows, except CLOSED. */
+void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data), void *data);
+
+/* These note a change for the next commit. SERVICE is copied. A new service isn't held. Only held
+ * addresses are translated. ERROR_NO_MEMORY. */
+MUST_CHECK int forwarding_set(struct forwarding *forwarding, const struct service *service,
+                              int64_t tag, struct error *error);
+MUST_CHECK int forwarding_hold(struct forwarding *forwarding, const struct ip *address,
+                               bool is_held, struct error *error);
+MUST_CHECK int forwarding_remove(struct forwarding *forwarding, const struct ip *address,
+                                 struct error *error);
+
+/* Has the noted changes applied atomically. Afterwards the flows are deleted that must not go on.
+ * Returns the number of the commit, from 1. Commits that wait are merged. */
+uint64_t forwarding_commit(struct forwarding *forwarding);
+
+struct forwarding_count {
+    struct ip address;
+    uint64_t n_connections; /* That this node has sent to a target. */
+    uint64_t n_refused;     /* For lack of a target. */
+};
+
+/* Reads the counters of all services. COUNTS is valid during DONE; NULL after a failure. DONE is
+ * called once, also if the module is closed. ERROR_NO_MEMORY. */
+MUST_CHECK int forwarding_count(struct forwarding *forwarding,
+                                void (*done)(void *data, const struct forwarding_count *counts,
+                                             size_t n_counts),
+                                void *data, struct error *error);
+
+/* Appends a line to REPORT for each thing that this host lacks, with the remedy. Returns their
+ * number. Changes nothing. */
+unsigned forwarding_check_host(struct buffer *report);
+
+/* Deletes the table and the flows that it has translated. */
+MUST_CHECK int forwarding_clean_up(struct error *error);
+
+#endif

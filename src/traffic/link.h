@@ -1,0 +1,61 @@
+/* link.h - this node on its Ethernet links: it answers for the addresses that it holds, announces
+ * them, and listens for other holders (doc/traffic-protocol.md). It follows the changes of the
+ * interfaces by itself. All functions and callbacks run on the loop. */
+#ifndef LBSTATE_TRAFFIC_LINK_H
+#define LBSTATE_TRAFFIC_LINK_H
+
+#include "base/error.h"
+#include "rules/ip.h"
+
+#include <uv.h>
+
+struct link;
+
+struct link_options {
+    uv_loop_t *loop;
+    void *data;
+
+    /* An interface, its carrier or its addresses have changed: results of the checks below may
+     * differ now. */
+    void (*on_interfaces)(void *data);
+
+    /* Another machine claims ADDRESS, and this node isn't confirmed. It no longer holds it. */
+    void (*on_yielded)(void *data, const struct ip *address);
+};
+
+/* ERROR_FORBIDDEN: the process lacks CAP_NET_RAW. ERROR_IO, ERROR_NO_MEMORY. */
+MUST_CHECK int link_open(const struct link_options *options, struct link **ret_link,
+                         struct error *error);
+void link_close(struct link *link, void (*closed)(void *data), void *data);
+
+/* PARENT is the name of an interface, here and below. NULL: the interface that has an address in
+ * the same subnet. */
+
+/* Checks that ROUTE has an interface that is up, has a carrier and forwards its family.
+ * ERROR_UNAVAILABLE says what is missing. */
+MUST_CHECK int link_check_route(struct link *link, const struct ip_subnet *route,
+                                const char *parent, struct error *error);
+
+/* True: ADDRESS is on an interface of this machine. */
+bool link_is_own_address(const struct link *link, const struct ip *address);
+
+/* Answers for ADDRESS from now on, whenever it has an interface. Announces it some times, as soon as
+ * the node is confirmed. Calling it again changes only the parent. ERROR_NO_MEMORY. */
+MUST_CHECK int link_hold(struct link *link, const struct ip *address, const char *parent,
+                         struct error *error);
+void link_release(struct link *link, const struct ip *address);
+
+/* The store confirms this node's addresses until UNTIL_US (monotonic). If it didn't just before,
+ * they are announced again, because a neighbour may remember another holder. */
+void link_confirm(struct link *link, uint64_t until_us);
+
+/* Asks for ADDRESS ten times a second, to learn whether the member MEMBER_ID is alive. It replaces
+ * the member's earlier address; NULL ends it. ERROR_NO_MEMORY. */
+MUST_CHECK int link_observe(struct link *link, uint64_t member_id, const struct ip *address,
+                            const char *parent, struct error *error);
+
+/* Gets for how long this node has asked for the member without an answer. Time in which it couldn't
+ * ask doesn't count. False: it doesn't observe the member, or has no working interface for it. */
+bool link_get_silence(const struct link *link, uint64_t member_id, uint64_t *ret_silent_ms);
+
+#endif

@@ -1,0 +1,85 @@
+/* service.h - what a node does with the packets of one listen address. It is a load balancer or a
+ * forward without any text of a user. Pure functions. */
+#ifndef LBSTATE_TRAFFIC_SERVICE_H
+#define LBSTATE_TRAFFIC_SERVICE_H
+
+#include "base/error.h"
+#include "lbstate/records.h"
+#include "rules/ip.h"
+
+/* Ports and targets of one service. Each port of a range that maps to other ports counts. */
+#define SERVICE_TARGETS_MAX 65536
+
+enum target_state {
+    TARGET_ACTIVE,
+    TARGET_DRAIN, /* Gets no new connections. */
+    TARGET_OFF,   /* Its connections are ended. */
+};
+
+struct target {
+    struct ip address; /* Of the service's family. */
+    uint16_t port;     /* 0: the port that the client has connected to. */
+    uint16_t weight;   /* 1 to 1000. */
+    enum target_state state;
+    size_t backend; /* Its index in the record's backends. */
+    size_t check;   /* Its index in the service's checks, if there are any. */
+};
+
+/* Listen ports that have the same targets. */
+struct service_port {
+    uint8_t protocol; /* IPPROTO_TCP or IPPROTO_UDP. */
+    uint16_t first;
+    uint16_t last;
+    struct target *targets; /* Ordered by address and port, so that the record's order is irrelevant. */
+    size_t n_targets;
+};
+
+enum check_status { CHECK_UNKNOWN, CHECK_ONLINE, CHECK_OFFLINE };
+
+/* A range of target ports of one address. FIRST is probed. */
+struct service_check {
+    struct ip address;
+    uint8_t protocol;
+    uint16_t first;
+    uint16_t last;
+    enum check_status status; /* The owner of the service sets it. */
+};
+
+struct check_settings {
+    uint32_t interval_ms; /* All are at least 1. */
+    uint32_t timeout_ms;
+    uint32_t n_successes; /* In a row, to come online again. */
+    uint32_t n_failures;  /* In a row, to go offline. */
+    const char *http_path; /* NULL: TCP targets are only connected to. */
+};
+
+struct service {
+    struct ip address;
+    bool has_affinity;  /* A client's address alone chooses the target. */
+    bool keeps_source;  /* Targets see the client's address, not the listen address. */
+    bool has_default;   /* A forward sends all other packets to DEFAULT_TARGET. */
+    struct ip default_target;
+    struct service_port *ports; /* Ordered by protocol and port; they don't overlap. */
+    size_t n_ports;
+    struct service_check *checks; /* Each once. None unless the record has health checks. */
+    size_t n_checks;
+    struct check_settings settings;
+};
+
+/* These return one block of memory, for free(). ERROR_INVALID: the record can't be served;
+ * ERROR_TOO_LARGE; ERROR_NO_MEMORY. */
+MUST_CHECK int service_from_load_balancer(const struct lbstate_load_balancer *record,
+                                          struct service **ret_service, struct error *error);
+MUST_CHECK int service_from_forward(const struct lbstate_forward *record,
+                                    struct service **ret_service, struct error *error);
+
+/* Returns a copy in one block of memory. NULL: out of memory. */
+struct service *service_copy(const struct service *service);
+
+static inline bool service_target_has_failed(const struct service *service,
+                                             const struct target *target)
+{
+    return service->n_checks > 0 && service->checks[target->check].status == CHECK_OFFLINE;
+}
+
+#endif
