@@ -3,7 +3,7 @@ AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir)/src -I$(top_builddir)/src -I$(top_sr
 	-I$(top_builddir)/include -I$(top_srcdir) -I$(top_builddir) \
 	$(CMOCKA_CFLAGS) $(CRYPTO_CFLAGS) $(CURL_CFLAGS) \
 	$(ENGINE_CFLAGS) $(JANSSON_CFLAGS) $(LLHTTP_CFLAGS) $(SQLITE_CFLAGS) $(SSL_CFLAGS) \
-	$(SYSTEMD_CFLAGS) $(UV_CFLAGS) $(YAML_CFLAGS)
+	$(SYSTEMD_CFLAGS) $(UV_CFLAGS) $(YAML_CFLAGS) $(CONNTRACK_CFLAGS) $(MNL_CFLAGS) $(NFTABLES_CFLAGS)
 AM_CFLAGS = $(LBSTATE_CFLAGS)
 AM_LDFLAGS = $(LBSTATE_LDFLAGS)
 # For tests: a program of the product names its libraries itself.

@@ -53,6 +53,9 @@ LBSTATE_PACKAGE([SSL], [libssl >= 3.0 libcrypto >= 3.0], [libssl-dev])
 LBSTATE_PACKAGE([CURL], [libcurl >= 7.88], [libcurl4-openssl-dev])
 LBSTATE_PACKAGE([SYSTEMD], [libsystemd >= 252], [libsystemd-dev])
 LBSTATE_PACKAGE([YAML], [yaml-0.1 >= 0.2.5], [libyaml-dev])
+LBSTATE_PACKAGE([NFTABLES], [libnftables >= 1.0.6], [libnftables-dev])
+LBSTATE_PACKAGE([CONNTRACK], [libnetfilter_conntrack >= 1.0.9], [libnetfilter-conntrack-dev])
+LBSTATE_PACKAGE([MNL], [libmnl >= 1.0.4], [libmnl-dev])
 LBSTATE_PACKAGE([CMOCKA], [cmocka >= 1.1.5], [libcmocka-dev])
 LBSTATE_LLHTTP
 LBSTATE_WSLAY
