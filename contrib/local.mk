@@ -11,6 +11,8 @@ EXTRA_DIST += \
 	contrib/demo \
 	contrib/dqlite \
 	contrib/kill \
+	contrib/lab/README.md \
+	contrib/lab/lab.py \
 	contrib/lint \
 	contrib/package \
 	contrib/package-steps \

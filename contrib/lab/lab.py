@@ -1,0 +1,348 @@
+"""A LAN in network namespaces: a switch, hosts, and nodes that run lbstated and lbtrafficd.
+
+    with running_lab(build) as lab:
+        nodes = lab.add_cluster(3)
+        client = lab.add_host("client", 100)
+        nodes[0].lbctl("network", "create", "lan", "--type", "lan", "ipv4.routes=192.0.2.80/28")
+        client.run("ping", "-c", "1", "192.0.2.11")
+
+The calling process leaves the machine's network for good. The namespaces have no names, and every
+process ends with the thread that started it, so even `kill -9` leaves only a folder in /tmp.
+"""
+import contextlib
+import ctypes
+import functools
+import http.client
+import ipaddress
+import json
+import os
+import pathlib
+import resource
+import shlex
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any, TypeVar
+
+LIMIT_S = 120  # For something that hangs, not for something slow.
+SKIPPED = 77
+CLONE_NEWUSER = 0x10000000
+CLONE_NEWNET = 0x40000000
+TWO_CAPABILITIES = ("setpriv", "--inh-caps=-all", "--bounding-set=-all,+net_admin,+net_raw")
+
+T = TypeVar("T")
+Argument = str | int | pathlib.Path
+Process = subprocess.Popen[bytes]
+
+libc = ctypes.CDLL(None, use_errno=True)
+
+
+class Failure(Exception):
+    """A command or request has failed. wait_for() tries again."""
+
+
+def wait_for(what: str, attempt: Callable[[], T | None], pause_s: float = 0.05) -> T:
+    """Repeats ATTEMPT until it returns a true value, and returns that."""
+    deadline = time.monotonic() + LIMIT_S
+    while True:
+        try:
+            if result := attempt():
+                return result
+            last = repr(result)
+        except Failure as failure:
+            last = str(failure)
+        if time.monotonic() > deadline:
+            raise AssertionError(f"waited in vain for {what}: {last}")
+        time.sleep(pause_s)
+
+
+def check_call(result: int) -> None:
+    if result != 0:
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+
+
+@functools.cache
+def leave_network() -> None:
+    """Moves this process to an empty network namespace. It must have no other thread yet."""
+    user, group = os.geteuid(), os.getegid()
+    if libc.unshare(CLONE_NEWNET) != 0:
+        check_call(libc.unshare(CLONE_NEWUSER | CLONE_NEWNET))
+        pathlib.Path("/proc/self/setgroups").write_text("deny")
+        pathlib.Path("/proc/self/uid_map").write_text(f"0 {user} 1")
+        pathlib.Path("/proc/self/gid_map").write_text(f"0 {group} 1")
+    os.environ["PATH"] += ":/usr/sbin:/sbin"
+    most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
+
+
+def open_namespace() -> int:
+    return os.open("/proc/thread-self/ns/net", os.O_RDONLY)
+
+
+@contextlib.contextmanager
+def returning() -> Iterator[None]:
+    """Puts the thread back into its network namespace afterwards."""
+    home = open_namespace()
+    try:
+        yield
+    finally:
+        check_call(libc.setns(home, CLONE_NEWNET))
+        os.close(home)
+
+
+class Namespace:
+    def __init__(self, lab: "Lab", name: str) -> None:
+        self.lab = lab
+        self.name = name
+        with returning():
+            check_call(libc.unshare(CLONE_NEWNET))
+            self.descriptor = open_namespace()
+        lab.cleanup.callback(os.close, self.descriptor)
+        self.path = f"/proc/{os.getpid()}/fd/{self.descriptor}"  # For nsenter --net and ip.
+
+    def __repr__(self) -> str:
+        return self.name
+
+    @contextlib.contextmanager
+    def entered(self) -> Iterator[None]:
+        """Sockets, threads and processes that this thread makes meanwhile belong here."""
+        with returning():
+            check_call(libc.setns(self.descriptor, CLONE_NEWNET))
+            yield
+
+    def make_socket(self, address: str, kind: int = socket.SOCK_STREAM) -> socket.socket:
+        """Returns a socket for the family of ADDRESS."""
+        with self.entered():
+            return socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET, kind)
+
+    def sysctl(self, name: str, value: int | str) -> None:
+        assert name.startswith("net."), "other settings belong to the machine"
+        with self.entered():
+            pathlib.Path("/proc/sys", *name.split(".")).write_text(str(value))
+
+    def attempt(self, *command: Argument, stdin: str = "",
+                env: Mapping[str, str] | None = None) -> subprocess.CompletedProcess[str]:
+        """Runs a command to its end. ENV is added to the environment."""
+        with self.entered():
+            return subprocess.run([str(word) for word in command], input=stdin, text=True,
+                                  capture_output=True, timeout=LIMIT_S,
+                                  env={**os.environ, **(env or {})})
+
+    def run(self, *command: Argument, stdin: str = "", env: Mapping[str, str] | None = None) -> str:
+        """Returns the output of a command. Raises Failure unless its exit code is 0."""
+        result = self.attempt(*command, stdin=stdin, env=env)
+        if result.returncode != 0:
+            raise Failure(f"{self.name}: {shlex.join(result.args)}: exit code {result.returncode}: "
+                          f"{result.stdout}{result.stderr}")
+        return result.stdout
+
+    def ip(self, *commands: str) -> None:
+        self.run("ip", "-batch", "-", stdin="\n".join(commands) + "\n")
+
+    def log(self, label: str) -> pathlib.Path:
+        return self.lab.folder / f"{self.name}-{label}.log"
+
+    def spawn(self, label: str, *command: Argument) -> Process:
+        """Starts a process that the lab ends at the latest. Its output goes to log(LABEL)."""
+        with self.entered(), self.log(label).open("a") as log:
+            process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *map(str, command)],
+                                       stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.lab.cleanup.callback(process.wait)
+        self.lab.cleanup.callback(process.kill)
+        return process
+
+
+class Host(Namespace):
+    """A machine with the interface eth0. Its addresses are the NUMBERth of the lab's subnets."""
+
+    def __init__(self, lab: "Lab", name: str, number: int) -> None:
+        super().__init__(lab, name)
+        self.ipv4 = str(lab.ipv4[number])
+        self.ipv6 = str(lab.ipv6[number])
+        self.mac = f"02:00:00:00:{number >> 8:02x}:{number & 255:02x}"
+        self.port = f"port{number}"  # Of the switch.
+        self.sysctl("net.ipv6.conf.default.accept_dad", 0)
+        self.sysctl("net.ipv6.conf.default.keep_addr_on_down", 1)
+        lab.switch.ip(f"link add {self.port} type veth peer name eth0 netns {self.path}")
+        self.ip("link set lo up", f"link set eth0 address {self.mac} up",
+                f"address add {self.ipv4}/{lab.ipv4.prefixlen} dev eth0",
+                f"address add {self.ipv6}/{lab.ipv6.prefixlen} dev eth0")
+        self.plug_in()
+
+    def pull_cable(self) -> None:
+        self.lab.switch.ip(f"link set {self.port} down")
+
+    def cut_off(self) -> None:
+        """Loses all frames. Unlike pull_cable(), it leaves the host its carrier."""
+        self.lab.switch.ip(f"link set {self.port} nomaster")
+
+    def plug_in(self) -> None:
+        self.lab.switch.ip(f"link set {self.port} master switch up")
+
+
+class Daemon:
+    def __init__(self, host: Host, label: str, *command: Argument) -> None:
+        self.host = host
+        self.label = label
+        self.command = command
+        self.log = host.log(label)
+        self.process: Process | None = None
+        host.lab.daemons.append(self)
+
+    def start(self, *options: Argument) -> None:
+        assert not self.process
+        self.process = self.host.spawn(self.label, *self.command, *options)
+
+    def send(self, how: signal.Signals) -> None:
+        assert self.process and self.process.poll() is None, f"{self.log.stem} has ended"
+        self.process.send_signal(how)
+
+    def reap(self, expected: int = 0) -> None:
+        """Sanitizers report through the exit status."""
+        assert self.process
+        status = self.process.wait(LIMIT_S)
+        self.process = None
+        assert status == expected, f"{self.log.stem} ended with {status}"
+
+    def stop(self, how: signal.Signals = signal.SIGTERM) -> None:
+        self.send(how)
+        self.reap(0 if how == signal.SIGTERM else -how)
+
+
+class Node(Host):
+    """A host that forwards packets. STORE is its lbstated, and TRAFFIC its lbtrafficd."""
+
+    def __init__(self, lab: "Lab", name: str, number: int) -> None:
+        super().__init__(lab, name, number)
+        self.sysctl("net.ipv4.ip_forward", 1)
+        self.sysctl("net.ipv6.conf.all.forwarding", 1)
+        self.socket = lab.folder / f"{name}.socket"
+        self.store = Daemon(self, "lbstated", lab.build / "lbstated", "--socket", self.socket,
+                            "--state-dir", lab.folder / name)
+        self.traffic = Daemon(self, "lbtrafficd", *TWO_CAPABILITIES, lab.build / "lbtrafficd",
+                              "--socket", self.socket)
+
+    def await_ready(self) -> None:
+        def is_ready() -> bool:
+            self.store.send(signal.SIGCONT)  # Fails at once if the daemon has ended.
+            self.request("GET", "/internal/ready")
+            return True
+        wait_for(f"{self.name} to be ready", is_ready)
+
+    def lbctl(self, *arguments: Argument, stdin: str = "") -> str:
+        return self.run(self.lab.build / "lbctl", "--socket", self.socket, *arguments, stdin=stdin)
+
+    def request(self, method: str, target: str, body: object = None) -> Any:
+        """Returns the metadata of lbstated's response. Raises Failure for an error."""
+        with contextlib.closing(http.client.HTTPConnection("lbstate")) as connection:
+            connection.sock = socket.socket(socket.AF_UNIX)
+            connection.sock.settimeout(LIMIT_S)
+            try:
+                connection.sock.connect(str(self.socket))
+                connection.request(method, target, None if body is None else json.dumps(body))
+                response = connection.getresponse()
+                text = response.read()
+            except (OSError, http.client.HTTPException) as error:
+                raise Failure(f"{self.name}: {method} {target}: {error!r}") from error
+        if response.status >= 300:
+            raise Failure(f"{self.name}: {method} {target}: {response.status} {text[:1000]!r}")
+        return json.loads(text)["metadata"]
+
+    def members(self) -> dict[str, Any]:
+        """Returns the status of each member by its name: `leads`, `raft_role` and more."""
+        members = self.request("GET", "/internal/cluster/status")["members"]
+        return {member["server_name"]: member for member in members}
+
+
+class Lab:
+    def __init__(self, build: pathlib.Path, folder: pathlib.Path, cleanup: contextlib.ExitStack,
+                 ipv4: str, ipv6: str) -> None:
+        self.build = build
+        self.folder = folder
+        self.cleanup = cleanup
+        self.ipv4 = ipaddress.IPv4Network(ipv4)
+        self.ipv6 = ipaddress.IPv6Network(ipv6)
+        self.nodes: list[Node] = []
+        self.daemons: list[Daemon] = []
+        self.switch = Namespace(self, "switch")
+        self.switch.sysctl("net.ipv6.conf.default.disable_ipv6", 1)
+        for table in ("iptables", "ip6tables", "arptables"):
+            with contextlib.suppress(FileNotFoundError):  # Only with the module br_netfilter.
+                self.switch.sysctl(f"net.bridge.bridge-nf-call-{table}", 0)
+        self.switch.ip("link add switch up type bridge")
+
+    def add_host(self, name: str, number: int) -> Host:
+        return Host(self, name, number)
+
+    def add_node(self) -> Node:
+        """Starts lbstated as a single server, or as a member beside the other nodes.
+
+        The nodes are n1, n2 and so on, with the numbers from 11.
+        """
+        node = Node(self, f"n{len(self.nodes) + 1}", len(self.nodes) + 11)
+        if not self.nodes:
+            node.store.start()
+        else:
+            first = self.nodes[0]
+            if len(self.nodes) == 1:
+                first.lbctl("cluster", "enable", first.name, f"{first.ipv4}:8443")
+            token = wait_for("a token", lambda: first.lbctl("cluster", "add", node.name))
+            node.store.start("--join", token.split()[-1], "--cluster-address", f"{node.ipv4}:8443")
+        self.nodes.append(node)
+        node.await_ready()
+        return node
+
+    def add_cluster(self, n: int, traffic: bool = True) -> list[Node]:
+        """Adds N nodes. With TRAFFIC, it starts their lbtrafficd, and doesn't wait for them."""
+        nodes = [self.add_node() for _ in range(n)]
+        if n >= 3:
+            wait_for("three voters", lambda: self.count_voters() >= 3)
+        if traffic:
+            for node in nodes:
+                node.traffic.start()
+        return nodes
+
+    def count_voters(self) -> int:
+        return [member["raft_role"] for member in self.nodes[0].members().values()].count("voter")
+
+    def stop_daemons(self) -> None:
+        """The last members find no successor, so all wait side by side."""
+        running = [daemon for daemon in self.daemons if daemon.process]
+        for daemon in running:
+            daemon.send(signal.SIGTERM)
+        for daemon in running:
+            daemon.reap()
+
+    def print_logs(self) -> None:
+        for log in sorted(self.folder.glob("*.log")):
+            lines = log.read_text(errors="replace").splitlines()
+            print(f"-- {log.stem}", *lines[-40:], sep="\n", file=sys.stderr)
+
+
+@contextlib.contextmanager
+def running_lab(build: str | pathlib.Path = ".", ipv4: str = "192.0.2.0/24",
+                ipv6: str = "2001:db8::/64") -> Iterator[Lab]:
+    """Yields a lab that uses the programs in the folder BUILD. Prints the logs after a failure.
+
+    Exits with 77 if this user can't make namespaces. At the end, each daemon must stop cleanly.
+    """
+    try:
+        leave_network()
+    except OSError as error:
+        print(f"skipped, because network namespaces can't be made: {error.strerror}")
+        sys.exit(SKIPPED)
+    for how in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(how, lambda number, _: sys.exit(128 + number))
+    with contextlib.ExitStack() as cleanup:
+        folder = cleanup.enter_context(tempfile.TemporaryDirectory("", "lbstate-lab-", "/tmp"))
+        lab = Lab(pathlib.Path(build).resolve(), pathlib.Path(folder), cleanup, ipv4, ipv6)
+        try:
+            yield lab
+            lab.stop_daemons()
+        except BaseException:
+            lab.print_logs()
+            raise
