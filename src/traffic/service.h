@@ -61,7 +61,7 @@ struct service {
     struct ip default_target;
     struct service_port *ports; /* Ordered by protocol and port; they don't overlap. */
     size_t n_ports;
-    struct service_check *checks; /* Each once. None unless the record has health checks. */
+    struct service_check *checks; /* Ordered, each once. None unless the record asks for them. */
     size_t n_checks;
     struct check_settings settings;
 };
@@ -75,6 +75,13 @@ MUST_CHECK int service_from_forward(const struct lbstate_forward *record,
 
 /* Returns a copy in one block of memory. NULL: out of memory. */
 struct service *service_copy(const struct service *service);
+
+/* Returns the check with the address, protocol and ports of KEY, or NULL. */
+struct service_check *service_find_check(const struct service *service,
+                                         const struct service_check *key);
+
+/* Returns the value of KEY in a record's config; "" if it isn't there. */
+const char *service_config_get(const struct lbstate_pair *config, size_t n_config, const char *key);
 
 static inline bool service_target_has_failed(const struct service *service,
                                              const struct target *target)

@@ -169,3 +169,7 @@ test_unit_test_tunnel_names_LINK = $(LINK) -Wl,--wrap=uv_getaddrinfo
 $(test_unit_test_entity_OBJECTS) $(test_unit_test_mapper_OBJECTS) $(test_unit_test_mapper_json_OBJECTS) \
 $(test_unit_test_mapper_memory_OBJECTS) $(test_unit_test_store_faults_OBJECTS): $(entity_mappers)
 
+
+# Tests of src/traffic need few of the other libraries.
+traffic_test_libraries = $(traffic_libraries) $(CMOCKA_LIBS)
+test_unit_test_traffic_service_LDADD = $(traffic_test_libraries)
