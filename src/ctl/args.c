@@ -48,12 +48,12 @@ static void make_tables(const struct verb *verb, struct getopt_tables *tables)
     }
     tables->letters[size++] = ':';
     for (unsigned i = 0; i < OPTION_MAX; i++) {
-        if ((verb->options & 1U << i) != 0) {
+        if ((verb->options & OPTION_BIT(i)) != 0) {
             add_option(tables, &n, &size, (enum option_id)i);
         }
     }
     for (unsigned i = 0; i < OPTION_MAX; i++) {
-        if ((OPTIONS_EVERYWHERE & ~verb->options & 1U << i) != 0) {
+        if ((OPTIONS_EVERYWHERE & ~verb->options & OPTION_BIT(i)) != 0) {
             add_option(tables, &n, &size, (enum option_id)i);
         }
     }
@@ -91,7 +91,7 @@ static int unknown_option(const struct arguments *arguments, const char *word,
     for (unsigned i = 0; i < OPTION_MAX; i++) {
         char option[GUESS_SIZE_MAX];
 
-        if (((OPTIONS_EVERYWHERE | arguments->verb->options) & 1U << i) != 0) {
+        if (((OPTIONS_EVERYWHERE | arguments->verb->options) & OPTION_BIT(i)) != 0) {
             snprintf(option, sizeof option, "--%s", option_table[i].name);
             guess_try(&guess, option, strlen(option));
         }

@@ -83,7 +83,7 @@ static void print_example(FILE *out, const char *example)
     }
 }
 
-static void print_options(FILE *out, unsigned options, unsigned taken)
+static void print_options(FILE *out, uint64_t options, uint64_t taken)
 {
     for (unsigned i = 0; i < OPTION_MAX; i++) {
         const struct option_info *info = &option_table[i];
@@ -91,12 +91,12 @@ static void print_options(FILE *out, unsigned options, unsigned taken)
         char left[64];
         bool shadowed = false;
 
-        if ((options & 1U << i) == 0) {
+        if ((options & OPTION_BIT(i)) == 0) {
             continue;
         }
         for (unsigned j = 0; j < OPTION_MAX; j++) {
-            shadowed =
-                shadowed || ((taken & 1U << j) != 0 && option_table[j].letter == info->letter);
+            shadowed = shadowed ||
+                       ((taken & OPTION_BIT(j)) != 0 && option_table[j].letter == info->letter);
         }
         if (info->letter != '\0' && !shadowed) {
             snprintf(letter, sizeof letter, "-%c, ", info->letter);

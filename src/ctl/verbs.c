@@ -70,7 +70,7 @@ static const struct verb root_verbs[] = {
      .no_project = true,
      .words = "[FILE]",
      .n_words_max = 1,
-     .options = 1U << OPTION_LOCAL,
+     .options = OPTION_BIT(OPTION_LOCAL),
      .notes = NOTES_OF_EXPORT,
      .example = "lbctl export backup.json"},
     {.name = "forward", .alias = "fwd", .summary = "Manage forwards", .verbs = verbs_forward},
@@ -81,8 +81,8 @@ static const struct verb root_verbs[] = {
      .words = "FILE...|-",
      .n_words_min = 1,
      .n_words_max = SIZE_MAX,
-     .options = 1U << OPTION_UPDATE | 1U << OPTION_CONNECTIONS | 1U << OPTION_INCUS_DUMP |
-                1U << OPTION_DRY_RUN,
+     .options = OPTION_BIT(OPTION_UPDATE) | OPTION_BIT(OPTION_CONNECTIONS) |
+                OPTION_BIT(OPTION_INCUS_DUMP) | OPTION_BIT(OPTION_DRY_RUN),
      .notes = NOTES_OF_IMPORT,
      .example = "lbctl import --dry-run backup.json"},
     {.name = "load-balancer",
@@ -98,8 +98,8 @@ static const struct verb root_verbs[] = {
      .words = "PATH",
      .n_words_min = 1,
      .n_words_max = 1,
-     .options = 1U << OPTION_REQUEST | 1U << OPTION_DATA | 1U << OPTION_DATA_FILE |
-                1U << OPTION_RAW | 1U << OPTION_WAIT,
+     .options = OPTION_BIT(OPTION_REQUEST) | OPTION_BIT(OPTION_DATA) |
+                OPTION_BIT(OPTION_DATA_FILE) | OPTION_BIT(OPTION_RAW) | OPTION_BIT(OPTION_WAIT),
      .notes =
          "An example of PATH is /1.0/networks?recursion=1&project=web. With --raw the exit code\n"
          "is 0 also if the answer is an error.",
@@ -129,8 +129,8 @@ static const struct verb root_verbs[] = {
      .summary = "Print each change of the records as it happens",
      .run = verb_watch_follow,
      .words = "",
-     .options = 1U << OPTION_ALL_PROJECTS | 1U << OPTION_KIND | 1U << OPTION_NETWORK |
-                1U << OPTION_SINCE | 1U << OPTION_HISTORY,
+     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_KIND) |
+                OPTION_BIT(OPTION_NETWORK) | OPTION_BIT(OPTION_SINCE) | OPTION_BIT(OPTION_HISTORY),
      .notes =
          "Prints the revision, type, kind, name and description of each change, until it is\n"
          "interrupted. --format json prints the lines of /2.0/watch, with whole records.\n"
@@ -146,7 +146,7 @@ const struct verb verb_root = {
     .name = "lbctl",
     .summary = "Manages the load balancers of lbstated",
     .verbs = root_verbs,
-    .options = 1U << OPTION_VERSION,
+    .options = OPTION_BIT(OPTION_VERSION),
     .notes = "Exit codes:\n"
              "  0  success\n"
              "  1  the daemon refused the request, or a file or record of an import is invalid\n"

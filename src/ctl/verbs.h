@@ -42,7 +42,9 @@ enum option_id {
     OPTION_MAX
 };
 
-_Static_assert(OPTION_MAX <= 32, "A verb has its options as the bits of an unsigned");
+#define OPTION_BIT(id) (UINT64_C(1) << (id))
+
+_Static_assert(OPTION_MAX <= 64, "A verb has its options as the bits of a uint64_t");
 
 struct option_info {
     const char *name;
@@ -56,8 +58,8 @@ extern const struct option_info option_table[OPTION_MAX];
 
 /* Options of all verbs. */
 #define OPTIONS_EVERYWHERE                                                                         \
-    (1U << OPTION_HELP | 1U << OPTION_SOCKET | 1U << OPTION_PROJECT | 1U << OPTION_TIMEOUT |       \
-     1U << OPTION_FORMAT | 1U << OPTION_QUIET)
+    (OPTION_BIT(OPTION_HELP) | OPTION_BIT(OPTION_SOCKET) | OPTION_BIT(OPTION_PROJECT) |            \
+     OPTION_BIT(OPTION_TIMEOUT) | OPTION_BIT(OPTION_FORMAT) | OPTION_BIT(OPTION_QUIET))
 
 struct verb {
     const char *name;  /* NULL ends a list. */
@@ -74,7 +76,7 @@ struct verb {
     /* Index of the first word that is key=value. 0 without TWO_WORDS: there is none. */
     size_t first_pair;
     bool two_words;   /* A single pair may also be two words, "key" and "value". */
-    unsigned options; /* Bits 1 << enum option_id, besides those of all verbs. */
+    uint64_t options; /* Of OPTION_BIT(), besides those of all verbs. */
     /* Paragraphs for --help, which folds them; may be NULL. A line that begins with a blank is
      * printed as it is. */
     const char *notes;

@@ -11,7 +11,8 @@ const struct verb verbs_network[] = {
      .n_words_min = 1,
      .n_words_max = SIZE_MAX,
      .first_pair = 1,
-     .options = 1U << OPTION_TYPE | 1U << OPTION_DESCRIPTION | 1U << OPTION_TARGET,
+     .options =
+         OPTION_BIT(OPTION_TYPE) | OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_TARGET),
      .notes = NOTES_OF_CREATE KEYS_OF_NETWORK,
      .example = "lbctl network create UPLINK2 --type physical parent=br-ext2 \\\n"
                 "    ipv4.gateway=203.0.113.1/24 ipv4.ovn.ranges=203.0.113.9-203.0.113.99 \\\n"
@@ -42,7 +43,7 @@ const struct verb verbs_network[] = {
      .words = "NAME KEY",
      .n_words_min = 2,
      .n_words_max = 2,
-     .options = 1U << OPTION_PROPERTY | 1U << OPTION_TARGET,
+     .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET),
      .example = "lbctl network get ovn0 ipv4.address"},
     {.name = "forward", .alias = "fwd", .summary = "Manage forwards", .verbs = verbs_forward},
     {.name = "info",
@@ -51,7 +52,7 @@ const struct verb verbs_network[] = {
      .words = "NAME",
      .n_words_min = 1,
      .n_words_max = 1,
-     .options = 1U << OPTION_TARGET,
+     .options = OPTION_BIT(OPTION_TARGET),
      .example = "lbctl network info ovn0"},
     {.name = "list",
      .alias = "ls",
@@ -59,7 +60,7 @@ const struct verb verbs_network[] = {
      .run = verb_network_list,
      .words = "[FILTER...]",
      .n_words_max = SIZE_MAX,
-     .options = 1U << OPTION_ALL_PROJECTS | 1U << OPTION_COLUMNS,
+     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_COLUMNS),
      .notes = "Columns: n name, t type, m managed, 4 IPv4 address, 6 IPv6 address,\n"
               "d description, u used by, s state, e project. The default is ntm46dus;\n"
               "on a terminal that is too narrow without m and s.\n" NOTES_OF_LIST,
@@ -70,7 +71,7 @@ const struct verb verbs_network[] = {
      .words = "NAME",
      .n_words_min = 1,
      .n_words_max = 1,
-     .options = 1U << OPTION_COLUMNS,
+     .options = OPTION_BIT(OPTION_COLUMNS),
      .notes = "Columns: h host name, m MAC address, i IP address, t type, L location.\n"
               "The default is hmit.",
      .example = "lbctl network list-leases ovn0"},
@@ -94,7 +95,7 @@ const struct verb verbs_network[] = {
      .n_words_max = SIZE_MAX,
      .first_pair = 1,
      .two_words = true,
-     .options = 1U << OPTION_PROPERTY | 1U << OPTION_TARGET,
+     .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET),
      .notes = NOTES_OF_SET KEYS_OF_NETWORK,
      .example = "lbctl network set ovn0 user.owner=me user.old="},
     {.name = "show",
@@ -103,7 +104,7 @@ const struct verb verbs_network[] = {
      .words = "NAME",
      .n_words_min = 1,
      .n_words_max = 1,
-     .options = 1U << OPTION_TARGET,
+     .options = OPTION_BIT(OPTION_TARGET),
      .example = "lbctl network show ovn0"},
     {.name = "unset",
      .summary = "Remove config keys of a network",
@@ -111,7 +112,7 @@ const struct verb verbs_network[] = {
      .words = "NAME KEY...",
      .n_words_min = 2,
      .n_words_max = SIZE_MAX,
-     .options = 1U << OPTION_PROPERTY | 1U << OPTION_TARGET,
+     .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET),
      .example = "lbctl network unset ovn0 user.owner"},
     {.name = NULL},
 };
