@@ -64,7 +64,7 @@ _lbctl_values() {
     --format | -f) printf '%s\n' table compact csv markdown json yaml ;;
     --kind) printf '%s\n' project network load-balancer forward ;;
     --network) lbctl "${connection[@]}" network list --format csv --columns n 2>/dev/null ;;
-    --type | -t) printf '%s\n' ovn physical bridge ;;
+    --type | -t) printf '%s\n' lan ovn physical bridge ;;
     --request | -X) printf '%s\n' GET POST PUT PATCH DELETE ;;
     --project) lbctl "${connection[@]}" project list --format csv --columns n 2>/dev/null | sed "s/ (current)$//" ;;
     esac

@@ -106,7 +106,8 @@ bool import_prevent_filling(const struct import_record *record, json_t *body)
     json_t *config;
     bool ok;
 
-    if (strcmp(member_text(body, "type"), "physical") == 0) {
+    if (strcmp(member_text(body, "type"), "physical") == 0 ||
+        strcmp(member_text(body, "type"), "lan") == 0) {
         return true; /* The network has no address of its own. */
     }
     config = own_config(body);

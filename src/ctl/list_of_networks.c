@@ -85,7 +85,8 @@ static int get_all(struct ctl *ctl, const char *kind, json_t **ret_records,
 
     json_array_foreach(networks, i, network)
     {
-        if (rv == LBSTATE_OK && strcmp(member_text(network, "type"), "ovn") == 0) {
+        if (rv == LBSTATE_OK && (strcmp(member_text(network, "type"), "ovn") == 0 ||
+                                 strcmp(member_text(network, "type"), "lan") == 0)) {
             rv = append(ctl, kind, network, records, error);
         }
     }

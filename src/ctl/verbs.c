@@ -26,7 +26,7 @@ const struct option_info option_table[OPTION_MAX] = {
                        "\",header\" or \",noheader\" appended if needed;\n"
                        "csv,raw doesn't guard against formulas"},
     [OPTION_DESCRIPTION] = {"description", '\0', "TEXT", "A description of the record"},
-    [OPTION_TYPE] = {"type", 't', "TYPE", "ovn, physical or bridge (default: the daemon's)"},
+    [OPTION_TYPE] = {"type", 't', "TYPE", "lan, ovn, physical or bridge (default: the daemon's)"},
     [OPTION_PROPERTY] = {"property", 'p', NULL,
                          "A property, such as description, not a config key"},
     [OPTION_FORCE] = {"force", 'f', NULL, "Remove all matching ports, or an unreachable member"},

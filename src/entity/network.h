@@ -1,4 +1,5 @@
-/* network.h - a network: an uplink (physical), a network with an uplink (ovn), or a bridge. */
+/* network.h - a network: an uplink (physical), a network with an uplink (ovn), a bridge, or a pool
+ * of listen addresses on the members' own link (lan). */
 #ifndef LBSTATE_ENTITY_NETWORK_H
 #define LBSTATE_ENTITY_NETWORK_H
 
@@ -32,11 +33,12 @@
 //generate-database:mapper json -e network versions=1.0,2.0 name type description config project_name *
 //generate-database:mapper client -e network network kind=2 in=project
 
-/* The numbers are those of Incus. */
+/* The numbers are those of Incus. It has no lan, whose number leaves room for further types. */
 enum network_type {
     NETWORK_BRIDGE = 0,
     NETWORK_OVN = 3,
     NETWORK_PHYSICAL = 4,
+    NETWORK_LAN = 100,
 };
 
 enum network_state {
@@ -51,7 +53,7 @@ struct network {
     const char *name;   //db: primary=yes
     const char *description;
     enum network_state state; //db: json=no
-    enum network_type type;   //db: values=bridge,ovn,physical
+    enum network_type type;   //db: values=bridge,ovn,physical,lan
     /* The id of the network that config names as "network". */
     struct opt_i64 uplink_id; //db: json=no
     int64_t revision;         //db: since=2.0 readonly=yes

@@ -82,21 +82,11 @@ int external_subnet_is_routed(const struct ip_subnet *subnet, const struct netwo
  * NULL if a host can have it. */
 static const char *host_fault(const struct ip *ip, const struct network *uplink)
 {
-    static const struct {
-        const char *subnet;
-        const char *fault;
-    } reserved[] = {
-        {"0.0.0.0/8", "is an unspecified address"},       {"::/128", "is an unspecified address"},
-        {"127.0.0.0/8", "is a loopback address"},         {"::1/128", "is a loopback address"},
-        {"224.0.0.0/4", "is a multicast address"},        {"ff00::/8", "is a multicast address"},
-        {"255.255.255.255/32", "is a broadcast address"},
-    };
+    const char *fault = ip_host_fault(ip);
     struct ip_subnet subnet;
 
-    for (size_t i = 0; i < sizeof reserved / sizeof reserved[0]; i++) {
-        if (ip_subnet_parse(reserved[i].subnet, &subnet) && ip_subnet_contains(&subnet, ip)) {
-            return reserved[i].fault;
-        }
+    if (fault != NULL) {
+        return fault;
     }
     if (!network_gateway_subnet(uplink, ip->family, &subnet)) {
         return NULL;
@@ -141,6 +131,10 @@ int external_subnet_check_uplink(const struct ip_subnet *subnet, const struct ne
     }
     if (routed) {
         return check_host(subnet, uplink, error);
+    }
+    if (uplink->type == NETWORK_LAN) {
+        return error_set(error, ERROR_INVALID, "Network doesn't contain %s in its routes",
+                         TEXT_QUOTED(text));
     }
     if (!network_gateway_subnet(uplink, subnet->address.family, &gateway) ||
         !ip_subnet_contains_subnet(&gateway, subnet)) {

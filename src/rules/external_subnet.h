@@ -1,6 +1,6 @@
 /* external_subnet.h - the subnets of an uplink that networks, load balancers and forwards may use:
  * for listen addresses, for subnets that are routed without translation, and for addresses for
- * translation.
+ * translation. A lan network is the uplink of its own load balancers and forwards.
  *
  * The messages are Incus'. All errors are ERROR_INVALID, or ERROR_NO_MEMORY. */
 #ifndef LBSTATE_RULES_EXTERNAL_SUBNET_H

@@ -12,6 +12,7 @@
 /* The rules for the targets of a forward. */
 struct target_rules {
     const struct ip *listen;
+    enum network_type type;
     const struct ip_subnet *subnet;        /* NULL: the network has no subnet of this family. */
     const struct ip *default_target;       /* NULL: the forward has none. */
     const struct network_forward *current; /* Its targets are accepted; NULL: the forward is new. */
@@ -20,6 +21,7 @@ struct target_rules {
 /* "target_address" has no check here, because it is checked later, with its own messages. */
 static const struct config_rule config_rules[] = {
     {.key = "target_address"},
+    {.key = "traffic.preserve_source", .check = config_check_bool},
     {0},
 };
 
@@ -78,6 +80,9 @@ static int check_default_target(const char *text, const struct target_rules *rul
                          "Cannot mix IP versions in listen address and default target address");
     }
     *ret_target = target;
+    if (rules->type == NETWORK_LAN) {
+        return frontend_check_lan_target(&target, rules->listen, error);
+    }
     if (may_be_target(rules, text, &target)) {
         return ERROR_NONE;
     }
@@ -112,6 +117,9 @@ static int check_target(const char *text, size_t index, const struct target_rule
                          "Cannot mix IP versions in listen address and port specification %zu "
                          "target address",
                          index);
+    }
+    if (rules->type == NETWORK_LAN) {
+        return frontend_check_lan_target(&target, rules->listen, error);
     }
     if (may_be_target(rules, text, &target)) {
         return ERROR_NONE;
@@ -155,8 +163,8 @@ static int check_target_ports(const char *target_port, size_t index, size_t n_li
 }
 
 static int check_port(const struct network_forward_port *port, size_t index,
-                      const struct target_rules *rules, enum network_type type,
-                      struct listen_ports *taken, struct error *error)
+                      const struct target_rules *rules, struct listen_ports *taken,
+                      struct error *error)
 {
     size_t n_listen_ports;
     int rv;
@@ -173,7 +181,7 @@ static int check_port(const struct network_forward_port *port, size_t index,
     if (rv != ERROR_NONE) {
         return rv;
     }
-    if (port->snat && type != NETWORK_BRIDGE) {
+    if (port->snat && rules->type != NETWORK_BRIDGE) {
         error_set(error, ERROR_INVALID, "SNAT can only be used with bridge networks");
         return error_in_field(error, "snat");
     }
@@ -185,7 +193,7 @@ int forward_validate(const struct network_forward *current, const struct network
                      const struct ip *listen, const struct network *network, struct error *error)
 {
     const char *default_text = default_target_of(forward);
-    struct target_rules rules = {.listen = listen, .current = current};
+    struct target_rules rules = {.listen = listen, .type = network->type, .current = current};
     struct listen_ports taken = {0};
     struct ip default_target;
     struct ip_subnet subnet;
@@ -221,7 +229,7 @@ int forward_validate(const struct network_forward *current, const struct network
     }
     rv = frontend_check_n_ports(forward->n_ports, error);
     for (size_t i = 0; rv == ERROR_NONE && i < forward->n_ports; i++) {
-        rv = check_port(&forward->ports[i], i, &rules, network->type, &taken, error);
+        rv = check_port(&forward->ports[i], i, &rules, &taken, error);
         rv = cause_item(rv, "ports", i, error);
     }
     return rv != ERROR_NONE ? rv : record_check_forward(current, forward, error);

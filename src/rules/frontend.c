@@ -5,6 +5,7 @@
 #include "rules/config_key.h"
 #include "rules/external_subnet.h"
 #include "rules/normalise.h"
+#include "rules/project.h"
 #include "rules/text.h"
 
 #include <limits.h>
@@ -48,6 +49,17 @@ int frontend_check_project(const struct ip *listen, const char *uplink_name,
 
     return cause_field(external_subnet_check_project(&host, uplink_name, project_config, error),
                        "listen_address", error);
+}
+
+int frontend_check_lan_project(const struct ip *listen, const struct network *lan,
+                               const struct project *project, struct error *error)
+{
+    if (!project_allows_uplink(project, lan->name)) {
+        error_set(error, ERROR_INVALID, "Project doesn't have %s in restricted.networks.uplinks",
+                  TEXT_QUOTED(lan->name));
+        return error_in_field(error, "network");
+    }
+    return frontend_check_project(listen, lan->name, &project->config, error);
 }
 
 int frontend_check_config(const struct string_map *config, const struct config_rule *rules,
@@ -105,6 +117,19 @@ int frontend_target_subnet(const struct network *network, int family, const char
     }
     *ret_has_subnet = *address != '\0';
     return rv;
+}
+
+int frontend_check_lan_target(const struct ip *target, const struct ip *listen, struct error *error)
+{
+    const char *fault =
+        ip_compare(target, listen) == 0 ? "is the listen address" : ip_host_fault(target);
+    char text[IP_TEXT_SIZE];
+
+    if (fault == NULL) {
+        return ERROR_NONE;
+    }
+    ip_format(target, text);
+    return error_set(error, ERROR_INVALID, "Target address \"%s\" %s", text, fault);
 }
 
 struct frontend_key frontend_key_of(int64_t id, const char *listen_address)

@@ -1,5 +1,5 @@
 /* frontend.h - the rules that load balancers and forwards share. Both are frontends: they listen on
- * an address of an uplink.
+ * an address of an uplink or of a lan network.
  *
  * The messages are Incus'. All errors are ERROR_INVALID, or ERROR_NO_MEMORY. */
 #ifndef LBSTATE_RULES_FRONTEND_H
@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "entity/network.h"
 #include "entity/network_frontend.h"
+#include "entity/project.h"
 #include "rules/config_key.h"
 #include "rules/ip.h"
 
@@ -36,6 +37,11 @@ MUST_CHECK int frontend_check_uplink(const struct ip *listen, const struct netwo
 MUST_CHECK int frontend_check_project(const struct ip *listen, const char *uplink_name,
                                       const struct string_map *project_config, struct error *error);
 
+/* Checks whether PROJECT may use LISTEN on the network LAN. A restricted project must name LAN as
+ * it would an uplink, in restricted.networks.uplinks and .subnets. */
+MUST_CHECK int frontend_check_lan_project(const struct ip *listen, const struct network *lan,
+                                          const struct project *project, struct error *error);
+
 /* Checks that CONFIG has only user keys ("user.*") and valid keys of RULES. ERROR_INVALID: `Invalid
  * option "foo"`, and the messages of the rules. */
 MUST_CHECK int frontend_check_config(const struct string_map *config,
@@ -49,6 +55,11 @@ MUST_CHECK int frontend_check_n_ports(size_t n_ports, struct error *error);
 MUST_CHECK int frontend_target_subnet(const struct network *network, int family,
                                       const char *targets, struct ip_subnet *ret_subnet,
                                       bool *ret_has_subnet, struct error *error);
+
+/* Checks a target of a frontend on a lan network: it may be any host but LISTEN. ERROR_INVALID:
+ * `Target address "127.0.0.1" is a loopback address`. */
+MUST_CHECK int frontend_check_lan_target(const struct ip *target, const struct ip *listen,
+                                         struct error *error);
 
 /* The place of a frontend in lists. */
 struct frontend_key {

@@ -241,6 +241,27 @@ bool ip_subnet_is_broadcast(const struct ip_subnet *subnet, const struct ip *ip)
     return ip->family == 4 && has_reserved_addresses(subnet) && ip_compare(&last, ip) == 0;
 }
 
+const char *ip_host_fault(const struct ip *ip)
+{
+    static const struct {
+        const char *subnet;
+        const char *fault;
+    } reserved[] = {
+        {"0.0.0.0/8", "is an unspecified address"},       {"::/128", "is an unspecified address"},
+        {"127.0.0.0/8", "is a loopback address"},         {"::1/128", "is a loopback address"},
+        {"224.0.0.0/4", "is a multicast address"},        {"ff00::/8", "is a multicast address"},
+        {"255.255.255.255/32", "is a broadcast address"},
+    };
+    struct ip_subnet subnet;
+
+    for (size_t i = 0; i < sizeof reserved / sizeof reserved[0]; i++) {
+        if (ip_subnet_parse(reserved[i].subnet, &subnet) && ip_subnet_contains(&subnet, ip)) {
+            return reserved[i].fault;
+        }
+    }
+    return NULL;
+}
+
 bool ip_subnet_has_host(const struct ip_subnet *subnet, const struct ip *ip)
 {
     return ip_subnet_contains(subnet, ip) && !ip_subnet_is_network_id(subnet, ip) &&

@@ -57,6 +57,10 @@ bool ip_subnet_is_broadcast(const struct ip_subnet *subnet, const struct ip *ip)
 /* True: IP is in SUBNET, and a host can have it. */
 bool ip_subnet_has_host(const struct ip_subnet *subnet, const struct ip *ip);
 
+/* Returns why no host can have IP in any subnet, as the end of a sentence: "is a loopback address".
+ * NULL: a host can have it. */
+const char *ip_host_fault(const struct ip *ip);
+
 /* Writes prefix number I, from 0, of the addresses in SUBNET: the canonical text of each of them
  * begins with one of the prefixes. Texts of nearby addresses may do so, too. So an index of texts
  * finds the addresses of a subnet. False: there are only I prefixes; there are at most 256. */

@@ -10,13 +10,45 @@
 
 #include <string.h>
 
+/* The path goes into a request line as it is, so it has only the characters of a URL's path and
+ * query (RFC 3986). */
+static int check_http_path(const struct config_rule *rule, const char *value, struct error *error)
+{
+    static const char allowed[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+                                  "-._~!$&'()*+,;=:@/?%";
+
+    (void)rule;
+    if (strlen(value) > LB_HTTP_PATH_MAX) {
+        return error_set(error, ERROR_INVALID, "The HTTP path is longer than %d bytes",
+                         LB_HTTP_PATH_MAX);
+    }
+    if (value[0] != '/' || value[strspn(value, allowed)] != '\0') {
+        return error_set(error, ERROR_INVALID,
+                         "Invalid HTTP path %s: it must begin with \"/\", and have other "
+                         "characters than those of a URL percent-encoded",
+                         TEXT_QUOTED(value));
+    }
+    return ERROR_NONE;
+}
+
 static const struct config_rule rules[] = {
     {.key = "healthcheck", .check = config_check_bool},
     {.key = "healthcheck.failure_count", .check = config_check_uint32, .required = true},
+    {.key = "healthcheck.http_path", .check = check_http_path},
     {.key = "healthcheck.interval", .check = config_check_uint32, .required = true},
     {.key = "healthcheck.success_count", .check = config_check_uint32, .required = true},
     {.key = "healthcheck.timeout", .check = config_check_uint32, .required = true},
+    {.key = "traffic.affinity", .check = config_check_bool},
+    {.key = "traffic.preserve_source", .check = config_check_bool},
     {0},
+};
+
+/* The rules for the targets of a load balancer. */
+struct target_rules {
+    const struct ip *listen;
+    enum network_type type;
+    const struct ip_subnet *subnet; /* NULL: the network has no subnet of this family. */
+    const struct network_load_balancer *current; /* Its targets may be outside SUBNET; or NULL. */
 };
 
 /* A backend that has passed the checks. */
@@ -100,24 +132,27 @@ static bool has_targets_of(const struct network_load_balancer *lb,
     return true;
 }
 
-/* Checks the target address of a backend. SUBNET is NULL if the network has none of this family. */
+/* Checks the target address of a backend. */
 static int check_target(const struct network_load_balancer_backend *backend,
-                        const struct ip *listen, const struct ip_subnet *subnet,
-                        const struct network_load_balancer *current, struct error *error)
+                        const struct target_rules *targets, struct error *error)
 {
+    const struct ip_subnet *subnet = targets->subnet;
     struct ip target;
 
     if (!ip_parse(backend->target_address, &target)) {
         return error_set(error, ERROR_INVALID, "Invalid target address for backend %s",
                          TEXT_QUOTED(backend->name));
     }
-    if (target.family != listen->family) {
+    if (target.family != targets->listen->family) {
         return error_set(error, ERROR_INVALID,
                          "Cannot mix IP versions in listen address and backend %s target address",
                          TEXT_QUOTED(backend->name));
     }
+    if (targets->type == NETWORK_LAN) {
+        return frontend_check_lan_target(&target, targets->listen, error);
+    }
     if (subnet == NULL || ip_subnet_has_host(subnet, &target) ||
-        (current != NULL && has_target(current, backend->target_address))) {
+        (targets->current != NULL && has_target(targets->current, backend->target_address))) {
         return ERROR_NONE;
     }
     if (!ip_subnet_contains(subnet, &target)) {
@@ -130,9 +165,8 @@ static int check_target(const struct network_load_balancer_backend *backend,
                      TEXT_QUOTED(backend->name));
 }
 
-static int check_backends(const struct network_load_balancer *lb, const struct ip *listen,
-                          const struct ip_subnet *subnet,
-                          const struct network_load_balancer *current, struct known_backends *known,
+static int check_backends(const struct network_load_balancer *lb,
+                          const struct target_rules *targets, struct known_backends *known,
                           struct error *error)
 {
     known->n_items = 0;
@@ -159,8 +193,7 @@ static int check_backends(const struct network_load_balancer *lb, const struct i
                       TEXT_QUOTED(backend->name), i);
             return error_in_field(error, "backends[%zu].name", i);
         }
-        rv = cause_field(check_target(backend, listen, subnet, current, error), "target_address",
-                         error);
+        rv = cause_field(check_target(backend, targets, error), "target_address", error);
         if (rv == ERROR_NONE) {
             rv = count_target_ports(backend->target_port, i, &item.n_ports, error);
         }
@@ -230,6 +263,7 @@ int load_balancer_validate(const struct network_load_balancer *current,
                            const struct network_load_balancer *lb, const struct ip *listen,
                            const struct network *network, struct error *error)
 {
+    struct target_rules targets = {.listen = listen, .type = network->type, .current = current};
     struct known_backends known;
     struct ip_subnet subnet;
     bool has_subnet;
@@ -245,7 +279,8 @@ int load_balancer_validate(const struct network_load_balancer *current,
         rv = frontend_check_config(&lb->frontend.config, rules, error);
     }
     if (rv == ERROR_NONE) {
-        rv = check_backends(lb, listen, has_subnet ? &subnet : NULL, current, &known, error);
+        targets.subnet = has_subnet ? &subnet : NULL;
+        rv = check_backends(lb, &targets, &known, error);
     }
     if (rv == ERROR_NONE) {
         rv = check_ports(lb, &known, error);

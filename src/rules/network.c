@@ -48,6 +48,23 @@ const char *network_state_name(enum network_state state)
     return "Unknown";
 }
 
+bool network_type_has_frontends(enum network_type type)
+{
+    return type == NETWORK_OVN || type == NETWORK_LAN;
+}
+
+bool network_type_is_uplink(enum network_type type)
+{
+    return type == NETWORK_BRIDGE || type == NETWORK_PHYSICAL;
+}
+
+bool network_is_served(const struct network *network)
+{
+    return network->type == NETWORK_LAN ||
+           (network->type == NETWORK_OVN &&
+            config_is_true(string_map_get(&network->config, "traffic.serve")));
+}
+
 int network_validate_name(const char *name, struct error *error)
 {
     int rv;
@@ -174,7 +191,8 @@ static int check_other_key(const struct network *network, const struct string_pa
     const struct config_rule *rule;
     struct text_quoted quoted;
 
-    if (config_is_user_key(pair->key) || strncmp(pair->key, "volatile.", 9) == 0) {
+    if (config_is_user_key(pair->key) ||
+        (network->type != NETWORK_LAN && strncmp(pair->key, "volatile.", 9) == 0)) {
         return ERROR_NONE;
     }
     rule = network_dynamic_rule(network->type, pair->key);
@@ -245,6 +263,9 @@ static int check_names(const struct network *network, const struct network *curr
     bool same_name = current != NULL && strcmp(current->name, network->name) == 0;
     int rv = same_name ? ERROR_NONE : check_bridge_name(network, error);
 
+    if (network->type == NETWORK_LAN) {
+        return rv;
+    }
     for (size_t i = 0; rv == ERROR_NONE && i < config->n_pairs; i++) {
         if (!same_name || !is_kept(current, network, config->pairs[i].key)) {
             rv = check_dynamic_key(network, config->pairs[i].key, error);

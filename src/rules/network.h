@@ -9,11 +9,21 @@
 
 #define NETWORK_NAME_MAX 15
 
-/* Parses "bridge", "ovn" and "physical"; returns false for other words (`Unknown driver`). */
+/* Parses "bridge", "ovn", "physical" and "lan"; false for other words (`Unknown driver`). */
 bool network_type_parse(const char *word, enum network_type *ret_type);
 const char *network_type_name(enum network_type type);
 /* "Pending", "Created", "Errored". */
 const char *network_state_name(enum network_state state);
+
+/* True: networks of TYPE have load balancers and forwards. */
+bool network_type_has_frontends(enum network_type type);
+
+/* True: networks of TYPE can be uplinks. These exist only in the default project. */
+bool network_type_is_uplink(enum network_type type);
+
+/* True: lbtrafficd serves the load balancers and forwards of NETWORK. It is a lan network, or an
+ * ovn network with traffic.serve. */
+bool network_is_served(const struct network *network);
 
 /* Checks the rules that all types share. ERROR_INVALID: `Invalid network name: ...`, as in Incus.
  * network_validate() checks that the name of a bridge has 2 to NETWORK_NAME_MAX characters. */

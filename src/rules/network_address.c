@@ -181,7 +181,7 @@ int network_fill_config(struct network *network, bool is_new, uint64_t seed, str
     const char *address_v4;
     const char *address_v6;
 
-    if (network->type == NETWORK_PHYSICAL) {
+    if (network->type == NETWORK_PHYSICAL || network->type == NETWORK_LAN) {
         return ERROR_NONE;
     }
     address_v4 = arena_printf(arena, "10.%" PRIu64 ".%" PRIu64 ".1/24", (v4 & 0xffff) % 255,

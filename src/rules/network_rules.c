@@ -28,6 +28,13 @@ static const struct config_rule physical_rules[] = {
     {0},
 };
 
+static const struct config_rule lan_rules[] = {
+    {.key = "parent", .check = config_check_interface},
+    {.key = "ipv4.routes", .check = config_check_network_v4, .list = true},
+    {.key = "ipv6.routes", .check = config_check_network_v6, .list = true},
+    {0},
+};
+
 static const struct config_rule ovn_rules[] = {
     {.key = "network"},
     {.key = "bridge.hwaddr", .check = config_check_mac},
@@ -63,6 +70,7 @@ static const struct config_rule ovn_rules[] = {
     {.key = "security.acls.default.egress.action", .words = ACL_ACTIONS},
     {.key = "security.acls.default.ingress.logged", .check = config_check_bool},
     {.key = "security.acls.default.egress.logged", .check = config_check_bool},
+    {.key = "traffic.serve", .check = config_check_bool},
     {.key = "volatile.network.ipv4.address", .check = config_check_address_v4},
     {.key = "volatile.network.ipv6.address", .check = config_check_address_v6},
     {0},
@@ -164,6 +172,8 @@ const struct config_rule *network_rules(enum network_type type)
         return ovn_rules;
     case NETWORK_PHYSICAL:
         return physical_rules;
+    case NETWORK_LAN:
+        return lan_rules;
     }
     return NULL;
 }
@@ -172,6 +182,9 @@ const struct config_rule *network_dynamic_rule(enum network_type type, const cha
 {
     const char *last = strrchr(key, '.');
 
+    if (type == NETWORK_LAN) {
+        return NULL;
+    }
     if (strncmp(key, "tunnel.", 7) == 0 && type != NETWORK_PHYSICAL) {
         return config_rule_find(type == NETWORK_OVN ? ovn_tunnel_rules : bridge_tunnel_rules,
                                 last + 1);

@@ -40,7 +40,7 @@ static bool is_member_key(const char *key)
 int network_refuse_target(enum network_type type, const struct string_map *config,
                           const char *description, struct error *error)
 {
-    if (type == NETWORK_OVN) {
+    if (!network_type_is_uplink(type)) {
         return error_set(error, ERROR_INVALID,
                          "Network type \"%s\" does not support member specific config",
                          network_type_name(type));
@@ -71,7 +71,7 @@ int network_state_check(const struct network *network, struct error *error)
 {
     const char *parent = string_map_get_or_empty(&network->config, "parent");
 
-    if (network->type == NETWORK_OVN) {
+    if (!network_type_is_uplink(network->type)) {
         return ERROR_NONE;
     }
     return error_set(error, ERROR_NOT_FOUND, "Network interface %s not found",
@@ -124,6 +124,20 @@ static int64_t mtu_of(const struct network *network)
     return (int64_t)mtu;
 }
 
+static void write_ovn(struct json_writer *w, const struct string_map *config)
+{
+    json_write_key(w, "ovn");
+    json_write_object_begin(w);
+    json_write_member(w, "chassis", "");
+    json_write_member(w, "logical_router", "");
+    json_write_member(w, "logical_switch", "");
+    json_write_member(w, "uplink_ipv4",
+                      string_map_get_or_empty(config, "volatile.network.ipv4.address"));
+    json_write_member(w, "uplink_ipv6",
+                      string_map_get_or_empty(config, "volatile.network.ipv6.address"));
+    json_write_object_end(w);
+}
+
 void network_state_to_json(struct json_writer *w, const struct network *network)
 {
     const struct string_map *config = &network->config;
@@ -139,16 +153,11 @@ void network_state_to_json(struct json_writer *w, const struct network *network)
     write_null(w, "bond");
     write_null(w, "bridge");
     write_null(w, "vlan");
-    json_write_key(w, "ovn");
-    json_write_object_begin(w);
-    json_write_member(w, "chassis", "");
-    json_write_member(w, "logical_router", "");
-    json_write_member(w, "logical_switch", "");
-    json_write_member(w, "uplink_ipv4",
-                      string_map_get_or_empty(config, "volatile.network.ipv4.address"));
-    json_write_member(w, "uplink_ipv6",
-                      string_map_get_or_empty(config, "volatile.network.ipv6.address"));
-    json_write_object_end(w);
+    if (network->type == NETWORK_OVN) {
+        write_ovn(w, config);
+    } else {
+        write_null(w, "ovn");
+    }
     json_write_object_end(w);
 }
 

@@ -208,6 +208,9 @@ static int check_subnet(const struct ip_subnet *subnet, const struct network *ne
     if (parent->uplink != NULL) {
         return external_subnet_check_uplink(subnet, parent->uplink, error);
     }
+    if (network->type == NETWORK_LAN) {
+        return frontend_check_lan_project(&subnet->address, network, parent->project, error);
+    }
     return external_subnet_check_project(subnet,
                                          string_map_get_or_empty(&network->config, "network"),
                                          &parent->project->config, error);
@@ -275,7 +278,7 @@ static int check_external(struct store_tx *tx, const struct network *network,
     struct ip_subnet subnets[EXTERNAL_SUBNETS_MAX];
     size_t n_subnets = external_subnets_of_network(network, subnets);
 
-    if (!network->uplink_id.set) {
+    if (!network->uplink_id.set && network->type != NETWORK_LAN) {
         return ERROR_NONE;
     }
     for (size_t i = 0; i < n_subnets; i++) {
@@ -338,8 +341,12 @@ static int check_projects(struct store_tx *tx, const struct network *current,
                           struct error *error)
 {
     struct db_rows rows;
-    int rv = db_query(tx->db, &projects_with_subnets, NULL, tx->arena, &rows, error);
+    int rv;
 
+    if (strcmp(current->project_name, PROJECT_DEFAULT) != 0) {
+        return ERROR_NONE; /* Restrictions name only networks of the default project. */
+    }
+    rv = db_query(tx->db, &projects_with_subnets, NULL, tx->arena, &rows, error);
     for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
         const struct db_value *row = &rows.values[i * rows.n_columns];
 
@@ -365,6 +372,9 @@ static int check_uplink(struct store_tx *tx, const struct network *current,
     rv = network_get_many(tx->db, &selector, 1, tx->arena, &behind, error);
     for (size_t i = 0; rv == ERROR_NONE && i < behind.n_objects; i++) {
         rv = check_external(tx, &behind.objects[i], &before, &after, &obstacles, error);
+    }
+    if (rv == ERROR_NONE && current->type == NETWORK_LAN) {
+        rv = check_listen_addresses(tx, current, &before, &after, &obstacles, error);
     }
     if (rv == ERROR_NONE) {
         rv = check_projects(tx, current, changed, &obstacles, error);
@@ -490,8 +500,10 @@ static int check_restrictions(struct store_tx *tx, const struct network *network
     const struct parent after = {.project = changed};
     const char *uplink = string_map_get_or_empty(&network->config, "network");
 
-    if (project_allows_network(current, network->name) &&
-        !project_allows_network(changed, network->name)) {
+    if ((project_allows_network(current, network->name) &&
+         !project_allows_network(changed, network->name)) ||
+        (network->type == NETWORK_LAN && project_allows_lans(current) &&
+         !project_allows_lans(changed))) {
         add(obstacles, "network \"%s\": Network not allowed in project", network->name);
         return ERROR_NONE;
     }

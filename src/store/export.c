@@ -172,7 +172,7 @@ static int write_frontend_map(struct json_writer *w, struct store_tx *tx, const 
         const struct network *network = &networks->objects[i];
         const char *key;
 
-        if (network->type != NETWORK_OVN) {
+        if (!network_type_has_frontends(network->type)) {
             continue;
         }
         key = arena_printf(&arena, "%s/%s", network->project_name, network->name);

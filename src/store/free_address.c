@@ -2,10 +2,13 @@
 
 #include "entity/network_external_subnet.mapper.h"
 #include "rules/frontend.h"
+#include "rules/network.h"
 #include "rules/project.h"
 #include "rules/restricted_subnet.h"
 #include "rules/text.h"
 #include "store/external_address.h"
+#include "store/frontend_record.h"
+#include "store/served.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -14,9 +17,12 @@
  * refuses more in one route, that route is reserved, as 127.0.0.0/8 is. */
 #define REFUSALS_MAX 3
 
+/* An uplink has rows in the first table, a lan network in the others. */
 static const struct db_stmt select_used = {
     .name = "networks_external_addresses.get_addresses",
-    .sql = "SELECT address FROM networks_external_addresses WHERE uplink_id = ?",
+    .sql = "SELECT address FROM networks_external_addresses WHERE uplink_id = ?1"
+           " UNION ALL SELECT listen_address FROM networks_load_balancers WHERE network_id = ?1"
+           " UNION ALL SELECT listen_address FROM networks_forwards WHERE network_id = ?1",
     .n_params = 1,
     .n_columns = 1,
 };
@@ -155,6 +161,7 @@ void address_cache_close(struct address_cache *cache)
 
 struct search {
     struct store_tx *tx;
+    const struct network *network;
     const struct network *uplink;
     const struct project *project;
     int family;
@@ -235,27 +242,63 @@ static bool find_end_of_reserved(const struct search *search, const struct ip *i
     return true;
 }
 
-/* Makes IP the result, unless the request has used it since the cache was filled. ERROR_INVALID: the
- * uplink refuses it. */
-static int try_address(struct search *search, const struct ip *ip, struct error *error)
+/* *RET_USED: a record or network has ADDRESS on the uplink. */
+static int is_used(const struct search *search, const char *address, bool *ret_used,
+                   struct error *error)
 {
+    const int64_t id = search->uplink->id;
     struct external_address held;
-    char text[IP_TEXT_SIZE];
-    int rv = frontend_check_uplink(ip, search->uplink, error);
+    int rv;
 
-    if (rv != ERROR_NONE) {
+    if (search->uplink->type == NETWORK_LAN) {
+        rv = frontend_record_exists(search->tx, FRONTEND_LOAD_BALANCER, id, address, ret_used,
+                                    error);
+        if (rv == ERROR_NONE && !*ret_used) {
+            rv = frontend_record_exists(search->tx, FRONTEND_FORWARD, id, address, ret_used, error);
+        }
         return rv;
     }
-    ip_format(ip, text);
-    rv = external_address_get(search->tx, search->uplink->id, text, &held, error);
+    rv = external_address_get(search->tx, id, address, &held, error);
+    *ret_used = rv == ERROR_NONE;
     if (rv == ERROR_NOT_FOUND) {
         error_clear(error);
-        search->is_found = true;
-        search->ip = *ip;
+        return ERROR_NONE;
+    }
+    return rv;
+}
+
+/* Makes IP the result, unless the request has used it since the cache was filled, or it is served
+ * elsewhere. ERROR_INVALID: the uplink refuses it. */
+static int try_address(struct search *search, const struct ip *ip, struct error *error)
+{
+    char text[IP_TEXT_SIZE];
+    bool used = false;
+    int rv = frontend_check_uplink(ip, search->uplink, error);
+
+    ip_format(ip, text);
+    if (rv == ERROR_NONE) {
+        rv = is_used(search, text, &used, error);
+    }
+    if (rv == ERROR_NONE && !used && network_is_served(search->network)) {
+        rv = served_check_address(search->tx, search->network, text, error);
+    }
+    if (rv == ERROR_CONFLICT) {
+        error_clear(error);
     } else if (rv != ERROR_NONE) {
         return rv;
+    } else if (!used) {
+        search->is_found = true;
+        search->ip = *ip;
     }
     return add_used(search->used, ip, error);
+}
+
+/* The route of a lan network is a pool, not a subnet: its first and last address are like others. */
+static bool may_choose(const struct search *search, const struct ip_subnet *route,
+                       const struct ip_subnet *subnet, const struct ip *ip)
+{
+    return search->uplink->type == NETWORK_LAN ||
+           (ip_subnet_has_host(route, ip) && ip_subnet_has_host(subnet, ip));
 }
 
 /* Looks for the lowest free address in SUBNET, which is ROUTE or a part of it. */
@@ -272,8 +315,7 @@ static int search_subnet(struct search *search, const struct ip_subnet *route,
 
         last = ip;
         if (!find_end_of_reserved(search, &ip, &next_reserved, &last) &&
-            !find_end_of_used(search->used, &ip, &last) && ip_subnet_has_host(route, &ip) &&
-            ip_subnet_has_host(subnet, &ip)) {
+            !find_end_of_used(search->used, &ip, &last) && may_choose(search, route, subnet, &ip)) {
             rv = try_address(search, &ip, error);
         }
         if (rv == ERROR_INVALID) {
@@ -370,10 +412,12 @@ static int search_with_cache(struct search *search, struct address_cache *cache,
 }
 
 int free_address_find(struct address_cache *cache, struct store_tx *tx,
-                      const struct network *uplink, const struct project *project, int family,
-                      struct ip *ret_ip, struct error *error)
+                      const struct network *network, const struct network *uplink,
+                      const struct project *project, int family, struct ip *ret_ip,
+                      struct error *error)
 {
-    struct search search = {.tx = tx, .uplink = uplink, .project = project, .family = family};
+    struct search search = {
+        .tx = tx, .network = network, .uplink = uplink, .project = project, .family = family};
     int rv = load_reserved(&search, error);
 
     if (rv == ERROR_NONE) {
@@ -384,10 +428,10 @@ int free_address_find(struct address_cache *cache, struct store_tx *tx,
         return rv;
     }
     if (!search.is_found) {
-        return error_set(
-            error, ERROR_CONFLICT,
-            "No address in \"ipv%d.routes\" of uplink network %s is free for project %s", family,
-            TEXT_QUOTED(uplink->name), TEXT_QUOTED(project->name));
+        return error_set(error, ERROR_CONFLICT,
+                         "No address in \"ipv%d.routes\" of %snetwork %s is free for project %s",
+                         family, uplink->type == NETWORK_LAN ? "" : "uplink ",
+                         TEXT_QUOTED(uplink->name), TEXT_QUOTED(project->name));
     }
     *ret_ip = search.ip;
     return ERROR_NONE;

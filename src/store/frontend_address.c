@@ -1,7 +1,10 @@
 #include "store/frontend_address.h"
 
 #include "entity/network.mapper.h"
+#include "rules/network.h"
+#include "rules/project.h"
 #include "store/external_address.h"
+#include "store/served.h"
 #include "store/uplink.h"
 
 /* TEXT is the address in the form that Incus has in this message. */
@@ -28,6 +31,9 @@ int frontend_address_check_own(struct store_tx *tx, struct frontend_address *add
     int rv;
 
     address->is_networks_own = false;
+    if (network->type == NETWORK_LAN) {
+        return ERROR_NONE;
+    }
     rv = external_address_get(tx, network->uplink_id.value, address->text, &held, error);
     if (rv == ERROR_NOT_FOUND) {
         error_clear(error);
@@ -50,6 +56,10 @@ static int load_uplink(struct store_tx *tx, const struct network *network,
     struct network_list list;
     int rv;
 
+    if (network->type == NETWORK_LAN) {
+        *ret_uplink = *network;
+        return ERROR_NONE;
+    }
     rv = network_get_many(tx->db, &selector, 1, tx->arena, &list, error);
     if (rv != ERROR_NONE) {
         return rv;
@@ -66,12 +76,30 @@ int frontend_address_find_free(struct store_tx *tx, struct frontend_address *add
                                const struct store_projects *projects, struct address_cache *cache,
                                struct error *error)
 {
+    const struct network *network = address->network;
+    const struct project *project =
+        network->type == NETWORK_LAN && project_is_restricted(&projects->requested)
+            ? &projects->requested
+            : &projects->effective;
     struct network uplink;
-    int rv = load_uplink(tx, address->network, &uplink, error);
+    int rv = load_uplink(tx, network, &uplink, error);
 
     return rv != ERROR_NONE ? rv
-                            : free_address_find(cache, tx, &uplink, &projects->effective,
+                            : free_address_find(cache, tx, network, &uplink, project,
                                                 address->ip.family, &address->ip, error);
+}
+
+int frontend_address_check_lan(const struct ip *ip, const struct network *network,
+                               const struct store_projects *projects, struct error *error)
+{
+    int rv;
+
+    if (network->type != NETWORK_LAN) {
+        return ERROR_NONE;
+    }
+    rv = frontend_check_lan_project(ip, network, &projects->requested, error);
+    return rv != ERROR_NONE ? rv
+                            : frontend_check_lan_project(ip, network, &projects->effective, error);
 }
 
 int frontend_address_check_uplink(struct store_tx *tx, const struct frontend_address *address,
@@ -84,20 +112,33 @@ int frontend_address_check_uplink(struct store_tx *tx, const struct frontend_add
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = frontend_check_project(&address->ip, uplink.name, &projects->effective.config, error);
+    rv =
+        uplink.type == NETWORK_LAN
+            ? frontend_address_check_lan(&address->ip, &uplink, projects, error)
+            : frontend_check_project(&address->ip, uplink.name, &projects->effective.config, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
     return frontend_check_uplink(&address->ip, &uplink, error);
 }
 
-int frontend_address_check_subnets(struct store_tx *tx, const struct frontend_address *address,
-                                   struct error *error)
+int frontend_address_check_others(struct store_tx *tx, const struct frontend_address *address,
+                                  struct error *error)
 {
-    struct network_external_subnet subnet;
-    int rv = store_uplink_find_subnet(tx, address->network, &address->ip, &subnet, error);
+    const struct network *network = address->network;
+    struct network_external_subnet subnet = {.subnet = NULL};
+    int rv = ERROR_NONE;
 
-    return rv == ERROR_NONE && subnet.subnet != NULL ? overlap_host(address, error) : rv;
+    if (network->uplink_id.set) {
+        rv = store_uplink_find_subnet(tx, network, &address->ip, &subnet, error);
+    }
+    if (rv == ERROR_NONE && subnet.subnet != NULL) {
+        return overlap_host(address, error);
+    }
+    if (rv == ERROR_NONE && network_is_served(network)) {
+        rv = served_check_address(tx, network, address->text, error);
+    }
+    return rv;
 }
 
 int frontend_address_hold(struct store_tx *tx, const struct frontend_address *address, int64_t id,
@@ -110,6 +151,9 @@ int frontend_address_hold(struct store_tx *tx, const struct frontend_address *ad
     };
     int rv;
 
+    if (address->network->type == NETWORK_LAN) {
+        return ERROR_NONE;
+    }
     if (address->is_networks_own) {
         rv = external_address_delete(tx, held.uplink_id, held.address, error);
         if (rv != ERROR_NONE) {

@@ -1,5 +1,6 @@
 /* frontend_address.h - reserves the listen address of a load balancer or forward ("frontend") on
- * the uplink of its network. No two frontends of an uplink share an address. */
+ * the uplink of its network. No two frontends of an uplink share an address. A lan network is its
+ * own uplink, and needs no reservation: store/served.h finds its records. */
 #ifndef LBSTATE_STORE_FRONTEND_ADDRESS_H
 #define LBSTATE_STORE_FRONTEND_ADDRESS_H
 
@@ -12,7 +13,7 @@
 /* The address of a frontend that is about to be created. */
 struct frontend_address {
     enum frontend_kind kind;
-    const struct network *network; /* Has an uplink. */
+    const struct network *network; /* Has an uplink, or is a lan network. */
     struct ip ip;
     char text[IP_TEXT_SIZE]; /* Canonical. */
     bool is_networks_own;    /* The network's own address on the uplink, without a frontend. */
@@ -23,12 +24,17 @@ MUST_CHECK int frontend_address_find_free(struct store_tx *tx, struct frontend_a
                                           const struct store_projects *projects,
                                           struct address_cache *cache, struct error *error);
 
-/* The checks are separate functions because Incus makes other checks between them. The first and
- * the last fail with ERROR_CONFLICT and `Forward listen address "198.51.100.40/32" overlaps with
+/* The checks are separate functions because Incus makes other checks between them. Those of other
+ * networks fail with ERROR_CONFLICT and `Forward listen address "198.51.100.40/32" overlaps with
  * another network or NIC`. */
 
 /* Checks that ADDRESS isn't another network's own address. Sets is_networks_own. */
 MUST_CHECK int frontend_address_check_own(struct store_tx *tx, struct frontend_address *address,
+                                          struct error *error);
+
+/* Checks that the projects may use IP on NETWORK, if that is a lan network. ERROR_INVALID. */
+MUST_CHECK int frontend_address_check_lan(const struct ip *ip, const struct network *network,
+                                          const struct store_projects *projects,
                                           struct error *error);
 
 /* Checks that the project and the uplink allow ADDRESS. ERROR_INVALID. */
@@ -37,10 +43,11 @@ MUST_CHECK int frontend_address_check_uplink(struct store_tx *tx,
                                              const struct store_projects *projects,
                                              struct error *error);
 
-/* Checks that ADDRESS is in no subnet of another network. */
-MUST_CHECK int frontend_address_check_subnets(struct store_tx *tx,
-                                              const struct frontend_address *address,
-                                              struct error *error);
+/* Checks that ADDRESS is in no subnet of another network, and passes served_check_address() if
+ * its network is served. */
+MUST_CHECK int frontend_address_check_others(struct store_tx *tx,
+                                             const struct frontend_address *address,
+                                             struct error *error);
 
 /* Reserves the address for the frontend with ID; if it is the network's own address, the frontend
  * takes it over. The table's primary key guarantees that only one frontend has an address, whatever

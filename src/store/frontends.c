@@ -4,6 +4,7 @@
 #include "rules/network.h"
 #include "store/frontend_address.h"
 #include "store/frontend_record.h"
+#include "store/served.h"
 #include "store/uplink.h"
 
 #include <string.h>
@@ -31,7 +32,7 @@ static int find_network(const struct store_frontend_request *r, struct store_tx 
         return rv;
     }
     rv = store_load_network(tx, ret_projects, r->network, ret_network, error);
-    if (rv == ERROR_NONE && ret_network->type != NETWORK_OVN) {
+    if (rv == ERROR_NONE && !network_type_has_frontends(ret_network->type)) {
         rv = error_set(error, ERROR_INVALID, "Network driver \"%s\" does not support %ss",
                        network_type_name(ret_network->type), frontend_kind_name(r->kind));
     }
@@ -57,6 +58,20 @@ static int find_record(const struct store_frontend_request *r, struct store_tx *
     ip_format(&ip, address);
     ret_record->kind = r->kind;
     return frontend_record_get(tx, network->id, address, ret_record, error);
+}
+
+/* As find_record(), for a record that the request changes or deletes. */
+static int find_own_record(const struct store_frontend_request *r, struct store_tx *tx,
+                           const struct store_projects *projects, const struct network *network,
+                           struct frontend_record *ret_record, struct error *error)
+{
+    struct ip ip;
+    int rv = ERROR_NONE;
+
+    if (ip_parse(r->listen_address, &ip)) {
+        rv = frontend_address_check_lan(&ip, network, projects, error);
+    }
+    return rv != ERROR_NONE ? rv : find_record(r, tx, network, ret_record, error);
 }
 
 int store_frontend_list(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -190,7 +205,7 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
     int64_t id;
     int rv;
 
-    if (!network->uplink_id.set) {
+    if (network->type == NETWORK_OVN && !network->uplink_id.set) {
         error_set(error, ERROR_INVALID, "Isolated OVN network cannot use network %ss",
                   frontend_kind_name(r->kind));
         return error_in_field(error, "network");
@@ -221,16 +236,20 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
         return rv;
     }
     rv = frontend_address_check_uplink(tx, &address, projects, error);
-    if (rv == ERROR_NONE) {
+    if (rv == ERROR_NONE && network->type == NETWORK_OVN) {
         rv = check_spelling(r, &address.ip, error);
     }
     if (rv == ERROR_NONE) {
-        rv = frontend_address_check_subnets(tx, &address, error);
+        rv = frontend_address_check_others(tx, &address, error);
     }
     if (rv != ERROR_NONE) {
         return store_blame(rv, "listen_address", error);
     }
     config_drop_empty(&record.frontend.config);
+    rv = served_require_schema(tx, &record.frontend.config, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
     rv = frontend_record_create(tx, &record, &id, error);
     if (rv == ERROR_CONFLICT) {
         return already_exists(r, error);
@@ -280,7 +299,10 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
     if (frontend_record_equal(current, &record)) {
         return ERROR_NONE;
     }
-    rv = frontend_record_update(tx, &record, error);
+    rv = served_require_schema(tx, &record.frontend.config, error);
+    if (rv == ERROR_NONE) {
+        rv = frontend_record_update(tx, &record, error);
+    }
     return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_UPDATE, network, &record, error);
 }
 
@@ -296,7 +318,7 @@ int store_frontend_update(struct store_request *request, struct store_tx *tx, st
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = find_record(r, tx, &network, &current, error);
+    rv = find_own_record(r, tx, &projects, &network, &current, error);
     if (rv != ERROR_NONE) {
         return r->patch ? rv : fail(r, "updating", error);
     }
@@ -317,7 +339,7 @@ int store_frontend_delete(struct store_request *request, struct store_tx *tx, st
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = find_record(r, tx, &network, &record, error);
+    rv = find_own_record(r, tx, &projects, &network, &record, error);
     if (rv != ERROR_NONE) {
         return fail(r, "deleting", error);
     }

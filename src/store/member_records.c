@@ -4,6 +4,7 @@
 #include "entity/cluster_member.mapper.h"
 #include "entity/cluster_token.mapper.h"
 #include "rules/cluster_member.h"
+#include "store/served.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -114,7 +115,10 @@ int member_records_create(struct store_tx *tx, struct cluster_member *member, st
     record.groups = groups;
     record.n_groups = 1;
     record.failure_domain = CLUSTER_FAILURE_DOMAIN_DEFAULT;
-    rv = store_tx_unwatched(tx, &record.revision, error);
+    rv = served_check_member(tx, &record, error);
+    if (rv == ERROR_NONE) {
+        rv = store_tx_unwatched(tx, &record.revision, error);
+    }
     if (rv == ERROR_NONE) {
         rv = cluster_member_create(tx->db, &record, &record.id, error);
     }

@@ -8,6 +8,7 @@
 #include "rules/text.h"
 #include "store/member_records.h"
 #include "store/member_swap.h"
+#include "store/served.h"
 #include "store/server.h"
 
 #include <string.h>
@@ -226,6 +227,9 @@ int store_member_update(struct store_request *request, struct store_tx *tx, stru
     }
     if (rv == ERROR_NONE && change->has_groups) {
         rv = check_groups(tx, &changed, error);
+    }
+    if (rv == ERROR_NONE && strcmp(current->address, changed.address) != 0) {
+        rv = served_check_member(tx, &changed, error);
     }
     if (rv == ERROR_NONE) {
         rv = member_swap_make_way(tx, members, n_members, current, change, error);

@@ -9,6 +9,9 @@
 #include "rules/project.h"
 #include "store/dependents.h"
 #include "store/lookup.h"
+#include "store/schema.h"
+#include "store/served.h"
+#include "store/upgrade.h"
 #include "store/uplink.h"
 
 #include <stdlib.h>
@@ -32,6 +35,18 @@ static struct store_network_request *from_base(struct store_request *base)
     return (struct store_network_request *)base;
 }
 
+/* The routes of a lan network grant addresses, so a restricted project doesn't change them. */
+static int check_may_change(const struct store_projects *projects, const struct network *network,
+                            struct error *error)
+{
+    if (network->type == NETWORK_LAN && !project_allows_lans(&projects->requested)) {
+        return error_set(error, ERROR_FORBIDDEN,
+                         "A restricted project can't create or change networks of type \"lan\"");
+    }
+    return ERROR_NONE;
+}
+
+/* Finds the network that the request changes. */
 static int find_network(struct store_network_request *r, struct store_tx *tx,
                         struct store_projects *ret_projects, struct network *ret_network,
                         struct error *error)
@@ -41,7 +56,8 @@ static int find_network(struct store_network_request *r, struct store_tx *tx,
     if (rv != ERROR_NONE) {
         return rv;
     }
-    return store_load_network(tx, ret_projects, r->network, ret_network, error);
+    rv = store_load_network(tx, ret_projects, r->network, ret_network, error);
+    return rv != ERROR_NONE ? rv : check_may_change(ret_projects, ret_network, error);
 }
 
 static int compare_networks(const void *a, const void *b)
@@ -253,6 +269,13 @@ static int refuse_target(struct store_network_request *r, struct store_tx *tx,
                      "A network has the same config on all members: create it without a target");
 }
 
+/* Members of the previous version can't read a lan network. */
+static int require_schema(struct store_tx *tx, const struct network *network, struct error *error)
+{
+    return network->type == NETWORK_LAN ? store_tx_require_schema(tx, SCHEMA_WITH_CHANGES, error)
+                                        : served_require_schema(tx, &network->config, error);
+}
+
 static int prepare(struct store_network_request *r, struct store_tx *tx,
                    const struct store_projects *projects, struct network *network,
                    struct error *error)
@@ -274,9 +297,13 @@ static int prepare(struct store_network_request *r, struct store_tx *tx,
         error_set(error, ERROR_INVALID, "Unknown driver");
         return error_in_field(error, "type");
     }
-    if (!in_default && network->type != NETWORK_OVN) {
+    if (!in_default && network_type_is_uplink(network->type)) {
         error_set(error, ERROR_INVALID, "Network type does not support non-default projects");
         return error_in_field(error, "type");
+    }
+    rv = store_blame(check_may_change(projects, network, error), "type", error);
+    if (rv != ERROR_NONE) {
+        return rv;
     }
     if (r->target != NULL) {
         return refuse_target(r, tx, network, error);
@@ -340,6 +367,9 @@ int store_network_create(struct store_request *request, struct store_tx *tx, str
     network.project_id = projects.effective.id;
     network.project_name = projects.effective.name;
     rv = prepare(r, tx, &projects, &network, error);
+    if (rv == ERROR_NONE) {
+        rv = require_schema(tx, &network, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -396,6 +426,9 @@ static int prepare_change(struct store_network_request *r, struct store_tx *tx,
         rv = network_validate_change(current, network, error);
     }
     if (rv == ERROR_NONE) {
+        rv = require_schema(tx, network, error);
+    }
+    if (rv == ERROR_NONE) {
         rv = store_uplink_find(tx, current, network, project, &uplink, error);
     }
     if (rv != ERROR_NONE) {
@@ -407,6 +440,9 @@ static int prepare_change(struct store_network_request *r, struct store_tx *tx,
         if (rv == ERROR_NONE) {
             rv = store_uplink_choose_addresses(tx, current, network, &uplink, r->seed, error);
         }
+    }
+    if (rv == ERROR_NONE && network_is_served(network) && !network_is_served(current)) {
+        rv = store_blame(served_check_network(tx, network, error), "config.traffic.serve", error);
     }
     if (rv != ERROR_NONE) {
         return rv;

@@ -27,13 +27,6 @@ static const struct {
 
 #define N_FAMILIES (sizeof families / sizeof families[0])
 
-/* True: NETWORK can be an uplink. All types but ovn connect to the host, and exist only in the
- * default project. */
-static bool can_be_uplink(const struct network *network)
-{
-    return network->type != NETWORK_OVN;
-}
-
 int store_uplink_choose(struct store_tx *tx, struct network *network, const struct project *project,
                         struct error *error)
 {
@@ -57,7 +50,7 @@ int store_uplink_choose(struct store_tx *tx, struct network *network, const stru
         return rv;
     }
     for (size_t i = 0; i < list.n_objects; i++) {
-        if (can_be_uplink(&list.objects[i]) &&
+        if (network_type_is_uplink(list.objects[i].type) &&
             project_allows_uplink(project, list.objects[i].name)) {
             found = list.objects[i].name;
             n_found++;
@@ -103,7 +96,7 @@ int store_uplink_find(struct store_tx *tx, const struct network *current, struct
     }
     if (rv == ERROR_NOT_FOUND ||
         (rv == ERROR_NONE && !has_same_uplink(current, network) &&
-         !(can_be_uplink(&uplink) && project_allows_uplink(project, name)))) {
+         !(network_type_is_uplink(uplink.type) && project_allows_uplink(project, name)))) {
         error_set(error, ERROR_INVALID,
                   "Option \"network\" value \"%s\" is not one of the allowed uplink "
                   "networks in project",

@@ -19,8 +19,8 @@ MUST_CHECK int store_uplink_choose(struct store_tx *tx, struct network *network,
 
 /* Finds the uplink that NETWORK's config names among the networks of the default project. Sets
  * RET_UPLINK and NETWORK's uplink_id. For "none", and for a type without an uplink, uplink_id is
- * unset and RET_UPLINK isn't written. ERROR_INVALID: there is no such network; or it is an ovn
- * network or not allowed in PROJECT, and CURRENT has another uplink. */
+ * unset and RET_UPLINK isn't written. ERROR_INVALID: there is no such network; or its type is no
+ * uplink's or it isn't allowed in PROJECT, and CURRENT has another uplink. */
 MUST_CHECK int store_uplink_find(struct store_tx *tx, const struct network *current,
                                  struct network *network, const struct project *project,
                                  struct network *ret_uplink, struct error *error);

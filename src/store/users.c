@@ -2,6 +2,7 @@
 
 #include "entity/network.mapper.h"
 #include "entity/network_frontend.mapper.h"
+#include "rules/network.h"
 #include "store/frontend_index.h"
 
 /* Returns the networks that SELECTOR finds as users. */
@@ -85,7 +86,7 @@ int store_find_network_users(struct store_tx *tx, const struct network *network,
     size_t n;
     int rv;
 
-    if (network->type != NETWORK_OVN) {
+    if (!network_type_has_frontends(network->type)) {
         return find_networks(tx, &selector, ret_users, ret_n_users, error);
     }
     rv = frontend_index_count(tx, network->id, STORE_BRIEF_RECORDS + 1, &n, error);
@@ -100,7 +101,7 @@ int store_network_is_used(struct store_tx *tx, const struct network *network, bo
 {
     struct store_user *users;
     size_t n = 0;
-    int rv = network->type == NETWORK_OVN
+    int rv = network_type_has_frontends(network->type)
                  ? frontend_index_count(tx, network->id, 1, &n, error)
                  : store_find_network_users(tx, network, &users, &n, error);
 

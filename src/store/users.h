@@ -14,7 +14,7 @@ struct store_user {
     enum frontend_kind kind;    /* Of the frontend. */
 };
 
-/* For an ovn network: its forwards and load balancers. For others: the networks that use it as
+/* For an ovn or lan network: its forwards and load balancers. For others: the networks that use it as
  * their uplink. Calls store_tx_count() and returns its error. */
 MUST_CHECK int store_find_network_users(struct store_tx *tx, const struct network *network,
                                         struct store_user **ret_users, size_t *ret_n_users,

@@ -1,0 +1,30 @@
+/* served.h - the listen addresses of served networks (rules/network.h), which lbtrafficd answers
+ * for. Such an address belongs to one record of all served networks, and to no member.
+ *
+ * No table has these addresses. A lookup asks the index of each lan network and of each uplink. */
+#ifndef LBSTATE_STORE_SERVED_H
+#define LBSTATE_STORE_SERVED_H
+
+#include "entity/cluster_member.h"
+#include "entity/network.h"
+#include "store/store.h"
+
+/* Checks that ADDRESS, which is canonical, is no member's, and that no served network but NETWORK
+ * has a record for it. ERROR_CONFLICT: the message names the owner. */
+MUST_CHECK int served_check_address(struct store_tx *tx, const struct network *network,
+                                    const char *address, struct error *error);
+
+/* As served_check_address() for all records of NETWORK, which is about to be served. */
+MUST_CHECK int served_check_network(struct store_tx *tx, const struct network *network,
+                                    struct error *error);
+
+/* Checks that no served record listens on the address of MEMBER. ERROR_CONFLICT. */
+MUST_CHECK int served_check_member(struct store_tx *tx, const struct cluster_member *member,
+                                   struct error *error);
+
+/* ERROR_UNAVAILABLE: CONFIG, of a network or frontend, has a key that members of the previous
+ * version refuse, and the cluster may still have such members. */
+MUST_CHECK int served_require_schema(struct store_tx *tx, const struct string_map *config,
+                                     struct error *error);
+
+#endif
