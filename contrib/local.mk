@@ -6,12 +6,14 @@ EXTRA_DIST += \
 	contrib/check-includes \
 	contrib/cluster \
 	contrib/cluster-common.sh \
+	contrib/conntrackd.conf \
 	contrib/debian \
 	contrib/debian-root.sh \
 	contrib/demo \
 	contrib/dqlite \
 	contrib/kill \
 	contrib/lab/README.md \
+	contrib/lab/demo.py \
 	contrib/lab/lab.py \
 	contrib/lint \
 	contrib/package \
