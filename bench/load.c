@@ -107,7 +107,7 @@ static void read_options(int argc, char **argv)
     }
     options.operation = OPERATION_MAX;
     if (argc - optind >= 3) {
-        options.protocol = program_find_protocol(argv[optind]);
+        options.protocol = protocol_find(argv[optind]);
         for (int i = 0; i < OPERATION_MAX; i++) {
             if (strcmp(argv[optind + 1], operation_names[i]) == 0) {
                 options.operation = (enum operation)i;

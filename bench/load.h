@@ -65,4 +65,7 @@ extern const struct protocol protocol_lbstate;
 extern const struct protocol protocol_etcd;
 extern const struct protocol protocol_ovsdb;
 
+/* NULL: there is none of that name. */
+const struct protocol *protocol_find(const char *name);
+
 #endif

@@ -1,6 +1,6 @@
 # Included by the Makefile.am at the top.
-EXTRA_DIST += bench/README.md bench/change_log.py bench/growth.py bench/report.py bench/results \
-	bench/run bench/systems.py
+EXTRA_DIST += bench/README.md bench/balancers.py bench/change_log.py bench/growth.py bench/lab.py \
+	bench/report.py bench/results bench/run bench/systems.py bench/traffic.py
 
 bench_common = \
 	bench/load.h \
@@ -8,14 +8,20 @@ bench_common = \
 	bench/load_lbstate.c \
 	bench/load_ovsdb.c \
 	bench/program.c bench/program.h \
+	bench/protocols.c \
 	bench/record.c bench/record.h
 
 # make bench builds what bench/run needs; make check builds it, too, so that it stays in order.
-check_PROGRAMS += bench/load bench/watch
+bench_programs = bench/backend$(EXEEXT) bench/connect$(EXEEXT) bench/load$(EXEEXT) bench/watch$(EXEEXT)
+check_PROGRAMS += bench/backend bench/connect bench/load bench/watch
+bench_backend_SOURCES = bench/backend.c bench/program.c bench/program.h
+bench_backend_LDADD = $(base_libraries)
+bench_connect_SOURCES = bench/connect.c bench/program.c bench/program.h
+bench_connect_LDADD = $(base_libraries)
 bench_load_SOURCES = bench/load.c $(bench_common)
 bench_load_LDADD = $(base_libraries)
 bench_watch_SOURCES = bench/watch.c $(bench_common)
 bench_watch_LDADD = $(base_libraries)
 
-bench: bench/load$(EXEEXT) bench/watch$(EXEEXT) lbstated$(EXEEXT) lbctl$(EXEEXT)
+bench: $(bench_programs) $(bin_PROGRAMS) $(sbin_PROGRAMS)
 .PHONY: bench

@@ -10,19 +10,6 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-const struct protocol *program_find_protocol(const char *name)
-{
-    static const struct protocol *const protocols[] = {&protocol_lbstate, &protocol_etcd,
-                                                       &protocol_ovsdb};
-
-    for (size_t i = 0; i < sizeof protocols / sizeof *protocols; i++) {
-        if (strcmp(name, protocols[i]->name) == 0) {
-            return protocols[i];
-        }
-    }
-    return NULL;
-}
-
 uint64_t program_read_number(const char *text, uint64_t min, uint64_t max)
 {
     char *end = NULL;

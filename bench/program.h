@@ -1,11 +1,9 @@
-/* program.h - what bench/load and bench/watch share. A failure ends the program with a message. */
+/* program.h - what the programs of bench/ share. A failure ends the program with a message. */
 #ifndef LBSTATE_BENCH_PROGRAM_H
 #define LBSTATE_BENCH_PROGRAM_H
 
-#include "bench/load.h"
-
-/* NULL: there is none of that name. */
-const struct protocol *program_find_protocol(const char *name);
+#include <stddef.h>
+#include <stdint.h>
 
 /* Exits with 2 unless TEXT is a number of MIN to MAX. */
 uint64_t program_read_number(const char *text, uint64_t min, uint64_t max);

@@ -76,6 +76,14 @@ def number(value: float) -> str:
     return f"{value:.{max(0, 2 - math.floor(math.log10(value)))}f}" if value > 0 else "0"
 
 
+def median_with_spread(values: list[float], unit: str) -> str:
+    median = statistics.median(values)
+    text = f"{number(median)} {unit}"
+    if len(values) > 1 and median > 0:
+        text += f" ±{(max(values) - min(values)) / median * 50:.0f} %"
+    return text
+
+
 def markdown(rows: list[list[str]]) -> str:
     """A table that can be read as it is. The first row has the headings."""
     widths = [max(map(len, column)) for column in zip(*rows)]
@@ -115,12 +123,7 @@ class Results:
             return "-"
         if not values:
             return "errors"
-        median = statistics.median(values)
-        unit = "/s" if key[0] in OPERATIONS else COSTS[key[0]][1]
-        text = f"{number(median)} {unit}"
-        if len(values) > 1 and median > 0:
-            text += f" ±{(max(values) - min(values)) / median * 50:.0f} %"
-        return text
+        return median_with_spread(values, "/s" if key[0] in OPERATIONS else COSTS[key[0]][1])
 
     def ratio(self, key: Key, peer: str) -> float | None:
         ours = self.median("lbstate", key)

@@ -3,6 +3,7 @@
  * One thread reads for all watchers. The writer has a thread of its own: otherwise it would read
  * its acknowledgement after some notifications, and their delay would seem shorter. The figures are
  * printed one a line, NAME VALUE. */
+#include "bench/load.h"
 #include "bench/program.h"
 #include "bench/record.h"
 
@@ -104,7 +105,7 @@ static void read_options(int argc, char **argv)
             exit(2);
         }
     }
-    options.protocol = argc - optind == 3 ? program_find_protocol(argv[optind]) : NULL;
+    options.protocol = argc - optind == 3 ? protocol_find(argv[optind]) : NULL;
     if (options.protocol == NULL) {
         usage(stderr);
         exit(2);

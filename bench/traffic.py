@@ -1,0 +1,268 @@
+"""The data plane beside keepalived with HAProxy: the parts traffic and steady."""
+import collections
+import concurrent.futures
+import contextlib
+import pathlib
+import re
+import select
+import signal
+import statistics
+import sys
+import threading
+import time
+from collections.abc import Callable
+
+from balancers import (FEW, LISTEN, PROCESSORS, RECORDS, Balancer, Keepalived, Lan, Lbtraffic,
+                       backends, listen_address, new_lab, start_cluster)
+from lab import Host, Lab, wait_for
+from report import markdown, median_with_spread, number
+from systems import BenchError
+
+MANY = 10000
+NEIGHBOURS = 32768  # The client and the server each know MANY addresses.
+SYSTEMS = OURS, DEFAULTS, TUNED = "lbstate", "keepalived, HAProxy", "tuned keepalived, HAProxy"
+
+CHANGES = 30
+CHANGE_PERIOD = 0.0005  # Seconds between connections that look for a change.
+START_SAMPLES = 100
+STEADY_PERIOD = 0.05
+STEADY_TIMEOUT = 1  # A lost SYN is repeated only after that.
+
+FAILOVER_GOAL = 0.5  # Of the time of keepalived with its defaults.
+CHANGE_GOAL_MS = 10
+RATE_GOAL = 1.5  # Of HAProxy's.
+SCALE_GOAL = 0.9  # Of the rate with FEW load balancers.
+START_GOAL = 3
+MEMORY_GOAL_MB = 150
+
+NewLab = Callable[[], contextlib.AbstractContextManager[Lab]]
+
+
+class Table:
+    def __init__(self) -> None:
+        self.rows = [["", *SYSTEMS, "ratio", "goal", "reached"]]
+
+    def add(self, text: str, unit: str, *of_systems: list[float], over: list[float] | None = None,
+            most: float | None = None, least: float | None = None) -> None:
+        """The goal is for lbstate's median, divided by that of OVER if that is given."""
+        cells = [median_with_spread(values, unit) for values in of_systems]
+        figure = statistics.median(of_systems[0]) / (statistics.median(over) if over else 1)
+        goal, is_reached = "", False
+        if most is not None:
+            goal, is_reached = f"≤ {most}", figure <= most
+        elif least is not None:
+            goal, is_reached = f"≥ {least}", figure >= least
+        row = [text, *cells, *["-"] * (len(SYSTEMS) - len(cells)), f"{figure:.2f}" if over else "",
+               f"{goal} {unit}" if goal and not over else goal,
+               "" if not goal else "yes" if is_reached else "no"]
+        self.rows.append(row)
+        print("  " + " | ".join(row), file=sys.stderr)
+
+
+def check_machine() -> None:
+    """Call it before the first lab: only the machine's own namespace shows this limit."""
+    limit = pathlib.Path("/proc/sys/net/ipv4/neigh/default/gc_thresh3")
+    if limit.exists() and int(limit.read_text()) < NEIGHBOURS:
+        raise BenchError(f"the part traffic needs room for the neighbours of {MANY:,} addresses: "
+                         f"sysctl net.ipv4.neigh.default.gc_thresh3={NEIGHBOURS}")
+
+
+# -- The holder loses its cable ------------------------------------------------
+
+
+def pull_cable(lan: Balancer, holder: Host, held: int, phase: float) -> float:
+    """Seconds until load balancer HELD answers again. PHASE spreads the turns over a second."""
+    time.sleep(1 + phase)
+    if lan.holder(held) is not holder:
+        raise BenchError(f"{listen_address(held)} has moved without a fault")
+    holder.pull_cable()
+    seconds = lan.await_answer(held, period=0.005)
+    holder.plug_in()
+    return seconds
+
+
+def measure_failover(table: Table, lab_of: NewLab, turns: int) -> None:
+    phases = [(turn + 0.5) / turns for turn in range(turns)]
+    peers: list[list[float]] = [[], []]
+    for times, is_tuned in zip(peers, (False, True)):
+        with lab_of() as lab:
+            keepalived = Keepalived(lab, is_tuned)
+            for phase in phases:
+                keepalived.settle()
+                times.append(pull_cable(keepalived, keepalived.nodes[0], 1, phase))
+    with lab_of() as lab:
+        cluster = start_cluster(lab)
+        for text, leads in (("a holder that doesn't lead", False), ("a holder that leads", True)):
+            times = []
+            for phase in phases:
+                held, leader = cluster.spread(), cluster.leader()
+                holder = next(node for node in cluster.nodes if (node is leader) == leads)
+                times.append(pull_cable(cluster, holder, held[holder], phase))
+            table.add(f"{text} loses its cable", "s", times, *peers, over=peers[0],
+                      most=FAILOVER_GOAL)
+
+
+# -- Changes and rates ---------------------------------------------------------
+
+
+def measure_changes(table: Table, cluster: Lbtraffic) -> None:
+    leader = cluster.leader()
+    changed, created = [], []
+    for turn in range(CHANGES):
+        old, new = 1 + turn * cluster.size // CHANGES, cluster.size + 1 + turn
+        for group in (1, 0):
+            time.sleep(0.02)
+            leader.request("PUT", f"{RECORDS}/{listen_address(old)}", cluster.record(old, group))
+            changed.append(1000 * cluster.await_answer(old, group, CHANGE_PERIOD))
+        time.sleep(0.02)
+        leader.request("POST", RECORDS, cluster.record(new))
+        created.append(1000 * cluster.await_answer(new, period=CHANGE_PERIOD))
+        leader.request("DELETE", f"{RECORDS}/{listen_address(new)}")
+    for what, times in (("changed backends", changed), ("a new load balancer", created)):
+        text = f"{what} to the first connection, {cluster.size:,} load balancers"
+        table.add(f"{text}, median", "ms", [statistics.median(times)], most=CHANGE_GOAL_MS)
+        table.add(f"{text}, longest", "ms", [max(times)])
+
+
+def await_all(lan: Lbtraffic) -> None:
+    """Waits for load balancers that are spread evenly over all, and for the last one."""
+    for sample in range(1, START_SAMPLES + 1):
+        lan.await_answer(sample * lan.size // START_SAMPLES)
+
+
+def measure_clusters(table: Table, lab_of: NewLab, turns: int) -> None:
+    """All LANs run all the time, and get the load in TURNS of one second."""
+    with lab_of() as first, lab_of() as second, lab_of() as third, lab_of() as fourth:
+        few, many = start_cluster(first), start_cluster(second)
+        measure_changes(table, few)
+        many.fill_up(MANY)
+        await_all(many)
+        many.rate(MANY, 0)
+        measure_changes(table, many)
+
+        loads = [(few, FEW), (Keepalived(third), FEW), (Lan(fourth), FEW), (many, FEW),
+                 (many, MANY)]
+        rates: list[list[float]] = [[] for _ in loads]
+        for turn in range(turns):
+            for i in range(len(loads))[::-1 if turn % 2 else 1]:
+                lan, addresses = loads[i]
+                rates[i].append(lan.rate(addresses, 1))
+    ours, haproxy, direct, to_few, to_all = rates
+    table.add(f"new connections, {FEW} load balancers", "/s", ours, haproxy, over=haproxy,
+              least=RATE_GOAL)
+    table.add(f"the same beside connections without a load balancer, "
+              f"{number(statistics.median(direct))} /s", "/s", ours, over=direct)
+    for text, values in ((f"{FEW}", to_few), ("all", to_all)):
+        table.add(f"new connections to {text} of {MANY:,} load balancers, beside {FEW}", "/s",
+                  values, over=ours, least=SCALE_GOAL)
+
+
+# -- The start with many load balancers ----------------------------------------
+
+
+def measure_start(table: Table, lab_of: NewLab, restarts: int, turns: int) -> None:
+    with lab_of() as lab:
+        lan = Lbtraffic(lab, 1)
+        node = lan.nodes[0]
+        lan.fill_up(MANY, is_checked=True)
+        lan.client.sysctl("net.ipv4.neigh.eth0.retrans_time_ms", 20)
+
+        def start() -> float:
+            lan.forget_neighbours()
+            begin = time.monotonic()
+            node.traffic.start()
+            await_all(lan)
+            seconds = time.monotonic() - begin
+            lan.rate(MANY, 0)
+            return seconds
+
+        def stop() -> float:
+            """Returns the peak memory in MB."""
+            assert node.traffic.process
+            status = pathlib.Path(f"/proc/{node.traffic.process.pid}/status").read_text()
+            node.traffic.stop(signal.SIGKILL)
+            node.run(lab.build / "lbtrafficd", "--cleanup")
+            return int(status.split("VmHWM:")[1].split()[0]) / 1024
+
+        def is_online(sample: int) -> bool:
+            address = listen_address(sample * MANY // START_SAMPLES)
+            health = node.request("GET", f"{RECORDS}/{address}/state")["backend_health"]
+            return all(backend["ports"][0]["status"] == "online" for backend in health.values())
+
+        first = start()
+        rates = [lan.rate(MANY, 1) for _ in range(turns)]
+        wait_for("the health checks", lambda: all(map(is_online, range(1, START_SAMPLES + 1))), 0.5)
+        peaks, later = [stop()], []
+        for _ in range(restarts):
+            later.append(start())
+            peaks.append(stop())
+    text = f"{MANY:,} checked load balancers on one node"
+    table.add(f"{text}: first start", "s", [first], most=START_GOAL)
+    table.add(f"{text}: start with an empty kernel", "s", later, most=START_GOAL)
+    table.add(f"{text}: peak memory", "MB", [max(peaks)], most=MEMORY_GOAL_MB)
+    table.add(f"{text}: new connections to all", "/s", rates)
+
+
+def measure(directory: str, build: str, rounds: int, seconds: int) -> str:
+    """The part traffic. Returns Markdown."""
+    def lab_of() -> contextlib.AbstractContextManager[Lab]:
+        return new_lab(directory, build)
+
+    table = Table()
+    measure_failover(table, lab_of, 2 * rounds - 1)
+    measure_clusters(table, lab_of, rounds * seconds)
+    measure_start(table, lab_of, rounds, rounds)
+    return f"## Traffic beside keepalived with HAProxy\n\n{markdown(table.rows)}"
+
+
+# -- Busy processors -----------------------------------------------------------
+
+
+def connect_until(lan: Balancer, end: threading.Event) -> collections.Counter[bool]:
+    """Counts the connections by whether they were answered."""
+    outcomes: collections.Counter[bool] = collections.Counter()
+    while not end.wait(STEADY_PERIOD):
+        asked = 1 + outcomes.total() % FEW
+        with lan.connect(asked) as connection:
+            select.select([connection], [], [], STEADY_TIMEOUT)
+            outcomes[lan.is_answered(connection, backends(asked))] += 1
+    return outcomes
+
+
+def count_moves(neighbours: str) -> int:
+    """How often a listen address changes its Ethernet address in the output of `ip neighbour`."""
+    listen_addresses = {str(LISTEN[number]) for number in range(1, FEW + 1)}
+    holders: dict[str, str] = {}
+    moves = 0
+    for address, holder in re.findall(r"^(\S+) .*lladdr (\S+)", neighbours, re.MULTILINE):
+        if address in listen_addresses:
+            moves += holders.get(address, holder) != holder
+            holders[address] = holder
+    return moves
+
+
+def measure_steady(directory: str, build: str, seconds: int) -> str:
+    """The part steady: all systems at the same time, beside busy loops. Returns Markdown."""
+    with contextlib.ExitStack() as stack:
+        labs = [stack.enter_context(new_lab(directory, build)) for _ in SYSTEMS]
+        lans = [start_cluster(labs[0]), Keepalived(labs[1]), Keepalived(labs[2], is_tuned=True)]
+        for lan in lans:
+            lan.rate(FEW, 0)
+            lan.client.log("neighbours").write_text(lan.client.run("ip", "neighbour"))
+            lan.client.spawn("neighbours", "ip", "monitor", "neigh")
+        for _ in range(4 * PROCESSORS):
+            lans[0].server.spawn("busy", "sh", "-c", "while :; do :; done")
+        end = threading.Event()
+        with concurrent.futures.ThreadPoolExecutor(len(lans)) as threads:
+            clients = [threads.submit(connect_until, lan, end) for lan in lans]
+            try:
+                time.sleep(seconds)
+            finally:
+                end.set()
+        outcomes = [client.result() for client in clients]
+        moves = [count_moves(lan.client.log("neighbours").read_text()) for lan in lans]
+    rows = [["", *SYSTEMS, "goal", "reached"],
+            ["moves of an address", *map(str, moves), "0", "no" if moves[0] else "yes"],
+            ["failed connections", *(f"{of[False]:,} of {of.total():,}" for of in outcomes),
+             "", ""]]
+    return f"## {seconds} s with busy processors and no fault\n\n{markdown(rows)}"

@@ -1,0 +1,40 @@
+#!/usr/bin/env python3
+"""The benchmark of the data plane notices wrong answers and moves, so that no figure hides them."""
+import pathlib
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
+
+from balancers import Lan, SUBNET, backends  # noqa: E402
+from lab import running_lab  # noqa: E402
+from systems import BenchError  # noqa: E402
+from traffic import count_moves  # noqa: E402
+
+
+def expect_problem(lan, rule, problem):
+    lan.server.run("nft", "-f", "-", stdin=f"""flush ruleset
+        table ip test {{
+            chain faults {{ type nat hook prerouting priority dstnat; {rule}; }}
+        }}""")
+    try:
+        lan.rate(10, 0)
+    except BenchError as error:
+        assert "good 9 bad 1 " in str(error) and problem in str(error), error
+    else:
+        raise AssertionError(f"not noticed: {rule}")
+
+
+assert count_moves("10.1.0.1 dev eth0 lladdr 02:00:00:00:00:0b REACHABLE\n"
+                   "10.1.0.2 dev eth0 lladdr 02:00:00:00:00:0c REACHABLE\n"
+                   "10.1.0.1 dev eth0 lladdr 02:00:00:00:00:0b STALE\n"
+                   "10.1.0.1 dev eth0 FAILED\n"
+                   "10.1.0.1 dev eth0 lladdr 02:00:00:00:00:0c STALE\n"
+                   "10.1.0.1 dev eth0 lladdr 02:00:00:00:00:0b STALE\n") == 2
+
+with running_lab(ipv4=SUBNET) as lab:
+    lan = Lan(lab)
+    assert lan.rate(10, 0) > 0
+    third = f"ip daddr {backends(3)[0]} meta l4proto tcp"
+    expect_problem(lan, f"{third} dnat to {backends(4)[0]}", "another load balancer")
+    expect_problem(lan, f"{third} dnat to {backends(3)[0]}:9", "Connection refused")
