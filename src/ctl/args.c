@@ -114,10 +114,9 @@ static int unknown_verb(const struct arguments *arguments, const char *word,
     return unknown(arguments, error, "Unknown command: ", &guess);
 }
 
-static int parse_number(const struct arguments *arguments, enum option_id id, unsigned max,
-                        unsigned *ret_number, struct lbstate_error *error)
+int arguments_number(const char *name, const char *text, unsigned max, unsigned *ret_number,
+                     struct lbstate_error *error)
 {
-    const char *text = arguments->values[id];
     unsigned long number = 0;
     size_t n_digits = strspn(text, "0123456789");
 
@@ -126,8 +125,7 @@ static int parse_number(const struct arguments *arguments, enum option_id id, un
     }
     if (number < 1 || number > max) {
         return ctl_fail(error, LBSTATE_INVALID,
-                        "--%s must be a whole number from 1 to %u, not \"%s\"",
-                        option_table[id].name, max, text);
+                        "%s must be a whole number from 1 to %u, not \"%s\"", name, max, text);
     }
     *ret_number = (unsigned)number;
     return LBSTATE_OK;
@@ -198,15 +196,16 @@ static int parse_values(struct arguments *arguments, struct lbstate_error *error
         }
     }
     if (arguments->values[OPTION_TIMEOUT] != NULL) {
-        rv = parse_number(arguments, OPTION_TIMEOUT, ARGS_TIMEOUT_S_MAX, &timeout_s, error);
+        rv = arguments_number("--timeout", arguments->values[OPTION_TIMEOUT], ARGS_TIMEOUT_S_MAX,
+                              &timeout_s, error);
         if (rv != LBSTATE_OK) {
             return rv;
         }
         arguments->timeout_ms = timeout_s * 1000;
     }
     if (arguments->values[OPTION_CONNECTIONS] != NULL) {
-        rv = parse_number(arguments, OPTION_CONNECTIONS, ARGS_CONNECTIONS_MAX,
-                          &arguments->connections, error);
+        rv = arguments_number("--connections", arguments->values[OPTION_CONNECTIONS],
+                              ARGS_CONNECTIONS_MAX, &arguments->connections, error);
         if (rv != LBSTATE_OK) {
             return rv;
         }
@@ -228,6 +227,15 @@ static int check_words(const struct arguments *arguments, struct lbstate_error *
     return LBSTATE_OK;
 }
 
+/* NULL: only the last value of the option counts. */
+static struct repeated *find_repeated(struct arguments *arguments, enum option_id id)
+{
+    return id == OPTION_CONFIG    ? &arguments->configs
+           : id == OPTION_PORT    ? &arguments->ports
+           : id == OPTION_BACKEND ? &arguments->backends
+                                  : NULL;
+}
+
 /* Parses the options of the last verb, which is ARGV[0]. Afterwards optind is the index of the next
  * word. */
 static int parse_options(int argc, char **argv, struct arguments *arguments,
@@ -241,6 +249,7 @@ static int parse_options(int argc, char **argv, struct arguments *arguments,
     opterr = 0;
     optind = 0; /* Resets getopt_long() of glibc. */
     while ((c = getopt_long(argc, argv, tables.letters, tables.longs, NULL)) != -1) {
+        struct repeated *repeated;
         enum option_id id;
 
         if (c == '?' || c == ':') {
@@ -256,12 +265,13 @@ static int parse_options(int argc, char **argv, struct arguments *arguments,
         }
         id = c >= LONG_BASE ? (enum option_id)(c - LONG_BASE) : tables.of_letter[c];
         arguments->values[id] = optarg != NULL ? optarg : "";
-        if (id == OPTION_CONFIG) {
-            if (arguments->n_configs == ARGS_PAIRS_MAX) {
-                return ctl_fail(error, LBSTATE_INVALID, "--config is given more than %d times",
-                                ARGS_PAIRS_MAX);
+        repeated = find_repeated(arguments, id);
+        if (repeated != NULL) {
+            if (repeated->n_values == ARGS_PAIRS_MAX) {
+                return ctl_fail(error, LBSTATE_INVALID, "--%s is given more than %d times",
+                                option_table[id].name, ARGS_PAIRS_MAX);
             }
-            arguments->configs[arguments->n_configs++] = optarg;
+            repeated->values[repeated->n_values++] = optarg;
         }
     }
     return LBSTATE_OK;
@@ -358,8 +368,8 @@ int arguments_apply_pairs(const struct arguments *arguments, size_t first, bool 
     if (n_words > ARGS_PAIRS_MAX) {
         return ctl_fail(error, LBSTATE_INVALID, "More than %d key=value pairs", ARGS_PAIRS_MAX);
     }
-    for (size_t i = 0; rv == LBSTATE_OK && i < arguments->n_configs; i++) {
-        rv = apply_word(arguments->configs[i], config, error);
+    for (size_t i = 0; rv == LBSTATE_OK && i < arguments->configs.n_values; i++) {
+        rv = apply_word(arguments->configs.values[i], config, error);
     }
     if (two_words && n_words == 2 && words[0][0] != '\0' && strchr(words[0], '=') == NULL) {
         return rv == LBSTATE_OK ? apply_pair(words[0], strlen(words[0]), words[1], config, error)

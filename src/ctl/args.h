@@ -10,7 +10,7 @@
 #include <stddef.h>
 
 #define ARGS_DEPTH_MAX       5    /* lbctl, network, forward, port, add. */
-#define ARGS_PAIRS_MAX       1000 /* The limit for words, and for --config. */
+#define ARGS_PAIRS_MAX       1000 /* The limit for words, and for each repeated option. */
 #define ARGS_TIMEOUT_S_MAX   86400
 #define ARGS_CONNECTIONS_MAX LBSTATE_CONNECTIONS_MAX
 
@@ -30,6 +30,12 @@ enum headers {
     HEADERS_OFF
 };
 
+/* The values of an option that may be repeated, in their order. */
+struct repeated {
+    const char *values[ARGS_PAIRS_MAX];
+    size_t n_values;
+};
+
 struct arguments {
     const struct verb *verbs[ARGS_DEPTH_MAX]; /* From lbctl itself to the verb that runs. */
     size_t n_verbs;
@@ -37,9 +43,10 @@ struct arguments {
     const char *values[OPTION_MAX]; /* As given. "" for a flag; NULL: not given. */
     enum format format;
     enum headers headers;
-    bool raw;                            /* --format csv,raw. */
-    const char *configs[ARGS_PAIRS_MAX]; /* The values of --config, which may be repeated. */
-    size_t n_configs;
+    bool raw; /* --format csv,raw. */
+    struct repeated configs;
+    struct repeated ports;
+    struct repeated backends;
     unsigned timeout_ms;  /* 0: not given. */
     unsigned connections; /* 0: not given. */
     char **words;         /* All other words; borrowed from argv. */
@@ -53,6 +60,10 @@ int arguments_parse(int argc, char **argv, struct arguments *ret_arguments,
 
 /* Returns the word at index I; NULL if there are fewer. */
 const char *arguments_word(const struct arguments *arguments, size_t i);
+
+/* Parses TEXT as a number from 1 to MAX. NAME is the word for it in the message. */
+int arguments_number(const char *name, const char *text, unsigned max, unsigned *ret_number,
+                     struct lbstate_error *error);
 
 /* Sets the key=value pairs of --config, and those from the word FIRST on, in the JSON object
  * CONFIG; `key=` removes the key. With TWO_WORDS a single pair may also be two words, "key" and

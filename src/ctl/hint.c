@@ -43,6 +43,9 @@ static const struct {
      "To list the keys, run `^ set --help`. Keys of your own must start with \"user.\""},
     {400, NULL, "Invalid project configuration key",
      "To list the keys, run `^ set --help`. Keys of your own must start with \"user.\""},
+    {400, NULL, "Network doesn't contain",
+     "ipv4.routes and ipv6.routes say which addresses the network has: run `lbctl network show "
+     "@%`"},
     {400, NULL, "/32\" in its routes", HINT_OF_ROUTES},
     {400, NULL, "/128\" in its routes", HINT_OF_ROUTES},
     {400, NULL, "in its routes",
@@ -53,7 +56,7 @@ static const struct {
      "To see what the project contains, run `lbctl project show #` and look at used_by"},
     {400, "remove", "Invalid target backend name",
      "Ports use this backend. To list them, run `lbctl load-balancer show @% ...`; to remove them, "
-     "run `lbctl load-balancer port remove @% ...`"},
+     "run `lbctl load-balancer port remove @% ...`. --detach takes the backend out of them"},
     {400, NULL, "Invalid target backend name",
      "To add a backend, run `lbctl load-balancer backend add @% ...`; to list the backends, run "
      "`lbctl load-balancer show`"},

@@ -53,6 +53,12 @@ int load_balancer_path(struct ctl *ctl, char **ret_path, struct lbstate_error *e
                         "load-balancers", ctl->arguments->words[1], NULL);
 }
 
+int load_balancer_path_v2(struct ctl *ctl, char **ret_path, struct lbstate_error *error)
+{
+    return lbstate_path(ret_path, error, "2.0", "networks", ctl->arguments->words[0],
+                        "load-balancers", ctl->arguments->words[1], NULL);
+}
+
 static void write_address(struct buffer *out, const json_t *lb)
 {
     buffer_append_string(out, member_text(lb, "listen_address"));
@@ -106,12 +112,13 @@ int verb_load_balancer_create(struct ctl *ctl, struct lbstate_error *error)
     }
     rv = record_new(ctl, load_balancer_fields, 2, &lb, error);
     if (rv == LBSTATE_OK) {
-        if (json_object_set_new(lb, "listen_address", json_string(address)) != 0) {
-            json_decref(lb);
-            rv = ctl_no_memory(error);
-        } else {
-            rv = record_create(ctl, path, lb, error);
+        rv = json_object_set_new(lb, "listen_address", json_string(address)) == 0
+                 ? load_balancer_add_options(ctl, lb, error)
+                 : ctl_no_memory(error);
+        if (rv == LBSTATE_OK) {
+            rv = record_send(ctl, "POST", path, lb, NULL, error);
         }
+        json_decref(lb);
     }
     free(path);
     return rv == LBSTATE_OK ? format_done(ctl, "Network load balancer ", address, " created", error)

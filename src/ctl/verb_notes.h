@@ -25,16 +25,19 @@
 /* The most important keys. */
 #define KEYS_OF_LOAD_BALANCER                                                                      \
     "Keys: healthcheck (true or false), healthcheck.interval, healthcheck.timeout (seconds),\n"    \
-    "healthcheck.success_count, healthcheck.failure_count, and user.* for your own."
+    "healthcheck.success_count, healthcheck.failure_count, healthcheck.http_path,\n"               \
+    "traffic.affinity, traffic.preserve_source (true or false), and user.* for your own."
 
 #define KEYS_OF_FORWARD                                                                            \
-    "Keys: target_address (for traffic to ports that the forward doesn't list), and user.*\n"      \
-    "for your own."
+    "Keys: target_address (for traffic to ports that the forward doesn't list),\n"                 \
+    "traffic.preserve_source (true or false), and user.* for your own."
 
 #define KEYS_OF_NETWORK                                                                            \
+    "Keys of a lan network: ipv4.routes (its listen addresses), parent (an interface).\n"          \
     "Keys of an uplink (physical): parent, ipv4.gateway, ipv4.ovn.ranges, ipv4.routes. Keys\n"     \
-    "of an OVN network: network (its uplink), ipv4.address, ipv4.nat, ipv4.dhcp. The ipv4\n"       \
-    "keys also exist for ipv6. user.* is for your own. lbctl(1) lists more keys."
+    "of an OVN network: network (its uplink), ipv4.address, ipv4.nat, ipv4.dhcp,\n"                \
+    "traffic.serve. The ipv4 keys also exist for ipv6. user.* is for your own. lbctl(1)\n"         \
+    "lists more keys."
 
 #define KEYS_OF_SERVER                                                                             \
     "Keys: cluster.max_voters, cluster.max_standby (members), cluster.offline_threshold\n"         \

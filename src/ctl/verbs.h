@@ -35,6 +35,10 @@ enum option_id {
     OPTION_NETWORK,
     OPTION_SINCE,
     OPTION_HISTORY,
+    OPTION_PORT,
+    OPTION_BACKEND,
+    OPTION_WEIGHT,
+    OPTION_DETACH,
     OPTION_TARGET,
     OPTION_RAW,
     OPTION_WAIT,
@@ -187,9 +191,15 @@ int verb_load_balancer_delete(struct ctl *ctl, struct lbstate_error *error);
 /* load_balancer_info.c */
 int verb_load_balancer_info(struct ctl *ctl, struct lbstate_error *error);
 
-/* load_balancer_parts.c */
+/* load_balancer_backends.c */
 int verb_backend_add(struct ctl *ctl, struct lbstate_error *error);
 int verb_backend_remove(struct ctl *ctl, struct lbstate_error *error);
+int verb_backend_weight(struct ctl *ctl, struct lbstate_error *error);
+int verb_backend_drain(struct ctl *ctl, struct lbstate_error *error);
+int verb_backend_enable(struct ctl *ctl, struct lbstate_error *error);
+int verb_backend_disable(struct ctl *ctl, struct lbstate_error *error);
+
+/* load_balancer_ports.c */
 int verb_port_add(struct ctl *ctl, struct lbstate_error *error);
 int verb_port_remove(struct ctl *ctl, struct lbstate_error *error);
 

@@ -2,27 +2,68 @@
 #include "ctl/verb_notes.h"
 #include "ctl/verbs.h"
 
+#define NOTES_OF_BACKEND                                                                           \
+    "BACKEND is a name. If no backend has it, it is ADDRESS or ADDRESS:PORTS, and stands\n"        \
+    "for all backends with that target."
+
 static const struct verb backend_verbs[] = {
     {.name = "add",
      .alias = "create",
      .summary = "Add a backend to a load balancer",
      .run = verb_backend_add,
      .words = "NETWORK LISTEN_ADDRESS NAME TARGET_ADDRESS [TARGET_PORT...]",
-     .n_words_min = 4,
+     .n_words_min = 3,
      .n_words_max = 5,
-     .options = OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_TARGET),
+     .options = OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_PORT) |
+                OPTION_BIT(OPTION_WEIGHT) | OPTION_BIT(OPTION_TARGET),
      .notes = "TARGET_PORT is a list of ports and ranges, such as 80,443,8000-8010.\n"
-              "Without it the listen ports are used.",
-     .example = "lbctl lb backend add ovn0 198.51.100.10 b2 10.10.10.12 8080"},
+              "Without it the listen ports are used. The backend joins the ports of --port.\n"
+              "A single word such as 192.0.2.6:8080 can replace NAME and the target. Without\n"
+              "--port, that backend joins all ports.",
+     .example = "lbctl lb backend add ovn0 198.51.100.10 10.10.10.13:8080 --weight 2\n"
+                "lbctl lb backend add ovn0 198.51.100.10 b2 10.10.10.12 8080"},
+    {.name = "disable",
+     .summary = "End the connections of a backend, and send it none",
+     .run = verb_backend_disable,
+     .words = "NETWORK LISTEN_ADDRESS BACKEND",
+     .n_words_min = 3,
+     .n_words_max = 3,
+     .notes = NOTES_OF_BACKEND,
+     .example = "lbctl lb backend disable ovn0 198.51.100.10 b1"},
+    {.name = "drain",
+     .summary = "Send a backend no new connections",
+     .run = verb_backend_drain,
+     .words = "NETWORK LISTEN_ADDRESS BACKEND",
+     .n_words_min = 3,
+     .n_words_max = 3,
+     .notes = "Its open connections go on.\n" NOTES_OF_BACKEND,
+     .example = "lbctl lb backend drain ovn0 198.51.100.10 10.10.10.11"},
+    {.name = "enable",
+     .summary = "Send a backend connections again",
+     .run = verb_backend_enable,
+     .words = "NETWORK LISTEN_ADDRESS BACKEND",
+     .n_words_min = 3,
+     .n_words_max = 3,
+     .notes = NOTES_OF_BACKEND,
+     .example = "lbctl lb backend enable ovn0 198.51.100.10 b1"},
     {.name = "remove",
      .alias = "rm,delete",
      .summary = "Remove a backend from a load balancer",
      .run = verb_backend_remove,
-     .words = "NETWORK LISTEN_ADDRESS NAME",
+     .words = "NETWORK LISTEN_ADDRESS BACKEND",
      .n_words_min = 3,
      .n_words_max = 3,
-     .options = OPTION_BIT(OPTION_TARGET),
+     .options = OPTION_BIT(OPTION_DETACH) | OPTION_BIT(OPTION_TARGET),
+     .notes = NOTES_OF_BACKEND,
      .example = "lbctl lb backend remove ovn0 198.51.100.10 spare"},
+    {.name = "weight",
+     .summary = "Set a backend's share of new connections",
+     .run = verb_backend_weight,
+     .words = "NETWORK LISTEN_ADDRESS BACKEND WEIGHT",
+     .n_words_min = 4,
+     .n_words_max = 4,
+     .notes = "WEIGHT is 1 to 1000. A new backend has 1.\n" NOTES_OF_BACKEND,
+     .example = "lbctl lb backend weight ovn0 198.51.100.10 b1 3"},
     {.name = NULL},
 };
 
@@ -61,9 +102,14 @@ const struct verb verbs_load_balancer[] = {
      .n_words_min = 2,
      .n_words_max = SIZE_MAX,
      .first_pair = 2,
-     .options = OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_TARGET),
-     .notes = NOTES_OF_CREATE KEYS_OF_LOAD_BALANCER,
-     .example = "lbctl lb create ovn0 198.51.100.11 --description web"},
+     .options = OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_PORT) |
+                OPTION_BIT(OPTION_BACKEND) | OPTION_BIT(OPTION_TARGET),
+     .notes =
+         "Each --port, such as tcp:80 or udp:53,8000-8010, sends to all of --backend, such as\n"
+         "192.0.2.4:8080 or [2001:db8::4]:8080. A backend without ports gets the listen "
+         "ports.\n" NOTES_OF_CREATE KEYS_OF_LOAD_BALANCER,
+     .example = "lbctl lb create ovn0 198.51.100.11 --port tcp:80 \\\n"
+                "    --backend 10.10.10.11:8080 --backend 10.10.10.12:8080 healthcheck=true"},
     {.name = "delete",
      .alias = "rm,remove",
      .summary = "Delete load balancers",

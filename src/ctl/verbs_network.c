@@ -14,7 +14,8 @@ const struct verb verbs_network[] = {
      .options =
          OPTION_BIT(OPTION_TYPE) | OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_TARGET),
      .notes = NOTES_OF_CREATE KEYS_OF_NETWORK,
-     .example = "lbctl network create UPLINK2 --type physical parent=br-ext2 \\\n"
+     .example = "lbctl network create lan --type lan ipv4.routes=192.0.2.80/28\n"
+                "lbctl network create UPLINK2 --type physical parent=br-ext2 \\\n"
                 "    ipv4.gateway=203.0.113.1/24 ipv4.ovn.ranges=203.0.113.9-203.0.113.99 \\\n"
                 "    ipv4.routes=198.18.0.0/24\n"
                 "lbctl network create web --type ovn network=UPLINK2 \\\n"

@@ -1,51 +1,10 @@
-/* The verbs for backends and ports. The daemon only has requests for whole load balancers, so each
+/* The verbs for ports. The daemon only has requests for whole load balancers, so each
  * verb gets one, changes its list, and puts it back. */
 #include "ctl/load_balancer.h"
 
 #include "ctl/record_parts.h"
 
 #include <string.h>
-
-static int add_backend(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
-{
-    char **words = ctl->arguments->words;
-    const char *target_port = arguments_word(ctl->arguments, 4);
-    json_t *backends = record_part_list(lb, "backends");
-
-    if (backends == NULL ||
-        json_array_append_new(backends,
-                              json_pack("{s:s, s:s, s:s, s:s}", "name", words[2], "description",
-                                        record_part_description(ctl), "target_port",
-                                        target_port != NULL ? target_port : "", "target_address",
-                                        words[3])) != 0) {
-        return ctl_no_memory(error);
-    }
-    return LBSTATE_OK;
-}
-
-int verb_backend_add(struct ctl *ctl, struct lbstate_error *error)
-{
-    return record_modify(ctl, load_balancer_path, add_backend, error);
-}
-
-static int remove_backend(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
-{
-    const char *name = ctl->arguments->words[2];
-    json_t *backends = record_part_list(lb, "backends");
-
-    for (size_t i = 0; i < json_array_size(backends); i++) {
-        if (strcmp(member_text(json_array_get(backends, i), "name"), name) == 0) {
-            json_array_remove(backends, i);
-            return LBSTATE_OK;
-        }
-    }
-    return ctl_fail(error, LBSTATE_REFUSED, "No matching backend found");
-}
-
-int verb_backend_remove(struct ctl *ctl, struct lbstate_error *error)
-{
-    return record_modify(ctl, load_balancer_path, remove_backend, error);
-}
 
 /* Splits "a, b" into a list of names, which is empty for "". NULL: no memory. */
 static json_t *split_names(const char *text)

@@ -1,0 +1,25 @@
+/* endpoint.h - the short forms of a backend, "192.0.2.4:8080", and of a port, "tcp:80". The daemon
+ * checks the numbers in lists of ports. */
+#ifndef LBSTATE_CTL_ENDPOINT_H
+#define LBSTATE_CTL_ENDPOINT_H
+
+#include "lbstate/lbstate.h"
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* Makes a backend from ADDRESS[:PORTS]. An IPv6 address with ports is in brackets. The backend's
+ * name is the canonical form of TEXT, with "+" for commas, which separate names. For json_decref().
+ * LBSTATE_INVALID: TEXT has another form. */
+int endpoint_new_backend(const char *text, json_t **ret_backend, struct lbstate_error *error);
+
+/* Makes a port without backends from PROTOCOL:PORTS. For json_decref(). LBSTATE_INVALID. */
+int endpoint_new_port(const char *text, json_t **ret_port, struct lbstate_error *error);
+
+/* True: TEXT is the address of BACKEND, alone or with its target ports. */
+bool endpoint_is_backend(const char *text, const json_t *backend);
+
+/* True: TEXT has the protocol and the listen ports of PORT. */
+bool endpoint_is_port(const char *text, const json_t *port);
+
+#endif

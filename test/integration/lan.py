@@ -1,0 +1,240 @@
+#!/usr/bin/env -S python3 -B
+"""Networks of type lan: who may have an address, and lbctl's commands for their backends."""
+import concurrent.futures
+import json
+import subprocess
+
+from api_v2_common import (CURRENT, equal, expect, get, lb_op, make_networks, op, ovn, refused,
+                           revision, running_cluster, step, transact, wait_for)
+
+NETWORKS = "/2.0/networks"
+WEB = f"{NETWORKS}/lan/load-balancers/192.0.2.80"
+
+
+def lbs(network, project="default"):
+    return f"{NETWORKS}/{network}/load-balancers?project={project}"
+
+
+def forwards(network, project="default"):
+    return f"{NETWORKS}/{network}/forwards?project={project}"
+
+
+def at(address, **fields):
+    return {"listen_address": address, **fields}
+
+
+def lan(name, routes, **config):
+    return {"name": name, "type": "lan", "config": {"ipv4.routes": routes, **config}}
+
+
+def take_free(server, collection, any_address="0.0.0.0"):
+    return expect(201, server, "POST", collection, at(any_address)).body["listen_address"]
+
+
+def command(server, line):
+    return [CURRENT.lbctl, "--socket", server.socket, *line.split()]
+
+
+def lbctl(server, line, code=0, text=""):
+    """Runs the command once. Returns its output; TEXT must be in its error."""
+    result = subprocess.run(command(server, line), capture_output=True, text=True, input="")
+    assert result.returncode == code and text in result.stderr, (line, result)
+    return result.stdout
+
+
+def backends(server, *fields, path=WEB):
+    return [tuple(b[field] for field in fields) for b in get(server, path)["backends"]]
+
+
+def ports(server, path=WEB):
+    return [(p["protocol"], p["listen_port"], p["target_backend"])
+            for p in get(server, path)["ports"]]
+
+
+def two_commands_make_a_load_balancer(server):
+    lbctl(server, "network create lan --type lan ipv4.routes=192.0.2.80/28")
+    before = revision(server)
+    lbctl(server, "lb create lan 192.0.2.80 --port tcp:80 --backend 192.0.2.4:8080 "
+                  "--backend 192.0.2.5:8080 healthcheck=true")
+    equal(revision(server), before + 1)
+    equal(get(server, WEB)["config"], {"healthcheck": "true"})
+    equal(backends(server, "target_address", "target_port"),
+          [("192.0.2.4", "8080"), ("192.0.2.5", "8080")])
+    equal(ports(server), [("tcp", "80", ["192.0.2.4:8080", "192.0.2.5:8080"])])
+
+    network = server.get("/1.0/networks/lan")
+    equal((network["config"], network["used_by"]),
+          ({"ipv4.routes": "192.0.2.80/28"}, ["/1.0/networks/lan/load-balancers/192.0.2.80"]))
+    state = server.get("/1.0/networks/lan/state")
+    equal((state["state"], state["ovn"], server.get("/1.0/networks/lan/leases")), ("up", None, []))
+    equal(lbctl(server, "lb list --format csv --columns nl"), "lan,192.0.2.80\n")
+
+
+def short_forms_have_lists_and_ipv6(server):
+    path = f"{NETWORKS}/lan/load-balancers/2001:db8::80"
+    names = ["[2001:db8::4]:8080", "2001:db8::5", "2001:db8::6", "[2001:db8::7]:1+2-3"]
+    lbctl(server, "network set lan ipv6.routes=2001:db8::80/124")
+    lbctl(server, "lb create lan 2001:db8::80 --port tcp:80,81-82 --port udp:53-55 --backend "
+                  "[2001:DB8:0::4]:8080 --backend 2001:db8::5 --backend [2001:db8::6] "
+                  "--backend [2001:db8::7]:1,2-3")
+    equal(backends(server, "target_port", path=path), [("8080",), ("",), ("",), ("1,2-3",)])
+    equal(ports(server, path), [("tcp", "80,81-82", names), ("udp", "53-55", names)])
+    lbctl(server, "lb backend weight lan 2001:db8::80 2001:db8:0:0::4 7")
+    equal(backends(server, "weight", path=path), [(7,), (1,), (1,), (1,)])
+
+    before = revision(server)
+    for word in "", "web", "192.0.2.4:", "192.0.2.4:http", "[::4", "[::4]80", "[::4]:", "1" * 99:
+        lbctl(server, f"lb create lan 192.0.2.81 --backend={word}", 2, "isn't an IP address")
+    for word in "80", "tcp", "tcp:", "sctp:80", "tcp:www":
+        lbctl(server, f"lb create lan 192.0.2.81 --port {word}", 2, "--port must be")
+    lbctl(server, "lb create lan 192.0.2.81" + " --port tcp:1" * 1001, 2, "more than 1000 times")
+    lbctl(server, "lb create lan 192.0.2.81 --port tcp:65536", 1, "port")
+    equal(revision(server), before)
+
+
+def one_command_changes_a_backend(server):
+    def backend(verb, words, *result):
+        lbctl(server, f"lb backend {verb} lan 192.0.2.80 {words}", *result)
+
+    lbctl(server, "lb port add lan 192.0.2.80 udp 53 192.0.2.4:8080")
+    backend("add", "192.0.2.6:8080 --weight 5")
+    backend("add", "dns 192.0.2.4 5353 --port udp:53")
+    backend("add", "spare 192.0.2.9")
+    equal(ports(server), [("tcp", "80", ["192.0.2.4:8080", "192.0.2.5:8080", "192.0.2.6:8080"]),
+                          ("udp", "53", ["192.0.2.4:8080", "192.0.2.6:8080", "dns"])])
+    backend("weight", "192.0.2.4:5353 1000")
+    backend("drain", "192.0.2.4")
+    backend("disable", "spare")
+    equal(backends(server, "weight", "state"),
+          [(1, "drain"), (1, "active"), (5, "active"), (1000, "drain"), (1, "off")])
+
+    before = revision(server)
+    backend("add", "192.0.2.7 --port tcp:53", 1, "Its ports: tcp:80 udp:53")
+    backend("add", "192.0.2.6:8080", 1, "Duplicate name")
+    backend("add", "192.0.2.7 --weight 0", 2, "1 to 1000")
+    backend("weight", "dns 1001", 2, "1 to 1000")
+    backend("drain", "192.0.2.4:1", 1, "No matching backend")
+    backend("remove", "dns", 1, "--detach")
+    equal(revision(server), before)
+
+    backend("enable", "dns")
+    backend("remove", "192.0.2.6 --detach")
+    equal(backends(server, "name", "weight", "state"),
+          [("192.0.2.4:8080", 1, "drain"), ("192.0.2.5:8080", 1, "active"),
+           ("dns", 1000, "active"), ("spare", 1, "off")])
+    equal([names for *_, names in ports(server)],
+          [["192.0.2.4:8080", "192.0.2.5:8080"], ["192.0.2.4:8080", "dns"]])
+
+
+def concurrent_commands_lose_no_change(server):
+    hosts = [f"192.0.2.{i}" for i in range(20, 28)]
+    lbctl(server, "lb create lan 192.0.2.82 --port tcp:80")
+    with concurrent.futures.ThreadPoolExecutor(len(hosts)) as pool:
+        list(pool.map(lambda host: lbctl(server, f"lb backend add lan 192.0.2.82 {host}"), hosts))
+    equal(sorted(ports(server, f"{NETWORKS}/lan/load-balancers/192.0.2.82")[0][2]), hosts)
+
+
+def bad_records_are_refused(server):
+    for key, value in [("network", "up"), ("traffic.serve", "true"), ("ipv4.routes", "10.0.0.1/8"),
+                       ("parent", "a b"), ("tunnel.a.id", "1"), ("volatile.a", "1")]:
+        refused(400, f"config.{key}", server, "PATCH", f"{NETWORKS}/lan", {"config": {key: value}})
+    refused(400, "config.network", server, "POST", NETWORKS, ovn("behind", "lan"))
+    refused(400, "listen_address", server, "POST", lbs("lan"), at("192.0.2.96"))
+    for target in "192.0.2.81", "127.0.0.1", "0.0.0.0", "224.0.0.1", "255.255.255.255", "fd00::1":
+        refused(400, "backends[0].target_address", server, "POST", lbs("lan"),
+                at("192.0.2.81", backends=[{"name": "b", "target_address": target}]))
+        refused(400, "config.target_address", server, "POST", forwards("lan"),
+                at("192.0.2.81", config={"target_address": target}))
+        refused(400, "ports[0].target_address", server, "POST", forwards("lan"), at(
+            "192.0.2.81", ports=[{"protocol": "tcp", "listen_port": "1", "target_address": target}]))
+    for path in "up", "/a b", "/a\r\nHost: b", "/\u00e4", "/a#b", "/" * 1025:
+        refused(400, "config.healthcheck.http_path", server, "PATCH", WEB,
+                {"config": {"healthcheck.http_path": path}})
+    for key in "traffic.affinity", "traffic.preserve_source":
+        refused(400, f"config.{key}", server, "PATCH", WEB, {"config": {key: "maybe"}})
+        expect(200, server, "PATCH", WEB, {"config": {key: "true"}})
+    for path in "/" * 1024, "/up?deep=1&a=%20":
+        expect(200, server, "PATCH", WEB, {"config": {"healthcheck.http_path": path}})
+
+
+def routes_keep_their_records(server):
+    for routes in "192.0.2.88/29", "":
+        problem = refused(400, "config", server, "PATCH", f"{NETWORKS}/lan",
+                          {"config": {"ipv4.routes": routes}})
+        assert 'load balancer "192.0.2.80"' in problem["detail"], problem
+    expect(400, server, "DELETE", f"{NETWORKS}/lan")
+    expect(200, server, "PATCH", f"{NETWORKS}/lan", {"config": {"ipv4.routes": "192.0.2.80/29"}})
+
+
+def an_address_has_one_served_record(server):
+    transact(server, [op("create", "project", record={"name": "p", "config": {
+                         "features.networks": "true"}}),
+                      op("create", "network", record=lan("a", "198.18.0.0/29")),
+                      op("create", "network", record=lan("b", "198.18.0.0/29"), project="p"),
+                      lb_op("create", record=at("0.0.0.0"), network="a")])
+    equal(take_free(server, forwards("a")), "198.18.0.1")
+    for address in "198.18.0.0", "198.18.0.1":
+        for collection in lbs("a"), forwards("a"), lbs("b", "p"), forwards("b", "p"):
+            refused(409, "listen_address", server, "POST", collection, at(address))
+
+    # The records of an OVN network count only while it is served.
+    serve = "PATCH", f"{NETWORKS}/ovn0", {"config": {"traffic.serve": "true"}}
+    expect(201, server, "POST", lbs("ovn0"), at("198.18.0.2"))
+    equal(take_free(server, lbs("b", "p")), "198.18.0.2")
+    problem = refused(409, "config.traffic.serve", server, *serve)
+    assert 'network "b" in project "p"' in problem["detail"], problem
+    expect(204, server, "DELETE", f"{NETWORKS}/b/load-balancers/198.18.0.2?project=p")
+    expect(200, server, *serve)
+    refused(409, "listen_address", server, "POST", forwards("a"), at("198.18.0.2"))
+    refused(409, "listen_address", server, "POST", lbs("ovn0"), at("198.18.0.1"))
+    equal(take_free(server, forwards("ovn0")), "198.18.0.3")
+
+    results = transact(server, [lb_op("create", record=at("0.0.0.0"), network="a")] * 4)["results"]
+    equal([result["name"] for result in results], [f"198.18.0.{i}" for i in range(4, 8)])
+    refused(409, "listen_address", server, "POST", lbs("b", "p"), at("0.0.0.0"))
+
+
+def restricted_projects_gain_no_address(server):
+    def restrict(status, project, **keys):
+        config = {f"restricted.networks.{key}": value for key, value in keys.items()}
+        expect(status, server, "PATCH", f"/2.0/projects/{project}",
+               {"config": {"restricted": "true", **config}})
+
+    restrict(400, "p")
+    for name, has_networks in ("own", "true"), ("guest", "false"):
+        expect(201, server, "POST", "/2.0/projects", {"name": name, "config": {
+            "features.networks": has_networks, "restricted": "true"}})
+        refused(403, "type", server, "POST", f"{NETWORKS}?project={name}", lan("x", "10.0.0.0/8"))
+    expect(403, server, "PATCH", f"{NETWORKS}/lan?project=guest", {"config": {"parent": "eth1"}})
+    refused(400, "network", server, "POST", lbs("lan", "guest"), at("192.0.2.84"))
+
+    restrict(200, "guest", uplinks="lan", subnets="lan:192.0.2.84/31")
+    refused(400, "listen_address", server, "POST", lbs("lan", "guest"), at("192.0.2.83"))
+    refused(400, "listen_address", server, "PATCH", f"{WEB}?project=guest", {"backends": []})
+    refused(400, "listen_address", server, "DELETE", f"{WEB}?project=guest")
+    equal(take_free(server, lbs("lan", "guest")), "192.0.2.84")
+    restrict(400, "default", uplinks="up")
+
+
+def an_export_restores_everything(server):
+    def records(member):
+        export = json.loads(member.lbctl("export", "-"))
+        return {key: export[key] for key in ("networks", "load_balancers", "forwards")}
+
+    file = server.state.parent / "export.json"
+    server.lbctl("export", str(file))
+    equal(len(records(server)["load_balancers"]["default/a"]), 5)
+    with running_cluster(CURRENT) as other:
+        lbctl(other.members[0], f"import {file}")
+        equal(records(other.members[0]), records(server))
+
+
+with running_cluster(CURRENT) as cluster:
+    make_networks(cluster.members[0])
+    for test in (two_commands_make_a_load_balancer, short_forms_have_lists_and_ipv6,
+                 one_command_changes_a_backend, concurrent_commands_lose_no_change,
+                 bad_records_are_refused, routes_keep_their_records,
+                 an_address_has_one_served_record, restricted_projects_gain_no_address,
+                 an_export_restores_everything):
+        step(test.__name__)
+        test(cluster.members[0])
