@@ -7,7 +7,6 @@
 #include "rules/restricted_subnet.h"
 #include "rules/text.h"
 #include "store/external_address.h"
-#include "store/frontend_record.h"
 #include "store/served.h"
 
 #include <stdlib.h>
@@ -242,54 +241,31 @@ static bool find_end_of_reserved(const struct search *search, const struct ip *i
     return true;
 }
 
-/* *RET_USED: a record or network has ADDRESS on the uplink. */
-static int is_used(const struct search *search, const char *address, bool *ret_used,
-                   struct error *error)
-{
-    const int64_t id = search->uplink->id;
-    struct external_address held;
-    int rv;
-
-    if (search->uplink->type == NETWORK_LAN) {
-        rv = frontend_record_exists(search->tx, FRONTEND_LOAD_BALANCER, id, address, ret_used,
-                                    error);
-        if (rv == ERROR_NONE && !*ret_used) {
-            rv = frontend_record_exists(search->tx, FRONTEND_FORWARD, id, address, ret_used, error);
-        }
-        return rv;
-    }
-    rv = external_address_get(search->tx, id, address, &held, error);
-    *ret_used = rv == ERROR_NONE;
-    if (rv == ERROR_NOT_FOUND) {
-        error_clear(error);
-        return ERROR_NONE;
-    }
-    return rv;
-}
-
 /* Makes IP the result, unless the request has used it since the cache was filled, or it is served
- * elsewhere. ERROR_INVALID: the uplink refuses it. */
+ * already. ERROR_INVALID: the uplink refuses it. */
 static int try_address(struct search *search, const struct ip *ip, struct error *error)
 {
+    struct external_address held;
     char text[IP_TEXT_SIZE];
-    bool used = false;
     int rv = frontend_check_uplink(ip, search->uplink, error);
 
-    ip_format(ip, text);
-    if (rv == ERROR_NONE) {
-        rv = is_used(search, text, &used, error);
-    }
-    if (rv == ERROR_NONE && !used && network_is_served(search->network)) {
-        rv = served_check_address(search->tx, search->network, text, error);
-    }
-    if (rv == ERROR_CONFLICT) {
-        error_clear(error);
-    } else if (rv != ERROR_NONE) {
+    if (rv != ERROR_NONE) {
         return rv;
-    } else if (!used) {
+    }
+    ip_format(ip, text);
+    if (network_is_served(search->network)) {
+        rv = served_check_address(search->tx, text, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = external_address_get(search->tx, search->uplink->id, text, &held, error);
+    }
+    if (rv == ERROR_NOT_FOUND) {
         search->is_found = true;
         search->ip = *ip;
+    } else if (rv != ERROR_NONE && rv != ERROR_CONFLICT) {
+        return rv;
     }
+    error_clear(error);
     return add_used(search->used, ip, error);
 }
 

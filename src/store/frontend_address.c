@@ -136,7 +136,7 @@ int frontend_address_check_others(struct store_tx *tx, const struct frontend_add
         return overlap_host(address, error);
     }
     if (rv == ERROR_NONE && network_is_served(network)) {
-        rv = served_check_address(tx, network, address->text, error);
+        rv = served_check_address(tx, address->text, error);
     }
     return rv;
 }

@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-/* The networks but ?2 that have a record for the address ?1, each with its traffic.serve. Only
+/* The networks that have a record for the address ?1, each with its traffic.serve. Only
  * networks without an uplink are read: lan networks have their records' addresses, and uplinks
  * those of their ovn networks. CROSS JOIN keeps the order of the loops. */
 static const struct db_stmt select_owners = {
@@ -30,8 +30,8 @@ static const struct db_stmt select_owners = {
            " CAST(coalesce((SELECT value FROM networks_config"
            " WHERE network_id = networks.id AND key = 'traffic.serve'), '') AS TEXT)"
            " FROM owners CROSS JOIN networks ON networks.id = owners.id"
-           " CROSS JOIN projects ON projects.id = networks.project_id WHERE networks.id != ?2",
-    .n_params = 2,
+           " CROSS JOIN projects ON projects.id = networks.project_id",
+    .n_params = 1,
     .n_columns = 4,
 };
 
@@ -41,13 +41,12 @@ static const struct db_stmt select_members = {
     .n_columns = 2,
 };
 
-/* ERROR_CONFLICT: a served network, whose id isn't EXCEPT, has a record for ADDRESS. */
-static int check_records(struct store_tx *tx, const char *address, int64_t except,
-                         struct error *error)
+/* ERROR_CONFLICT: a served network has a record for ADDRESS. */
+static int check_records(struct store_tx *tx, const char *address, struct error *error)
 {
-    const struct db_value params[] = {db_text(address), db_integer(except)};
+    const struct db_value param = db_text(address);
     struct db_rows rows;
-    int rv = db_query(tx->db, &select_owners, params, tx->arena, &rows, error);
+    int rv = db_query(tx->db, &select_owners, &param, tx->arena, &rows, error);
 
     for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
         const struct db_value *row = &rows.values[i * rows.n_columns];
@@ -99,12 +98,11 @@ static int check_members(struct store_tx *tx, const char *address, struct error 
     return rv;
 }
 
-int served_check_address(struct store_tx *tx, const struct network *network, const char *address,
-                         struct error *error)
+int served_check_address(struct store_tx *tx, const char *address, struct error *error)
 {
     int rv = check_members(tx, address, error);
 
-    return rv != ERROR_NONE ? rv : check_records(tx, address, network->id, error);
+    return rv != ERROR_NONE ? rv : check_records(tx, address, error);
 }
 
 int served_check_network(struct store_tx *tx, const struct network *network, struct error *error)
@@ -114,7 +112,7 @@ int served_check_network(struct store_tx *tx, const struct network *network, str
     int rv = store_find_network_users(tx, network, &users, &n_users, error);
 
     for (size_t i = 0; rv == ERROR_NONE && i < n_users; i++) {
-        rv = served_check_address(tx, network, users[i].listen_address, error);
+        rv = served_check_address(tx, users[i].listen_address, error);
     }
     return rv == ERROR_CONFLICT ? error_prefix(error, "The network can't be served: ") : rv;
 }
@@ -129,7 +127,7 @@ int served_check_member(struct store_tx *tx, const struct cluster_member *member
     if (tx->schema < SCHEMA_WITH_CHANGES || !host_of(member->address, host)) {
         return ERROR_NONE;
     }
-    rv = check_records(tx, host, 0, error);
+    rv = check_records(tx, host, error);
     if (rv == ERROR_CONFLICT) {
         error_prefix(error, "Member %s needs another address: ", TEXT_QUOTED(member->name));
     }

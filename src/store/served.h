@@ -9,12 +9,11 @@
 #include "entity/network.h"
 #include "store/store.h"
 
-/* Checks that ADDRESS, which is canonical, is no member's, and that no served network but NETWORK
+/* Checks that ADDRESS, which is canonical, is no member's, and that no served network
  * has a record for it. ERROR_CONFLICT: the message names the owner. */
-MUST_CHECK int served_check_address(struct store_tx *tx, const struct network *network,
-                                    const char *address, struct error *error);
+MUST_CHECK int served_check_address(struct store_tx *tx, const char *address, struct error *error);
 
-/* As served_check_address() for all records of NETWORK, which is about to be served. */
+/* As served_check_address() for all records of NETWORK, which isn't served yet. */
 MUST_CHECK int served_check_network(struct store_tx *tx, const struct network *network,
                                     struct error *error);
 
