@@ -18,12 +18,13 @@ CREATE TABLE store_revision (
 INSERT INTO store_revision (id, revision, history) VALUES (1, 0, lower(hex(randomblob(16))));
 
 -- The change log (src/store/change_log.h). The position is the size of this row and all before it,
--- deleted ones included, in bytes.
+-- deleted ones included. All sizes are bytes before compression.
 CREATE TABLE store_changes (
     revision INTEGER PRIMARY KEY NOT NULL,
     position INTEGER NOT NULL,
-    events TEXT NOT NULL,
-    changes BLOB NOT NULL
+    events_size INTEGER NOT NULL,
+    changes_size INTEGER NOT NULL,
+    packed BLOB NOT NULL
 );
 
 -- The requests of the last minutes. A request that is sent again is answered from here and not

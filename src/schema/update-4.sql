@@ -2,8 +2,9 @@
 CREATE TABLE store_changes (
     revision INTEGER PRIMARY KEY NOT NULL,
     position INTEGER NOT NULL,
-    events TEXT NOT NULL,
-    changes BLOB NOT NULL
+    events_size INTEGER NOT NULL,
+    changes_size INTEGER NOT NULL,
+    packed BLOB NOT NULL
 );
 ALTER TABLE store_tombstones RENAME TO lbstate_update_old_store_tombstones;
 ALTER TABLE store_requests ADD COLUMN is_short_lived INTEGER NOT NULL DEFAULT 0;

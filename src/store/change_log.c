@@ -1,5 +1,8 @@
 #include "store/change_log.h"
 
+#include "store/change_packing.h"
+#include "store/store.h"
+
 #include <inttypes.h>
 
 #define ROW_OVERHEAD 32 /* Bytes. */
@@ -13,17 +16,19 @@
 
 static const struct db_stmt add = {
     .name = "store_changes.create",
-    .sql = "INSERT INTO store_changes (revision, position, events, changes)"
-           " VALUES (?, coalesce(" NEWEST_POSITION ", 0) + ?, ?, ?)",
-    .n_params = 4,
+    .sql = "INSERT INTO store_changes (revision, position, events_size, changes_size, packed)"
+           " VALUES (?, coalesce(" NEWEST_POSITION ", 0) + ?, ?, ?, ?)",
+    .n_params = 5,
 };
+
+enum { COLUMN_REVISION, COLUMN_EVENTS_SIZE, COLUMN_CHANGES_SIZE, COLUMN_PACKED, N_COLUMNS };
 
 static const struct db_stmt get_page = {
     .name = "store_changes.get_page",
-    .sql = "SELECT revision, events, changes FROM store_changes"
+    .sql = "SELECT revision, events_size, changes_size, packed FROM store_changes"
            " WHERE revision > ? AND revision <= ? ORDER BY revision",
     .n_params = 2,
-    .n_columns = 3,
+    .n_columns = N_COLUMNS,
 };
 
 /* Reads no entry's texts, so that a page of large entries doesn't load more than it needs. */
@@ -33,13 +38,6 @@ static const struct db_stmt get_positions = {
            " WHERE revision > ? AND revision <= ? ORDER BY revision",
     .n_params = 2,
     .n_columns = 2,
-};
-
-static const struct db_stmt get_one = {
-    .name = "store_changes.get",
-    .sql = "SELECT changes FROM store_changes WHERE revision = ?",
-    .n_params = 1,
-    .n_columns = 1,
 };
 
 static const struct db_stmt prune = {
@@ -57,15 +55,59 @@ size_t change_entry_size(const struct change_entry *entry)
 
 int change_log_add(struct db_tx *tx, const struct change_entry *entry, struct error *error)
 {
-    const struct db_value params[] = {
-        db_integer(entry->revision),
-        db_integer((int64_t)change_entry_size(entry)),
-        {.type = DB_TEXT,
-         .bytes = {entry->events_size == 0 ? "" : entry->events, entry->events_size}},
-        db_blob(entry->changes.data, entry->changes.size),
-    };
+    struct buffer packed = {0};
+    int rv;
 
-    return db_exec_deferred(tx, &add, params, error);
+    change_pack(&packed, entry->events, entry->events_size, entry->changes.data,
+                entry->changes.size);
+    if (buffer_failed(&packed)) {
+        rv = error_no_memory(error);
+    } else {
+        const struct db_value params[] = {
+            db_integer(entry->revision),
+            db_integer((int64_t)change_entry_size(entry)),
+            db_integer((int64_t)entry->events_size),
+            db_integer((int64_t)entry->changes.size),
+            db_blob(packed.data, packed.size),
+        };
+
+        rv = db_exec_deferred(tx, &add, params, error);
+    }
+    buffer_close(&packed);
+    return rv;
+}
+
+static bool is_size(const struct db_value *value)
+{
+    return value->type == DB_INTEGER && (uint64_t)value->integer <= STORE_CHANGES_SIZE_MAX;
+}
+
+static int unpack(const struct db_value *row, struct arena *arena, struct change_entry *ret_entry,
+                  struct error *error)
+{
+    const struct db_value *packed = &row[COLUMN_PACKED];
+    const int64_t revision = row[COLUMN_REVISION].integer;
+
+    if (is_size(&row[COLUMN_EVENTS_SIZE]) && is_size(&row[COLUMN_CHANGES_SIZE]) &&
+        packed->type == DB_BLOB) {
+        size_t events_size = (size_t)row[COLUMN_EVENTS_SIZE].integer;
+        size_t changes_size = (size_t)row[COLUMN_CHANGES_SIZE].integer;
+        char *text = arena_alloc(arena, events_size + changes_size + 1);
+
+        if (text == NULL) {
+            return error_no_memory(error);
+        }
+        if (change_unpack(packed->bytes.data, packed->bytes.size, text,
+                          events_size + changes_size)) {
+            *ret_entry = (struct change_entry){.revision = revision,
+                                               .events = text,
+                                               .events_size = events_size,
+                                               .changes = {text + events_size, changes_size}};
+            return ERROR_NONE;
+        }
+    }
+    return error_set(error, ERROR_CORRUPT, "The changes of revision %" PRId64 " don't decode",
+                     revision);
 }
 
 /* Finds the number of entries on the page after revision AFTER. */
@@ -105,25 +147,15 @@ int change_log_read(struct db_tx *tx, int64_t after, struct arena *arena,
         rv = page.entries == NULL ? error_no_memory(error)
                                   : db_query(tx, &get_page, params, arena, &rows, error);
     }
-    if (rv != ERROR_NONE) {
-        return rv;
+    for (; rv == ERROR_NONE && page.n_entries < n && page.n_entries < rows.n_rows;
+         page.n_entries++) {
+        rv = unpack(&rows.values[N_COLUMNS * page.n_entries], arena, &page.entries[page.n_entries],
+                    error);
     }
-    for (; page.n_entries < n && page.n_entries < rows.n_rows; page.n_entries++) {
-        const struct db_value *row = &rows.values[3 * page.n_entries];
-
-        if (row[1].type != DB_TEXT || row[2].type != DB_BLOB) {
-            return error_set(error, ERROR_CORRUPT,
-                             "The changes of revision %" PRId64 " don't decode", row[0].integer);
-        }
-        page.entries[page.n_entries] = (struct change_entry){
-            .revision = row[0].integer,
-            .events = row[1].bytes.data,
-            .events_size = row[1].bytes.size,
-            .changes = {row[2].bytes.data, row[2].bytes.size},
-        };
+    if (rv == ERROR_NONE) {
+        *ret_page = page;
     }
-    *ret_page = page;
-    return ERROR_NONE;
+    return rv;
 }
 
 int change_log_has(struct db_tx *tx, int64_t revision, bool *ret_has, struct error *error)
@@ -143,18 +175,18 @@ int change_log_has(struct db_tx *tx, int64_t revision, bool *ret_has, struct err
 int change_log_get(struct db_tx *tx, int64_t revision, struct arena *arena,
                    struct changes *ret_changes, struct error *error)
 {
-    const struct db_value param = db_integer(revision);
+    const struct db_value params[] = {db_integer(revision - 1), db_integer(revision)};
+    struct change_entry entry = {.changes = {.data = NULL}};
     struct db_rows rows;
-    int rv = db_query(tx, &get_one, &param, arena, &rows, error);
+    int rv = db_query(tx, &get_page, params, arena, &rows, error);
 
-    if (rv != ERROR_NONE) {
-        return rv;
+    if (rv == ERROR_NONE && rows.n_rows == 1) {
+        rv = unpack(rows.values, arena, &entry, error);
     }
-    *ret_changes = (struct changes){.data = NULL};
-    if (rows.n_rows == 1 && rows.values[0].type == DB_BLOB) {
-        *ret_changes = (struct changes){rows.values[0].bytes.data, rows.values[0].bytes.size};
+    if (rv == ERROR_NONE) {
+        *ret_changes = entry.changes;
     }
-    return ERROR_NONE;
+    return rv;
 }
 
 int change_log_prune(struct db_tx *tx, size_t size, bool *ret_done, struct error *error)

@@ -31,7 +31,7 @@ struct change_page {
     size_t n_entries;
 };
 
-/* Returns the bytes that ENTRY counts for in the size of the log. */
+/* Returns the bytes that ENTRY counts for in the size of the log, which is before compression. */
 size_t change_entry_size(const struct change_entry *entry);
 
 /* The write is deferred. */

@@ -46,7 +46,8 @@ static void key_of_a_write_without_a_change_is_remembered(void **state)
     assert_int_equal(
         api_cluster_integer(cluster, "SELECT count(*) FROM projects WHERE description = 'new'"), 1);
     assert_int_equal(
-        api_cluster_integer(cluster, "SELECT count(*) FROM store_changes WHERE events != ''"), 2);
+        api_cluster_integer(cluster, "SELECT count(*) FROM store_changes WHERE events_size > 0"),
+        2);
 }
 
 static void only_ids_with_little_time_are_short_lived(void **state)

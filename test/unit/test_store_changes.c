@@ -7,6 +7,7 @@
 #include "store/schema.h"
 #include "test/lib/store_fixture.h"
 #include "store/request_ids.h"
+#include "store/change_packing.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -118,6 +119,30 @@ static void cut_encoding_does_not_decode(void **state)
     buffer_close(&encoded);
 }
 
+/* The stored bytes are a format: this entry must decode in every later release. */
+static void packed_entry_keeps_its_meaning(void **state)
+{
+    static const char text[] = "{\"type\":\"lifecycle\",\"weight\":1,\"state\":\"active\"}],"
+                               "\"snat\":false}],\"revision\":12345";
+    static const char stored[] =
+        "\x0f\x89\x03\x02\x0f\xea\x00\x0b\x0f\x4c\x00\x06\x50\x31\x32\x33\x34\x35";
+    struct buffer packed = {0};
+    char out[sizeof text] = "";
+
+    (void)state;
+    assert_true(change_unpack(stored, sizeof stored - 1, out, sizeof text - 1));
+    assert_string_equal(out, text);
+    assert_false(change_unpack(stored, sizeof stored - 2, out, sizeof text - 1));
+    assert_false(change_unpack(stored, sizeof stored - 1, out, sizeof text));
+
+    change_pack(&packed, text, 10, text + 10, sizeof text - 11);
+    assert_in_range(packed.size, 1, sizeof text / 2);
+    memset(out, 0, sizeof out);
+    assert_true(change_unpack(packed.data, packed.size, out, sizeof text - 1));
+    assert_string_equal(out, text);
+    buffer_close(&packed);
+}
+
 /* -- Pruning, at times that the test chooses ------------------------------- */
 
 enum { N_OLD = 10000 };
@@ -127,7 +152,7 @@ static const char old_rows[] =
     "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 10000)"
     " INSERT INTO store_requests (revision, id, result, committed_at, is_short_lived)"
     " SELECT i, 'old-' || i, '', i % 2 * 9999999999, i % 10 != 1 FROM n;\n"
-    "INSERT INTO store_changes SELECT revision, 100 * revision, '', x'2d3000000000'"
+    "INSERT INTO store_changes SELECT revision, 100 * revision, 0, 6, x'602d3000000000'"
     " FROM store_requests;\n"
     "UPDATE store_revision SET revision = 10000;\n";
 
@@ -273,6 +298,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STORE_TEST(revision_has_one_entry_and_needs_a_change),
         STORE_TEST(replayed_write_has_its_changes),
+        cmocka_unit_test(packed_entry_keeps_its_meaning),
         cmocka_unit_test(cut_encoding_does_not_decode),
         STORE_TEST(ids_are_pruned_by_their_age_without_a_write),
         STORE_TEST(wall_clock_expires_no_id),

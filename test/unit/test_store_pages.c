@@ -135,8 +135,9 @@ static int fill_log(struct store_request *request, struct store_tx *tx, struct e
 {
     static const struct db_stmt fill = {
         .name = "load.changes",
-        .sql = "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 2000)"
-               " INSERT INTO store_changes SELECT i - 2001, 1000 * i, '', zeroblob(968) FROM n"};
+        .sql =
+            "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 2000)"
+            " INSERT INTO store_changes SELECT i - 2001, 1000 * i, 0, 968, zeroblob(968) FROM n"};
     int rv = store_tx_unwatched(tx, NULL, error);
 
     (void)request;

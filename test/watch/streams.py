@@ -121,7 +121,7 @@ def restart_keeps_history_and_log(member):
 
 
 def log_size(member):
-    return member.count("SELECT sum(length(changes) + length(events)) FROM store_changes")
+    return member.count("SELECT sum(changes_size + events_size) FROM store_changes")
 
 
 def slow_watcher_starts_again_and_delays_nobody(member):
