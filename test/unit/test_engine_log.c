@@ -246,6 +246,25 @@ static void checksum_is_that_of_the_engine(void **state)
     assert_int_equal(crc32_add(crc32_add(0, digits, 4), digits + 4, 5), 0x89a1897f);
 }
 
+/* Long data takes another way than single bytes. */
+static void checksum_is_the_same_for_any_size_and_alignment(void **state)
+{
+    unsigned char data[700];
+
+    (void)state;
+    for (size_t i = 0; i < sizeof data; i++) {
+        data[i] = (unsigned char)(i * i * 31 + i / 3);
+    }
+    for (size_t start = 0; start < 17; start++) {
+        uint32_t crc = 0xdeadbeef;
+
+        for (size_t size = 0; start + size < sizeof data; size++) {
+            assert_int_equal(crc32_add(0xdeadbeef, data + start, size), crc);
+            crc = crc32_add(crc, data + start + size, 1);
+        }
+    }
+}
+
 static void whole_log_is_read_to_its_end(void **state)
 {
     struct engine_log log;
@@ -810,6 +829,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(checksum_is_that_of_the_engine),
+        cmocka_unit_test(checksum_is_the_same_for_any_size_and_alignment),
         cmocka_unit_test(whole_log_is_read_to_its_end),
         cmocka_unit_test(missing_folder_is_an_empty_log),
         cmocka_unit_test(snapshot_that_was_just_installed_is_used),
