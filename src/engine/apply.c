@@ -13,8 +13,9 @@
 
 #define PAGE_SIZE 4096
 
-/* Number of pages in the write-ahead log at which the engine makes a checkpoint. */
-#define CHECKPOINT_PAGES 1000
+/* Number of pages in the write-ahead log at which a checkpoint is made. The engine would make it at
+ * 1,000, and open a connection for each. */
+#define CHECKPOINT_PAGES 2000
 
 /* A checkpoint fails while there are readers. It is tried again after this number of pages. */
 #define RETRY_PAGES 64

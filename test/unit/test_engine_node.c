@@ -66,13 +66,13 @@ static void few_connections_are_opened(void **state)
     engine_exec(conn, "CREATE TABLE t (id INTEGER PRIMARY KEY, a TEXT)", NULL);
     atomic_store(&n_opened, 0);
     atomic_store(&n_checkpoints, 0);
-    for (unsigned i = 0; i < 1500; i++) {
+    for (unsigned i = 0; i < 3000; i++) {
         engine_exec(conn, "INSERT INTO t (a) VALUES (hex(randomblob(1000)))", NULL);
     }
     assert_in_range(atomic_load(&n_opened), 1, 150);
-    /* Two pages or more each, and a checkpoint for every thousand. */
+    /* Two pages or more each, and a checkpoint for every two thousand. */
     assert_in_range(atomic_load(&n_checkpoints), 2, 150);
-    assert_int_equal(engine_integer(conn, "SELECT count(*) FROM t"), 1500);
+    assert_int_equal(engine_integer(conn, "SELECT count(*) FROM t"), 3000);
     db_conn_close(conn);
     engine_stop();
 }
