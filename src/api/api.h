@@ -138,6 +138,10 @@ struct api_call {
      * transaction succeeded. Runs on the store's thread. NULL: the write has no event. */
     void (*describe)(const struct api_call *call, const struct store_request *done,
                      struct lifecycle_change *change);
+    /* Set by a handler before api_submit(), so that a member that only relays a request doesn't
+     * decode its body. Called once, on the loop, before the request runs here or waits for a
+     * leader. An error answers the call. */
+    int (*prepare)(struct api_call *call, struct store_request *request, struct error *error);
     /* Set by a handler before api_submit() of a write that honours If-Match and If-None-Match. Gets
      * the ETag of the request's target in TX, before RUN; "": the target is a list, which has none.
      * After ERROR_NOT_FOUND the conditions are skipped, so that RUN reports it in Incus' words. */

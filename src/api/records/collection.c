@@ -48,7 +48,9 @@ static void submit(struct api_call *call, enum store_kind kind, const struct col
     if (request == NULL) {
         return;
     }
-    if (step->prepare != NULL && step->prepare(call, request, &error) != ERROR_NONE) {
+    if (kind == STORE_WRITE && step != &call->collection->rename) {
+        call->prepare = step->prepare; /* That of a rename also tells how to relay it. */
+    } else if (step->prepare != NULL && step->prepare(call, request, &error) != ERROR_NONE) {
         response_error(call, &error);
         return;
     }

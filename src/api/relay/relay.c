@@ -199,9 +199,26 @@ static bool check_schema(struct relay *r)
     return false;
 }
 
+/* Calls call->prepare, unless another member will carry R out. False: R has been answered. */
+static bool prepare(struct relay *r)
+{
+    struct api_call *call = r->call;
+    struct error error;
+
+    if (call->prepare == NULL || relay_other_leader(call->api) != 0) {
+        return true;
+    }
+    if (call->prepare(call, r->request, &error) != ERROR_NONE) {
+        relay_end_with_error(r, &error);
+        return false;
+    }
+    call->prepare = NULL;
+    return true;
+}
+
 void relay_start_try(struct relay *r)
 {
-    if (!check_schema(r)) {
+    if (!prepare(r) || !check_schema(r)) {
         return;
     }
     if (!relay_is_clustered(r)) {
