@@ -137,7 +137,8 @@ test_unit_test_mapper_memory_SOURCES = test/unit/test_mapper_memory.c \
 test_unit_test_mapper_memory_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_FILE='"$(abs_top_srcdir)/src/schema/schema.sql"' -DCASES_DIR='"$(abs_top_srcdir)/test/golden/right"'
 test_unit_test_mapper_memory_LINK = $(LINK) -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc
 test_unit_test_membership_SOURCES = test/unit/test_membership.c src/daemon/membership.c \
-	src/daemon/notice.c src/daemon/notice_checker.c src/daemon/removed.c src/daemon/resume.c
+	src/daemon/notice.c src/daemon/notice_checker.c src/daemon/removed.c src/daemon/restored.c \
+	src/daemon/resume.c
 test_unit_test_membership_LINK = $(LINK) -Wl,--wrap=cluster_suspend,--wrap=cluster_directory \
 	-Wl,--wrap=directory_free
 test_unit_test_notice_SOURCES = test/unit/test_notice.c src/daemon/notice.c
