@@ -169,7 +169,7 @@ static int get_page(struct lbstate_client *client, const struct place *place, co
 {
     struct lbstate_request request = {.method = "GET", .project = project_of(client, place)};
     size_t size_max = client_settings(client)->answer_size;
-    struct lbstate_response response;
+    struct lbstate_response response = {0};
     struct buffer target = {0};
     int rv;
 

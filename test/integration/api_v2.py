@@ -7,6 +7,7 @@ import socket
 from api_v2_common import (CURRENT, LBS, equal, expect, get, lb_op, load_balancer, make_networks,
                            names, op, ovn, pages, refused, revision, running_cluster, step,
                            transact, wait_for)
+from subscriber import Subscriber
 
 TRANSACTIONS = "/2.0/transactions"
 
@@ -265,6 +266,7 @@ def transactions_apply_all_or_nothing(server):
     expect(404, server, "GET", "/2.0/projects/t")
 
     before = revision(server)
+    subscriber = Subscriber(server, "&all-projects=true")
     equal(transact(server, []), {"revision": before, "dry_run": False, "results": []})
     dry = expect(200, server, "POST", TRANSACTIONS, {"dry_run": True, "operations": operations},
                  Idempotency_Key="try").body
@@ -275,13 +277,12 @@ def transactions_apply_all_or_nothing(server):
     equal(real, {"revision": before + 1, "dry_run": False, "results": dry["results"]})
     equal(get(server, "/2.0/networks/net/load-balancers/198.18.0.1?project=t")["revision"],
           before + 1)
-    events = server.lbctl("sql", "--format", "csv",
-                          f"SELECT events FROM store_changes WHERE revision = {before + 1}")
-    for text in ("project-created", "/1.0/projects/t", "network-created",
-                 "/1.0/networks/net?project=t",
-                 "network-load-balancer-created",
-                 "/1.0/networks/net/load-balancers/198.18.0.1?project=t"):
-        equal(events.count(f'"{text}"'), 1)
+    wait_for("the events", lambda: subscriber.names("network-load-balancer-created"))
+    equal([(event["action"], event["source"]) for event in subscriber.events][:3],
+          [("project-created", "/1.0/projects/t"),
+           ("network-created", "/1.0/networks/net?project=t"),
+           ("network-load-balancer-created",
+            "/1.0/networks/net/load-balancers/198.18.0.1?project=t")])
 
 
 def pages_list_each_record_once(server):

@@ -28,7 +28,7 @@ class Workload:
     """Creates load balancers through all members in turn, while its with statement lasts.
 
     A refusal fails the test. So does a write that is applied twice, because it then conflicts.
-    Each member gets a subscriber at its first check, which must stay connected while the member runs.
+    Each member gets a subscriber at its first check, which must stay connected while it runs.
     EARLY_RELEASE is one that may lack the export, and has no events for a mixed cluster.
     """
 
@@ -106,7 +106,7 @@ class Workload:
 
     @contextlib.contextmanager
     def frozen(self, member):
-        """Stops MEMBER for the with statement. Yields its subscriber, which isn't checked meanwhile."""
+        """Stops MEMBER for the with statement. Yields its subscriber, which isn't checked."""
         (subscriber,) = (s for s in self.subscribers if s.process is member.process)
         first = self.subscribers.pop(subscriber)
         member.process.send_signal(signal.SIGSTOP)

@@ -51,7 +51,8 @@ with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster)
         n2.restart(CURRENT, signal.SIGKILL)
     subscriber.reader.result(LIMIT_S)
     assert subscriber.ending == (
-        1011, "Events may be missing: a leader has neither sent nor stored an event"), subscriber.ending
+        1011, "Events may be missing: a leader has neither sent nor stored an event"
+    ), subscriber.ending
     del workload.subscribers[subscriber]
 
     step("Three versions")

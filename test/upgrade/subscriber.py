@@ -12,7 +12,7 @@ TEXT, CLOSE, PING, PONG = 0x81, 0x88, 0x89, 0x8A
 
 
 class Subscriber:
-    def __init__(self, member):
+    def __init__(self, member, query=""):
         self.name = member.name
         self.process = member.process
         # A leader with the previous release may send its own events before those of the last one.
@@ -21,7 +21,7 @@ class Subscriber:
         self.ending = None  # The close code and the reason.
         self.stack = contextlib.ExitStack()
         response = self.stack.enter_context(
-            member.send("GET", "/1.0/events?type=lifecycle", headers=WEBSOCKET))
+            member.send("GET", f"/1.0/events?type=lifecycle{query}", headers=WEBSOCKET))
         if response.status != 101:
             with self.stack:
                 raise Unavailable(response.read())

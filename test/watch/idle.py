@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S python3 -B
 """A daemon that gets no further write prunes short-lived request ids, after about a minute."""
 from watching import LIST, add_uplink_and_network, create, daemons
 

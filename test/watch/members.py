@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S python3 -B
 """The watch in a cluster: on the leader, on a follower and on a spare, and without a majority."""
 import signal
 

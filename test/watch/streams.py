@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S python3 -B
 """The watch of a single server: its lines, filters, resuming, and slow clients."""
 import signal
 
