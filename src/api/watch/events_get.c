@@ -10,6 +10,7 @@
 #include "store/projects.h"
 #include "store/schema.h"
 #include "store/upgrade.h"
+#include "rules/project.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -166,6 +167,8 @@ void handle_events_get(struct api_call *call)
         response_error(call, &error);
     } else if (call->api->stopping) {
         api_fail(call, ERROR_UNAVAILABLE, "lbstate is shutting down");
+    } else if (!websocket_is_asked(call->http) && strcmp(call->project, PROJECT_DEFAULT) == 0) {
+        refuse_handshake(call); /* No leader is needed to know that this project exists. */
     } else {
         submit(call, events);
     }
