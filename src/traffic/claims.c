@@ -1,0 +1,256 @@
+#include "traffic/claims.h"
+
+#include "base/clock.h"
+
+#include <assert.h>
+#include <string.h>
+
+#define MS     UINT64_C(1000)
+#define SECOND (1000 * MS)
+
+#define DEFENCE_GAP_US   SECOND /* For each address. */
+#define CHALLENGE_GAP_US SECOND
+#define REMINDER_GAP_US  (10 * MS) /* For all resting addresses together. */
+
+/* Between two refreshes of all addresses: strangers can cause them. */
+#define REFRESH_GAP_US           SECOND
+#define REFRESH_GAP_PER_CLAIM_US (4 * MS)
+
+static const struct {
+    uint64_t delay_us; /* Before the step. */
+    enum claim_step next;
+} steps[CLAIM_STEPS] = {
+    [CLAIM_ANNOUNCE] = {0, CLAIM_REPEAT_SOON},
+    [CLAIM_REPEAT_SOON] = {200 * MS, CLAIM_REPEAT},
+    [CLAIM_REPEAT] = {SECOND, CLAIM_REPEAT_LAST},
+    [CLAIM_REPEAT_LAST] = {SECOND, CLAIM_REST},
+    [CLAIM_REFRESH] = {0, CLAIM_REPEAT_LAST},
+    [CLAIM_CHALLENGE] = {0, CLAIM_CHALLENGE_AGAIN},
+    [CLAIM_CHALLENGE_AGAIN] = {100 * MS, CLAIM_TRUST},
+    [CLAIM_TRUST] = {150 * MS, CLAIM_REST},
+    [CLAIM_REST] = {30 * SECOND, CLAIM_REST},
+};
+
+static uint64_t later(uint64_t a_us, uint64_t b_us)
+{
+    return a_us > b_us ? a_us : b_us;
+}
+
+static bool is_confirmed(const struct claims *claims, uint64_t now_us)
+{
+    return now_us < claims->confirmed_until_us;
+}
+
+static bool is_in_doubt(const struct claim *claim)
+{
+    return claim->step == CLAIM_CHALLENGE || claim->step == CLAIM_CHALLENGE_AGAIN ||
+           claim->step == CLAIM_TRUST;
+}
+
+static struct claim *first_of(const struct queue *queue)
+{
+    return queue_empty(queue) ? NULL : queue_object(queue->next, struct claim, link);
+}
+
+static void schedule(struct claims *claims, struct claim *claim, enum claim_step step,
+                     uint64_t now_us)
+{
+    claim->step = step;
+    claim->due_us = now_us + steps[step].delay_us;
+    queue_remove(&claim->link);
+    queue_push(&claims->steps[step], &claim->link);
+}
+
+static void take_all(struct claims *claims, struct queue *all)
+{
+    queue_init(all);
+    for (size_t step = 0; step < CLAIM_STEPS; step++) {
+        queue_move(all, &claims->steps[step]);
+    }
+}
+
+void claims_init(struct claims *claims,
+                 bool (*send)(void *data, struct claim *claim, enum frame_kind kind), void *data)
+{
+    *claims = (struct claims){.send = send, .data = data};
+    for (size_t step = 0; step < CLAIM_STEPS; step++) {
+        queue_init(&claims->steps[step]);
+    }
+}
+
+void claims_add(struct claims *claims, struct claim *claim, uint64_t now_us)
+{
+    *claim = (struct claim){0};
+    queue_init(&claim->link);
+    schedule(claims, claim, is_confirmed(claims, now_us) ? CLAIM_ANNOUNCE : CLAIM_CHALLENGE,
+             now_us);
+    claims->n_claims++;
+}
+
+void claims_remove(struct claims *claims, struct claim *claim)
+{
+    assert(claims->n_claims > 0);
+    queue_remove(&claim->link);
+    claims->n_claims--;
+}
+
+void claims_confirm(struct claims *claims, uint64_t until_us, uint64_t now_us)
+{
+    bool was_confirmed = is_confirmed(claims, now_us);
+    struct claim *claim;
+    struct queue all;
+
+    claims->confirmed_until_us = until_us;
+    if (was_confirmed || !is_confirmed(claims, now_us)) {
+        return;
+    }
+    /* Clients wait for the addresses that have just moved here, so the others follow them. */
+    take_all(claims, &all);
+    while ((claim = first_of(&all)) != NULL) {
+        schedule(claims, claim, claim->is_announced ? CLAIM_REFRESH : CLAIM_ANNOUNCE, now_us);
+    }
+}
+
+void claims_doubt(struct claims *claims, uint64_t now_us)
+{
+    struct claim *claim;
+    struct queue all;
+
+    if (is_confirmed(claims, now_us)) {
+        return;
+    }
+    take_all(claims, &all);
+    while ((claim = first_of(&all)) != NULL) {
+        schedule(claims, claim, CLAIM_CHALLENGE, now_us);
+    }
+}
+
+/* The answer to a ping directs no traffic here. */
+bool claims_may_answer(const struct claim *claim, const struct frame *frame)
+{
+    return frame->kind == FRAME_PING || !is_in_doubt(claim);
+}
+
+static bool challenge(struct claims *claims, struct claim *claim, uint64_t now_us)
+{
+    claim->next_challenge_us = now_us + CHALLENGE_GAP_US;
+    return claims->send(claims->data, claim, FRAME_CHALLENGE);
+}
+
+void claims_answered(struct claims *claims, struct claim *claim, const struct frame *frame,
+                     uint64_t now_us)
+{
+    if (frame->kind == FRAME_PING) {
+        /* A member that pings all has lost touch with this node, and so may its neighbours. */
+        claims->wants_refresh |= !frame->is_unicast;
+    } else if (!is_confirmed(claims, now_us) && now_us >= claim->next_challenge_us) {
+        /* Another holder can't see the answer. Its reaction to the challenge corrects it. */
+        challenge(claims, claim, now_us);
+    }
+}
+
+static void defend(struct claims *claims, struct claim *claim, uint64_t now_us)
+{
+    if (now_us >= claim->next_defence_us && claims->send(claims->data, claim, FRAME_CLAIM)) {
+        claim->next_defence_us = now_us + DEFENCE_GAP_US;
+    } else if (claim->step == CLAIM_REST) {
+        schedule(claims, claim, CLAIM_REPEAT_LAST, now_us);
+    }
+}
+
+bool claims_contest(struct claims *claims, struct claim *claim, const struct frame *frame,
+                    const struct mac *own, uint64_t now_us)
+{
+    bool loses_tie;
+
+    if (is_confirmed(claims, now_us)) {
+        defend(claims, claim, now_us);
+        return true;
+    }
+    if (frame->kind == FRAME_CLAIM) {
+        return false;
+    }
+    /* Two holders that challenge each other must not both defend, because both would yield. */
+    loses_tie = now_us < claim->next_challenge_us && memcmp(&frame->sender, own, MAC_SIZE) < 0;
+    if (!is_in_doubt(claim) && !loses_tie) {
+        defend(claims, claim, now_us);
+    }
+    return true;
+}
+
+/* False: the frame wasn't sent, and the step will be taken again. */
+static bool take_step(struct claims *claims, struct claim *claim, uint64_t now_us)
+{
+    enum claim_step next = steps[claim->step].next;
+    bool is_done = true;
+
+    if (claim->step == CLAIM_REST) {
+        claims->next_reminder_us = now_us + REMINDER_GAP_US;
+    }
+    if (is_confirmed(claims, now_us)) {
+        is_done = claims->send(claims->data, claim, FRAME_CLAIM);
+        claim->is_announced |= is_done;
+    } else if (claim->step == CLAIM_CHALLENGE || claim->step == CLAIM_CHALLENGE_AGAIN ||
+               claim->step == CLAIM_REST) {
+        is_done = challenge(claims, claim, now_us);
+    } else {
+        next = claim->step == CLAIM_ANNOUNCE ? CLAIM_CHALLENGE : CLAIM_REST;
+    }
+    schedule(claims, claim, is_done ? next : claim->step, now_us);
+    return is_done;
+}
+
+static uint64_t step_due_us(const struct claims *claims, size_t step)
+{
+    const struct claim *first = first_of(&claims->steps[step]);
+
+    if (first == NULL) {
+        return CLOCK_NEVER_US;
+    }
+    return step == CLAIM_REST ? later(first->due_us, claims->next_reminder_us) : first->due_us;
+}
+
+/* Claims that don't rest will be announced within a second anyway. */
+static void refresh(struct claims *claims, uint64_t now_us)
+{
+    struct claim *claim;
+
+    claims->wants_refresh = false;
+    if (!is_confirmed(claims, now_us)) {
+        return;
+    }
+    claims->next_refresh_us =
+        now_us + later(REFRESH_GAP_US, claims->n_claims * REFRESH_GAP_PER_CLAIM_US);
+    while ((claim = first_of(&claims->steps[CLAIM_REST])) != NULL) {
+        schedule(claims, claim, CLAIM_REFRESH, now_us);
+    }
+}
+
+void claims_run(struct claims *claims, uint64_t now_us)
+{
+    unsigned n_taken = 0;
+
+    if (claims->wants_refresh && now_us >= claims->next_refresh_us) {
+        refresh(claims, now_us);
+    }
+    for (size_t step = 0; step < CLAIM_STEPS; step++) {
+        while (n_taken < CLAIMS_BURST && step_due_us(claims, step) <= now_us) {
+            n_taken++;
+            if (!take_step(claims, first_of(&claims->steps[step]), now_us)) {
+                break;
+            }
+        }
+    }
+}
+
+uint64_t claims_due_us(const struct claims *claims)
+{
+    uint64_t due_us = claims->wants_refresh ? claims->next_refresh_us : CLOCK_NEVER_US;
+
+    for (size_t step = 0; step < CLAIM_STEPS; step++) {
+        uint64_t step_us = step_due_us(claims, step);
+
+        due_us = step_us < due_us ? step_us : due_us;
+    }
+    return due_us;
+}

@@ -1,0 +1,145 @@
+#include "traffic/frame_socket.h"
+
+#include <errno.h>
+#include <linux/filter.h>
+#include <linux/if_ether.h>
+#include <linux/if_packet.h>
+#include <netinet/icmp6.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define RECEIVED_SIZE_MAX 256
+#define QUEUE_SIZE        (2 * 1024 * 1024) /* About 5,000 frames. */
+
+#define LOAD_BYTE(AT)    BPF_STMT(BPF_LD | BPF_B | BPF_ABS, (uint32_t)(AT))
+#define LOAD_PACKET_TYPE LOAD_BYTE(SKF_AD_OFF + SKF_AD_PKTTYPE)
+#define DROP             BPF_STMT(BPF_RET | BPF_K, 0)
+#define ACCEPT           BPF_STMT(BPF_RET | BPF_K, RECEIVED_SIZE_MAX)
+#define DROP_IF(OP, K)   BPF_JUMP(BPF_JMP | (OP) | BPF_K, (K), 0, 1), DROP
+#define REQUIRE(OP, K)   BPF_JUMP(BPF_JMP | (OP) | BPF_K, (K), 1, 0), DROP
+
+static uint16_t protocol_of(int family)
+{
+    return htons(family == 4 ? ETH_P_ARP : ETH_P_IPV6);
+}
+
+/* The kernel marks as PACKET_OTHERHOST both what a promiscuous interface overhears and the frames
+ * of a VLAN that has no interface here. */
+static int attach_filter(int fd, int family)
+{
+    struct sock_filter arp[] = {LOAD_PACKET_TYPE, DROP_IF(BPF_JGE, PACKET_OTHERHOST), ACCEPT};
+    struct sock_filter nd[] = {
+        LOAD_BYTE(ETH_HLEN + 6), /* The next header. */
+        REQUIRE(BPF_JEQ, IPPROTO_ICMPV6),
+        LOAD_BYTE(ETH_HLEN + 40), /* The type. */
+        REQUIRE(BPF_JGE, ND_NEIGHBOR_SOLICIT),
+        DROP_IF(BPF_JGT, ND_NEIGHBOR_ADVERT),
+        LOAD_PACKET_TYPE,
+        DROP_IF(BPF_JGE, PACKET_OTHERHOST),
+        ACCEPT,
+    };
+    struct sock_fprog program = {
+        .len = (family == 4 ? sizeof arp : sizeof nd) / sizeof(struct sock_filter),
+        .filter = family == 4 ? arp : nd,
+    };
+
+    return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
+}
+
+/* In a user namespace the system's limit applies. */
+static int enlarge_queue(int fd)
+{
+    int size = QUEUE_SIZE;
+
+    if (setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof size) == 0) {
+        return 0;
+    }
+    return setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &size, sizeof size);
+}
+
+int frame_socket_open(int family, int *ret_fd, struct error *error)
+{
+    struct sockaddr_ll address = {.sll_family = AF_PACKET, .sll_protocol = protocol_of(family)};
+    /* Without a protocol it receives nothing, until it has its filter and is bound. */
+    int fd = socket(AF_PACKET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+    if (fd < 0 && errno == EPERM) {
+        return error_set(error, ERROR_FORBIDDEN,
+                         "Cannot open a packet socket: the process needs CAP_NET_RAW");
+    }
+    if (fd < 0) {
+        return error_errno(error, ERROR_IO, errno, "Cannot open a packet socket");
+    }
+    if (attach_filter(fd, family) != 0 || enlarge_queue(fd) != 0 ||
+        bind(fd, (struct sockaddr *)&address, sizeof address) != 0) {
+        int code = error_errno(error, ERROR_IO, errno, "Cannot set up a packet socket");
+
+        close(fd);
+        return code;
+    }
+    *ret_fd = fd;
+    return ERROR_NONE;
+}
+
+int frame_socket_receive(int fd, struct frame_batch *ret_batch, struct error *error)
+{
+    uint8_t data[FRAME_SOCKET_BATCH][RECEIVED_SIZE_MAX];
+    struct sockaddr_ll sources[FRAME_SOCKET_BATCH];
+    struct mmsghdr messages[FRAME_SOCKET_BATCH];
+    struct iovec pieces[FRAME_SOCKET_BATCH];
+    int n;
+
+    for (size_t i = 0; i < FRAME_SOCKET_BATCH; i++) {
+        pieces[i] = (struct iovec){.iov_base = data[i], .iov_len = sizeof data[i]};
+        messages[i].msg_hdr = (struct msghdr){
+            .msg_name = &sources[i],
+            .msg_namelen = sizeof sources[i],
+            .msg_iov = &pieces[i],
+            .msg_iovlen = 1,
+        };
+    }
+    n = recvmmsg(fd, messages, FRAME_SOCKET_BATCH, 0, NULL);
+    if (n < 0 && errno != EAGAIN) {
+        return error_errno(error, ERROR_IO, errno, "Cannot read from a packet socket");
+    }
+    ret_batch->n_frames = 0;
+    ret_batch->is_last = n < FRAME_SOCKET_BATCH;
+    for (int i = 0; i < n; i++) {
+        struct received_frame *received = &ret_batch->frames[ret_batch->n_frames];
+
+        if (frame_parse(data[i], messages[i].msg_len, &received->frame)) {
+            received->interface = sources[i].sll_ifindex;
+            ret_batch->n_frames++;
+        }
+    }
+    return ERROR_NONE;
+}
+
+bool frame_socket_has_dropped(int fd)
+{
+    struct tpacket_stats counts;
+    socklen_t size = sizeof counts;
+
+    return getsockopt(fd, SOL_PACKET, PACKET_STATISTICS, &counts, &size) != 0 ||
+           counts.tp_drops > 0;
+}
+
+int frame_socket_send(int fd, int interface, const struct frame *frame, struct error *error)
+{
+    struct sockaddr_ll address = {
+        .sll_family = AF_PACKET,
+        .sll_protocol = protocol_of(frame->address.family),
+        .sll_ifindex = interface,
+    };
+    uint8_t data[FRAME_SIZE_MAX];
+    size_t size = frame_write(frame, data);
+    bool is_passing;
+
+    if (sendto(fd, data, size, 0, (struct sockaddr *)&address, sizeof address) >= 0) {
+        return ERROR_NONE;
+    }
+    is_passing = errno == EAGAIN || errno == ENOBUFS || errno == ENETDOWN || errno == ENXIO;
+    return error_errno(error, is_passing ? ERROR_UNAVAILABLE : ERROR_IO, errno,
+                       "Cannot send a frame");
+}

@@ -1,0 +1,32 @@
+/* multicast.h - memberships in IPv6 multicast groups.
+ *
+ * For a membership the kernel opens the filter of the network card, and reports to switches that
+ * snoop on MLD. A socket can have only a few hundred, so they are spread over several. A zeroed
+ * struct multicast has none. */
+#ifndef LBSTATE_TRAFFIC_MULTICAST_H
+#define LBSTATE_TRAFFIC_MULTICAST_H
+
+#include "base/error.h"
+#include "base/table.h"
+#include "rules/ip.h"
+
+struct membership;
+
+/* All members are private. */
+struct multicast {
+    struct table memberships;
+    struct multicast_socket *sockets;
+};
+
+/* Also ends the memberships that are left. */
+void multicast_close(struct multicast *multicast);
+
+/* Joins GROUP on the interface with that index. Those who join the same get the same membership,
+ * and each of them leaves it. ERROR_IO, ERROR_NO_MEMORY. */
+MUST_CHECK int multicast_join(struct multicast *multicast, int interface, const struct ip *group,
+                              struct membership **ret_membership, struct error *error);
+
+/* MEMBERSHIP may be NULL. */
+void multicast_leave(struct multicast *multicast, struct membership *membership);
+
+#endif
