@@ -26,6 +26,7 @@ struct probe_subscriber {
                       const char *reason);
 
     /* Private. */
+    enum check_status known;
     struct probe *probe;
     struct queue link;
 };

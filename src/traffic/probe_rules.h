@@ -1,0 +1,42 @@
+/* probe_rules.h - when a target is probed, and what its results mean. Pure functions. */
+#ifndef LBSTATE_TRAFFIC_PROBE_RULES_H
+#define LBSTATE_TRAFFIC_PROBE_RULES_H
+
+#include "traffic/service.h"
+
+enum probe_verdict {
+    PROBE_PENDING,
+    PROBE_PASSED,
+    PROBE_FAILED,
+    PROBE_VOID, /* This node has failed, so the probe says nothing about the target. */
+};
+
+struct probe_result {
+    enum probe_verdict verdict;
+    /* The cause, unless it has passed or is pending. The first that is set counts. */
+    int errno_value;
+    unsigned http_status;
+    const char *text; /* Static. */
+};
+
+struct probe_count {
+    enum check_status status;
+    uint32_t n_against; /* Results in a row that contradict the status. */
+};
+
+/* Returns the result of a probe whose socket has reported ERRNO_VALUE. */
+struct probe_result probe_result_of_errno(int errno_value);
+
+/* Judges the first SIZE bytes of an HTTP response by its final status. */
+struct probe_result probe_result_of_response(const char *data, size_t size);
+
+void probe_result_format(const struct probe_result *result, char *out, size_t size);
+
+/* Counts a result. True: the status has changed. */
+bool probe_count(struct probe_count *count, bool has_passed, const struct check_settings *settings);
+
+/* Returns the first time from EARLIEST_MS on at which it is the turn of target number SERIAL. Its
+ * turns are INTERVAL_MS apart. Those of consecutive numbers are spread evenly. */
+uint64_t probe_turn_ms(uint32_t serial, uint32_t interval_ms, uint64_t earliest_ms);
+
+#endif
