@@ -48,6 +48,8 @@ struct import_record {
     const char *place;    /* "FILE: JSON path", for messages. */
     bool exact;           /* The daemon must not add missing settings. */
     bool existed;         /* IMPORT_DUE_SETTINGS: the server had created the record by itself. */
+    bool is_served_here;  /* The daemon's network of this name is served, and the file's isn't. */
+    const struct import_record *next_served; /* Private to import_send.c. */
 };
 
 /* The records of all files. Valid and empty while it is zeroed. */
@@ -118,6 +120,12 @@ bool import_judge(const struct import_record *record, const json_t *existing,
 /* True: RECORD has a backend whose weight or state isn't the default. Only /2.0 can set these, and
  * only /2.0 can reset them. */
 bool import_needs_v2(enum import_kind kind, const json_t *record);
+
+/* Parses a boolean as the daemon does. */
+bool import_is_true(const char *text);
+
+/* True: lbtrafficd serves the load balancers and forwards of NETWORK. */
+bool import_is_served(const json_t *network);
 
 /* Returns the canonical form of a listen address; other text is returned as it is. A new string;
  * NULL: no memory. */

@@ -9,6 +9,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #define WEIGHT_DEFAULT 1
 #define STATE_DEFAULT  "active"
@@ -347,4 +348,16 @@ json_t *import_address(const char *text)
 
     json_decref(value);
     return address;
+}
+
+bool import_is_true(const char *text)
+{
+    return strcasecmp(text, "true") == 0 || strcasecmp(text, "yes") == 0 ||
+           strcasecmp(text, "on") == 0 || strcmp(text, "1") == 0;
+}
+
+bool import_is_served(const json_t *network)
+{
+    return strcmp(member_text(network, "type"), "lan") == 0 ||
+           import_is_true(member_text(json_object_get(network, "config"), "traffic.serve"));
 }

@@ -5,14 +5,6 @@
 #include "ctl/import.h"
 
 #include <string.h>
-#include <strings.h>
-
-/* Parses a boolean as the daemon does. */
-static bool is_true(const char *text)
-{
-    return strcasecmp(text, "true") == 0 || strcasecmp(text, "yes") == 0 ||
-           strcasecmp(text, "on") == 0 || strcmp(text, "1") == 0;
-}
 
 /* A project without its own networks uses those of "default". */
 static const char *owner_of(const struct import_index *index, const char *project)
@@ -20,8 +12,8 @@ static const char *owner_of(const struct import_index *index, const char *projec
     const json_t *record = json_object_get(index->projects, project);
     const json_t *config = json_object_get(record, "config");
 
-    return record == NULL || is_true(member_text(config, "features.networks")) ? project
-                                                                               : "default";
+    return record == NULL || import_is_true(member_text(config, "features.networks")) ? project
+                                                                                      : "default";
 }
 
 /* Appends the key for RECORD. */

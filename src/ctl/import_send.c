@@ -41,9 +41,10 @@ struct sender {
     const struct import_index *index;
     struct import_report *report;
     struct pass pass;
-    size_t next;                /* The first record that no lane has checked. */
-    bool stopped;               /* No more records are sent; FATAL has the reason. */
-    struct lbstate_error fatal; /* The daemon is unreachable, or there is no memory. */
+    const struct import_record *served; /* The list of networks that have had is_served_here. */
+    size_t next;                        /* The first record that no lane has checked. */
+    bool stopped;                       /* No more records are sent; FATAL has the reason. */
+    struct lbstate_error fatal;         /* The daemon is unreachable, or there is no memory. */
 };
 
 struct lane {
@@ -186,6 +187,7 @@ static void on_updated(void *data, const struct lbstate_response *response,
     } else if (lane->record->due == IMPORT_DUE_SETTINGS && !lane->record->existed) {
         counts_of(lane)->n_created++;
     } else {
+        lane->record->is_served_here = false;
         counts_of(lane)->n_updated++;
     }
     take_next(lane);
@@ -246,6 +248,12 @@ static bool compare(struct lane *lane, const json_t *existing, const char *etag)
         return lane->record->kind == IMPORT_SERVER && complete(lane);
     case IMPORT_DIFFERENT:
         break;
+    }
+    if (lane->record->kind == IMPORT_NETWORK && import_is_served(existing) &&
+        !import_is_served(lane->record->record) && !lane->record->is_served_here) {
+        lane->record->is_served_here = true;
+        lane->record->next_served = lane->sender->served;
+        lane->sender->served = lane->record;
     }
     return replace(lane, existing, etag);
 }
@@ -406,13 +414,38 @@ static bool create(struct lane *lane)
     return started;
 }
 
+/* True: FRONTEND would be served here although its network in the file isn't. It may be from a live
+ * Incus, whose address it would take. */
+static bool would_be_served(const struct sender *sender, const struct import_record *frontend)
+{
+    if (frontend->kind != IMPORT_LOAD_BALANCER && frontend->kind != IMPORT_FORWARD) {
+        return false;
+    }
+    for (const struct import_record *network = sender->served; network != NULL;
+         network = network->next_served) {
+        if (network->is_served_here && strcmp(network->name, frontend->network) == 0 &&
+            (network->project == NULL || frontend->project == NULL ||
+             strcmp(network->project, frontend->project) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Starts the pass for the lane's record. Returns whether a request was started. */
 static bool begin(struct lane *lane)
 {
     struct import_record *record = lane->record;
     const json_t *existing;
+    struct lbstate_error error;
 
     lane->conflict[0] = '\0';
+    if (would_be_served(lane->sender, record)) {
+        ctl_fail(&error, LBSTATE_REFUSED,
+                 "Not imported, because its network is served here, but not served in the file");
+        fail(lane, &error);
+        return false;
+    }
     if (!choose_version(lane, file_needs_v2(lane))) {
         return false;
     }

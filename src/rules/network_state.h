@@ -11,7 +11,7 @@
  * of an interface of the host. ERROR_NOT_FOUND: `Network interface "eth0" not found`. */
 MUST_CHECK int network_state_check(const struct network *network, struct error *error);
 
-/* Writes the state of an ovn network. Router, switch and chassis, which only OVN knows, are "". */
+/* Writes the state of an ovn or lan network. Router, switch and chassis, which only OVN knows, are "". */
 void network_state_to_json(struct json_writer *w, const struct network *network);
 
 /* Checks whether this type of network has leases. ERROR_INVALID: `Not implemented`. */

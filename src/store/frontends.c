@@ -4,7 +4,6 @@
 #include "rules/network.h"
 #include "store/frontend_address.h"
 #include "store/frontend_record.h"
-#include "store/served.h"
 #include "store/uplink.h"
 
 #include <string.h>
@@ -246,10 +245,6 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
         return store_blame(rv, "listen_address", error);
     }
     config_drop_empty(&record.frontend.config);
-    rv = served_require_schema(tx, &record.frontend.config, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
     rv = frontend_record_create(tx, &record, &id, error);
     if (rv == ERROR_CONFLICT) {
         return already_exists(r, error);
@@ -299,10 +294,7 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
     if (frontend_record_equal(current, &record)) {
         return ERROR_NONE;
     }
-    rv = served_require_schema(tx, &record.frontend.config, error);
-    if (rv == ERROR_NONE) {
-        rv = frontend_record_update(tx, &record, error);
-    }
+    rv = frontend_record_update(tx, &record, error);
     return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_UPDATE, network, &record, error);
 }
 

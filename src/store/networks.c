@@ -9,9 +9,7 @@
 #include "rules/project.h"
 #include "store/dependents.h"
 #include "store/lookup.h"
-#include "store/schema.h"
 #include "store/served.h"
-#include "store/upgrade.h"
 #include "store/uplink.h"
 
 #include <stdlib.h>
@@ -269,13 +267,6 @@ static int refuse_target(struct store_network_request *r, struct store_tx *tx,
                      "A network has the same config on all members: create it without a target");
 }
 
-/* Members of the previous version can't read a lan network. */
-static int require_schema(struct store_tx *tx, const struct network *network, struct error *error)
-{
-    return network->type == NETWORK_LAN ? store_tx_require_schema(tx, SCHEMA_WITH_CHANGES, error)
-                                        : served_require_schema(tx, &network->config, error);
-}
-
 static int prepare(struct store_network_request *r, struct store_tx *tx,
                    const struct store_projects *projects, struct network *network,
                    struct error *error)
@@ -367,9 +358,6 @@ int store_network_create(struct store_request *request, struct store_tx *tx, str
     network.project_id = projects.effective.id;
     network.project_name = projects.effective.name;
     rv = prepare(r, tx, &projects, &network, error);
-    if (rv == ERROR_NONE) {
-        rv = require_schema(tx, &network, error);
-    }
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -424,9 +412,6 @@ static int prepare_change(struct store_network_request *r, struct store_tx *tx,
     }
     if (rv == ERROR_NONE) {
         rv = network_validate_change(current, network, error);
-    }
-    if (rv == ERROR_NONE) {
-        rv = require_schema(tx, network, error);
     }
     if (rv == ERROR_NONE) {
         rv = store_uplink_find(tx, current, network, project, &uplink, error);

@@ -4,7 +4,6 @@
 #include "rules/network.h"
 #include "rules/text.h"
 #include "store/schema.h"
-#include "store/upgrade.h"
 #include "store/users.h"
 #include "tunnel/address.h"
 
@@ -132,17 +131,4 @@ int served_check_member(struct store_tx *tx, const struct cluster_member *member
         error_prefix(error, "Member %s needs another address: ", TEXT_QUOTED(member->name));
     }
     return rv;
-}
-
-int served_require_schema(struct store_tx *tx, const struct string_map *config, struct error *error)
-{
-    for (size_t i = 0; i < config->n_pairs; i++) {
-        const char *key = config->pairs[i].key;
-
-        if (strncmp(key, "traffic.", strlen("traffic.")) == 0 ||
-            strcmp(key, "healthcheck.http_path") == 0) {
-            return store_tx_require_schema(tx, SCHEMA_WITH_CHANGES, error);
-        }
-    }
-    return ERROR_NONE;
 }

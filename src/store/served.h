@@ -21,9 +21,4 @@ MUST_CHECK int served_check_network(struct store_tx *tx, const struct network *n
 MUST_CHECK int served_check_member(struct store_tx *tx, const struct cluster_member *member,
                                    struct error *error);
 
-/* ERROR_UNAVAILABLE: CONFIG, of a network or frontend, has a key that members of the previous
- * version refuse, and the cluster may still have such members. */
-MUST_CHECK int served_require_schema(struct store_tx *tx, const struct string_map *config,
-                                     struct error *error);
-
 #endif

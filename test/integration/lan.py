@@ -216,6 +216,22 @@ def restricted_projects_gain_no_address(server):
     restrict(400, "default", uplinks="up")
 
 
+def an_import_from_incus_serves_nothing(server):
+    """The file has OVN networks with the names of served ones."""
+    file = server.state.parent / "incus.json"
+    file.write_text(json.dumps({
+        "networks": [ovn("lan"), ovn("ovn0"), ovn("new")],
+        "load_balancers": {"default/lan": [at("192.0.2.85")], "default/new": [at("198.18.1.1")]},
+        "forwards": {"default/ovn0": [at("198.18.1.2")]}}))
+    lbctl(server, f"import {file}", 1, "its network is served here")
+    expect(404, server, "GET", f"{NETWORKS}/ovn0/forwards/198.18.1.2")
+    expect(200, server, "GET", f"{NETWORKS}/new/load-balancers/198.18.1.1")
+    lbctl(server, f"import --update {file}", 1, "its network is served here")
+    expect(404, server, "GET", f"{NETWORKS}/lan/load-balancers/192.0.2.85")
+    expect(200, server, "GET", f"{NETWORKS}/ovn0/forwards/198.18.1.2")
+    assert "traffic.serve" not in get(server, f"{NETWORKS}/ovn0")["config"]
+
+
 def an_export_restores_everything(server):
     def records(member):
         export = json.loads(member.lbctl("export", "-"))
@@ -235,6 +251,6 @@ with running_cluster(CURRENT) as cluster:
                  one_command_changes_a_backend, concurrent_commands_lose_no_change,
                  bad_records_are_refused, routes_keep_their_records,
                  an_address_has_one_served_record, restricted_projects_gain_no_address,
-                 an_export_restores_everything):
+                 an_export_restores_everything, an_import_from_incus_serves_nothing):
         step(test.__name__)
         test(cluster.members[0])

@@ -158,6 +158,32 @@ static void forward_goes_its_way(void **state)
                  "Network forward not found");
 }
 
+static void a_lan_network_is_managed(void **state)
+{
+    (void)state;
+    world_skip_without_incus();
+    free(INCUS(0, "network", "create", "lan", "--type", "lan", "ipv4.routes=192.0.2.80/28"));
+    assert_holds(INCUS(0, "network", "list", "--format", "csv"), "lan,lan,YES");
+    assert_holds(INCUS(0, "network", "info", "lan"), "State: up");
+    free(INCUS(0, "network", "load-balancer", "create", "lan", "192.0.2.80", "healthcheck=true"));
+    free(INCUS(0, "network", "load-balancer", "backend", "add", "lan", "192.0.2.80", "b1",
+               "192.0.2.4", "8080"));
+    free(INCUS(0, "network", "load-balancer", "port", "add", "lan", "192.0.2.80", "tcp", "80",
+               "b1"));
+    assert_holds(INCUS(0, "network", "load-balancer", "show", "lan", "192.0.2.80"),
+                 "target_address: 192.0.2.4");
+    free(INCUS(0, "network", "forward", "create", "lan", "192.0.2.95"));
+    free(INCUS(0, "network", "forward", "port", "add", "lan", "192.0.2.95", "udp", "53",
+               "203.0.113.5"));
+    assert_holds(INCUS(0, "network", "forward", "show", "lan", "192.0.2.95"),
+                 "target_address: 203.0.113.5");
+    assert_holds(INCUS(1, "network", "forward", "create", "lan", "192.0.2.80"),
+                 "is a listen address of network \"lan\"");
+    free(INCUS(0, "network", "forward", "delete", "lan", "192.0.2.95"));
+    free(INCUS(0, "network", "load-balancer", "delete", "lan", "192.0.2.80"));
+    free(INCUS(0, "network", "delete", "lan"));
+}
+
 static void mistakes_are_told(void **state)
 {
     (void)state;
@@ -291,6 +317,7 @@ int main(void)
                                         world_tear_down),
         cmocka_unit_test_setup_teardown(load_balancer_goes_its_way, world_set_up, world_tear_down),
         cmocka_unit_test_setup_teardown(forward_goes_its_way, world_set_up, world_tear_down),
+        cmocka_unit_test_setup_teardown(a_lan_network_is_managed, world_set_up, world_tear_down),
         cmocka_unit_test_setup_teardown(projects_go_their_way, world_set_up, world_tear_down),
         cmocka_unit_test_setup_teardown(server_is_asked_and_set, world_set_up, world_tear_down),
         cmocka_unit_test_setup_teardown(changes_are_monitored, world_set_up, world_tear_down),

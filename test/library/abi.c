@@ -53,7 +53,7 @@ static_assert(LBSTATE_KIND_PROJECT == 1 && LBSTATE_KIND_NETWORK == 2 &&
                   LBSTATE_KIND_LOAD_BALANCER == 3 && LBSTATE_KIND_FORWARD == 4,
               "kinds");
 static_assert(LBSTATE_NETWORK_TYPE_BRIDGE == 1 && LBSTATE_NETWORK_TYPE_OVN == 2 &&
-                  LBSTATE_NETWORK_TYPE_PHYSICAL == 3,
+                  LBSTATE_NETWORK_TYPE_PHYSICAL == 3 && LBSTATE_NETWORK_TYPE_LAN == 4,
               "types");
 static_assert(LBSTATE_BACKEND_STATE_ACTIVE == 1 && LBSTATE_BACKEND_STATE_DRAIN == 2 &&
                   LBSTATE_BACKEND_STATE_OFF == 3,

@@ -4,6 +4,8 @@
 
 #include "base/clock.h"
 #include "rules/cluster_member.h"
+#include "store/frontends.h"
+#include "store/networks.h"
 #include "store/server.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/store_fixture.h"
@@ -16,7 +18,6 @@
 
 struct call {
     struct store_member_request request;
-    bool done;
 };
 
 /* 64 digits that are D. */
@@ -33,26 +34,31 @@ static const char *pin(char d)
 
 static void on_done(struct store_request *request)
 {
-    struct call *call = request->data;
+    bool *done = request->data;
 
-    call->done = true;
+    *done = true;
 }
 
-static enum error_code perform(struct store_fixture *f, struct call *call, store_run run)
+static enum error_code perform_request(struct store_fixture *f, struct store_request *base,
+                                       store_run run)
 {
-    struct store_request *base = &call->request.base;
+    bool done = false;
 
-    call->done = false;
     store_request_init(base);
-    base->data = call;
+    base->data = &done;
     base->kind = run == store_member_get_all ? STORE_READ : STORE_WRITE;
     base->name = "member";
     base->run = run;
     base->done = on_done;
     base->deadline_us = clock_monotonic_us() + 30 * UINT64_C(1000000);
     store_submit(f->store, base);
-    store_fixture_run_until(f, &call->done);
+    store_fixture_run_until(f, &done);
     return base->error.code;
+}
+
+static enum error_code perform(struct store_fixture *f, struct call *call, store_run run)
+{
+    return perform_request(f, &call->request.base, run);
 }
 
 static void close_call(struct call *call)
@@ -571,6 +577,65 @@ static void a_member_changes_its_own_record(void **state)
     store_fixture_close(f, 1000);
 }
 
+static void create_lan(struct store_fixture *f)
+{
+    struct string_pair routes[] = {{"ipv4.routes", "192.0.2.0/24"}, {"ipv6.routes", "fd00::/64"}};
+    const struct network_body body = {
+        .name = "lan", .type = "lan", .config = {.pairs = routes, .n_pairs = 2}};
+    struct store_network_request request = {.project = "default", .body = &body};
+
+    assert_int_equal(perform_request(f, &request.base, store_network_create), ERROR_NONE);
+    arena_close(&request.base.arena);
+}
+
+static enum error_code create_forward(struct store_fixture *f, const char *address)
+{
+    const struct frontend_body body = {.frontend = {.listen_address = address}};
+    struct address_cache cache = {0};
+    struct store_frontend_request request = {.kind = FRONTEND_FORWARD,
+                                             .project = "default",
+                                             .network = "lan",
+                                             .body = &body,
+                                             .addresses = &cache};
+    enum error_code code = perform_request(f, &request.base, store_frontend_create);
+
+    address_cache_close(&cache);
+    arena_close(&request.base.arena);
+    return code;
+}
+
+static void a_members_address_is_no_listen_address(void **state)
+{
+    struct store_fixture *f = *state;
+    struct cluster_member member = make_member("n1", "192.0.2.0:8443", '1');
+    struct store_member_change change = {.address = "192.0.2.0:8443"};
+    struct call call = {.request = {.member = &member, .fingerprint = FINGERPRINT}};
+    struct cluster_token token;
+
+    store_fixture_open(f);
+    create_lan(f);
+    assert_int_equal(create_forward(f, "192.0.2.0"), ERROR_NONE);
+    assert_int_equal(create_forward(f, "fd00::a"), ERROR_NONE);
+    assert_refused(f, &call, store_member_enable, ERROR_CONFLICT, "a listen address of network");
+    enable(f);
+
+    member = make_member("n3", "[FD00:0::A]:8443", '3');
+    create_token(f, "n3", 'c');
+    call = join_call(&token, &member, 'c');
+    assert_refused(f, &call, store_member_join, ERROR_CONFLICT, "\"n3\" needs another address");
+
+    add_member(f, "n2", "192.0.2.1:8443", '2');
+    call = (struct call){.request = {.id = 2, .change = &change}};
+    assert_refused(f, &call, store_member_update, ERROR_CONFLICT, "\"n2\" needs another address");
+
+    assert_int_equal(create_forward(f, "192.0.2.1"), ERROR_CONFLICT);
+    assert_int_equal(create_forward(f, "0.0.0.0"), ERROR_NONE);
+    assert_int_equal(store_fixture_integer(f, "SELECT count(*) FROM networks_forwards"
+                                              " WHERE listen_address = '192.0.2.2'"),
+                     1);
+    store_fixture_close(f, 1000);
+}
+
 static void members_exchange_addresses_only_in_a_full_cycle(void **state)
 {
     struct store_fixture *f = *state;
@@ -690,6 +755,7 @@ int main(void)
         TEST(an_update_changes_what_is_named),
         TEST(one_field_alone_is_a_change),
         TEST(a_member_changes_its_own_record),
+        TEST(a_members_address_is_no_listen_address),
         TEST(members_exchange_addresses_only_in_a_full_cycle),
         TEST(config_is_merged_or_replaced),
         TEST(somebody_must_be_left_to_vote),

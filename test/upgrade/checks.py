@@ -204,10 +204,10 @@ def use_next_feature(member):
     return member.request("POST", "/1.0/next-notes")
 
 
-def await_refusal(member, awaited, method="POST", target="/1.0/next-notes"):
+def await_refusal(member, awaited, method="POST", target="/1.0/next-notes", record=None):
     """A new feature must get 503, in the end with exactly the AWAITED members."""
     def attempt():
-        status, body = member.request(method, target)
+        status, body = member.request(method, target, record)
         assert status == 503, body
         message = body["detail" if target.startswith("/2.0") else "error"]
         if not message.endswith(f"are removed: {awaited}"):

@@ -2,7 +2,8 @@
 """A rolling upgrade from the previous release, with kills and steps back."""
 import signal
 
-from checks import Workload, await_listed, await_program_schema, await_refusal, check_watch
+from checks import (BALANCERS, FORWARDS, Workload, await_listed, await_program_schema,
+                    await_refusal, check_watch)
 from cluster import CURRENT, LIMIT_S, NEXT, build_release, running_cluster, step, wait_for
 
 PREVIOUS = build_release()
@@ -11,6 +12,17 @@ PREVIOUS = build_release()
 def await_refusal_of_v2(member, awaited):
     for target in "/2.0/projects", "/2.0/watch":
         await_refusal(member, awaited, "GET", target)
+
+
+def await_refusal_of_traffic(member, awaited):
+    def frontend(key, value):
+        return {"listen_address": "198.19.255.2", "config": {key: value}}
+
+    for request in [("POST", "/1.0/networks", {"name": "lan", "type": "lan"}),
+                    ("PATCH", "/1.0/networks/ovn0", {"config": {"traffic.serve": "true"}}),
+                    ("POST", BALANCERS, frontend("healthcheck.http_path", "/")),
+                    ("POST", FORWARDS, frontend("traffic.preserve_source", "true"))]:
+        await_refusal(member, awaited, *request)
 
 
 with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster) as workload:
@@ -27,6 +39,8 @@ with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster)
     assert "(schema" not in n1.lbctl("cluster", "list", "--format", "csv")
     for member in n1, spare:
         await_refusal_of_v2(member, "n2 (older version), n3 (older version)")
+    n2.take_lead()
+    await_refusal_of_traffic(n1, "n2 (older version), n3 (older version)")
 
     step("Two new members. The spare gets the stored events of an old leader that died")
     n2.take_lead()
@@ -65,6 +79,7 @@ with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster)
     n1.take_lead()
     workload.check()
     await_refusal_of_v2(n1, "n3 (older version)")
+    await_refusal_of_traffic(n1, "n3 (older version)")
     assert n1.schema() == schema
 
     step("All members are new. The change log begins at the update")

@@ -5,6 +5,21 @@
 #include "api/records/record_call.h"
 #include "api/response.h"
 #include "api/relay/relay.h"
+#include "store/schema.h"
+
+#include <string.h>
+
+void collection_require_schema(struct api_call *call, const struct string_map *config)
+{
+    for (size_t i = 0; i < config->n_pairs; i++) {
+        const char *key = config->pairs[i].key;
+
+        if (strncmp(key, "traffic.", strlen("traffic.")) == 0 ||
+            strcmp(key, "healthcheck.http_path") == 0) {
+            call->min_schema = SCHEMA_WITH_CHANGES;
+        }
+    }
+}
 
 /* Returns the name of the record in the path. */
 static const char *own_name(const struct api_call *call)

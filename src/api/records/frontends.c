@@ -168,8 +168,14 @@ static void list_load_balancers(struct api_call *call)
 static int read_load_balancer(struct api_call *call, struct store_request *request,
                               struct error *error)
 {
-    return body_load_balancer(call->http->body, call->http->body_size, &call->http->arena,
-                              &((struct frontend_call *)request)->body, error);
+    struct frontend_body *body = &((struct frontend_call *)request)->body;
+    int rv = body_load_balancer(call->http->body, call->http->body_size, &call->http->arena, body,
+                                error);
+
+    if (rv == ERROR_NONE) {
+        collection_require_schema(call, &body->frontend.config);
+    }
+    return rv;
 }
 
 static const struct filter_field load_balancer_fields[] = {
@@ -248,8 +254,13 @@ static void list_forwards(struct api_call *call)
 
 static int read_forward(struct api_call *call, struct store_request *request, struct error *error)
 {
-    return body_forward(call->http->body, call->http->body_size, &call->http->arena,
-                        &((struct frontend_call *)request)->body, error);
+    struct frontend_body *body = &((struct frontend_call *)request)->body;
+    int rv = body_forward(call->http->body, call->http->body_size, &call->http->arena, body, error);
+
+    if (rv == ERROR_NONE) {
+        collection_require_schema(call, &body->frontend.config);
+    }
+    return rv;
 }
 
 static const struct filter_field forward_fields[] = {

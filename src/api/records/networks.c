@@ -14,6 +14,7 @@
 #include "rules/network_state.h"
 #include "rules/record_json.h"
 #include "store/networks.h"
+#include "store/schema.h"
 #include "api/relay/relay.h"
 
 #include <string.h>
@@ -61,8 +62,17 @@ static int prepare_get(struct api_call *call, struct store_request *request, str
 
 static int read_body(struct api_call *call, struct store_request *request, struct error *error)
 {
-    return body_network(call->http->body, call->http->body_size, &call->http->arena,
-                        &((struct network_call *)request)->body, error);
+    struct network_body *body = &((struct network_call *)request)->body;
+    int rv = body_network(call->http->body, call->http->body_size, &call->http->arena, body, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    collection_require_schema(call, &body->config);
+    if (body->type != NULL && strcmp(body->type, network_type_name(NETWORK_LAN)) == 0) {
+        call->min_schema = SCHEMA_WITH_CHANGES; /* Older members can't read such a network. */
+    }
+    return ERROR_NONE;
 }
 
 static int draw_seed(struct store_request *request, struct error *error)
