@@ -62,7 +62,7 @@ _lbctl_placeholder() {
 _lbctl_values() {
     case $1 in
     --format | -f) printf '%s\n' table compact csv markdown json yaml ;;
-    --kind) printf '%s\n' project network load-balancer forward ;;
+    --kind) printf '%s\n' project network load-balancer forward holder health ;;
     --network) lbctl "${connection[@]}" network list --format csv --columns n 2>/dev/null ;;
     --type | -t) printf '%s\n' lan ovn physical bridge ;;
     --request | -X) printf '%s\n' GET POST PUT PATCH DELETE ;;

@@ -11,7 +11,7 @@ enum kind_parent { KIND_IN_NOTHING, KIND_IN_PROJECT, KIND_IN_NETWORK };
 
 struct kind {
     enum lbstate_kind id;
-    const char *collection; /* In paths: "load-balancers". */
+    const char *collection; /* In paths: "load-balancers". NULL: the kind is only watched. */
     enum kind_parent parent;
     const struct shape *shape;
     size_t name_offset;

@@ -88,6 +88,10 @@ static int write_operation(struct json_writer *w, const char *op, const struct p
     if (place->kind == NULL) {
         return client_fail(&problem->error, LBSTATE_INVALID, "The kind of record is unknown");
     }
+    if (place->kind->collection == NULL) {
+        return client_fail(&problem->error, LBSTATE_INVALID,
+                           "Records of this kind can only be watched");
+    }
     json_write_object_begin(w);
     json_write_member(w, "op", op);
     json_write_member(w, "kind", lbstate_kind_name(place->kind->id));

@@ -54,8 +54,8 @@ static int parse_kinds(const char *text, unsigned *ret_kinds, struct lbstate_err
         } while (name != NULL && (strlen(name) != size || memcmp(name, word, size) != 0));
         if (name == NULL) {
             return ctl_fail(error, LBSTATE_INVALID,
-                            "--kind must be project, network, load-balancer or forward, or several "
-                            "with commas, not \"%s\"",
+                            "--kind must be project, network, load-balancer, forward, holder or "
+                            "health, or several with commas, not \"%s\"",
                             text);
         }
         kinds |= 1U << kind;
@@ -118,10 +118,23 @@ static const char *description_of(const struct lbstate_change *change)
         return change->record.load_balancer->description;
     case LBSTATE_KIND_FORWARD:
         return change->record.forward->description;
+    case LBSTATE_KIND_HOLDER:
+        return change->record.holder->member;
+    case LBSTATE_KIND_HEALTH:
     case LBSTATE_KIND_UNKNOWN:
         break;
     }
     return "";
+}
+
+static void append_health(struct buffer *line, const struct lbstate_health *health)
+{
+    size_t n_offline = 0;
+
+    for (size_t i = 0; i < health->n_targets; i++) {
+        n_offline += health->targets[i].status == LBSTATE_HEALTH_STATUS_OFFLINE;
+    }
+    buffer_printf(line, " \"%zu online, %zu offline\"", health->n_targets - n_offline, n_offline);
 }
 
 /* Prints `812 update load-balancer default/ovn0/198.51.100.10 "web"`. */
@@ -147,6 +160,9 @@ static int print_text(FILE *out, int64_t revision, const struct lbstate_change *
     if (description[0] != '\0') {
         append_escaped(&line, " \"", description);
         buffer_append_char(&line, '"');
+    }
+    if (change->kind == LBSTATE_KIND_HEALTH && change->record.health != NULL) {
+        append_health(&line, change->record.health);
     }
     if (buffer_string(&line) == NULL) {
         rv = ctl_no_memory(error);

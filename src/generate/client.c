@@ -36,12 +36,15 @@ static void read_parameter(struct generator *generator, const struct parameter *
     } else if (strcmp(parameter->name, "in") == 0) {
         type->n_parents = strcmp(value, "project") == 0 ? 1 : 2;
         is_valid = type->n_parents == 1 || strcmp(value, "network") == 0;
+    } else if (strcmp(parameter->name, "calls") == 0) {
+        is_valid = type->is_only_watched = strcmp(value, "no") == 0;
     }
     if (!is_valid) {
         report(&generator->diagnostics, parameter->at, "invalid parameter `%s=%s`", parameter->name,
                value);
         report_note(&generator->diagnostics,
-                    "the parameters of client are kind=1 to kind=%d, and in=project or in=network",
+                    "the parameters of client are kind=1 to kind=%d, in=project or in=network, "
+                    "and calls=no",
                     KIND_MAX);
     }
 }
@@ -107,7 +110,7 @@ static void collect_members(struct generator *generator, const struct client *cl
         report_note(&generator->diagnostics,
                     "the ABI has room for %d; an array or a map counts twice", CLIENT_SLOTS - 1);
     }
-    if (type->kind != 0 && (type->key == NULL || !has_revision)) {
+    if (type->kind != 0 && !type->is_only_watched && (type->key == NULL || !has_revision)) {
         report(&generator->diagnostics, type->at, "`struct %s` can't be a kind of record",
                entity->name);
         report_note(&generator->diagnostics,

@@ -19,7 +19,8 @@ struct client_type {
 
     /* For a kind of record. */
     unsigned kind; /* Its value in enum lbstate_kind; 0: the struct is only a part of records. */
-    unsigned n_parents; /* 1: it is in a project. 2: it is in a network of a project. */
+    unsigned n_parents;   /* 1: it is in a project. 2: it is in a network of a project. */
+    bool is_only_watched; /* It has no calls but free, and needs no key. */
     const struct member *key;
 };
 

@@ -128,6 +128,11 @@ static void emit_signature(struct arena *arena, const struct client_type *type,
     emit_list(&list, out);
 }
 
+static bool has_call(const struct client_type *type, const struct call *call)
+{
+    return !type->is_only_watched || strstr(call->head, "@_free(") != NULL;
+}
+
 /* True: no field before this one has the same enum. */
 static bool is_first_of_enum(const struct client *client, const struct member *member)
 {
@@ -235,8 +240,10 @@ void emit_client_header(struct arena *arena, const struct client *client, struct
     for (size_t i = 0; i < client->n_kinds; i++) {
         buffer_append_char(out, '\n');
         for (size_t j = 0; j < sizeof calls / sizeof calls[0]; j++) {
-            buffer_append_string(out, "LBSTATE_PUBLIC\n");
-            emit_signature(arena, client->kinds[i], &calls[j], ");\n", out);
+            if (has_call(client->kinds[i], &calls[j])) {
+                buffer_append_string(out, "LBSTATE_PUBLIC\n");
+                emit_signature(arena, client->kinds[i], &calls[j], ");\n", out);
+            }
         }
     }
     buffer_append_string(out, "\n#ifdef __cplusplus\n}\n#endif\n\n#endif\n");
@@ -301,13 +308,21 @@ static void emit_kind(struct arena *arena, const struct client_type *type, struc
 
     buffer_printf(out, "\nstatic const struct kind %s_kind = {\n", name);
     buffer_printf(out, "    .id = LBSTATE_KIND_%s,\n", naming_macro(arena, name));
-    buffer_printf(out, "    .collection = \"%ss\",\n", replace(arena, name, '_', "-"));
-    buffer_printf(out, "    .parent = KIND_IN_%s,\n", parents[type->n_parents]);
-    buffer_printf(out, "    .shape = &%s_shape,\n", name);
-    buffer_printf(out, "    .name_offset = offsetof(struct lbstate_%s, %s),\n", name,
-                  member_json_name(type->key));
-    buffer_printf(out, "    .revision_offset = offsetof(struct lbstate_%s, revision),\n};\n", name);
+    if (type->is_only_watched) {
+        buffer_printf(out, "    .shape = &%s_shape,\n};\n", name);
+    } else {
+        buffer_printf(out, "    .collection = \"%ss\",\n", replace(arena, name, '_', "-"));
+        buffer_printf(out, "    .parent = KIND_IN_%s,\n", parents[type->n_parents]);
+        buffer_printf(out, "    .shape = &%s_shape,\n", name);
+        buffer_printf(out, "    .name_offset = offsetof(struct lbstate_%s, %s),\n", name,
+                      member_json_name(type->key));
+        buffer_printf(out, "    .revision_offset = offsetof(struct lbstate_%s, revision),\n};\n",
+                      name);
+    }
     for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
+        if (!has_call(type, &calls[i])) {
+            continue;
+        }
         buffer_append_char(out, '\n');
         emit_signature(arena, type, &calls[i], ")\n{\n", out);
         if (calls[i].first != NULL) {

@@ -3,6 +3,7 @@
 #include "entity/network.mapper.h"
 #include "entity/network_frontend.mapper.h"
 #include "entity/project.mapper.h"
+#include "entity/traffic.mapper.h"
 
 #include <string.h>
 
@@ -11,6 +12,8 @@ static const char *const names[RECORD_N_KINDS] = {
     [RECORD_NETWORK] = "network",
     [RECORD_LOAD_BALANCER] = "load-balancer",
     [RECORD_FORWARD] = "forward",
+    [RECORD_HOLDER] = "holder",
+    [RECORD_HEALTH] = "health",
 };
 
 static const struct json_type *const types[RECORD_N_KINDS] = {
@@ -18,6 +21,8 @@ static const struct json_type *const types[RECORD_N_KINDS] = {
     [RECORD_NETWORK] = &network_v2_0_json,
     [RECORD_LOAD_BALANCER] = &network_load_balancer_v2_0_json,
     [RECORD_FORWARD] = &network_forward_v2_0_json,
+    [RECORD_HOLDER] = &traffic_holder_v2_0_json,
+    [RECORD_HEALTH] = &traffic_health_v2_0_json,
 };
 
 const char *record_kind_name(enum record_kind kind)

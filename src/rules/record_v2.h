@@ -14,6 +14,8 @@ enum record_kind {
     RECORD_NETWORK = 1,       /* struct network */
     RECORD_LOAD_BALANCER = 2, /* struct network_load_balancer */
     RECORD_FORWARD = 3,       /* struct network_forward */
+    RECORD_HOLDER = 4,        /* struct traffic_holder; only in the watch, as is the next */
+    RECORD_HEALTH = 5,        /* struct traffic_health */
     RECORD_N_KINDS
 };
 

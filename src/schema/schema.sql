@@ -232,6 +232,33 @@ CREATE TABLE networks_external_subnets (
 );
 CREATE INDEX networks_external_subnets_network_id ON networks_external_subnets (network_id);
 
+-- The holders of listen addresses, and the health of load balancers (doc/traffic-protocol.md). They
+-- have no foreign keys, so they restrict no SQL on records or members: the leader deletes the rows
+-- that such SQL leaves behind.
+CREATE TABLE traffic_holders (
+    id INTEGER PRIMARY KEY NOT NULL,
+    network_id INTEGER NOT NULL,
+    listen_address TEXT NOT NULL,
+    member_id INTEGER NOT NULL,
+    member TEXT NOT NULL,
+    since INTEGER NOT NULL,
+    stranded INTEGER NOT NULL,
+    revision INTEGER NOT NULL,
+    UNIQUE (network_id, listen_address)
+);
+
+CREATE TABLE traffic_health (
+    id INTEGER PRIMARY KEY NOT NULL,
+    network_id INTEGER NOT NULL,
+    listen_address TEXT NOT NULL,
+    n_offline INTEGER NOT NULL,
+    targets TEXT NOT NULL,
+    drained TEXT NOT NULL,
+    record_revision INTEGER NOT NULL,
+    revision INTEGER NOT NULL,
+    UNIQUE (network_id, listen_address)
+);
+
 -- Empty on a standalone server; one row in a cluster.
 CREATE TABLE clusters (
     id INTEGER PRIMARY KEY NOT NULL CHECK (id = 1),

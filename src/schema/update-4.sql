@@ -9,3 +9,27 @@ CREATE TABLE store_changes (
 ALTER TABLE store_tombstones RENAME TO lbstate_update_old_store_tombstones;
 ALTER TABLE store_requests ADD COLUMN is_short_lived INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE store_requests ADD COLUMN key_note TEXT;
+
+CREATE TABLE traffic_holders (
+    id INTEGER PRIMARY KEY NOT NULL,
+    network_id INTEGER NOT NULL,
+    listen_address TEXT NOT NULL,
+    member_id INTEGER NOT NULL,
+    member TEXT NOT NULL,
+    since INTEGER NOT NULL,
+    stranded INTEGER NOT NULL,
+    revision INTEGER NOT NULL,
+    UNIQUE (network_id, listen_address)
+);
+
+CREATE TABLE traffic_health (
+    id INTEGER PRIMARY KEY NOT NULL,
+    network_id INTEGER NOT NULL,
+    listen_address TEXT NOT NULL,
+    n_offline INTEGER NOT NULL,
+    targets TEXT NOT NULL,
+    drained TEXT NOT NULL,
+    record_revision INTEGER NOT NULL,
+    revision INTEGER NOT NULL,
+    UNIQUE (network_id, listen_address)
+);

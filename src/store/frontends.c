@@ -4,6 +4,8 @@
 #include "rules/network.h"
 #include "store/frontend_address.h"
 #include "store/frontend_record.h"
+#include "store/served.h"
+#include "store/traffic_records.h"
 #include "store/uplink.h"
 
 #include <string.h>
@@ -344,5 +346,10 @@ int store_frontend_delete(struct store_request *request, struct store_tx *tx, st
     if (rv != ERROR_NONE) {
         return fail(r, "deleting", error);
     }
-    return log_change(tx, CHANGE_DELETE, &network, &record, error);
+    /* The response of /2.0 is made from the first change. */
+    rv = log_change(tx, CHANGE_DELETE, &network, &record, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    return traffic_records_delete(tx, &network, record.frontend.listen_address, error);
 }

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "entity/network.mapper.h"
 #include "entity/project.mapper.h"
+#include "entity/traffic.mapper.h"
 #include "store/frontend_record.h"
 
 #include <string.h>
@@ -36,6 +37,8 @@ static const struct db_stmt find_next[RECORD_N_KINDS] = {
     [RECORD_LOAD_BALANCER] = {"network_load_balancer.scan", FRONTENDS("networks_load_balancers"), 3,
                               N_COLUMNS},
     [RECORD_FORWARD] = {"network_forward.scan", FRONTENDS("networks_forwards"), 3, N_COLUMNS},
+    [RECORD_HOLDER] = {"traffic_holder.scan", FRONTENDS("traffic_holders"), 3, N_COLUMNS},
+    [RECORD_HEALTH] = {"traffic_health.scan", FRONTENDS("traffic_health"), 3, N_COLUMNS},
 };
 
 struct scan {
@@ -72,6 +75,22 @@ static int load(struct store_tx *tx, int64_t id, struct arena *arena, struct cha
         struct network_list list = {.objects = NULL};
 
         rv = network_get_many(tx->db, &selector, 1, arena, &list, error);
+        change->object = list.objects;
+        return rv;
+    }
+    if (change->kind == RECORD_HOLDER) {
+        struct traffic_holder_selector selector = traffic_holder_by_id(id);
+        struct traffic_holder_list list = {.objects = NULL};
+
+        rv = traffic_holder_get_many(tx->db, &selector, 1, arena, &list, error);
+        change->object = list.objects;
+        return rv;
+    }
+    if (change->kind == RECORD_HEALTH) {
+        struct traffic_health_selector selector = traffic_health_by_id(id);
+        struct traffic_health_list list = {.objects = NULL};
+
+        rv = traffic_health_get_many(tx->db, &selector, 1, arena, &list, error);
         change->object = list.objects;
         return rv;
     }

@@ -37,7 +37,8 @@ static int parse_kinds(const char *text, unsigned *ret_kinds, struct error *erro
         if (!record_kind_parse(text, size, &kind)) {
             return query_refuse(
                 error, "kind",
-                "expected project, network, load-balancer or forward, or several with commas");
+                "expected project, network, load-balancer, forward, holder or health, or several "
+                "with commas");
         }
         kinds |= 1U << kind;
         if (text[size] == '\0') {

@@ -1,0 +1,95 @@
+/* traffic.h - the holder of a listen address, and the health of a load balancer's targets
+ * (doc/traffic-protocol.md). Clients can only watch them. */
+#ifndef LBSTATE_ENTITY_TRAFFIC_H
+#define LBSTATE_ENTITY_TRAFFIC_H
+
+#include "mapper/entity.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+//generate-database:mapper target traffic.mapper
+//
+//generate-database:mapper stmt -e traffic_holder objects-by-ID table=traffic_holders
+//generate-database:mapper stmt -e traffic_holder objects-by-NetworkID-and-ListenAddress
+//generate-database:mapper stmt -e traffic_holder create-or-replace
+//generate-database:mapper stmt -e traffic_holder delete-by-NetworkID-and-ListenAddress
+//
+//generate-database:mapper method -e traffic_holder GetMany
+//generate-database:mapper method -e traffic_holder GetOne
+//generate-database:mapper method -e traffic_holder CreateOrReplace
+//generate-database:mapper method -e traffic_holder DeleteOne-by-NetworkID-and-ListenAddress
+//
+//generate-database:mapper json -e traffic_holder versions=2.0 *
+//generate-database:mapper client -e traffic_holder holder kind=5 calls=no
+//
+//generate-database:mapper json -e traffic_target versions=2.0 *
+//generate-database:mapper client -e traffic_target health_target
+//
+//generate-database:mapper stmt -e traffic_health objects-by-ID table=traffic_health
+//generate-database:mapper stmt -e traffic_health objects-by-NetworkID-and-ListenAddress
+//generate-database:mapper stmt -e traffic_health create-or-replace
+//generate-database:mapper stmt -e traffic_health delete-by-NetworkID-and-ListenAddress
+//
+//generate-database:mapper method -e traffic_health GetMany
+//generate-database:mapper method -e traffic_health GetOne
+//generate-database:mapper method -e traffic_health CreateOrReplace
+//generate-database:mapper method -e traffic_health DeleteOne-by-NetworkID-and-ListenAddress
+//
+//generate-database:mapper json -e traffic_health versions=2.0 *
+//generate-database:mapper client -e traffic_health health kind=6 calls=no
+
+struct traffic_holder {
+    int64_t id;
+    int64_t network_id;         //db: primary=yes json=no
+    const char *listen_address; //db: primary=yes json=no
+    int64_t member_id;
+    const char *member;
+    int64_t since;
+    /* The member is lost or can't serve the address, and no other one can take it. */
+    bool stranded;
+    int64_t revision; //db: readonly=yes
+};
+
+struct traffic_holder_filter {
+    struct opt_i64 id;
+    struct opt_i64 network_id;
+    struct opt_str listen_address;
+};
+
+enum health_status {
+    HEALTH_ONLINE,
+    HEALTH_OFFLINE,
+};
+
+struct traffic_target {
+    const char *address;  //db: max=64
+    const char *protocol; //db: max=3
+    int64_t port;
+    int64_t last_port;
+    enum health_status status; //db: values=online,offline
+    const char *reason;        //db: max=256
+    int64_t since;
+};
+
+struct traffic_health {
+    int64_t id;
+    int64_t network_id;             //db: primary=yes json=no
+    const char *listen_address;     //db: primary=yes json=no
+    int64_t n_offline;              //db: json=no
+    struct traffic_target *targets; //db: marshal=json
+    size_t n_targets;
+    const char **drained; //db: marshal=json
+    size_t n_drained;
+    int64_t record_revision;
+    int64_t revision; //db: readonly=yes
+};
+
+struct traffic_health_filter {
+    struct opt_i64 id;
+    struct opt_i64 network_id;
+    struct opt_str listen_address;
+};
+
+#endif
