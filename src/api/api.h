@@ -30,6 +30,7 @@
 #define API_PARAMS_MAX 3 /* Variable segments of a path. */
 
 struct answer_cache;
+struct assigner;
 struct text_cache;
 struct watchers;
 struct change_feed;
@@ -66,6 +67,7 @@ struct api {
     struct operations operations; /* The latest ones, all finished. */
     struct change_feed *feed;     /* This and WATCHERS are set by watchers_open(). */
     struct watchers *watchers;
+    struct assigner *assigner; /* Set by assigner_open(); may be NULL. */
     struct events events;
     struct event_sockets event_sockets;
     struct read_revision read_revision;

@@ -87,6 +87,13 @@ void handle_watch_get(struct api_call *call);
 void handle_internal_cluster_changes_get(struct api_call *call);
 void handle_internal_cluster_records_get(struct api_call *call);
 
+/* traffic/: reports.c, rebalance.c, status.c */
+void handle_traffic_lease_post(struct api_call *call);
+void handle_traffic_health_post(struct api_call *call);
+void handle_traffic_rebalance_post(struct api_call *call);
+void handle_traffic_status_get(struct api_call *call);
+void handle_traffic_load_balancer_get(struct api_call *call);
+
 /* operations.c */
 void handle_operations_get(struct api_call *call);
 void handle_operation_get(struct api_call *call);

@@ -1,12 +1,13 @@
 /* metrics.c - GET /1.0/metrics: the metrics of this member, for Prometheus.
  *
- * Kernel calls may block, so they run on a thread of the loop's pool; the other figures are
- * gathered on the loop afterwards. Requests that arrive during a measurement get the figures of the
+ * Holders and health are read first, from this node's replica. Kernel calls may block, so they run
+ * on a thread of the loop's pool; the other figures are gathered on the loop afterwards. Requests that arrive during a measurement get the figures of the
  * previous one. */
 #include "api/handlers.h"
 
 #include "api/cluster/cluster_health.h"
 #include "api/response.h"
+#include "api/traffic/traffic_metrics.h"
 #include "base/clock.h"
 #include "http/prometheus.h"
 
@@ -16,7 +17,11 @@
 #include "config.h"
 #include "api/watch/watchers.h"
 
+#define TRAFFIC_TIMEOUT_US UINT64_C(2000000)
+
 struct metrics_call {
+    struct store_summary_request traffic;
+    bool has_traffic;
     uv_work_t work;
     struct api_call *call;
     struct host_figures host;
@@ -251,9 +256,10 @@ static void write_server(struct buffer *out, const struct api *api)
     prometheus_sample_us(out, uptime, NULL, 0, clock_monotonic_us() - api->started_us);
 }
 
-static void respond(struct api_call *call)
+static void respond(const struct metrics_call *m)
 {
     static const struct http_header headers[] = {{"Content-Type", "text/plain"}};
+    struct api_call *call = m->call;
     struct api *api = call->api;
     struct buffer out = {0};
     struct error error;
@@ -266,6 +272,7 @@ static void respond(struct api_call *call)
     write_http(&out, api);
     write_events(&out, api);
     write_watchers(&out, api);
+    traffic_metrics_write(&out, m->has_traffic ? &m->traffic.summary : NULL);
     write_store(&out, api);
     complete = write_requests(&out, api) && write_statements(&out, api);
     if (!complete || buffer_failed(&out)) {
@@ -287,7 +294,7 @@ static void on_measured(uv_work_t *work, int status)
         api->host = m->host;
         api->measured = true;
     }
-    respond(m->call);
+    respond(m);
 }
 
 static void measure(uv_work_t *work)
@@ -297,26 +304,56 @@ static void measure(uv_work_t *work)
     host_measure(m->call->api->state_dir, &m->host);
 }
 
-void handle_metrics_get(struct api_call *call)
+static void start_measuring(struct metrics_call *m)
 {
-    struct api *api = call->api;
-    struct metrics_call *m;
+    struct api *api = m->call->api;
     int rv;
 
     if (api->measuring) {
-        respond(call);
+        respond(m);
         return;
     }
-    m = api_alloc(call, sizeof *m);
+    m->work.data = m;
+    rv = uv_queue_work(api->loop, &m->work, measure, on_measured);
+    if (rv != 0) {
+        api_fail(m->call, ERROR_INTERNAL, "Can't gather metrics: %s", uv_strerror(rv));
+        return;
+    }
+    api->measuring = true;
+}
+
+/* A failure only leaves these figures out: a spare has no replica, for example. */
+static void on_traffic_read(struct store_request *request)
+{
+    struct metrics_call *m = request->data;
+
+    arena_take(&m->call->http->arena, &request->arena);
+    m->has_traffic = request->error.code == ERROR_NONE;
+    start_measuring(m);
+}
+
+void handle_metrics_get(struct api_call *call)
+{
+    struct metrics_call *m = api_alloc(call, sizeof *m);
+    struct store_request *request;
+
     if (m == NULL) {
         return;
     }
     m->call = call;
-    m->work.data = m;
-    rv = uv_queue_work(api->loop, &m->work, measure, on_measured);
-    if (rv != 0) {
-        api_fail(call, ERROR_INTERNAL, "Can't gather metrics: %s", uv_strerror(rv));
+    if (!call->api->ready || call->api->cluster == NULL) {
+        start_measuring(m);
         return;
     }
-    api->measuring = true;
+    m->traffic.own_id = (int64_t)cluster_own_id(call->api->cluster);
+    request = &m->traffic.base;
+    store_request_init(request);
+    request->data = m;
+    request->kind = STORE_READ_LOCAL;
+    request->is_hasty = true;
+    request->name = "traffic_metrics";
+    request->run = store_traffic_summarize;
+    request->done = on_traffic_read;
+    request->deadline_us = clock_monotonic_us() + TRAFFIC_TIMEOUT_US;
+    store_submit(call->api->store, request);
 }

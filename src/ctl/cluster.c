@@ -248,6 +248,13 @@ int verb_cluster_transfer(struct ctl *ctl, struct lbstate_error *error)
                             : rv;
 }
 
+int verb_cluster_rebalance(struct ctl *ctl, struct lbstate_error *error)
+{
+    int rv = record_send(ctl, "POST", "/internal/traffic/rebalance", NULL, NULL, error);
+
+    return rv == LBSTATE_OK ? format_done(ctl, "Addresses rebalanced", "", "", error) : rv;
+}
+
 int verb_cluster_rotate_key(struct ctl *ctl, struct lbstate_error *error)
 {
     int rv = record_send(ctl, "POST", "/internal/cluster/rotate-key", NULL, NULL, error);

@@ -124,6 +124,14 @@ static const struct verb root_verbs[] = {
          "Statements that write bypass all checks of records: use them for repairs only. The\n"
          "daemon logs them with your user name.",
      .example = "lbctl sql \"SELECT name FROM projects\""},
+    {.name = "status",
+     .summary = "Show members, holders of addresses and failed backends",
+     .run = verb_status_show,
+     .no_project = true,
+     .words = "",
+     .notes = "Long lists are shortened; --format json has up to 100 items of each. If no leader\n"
+              "answers within 0.7 s, or within --timeout, it shows this member's own view.",
+     .example = "lbctl status"},
     {.name = "version",
      .summary = "Show the versions of lbctl and of the daemon",
      .run = verb_version_show,

@@ -120,6 +120,7 @@ int verb_cluster_edit(struct ctl *ctl, struct lbstate_error *error);
 int verb_cluster_rename(struct ctl *ctl, struct lbstate_error *error);
 int verb_cluster_remove(struct ctl *ctl, struct lbstate_error *error);
 int verb_cluster_evacuate(struct ctl *ctl, struct lbstate_error *error);
+int verb_cluster_rebalance(struct ctl *ctl, struct lbstate_error *error);
 int verb_cluster_restore(struct ctl *ctl, struct lbstate_error *error);
 int verb_cluster_role_add(struct ctl *ctl, struct lbstate_error *error);
 int verb_cluster_role_remove(struct ctl *ctl, struct lbstate_error *error);
@@ -230,6 +231,9 @@ int verb_sql_run(struct ctl *ctl, struct lbstate_error *error);
 
 /* query.c */
 int verb_query_send(struct ctl *ctl, struct lbstate_error *error);
+
+/* status.c */
+int verb_status_show(struct ctl *ctl, struct lbstate_error *error);
 
 /* version.c */
 int verb_version_show(struct ctl *ctl, struct lbstate_error *error);

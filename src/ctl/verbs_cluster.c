@@ -127,7 +127,7 @@ const struct verb verbs_cluster[] = {
          "a host name that all members can resolve: its IP address can change later.",
      .example = "lbctl cluster enable n1 n1.example.net"},
     {.name = "evacuate",
-     .summary = "Move a member's vote and leadership away, for maintenance",
+     .summary = "Move a member's addresses and vote away, for maintenance",
      .run = verb_cluster_evacuate,
      .words = "NAME",
      .n_words_min = 1,
@@ -202,6 +202,13 @@ const struct verb verbs_cluster[] = {
          "The other members learn the new address. If cluster-address is set in lbstated.conf,\n"
          "change it, too: it takes effect at the next start.",
      .example = "lbctl cluster move 10.1.0.2:8443"},
+    {.name = "rebalance",
+     .summary = "Give the members equal numbers of listen addresses",
+     .run = verb_cluster_rebalance,
+     .words = "",
+     .notes = "A member that starts or returns takes no address by itself. Without conntrackd, a\n"
+              "move resets the open connections of the address.",
+     .example = "lbctl cluster rebalance"},
     {.name = "remove",
      .alias = "rm,delete",
      .summary = "Remove a member from the cluster",

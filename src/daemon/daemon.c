@@ -16,6 +16,7 @@
 #include "store/store.h"
 #include "tunnel/listen.h"
 #include "api/dispatch.h"
+#include "api/traffic/assigner.h"
 #include "api/watch/watchers.h"
 
 #include <assert.h>
@@ -84,11 +85,18 @@ static void on_watchers_closed(void *data)
     }
 }
 
-static void on_events_stopped(void *data)
+static void on_assigner_closed(void *data)
 {
     struct daemon *d = data;
 
     watchers_close(&d->api, on_watchers_closed, d);
+}
+
+static void on_events_stopped(void *data)
+{
+    struct daemon *d = data;
+
+    assigner_close(&d->api, on_assigner_closed, d);
 }
 
 /* Subscribers to events are disconnected after the last change was answered, so that they
@@ -436,6 +444,9 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
     events_init(&d->api.events, "none");
     event_sockets_init(&d->api.event_sockets, &d->loop, &d->api.events, &event_limits);
     rv = watchers_open(&d->api, &(struct watch_limits)WATCH_LIMITS_DEFAULT, error);
+    if (rv == ERROR_NONE) {
+        rv = assigner_open(&d->api, error);
+    }
     if (rv == ERROR_NONE) {
         rv = watch_signals(d, error);
     }

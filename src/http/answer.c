@@ -78,6 +78,10 @@ static void count_answer(struct http_connection *connection, unsigned status)
 {
     struct http_metrics *metrics = &connection->server->metrics;
 
+    if (connection->request.is_routine) {
+        connection->request.is_routine = false;
+        return;
+    }
     metrics->requests++;
     if (status / 100 < 6) {
         metrics->responses[status / 100]++;

@@ -90,6 +90,8 @@ struct http_request {
      * before the request is answered, which is still necessary. A client that only shut down its
      * sending side still waits. */
     void (*on_gone)(struct http_request *request);
+    /* Set by the handler for a request that a program sends all the time. The metrics leave it out. */
+    bool is_routine;
     struct http_connection *connection; /* Private. */
 };
 

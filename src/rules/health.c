@@ -1,6 +1,7 @@
 #include "rules/health.h"
 
 #include "rules/config_key.h"
+#include "rules/ip.h"
 #include "rules/port.h"
 
 #include <string.h>
@@ -8,10 +9,61 @@
 /* A set of ports has one bit for each port, in words of 64 bits. */
 #define PORT_WORDS (65536 / 64)
 
-/* Writes each port of LIST (comma-separated ranges) that isn't in SEEN, and adds it to SEEN.
+/* The ports of one backend and protocol. */
+struct port_sets {
+    uint64_t written[PORT_WORDS];
+    uint64_t online[PORT_WORDS];
+    uint64_t offline[PORT_WORDS];
+};
+
+static bool has_port(const uint64_t set[PORT_WORDS], unsigned port)
+{
+    return set[port / 64] >> port % 64 & 1;
+}
+
+static void add_ports(uint64_t set[PORT_WORDS], uint16_t first, uint16_t last)
+{
+    for (unsigned port = first; port <= last;) {
+        bool is_word = port % 64 == 0 && port + 63 <= last;
+
+        set[port / 64] |= is_word ? UINT64_MAX : UINT64_C(1) << port % 64;
+        port += is_word ? 64 : 1;
+    }
+}
+
+/* Addresses are compared by value, because IPv6 has many spellings. */
+static void add_health(struct port_sets *sets, const struct traffic_health *health,
+                       const char *address, const char *protocol)
+{
+    struct ip wanted;
+
+    if (!ip_parse(address, &wanted)) {
+        return;
+    }
+    for (size_t i = 0; i < health->n_targets; i++) {
+        const struct traffic_target *target = &health->targets[i];
+        struct ip ip;
+
+        if (strcmp(target->protocol, protocol) == 0 && ip_parse(target->address, &ip) &&
+            ip_compare(&ip, &wanted) == 0) {
+            add_ports(target->status == HEALTH_ONLINE ? sets->online : sets->offline,
+                      (uint16_t)target->port, (uint16_t)target->last_port);
+        }
+    }
+}
+
+static const char *status_of(const struct port_sets *sets, unsigned port)
+{
+    if (has_port(sets->offline, port)) {
+        return "offline";
+    }
+    return has_port(sets->online, port) ? "online" : "unknown";
+}
+
+/* Writes each port of LIST (comma-separated ranges) that wasn't written yet.
  * Returns false if it would write more than *N_LEFT ports. */
 static bool write_ports(struct json_writer *w, const char *protocol, const char *list,
-                        uint64_t seen[PORT_WORDS], size_t *n_left)
+                        struct port_sets *sets, size_t *n_left)
 {
     while (*list != '\0') {
         size_t size = strcspn(list, ",");
@@ -24,10 +76,10 @@ static bool write_ports(struct json_writer *w, const char *protocol, const char 
             element[size] = '\0';
             if (port_range_parse(element, &range, &error) == ERROR_NONE) {
                 for (unsigned port = range.first; port <= range.last; port++) {
-                    if (seen[port / 64] >> port % 64 & 1) {
+                    if (has_port(sets->written, port)) {
                         continue;
                     }
-                    seen[port / 64] |= UINT64_C(1) << port % 64;
+                    sets->written[port / 64] |= UINT64_C(1) << port % 64;
                     if ((*n_left)-- == 0) {
                         return false;
                     }
@@ -35,7 +87,7 @@ static bool write_ports(struct json_writer *w, const char *protocol, const char 
                     json_write_member(w, "protocol", protocol);
                     json_write_key(w, "port");
                     json_write_integer(w, port);
-                    json_write_member(w, "status", "unknown");
+                    json_write_member(w, "status", status_of(sets, port));
                     json_write_object_end(w);
                 }
             }
@@ -58,7 +110,8 @@ static bool leads_to(const struct network_load_balancer_port *port, const char *
 /* Writes the address and the ports of a backend. Returns false if it has more than *N_LEFT
  * ports. */
 static bool write_backend(struct json_writer *w, const struct network_load_balancer *lb,
-                          const struct network_load_balancer_backend *backend, size_t *n_left)
+                          const struct network_load_balancer_backend *backend,
+                          const struct traffic_health *health, size_t *n_left)
 {
     static const char *const protocols[] = {"tcp", "udp"};
 
@@ -67,8 +120,9 @@ static bool write_backend(struct json_writer *w, const struct network_load_balan
     json_write_key(w, "ports");
     json_write_array_begin(w);
     for (size_t p = 0; p < 2; p++) {
-        uint64_t seen[PORT_WORDS] = {0};
+        struct port_sets sets = {0};
 
+        add_health(&sets, health, backend->target_address, protocols[p]);
         for (size_t i = 0; i < lb->n_ports; i++) {
             const struct network_load_balancer_port *port = &lb->ports[i];
 
@@ -79,7 +133,7 @@ static bool write_backend(struct json_writer *w, const struct network_load_balan
             if (!write_ports(w, protocols[p],
                              backend->target_port[0] == '\0' ? port->listen_port
                                                              : backend->target_port,
-                             seen, n_left)) {
+                             &sets, n_left)) {
                 return false;
             }
         }
@@ -90,7 +144,7 @@ static bool write_backend(struct json_writer *w, const struct network_load_balan
 }
 
 int load_balancer_health_to_json(struct json_writer *w, const struct network_load_balancer *lb,
-                                 struct error *error)
+                                 const struct traffic_health *health, struct error *error)
 {
     size_t n_left = HEALTH_PORTS_MAX;
 
@@ -102,7 +156,7 @@ int load_balancer_health_to_json(struct json_writer *w, const struct network_loa
         json_write_object_begin(w);
         for (size_t i = 0; i < lb->n_backends; i++) {
             json_write_key(w, lb->backends[i].name);
-            if (!write_backend(w, lb, &lb->backends[i], &n_left)) {
+            if (!write_backend(w, lb, &lb->backends[i], health, &n_left)) {
                 return error_set(error, ERROR_TOO_LARGE,
                                  "The backends of load balancer %s have more than %d ports in all, "
                                  "too many for a list of their states",

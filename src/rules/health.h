@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/json_writer.h"
 #include "entity/network_frontend.h"
+#include "entity/traffic.h"
 
 /* Maximum number of ports in one answer, of all backends together. One backend with all ports of
  * both protocols has as many. */
@@ -12,11 +13,12 @@
 
 /* Writes {"backend_health": ...}, as in Incus' state of a load balancer. Without the config key
  * healthcheck the value is null. Otherwise it has the address of each backend, and once each target
- * port that has a listen port. lbstate doesn't probe backends, so each status is "unknown". Incus'
+ * port that has a listen port. A port that HEALTH doesn't list is "unknown". Incus'
  * format has no ranges of ports. ERROR_TOO_LARGE: more than HEALTH_PORTS_MAX ports; W then has a
  * part of the answer. */
 MUST_CHECK int load_balancer_health_to_json(struct json_writer *w,
                                             const struct network_load_balancer *lb,
+                                            const struct traffic_health *health,
                                             struct error *error);
 
 #endif

@@ -4,7 +4,6 @@
 #include "rules/network.h"
 #include "store/frontend_address.h"
 #include "store/frontend_record.h"
-#include "store/served.h"
 #include "store/traffic_records.h"
 #include "store/uplink.h"
 

@@ -47,10 +47,17 @@ SLOT(lbstate_forward, description, 1);
 SLOT(lbstate_forward, n_config, 3);
 SLOT(lbstate_forward, n_ports, 5);
 SLOT(lbstate_forward, revision, 6);
+SLOT(lbstate_holder, stranded, 3);
+SLOT(lbstate_holder, revision, 4);
+SLOT(lbstate_health_target, status, 4);
+SLOT(lbstate_health_target, since, 6);
+SLOT(lbstate_health, n_drained, 3);
+SLOT(lbstate_health, revision, 5);
 SLOT(lbstate_operation_result, changed, 4);
 SLOT(lbstate_watch_options, with_json, 8);
 static_assert(LBSTATE_KIND_PROJECT == 1 && LBSTATE_KIND_NETWORK == 2 &&
-                  LBSTATE_KIND_LOAD_BALANCER == 3 && LBSTATE_KIND_FORWARD == 4,
+                  LBSTATE_KIND_LOAD_BALANCER == 3 && LBSTATE_KIND_FORWARD == 4 &&
+                  LBSTATE_KIND_HOLDER == 5 && LBSTATE_KIND_HEALTH == 6,
               "kinds");
 static_assert(LBSTATE_NETWORK_TYPE_BRIDGE == 1 && LBSTATE_NETWORK_TYPE_OVN == 2 &&
                   LBSTATE_NETWORK_TYPE_PHYSICAL == 3 && LBSTATE_NETWORK_TYPE_LAN == 4,

@@ -63,7 +63,8 @@ static void expect(const char *healthcheck, struct network_load_balancer_port *p
     char found[256];
 
     json_writer_init(&w, &text, false);
-    assert_int_equal(load_balancer_health_to_json(&w, &lb, &error), ERROR_NONE);
+    assert_int_equal(load_balancer_health_to_json(&w, &lb, &(struct traffic_health){0}, &error),
+                     ERROR_NONE);
     summarise(buffer_string(&text), found, sizeof found);
     assert_string_equal(found, summary);
     buffer_close(&text);

@@ -6,6 +6,7 @@
 #include "api/records/list.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
+#include "api/traffic/assigner.h"
 #include "api/url.h"
 #include "api/watch/lifecycle.h"
 #include "base/clock.h"
@@ -505,14 +506,26 @@ static void run_task(struct members_call *m,
 
 static void submit_evacuation(struct members_call *m);
 
-/* Answers the evacuation once the member may be stopped. An evacuated leader hands over before it
- * loses its vote, so the next leader must answer. */
-static void on_settled(struct cluster_task *task)
+/* Answers the evacuation once the member may be stopped. */
+static void on_addresses_moved(struct cluster_task *task)
 {
     struct members_call *m = task->data;
 
     if (task->error.code == ERROR_NONE) {
         cluster_call_operation(m->call, "Evacuating cluster member", m->revision);
+    } else if (cluster_call_handle_failure(m->call, task)) {
+        submit_evacuation(m);
+    }
+}
+
+/* An evacuated leader hands over before it loses its vote, so the next leader must go on. */
+static void on_settled(struct cluster_task *task)
+{
+    struct members_call *m = task->data;
+
+    if (task->error.code == ERROR_NONE) {
+        task->done = on_addresses_moved;
+        assigner_settle(m->call->api, task, false);
     } else if (cluster_call_handle_failure(m->call, task)) {
         submit_evacuation(m);
     }

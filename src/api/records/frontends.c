@@ -11,6 +11,7 @@
 #include "rules/etag.h"
 #include "rules/health.h"
 #include "store/frontends.h"
+#include "store/traffic_health.h"
 #include "api/relay/relay.h"
 
 #include <string.h>
@@ -217,9 +218,14 @@ static int write_state(struct api_call *call, struct store_request *done, struct
                        struct error *error)
 {
     const struct store_frontend_request *r = (const struct store_frontend_request *)done;
+    const struct network_frontend *lb = &r->load_balancer->frontend;
+    struct traffic_health health;
+    int rv = store_health_get(tx, lb->network_id, lb->listen_address, &health, error);
 
-    (void)tx;
-    return load_balancer_health_to_json(&call->response.json, r->load_balancer, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    return load_balancer_health_to_json(&call->response.json, r->load_balancer, &health, error);
 }
 
 void handle_load_balancer_state_get(struct api_call *call)

@@ -73,8 +73,10 @@ static void handle_result(struct store_request *request)
     enum error_code code = request->error.code;
 
     r->step = STEP_NONE;
-    observer_report(call->api->requests, r->name, code, 0,
-                    clock_monotonic_us() - call->http->received_us);
+    if (!call->http->is_routine) {
+        observer_report(call->api->requests, r->name, code, 0,
+                        clock_monotonic_us() - call->http->received_us);
+    }
     if (code == ERROR_UNKNOWN_OUTCOME) {
         r->may_be_applied = true;
     }

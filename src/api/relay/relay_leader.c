@@ -94,8 +94,8 @@ static void on_answered(struct peer_request *peer)
     if (must_retry && !r->gone) {
         /* Without a leader, this can happen every few milliseconds, so only the first time is
          * logged at the level info. */
-        log_event(r->has_failed ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO, "api",
-                  "The expected leader didn't accept a request",
+        log_event(r->has_failed || r->call->http->is_routine ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO,
+                  "api", "The expected leader didn't accept a request",
                   LOG_INTEGER("member", (int64_t)peer->member_id), LOG_TEXT("request", r->name),
                   LOG_TEXT("reason", refused      ? "it refused"
                                      : r->deposed ? "another member leads now"

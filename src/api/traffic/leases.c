@@ -1,0 +1,167 @@
+#include "api/traffic/leases.h"
+
+#include "base/log.h"
+
+#include <string.h>
+
+void leases_reset(struct leases *leases, uint64_t now_us)
+{
+    for (size_t i = 0; i < leases->n_entries; i++) {
+        arena_close(&leases->entries[i].arena);
+    }
+    leases->n_entries = 0;
+    leases->started_us = now_us;
+    leases->first_us = 0;
+    leases->last_us = 0;
+}
+
+static size_t index_of(const struct leases *leases, int64_t member_id)
+{
+    size_t i = 0;
+
+    while (i < leases->n_entries && leases->entries[i].member_id != member_id) {
+        i++;
+    }
+    return i;
+}
+
+const struct leases_entry *leases_find(const struct leases *leases, int64_t member_id)
+{
+    size_t i = index_of(leases, member_id);
+
+    return i < leases->n_entries ? &leases->entries[i] : NULL;
+}
+
+static void add(struct leases *leases, int64_t member_id)
+{
+    if (leases_find(leases, member_id) == NULL && leases->n_entries < MEMBERS_MAX) {
+        leases->entries[leases->n_entries++] = (struct leases_entry){.member_id = member_id};
+    }
+}
+
+void leases_set_members(struct leases *leases, const struct directory *directory, int64_t own_id)
+{
+    for (size_t i = leases->n_entries; i-- > 0;) {
+        struct leases_entry *entry = &leases->entries[i];
+
+        if (entry->member_id != own_id &&
+            directory_by_id(directory, (uint64_t)entry->member_id) == NULL) {
+            arena_close(&entry->arena);
+            *entry = leases->entries[--leases->n_entries];
+        }
+    }
+    add(leases, own_id);
+    for (size_t i = 0; i < directory->n_members; i++) {
+        add(leases, (int64_t)directory->members[i].id);
+    }
+}
+
+static bool serve_the_same(const struct lease *a, const struct lease *b)
+{
+    return a->body.n_routes == b->body.n_routes && a->body.n_refused == b->body.n_refused &&
+           memcmp(a->routes, b->routes, a->body.n_routes * sizeof *a->routes) == 0 &&
+           memcmp(a->refused, b->refused, a->body.n_refused * sizeof *a->refused) == 0;
+}
+
+bool leases_renew(struct leases *leases, int64_t member_id, const struct lease *lease,
+                  struct arena *arena, uint64_t now_us)
+{
+    size_t i = index_of(leases, member_id);
+    struct leases_entry *entry = &leases->entries[i];
+    bool has_changed;
+
+    if (i == leases->n_entries) {
+        arena_close(arena);
+        return false;
+    }
+    has_changed = !entry->has_lease || !serve_the_same(&entry->lease, lease);
+    arena_close(&entry->arena);
+    arena_take(&entry->arena, arena);
+    entry->lease = *lease;
+    entry->has_lease = true;
+    entry->renewed_us = now_us;
+    leases->last_us = now_us;
+    if (leases->first_us == 0) {
+        leases->first_us = now_us;
+    }
+    return has_changed;
+}
+
+bool leases_judge(struct leases *leases, uint64_t now_us)
+{
+    struct lease_slot slots[MEMBERS_MAX];
+    const struct lease_table table = {slots, leases->n_entries, leases->started_us};
+    bool has_changed = false;
+
+    for (size_t i = 0; i < leases->n_entries; i++) {
+        const struct leases_entry *entry = &leases->entries[i];
+
+        slots[i] = (struct lease_slot){entry->member_id, entry->has_lease ? &entry->lease : NULL,
+                                       entry->renewed_us};
+    }
+    for (size_t i = 0; i < leases->n_entries; i++) {
+        struct leases_entry *entry = &leases->entries[i];
+        enum standing standing = assignment_judge(&table, &slots[i], now_us);
+
+        /* The others report only on holders. So the evidence ends with the last move, but only a
+         * lease ends the loss. */
+        if (standing == entry->standing ||
+            (standing == STANDING_KEEPING && entry->standing == STANDING_LOST &&
+             now_us - entry->renewed_us >= LEASE_FRESH_MS * UINT64_C(1000))) {
+            continue;
+        }
+        if (standing == STANDING_LOST && entry->has_lease) {
+            const char *failure = entry->lease.body.failure;
+
+            log_event(LOG_LEVEL_WARNING, "traffic", "A member can't hold addresses",
+                      LOG_INTEGER("member", entry->member_id),
+                      LOG_TEXT("reason", failure[0] != '\0' ? failure : "lbtrafficd is silent"));
+        }
+        entry->standing = standing;
+        has_changed |= standing != STANDING_KEEPING;
+    }
+    return has_changed;
+}
+
+bool leases_are_complete(const struct leases *leases)
+{
+    for (size_t i = 0; i < leases->n_entries; i++) {
+        if (!leases->entries[i].has_lease && leases->entries[i].standing != STANDING_LOST) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static const struct lease *copy_lease(const struct lease *lease, struct arena *arena)
+{
+    struct lease *copy = arena_calloc(arena, 1, sizeof *copy);
+
+    if (copy == NULL) {
+        return NULL;
+    }
+    copy->body.n_routes = lease->body.n_routes;
+    copy->body.n_refused = lease->body.n_refused;
+    copy->routes =
+        (void *)arena_memdup(arena, lease->routes, lease->body.n_routes * sizeof *lease->routes);
+    copy->refused =
+        (void *)arena_memdup(arena, lease->refused, lease->body.n_refused * sizeof *lease->refused);
+    return copy->routes != NULL && copy->refused != NULL ? copy : NULL;
+}
+
+struct assignment_member *leases_copy(const struct leases *leases, struct arena *arena)
+{
+    struct assignment_member *members = arena_calloc(arena, leases->n_entries + 1, sizeof *members);
+
+    for (size_t i = 0; members != NULL && i < leases->n_entries; i++) {
+        const struct leases_entry *entry = &leases->entries[i];
+
+        members[i].id = entry->member_id;
+        members[i].standing = entry->standing;
+        if (entry->standing == STANDING_SERVING &&
+            (members[i].lease = copy_lease(&entry->lease, arena)) == NULL) {
+            return NULL;
+        }
+    }
+    return members;
+}

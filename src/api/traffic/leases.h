@@ -1,0 +1,50 @@
+/* leases.h - the leases in the leader's memory, and the standing of each member. On the loop. */
+#ifndef LBSTATE_API_TRAFFIC_LEASES_H
+#define LBSTATE_API_TRAFFIC_LEASES_H
+
+#include "rules/assignment.h"
+#include "tunnel/directory.h"
+
+struct leases_entry {
+    int64_t member_id;
+    bool has_lease;
+    struct lease lease; /* In ARENA. */
+    struct arena arena;
+    uint64_t renewed_us;
+    enum standing standing; /* At the last leases_judge(). */
+};
+
+/* Valid when zeroed. The fields are read-only. */
+struct leases {
+    struct leases_entry entries[MEMBERS_MAX];
+    size_t n_entries;
+    uint64_t started_us;
+    uint64_t first_us; /* When the first lease came; 0: none has. */
+    uint64_t last_us;  /* The same for the last one. */
+};
+
+/* Forgets and frees all leases. */
+void leases_reset(struct leases *leases, uint64_t now_us);
+
+/* Keeps an entry for each member of DIRECTORY, or for OWN_ID if it has none. */
+void leases_set_members(struct leases *leases, const struct directory *directory, int64_t own_id);
+
+/* Takes LEASE and the memory of ARENA. Ignores an unknown member. True: the member's routes or
+ * refusals have changed. */
+bool leases_renew(struct leases *leases, int64_t member_id, const struct lease *lease,
+                  struct arena *arena, uint64_t now_us);
+
+/* Updates the standings, and logs losses. True: a change may move an address. */
+bool leases_judge(struct leases *leases, uint64_t now_us);
+
+/* True: each member has sent a lease, or is lost. */
+bool leases_are_complete(const struct leases *leases);
+
+/* NULL: the member isn't known. */
+const struct leases_entry *leases_find(const struct leases *leases, int64_t member_id);
+
+/* Returns a copy in ARENA of what assignment_decide() needs, one item for each entry. NULL: out of
+ * memory. */
+struct assignment_member *leases_copy(const struct leases *leases, struct arena *arena);
+
+#endif

@@ -1,0 +1,107 @@
+/* reports.c - what lbtrafficd sends: POST /internal/traffic/lease and /internal/traffic/health. */
+#include "api/handlers.h"
+
+#include "api/relay/relay.h"
+#include "api/response.h"
+#include "api/traffic/assigner.h"
+#include "store/schema.h"
+#include "store/traffic_health.h"
+#include "store/traffic_members.h"
+
+struct lease_call {
+    struct store_request request;
+    int64_t own_id;
+    struct traffic_members members;
+};
+
+/* Returns the member whose socket got the request. */
+static int64_t sender_id(const struct api_call *call)
+{
+    return (int64_t)(call->caller == CALLER_MEMBER ? call->http->peer.member_id
+                                                   : cluster_own_id(call->api->cluster));
+}
+
+static bool check_ready(struct api_call *call)
+{
+    if (call->api->ready && call->api->cluster != NULL) {
+        return true;
+    }
+    api_fail(call, ERROR_UNAVAILABLE, "Daemon is starting up");
+    return false;
+}
+
+static int read_members(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    struct lease_call *l = (struct lease_call *)request;
+
+    return traffic_members_read(tx, l->own_id, &l->members, error);
+}
+
+/* Runs on the confirmed leader. Only it reads the body, into memory that outlives the call. */
+static void finish_lease(struct api_call *call, struct store_request *done)
+{
+    const struct lease_call *l = (const struct lease_call *)done;
+    const struct traffic_member *member = traffic_members_find(&l->members, sender_id(call));
+    struct arena arena = {0};
+    struct response response;
+    struct lease lease;
+    struct error error;
+
+    if (member == NULL) {
+        api_fail(call, ERROR_FORBIDDEN, "This node is no longer a member of the cluster");
+        return;
+    }
+    if (traffic_body_lease(call->http->body, call->http->body_size, &arena, &lease, &error) !=
+        ERROR_NONE) {
+        arena_close(&arena);
+        response_error(call, &error);
+        return;
+    }
+    assigner_renew(call->api, member->id, &lease, &arena);
+    response_begin(&response);
+    json_write_object_begin(&response.json);
+    json_write_key(&response.json, "member_id");
+    json_write_integer(&response.json, member->id);
+    json_write_member(&response.json, "member", member->name);
+    json_write_key(&response.json, "revision");
+    json_write_integer(&response.json, done->revision);
+    json_write_object_end(&response.json);
+    response_send(&response, call, NULL, done->revision);
+}
+
+void handle_traffic_lease_post(struct api_call *call)
+{
+    struct lease_call *l;
+
+    call->http->is_routine = true;
+    if (check_ready(call) && (l = api_alloc(call, sizeof *l)) != NULL) {
+        l->own_id = (int64_t)cluster_own_id(call->api->cluster);
+        call->min_schema = SCHEMA_WITH_TRAFFIC;
+        api_submit(call, &l->request, STORE_READ, "traffic_lease", read_members, finish_lease);
+    }
+}
+
+static void finish_health(struct api_call *call, struct store_request *done)
+{
+    response_empty(call, done->revision);
+}
+
+void handle_traffic_health_post(struct api_call *call)
+{
+    struct store_health_request *r;
+    struct health_report *reports;
+    struct error error;
+
+    if (!check_ready(call) || (r = api_alloc(call, sizeof *r)) == NULL) {
+        return;
+    }
+    if (traffic_body_reports(call->http->body, call->http->body_size, &call->http->arena, &reports,
+                             &r->n_reports, &error) != ERROR_NONE) {
+        response_error(call, &error);
+        return;
+    }
+    r->reports = reports;
+    r->member_id = sender_id(call);
+    call->min_schema = SCHEMA_WITH_TRAFFIC;
+    api_submit(call, &r->base, STORE_WRITE, "traffic_health", store_health_report, finish_health);
+}

@@ -1,0 +1,217 @@
+/* status.c - GET /internal/traffic/status, and the holder and health of one load balancer. */
+#include "api/handlers.h"
+
+#include "api/relay/relay.h"
+#include "api/response.h"
+#include "api/traffic/assigner.h"
+#include "base/clock.h"
+#include "entity/traffic.mapper.h"
+#include "entity/traffic_body.mapper.h"
+#include "rules/network.h"
+#include "store/frontends.h"
+#include "store/schema.h"
+#include "store/traffic_health.h"
+#include "store/traffic_records.h"
+#include "store/traffic_summary.h"
+
+static void write_integer(struct json_writer *w, const char *key, int64_t value)
+{
+    json_write_key(w, key);
+    json_write_integer(w, value);
+}
+
+static void write_bool(struct json_writer *w, const char *key, bool value)
+{
+    json_write_key(w, key);
+    json_write_bool(w, value);
+}
+
+/* -- The status ------------------------------------------------------------ */
+
+static void write_lease(struct json_writer *w, const struct leases_entry *entry)
+{
+    const struct lease_body *body = &entry->lease.body;
+    int64_t age_ms = (int64_t)(clock_monotonic_us() - entry->renewed_us) / 1000;
+
+    json_write_object_begin(w);
+    json_write_member(w, "phase", lease_phase_name(body->phase));
+    write_integer(w, "age_ms", age_ms);
+    write_bool(w, "fresh", age_ms < LEASE_FRESH_MS);
+    json_write_member(w, "failure", body->failure);
+    json_write_key(w, "routes");
+    json_write_strings(w, body->routes, body->n_routes);
+    json_write_key(w, "refused");
+    json_field_write(w, json_type_find(&lease_body_json, "refused"), body);
+    json_write_object_end(w);
+}
+
+/* Writes what only the leader knows. */
+static void write_leader_view(struct json_writer *w, struct api *api, int64_t member_id)
+{
+    const struct leases *leases = assigner_leases(api);
+    const struct leases_entry *entry = leases == NULL ? NULL : leases_find(leases, member_id);
+    struct cluster_status status = {.online = true, .leads = true};
+
+    if (api_is_clustered(api)) {
+        cluster_get_status(api->cluster, (uint64_t)member_id, &status);
+    }
+    write_bool(w, "online", status.online);
+    write_bool(w, "leads", status.leads);
+    json_write_key(w, "lease");
+    if (entry != NULL && entry->has_lease) {
+        write_lease(w, entry);
+    } else {
+        json_write_null(w);
+    }
+}
+
+static void write_members(struct json_writer *w, struct api *api,
+                          const struct traffic_members *members, bool is_own_view)
+{
+    json_write_array_begin(w);
+    for (size_t i = 0; i < members->n; i++) {
+        const struct traffic_member *member = &members->all[i];
+
+        json_write_object_begin(w);
+        write_integer(w, "id", member->id);
+        json_write_member(w, "name", member->name);
+        write_bool(w, "evacuated", member->is_evacuated);
+        write_integer(w, "held_addresses", member->n_held);
+        if (!is_own_view) {
+            write_leader_view(w, api, member->id);
+        }
+        json_write_object_end(w);
+    }
+    json_write_array_end(w);
+}
+
+static void write_place(struct json_writer *w, const struct traffic_place *place)
+{
+    json_write_member(w, "project", place->project);
+    json_write_member(w, "network", place->network);
+    json_write_member(w, "listen_address", place->address);
+}
+
+static void write_lists(struct json_writer *w, const struct traffic_summary *summary)
+{
+    json_write_key(w, "addresses");
+    json_write_array_begin(w);
+    for (size_t i = 0; i < summary->n_listed_addresses; i++) {
+        const struct traffic_listed_address *address = &summary->addresses[i];
+
+        json_write_object_begin(w);
+        write_place(w, &address->place);
+        json_write_member(w, "member", address->member);
+        write_integer(w, "since", address->since);
+        write_bool(w, "stranded", address->is_stranded);
+        json_write_object_end(w);
+    }
+    json_write_array_end(w);
+    json_write_key(w, "offline");
+    json_write_array_begin(w);
+    for (size_t i = 0; i < summary->n_listed_offline; i++) {
+        json_write_object_begin(w);
+        write_place(w, &summary->offline[i].place);
+        json_write_key(w, "target");
+        traffic_target_v2_0_to_json(w, &summary->offline[i].target);
+        json_write_object_end(w);
+    }
+    json_write_array_end(w);
+}
+
+static void finish_status(struct api_call *call, struct store_request *done)
+{
+    const struct traffic_summary *summary = &((struct store_summary_request *)done)->summary;
+    bool is_own_view = done->kind == STORE_READ_LOCAL;
+    struct response response;
+    struct json_writer *w = &response.json;
+
+    if (call->api->cluster == NULL) {
+        api_fail(call, ERROR_UNAVAILABLE, "lbstate is shutting down");
+        return;
+    }
+    response_begin(&response);
+    json_write_object_begin(w);
+    json_write_member(w, "member", api_location(call->api));
+    write_bool(w, "own_view", is_own_view);
+    write_integer(w, "served_addresses", summary->n_addresses);
+    write_integer(w, "unheld_addresses", summary->n_unheld);
+    write_integer(w, "offline_targets", summary->n_offline);
+    json_write_key(w, "members");
+    write_members(w, call->api, &summary->members, is_own_view);
+    write_lists(w, summary);
+    json_write_object_end(w);
+    response_send(&response, call, NULL, done->revision);
+}
+
+void handle_traffic_status_get(struct api_call *call)
+{
+    struct store_summary_request *r;
+
+    if (call->api->cluster == NULL) {
+        api_fail(call, ERROR_UNAVAILABLE, "Daemon is starting up");
+    } else if ((r = api_alloc(call, sizeof *r)) != NULL) {
+        r->own_id = (int64_t)cluster_own_id(call->api->cluster);
+        call->min_schema = SCHEMA_WITH_TRAFFIC;
+        api_submit(call, &r->base, STORE_READ, "traffic_status", store_traffic_summarize,
+                   finish_status);
+    }
+}
+
+/* -- One load balancer ----------------------------------------------------- */
+
+static void write_optional(struct json_writer *w, enum record_kind kind, const void *record,
+                           bool exists)
+{
+    json_write_key(w, record_kind_name(kind));
+    if (exists) {
+        record_v2_write(w, kind, record);
+    } else {
+        json_write_null(w);
+    }
+}
+
+static int write_load_balancer(struct api_call *call, struct store_request *done,
+                               struct store_tx *tx, struct error *error)
+{
+    const struct network_frontend *lb =
+        &((const struct store_frontend_request *)done)->load_balancer->frontend;
+    struct json_writer *w = &call->response.json;
+    struct traffic_holder holder;
+    struct traffic_health health;
+    struct network network;
+    int rv = traffic_records_get_network(tx, lb->network_id, &network, error);
+
+    if (rv == ERROR_NONE) {
+        rv = store_holder_get(tx, lb->network_id, lb->listen_address, &holder, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = store_health_get(tx, lb->network_id, lb->listen_address, &health, error);
+    }
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    json_write_object_begin(w);
+    write_bool(w, "served", network_is_served(&network));
+    write_optional(w, RECORD_HOLDER, &holder, holder.listen_address != NULL);
+    write_optional(w, RECORD_HEALTH, &health, health.listen_address != NULL);
+    json_write_object_end(w);
+    return ERROR_NONE;
+}
+
+void handle_traffic_load_balancer_get(struct api_call *call)
+{
+    struct store_frontend_request *r = api_alloc(call, sizeof *r);
+
+    if (r != NULL) {
+        r->kind = FRONTEND_LOAD_BALANCER;
+        r->project = call->project;
+        r->network = call->params[0];
+        r->listen_address = call->params[1];
+        call->write = write_load_balancer;
+        call->reads_records = true;
+        call->min_schema = SCHEMA_WITH_TRAFFIC;
+        api_submit(call, &r->base, STORE_READ, "traffic_load_balancer", store_frontend_get,
+                   response_send_written);
+    }
+}

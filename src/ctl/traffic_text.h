@@ -1,0 +1,25 @@
+/* traffic_text.h - the parts of a line that lbctl status and lbctl load-balancer info share. */
+#ifndef LBSTATE_CTL_TRAFFIC_TEXT_H
+#define LBSTATE_CTL_TRAFFIC_TEXT_H
+
+#include "base/buffer.h"
+#include "ctl/ctl.h"
+
+#include <jansson.h>
+
+/* Appends the text of the member KEY of OBJECT, escaped for a terminal. */
+void traffic_text_member(struct buffer *out, const json_t *object, const char *key);
+
+/* Appends the member "since" of OBJECT: " since 2026-12-25 18:17:26 UTC". */
+void traffic_text_since(struct buffer *out, const json_t *object);
+
+/* Appends the time of TARGET, and its reason if it has one. */
+void traffic_text_transition(struct buffer *out, const json_t *target);
+
+/* Appends the member of HOLDER and its time, or that it is stranded. */
+void traffic_text_holder(struct buffer *out, const json_t *holder);
+
+/* Prints and closes TEXT, which is escaped already. */
+int traffic_text_print(struct ctl *ctl, struct buffer *text, struct lbstate_error *error);
+
+#endif

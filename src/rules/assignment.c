@@ -1,0 +1,132 @@
+#include "rules/assignment.h"
+
+static uint64_t ms_since(uint64_t then_us, uint64_t now_us)
+{
+    return now_us > then_us ? (now_us - then_us) / 1000 : 0;
+}
+
+/* True: some member reports that MEMBER_ID is silent on the link, and none has heard it lately. A
+ * reported silence isn't extended by the age of its lease, because the reporter may be the one that
+ * is cut off. */
+static bool is_silent(const struct lease_table *table, int64_t member_id, uint64_t now_us)
+{
+    bool is_reported = false;
+
+    for (size_t i = 0; i < table->n_slots; i++) {
+        const struct lease_slot *slot = &table->slots[i];
+        uint64_t age_ms = ms_since(slot->renewed_us, now_us);
+
+        if (slot->lease == NULL || age_ms >= LEASE_FRESH_MS) {
+            continue;
+        }
+        for (size_t j = 0; j < slot->lease->body.n_heard; j++) {
+            const struct lease_silence *heard = &slot->lease->body.heard[j];
+
+            if (heard->member_id != member_id) {
+                continue;
+            }
+            if ((uint64_t)heard->silent_ms + age_ms < LEASE_FRESH_MS) {
+                return false;
+            }
+            is_reported |= heard->silent_ms >= LEASE_FRESH_MS;
+        }
+    }
+    return is_reported;
+}
+
+enum standing assignment_judge(const struct lease_table *table, const struct lease_slot *slot,
+                               uint64_t now_us)
+{
+    uint64_t age_ms = ms_since(table->started_us, now_us);
+    bool may_be_silent = true;
+
+    if (slot->lease != NULL) {
+        const struct lease_body *body = &slot->lease->body;
+
+        if (body->phase == LEASE_LEAVING) {
+            return STANDING_LEAVING;
+        }
+        if (body->failure[0] != '\0') {
+            return STANDING_LOST;
+        }
+        age_ms = ms_since(slot->renewed_us, now_us);
+        if (age_ms < LEASE_FRESH_MS) {
+            return body->phase == LEASE_SERVING ? STANDING_SERVING : STANDING_KEEPING;
+        }
+        may_be_silent = body->phase != LEASE_STOPPING || age_ms >= LEASE_STOPPING_MS;
+    }
+    return age_ms >= LEASE_EXPIRY_MS || (may_be_silent && is_silent(table, slot->member_id, now_us))
+               ? STANDING_LOST
+               : STANDING_KEEPING;
+}
+
+static bool can_serve(const struct assignment_member *member, const struct ip *address)
+{
+    const struct lease *lease = member->lease;
+
+    if (member->standing != STANDING_SERVING) {
+        return false;
+    }
+    for (size_t i = 0; i < lease->body.n_refused; i++) {
+        if (ip_compare(&lease->refused[i], address) == 0) {
+            return false;
+        }
+    }
+    for (size_t i = 0; i < lease->body.n_routes; i++) {
+        if (ip_subnet_contains(&lease->routes[i], address)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* NULL: no member can take ADDRESS. */
+static struct assignment_member *find_taker(struct assignment_member *members, size_t n_members,
+                                            const struct ip *address)
+{
+    struct assignment_member *best = NULL;
+
+    for (size_t i = 0; i < n_members; i++) {
+        struct assignment_member *member = &members[i];
+
+        if ((best == NULL || member->n_held < best->n_held) && !member->is_evacuated &&
+            can_serve(member, address)) {
+            best = member;
+        }
+    }
+    return best;
+}
+
+struct assignment assignment_decide(struct assignment_member *members, size_t n_members,
+                                    const struct ip *address, struct assignment current,
+                                    bool rebalances)
+{
+    struct assignment_member *holder = NULL;
+    struct assignment_member *taker;
+    bool must_move;
+
+    for (size_t i = 0; i < n_members; i++) {
+        if (members[i].id == current.member_id) {
+            holder = &members[i];
+        }
+    }
+    /* Only a lease shows that a stranded holder is back. */
+    if (holder == NULL || holder->standing != STANDING_KEEPING) {
+        current.is_stranded = holder == NULL || !can_serve(holder, address);
+    }
+    must_move = holder == NULL || current.is_stranded || holder->is_evacuated;
+    if (!must_move && !rebalances) {
+        return current;
+    }
+    taker = find_taker(members, n_members, address);
+    if (taker != NULL && (must_move || taker->n_held + 1 < holder->n_held)) {
+        taker->n_held++;
+        current = (struct assignment){.member_id = taker->id};
+    } else if (holder == NULL || holder->standing == STANDING_LEAVING) {
+        current = (struct assignment){0};
+    }
+    if (holder != NULL && holder->id != current.member_id) {
+        holder->n_held--;
+    }
+    return current;
+}

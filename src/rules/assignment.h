@@ -1,0 +1,54 @@
+/* assignment.h - decides which member holds an address (doc/traffic-protocol.md). Pure functions;
+ * times are those of the leader's monotonic clock. */
+#ifndef LBSTATE_RULES_ASSIGNMENT_H
+#define LBSTATE_RULES_ASSIGNMENT_H
+
+#include "rules/traffic_body.h"
+
+#define LEASE_FRESH_MS    800   /* Also the silence on the link after which a holder is lost. */
+#define LEASE_STOPPING_MS 5000  /* For a restart of lbtrafficd. */
+#define LEASE_EXPIRY_MS   15000 /* Without evidence from the link. */
+
+/* A member's last lease at this leader. */
+struct lease_slot {
+    int64_t member_id;
+    const struct lease *lease; /* NULL: it has sent none. */
+    uint64_t renewed_us;
+};
+
+struct lease_table {
+    const struct lease_slot *slots;
+    size_t n_slots;
+    uint64_t started_us; /* Since then this leader could receive leases. */
+};
+
+enum standing {
+    STANDING_KEEPING, /* It keeps its addresses, but takes no others. */
+    STANDING_SERVING,
+    STANDING_LOST,    /* It is silent, or can serve no address at all. */
+    STANDING_LEAVING, /* It gives its addresses up, also if no other member takes them. */
+};
+
+enum standing assignment_judge(const struct lease_table *table, const struct lease_slot *slot,
+                               uint64_t now_us);
+
+struct assignment_member {
+    int64_t id;
+    enum standing standing;
+    bool is_evacuated;
+    const struct lease *lease; /* Needed for STANDING_SERVING. Only routes and refusals are used. */
+    int64_t n_held;
+};
+
+struct assignment {
+    int64_t member_id; /* 0: the address has no holder. */
+    bool is_stranded;
+};
+
+/* Returns the wanted assignment of ADDRESS, and counts a move in MEMBERS. A holder that isn't in
+ * MEMBERS was removed. REBALANCES: also move an address if that makes the counts more even. */
+struct assignment assignment_decide(struct assignment_member *members, size_t n_members,
+                                    const struct ip *address, struct assignment current,
+                                    bool rebalances);
+
+#endif

@@ -1,0 +1,163 @@
+#include "rules/traffic_body.h"
+
+#include "base/json_read.h"
+#include "entity/traffic.mapper.h"
+#include "entity/traffic_body.mapper.h"
+
+#include <string.h>
+
+static int parse(const char *text, size_t size, json_t **ret_json, struct error *error)
+{
+    json_error_t failure;
+
+    *ret_json = json_read(text, size, JSON_REJECT_DUPLICATES, &failure);
+    if (*ret_json != NULL) {
+        return ERROR_NONE;
+    }
+    return json_error_code(&failure) == json_error_out_of_memory
+               ? error_no_memory(error)
+               : error_set(error, ERROR_INVALID, "The body is not valid JSON: %s", failure.text);
+}
+
+static int refuse(const char *array, size_t i, const char *expected, struct error *error)
+{
+    return error_set(error, ERROR_INVALID, "%s[%zu]: expected %s", array, i, expected);
+}
+
+static int check_lease(struct lease *lease, struct arena *arena, struct error *error)
+{
+    const struct lease_body *body = &lease->body;
+
+    lease->routes = arena_calloc(arena, body->n_routes + 1, sizeof *lease->routes);
+    lease->refused = arena_calloc(arena, body->n_refused + 1, sizeof *lease->refused);
+    if (lease->routes == NULL || lease->refused == NULL) {
+        return error_no_memory(error);
+    }
+    for (size_t i = 0; i < body->n_routes; i++) {
+        if (!ip_subnet_parse(body->routes[i], &lease->routes[i])) {
+            return refuse("routes", i, "a subnet", error);
+        }
+    }
+    for (size_t i = 0; i < body->n_refused; i++) {
+        if (!ip_parse(body->refused[i].address, &lease->refused[i])) {
+            return refuse("refused", i, "an IP address", error);
+        }
+    }
+    for (size_t i = 0; i < body->n_heard; i++) {
+        if (body->heard[i].silent_ms < 0) {
+            return refuse("heard", i, "a silent_ms of at least 0", error);
+        }
+    }
+    return ERROR_NONE;
+}
+
+int traffic_body_lease(const char *text, size_t size, struct arena *arena, struct lease *ret_lease,
+                       struct error *error)
+{
+    json_t *json;
+    int rv = parse(text, size, &json, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    rv = json_type_read(&lease_body_json, json, JSON_MODE_STRICT, arena, &ret_lease->body, NULL,
+                        error);
+    json_decref(json);
+    return rv != ERROR_NONE ? rv : check_lease(ret_lease, arena, error);
+}
+
+static int check_targets(const struct traffic_health *health, struct error *error)
+{
+    for (size_t i = 0; i < health->n_targets; i++) {
+        const struct traffic_target *target = &health->targets[i];
+        struct ip ip;
+
+        if (!ip_parse(target->address, &ip)) {
+            return refuse("targets", i, "an IP address", error);
+        }
+        if (strcmp(target->protocol, "tcp") != 0 && strcmp(target->protocol, "udp") != 0) {
+            return refuse("targets", i, "the protocol tcp or udp", error);
+        }
+        if (target->port < 1 || target->last_port < target->port ||
+            target->last_port > UINT16_MAX) {
+            return refuse("targets", i, "a range of ports from 1 to 65535", error);
+        }
+    }
+    return ERROR_NONE;
+}
+
+static int read_report(json_t *json, struct arena *arena, struct health_report *report,
+                       struct error *error)
+{
+    const char *project = json_string_value(json_object_get(json, "project"));
+    const char *network = json_string_value(json_object_get(json, "network"));
+    const char *name = json_string_value(json_object_get(json, "name"));
+    json_t *record = json_object_get(json, "record");
+    char address[IP_TEXT_SIZE];
+    struct ip ip;
+    int rv;
+
+    if (project == NULL || network == NULL || name == NULL || !ip_parse(name, &ip) ||
+        record == NULL) {
+        return error_set(error, ERROR_INVALID,
+                         "expected project, network, record, and an IP address as name");
+    }
+    rv = json_type_read(&traffic_health_v2_0_json, record, JSON_MODE_STRICT, arena, &report->health,
+                        NULL, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    ip_format(&ip, address);
+    report->project = arena_strdup(arena, project);
+    report->network = arena_strdup(arena, network);
+    report->health.listen_address = arena_strdup(arena, address);
+    if (report->project == NULL || report->network == NULL ||
+        report->health.listen_address == NULL) {
+        return error_no_memory(error);
+    }
+    return check_targets(&report->health, error);
+}
+
+static int read_reports(json_t *array, struct arena *arena, struct health_report **ret_reports,
+                        size_t *ret_n_reports, struct error *error)
+{
+    size_t n = json_array_size(array);
+    struct health_report *reports;
+
+    if (!json_is_array(array) || n > HEALTH_REPORTS_MAX) {
+        return error_set(error, ERROR_INVALID, "reports: expected an array of at most %d items",
+                         HEALTH_REPORTS_MAX);
+    }
+    reports = arena_calloc(arena, n + 1, sizeof *reports);
+    if (reports == NULL) {
+        return error_no_memory(error);
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (read_report(json_array_get(array, i), arena, &reports[i], error) != ERROR_NONE) {
+            return error_prefix(error, "reports[%zu]: ", i);
+        }
+    }
+    *ret_reports = reports;
+    *ret_n_reports = n;
+    return ERROR_NONE;
+}
+
+int traffic_body_reports(const char *text, size_t size, struct arena *arena,
+                         struct health_report **ret_reports, size_t *ret_n_reports,
+                         struct error *error)
+{
+    json_t *json;
+    int rv = parse(text, size, &json, error);
+
+    if (rv == ERROR_NONE) {
+        rv = read_reports(json_object_get(json, "reports"), arena, ret_reports, ret_n_reports,
+                          error);
+        json_decref(json);
+    }
+    return rv;
+}
+
+const char *lease_phase_name(enum lease_phase phase)
+{
+    return json_type_find(&lease_body_json, "phase")->names[phase];
+}

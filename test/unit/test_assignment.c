@@ -1,0 +1,216 @@
+/* Which member holds an address: when a holder is lost, and what holds in random clusters. */
+#include "test/lib/cmocka_all.h"
+
+#include "rules/assignment.h"
+
+#include <string.h>
+
+#define N_MEMBERS_MAX   9
+#define N_ADDRESSES_MAX 200
+#define NOW_US          UINT64_C(100000000)
+
+static uint64_t seed = 0x2545f4914f6cdd1d;
+
+static unsigned draw(unsigned n)
+{
+    seed ^= seed << 13;
+    seed ^= seed >> 7;
+    seed ^= seed << 17;
+    return (unsigned)(seed >> 33) % n;
+}
+
+static void a_holder_is_lost_by_time_and_evidence(void **state)
+{
+    enum { NO = -1 }; /* No lease, or no report. */
+    static const struct {
+        int phase;
+        int age_ms; /* Of the lease, or else of the leadership. */
+        int silent_ms[2];
+        int report_age_ms;
+        enum standing expected;
+    } cases[] = {
+        {LEASE_SERVING, 799, {5000, 5000}, 0, STANDING_SERVING},
+        {LEASE_STARTING, 0, {NO, NO}, 0, STANDING_KEEPING},
+        {LEASE_LEAVING, 0, {0, 0}, 0, STANDING_LEAVING},
+        {LEASE_SERVING, 800, {800, NO}, 0, STANDING_LOST},
+        {LEASE_SERVING, 800, {800, 799}, 0, STANDING_KEEPING},
+        {LEASE_SERVING, 800, {800, 700}, 100, STANDING_LOST},
+        {LEASE_SERVING, 2000, {700, 700}, 700, STANDING_KEEPING},
+        {LEASE_SERVING, 2000, {900, 900}, 800, STANDING_KEEPING},
+        {LEASE_STOPPING, 4999, {4999, NO}, 0, STANDING_KEEPING},
+        {LEASE_STOPPING, 5000, {5000, NO}, 0, STANDING_LOST},
+        {LEASE_SERVING, 14999, {0, 0}, 0, STANDING_KEEPING},
+        {LEASE_SERVING, 15000, {0, 0}, 0, STANDING_LOST},
+        {NO, 0, {800, NO}, 0, STANDING_LOST},
+        {NO, 14999, {NO, NO}, 0, STANDING_KEEPING},
+        {NO, 15000, {NO, NO}, 0, STANDING_LOST},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        uint64_t then_us = NOW_US - (uint64_t)cases[i].age_ms * 1000;
+        struct lease own = {.body = {.phase = (enum lease_phase)cases[i].phase, .failure = ""}};
+        struct lease_slot slots[3] = {{1, cases[i].phase == NO ? NULL : &own, then_us}};
+        struct lease_table table = {slots, 3, cases[i].phase == NO ? then_us : 0};
+        struct lease_silence heard[2];
+        struct lease others[2];
+
+        for (int j = 0; j < 2; j++) {
+            heard[j] = (struct lease_silence){1, cases[i].silent_ms[j]};
+            others[j] = (struct lease){
+                .body = {.heard = &heard[j], .n_heard = cases[i].silent_ms[j] != NO}};
+            slots[j + 1] = (struct lease_slot){j + 2, &others[j],
+                                               NOW_US - (uint64_t)cases[i].report_age_ms * 1000};
+        }
+        if (assignment_judge(&table, &slots[0], NOW_US) != cases[i].expected) {
+            fail_msg("case %zu", i);
+        }
+    }
+}
+
+struct world {
+    struct assignment_member members[N_MEMBERS_MAX];
+    size_t n_members;
+    struct assignment addresses[N_ADDRESSES_MAX];
+    size_t n_addresses;
+};
+
+static struct ip address_of(size_t i)
+{
+    return (struct ip){.family = 4, .bytes = {192, 0, 2, (uint8_t)i}};
+}
+
+/* Returns the number of changed assignments. */
+static size_t sweep(struct world *world, bool rebalances)
+{
+    size_t n_changed = 0;
+
+    for (size_t i = 0; i < world->n_addresses; i++) {
+        struct ip ip = address_of(i);
+        struct assignment old = world->addresses[i];
+        struct assignment *new = &world->addresses[i];
+
+        *new = assignment_decide(world->members, world->n_members, &ip, old, rebalances);
+        n_changed += new->member_id != old.member_id || new->is_stranded != old.is_stranded;
+    }
+    return n_changed;
+}
+
+/* The members have three kinds of leases: for all addresses, the lower 64, and all but one. */
+static struct ip_subnet all = {{4, {192, 0, 2, 0}}, 24};
+static struct ip_subnet lower = {{4, {192, 0, 2, 0}}, 26};
+static struct ip refused = {4, {192, 0, 2, 7}};
+static const struct lease leases[] = {
+    {.body = {.n_routes = 1}, .routes = &all},
+    {.body = {.n_routes = 1}, .routes = &lower},
+    {.body = {.n_routes = 1, .n_refused = 1}, .routes = &all, .refused = &refused},
+};
+
+static bool serves(const struct assignment_member *member, size_t address)
+{
+    return member->standing == STANDING_SERVING && (member->lease != &leases[1] || address < 64) &&
+           (member->lease != &leases[2] || address != 7);
+}
+
+static void check_address(const struct world *world, size_t i, struct assignment old)
+{
+    const struct assignment_member *was =
+        old.member_id == 0 ? NULL : &world->members[old.member_id - 1];
+    struct assignment new = world->addresses[i];
+    bool works =
+        was != NULL && (serves(was, i) || (was->standing == STANDING_KEEPING && !old.is_stranded));
+    bool has_taker = false;
+
+    for (size_t j = 0; j < world->n_members; j++) {
+        has_taker |= serves(&world->members[j], i) && !world->members[j].is_evacuated;
+    }
+    if (has_taker && !(works && !was->is_evacuated)) {
+        assert_true(serves(&world->members[new.member_id - 1], i));
+        assert_false(world->members[new.member_id - 1].is_evacuated || new.is_stranded);
+    } else if (was == NULL || was->standing == STANDING_LEAVING) {
+        assert_int_equal(new.member_id, 0);
+    } else {
+        assert_int_equal(new.member_id, old.member_id);
+        assert_int_equal(new.is_stranded, !works);
+    }
+}
+
+static void only_necessary_moves_happen_once(void **state)
+{
+    (void)state;
+    for (unsigned round = 0; round < 200; round++) {
+        struct world world = {.n_members = 1 + draw(N_MEMBERS_MAX)};
+
+        world.n_addresses = draw(N_ADDRESSES_MAX);
+        for (size_t i = 0; i < world.n_members; i++) {
+            world.members[i].id = (int64_t)i + 1;
+        }
+        for (unsigned step = 0; step < 30; step++) {
+            struct assignment_member *member = &world.members[draw((unsigned)world.n_members)];
+            int64_t n_held[N_MEMBERS_MAX + 1] = {0};
+            struct world before = world;
+
+            member->standing = draw(2) ? STANDING_SERVING : (enum standing)draw(4);
+            member->is_evacuated = draw(6) == 0;
+            member->lease = &leases[draw(3)];
+            sweep(&world, false);
+            for (size_t i = 0; i < world.n_addresses; i++) {
+                check_address(&world, i, before.addresses[i]);
+                n_held[world.addresses[i].member_id]++;
+            }
+            for (size_t i = 0; i < world.n_members; i++) {
+                assert_int_equal(world.members[i].n_held, n_held[i + 1]);
+            }
+            assert_int_equal(sweep(&world, false), 0);
+        }
+    }
+}
+
+static void expect_even(const struct world *world, size_t n_serving)
+{
+    size_t share = world->n_addresses / n_serving;
+
+    for (size_t i = 0; i < n_serving; i++) {
+        assert_in_range(world->members[i].n_held, share, share + 1);
+    }
+}
+
+static void equal_members_get_equal_shares(void **state)
+{
+    (void)state;
+    for (unsigned round = 0; round < 500; round++) {
+        size_t n = 2 + draw(N_MEMBERS_MAX - 1);
+        struct world world = {.n_members = n, .n_addresses = draw(N_ADDRESSES_MAX)};
+        struct assignment_member *last = &world.members[n - 1];
+        size_t n_lost;
+
+        for (size_t i = 0; i < n; i++) {
+            world.members[i] = (struct assignment_member){
+                .id = (int64_t)i + 1, .standing = STANDING_SERVING, .lease = &leases[0]};
+        }
+        assert_int_equal(sweep(&world, false), world.n_addresses);
+        expect_even(&world, n);
+
+        n_lost = (size_t)last->n_held;
+        last->standing = STANDING_LOST;
+        assert_int_equal(sweep(&world, false), n_lost);
+        expect_even(&world, n - 1);
+
+        last->standing = STANDING_SERVING;
+        assert_int_equal(sweep(&world, false), 0);
+        sweep(&world, true);
+        expect_even(&world, n);
+        assert_int_equal(sweep(&world, true), 0);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_holder_is_lost_by_time_and_evidence),
+        cmocka_unit_test(only_necessary_moves_happen_once),
+        cmocka_unit_test(equal_members_get_equal_shares),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

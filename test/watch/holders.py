@@ -1,0 +1,261 @@
+#!/usr/bin/env python3
+"""Holders and health in lbstated. The test plays the lbtrafficds."""
+import collections
+import json
+import signal
+import threading
+
+from watching import Watch, add_network, address, daemons, write
+
+step, wait_for = daemons.step, daemons.wait_for
+
+LEASE = "/internal/traffic/lease"
+HEALTH = "/internal/traffic/health"
+LBS = "/1.0/networks/lan/load-balancers"
+ROUTES = ["198.18.0.0/16", "2001:db8::/64"]
+FIRST = address(0)
+TARGET = {"address": "10.0.0.1", "protocol": "tcp", "port": 8080, "last_port": 8081,
+          "status": "offline", "reason": 'Refused "\x1b', "since": 1798222646}
+
+
+class Node:
+    """Renews the lease of a member until it is stopped."""
+
+    def __init__(self, member):
+        self.member = member
+        self.lease = {"phase": "serving", "routes": ROUTES}
+        self.id = wait_for("a lease", lambda: member.call("POST", LEASE, self.lease))["member_id"]
+        self.stopped = threading.Event()
+        self.thread = threading.Thread(target=self.renew, daemon=True)
+        self.thread.start()
+
+    def renew(self):
+        while not self.stopped.wait(0.2):
+            try:
+                self.member.call("POST", LEASE, self.lease)
+            except daemons.Unavailable:
+                pass
+
+    def set(self, **fields):
+        self.lease = {**self.lease, **fields}
+
+    def stop(self):
+        self.stopped.set()
+        self.thread.join()
+
+
+def rows(member, query):
+    return wait_for(query, lambda: member.call(
+        "POST", "/internal/sql", {"database": "global", "query": query}))["Results"][0]["rows"] or []
+
+
+def holders(member):
+    return dict(rows(member, "SELECT listen_address, member FROM traffic_holders"))
+
+
+def counts(member):
+    return collections.Counter(holders(member).values())
+
+
+def traffic(member):
+    return member.get(f"/internal/traffic/networks/lan/load-balancers/{FIRST}")
+
+
+def metrics(member):
+    with member.send("GET", "/1.0/metrics") as response:
+        lines = response.read().decode().splitlines()
+    return dict(line.rsplit(" ", 1) for line in lines if not line.startswith("#"))
+
+
+def report(member, *targets, name=FIRST):
+    body = {"reports": [{"project": "default", "network": "lan", "name": name,
+                         "record": {"targets": targets, "drained": [], "record_revision": 1}}]}
+    wait_for("a report", lambda: [member.call("POST", HEALTH, body)])
+
+
+def statuses(member):
+    state = member.get(f"{LBS}/{FIRST}/state")["backend_health"]
+    return [port["status"] for backend in state.values() for port in backend["ports"]]
+
+
+def add_lan(member, n):
+    """Creates N addresses. The first has backends."""
+    write(member, "POST", "/1.0/networks", {"name": "lan", "type": "lan", "config": {
+        "ipv4.routes": ROUTES[0], "ipv6.routes": ROUTES[1]}})
+    write(member, "POST", LBS, {
+        "listen_address": FIRST, "config": {"healthcheck": "true"},
+        "backends": [{"name": f"b{i}", "target_address": f"10.0.0.{i}", "target_port": "8080-8081"}
+                     for i in (1, 2, 3)],
+        "ports": [{"protocol": "tcp", "listen_port": "80-81", "target_backend": ["b1", "b2", "b3"]}]})
+    for start in range(1, n, 200):
+        write(member, "POST", "/2.0/transactions", {"operations": [
+            {"op": "create", "kind": "forward" if i % 2 else "load-balancer", "network": "lan",
+             "record": {"listen_address": address(i)}} for i in range(start, min(start + 200, n))]})
+
+
+def check_refusals(member):
+    def target(**fields):
+        return {"reports": [{"project": "default", "network": "lan", "name": FIRST,
+                             "record": {"targets": [{**TARGET, **fields}]}}]}
+
+    for path, body, text in [
+            (LEASE, {"phase": "idle"}, "phase"),
+            (LEASE, {"routes": ["x"]}, "routes[0]"),
+            (LEASE, {"routes": ROUTES[:1] * 1025}, "1024"),
+            (LEASE, {"failure": "x" * 1025}, "1024"),
+            (LEASE, {"refused": [{"address": FIRST}] * 257}, "256"),
+            (LEASE, {"refused": [{"address": "x"}]}, "refused[0]"),
+            (LEASE, {"heard": [{"member_id": 1}] * 65}, "64"),
+            (LEASE, {"heard": [{"member_id": 1, "silent_ms": -1}]}, "heard[0]"),
+            (HEALTH, {"reports": target()["reports"] * 1001}, "1000"),
+            (HEALTH, {"reports": [{"name": FIRST}]}, "reports[0]"),
+            (HEALTH, target(reason="x" * 257), "256"),
+            (HEALTH, target(address="x"), "IP address"),
+            (HEALTH, target(protocol="ip"), "tcp or udp"),
+            (HEALTH, target(last_port=65536), "65535"),
+            (HEALTH, target(last_port=1), "range")]:
+        status, response = member.request("POST", path, body)
+        assert status == 400 and text in response["error"], (path, text, response)
+
+
+def single_server(member):
+    step("addresses have no holder without a lease")
+    add_lan(member, 600)
+    assert metrics(member)["lbstate_traffic_unheld_addresses"] == "600"
+    assert "Holder: none" in member.lbctl("lb", "info", "lan", FIRST)
+    check_refusals(member)
+
+    step("a lease brings holders, also for later records, and is no request in the metrics")
+    node = Node(member)
+    wait_for("holders", lambda: counts(member) == {"none": 600})
+    watch = Watch(member, "kind=holder,health")
+    write(member, "POST", LBS, {"listen_address": "2001:DB8::0:1"})
+    while (line := watch.read())["type"] == "progress":
+        pass
+    assert (line["type"], line["kind"], line["name"]) == ("create", "holder", "2001:db8::1"), line
+    assert line["record"]["member_id"] == node.id
+    before = int(metrics(member)["lbstate_http_requests_total"])
+    member.call("POST", LEASE, node.lease)
+    assert int(metrics(member)["lbstate_http_requests_total"]) == before + 1
+
+    step("health is shown, and changes neither the record nor the revision without a difference")
+    record = member.request("GET", f"/2.0/networks/lan/load-balancers/{FIRST}")
+    targets = [TARGET, {**TARGET, "address": "10.0.0.2", "status": "online", "reason": ""}]
+    report(member, *targets)
+    report(member, *targets, name=address(1))  # A forward has no health.
+    report(member, *targets)
+    assert statuses(member) == ["offline"] * 2 + ["online"] * 2 + ["unknown"] * 2
+    assert member.request("GET", f"/2.0/networks/lan/load-balancers/{FIRST}") == record
+    revision = member.request("GET", "/2.0")[1]["revision"]
+    assert [(line["kind"], line["record"]["targets"]) for line in watch.until(revision)] == [
+        ("health", targets)]
+    since = 'since 2026-12-25 18:17:26 UTC: Refused "\\x1b\n'
+    info = member.lbctl("lb", "info", "lan", FIRST)
+    assert info.startswith("Holder: this server since") and f"tcp/8081: offline {since}" in info, info
+    status = member.lbctl("status", "--timeout", "100")
+    assert f"lan {FIRST} -> 10.0.0.1 tcp/8080-8081 {since}" in status, status
+    assert "and 595 more" in status and len(status.splitlines()) < 24, status
+    found = metrics(member)
+    assert found["lbstate_traffic_offline_targets"] == "1"
+    assert found['lbstate_traffic_held_addresses{member="none"}'] == "601"
+    assert [v for k, v in found.items() if "target_offline{" in k] == [str(TARGET["since"])]
+    kinds = [line["kind"] for line in Watch(member, "since=0").until(revision)]
+    assert kinds[-602:] == ["holder"] * 601 + ["health"]
+
+    step("the metrics list a limited number of targets")
+    report(member, *[{**TARGET, "port": port, "last_port": port} for port in range(1, 151)])
+    found = metrics(member)
+    assert found["lbstate_traffic_offline_targets"] == "150"
+    assert sum("target_offline{" in key for key in found) == 100
+
+    step("an address that nobody can serve stays, but loses its health")
+    node.set(refused=[{"address": FIRST, "reason": "No such chain"}])
+    wait_for("the refusal", lambda: traffic(member)["holder"]["stranded"])
+    assert statuses(member) == ["unknown"] * 6
+    assert metrics(member)["lbstate_traffic_unheld_addresses"] == "1"
+    assert f"refuses {FIRST}: No such chain" in member.lbctl("status", "--timeout", "100")
+    node.set(refused=[])
+    wait_for("the return", lambda: not traffic(member)["holder"]["stranded"])
+
+    step("holders go with their records, also after SQL, and when a network is no longer served")
+    write(member, "DELETE", f"{LBS}/2001:db8::1")
+    assert "2001:db8::1" not in holders(member)
+    rows(member, "DELETE FROM networks_forwards")
+    wait_for("the deletion", lambda: counts(member) == {"none": 300})
+    rows(member, "UPDATE traffic_holders SET member_id = 9, member = 'gone'")
+    wait_for("the repair", lambda: counts(member) == {"none": 300})
+    member.lbctl("network", "create", "UPLINK", "--type", "physical", "parent=eth0",
+                 "ipv4.gateway=192.0.2.1/24", "ipv4.ovn.ranges=192.0.2.100-192.0.2.200",
+                 "ipv4.routes=198.19.0.0/24")
+    add_network(member)
+    member.lbctl("lb", "create", "ovn0", "198.19.0.1")
+    node.set(routes=ROUTES + ["198.19.0.0/24"])
+    member.lbctl("network", "set", "ovn0", "traffic.serve=true")
+    wait_for("the holder", lambda: "198.19.0.1" in holders(member))
+    member.lbctl("network", "unset", "ovn0", "traffic.serve")
+    wait_for("no holder", lambda: "198.19.0.1" not in holders(member))
+    return node
+
+
+def members(cluster, node):
+    step("holders follow the member's name, and new members take nothing")
+    n1, n2, n3 = cluster.members[0], cluster.add(daemons.CURRENT), cluster.add(daemons.CURRENT)
+    cluster.await_voters(3)
+    nodes = [node, Node(n2), Node(n3)]
+    assert [node.id for node in nodes] == [1, 2, 3]
+    wait_for("the name", lambda: counts(n3) == {"n1": 300})
+
+    def rebalance():
+        n2.lbctl("cluster", "rebalance")
+        return counts(n1) == {"n1": 100, "n2": 100, "n3": 100}
+    wait_for("equal counts", rebalance)
+
+    step("only the holder reports health, and every member shows it")
+    holder = next(member for member in cluster.members if member.name == holders(n1)[FIRST])
+    for member in cluster.members:
+        report(member, {**TARGET, "status": "offline" if member is holder else "online"})
+    for member in cluster.members:
+        assert statuses(member)[0] == "offline"
+
+    step("an evacuated leader has no address when the command returns")
+    n2.take_lead()
+    n1.lbctl("cluster", "evacuate", "n2")
+    assert counts(n1)["n2"] == 0
+    assert statuses(n1)[0] == "offline"
+    n1.lbctl("cluster", "restore", "n2")
+    wait_for("equal counts", rebalance)
+
+    step("a dead leader loses its addresses, and no other one moves")
+    n1.take_lead()
+    before = holders(n2)
+    nodes[0].stop()
+    n1.stop(signal.SIGKILL)
+    for node in nodes[1:]:
+        node.set(heard=[{"member_id": 1, "silent_ms": 900}])
+    wait_for("the moves", lambda: counts(n2)["n1"] == 0)
+    after = holders(n2)
+    assert all(after[key] == name for key, name in before.items() if name != "n1")
+
+    step("the status needs no majority")
+    n3.process.send_signal(signal.SIGSTOP)
+    try:
+        status = json.loads(n2.lbctl("status", "--format", "json"))
+        assert status["own_view"] and status["served_addresses"] == 300, status
+        assert "own view of n2" in n2.lbctl("status")
+    finally:
+        n3.process.send_signal(signal.SIGCONT)
+
+    step("a removed member's addresses move, and a leaving node gives its addresses up")
+    n1.start(daemons.CURRENT)
+    nodes[2].stop()
+    n3.stop()
+    n2.lbctl("cluster", "remove", "n3", "--force")
+    wait_for("the moves", lambda: counts(n2) == {"n2": 300})
+    nodes[1].set(phase="leaving")
+    wait_for("no holders", lambda: not holders(n2))
+    assert statuses(n1)[0] == "unknown"
+    nodes[1].stop()
+
+
+with daemons.running_cluster(daemons.CURRENT) as running:
+    members(running, single_server(running.members[0]))
