@@ -366,8 +366,8 @@ static int finish(struct builder *b, struct service **ret_service, struct error 
 static int builder_init(struct builder *b, const char *address, const struct lbstate_pair *config,
                         size_t n_config, struct error *error)
 {
-    *b = (struct builder){.service.settings = {INTERVAL_S * 1000, TIMEOUT_S * 1000, N_SUCCESSES,
-                                               N_FAILURES, NULL}};
+    *b = (struct builder){
+        .service.settings = {INTERVAL_S * 1000, TIMEOUT_S * 1000, N_SUCCESSES, N_FAILURES, NULL}};
     b->service.keeps_source =
         config_is_true(service_config_get(config, n_config, "traffic.preserve_source"));
     if (!ip_parse(address, &b->service.address)) {
@@ -399,7 +399,8 @@ static void read_setting(const struct lbstate_load_balancer *record, const char 
 
 static void read_config(struct builder *b, const struct lbstate_load_balancer *record)
 {
-    const char *path = service_config_get(record->config, record->n_config, "healthcheck.http_path");
+    const char *path =
+        service_config_get(record->config, record->n_config, "healthcheck.http_path");
     struct check_settings *settings = &b->service.settings;
 
     b->service.has_affinity =

@@ -30,7 +30,8 @@ struct service_port {
     uint8_t protocol; /* IPPROTO_TCP or IPPROTO_UDP. */
     uint16_t first;
     uint16_t last;
-    struct target *targets; /* Ordered by address and port, so that the record's order is irrelevant. */
+    struct target
+        *targets; /* Ordered by address and port, so that the record's order is irrelevant. */
     size_t n_targets;
 };
 
@@ -48,16 +49,16 @@ struct service_check {
 struct check_settings {
     uint32_t interval_ms; /* All are at least 1. */
     uint32_t timeout_ms;
-    uint32_t n_successes; /* In a row, to come online again. */
-    uint32_t n_failures;  /* In a row, to go offline. */
+    uint32_t n_successes;  /* In a row, to come online again. */
+    uint32_t n_failures;   /* In a row, to go offline. */
     const char *http_path; /* NULL: TCP targets are only connected to. */
 };
 
 struct service {
     struct ip address;
-    bool has_affinity;  /* A client's address alone chooses the target. */
-    bool keeps_source;  /* Targets see the client's address, not the listen address. */
-    bool has_default;   /* A forward sends all other packets to DEFAULT_TARGET. */
+    bool has_affinity; /* A client's address alone chooses the target. */
+    bool keeps_source; /* Targets see the client's address, not the listen address. */
+    bool has_default;  /* A forward sends all other packets to DEFAULT_TARGET. */
     struct ip default_target;
     struct service_port *ports; /* Ordered by protocol and port; they don't overlap. */
     size_t n_ports;

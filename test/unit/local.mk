@@ -174,3 +174,6 @@ $(test_unit_test_mapper_memory_OBJECTS) $(test_unit_test_store_faults_OBJECTS): 
 # Tests of src/traffic need few of the other libraries.
 traffic_test_libraries = $(traffic_libraries) $(CMOCKA_LIBS)
 test_unit_test_traffic_service_LDADD = $(traffic_test_libraries)
+test_unit_test_traffic_forwarding_SOURCES = test/unit/test_traffic_forwarding.c \
+	test/unit/forwarding_fixture.c test/unit/forwarding_fixture.h
+test_unit_test_traffic_forwarding_LDADD = $(traffic_test_libraries)

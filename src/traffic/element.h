@@ -1,0 +1,94 @@
+/* element.h - the sets and maps of the nftables table, and their elements as values.
+ *
+ * Each set exists once for each family. The key of every element begins with a listen address, so
+ * the elements of a service don't depend on other services. */
+#ifndef LBSTATE_TRAFFIC_ELEMENT_H
+#define LBSTATE_TRAFFIC_ELEMENT_H
+
+#include "base/buffer.h"
+#include "rules/ip.h"
+
+enum set_id {
+    SET_HELD,
+    SET_CONNECTIONS, /* These two have all services, and exist for their counters. */
+    SET_REFUSED,
+    SET_PORTS_1, /* Aligned intervals of 1, 16, 256 and 4096 listen ports, to their pool. */
+    SET_PORTS_16,
+    SET_PORTS_256,
+    SET_PORTS_4096,
+    SET_TCP_TARGETS, /* A slot of a pool, to an address and a port. */
+    SET_UDP_TARGETS,
+    SET_HOSTS, /* The same for targets that get the client's destination port. */
+    SET_DEFAULTS,
+    SET_KEEPS_SOURCE,
+    SET_HAIRPINS, /* Clients that are their own target, and so can't keep their address. */
+    SET_ID_MAX
+};
+
+/* The members of struct element. */
+enum element_field {
+    FIELD_NONE,
+    FIELD_ADDRESS,
+    FIELD_PROTOCOL,
+    FIELD_PORT,
+    FIELD_POOL,
+    FIELD_SLOT,
+    FIELD_TARGET,
+};
+
+#define SET_FIELDS_MAX 3
+
+struct set_layout {
+    const char *name;
+    const char *declaration; /* In nft's syntax, with the placeholders of ruleset.c. */
+    enum element_field key[SET_FIELDS_MAX + 1]; /* Both end with FIELD_NONE. */
+    enum element_field value[SET_FIELDS_MAX + 1];
+};
+
+extern const struct set_layout set_layouts[SET_ID_MAX];
+
+/* Members that the set doesn't have are zero. There is no padding. */
+struct element {
+    struct ip address;
+    struct ip target;
+    uint32_t pool;
+    uint32_t slot;
+    uint16_t port;
+    uint8_t protocol;
+    uint8_t set; /* enum set_id */
+};
+
+/* An array. A zeroed one is empty. As a buffer does, it stays failed after a lack of memory. */
+struct elements {
+    struct buffer buffer;
+};
+
+static inline struct element *elements_at(const struct elements *elements, size_t i)
+{
+    return (struct element *)(void *)elements->buffer.data + i;
+}
+
+static inline size_t elements_count(const struct elements *elements)
+{
+    return elements->buffer.size / sizeof(struct element);
+}
+
+void elements_add(struct elements *elements, const struct element *element);
+void elements_clear(struct elements *elements);
+void elements_close(struct elements *elements);
+bool elements_failed(const struct elements *elements);
+
+/* Orders by listen address first, and removes duplicates. */
+void elements_sort(struct elements *elements);
+
+/* Appends those of A that B lacks to OUT. A and B are sorted. */
+void elements_subtract(const struct elements *a, const struct elements *b, struct elements *out);
+
+/* Appends those with the listen ADDRESS to OUT. ELEMENTS are sorted. */
+void elements_select(const struct elements *elements, const struct ip *address,
+                     struct elements *out);
+
+/* ELEMENTS are sorted. */
+bool elements_have_address(const struct elements *elements, const struct ip *address);
+
+#endif

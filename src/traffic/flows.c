@@ -1,0 +1,134 @@
+#include "traffic/flows.h"
+
+#include "traffic/nfnetlink.h"
+
+#include <arpa/inet.h>
+#include <libnetfilter_conntrack/libnetfilter_conntrack.h>
+#include <libnetfilter_conntrack/libnetfilter_conntrack_tcp.h>
+#include <stdalign.h>
+#include <string.h>
+
+struct filter {
+    bool (*keeps)(void *data, const struct flow *flow);
+    void *data;
+    struct mnl_socket *deleter; /* The other socket is busy with the dump. */
+    struct error *error;        /* The first one. */
+};
+
+static struct ip get_address(const struct nf_conntrack *entry, enum nf_conntrack_attr ipv4,
+                             enum nf_conntrack_attr ipv6)
+{
+    struct ip ip = {.family = nfct_get_attr_u8(entry, ATTR_L3PROTO) == AF_INET ? 4 : 6};
+    const void *bytes = nfct_get_attr(entry, ip.family == 4 ? ipv4 : ipv6);
+
+    if (bytes != NULL) {
+        memcpy(ip.bytes, bytes, ip.family == 4 ? 4 : 16);
+    }
+    return ip;
+}
+
+static struct flow get_flow(const struct nf_conntrack *entry)
+{
+    uint8_t state = nfct_get_attr_u8(entry, ATTR_TCP_STATE);
+
+    return (struct flow){
+        .protocol = nfct_get_attr_u8(entry, ATTR_L4PROTO),
+        .client = get_address(entry, ATTR_ORIG_IPV4_SRC, ATTR_ORIG_IPV6_SRC),
+        .address = get_address(entry, ATTR_ORIG_IPV4_DST, ATTR_ORIG_IPV6_DST),
+        .port = ntohs(nfct_get_attr_u16(entry, ATTR_ORIG_PORT_DST)),
+        .is_translated = (nfct_get_attr_u32(entry, ATTR_STATUS) & IPS_DST_NAT) != 0,
+        .target = get_address(entry, ATTR_REPL_IPV4_SRC, ATTR_REPL_IPV6_SRC),
+        .target_port = ntohs(nfct_get_attr_u16(entry, ATTR_REPL_PORT_SRC)),
+        .is_open = state != TCP_CONNTRACK_TIME_WAIT && state != TCP_CONNTRACK_CLOSE,
+    };
+}
+
+/* The id spares a new flow that has the same tuple. */
+static void delete_flow(struct filter *filter, const struct nlmsghdr *message)
+{
+    static const uint16_t copied[] = {CTA_TUPLE_ORIG, CTA_ZONE, CTA_ID};
+    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
+    struct nlmsghdr *request = nfnetlink_begin(buffer, NFNL_SUBSYS_CTNETLINK, IPCTNL_MSG_CT_DELETE,
+                                               nfnetlink_get_family(message), NLM_F_ACK);
+
+    for (size_t i = 0; i < sizeof(copied) / sizeof(copied[0]); i++) {
+        const struct nlattr *attribute = nfnetlink_find(message, copied[i]);
+        bool is_copied =
+            attribute != NULL && mnl_attr_put_check(request, sizeof(buffer), attribute->nla_type,
+                                                    mnl_attr_get_payload_len(attribute),
+                                                    mnl_attr_get_payload(attribute));
+
+        if (!is_copied && copied[i] == CTA_TUPLE_ORIG) {
+            /* Without a tuple, the request would delete all flows. */
+            error_set(filter->error, ERROR_IO, "netfilter: a flow has no tuple");
+            return;
+        }
+    }
+    if (nfnetlink_request(filter->deleter, request, NULL, NULL, filter->error) == ERROR_NOT_FOUND) {
+        error_clear(filter->error);
+    }
+}
+
+static void filter_message(void *data, const struct nlmsghdr *message)
+{
+    struct filter *filter = data;
+    struct nf_conntrack *entry;
+
+    if (filter->error->code != ERROR_NONE) {
+        return;
+    }
+    entry = nfct_new();
+    if (entry == NULL) {
+        error_no_memory(filter->error);
+        return;
+    }
+    if (nfct_nlmsg_parse(message, entry) < 0) {
+        error_set(filter->error, ERROR_IO, "netfilter: a flow can't be parsed");
+    } else {
+        struct flow flow = get_flow(entry);
+
+        if (!filter->keeps(filter->data, &flow)) {
+            delete_flow(filter, message);
+        }
+    }
+    nfct_destroy(entry);
+}
+
+static int dump(unsigned type, void (*on_message)(void *data, const struct nlmsghdr *message),
+                void *data, struct error *error)
+{
+    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
+    const struct nlmsghdr *request =
+        nfnetlink_begin(buffer, NFNL_SUBSYS_CTNETLINK, type, AF_UNSPEC, NLM_F_DUMP);
+    struct mnl_socket *socket = NULL;
+    int code = nfnetlink_open(&socket, error);
+
+    if (code == ERROR_NONE) {
+        code = nfnetlink_request(socket, request, on_message, data, error);
+    }
+    nfnetlink_close(socket);
+    return code;
+}
+
+int flows_filter(bool (*keeps)(void *data, const struct flow *flow), void *data,
+                 struct error *error)
+{
+    struct error first = ERROR_INIT;
+    struct filter filter = {.keeps = keeps, .data = data, .error = &first};
+    int code = nfnetlink_open(&filter.deleter, error);
+
+    if (code == ERROR_NONE) {
+        code = dump(IPCTNL_MSG_CT_GET, filter_message, &filter, error);
+    }
+    if (code == ERROR_NONE && first.code != ERROR_NONE) {
+        *error = first;
+        code = (int)first.code;
+    }
+    nfnetlink_close(filter.deleter);
+    return code;
+}
+
+int flows_check(struct error *error)
+{
+    return dump(IPCTNL_MSG_CT_GET_STATS_CPU, NULL, NULL, error);
+}

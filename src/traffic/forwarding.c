@@ -1,0 +1,537 @@
+/* The state of an address passes four stages: noted, committed, loading and loaded. One job at a
+ * time takes the committed states to the kernel. */
+#include "traffic/forwarding.h"
+
+#include "base/log.h"
+#include "base/queue.h"
+#include "base/table.h"
+#include "traffic/counters.h"
+#include "traffic/loader.h"
+#include "traffic/plan.h"
+#include "traffic/ruleset.h"
+#include "traffic/sweeper.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#define TICK_MS 1000
+
+/* Refused services are tried again as often as the timeouts are restarted. */
+#define ALIVE_TICKS (RULESET_ALIVE_S / 3)
+
+struct state {
+    struct snapshot *snapshot; /* NULL: there is no service. */
+    bool is_held;
+};
+
+struct listener {
+    struct table_entry entry;
+    struct ip address;
+    struct state noted;
+    struct state committed;
+    struct state loading;
+    struct state loaded;
+    struct queue noted_link; /* In the queue of its stage, or linked to itself. */
+    struct queue committed_link;
+    bool is_refused;
+};
+
+/* While it runs, the thread owns it. */
+struct job {
+    uv_work_t work;
+    uint64_t number;
+    bool rebuilds;
+    bool keeps_alive;
+    struct load_change *changes;
+    size_t n_changes;
+    struct error error;
+};
+
+struct forwarding {
+    struct forwarding_options options;
+    struct loader *loader;
+    struct sweeper *sweeper;
+    uv_timer_t timer;
+    uv_poll_t events;
+    unsigned n_ticks;
+
+    struct table listeners;
+    struct queue noted;
+    struct queue committed;
+    uint64_t last_number;     /* Of the last commit. */
+    uint64_t reported_number; /* Of the last job. */
+
+    bool needs_rebuild;
+    bool may_rebuild; /* Once a tick, so that two programs can't fight at full speed. */
+    bool needs_keep_alive;
+    bool has_failed;
+    bool is_running;
+    struct job job;
+
+    bool is_closing;
+    unsigned n_open; /* Handles, the sweeper, and requests that the close waits for. */
+    void (*closed)(void *data);
+    void *closed_data;
+};
+
+struct count_request {
+    struct forwarding *forwarding;
+    void (*done)(void *data, const struct forwarding_count *counts, size_t n_counts);
+    void *data;
+};
+
+static void start_job(struct forwarding *forwarding);
+
+static void assign(struct state *state, struct state from)
+{
+    snapshot_ref(from.snapshot);
+    snapshot_unref(state->snapshot);
+    *state = (struct state){from.snapshot, from.snapshot != NULL && from.is_held};
+}
+
+static struct listener *find_listener(const struct forwarding *forwarding, const struct ip *address)
+{
+    return table_object(table_find(&forwarding->listeners, address, sizeof(*address)),
+                        struct listener, entry);
+}
+
+static struct listener *next_listener(const struct forwarding *forwarding,
+                                      const struct listener *listener)
+{
+    return table_object(
+        table_next(&forwarding->listeners, listener == NULL ? NULL : &listener->entry),
+        struct listener, entry);
+}
+
+/* NULL: out of memory. */
+static struct listener *get_listener(struct forwarding *forwarding, const struct ip *address)
+{
+    struct listener *listener = find_listener(forwarding, address);
+
+    if (listener == NULL && (listener = calloc(1, sizeof(*listener))) != NULL) {
+        listener->address = *address;
+        queue_init(&listener->noted_link);
+        queue_init(&listener->committed_link);
+        table_add(&forwarding->listeners, &listener->entry, &listener->address,
+                  sizeof(listener->address));
+    }
+    return listener;
+}
+
+static void remove_listener(struct forwarding *forwarding, struct listener *listener)
+{
+    table_remove(&forwarding->listeners, &listener->entry);
+    queue_remove(&listener->noted_link);
+    queue_remove(&listener->committed_link);
+    snapshot_unref(listener->noted.snapshot);
+    snapshot_unref(listener->committed.snapshot);
+    snapshot_unref(listener->loading.snapshot);
+    snapshot_unref(listener->loaded.snapshot);
+    free(listener);
+}
+
+static void enqueue(struct queue *queue, struct queue *link)
+{
+    if (queue_empty(link)) {
+        queue_push(queue, link);
+    }
+}
+
+static void destroy(struct forwarding *forwarding)
+{
+    struct listener *next;
+
+    for (struct listener *listener = next_listener(forwarding, NULL); listener != NULL;
+         listener = next) {
+        next = next_listener(forwarding, listener);
+        remove_listener(forwarding, listener);
+    }
+    table_close(&forwarding->listeners);
+    loader_close(forwarding->loader);
+    free(forwarding);
+}
+
+static void release(void *data)
+{
+    struct forwarding *forwarding = data;
+    void (*closed)(void *data) = forwarding->closed;
+    void *closed_data = forwarding->closed_data;
+
+    if (--forwarding->n_open == 0) {
+        destroy(forwarding);
+        if (closed != NULL) {
+            closed(closed_data);
+        }
+    }
+}
+
+static void on_handle_closed(uv_handle_t *handle)
+{
+    release(handle->data);
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+    struct forwarding *forwarding = timer->data;
+    struct listener *listener = NULL;
+
+    forwarding->may_rebuild = true;
+    if (++forwarding->n_ticks % ALIVE_TICKS == 0) {
+        forwarding->needs_keep_alive = true;
+        while ((listener = next_listener(forwarding, listener)) != NULL) {
+            if (listener->is_refused) {
+                enqueue(&forwarding->committed, &listener->committed_link);
+            }
+        }
+    }
+    start_job(forwarding);
+}
+
+static void on_events(uv_poll_t *handle, int status, int events)
+{
+    struct forwarding *forwarding = handle->data;
+
+    (void)events;
+    if (loader_read_events(forwarding->loader) && !forwarding->needs_rebuild) {
+        log_event(LOG_LEVEL_WARNING, "forwarding",
+                  "Another program has changed the nftables table; rebuilding it",
+                  LOG_TEXT("table", RULESET_TABLE));
+        forwarding->needs_rebuild = true;
+        start_job(forwarding);
+    }
+    if (status != 0) {
+        /* libuv stops polling when the socket's buffer has overflowed. */
+        uv_poll_start(handle, UV_READABLE, on_events);
+    }
+}
+
+/* An adopted address gets a listener, so that its flows are swept if its record is gone. */
+static int adopt(struct forwarding *forwarding, struct elements *held, struct error *error)
+{
+    int code = loader_read_held(forwarding->loader, held, error);
+
+    elements_sort(held);
+    for (size_t i = 0; code == ERROR_NONE && i < elements_count(held); i++) {
+        struct listener *listener = get_listener(forwarding, &elements_at(held, i)->address);
+
+        if (listener == NULL) {
+            return error_no_memory(error);
+        }
+        listener->loaded.is_held = true;
+    }
+    return code;
+}
+
+static int open_handles(struct forwarding *forwarding, struct error *error)
+{
+    const struct forwarding_options *options = &forwarding->options;
+    struct sweeper_options sweeper = {options->loop, options->data, options->on_drained};
+    int result =
+        uv_poll_init(options->loop, &forwarding->events, loader_get_event_fd(forwarding->loader));
+
+    if (result != 0) {
+        return error_errno(error, ERROR_IO, -result, "Can't follow the changes of nftables");
+    }
+    forwarding->events.data = forwarding;
+    forwarding->n_open = 1;
+    if (sweeper_open(&sweeper, &forwarding->sweeper, error) != ERROR_NONE) {
+        return (int)error->code;
+    }
+    uv_timer_init(options->loop, &forwarding->timer);
+    forwarding->timer.data = forwarding;
+    forwarding->n_open = 3;
+    uv_poll_start(&forwarding->events, UV_READABLE, on_events);
+    uv_timer_start(&forwarding->timer, on_tick, TICK_MS, TICK_MS);
+    return ERROR_NONE;
+}
+
+int forwarding_open(const struct forwarding_options *options, struct forwarding **ret_forwarding,
+                    struct error *error)
+{
+    struct forwarding *forwarding = calloc(1, sizeof(*forwarding));
+    struct elements held = {0};
+
+    if (forwarding == NULL) {
+        return error_no_memory(error);
+    }
+    forwarding->options = *options;
+    forwarding->needs_rebuild = true;
+    forwarding->may_rebuild = true;
+    queue_init(&forwarding->noted);
+    queue_init(&forwarding->committed);
+    if (loader_open(&forwarding->loader, error) != ERROR_NONE ||
+        adopt(forwarding, &held, error) != ERROR_NONE ||
+        open_handles(forwarding, error) != ERROR_NONE) {
+        if (forwarding->n_open == 0) {
+            destroy(forwarding);
+        } else {
+            uv_close((uv_handle_t *)&forwarding->events, on_handle_closed);
+        }
+        elements_close(&held);
+        return (int)error->code;
+    }
+    *ret_forwarding = forwarding;
+    for (size_t i = 0; i < elements_count(&held); i++) {
+        options->on_adopted(options->data, &elements_at(&held, i)->address);
+    }
+    elements_close(&held);
+    return ERROR_NONE;
+}
+
+void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data), void *data)
+{
+    forwarding->is_closing = true;
+    forwarding->closed = closed;
+    forwarding->closed_data = data;
+    uv_close((uv_handle_t *)&forwarding->timer, on_handle_closed);
+    uv_close((uv_handle_t *)&forwarding->events, on_handle_closed);
+    sweeper_close(forwarding->sweeper, release, forwarding);
+}
+
+int forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag,
+                   struct error *error)
+{
+    struct snapshot *snapshot = snapshot_new(service, tag);
+    struct listener *listener =
+        snapshot == NULL ? NULL : get_listener(forwarding, &service->address);
+
+    if (listener != NULL) {
+        assign(&listener->noted, (struct state){snapshot, listener->noted.is_held});
+        enqueue(&forwarding->noted, &listener->noted_link);
+    }
+    snapshot_unref(snapshot);
+    return listener == NULL ? error_no_memory(error) : ERROR_NONE;
+}
+
+int forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held,
+                    struct error *error)
+{
+    struct listener *listener = find_listener(forwarding, address);
+
+    (void)error;
+    if (listener != NULL && listener->noted.snapshot != NULL &&
+        listener->noted.is_held != is_held) {
+        listener->noted.is_held = is_held;
+        enqueue(&forwarding->noted, &listener->noted_link);
+    }
+    return ERROR_NONE;
+}
+
+int forwarding_remove(struct forwarding *forwarding, const struct ip *address, struct error *error)
+{
+    struct listener *listener = find_listener(forwarding, address);
+
+    (void)error;
+    if (listener != NULL) {
+        assign(&listener->noted, (struct state){0});
+        enqueue(&forwarding->noted, &listener->noted_link);
+    }
+    return ERROR_NONE;
+}
+
+uint64_t forwarding_commit(struct forwarding *forwarding)
+{
+    struct queue *link;
+
+    while ((link = queue_pop(&forwarding->noted)) != NULL) {
+        struct listener *listener = queue_object(link, struct listener, noted_link);
+
+        assign(&listener->committed, listener->noted);
+        enqueue(&forwarding->committed, &listener->committed_link);
+    }
+    forwarding->last_number++;
+    start_job(forwarding);
+    return forwarding->last_number;
+}
+
+static void run_job(uv_work_t *work)
+{
+    struct forwarding *forwarding = work->data;
+    struct job *job = &forwarding->job;
+    int code;
+
+    if (job->changes == NULL) {
+        error_no_memory(&job->error);
+        return;
+    }
+    code = (job->rebuilds ? loader_rebuild : loader_change)(forwarding->loader, job->changes,
+                                                            job->n_changes, &job->error);
+    if (code == ERROR_NONE && job->keeps_alive) {
+        code = loader_keep_alive(forwarding->loader, &job->error);
+    }
+    assert(code == (int)job->error.code);
+}
+
+/* A sweep reads all flows of the node. It is spared where only TCP's targets have changed. The
+ * sweeper itself knows about backends that aren't active. */
+static bool needs_sweep(const struct listener *listener, bool is_rebuilt)
+{
+    const struct state *old = &listener->loaded;
+    const struct state *new = &listener->loading;
+
+    if (old->is_held != new->is_held) {
+        return true;
+    }
+    if (is_rebuilt) {
+        return new->is_held || new->snapshot == NULL;
+    }
+    return (new->is_held || new->snapshot == NULL) && old->snapshot != NULL &&
+           plan_has_datagrams(old->snapshot->service);
+}
+
+static int finish_change(struct forwarding *forwarding, const struct load_change *change,
+                         struct error *error)
+{
+    struct listener *listener = find_listener(forwarding, &change->address);
+    bool was_refused = listener->is_refused;
+    int code;
+
+    listener->is_refused = change->refusal != NULL;
+    if (listener->is_refused) {
+        /* Its flows are left alone, because another node may take them over. */
+        listener->loading.is_held = false;
+    }
+    code = sweeper_resume(forwarding->sweeper, &listener->address, listener->loading.snapshot,
+                          listener->loading.is_held,
+                          needs_sweep(listener, forwarding->job.rebuilds), error);
+    assign(&listener->loaded, listener->is_refused ? (struct state){0} : listener->loading);
+    if (listener->is_refused != was_refused && change->new_service != NULL) {
+        forwarding->options.on_refused(forwarding->options.data, &listener->address,
+                                       change->refusal);
+    }
+    if (code == ERROR_NONE && listener->committed.snapshot == NULL &&
+        listener->loaded.snapshot == NULL && queue_empty(&listener->noted_link) &&
+        queue_empty(&listener->committed_link)) {
+        remove_listener(forwarding, listener);
+    }
+    return code;
+}
+
+static void finish_job(uv_work_t *work, int status)
+{
+    struct forwarding *forwarding = work->data;
+    struct job *job = &forwarding->job;
+    bool has_failed = job->error.code != ERROR_NONE;
+    bool is_news;
+
+    assert(status == 0);
+    for (size_t i = 0; i < job->n_changes; i++) {
+        if (!has_failed && !forwarding->is_closing) {
+            has_failed = finish_change(forwarding, &job->changes[i], &job->error) != ERROR_NONE;
+        }
+        free(job->changes[i].refusal);
+    }
+    free(job->changes);
+    if (has_failed && !job->rebuilds && !forwarding->needs_rebuild) {
+        log_event(LOG_LEVEL_WARNING, "forwarding", "Can't change the nftables table; rebuilding it",
+                  LOG_TEXT("error", job->error.message));
+    }
+    forwarding->needs_rebuild |= has_failed;
+
+    /* A failed change isn't reported, because the rebuild is likely to succeed. */
+    is_news = has_failed ? job->rebuilds
+                         : forwarding->has_failed || job->number != forwarding->reported_number;
+    if (is_news && !forwarding->is_closing) {
+        forwarding->has_failed = has_failed;
+        forwarding->reported_number = job->number;
+        forwarding->options.on_committed(forwarding->options.data, job->number,
+                                         has_failed ? job->error.message : NULL);
+    }
+    forwarding->is_running = false;
+    start_job(forwarding);
+    release(forwarding);
+}
+
+static void add_change(struct forwarding *forwarding, struct listener *listener)
+{
+    struct job *job = &forwarding->job;
+
+    queue_remove(&listener->committed_link);
+    assign(&listener->loading, listener->committed);
+    sweeper_pause(forwarding->sweeper, &listener->address);
+    job->changes[job->n_changes++] = (struct load_change){
+        .address = listener->address,
+        .old_service = snapshot_get(listener->loaded.snapshot),
+        .was_held = listener->loaded.is_held,
+        .new_service = snapshot_get(listener->loading.snapshot),
+        .is_held = listener->loading.is_held,
+    };
+}
+
+static bool has_changes(const struct forwarding *forwarding)
+{
+    return forwarding->needs_keep_alive || !queue_empty(&forwarding->committed) ||
+           forwarding->last_number != forwarding->reported_number;
+}
+
+static void start_job(struct forwarding *forwarding)
+{
+    struct job *job = &forwarding->job;
+    struct listener *listener = NULL;
+    size_t n = 0;
+    bool rebuilds;
+
+    if (forwarding->is_running || forwarding->is_closing || forwarding->last_number == 0) {
+        return;
+    }
+    /* Changes wait for a rebuild that is needed, but not for one that only ends a doubt. */
+    rebuilds = forwarding->may_rebuild &&
+               (forwarding->needs_rebuild || loader_is_in_doubt(forwarding->loader));
+    if (!rebuilds && (forwarding->needs_rebuild || !has_changes(forwarding))) {
+        return;
+    }
+    for (struct queue *link = forwarding->committed.next; link != &forwarding->committed;
+         link = link->next) {
+        n++;
+    }
+    *job = (struct job){
+        .work.data = forwarding,
+        .number = forwarding->last_number,
+        .rebuilds = rebuilds,
+        .keeps_alive = forwarding->needs_keep_alive && !rebuilds,
+        .changes =
+            calloc((rebuilds ? forwarding->listeners.n_entries : n) + 1, sizeof(*job->changes)),
+    };
+    while (job->changes != NULL && rebuilds &&
+           (listener = next_listener(forwarding, listener)) != NULL) {
+        add_change(forwarding, listener);
+    }
+    while (job->changes != NULL && !queue_empty(&forwarding->committed)) {
+        add_change(forwarding,
+                   queue_object(forwarding->committed.next, struct listener, committed_link));
+    }
+    forwarding->may_rebuild &= !rebuilds;
+    forwarding->needs_rebuild = false;
+    forwarding->needs_keep_alive = false;
+    forwarding->is_running = true;
+    forwarding->n_open++;
+    uv_queue_work(forwarding->options.loop, &job->work, run_job, finish_job);
+}
+
+static void on_counted(void *data, const struct forwarding_count *counts, size_t n_counts)
+{
+    struct count_request *request = data;
+
+    request->done(request->data, counts, n_counts);
+    release(request->forwarding);
+    free(request);
+}
+
+int forwarding_count(struct forwarding *forwarding,
+                     void (*done)(void *data, const struct forwarding_count *counts,
+                                  size_t n_counts),
+                     void *data, struct error *error)
+{
+    struct count_request *request = malloc(sizeof(*request));
+
+    if (request == NULL) {
+        return error_no_memory(error);
+    }
+    *request = (struct count_request){forwarding, done, data};
+    if (counters_read(forwarding->options.loop, on_counted, request, error) != ERROR_NONE) {
+        free(request);
+        return (int)error->code;
+    }
+    forwarding->n_open++;
+    return ERROR_NONE;
+}

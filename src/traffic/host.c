@@ -1,0 +1,150 @@
+/* The two functions of forwarding.h that work without the module: the check and the clean-up. */
+#include "traffic/firewall.h"
+#include "traffic/flows.h"
+#include "traffic/forwarding.h"
+#include "traffic/ruleset.h"
+#include "traffic/sets.h"
+
+#include <linux/capability.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#define FULL_PERCENT 90
+
+static bool has_capability(unsigned capability)
+{
+    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct data[_LINUX_CAPABILITY_U32S_3] = {0};
+
+    return syscall(SYS_capget, &header, data) == 0 &&
+           (data[CAP_TO_INDEX(capability)].effective & CAP_TO_MASK(capability)) != 0;
+}
+
+static unsigned check_capability(struct buffer *report, unsigned capability, const char *name)
+{
+    if (has_capability(capability)) {
+        return 0;
+    }
+    buffer_printf(report, "The process lacks %s: run it as root, or by its systemd unit.\n", name);
+    return 1;
+}
+
+/* NAME is below /proc/sys/net. -1: it can't be read. */
+static long read_setting(const char *name)
+{
+    char text[128];
+    long value = -1;
+    FILE *file;
+
+    snprintf(text, sizeof(text), "/proc/sys/net/%s", name);
+    file = fopen(text, "re");
+    if (file != NULL) {
+        if (fgets(text, sizeof(text), file) != NULL) {
+            value = strtol(text, NULL, 10);
+        }
+        fclose(file);
+    }
+    return value;
+}
+
+/* Many hosts have IPv6 addresses and balance only IPv4. So one family that forwards is enough; the
+ * daemon checks each route's own. */
+static unsigned check_forwarding(struct buffer *report)
+{
+    if (read_setting("ipv4/ip_forward") > 0 || read_setting("ipv6/conf/all/forwarding") > 0) {
+        return 0;
+    }
+    buffer_append_string(report,
+                         "IP forwarding is off: run \"sysctl -w net.ipv4.ip_forward=1\", and for "
+                         "IPv6 \"sysctl -w net.ipv6.conf.all.forwarding=1\".\n");
+    return 1;
+}
+
+static unsigned check_tracking(struct buffer *report)
+{
+    long count = read_setting("netfilter/nf_conntrack_count");
+    long max = read_setting("netfilter/nf_conntrack_max");
+    unsigned n = 0;
+
+    if (max > 0 && count * 100 >= max * FULL_PERCENT) {
+        buffer_printf(report,
+                      "The table of connection tracking has %ld of %ld entries: raise "
+                      "net.netfilter.nf_conntrack_max.\n",
+                      count, max);
+        n++;
+    }
+    if (read_setting("netfilter/nf_conntrack_tcp_loose") == 0) {
+        buffer_append_string(report, "Connections of a dead holder would hang instead of being "
+                                     "reset: run \"sysctl -w "
+                                     "net.netfilter.nf_conntrack_tcp_loose=1\".\n");
+        n++;
+    }
+    return n;
+}
+
+static unsigned check_netfilter(struct buffer *report)
+{
+    struct error error = ERROR_INIT;
+    struct mnl_socket *socket = NULL;
+    unsigned n_drops = 0;
+    unsigned n = 0;
+
+    if (nfnetlink_open(&socket, &error) != ERROR_NONE || ruleset_check(&error) != ERROR_NONE) {
+        buffer_printf(
+            report,
+            "The kernel refuses the rules (%s): load the modules nf_tables, nft_chain_nat, "
+            "nft_ct, nft_hash, nft_nat, nft_numgen, nft_redir and nft_reject_inet.\n",
+            error.message);
+        n++;
+    } else if (firewall_check(socket, report, &n_drops, &error) != ERROR_NONE) {
+        buffer_printf(report, "Can't read the firewall's rules (%s): try again.\n", error.message);
+        n++;
+    }
+    if (socket != NULL && flows_check(&error) != ERROR_NONE) {
+        buffer_printf(report, "Can't read flows (%s): load the module nf_conntrack_netlink.\n",
+                      error.message);
+        n++;
+    }
+    nfnetlink_close(socket);
+    return n + n_drops;
+}
+
+unsigned forwarding_check_host(struct buffer *report)
+{
+    unsigned n = check_capability(report, CAP_NET_ADMIN, "CAP_NET_ADMIN");
+
+    n += check_capability(report, CAP_NET_RAW, "CAP_NET_RAW");
+    n += check_forwarding(report);
+    if (has_capability(CAP_NET_ADMIN)) {
+        n += check_netfilter(report);
+    }
+    return n + check_tracking(report);
+}
+
+static bool is_foreign_flow(void *data, const struct flow *flow)
+{
+    return !flow->is_translated || !elements_have_address(data, &flow->address);
+}
+
+int forwarding_clean_up(struct error *error)
+{
+    struct elements services = {0};
+    struct mnl_socket *socket = NULL;
+    int code = nfnetlink_open(&socket, error);
+
+    if (code == ERROR_NONE) {
+        code = sets_collect(socket, SET_CONNECTIONS, &services, error);
+    }
+    if (code == ERROR_NONE) {
+        code = ruleset_delete(error);
+    }
+    if (code == ERROR_NONE && elements_count(&services) > 0) {
+        elements_sort(&services);
+        code = flows_filter(is_foreign_flow, &services, error);
+    }
+    elements_close(&services);
+    nfnetlink_close(socket);
+    return code;
+}

@@ -1,0 +1,49 @@
+/* nfnetlink.h - requests to netfilter over netlink, with libmnl. The functions block.
+ *
+ * Errors: ERROR_FORBIDDEN: the process lacks CAP_NET_ADMIN. ERROR_NOT_FOUND: the object doesn't
+ * exist. ERROR_CONFLICT: it exists, with another value. ERROR_IO, ERROR_NO_MEMORY. */
+#ifndef LBSTATE_TRAFFIC_NFNETLINK_H
+#define LBSTATE_TRAFFIC_NFNETLINK_H
+
+#include "base/error.h"
+
+#include <libmnl/libmnl.h>
+#include <stdint.h>
+
+/* Enough for any request but a batch. Declare it with alignas(struct nlmsghdr). */
+#define NFNETLINK_REQUEST_SIZE 512
+
+MUST_CHECK int nfnetlink_open(struct mnl_socket **ret_socket, struct error *error);
+
+/* SOCKET may be NULL. */
+void nfnetlink_close(struct mnl_socket *socket);
+
+/* Writes the headers of a request to OUT. FAMILY is an NFPROTO_ constant. */
+struct nlmsghdr *nfnetlink_begin(void *out, unsigned subsystem, unsigned type, uint8_t family,
+                                 uint16_t flags);
+
+/* Sends REQUEST, which has NLM_F_DUMP or NLM_F_ACK. Calls ON_MESSAGE, unless it is NULL, for each
+ * message of the response. */
+MUST_CHECK int nfnetlink_request(struct mnl_socket *socket, const struct nlmsghdr *request,
+                                 void (*on_message)(void *data, const struct nlmsghdr *message),
+                                 void *data, struct error *error);
+
+/* Sends a transaction of nftables, none of whose messages has NLM_F_ACK. */
+MUST_CHECK int nfnetlink_send_batch(struct mnl_socket *socket, const void *batch, size_t size,
+                                    struct error *error);
+
+uint8_t nfnetlink_get_family(const struct nlmsghdr *message);
+
+/* These return the first attribute of TYPE, or NULL. NEST may be NULL. */
+const struct nlattr *nfnetlink_find(const struct nlmsghdr *message, uint16_t type);
+const struct nlattr *nfnetlink_find_nested(const struct nlattr *nest, uint16_t type);
+
+/* Returns the child of NEST after PREVIOUS, or the first one if PREVIOUS is NULL. NULL: there is
+ * none. NEST may be NULL. */
+const struct nlattr *nfnetlink_next(const struct nlattr *nest, const struct nlattr *previous);
+
+/* ATTRIBUTE may be NULL, which is no number and no text. Numbers are in network order. */
+bool nfnetlink_is_u32(const struct nlattr *attribute, uint32_t number);
+bool nfnetlink_is_text(const struct nlattr *attribute, const char *text);
+
+#endif

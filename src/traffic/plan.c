@@ -1,0 +1,216 @@
+#include "traffic/plan.h"
+
+#include "traffic/slots.h"
+
+#include <assert.h>
+#include <netinet/in.h>
+
+static void add_intervals(const struct service *service, const struct service_port *port,
+                          uint32_t pool, struct elements *out)
+{
+    uint32_t first = port->first;
+
+    while (first <= port->last) {
+        struct element element = {
+            .address = service->address,
+            .set = SET_PORTS_4096,
+            .protocol = port->protocol,
+            .port = (uint16_t)first,
+            .pool = pool,
+        };
+        uint32_t size = 4096;
+
+        while (first % size != 0 || first + size - 1 > port->last) {
+            size /= 16;
+            element.set--;
+        }
+        elements_add(out, &element);
+        first += size;
+    }
+}
+
+static void add_port(const struct service *service, const struct service_port *port,
+                     size_t max_slots, struct elements *out)
+{
+    unsigned number = slots_choose_picker(service, port, max_slots);
+    uint32_t pool = number << PLAN_PICKER_SHIFT | (uint32_t)port->protocol << 16 | port->first;
+    uint8_t set = port->protocol == IPPROTO_TCP ? SET_TCP_TARGETS : SET_UDP_TARGETS;
+    uint32_t targets[SLOTS_MAX];
+    struct picker picker;
+
+    add_intervals(service, port, pool, out);
+    if (number == PICKER_NONE) {
+        return;
+    }
+    picker = picker_get(number);
+    slots_fill(service, port, picker, targets);
+    for (uint32_t slot = 0; slot < picker.n_slots; slot++) {
+        const struct target *target = &port->targets[targets[slot]];
+        struct element element = {
+            .address = service->address,
+            .set = target->port == 0 ? SET_HOSTS : set,
+            .pool = pool,
+            .slot = slot,
+            .target = target->address,
+            .port = target->port,
+        };
+
+        elements_add(out, &element);
+    }
+}
+
+static void add_address(const struct service *service, enum set_id set, const struct ip *target,
+                        struct elements *out)
+{
+    struct element element = {.address = service->address, .set = (uint8_t)set};
+
+    if (target != NULL) {
+        element.target = *target;
+    }
+    elements_add(out, &element);
+}
+
+static void add_kept_source(const struct service *service, struct elements *out)
+{
+    add_address(service, SET_KEEPS_SOURCE, NULL, out);
+    if (service->has_default) {
+        add_address(service, SET_HAIRPINS, &service->default_target, out);
+    }
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t j = 0; j < service->ports[i].n_targets; j++) {
+            add_address(service, SET_HAIRPINS, &service->ports[i].targets[j].address, out);
+        }
+    }
+}
+
+void plan_elements(const struct service *service, bool is_held, struct elements *out)
+{
+    size_t n_targets = 0;
+    size_t slots_per_target;
+
+    elements_clear(out);
+    if (service == NULL) {
+        return;
+    }
+    add_address(service, SET_CONNECTIONS, NULL, out);
+    add_address(service, SET_REFUSED, NULL, out);
+    if (is_held) {
+        add_address(service, SET_HELD, NULL, out);
+    }
+    if (service->has_default) {
+        add_address(service, SET_DEFAULTS, &service->default_target, out);
+    }
+    if (service->keeps_source) {
+        add_kept_source(service, out);
+    }
+    for (size_t i = 0; i < service->n_ports; i++) {
+        n_targets += service->ports[i].n_targets;
+    }
+    assert(n_targets <= SERVICE_TARGETS_MAX);
+    slots_per_target = (size_t)PLAN_SLOTS_MAX / (n_targets == 0 ? 1 : n_targets);
+    for (size_t i = 0; i < service->n_ports; i++) {
+        add_port(service, &service->ports[i], slots_per_target * service->ports[i].n_targets, out);
+    }
+    elements_sort(out);
+}
+
+static const struct service_port *find_port(const struct service *service, const struct flow *flow)
+{
+    size_t low = 0;
+    size_t high = service->n_ports;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        const struct service_port *port = &service->ports[middle];
+
+        if (port->protocol < flow->protocol ||
+            (port->protocol == flow->protocol && port->last < flow->port)) {
+            low = middle + 1;
+        } else if (port->protocol > flow->protocol || port->first > flow->port) {
+            high = middle;
+        } else {
+            return port;
+        }
+    }
+    return NULL;
+}
+
+static bool goes_to(const struct flow *flow, const struct target *target)
+{
+    return flow->target_port == (target->port == 0 ? flow->port : target->port) &&
+           ip_compare(&flow->target, &target->address) == 0;
+}
+
+/* Several backends may have the same target. The one that allows most decides. */
+static bool port_keeps_flow(const struct service *service, const struct service_port *port,
+                            const struct flow *flow, bool *busy_backends)
+{
+    bool is_tcp = flow->protocol == IPPROTO_TCP;
+    bool is_draining = false;
+    bool is_known = false;
+
+    for (size_t i = 0; i < port->n_targets; i++) {
+        const struct target *target = &port->targets[i];
+
+        if (!goes_to(flow, target)) {
+            continue;
+        }
+        if (!is_tcp && service_target_has_failed(service, target)) {
+            return false;
+        }
+        if (target->state == TARGET_ACTIVE) {
+            return true;
+        }
+        is_known = true;
+        is_draining |= target->state == TARGET_DRAIN;
+    }
+    for (size_t i = 0; is_draining && flow->is_open && i < port->n_targets; i++) {
+        if (port->targets[i].state == TARGET_DRAIN && goes_to(flow, &port->targets[i])) {
+            busy_backends[port->targets[i].backend] = true;
+        }
+    }
+    return is_known ? is_draining : is_tcp;
+}
+
+bool plan_keeps_flow(const struct service *service, const struct flow *flow, bool *busy_backends)
+{
+    const struct service_port *port;
+
+    if (flow->protocol == IPPROTO_ICMP || flow->protocol == IPPROTO_ICMPV6) {
+        return flow->is_translated && service != NULL;
+    }
+    if (!flow->is_translated) {
+        /* It began before this node held the address, and would never be translated. */
+        return service == NULL;
+    }
+    port = service == NULL ? NULL : find_port(service, flow);
+    if (port != NULL) {
+        return port_keeps_flow(service, port, flow, busy_backends);
+    }
+    return flow->protocol == IPPROTO_TCP ||
+           (service != NULL && service->has_default && flow->target_port == flow->port &&
+            ip_compare(&flow->target, &service->default_target) == 0);
+}
+
+size_t plan_count_backends(const struct service *service)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t j = 0; j < service->ports[i].n_targets; j++) {
+            const struct target *target = &service->ports[i].targets[j];
+
+            if (target->state != TARGET_ACTIVE && target->backend >= n) {
+                n = target->backend + 1;
+            }
+        }
+    }
+    return n;
+}
+
+bool plan_has_datagrams(const struct service *service)
+{
+    /* TCP's ports come first. */
+    return service->has_default ||
+           (service->n_ports > 0 && service->ports[service->n_ports - 1].protocol != IPPROTO_TCP);
+}

@@ -1,0 +1,45 @@
+/* plan.h - what the kernel should have for a service: its elements, and its flows. Pure functions.
+ *
+ * A listen port maps to a pool, and each slot of the pool to a target. A range of ports is split
+ * into at most 104 aligned intervals, so all sets are hash tables. The kernel's sets of arbitrary
+ * intervals take time for each element, at every lookup and every commit. */
+#ifndef LBSTATE_TRAFFIC_PLAN_H
+#define LBSTATE_TRAFFIC_PLAN_H
+
+#include "traffic/element.h"
+#include "traffic/service.h"
+
+/* Slots of one service. Beyond this, weights become less exact. */
+#define PLAN_SLOTS_MAX (4 * SERVICE_TARGETS_MAX)
+
+/* The highest byte of a pool is the number of its picker. */
+#define PLAN_PICKER_SHIFT 24
+
+/* Replaces OUT by the sorted elements. SERVICE may be NULL, which has none. Check
+ * elements_failed(). */
+void plan_elements(const struct service *service, bool is_held, struct elements *out);
+
+/* An entry of the kernel's connection tracking. */
+struct flow {
+    uint8_t protocol;
+    struct ip client;
+    struct ip address; /* The client's destination. */
+    uint16_t port;
+    bool is_translated;
+    struct ip target;
+    uint16_t target_port;
+    bool is_open; /* False: a TCP connection that is closed or in TIME_WAIT. */
+};
+
+/* Says whether FLOW goes on at the holder. SERVICE is NULL if the record is gone. If the flow goes
+ * on, this sets the flags in BUSY_BACKENDS of the backends that must wait for it to be drained. That
+ * array has plan_count_backends() entries. */
+bool plan_keeps_flow(const struct service *service, const struct flow *flow, bool *busy_backends);
+
+/* Returns the highest backend that has a target which isn't active, plus one; 0 if there is none. */
+size_t plan_count_backends(const struct service *service);
+
+/* True: SERVICE translates other protocols than TCP. */
+bool plan_has_datagrams(const struct service *service);
+
+#endif

@@ -1,0 +1,31 @@
+/* ruleset.h - the chains and rules of the nftables table, through libnftables.
+ *
+ * They are the same for all records, which are only elements (element.h). The functions block.
+ * Errors: ERROR_IO with nft's message, ERROR_NO_MEMORY. libnftables ends the process if it gets no
+ * netlink socket, so call nfnetlink_open() first. */
+#ifndef LBSTATE_TRAFFIC_RULESET_H
+#define LBSTATE_TRAFFIC_RULESET_H
+
+#include "base/error.h"
+
+/* Its family is inet. */
+#define RULESET_TABLE "lbstate"
+
+/* The node's own clients are translated only while this set has their protocol family. Elements
+ * expire, so a node whose daemon is dead sends its clients to the new holder. */
+#define RULESET_ALIVE_SET "alive"
+#define RULESET_ALIVE_S   15
+
+/* Creates the table, or replaces its rules in one transaction. The elements stay. */
+MUST_CHECK int ruleset_load(struct error *error);
+
+/* Replaces the whole table by one without elements. */
+MUST_CHECK int ruleset_replace(struct error *error);
+
+/* Asks the kernel whether it would accept the rules. */
+MUST_CHECK int ruleset_check(struct error *error);
+
+/* Succeeds also if there is no table. */
+MUST_CHECK int ruleset_delete(struct error *error);
+
+#endif
