@@ -1,0 +1,48 @@
+/* caller.h - sends one kind of request to lbstated, one at a time, without blocking the loop. It
+ * logs when requests begin to fail, and when they succeed again. */
+#ifndef LBSTATE_TRAFFIC_CALLER_H
+#define LBSTATE_TRAFFIC_CALLER_H
+
+#include "base/buffer.h"
+#include "http/peers.h"
+
+#include <jansson.h>
+
+struct caller_options {
+    uv_loop_t *loop;
+    const char *socket; /* Borrowed, as is PATH. */
+    const char *path;
+    unsigned timeout_ms; /* For lbstated; the caller waits twice as long. */
+    void *data;
+    /* METADATA is that of the response, valid during the call. NULL: the request has failed. */
+    void (*done)(void *data, const json_t *metadata);
+};
+
+struct caller {
+    struct buffer body; /* The owner writes it while the caller isn't busy. */
+
+    /* Read-only. */
+    bool is_busy;
+    uint64_t sent_us; /* Of the last request. */
+
+    /* Private. */
+    struct caller_options options;
+    struct peers *peers;
+    struct peer_request request;
+    struct peer_header headers[2];
+    char timeout[16];
+    uint64_t failing_since_us; /* 0: the last request has succeeded. */
+    bool has_logged;
+};
+
+/* ERROR_NO_MEMORY, ERROR_IO. */
+MUST_CHECK int caller_open(struct caller *caller, const struct caller_options *options,
+                           struct error *error);
+
+/* CALLER may be zeroed. DONE isn't called any more. CALLER must live until the loop has ended. */
+void caller_close(struct caller *caller);
+
+/* Sends the body with POST, and empties it afterwards. ERROR_NO_MEMORY: the body has failed. */
+MUST_CHECK int caller_post(struct caller *caller, struct error *error);
+
+#endif

@@ -1,0 +1,158 @@
+/* main.c - lbtrafficd. The exit codes are those of enum end. */
+#include "base/log_queue.h"
+#include "lbstate/lbstate.h"
+#include "traffic/options.h"
+#include "traffic/process.h"
+#include "traffic/run.h"
+#include "traffic/session.h"
+#include "tunnel/listen.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "config.h"
+
+#define LEAVE_TIMEOUT_MS 2000
+
+/* After a crash or END_TEMPORARY the systemd unit starts lbtrafficd again. */
+enum end {
+    END_DONE = 0,
+    END_REFUSED = 1,   /* Starting again is useless until somebody acts. */
+    END_USAGE = 2,     /* Starting again is useless until the options are corrected. */
+    END_TEMPORARY = 75 /* EX_TEMPFAIL of sysexits.h. */
+};
+
+static int check_host(void)
+{
+    struct buffer report = {0};
+    unsigned n_lacks = forwarding_check_host(&report);
+    const char *text = n_lacks == 0 ? "This host lacks nothing.\n" : buffer_string(&report);
+
+    fputs(text != NULL ? text : "Out of memory.\n", stdout);
+    buffer_close(&report);
+    return n_lacks == 0 ? END_DONE : END_REFUSED;
+}
+
+/* Without this message the leader moves the addresses, too, but some seconds later. */
+static void leave(const char *socket)
+{
+    const struct lbstate_request request = {.method = "POST",
+                                            .path = SESSION_LEASE_PATH,
+                                            .body = "{\"phase\":\"leaving\"}",
+                                            .timeout_ms = LEAVE_TIMEOUT_MS};
+    struct lbstate_response response = {0};
+    struct lbstate_client *client = NULL;
+    struct lbstate_error error;
+
+    if (lbstate_open(socket, NULL, &client, &error) != LBSTATE_OK ||
+        lbstate_call(client, &request, &response, &error) != LBSTATE_OK) {
+        fprintf(stderr, "lbtrafficd: Cleaning up without telling the cluster: %s\n", error.message);
+    }
+    lbstate_response_close(&response);
+    lbstate_close(client);
+}
+
+static int clean_up(const char *socket)
+{
+    struct error error;
+    int lock;
+    int rv = process_lock(&lock, &error);
+
+    if (rv == ERROR_NONE) {
+        leave(socket);
+        rv = forwarding_clean_up(&error);
+        close(lock);
+    }
+    if (rv != ERROR_NONE) {
+        fprintf(stderr, "lbtrafficd: %s\n", error.message);
+    }
+    return rv == ERROR_NONE ? END_DONE : END_REFUSED;
+}
+
+static int listen_for_metrics(const char *address, int *ret_fd, struct error *error)
+{
+    char numeric[MEMBER_ADDRESS_MAX + 1];
+
+    if (listen_open(address, -1, ret_fd, numeric, error) != ERROR_NONE) {
+        /* This machine may get the address later. */
+        error->code = ERROR_UNAVAILABLE;
+        return error_prefix(error, "--metrics-address: ");
+    }
+    log_event(LOG_LEVEL_INFO, "daemon", "Serving metrics", LOG_TEXT("address", numeric));
+    return ERROR_NONE;
+}
+
+/* Each running probe needs a descriptor. */
+static void raise_file_limit(void)
+{
+    struct rlimit limit;
+
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < limit.rlim_max) {
+        limit.rlim_cur = limit.rlim_max;
+        (void)setrlimit(RLIMIT_NOFILE, &limit);
+    }
+}
+
+/* The descriptors end with the process. */
+static int run(const struct traffic_options *options, struct error *error)
+{
+    int metrics_fd = -1;
+    int lock;
+    int rv = process_lock(&lock, error);
+
+    if (rv == ERROR_NONE && options->metrics_address != NULL) {
+        rv = listen_for_metrics(options->metrics_address, &metrics_fd, error);
+    }
+    raise_file_limit();
+    rv = rv != ERROR_NONE ? rv : process_drop_privileges(options->socket, error);
+    rv = rv != ERROR_NONE ? rv : log_queue_start(error);
+    rv = rv != ERROR_NONE ? rv : traffic_run(options->socket, metrics_fd, error);
+    log_queue_stop();
+    return rv;
+}
+
+static int serve(const struct traffic_options *options)
+{
+    struct error error;
+
+    log_event(LOG_LEVEL_INFO, "daemon", "Starting", LOG_TEXT("version", PACKAGE_VERSION),
+              LOG_TEXT("socket", options->socket));
+    if (run(options, &error) == ERROR_NONE) {
+        log_event(LOG_LEVEL_INFO, "daemon", "Stopped");
+        return END_DONE;
+    }
+    log_event(LOG_LEVEL_ERROR, "daemon", "Can't run", LOG_TEXT("error", error_name(error.code)),
+              LOG_TEXT("detail", error.message));
+    return error.code == ERROR_FORBIDDEN || error.code == ERROR_CONFLICT ? END_REFUSED
+                                                                         : END_TEMPORARY;
+}
+
+int main(int argc, char **argv)
+{
+    struct traffic_options options;
+    struct error error;
+
+    if (traffic_options_read(argc, argv, &options, &error) != ERROR_NONE) {
+        fprintf(stderr, "lbtrafficd: %s\nTry lbtrafficd --help.\n", error.message);
+        return END_USAGE;
+    }
+    signal(SIGPIPE, SIG_IGN);
+    log_configure(options.log_level, options.log_target, options.log_format);
+    switch (options.action) {
+    case TRAFFIC_HELP:
+        fputs(traffic_help, stdout);
+        return END_DONE;
+    case TRAFFIC_VERSION:
+        printf("lbtrafficd %s\n", PACKAGE_VERSION);
+        return END_DONE;
+    case TRAFFIC_CHECK:
+        return check_host();
+    case TRAFFIC_CLEAN_UP:
+        return clean_up(options.socket);
+    case TRAFFIC_RUN:
+        break;
+    }
+    return serve(&options);
+}

@@ -1,0 +1,111 @@
+#include "traffic/metrics.h"
+
+#include "http/prometheus.h"
+
+#include <string.h>
+
+/* Few clients scrape metrics. Low limits leave the descriptors to the probes. */
+#define CLIENTS_MAX 8
+#define MEMORY_MAX  (32 * 1024 * 1024)
+
+static void refuse(struct http_request *request, unsigned status, const char *text)
+{
+    static const struct http_header headers[] = {{"Content-Type", "text/plain"}, {"Allow", "GET"}};
+
+    http_respond(request, status, headers, status == 405 ? 2 : 1, text, strlen(text));
+}
+
+static void write_counter(struct buffer *out, const struct catalog *catalog,
+                          const struct forwarding_count *counts, size_t n_counts, bool is_refused)
+{
+    const char *name = is_refused ? "lbtraffic_refused_total" : "lbtraffic_connections_total";
+
+    prometheus_family(out, name, PROMETHEUS_COUNTER,
+                      is_refused ? "Connections that this node has refused for lack of a backend."
+                                 : "Connections that this node has sent to a backend.");
+    for (size_t i = 0; i < n_counts; i++) {
+        const struct catalog_record *record = catalog_find(catalog, &counts[i].address, NULL);
+        char address[IP_TEXT_SIZE];
+
+        if (record != NULL) {
+            const struct prometheus_label labels[] = {
+                {"project", record->project}, {"network", record->network}, {"address", address}};
+
+            ip_format(&counts[i].address, address);
+            prometheus_sample(out, name, labels, sizeof labels / sizeof labels[0],
+                              is_refused ? counts[i].n_refused : counts[i].n_connections);
+        }
+    }
+}
+
+/* The gauges are served without the counters, too: they say why those are missing. */
+static void on_counted(void *data, const struct forwarding_count *counts, size_t n_counts)
+{
+    static const struct http_header header = {"Content-Type",
+                                              "text/plain; version=0.0.4; charset=utf-8"};
+    struct http_request *request = data;
+    const struct metrics *metrics = request->data;
+    const struct sites *sites = metrics->sites;
+    struct buffer out = {0};
+
+    prometheus_single(&out, "lbtraffic_held_addresses", PROMETHEUS_GAUGE,
+                      "Listen addresses for which this node answers.", sites->n_answered);
+    prometheus_single(&out, "lbtraffic_refused_records", PROMETHEUS_GAUGE,
+                      "Load balancers and forwards that this node can't serve.", sites->n_refused);
+    prometheus_single(&out, "lbtraffic_rules_applied", PROMETHEUS_GAUGE,
+                      "1 if the kernel has the rules of the records that this node knows.",
+                      sites->has_committed && sites->failure[0] == '\0');
+    prometheus_single(&out, "lbtraffic_store_connected", PROMETHEUS_GAUGE,
+                      "1 if this node follows the records.", metrics->session->is_connected);
+    if (counts != NULL) {
+        write_counter(&out, &sites->catalog, counts, n_counts, false);
+        write_counter(&out, &sites->catalog, counts, n_counts, true);
+    }
+    if (buffer_failed(&out)) {
+        refuse(request, 503, "Out of memory\n");
+    } else {
+        http_respond_take(request, 200, &header, 1, &out);
+    }
+    buffer_close(&out);
+}
+
+static void handle(struct http_request *request, void *data)
+{
+    const struct metrics *metrics = data;
+    struct error error;
+
+    request->data = data;
+    if (strcmp(request->path, "/metrics") != 0) {
+        refuse(request, 404, "Only /metrics is served here\n");
+    } else if (strcmp(request->method, "GET") != 0) {
+        refuse(request, 405, "Metrics can only be read\n");
+    } else if (forwarding_count(metrics->sites->forwarding, on_counted, request, &error) !=
+               ERROR_NONE) {
+        refuse(request, 503, "Out of memory\n");
+    }
+}
+
+int metrics_start(struct metrics *metrics, uv_loop_t *loop, int fd, const struct sites *sites,
+                  const struct session *session, struct error *error)
+{
+    struct http_server_options options = {
+        .loop = loop, .limits = HTTP_LIMITS_DEFAULT, .handler = handle, .data = metrics};
+
+    *metrics = (struct metrics){.sites = sites, .session = session};
+    options.limits.connections = CLIENTS_MAX;
+    options.limits.memory_size = MEMORY_MAX;
+    options.limits.body_size = 0;
+    return http_server_listen(&options, fd, &metrics->server, error);
+}
+
+static void on_stopped(void *data)
+{
+    (void)data;
+}
+
+void metrics_stop(struct metrics *metrics)
+{
+    if (metrics->server != NULL) {
+        http_server_stop(metrics->server, 0, on_stopped, NULL);
+    }
+}

@@ -1,0 +1,23 @@
+/* metrics.h - serves GET /metrics for Prometheus (doc/metrics.md). */
+#ifndef LBSTATE_TRAFFIC_METRICS_H
+#define LBSTATE_TRAFFIC_METRICS_H
+
+#include "http/http.h"
+#include "traffic/session.h"
+
+struct metrics {
+    /* Private. */
+    struct http_server *server;
+    const struct sites *sites;
+    const struct session *session;
+};
+
+/* Owns the listening socket FD, also after an error. ERROR_IO, ERROR_NO_MEMORY. */
+MUST_CHECK int metrics_start(struct metrics *metrics, uv_loop_t *loop, int fd,
+                             const struct sites *sites, const struct session *session,
+                             struct error *error);
+
+/* METRICS may be zeroed. It must live until the loop has ended. */
+void metrics_stop(struct metrics *metrics);
+
+#endif

@@ -1,0 +1,129 @@
+#include "traffic/options.h"
+
+#include "lbstate/lbstate.h"
+#include "tunnel/address.h"
+
+#include <getopt.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/un.h>
+
+const char traffic_help[] =
+    "Usage: lbtrafficd [OPTION]...\n"
+    "Makes the load balancers and forwards of lbstated balance connections.\n"
+    "\n"
+    "      --socket=PATH          socket of this machine's lbstated (default:\n"
+    "                             $LBSTATE_SOCKET, or " LBSTATE_SOCKET_DEFAULT ")\n"
+    "      --metrics-address=HOST:PORT\n"
+    "                             serves GET /metrics there over TCP, to everyone\n"
+    "      --log-level=LEVEL      error, warning, info (default) or debug\n"
+    "      --log-target=TARGET    stderr (default) or journal\n"
+    "      --log-format=FORMAT    of lines on stderr: json or text\n"
+    "      --check                names what this host lacks, and changes nothing\n"
+    "      --cleanup              gives up the addresses, and removes the rules and\n"
+    "                             flows that a stopped lbtrafficd has left\n"
+    "      --version              prints the version\n"
+    "  -h, --help                 prints this text\n";
+
+enum { SOCKET = 256, METRICS, LEVEL, TARGET, FORMAT, CHECK, CLEANUP, VERSION };
+
+static const struct option known[] = {
+    {"socket", required_argument, NULL, SOCKET},
+    {"metrics-address", required_argument, NULL, METRICS},
+    {"log-level", required_argument, NULL, LEVEL},
+    {"log-target", required_argument, NULL, TARGET},
+    {"log-format", required_argument, NULL, FORMAT},
+    {"check", no_argument, NULL, CHECK},
+    {"cleanup", no_argument, NULL, CLEANUP},
+    {"version", no_argument, NULL, VERSION},
+    {"help", no_argument, NULL, 'h'},
+    {0},
+};
+
+static int require(bool is_valid, const char *rule, const char *value, struct error *error)
+{
+    return is_valid ? ERROR_NONE : error_set(error, ERROR_INVALID, "%s, not \"%s\"", rule, value);
+}
+
+static int set_action(struct traffic_options *options, enum traffic_action action,
+                      struct error *error)
+{
+    if (options->action != TRAFFIC_RUN && options->action != action) {
+        return error_set(error, ERROR_INVALID,
+                         "Only one of --check, --cleanup, --version and --help can be given");
+    }
+    options->action = action;
+    return ERROR_NONE;
+}
+
+static int set_option(struct traffic_options *options, int option, const char *value,
+                      struct error *error)
+{
+    char host[ADDRESS_HOST_SIZE];
+    char port[ADDRESS_PORT_SIZE];
+
+    switch (option) {
+    case SOCKET:
+        options->socket = value;
+        return ERROR_NONE;
+    case METRICS:
+        options->metrics_address = value;
+        return require(address_split(value, host, port),
+                       "--metrics-address must be HOST:PORT or [IPV6]:PORT", value, error);
+    case LEVEL:
+        return require(log_level_parse(value, &options->log_level),
+                       "--log-level must be error, warning, info or debug", value, error);
+    case TARGET:
+        options->log_target =
+            strcmp(value, "journal") == 0 ? LOG_TARGET_JOURNAL : LOG_TARGET_STDERR;
+        return require(options->log_target == LOG_TARGET_JOURNAL || strcmp(value, "stderr") == 0,
+                       "--log-target must be stderr or journal", value, error);
+    case FORMAT:
+        options->log_format = strcmp(value, "json") == 0 ? LOG_FORMAT_JSON : LOG_FORMAT_TEXT;
+        return require(options->log_format == LOG_FORMAT_JSON || strcmp(value, "text") == 0,
+                       "--log-format must be json or text", value, error);
+    case CHECK:
+        return set_action(options, TRAFFIC_CHECK, error);
+    case CLEANUP:
+        return set_action(options, TRAFFIC_CLEAN_UP, error);
+    default:
+        return set_action(options, option == VERSION ? TRAFFIC_VERSION : TRAFFIC_HELP, error);
+    }
+}
+
+int traffic_options_read(int argc, char **argv, struct traffic_options *ret_options,
+                         struct error *error)
+{
+    const size_t socket_size = sizeof((struct sockaddr_un *)NULL)->sun_path;
+    const char *socket = getenv("LBSTATE_SOCKET");
+    struct traffic_options options = {
+        .socket = socket != NULL && *socket != '\0' ? socket : LBSTATE_SOCKET_DEFAULT,
+        .log_level = LOG_LEVEL_INFO,
+    };
+
+    optind = 1;
+    for (;;) {
+        const char *word = argv[optind];
+        int option = getopt_long(argc, argv, "+:h", known, NULL);
+
+        if (option == -1) {
+            break;
+        }
+        if (option == '?' || option == ':') {
+            return error_set(error, ERROR_INVALID,
+                             option == '?' ? "Unknown option %s" : "%s needs a value", word);
+        }
+        if (set_option(&options, option, optarg, error) != ERROR_NONE) {
+            return ERROR_INVALID;
+        }
+    }
+    if (optind < argc) {
+        return error_set(error, ERROR_INVALID, "Unexpected argument \"%s\"", argv[optind]);
+    }
+    if (options.socket[0] == '\0' || strlen(options.socket) >= socket_size) {
+        return error_set(error, ERROR_INVALID, "The socket's path must have 1 to %zu bytes",
+                         socket_size - 1);
+    }
+    *ret_options = options;
+    return ERROR_NONE;
+}

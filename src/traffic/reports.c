@@ -1,0 +1,82 @@
+#include "traffic/reports.h"
+
+static void write_address(struct json_writer *w, const char *key, const struct site *site)
+{
+    char address[IP_TEXT_SIZE];
+
+    ip_format(&site->address, address);
+    json_write_member(w, key, address);
+}
+
+/* Those that are assigned to this node come first, because the leader has to move them. */
+static void write_refused(const struct sites *sites, struct json_writer *w)
+{
+    size_t n = 0;
+
+    json_write_array_begin(w);
+    for (int pass = 0; pass < 2; pass++) {
+        for (struct queue *i = sites->refused.next; i != &sites->refused && n < REPORTS_REFUSED_MAX;
+             i = i->next) {
+            const struct site *site = queue_object(i, struct site, in_refused);
+
+            if (site->is_assigned == (pass == 0)) {
+                json_write_object_begin(w);
+                write_address(w, "address", site);
+                json_write_member(w, "reason", site->refusal);
+                json_write_object_end(w);
+                n++;
+            }
+        }
+    }
+    json_write_array_end(w);
+}
+
+uint64_t reports_write_lease(struct sites *sites, bool is_stopping, struct buffer *body)
+{
+    const char *failure =
+        sites->failure[0] != '\0' ? sites->failure : routes_failure(&sites->routes);
+    const char *phase = sites->has_committed ? "serving" : "starting";
+    struct json_writer w;
+    uint64_t left_ms;
+
+    json_writer_init(&w, body, false);
+    json_write_object_begin(&w);
+    json_write_member(&w, "phase", is_stopping ? "stopping" : phase);
+    json_write_key(&w, "routes");
+    routes_write(&sites->routes, &w);
+    json_write_member(&w, "failure", failure == NULL ? "" : failure);
+    json_write_key(&w, "refused");
+    write_refused(sites, &w);
+    json_write_key(&w, "heard");
+    left_ms = witness_write(&sites->witness, sites->link, &w);
+    json_write_object_end(&w);
+    sites->has_news = false;
+    return left_ms;
+}
+
+void reports_write_health(struct sites *sites, struct queue *sent, struct buffer *body)
+{
+    struct json_writer w;
+
+    json_writer_init(&w, body, false);
+    json_write_object_begin(&w);
+    json_write_key(&w, "reports");
+    json_write_array_begin(&w);
+    for (size_t n = 0;
+         n < REPORTS_BATCH_MAX && body->size < REPORTS_BATCH_SIZE && !queue_empty(&sites->reports);
+         n++) {
+        struct site *site = queue_object(queue_pop(&sites->reports), struct site, in_reports);
+        const struct catalog_record *record = catalog_find(&sites->catalog, &site->address, NULL);
+
+        json_write_object_begin(&w);
+        json_write_member(&w, "project", record->project);
+        json_write_member(&w, "network", record->network);
+        write_address(&w, "name", site);
+        json_write_key(&w, "record");
+        health_write(site->health, record, &w);
+        json_write_object_end(&w);
+        queue_push(sent, &site->in_reports);
+    }
+    json_write_array_end(&w);
+    json_write_object_end(&w);
+}

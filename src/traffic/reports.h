@@ -1,0 +1,20 @@
+/* reports.h - the bodies of leases and of health reports (doc/traffic-protocol.md). No I/O. SITES
+ * must be settled. */
+#ifndef LBSTATE_TRAFFIC_REPORTS_H
+#define LBSTATE_TRAFFIC_REPORTS_H
+
+#include "traffic/sites.h"
+
+#define REPORTS_REFUSED_MAX 256
+#define REPORTS_BATCH_MAX   1000
+/* A batch ends with the report that passes this size, so that a body stays under 1 MiB. */
+#define REPORTS_BATCH_SIZE ((size_t)256 * 1024)
+
+/* Writes a lease, and clears sites->has_news. Returns what witness_write() does. */
+uint64_t reports_write_lease(struct sites *sites, bool is_stopping, struct buffer *body);
+
+/* Writes a batch of the first sites->reports, and moves them to SENT. A site leaves SENT when it changes,
+ * and returns to sites->reports if its health still differs. */
+void reports_write_health(struct sites *sites, struct queue *sent, struct buffer *body);
+
+#endif

@@ -1,0 +1,131 @@
+#include "traffic/run.h"
+
+#include "base/log.h"
+#include "traffic/metrics.h"
+
+#include <signal.h>
+#include <systemd/sd-daemon.h>
+#include <unistd.h>
+
+static const int stop_signals[] = {SIGTERM, SIGINT};
+#define N_SIGNALS (sizeof stop_signals / sizeof stop_signals[0])
+
+struct run {
+    uv_loop_t loop;
+    uv_prepare_t prepare;
+    uv_timer_t watchdog;
+    uv_signal_t signals[N_SIGNALS];
+    size_t n_signals; /* Initialised ones. */
+    struct sites sites;
+    struct session session;
+    struct metrics metrics;
+    struct error *error;
+    int result;
+};
+
+static void on_prepare(uv_prepare_t *prepare)
+{
+    struct run *run = prepare->data;
+
+    run->result = session_advance(&run->session, run->error);
+    if (run->result != ERROR_NONE || session_has_stopped(&run->session)) {
+        uv_stop(&run->loop);
+    }
+}
+
+static void on_watchdog(uv_timer_t *timer)
+{
+    (void)timer;
+    sd_notify(0, "WATCHDOG=1");
+}
+
+static void on_signal(uv_signal_t *signal, int number)
+{
+    struct run *run = signal->data;
+
+    log_event(LOG_LEVEL_INFO, "daemon", "Stopping", LOG_INTEGER("signal", number));
+    sd_notify(0, "STOPPING=1");
+    session_stop(&run->session);
+}
+
+static int catch_signals(struct run *run, struct error *error)
+{
+    int rv = 0;
+
+    for (size_t i = 0; i < N_SIGNALS && rv == 0; i++) {
+        rv = uv_signal_init(&run->loop, &run->signals[i]);
+        if (rv == 0) {
+            run->n_signals++;
+            run->signals[i].data = run;
+            rv = uv_signal_start(&run->signals[i], on_signal, stop_signals[i]);
+        }
+    }
+    return rv == 0 ? ERROR_NONE : error_errno(error, ERROR_IO, -rv, "Failed catching signals");
+}
+
+static int start(struct run *run, const char *socket, int metrics_fd, struct error *error)
+{
+    int rv = sites_open(&run->sites, &run->loop, error);
+
+    rv = rv != ERROR_NONE ? rv : catch_signals(run, error);
+    rv =
+        rv != ERROR_NONE ? rv : session_open(&run->session, &run->loop, socket, &run->sites, error);
+    if (metrics_fd >= 0 && rv != ERROR_NONE) {
+        close(metrics_fd);
+    } else if (metrics_fd >= 0) {
+        rv =
+            metrics_start(&run->metrics, &run->loop, metrics_fd, &run->sites, &run->session, error);
+    }
+    return rv;
+}
+
+/* The daemon is ready without lbstated, because it serves the adopted addresses. */
+static void serve(struct run *run)
+{
+    uint64_t limit_us;
+
+    if (sd_watchdog_enabled(0, &limit_us) > 0) {
+        uv_timer_start(&run->watchdog, on_watchdog, 0, limit_us / 4000 + 1);
+    }
+    run->prepare.data = run;
+    uv_prepare_start(&run->prepare, on_prepare);
+    log_event(LOG_LEVEL_INFO, "daemon", "Serving",
+              LOG_INTEGER("adopted_addresses", run->sites.n_answered));
+    sd_notify(0, "READY=1");
+    uv_run(&run->loop, UV_RUN_DEFAULT);
+}
+
+static void finish(struct run *run)
+{
+    metrics_stop(&run->metrics);
+    session_close(&run->session);
+    sites_close(&run->sites);
+    for (size_t i = 0; i < run->n_signals; i++) {
+        uv_close((uv_handle_t *)&run->signals[i], NULL);
+    }
+    uv_close((uv_handle_t *)&run->watchdog, NULL);
+    uv_close((uv_handle_t *)&run->prepare, NULL);
+    uv_run(&run->loop, UV_RUN_DEFAULT);
+    uv_loop_close(&run->loop);
+}
+
+int traffic_run(const char *socket, int metrics_fd, struct error *error)
+{
+    struct run run = {.error = error};
+    int rv = uv_loop_init(&run.loop);
+
+    if (rv != 0) {
+        if (metrics_fd >= 0) {
+            close(metrics_fd);
+        }
+        return error_errno(error, ERROR_IO, -rv, "Failed making the loop");
+    }
+    uv_prepare_init(&run.loop, &run.prepare);
+    uv_timer_init(&run.loop, &run.watchdog);
+    run.result = start(&run, socket, metrics_fd, error);
+    if (run.result == ERROR_NONE) {
+        serve(&run);
+    }
+    finish(&run);
+    return run.result;
+}

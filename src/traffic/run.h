@@ -1,0 +1,12 @@
+/* run.h - the life of lbtrafficd: its loop, signals and messages to systemd. */
+#ifndef LBSTATE_TRAFFIC_RUN_H
+#define LBSTATE_TRAFFIC_RUN_H
+
+#include "base/error.h"
+
+/* Serves until SIGTERM or SIGINT. The rules stay in the kernel, also after an error, so the next
+ * start loses nothing. Owns METRICS_FD, a listening socket or -1. ERROR_FORBIDDEN: a capability is
+ * missing. ERROR_INVALID, ERROR_IO, ERROR_NO_MEMORY. */
+MUST_CHECK int traffic_run(const char *socket, int metrics_fd, struct error *error);
+
+#endif

@@ -1,0 +1,519 @@
+#include "traffic/sites.h"
+
+#include "base/log.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* What is known of an address. */
+struct facts {
+    const struct catalog_record *record; /* NULL: it isn't served. */
+    const struct route *route;
+    bool is_assigned; /* To this node. */
+    bool has_rules;   /* The kernel should have its rules. */
+    bool has_interface;
+    const char *refusal; /* NULL: this node can serve it. */
+};
+
+static struct site *find(const struct sites *sites, const struct ip *address)
+{
+    return table_object(table_find(&sites->table, address, sizeof *address), struct site, entry);
+}
+
+static struct site *next(const struct sites *sites, const struct site *site)
+{
+    return table_object(table_next(&sites->table, site == NULL ? NULL : &site->entry), struct site,
+                        entry);
+}
+
+/* Has LINK in QUEUE, or in none. It keeps its place. */
+static void enqueue(struct queue *queue, struct queue *link, bool is_wanted)
+{
+    if (!is_wanted) {
+        queue_remove(link);
+    } else if (queue_empty(link)) {
+        queue_push(queue, link);
+    }
+}
+
+static void mark(struct site *site)
+{
+    enqueue(&site->sites->marked, &site->in_marked, true);
+}
+
+static void mark_all(struct sites *sites)
+{
+    for (struct site *site = next(sites, NULL); site != NULL; site = next(sites, site)) {
+        mark(site);
+    }
+}
+
+/* Finds or adds a site, and marks it. NULL: out of memory, which sites_settle() reports. */
+static struct site *touch(struct sites *sites, const struct ip *address)
+{
+    struct site *site = find(sites, address);
+
+    if (site == NULL) {
+        site = calloc(1, sizeof *site);
+        if (site == NULL) {
+            sites->lacks_memory = true;
+            return NULL;
+        }
+        site->address = *address;
+        site->sites = sites;
+        queue_init(&site->in_marked);
+        queue_init(&site->in_commit);
+        queue_init(&site->in_yielded);
+        queue_init(&site->in_refused);
+        queue_init(&site->in_reports);
+        table_add(&sites->table, &site->entry, &site->address, sizeof *address);
+    }
+    mark(site);
+    return site;
+}
+
+static void remove_site(struct site *site)
+{
+    queue_remove(&site->in_marked);
+    queue_remove(&site->in_commit);
+    queue_remove(&site->in_yielded);
+    queue_remove(&site->in_refused);
+    queue_remove(&site->in_reports);
+    witness_remove(&site->witnessed);
+    table_remove(&site->sites->table, &site->entry);
+    health_free(site->health);
+    free(site->kernel_refusal);
+    free(site->refusal);
+    free(site);
+}
+
+/* Replaces *TEXT by a copy of VALUE; either may be NULL. Returns true if they differed. */
+static bool set_text(struct sites *sites, char **text, const char *value)
+{
+    if (*text == NULL || value == NULL ? *text == value : strcmp(*text, value) == 0) {
+        return false;
+    }
+    free(*text);
+    *text = value == NULL ? NULL : strdup(value);
+    sites->lacks_memory |= *text == NULL && value != NULL;
+    return true;
+}
+
+static void log_site(enum log_level level, const char *message, const struct site *site,
+                     const char *reason)
+{
+    char address[IP_TEXT_SIZE];
+
+    if (log_enabled(level)) {
+        ip_format(&site->address, address);
+        log_event(level, "traffic", message, LOG_TEXT("address", address),
+                  LOG_TEXT(reason == NULL ? NULL : "reason", reason));
+    }
+}
+
+static void on_record_changed(void *data, const struct ip *address)
+{
+    touch(data, address);
+}
+
+static void on_health_changed(void *data)
+{
+    struct site *site = data;
+
+    site->are_rules_stale = true;
+    mark(site);
+}
+
+static void on_adopted(void *data, const struct ip *address)
+{
+    struct site *site = touch(data, address);
+
+    if (site != NULL) {
+        site->is_adopted = true;
+    }
+}
+
+static void on_committed(void *data, uint64_t number, const char *failure)
+{
+    struct sites *sites = data;
+
+    sites->has_news |= !sites->has_committed;
+    sites->has_committed = true;
+    if (strcmp(sites->failure, log_text_or_empty(failure)) != 0) {
+        if (failure != NULL) {
+            log_event(LOG_LEVEL_ERROR, "traffic", "The kernel refuses the rules",
+                      LOG_TEXT("reason", failure));
+        } else {
+            log_event(LOG_LEVEL_INFO, "traffic", "The kernel has the rules");
+        }
+        snprintf(sites->failure, sizeof sites->failure, "%s", log_text_or_empty(failure));
+        sites->has_news = true;
+        mark_all(sites);
+    }
+    while (failure == NULL && !queue_empty(&sites->committed)) {
+        struct site *site = queue_object(sites->committed.next, struct site, in_commit);
+
+        if (site->commit > number) {
+            break;
+        }
+        site->commit = 0;
+        queue_remove(&site->in_commit);
+        mark(site);
+    }
+}
+
+static void on_refused(void *data, const struct ip *address, const char *reason)
+{
+    struct site *site = find(data, address);
+
+    if (site != NULL && set_text(data, &site->kernel_refusal, reason)) {
+        mark(site);
+    }
+}
+
+static void on_drained(void *data, const struct ip *address, int64_t tag, size_t backend)
+{
+    struct site *site = find(data, address);
+
+    if (site != NULL && site->health != NULL && site->health->version == tag) {
+        health_set_drained(site->health, backend);
+        mark(site);
+    }
+}
+
+static void on_interfaces(void *data)
+{
+    struct sites *sites = data;
+
+    sites->catalog.routes_changed = true;
+    mark_all(sites);
+}
+
+static void on_yielded(void *data, const struct ip *address)
+{
+    struct sites *sites = data;
+    struct site *site = find(sites, address);
+
+    assert(site != NULL && site->is_answered);
+    log_site(LOG_LEVEL_WARNING, "Yielding an address to another machine", site, NULL);
+    site->is_answered = false;
+    sites->n_answered--;
+    enqueue(&sites->yielded, &site->in_yielded, true);
+    mark(site);
+}
+
+static struct facts gather(const struct sites *sites, const struct site *site)
+{
+    struct facts facts = {0};
+    const char *fault;
+    bool is_own;
+
+    facts.record = catalog_find(&sites->catalog, &site->address, &facts.route);
+    if (facts.record == NULL) {
+        return facts;
+    }
+    fault = facts.route == NULL ? "It isn't in a route of its network"
+                                : routes_fault(&sites->routes, facts.route);
+    is_own = link_is_own_address(sites->link, &site->address);
+    facts.is_assigned =
+        sites->member_id == 0 ? site->is_adopted : facts.record->holder == sites->member_id;
+    facts.has_rules = facts.record->service != NULL && !is_own;
+    facts.has_interface = fault == NULL;
+    if (!facts.has_rules) {
+        facts.refusal = is_own ? "It is an address of this node" : facts.record->fault;
+    } else {
+        facts.refusal = fault != NULL ? fault : site->kernel_refusal;
+    }
+    return facts;
+}
+
+/* Follows the version of the record, and probes if IS_PROBED. */
+static int update_health(struct site *site, const struct catalog_record *record, bool is_probed,
+                         struct error *error)
+{
+    struct health *before = site->health;
+    bool was_probed = before != NULL && before->prober != NULL;
+    int rv = ERROR_NONE;
+
+    if (before == NULL || before->version != record->version) {
+        struct health *health = health_new(record, before);
+
+        if (health == NULL) {
+            return error_no_memory(error);
+        }
+        health->data = site;
+        health->on_changed = on_health_changed;
+        site->health = health;
+        site->are_rules_stale = true;
+    }
+    if (!is_probed || !was_probed) {
+        health_stop_probes(site->health);
+        site->are_rules_stale |= health_follow_store(site->health, record);
+    }
+    if (is_probed && site->health->prober == NULL) {
+        rv = health_start_probes(site->health, site->sites->prober, error);
+    }
+    /* Last, so that the prober keeps the targets that both versions have. */
+    if (site->health != before) {
+        health_free(before);
+    }
+    return rv;
+}
+
+static int remove_rules(struct site *site, struct error *error)
+{
+    site->is_held = false;
+    queue_remove(&site->in_commit);
+    if (site->health == NULL) {
+        return ERROR_NONE;
+    }
+    health_free(site->health);
+    site->health = NULL;
+    set_text(site->sites, &site->kernel_refusal, NULL);
+    site->sites->needs_commit = true;
+    return forwarding_remove(site->sites->forwarding, &site->address, error);
+}
+
+/* An interface that is down doesn't end the translation, so that the flows survive its restart. It
+ * ends the probes, which would blame the targets. */
+static int update_rules(struct site *site, const struct facts *facts, struct error *error)
+{
+    struct sites *sites = site->sites;
+    bool is_held = facts->is_assigned && queue_empty(&site->in_yielded);
+    int rv = update_health(site, facts->record, is_held && facts->has_interface, error);
+
+    if (rv == ERROR_NONE && site->are_rules_stale) {
+        site->are_rules_stale = false;
+        sites->needs_commit = true;
+        rv = forwarding_set(sites->forwarding, site->health->service, site->health->version, error);
+    }
+    if (rv == ERROR_NONE && is_held != site->is_held) {
+        /* One that is answered already was adopted: the kernel still has the earlier rules. */
+        bool must_wait = is_held && !site->is_answered;
+
+        site->is_held = is_held;
+        site->commit = must_wait ? UINT64_MAX : 0;
+        enqueue(&sites->uncommitted, &site->in_commit, must_wait);
+        sites->needs_commit = true;
+        rv = forwarding_hold(sites->forwarding, &site->address, is_held, error);
+    }
+    return rv;
+}
+
+/* Answers for SITE on the link of ROUTE. NULL: doesn't answer. */
+static int update_link(struct site *site, const struct route *route, struct error *error)
+{
+    struct sites *sites = site->sites;
+
+    if (route == NULL) {
+        if (site->is_answered) {
+            log_site(LOG_LEVEL_DEBUG, "Releasing an address", site, NULL);
+            link_release(sites->link, &site->address);
+            site->is_answered = false;
+            sites->n_answered--;
+        }
+        return ERROR_NONE;
+    }
+    if (!site->is_answered) {
+        log_site(LOG_LEVEL_DEBUG, "Holding an address", site, NULL);
+        site->is_answered = true;
+        sites->n_answered++;
+    } else if (strcmp(site->parent, route->parent) == 0) {
+        return ERROR_NONE;
+    }
+    memcpy(site->parent, route->parent, sizeof site->parent);
+    return link_hold(sites->link, &site->address, route_parent(route), error);
+}
+
+static void update_refusal(struct site *site, const struct facts *facts)
+{
+    struct sites *sites = site->sites;
+
+    sites->n_refused -= site->refusal != NULL;
+    if (set_text(sites, &site->refusal, facts->refusal)) {
+        sites->has_news = true;
+        /* The fault of a route is logged once for all its addresses. */
+        if (facts->refusal != NULL &&
+            (facts->has_interface || !facts->has_rules || facts->route == NULL)) {
+            log_site(LOG_LEVEL_WARNING, "Can't serve an address", site, facts->refusal);
+        }
+    }
+    sites->n_refused += site->refusal != NULL;
+    enqueue(&sites->refused, &site->in_refused, site->refusal != NULL);
+}
+
+static int update_witness(struct site *site, const struct facts *facts, struct error *error)
+{
+    const struct catalog_record *record = facts->record;
+
+    if (site->sites->member_id == 0 || facts->is_assigned || !facts->has_rules ||
+        !facts->has_interface || record->holder == 0 || record->is_stranded) {
+        witness_remove(&site->witnessed);
+        return ERROR_NONE;
+    }
+    return witness_set(&site->sites->witness, &site->witnessed, record->holder, &site->address,
+                       facts->route, error);
+}
+
+static int update(struct site *site, struct error *error)
+{
+    struct sites *sites = site->sites;
+    struct facts facts = gather(sites, site);
+    int rv = facts.has_rules ? update_rules(site, &facts, error) : remove_rules(site, error);
+    bool is_answered =
+        site->is_held && site->commit == 0 && facts.refusal == NULL && sites->failure[0] == '\0';
+
+    rv = rv != ERROR_NONE ? rv : update_link(site, is_answered ? facts.route : NULL, error);
+    rv = rv != ERROR_NONE ? rv : update_witness(site, &facts, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    update_refusal(site, &facts);
+    site->is_assigned = facts.is_assigned;
+    /* It may be in a batch that was written before this change. */
+    queue_remove(&site->in_reports);
+    enqueue(&sites->reports, &site->in_reports,
+            sites->member_id != 0 && site->health != NULL && site->health->prober != NULL &&
+                health_differs(site->health, facts.record));
+    if (facts.record == NULL) {
+        remove_site(site);
+    }
+    return ERROR_NONE;
+}
+
+static void commit(struct sites *sites)
+{
+    uint64_t number = forwarding_commit(sites->forwarding);
+
+    for (struct queue *i = sites->uncommitted.next; i != &sites->uncommitted; i = i->next) {
+        queue_object(i, struct site, in_commit)->commit = number;
+    }
+    queue_move(&sites->committed, &sites->uncommitted);
+    sites->needs_commit = false;
+}
+
+static int check_routes(struct sites *sites, struct error *error)
+{
+    bool has_changed;
+    int rv = routes_check(&sites->routes, &sites->catalog, sites->link, &has_changed, error);
+
+    sites->catalog.routes_changed = false;
+    sites->has_news = true;
+    if (has_changed) {
+        mark_all(sites);
+    }
+    return rv;
+}
+
+int sites_settle(struct sites *sites, struct error *error)
+{
+    size_t n_answered = sites->n_answered;
+    struct queue *link;
+    int rv = ERROR_NONE;
+
+    if (sites->lacks_memory) {
+        return error_no_memory(error);
+    }
+    if (!sites->catalog.is_loaded) {
+        return ERROR_NONE;
+    }
+    if (sites->catalog.routes_changed) {
+        rv = check_routes(sites, error);
+    }
+    while (rv == ERROR_NONE && (link = queue_pop(&sites->marked)) != NULL) {
+        rv = update(queue_object(link, struct site, in_marked), error);
+    }
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (sites->needs_commit) {
+        commit(sites);
+    }
+    if (sites->n_answered != n_answered) {
+        log_event(LOG_LEVEL_INFO, "traffic", "Holding addresses",
+                  LOG_INTEGER("addresses", sites->n_answered), LOG_INTEGER("before", n_answered));
+    }
+    return witness_settle(&sites->witness, sites->link, error);
+}
+
+void sites_set_member(struct sites *sites, uint64_t member_id)
+{
+    if (member_id != sites->member_id) {
+        sites->member_id = member_id;
+        mark_all(sites);
+    }
+}
+
+void sites_confirm(struct sites *sites, uint64_t until_us)
+{
+    struct queue *link;
+
+    assert(sites->catalog.is_loaded && sites->member_id != 0 && queue_empty(&sites->marked));
+    link_confirm(sites->link, until_us);
+    while ((link = queue_pop(&sites->yielded)) != NULL) {
+        mark(queue_object(link, struct site, in_yielded));
+    }
+}
+
+int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error)
+{
+    const struct forwarding_options forwarding = {.loop = loop,
+                                                  .data = sites,
+                                                  .on_adopted = on_adopted,
+                                                  .on_committed = on_committed,
+                                                  .on_refused = on_refused,
+                                                  .on_drained = on_drained};
+    const struct link_options link = {
+        .loop = loop, .data = sites, .on_interfaces = on_interfaces, .on_yielded = on_yielded};
+    const struct route by_subnet = {0};
+    int rv;
+
+    /* The first commit removes what an earlier run has left, even if there are no records. */
+    *sites = (struct sites){.catalog = {.data = sites, .on_changed = on_record_changed},
+                            .needs_commit = true};
+    queue_init(&sites->refused);
+    queue_init(&sites->reports);
+    queue_init(&sites->marked);
+    queue_init(&sites->uncommitted);
+    queue_init(&sites->committed);
+    queue_init(&sites->yielded);
+    rv = forwarding_open(&forwarding, &sites->forwarding, error);
+    rv = rv != ERROR_NONE ? rv : link_open(&link, &sites->link, error);
+    rv = rv != ERROR_NONE ? rv : prober_open(loop, &sites->prober, error);
+    for (struct site *site = next(sites, NULL); site != NULL && rv == ERROR_NONE;
+         site = next(sites, site)) {
+        rv = update_link(site, &by_subnet, error);
+    }
+    return rv;
+}
+
+/* The modules free themselves while the loop runs to its end. */
+static void on_closed(void *data)
+{
+    (void)data;
+}
+
+void sites_close(struct sites *sites)
+{
+    struct site *following;
+
+    for (struct site *site = next(sites, NULL); site != NULL; site = following) {
+        following = next(sites, site);
+        remove_site(site);
+    }
+    table_close(&sites->table);
+    witness_close(&sites->witness);
+    routes_close(&sites->routes);
+    catalog_close(&sites->catalog);
+    if (sites->prober != NULL) {
+        prober_close(sites->prober, on_closed, NULL);
+    }
+    if (sites->link != NULL) {
+        link_close(sites->link, on_closed, NULL);
+    }
+    if (sites->forwarding != NULL) {
+        forwarding_close(sites->forwarding, on_closed, NULL);
+    }
+}

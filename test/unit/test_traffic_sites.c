@@ -1,0 +1,523 @@
+/* What lbtrafficd does and reports for the lines of a watch. This node is the member 1. */
+#include "base/log.h"
+#include "client/collector.h"
+#include "test/lib/cmocka_all.h"
+#include "test/unit/traffic_world.h"
+#include "traffic/reports.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define VIP "192.0.2.80"
+
+/* In JSON, an apostrophe stands for a quotation mark. */
+#define LAN     "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28'}"
+#define A       "{'name':'a','target_address':'10.0.0.1','target_port':'8080'}"
+#define B       "{'name':'b','target_address':'10.0.0.2','target_port':'8080'}"
+#define PORT_80 "'ports':[{'protocol':'tcp','listen_port':'80','target_backend':['a','b']}]"
+#define PLAIN   "'backends':[" A "," B "]," PORT_80
+#define CHECKED "'config':{'healthcheck':'true'}," PLAIN
+#define MINE    "'member_id':1"
+#define THEIRS  "'member_id':2"
+#define A_FAILED                                                                                   \
+    "'targets':[{'address':'10.0.0.1','protocol':'tcp','port':8080,'last_port':8080,"              \
+    "'status':'offline','reason':'Refused','since':0}]"
+
+static struct sites sites;
+static struct collector collector;
+static int revision;
+
+static void append_json(struct buffer *to, const char *text)
+{
+    for (; *text != '\0'; text++) {
+        buffer_append_char(to, *text == '\'' ? '"' : *text);
+    }
+}
+
+/* Adds a line to the next revision. FIELDS are the record's; NULL deletes it. */
+static void line(const char *kind, const char *network, const char *name, const char *fields)
+{
+    struct buffer text = {0};
+
+    buffer_printf(&text,
+                  "{'revision':%d,'type':'%s','kind':'%s','project':'default','network':'%s',"
+                  "'name':'%s'",
+                  revision, fields == NULL ? "delete" : "create", kind, network, name);
+    if (fields != NULL) {
+        buffer_printf(&text, ",'record':{'listen_address':'%s',%s}", name, fields);
+    }
+    buffer_append_string(&text, "}\n");
+    append_json(&collector.input, buffer_string(&text));
+    buffer_close(&text);
+}
+
+static void network(const char *name, const char *fields)
+{
+    line("network", name, name, fields);
+}
+
+static void put(const char *kind, const char *fields)
+{
+    line(kind, "lan", VIP, fields);
+}
+
+static void mark(const char *type)
+{
+    buffer_printf(&collector.input, "{\"revision\":%d,\"type\":\"%s\"}\n", revision, type);
+}
+
+/* Settles the sites, and compares what they have done. NULL: anything. */
+static void expect(const char *transcript)
+{
+    struct error error;
+
+    assert_int_equal(sites_settle(&sites, &error), ERROR_NONE);
+    if (transcript != NULL) {
+        assert_string_equal(buffer_string(&world.transcript), transcript);
+    }
+    buffer_reset(&world.transcript);
+}
+
+static void deliver(const char *transcript)
+{
+    struct lbstate_watch_event event;
+
+    mark("progress");
+    revision++;
+    do {
+        struct lbstate_error failure;
+        struct error error;
+
+        event = (struct lbstate_watch_event){0};
+        if (collector_next(&collector, &event, &failure) != LBSTATE_OK) {
+            fail_msg("%s", failure.message);
+        }
+        assert_int_equal(catalog_apply(&sites.catalog, &event, &error), ERROR_NONE);
+    } while (event.type != 0);
+    expect(transcript);
+}
+
+static void finish_commit(const char *failure, const char *transcript)
+{
+    world.forwarding.on_committed(&sites, world.n_commits, failure);
+    expect(transcript);
+}
+
+static void assert_has(struct buffer *body, const char *part)
+{
+    struct buffer wanted = {0};
+
+    append_json(&wanted, part);
+    if (strstr(buffer_string(body), buffer_string(&wanted)) == NULL) {
+        fail_msg("%s lacks %s", body->data, wanted.data);
+    }
+    buffer_close(&wanted);
+    buffer_close(body);
+}
+
+static void assert_lease_has(const char *part)
+{
+    struct buffer body = {0};
+
+    reports_write_lease(&sites, false, &body);
+    assert_has(&body, part);
+}
+
+static void assert_report_has(const char *part)
+{
+    struct buffer body = {0};
+    struct queue sent;
+
+    queue_init(&sent);
+    reports_write_health(&sites, &sent, &body);
+    assert_non_null(queue_pop(&sent));
+    assert_true(queue_empty(&sent));
+    assert_has(&body, part);
+}
+
+static int set_up(void **state)
+{
+    struct error error;
+
+    world = (struct traffic_world){.adopted = *state};
+    collector = (struct collector){.needs_all = true, .size_max = SIZE_MAX};
+    collector_begin(&collector);
+    strcpy(collector.stream_history, "h");
+    revision = 1;
+    return sites_open(&sites, NULL, &error);
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    sites_close(&sites);
+    collector_close(&collector);
+    buffer_close(&world.transcript);
+    return 0;
+}
+
+static void start_as(const char *holder, const char *record)
+{
+    sites_set_member(&sites, 1);
+    network("lan", LAN);
+    put("load-balancer", record);
+    put("holder", holder);
+    deliver(NULL);
+    finish_commit(NULL, NULL);
+}
+
+static void test_an_address_is_answered_after_the_kernel_has_its_rules(void **state)
+{
+    (void)state;
+    expect("");
+    assert_lease_has("{'phase':'starting','routes':[],'failure':'','refused':[],'heard':[]}");
+    sites_set_member(&sites, 1);
+    network("lan", LAN);
+    deliver("commit\n");
+    finish_commit(NULL, "");
+    assert_true(sites.has_news);
+    assert_lease_has("{'phase':'serving','routes':['192.0.2.80/28'],'failure':''");
+
+    put("load-balancer", PLAIN);
+    deliver("set " VIP "\ncommit\n");
+    put("holder", MINE);
+    deliver("translate " VIP "\ncommit\n");
+    world.forwarding.on_committed(&sites, world.n_commits - 1, NULL);
+    expect("");
+    finish_commit(NULL, "answer " VIP "\n");
+    assert_false(sites.has_news);
+
+    network("lan", "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28','parent':'eth1'}");
+    deliver("answer " VIP " eth1\n");
+    put("holder", THEIRS);
+    deliver("pass " VIP "\nrelease " VIP "\ncommit\nobserve 2 " VIP "\n");
+    put("load-balancer", NULL);
+    deliver("remove " VIP "\ncommit\nobserve 2 no more\n");
+    assert_int_equal(sites.table.n_entries, 0);
+}
+
+static void test_an_adopted_address_is_answered_without_a_pause(void **state)
+{
+    (void)state;
+    expect("answer " VIP "\n");
+    network("lan", LAN);
+    put("load-balancer", CHECKED);
+    put("holder", MINE);
+    put("health", A_FAILED);
+    deliver("probe 10.0.0.1 -\nprobe 10.0.0.2 ?\nset " VIP " -?\ntranslate " VIP "\ncommit\n");
+    sites_set_member(&sites, 1);
+    finish_commit(NULL, "");
+    assert_true(queue_empty(&sites.reports));
+}
+
+static void test_an_adopted_address_without_a_record_is_released(void **state)
+{
+    (void)state;
+    expect("answer " VIP "\n");
+    deliver("release " VIP "\ncommit\n");
+}
+
+static void test_all_records_anew_keep_the_address_and_unstored_health(void **state)
+{
+    (void)state;
+    start_as(MINE, CHECKED);
+    line("load-balancer", "lan", "192.0.2.81", PLAIN);
+    deliver(NULL);
+    world_probe("10.0.0.2", CHECK_OFFLINE, "Refused");
+    expect("set " VIP " ?-\ncommit\n");
+
+    mark("reset");
+    network("lan", LAN);
+    put("load-balancer", "'config':{'healthcheck':'true'},'backends':[" B "," A "]," PORT_80);
+    put("holder", MINE);
+    deliver("probe 10.0.0.1 ?\nprobe 10.0.0.2 -\nunprobe 10.0.0.1\nunprobe 10.0.0.2\n"
+            "set " VIP " ?-\nremove 192.0.2.81\ncommit\n");
+    assert_report_has("'status':'offline','reason':'Refused'");
+}
+
+static void test_the_holder_reports_until_the_store_has_its_health(void **state)
+{
+    (void)state;
+    start_as(MINE, CHECKED);
+    assert_true(queue_empty(&sites.reports));
+    world_probe("10.0.0.1", CHECK_OFFLINE, "Refused");
+    expect("set " VIP " -?\ncommit\n");
+    assert_report_has("{'reports':[{'project':'default','network':'lan','name':'" VIP "','record':"
+                      "{'targets':[{'address':'10.0.0.1','protocol':'tcp','port':8080,"
+                      "'last_port':8080,'status':'offline','reason':'Refused','since':1");
+    put("health", A_FAILED);
+    deliver("");
+    assert_true(queue_empty(&sites.reports));
+
+    /* The probes know better than the store. */
+    put("health", NULL);
+    deliver("");
+    assert_report_has("'status':'offline'");
+
+    put("health", A_FAILED);
+    put("load-balancer", PLAIN);
+    deliver("unprobe 10.0.0.1\nunprobe 10.0.0.2\nset " VIP "\ncommit\n");
+    assert_report_has("'record':{'targets':[],'drained':[]");
+}
+
+static void test_other_nodes_follow_the_stored_health(void **state)
+{
+    (void)state;
+    start_as(THEIRS, CHECKED);
+    put("health", A_FAILED);
+    deliver("set " VIP " -?\ncommit\n");
+    assert_true(queue_empty(&sites.reports));
+    put("holder", MINE);
+    deliver("probe 10.0.0.1 -\nprobe 10.0.0.2 ?\ntranslate " VIP "\ncommit\nobserve 2 no more\n");
+}
+
+static void test_drained_backends_belong_to_a_revision(void **state)
+{
+#define DRAINING                                                                                   \
+    "'backends':[" A ",{'name':'b','target_address':'10.0.0.2','state':'drain'},"                  \
+    "{'name':'unused','target_address':'10.0.0.3','state':'off'}]," PORT_80
+    const struct ip address = world_ip(VIP);
+
+    (void)state;
+    start_as(MINE, "'revision':7," DRAINING);
+    world.forwarding.on_drained(&sites, &address, world.last_tag - 1, 1);
+    expect("");
+    assert_report_has("'drained':['unused'],'record_revision':7}");
+    world.forwarding.on_drained(&sites, &address, world.last_tag, 1);
+    expect("");
+    assert_report_has("'drained':['b','unused'],'record_revision':7}");
+
+    put("load-balancer", "'revision':7," DRAINING);
+    put("health", "'drained':['b','unused'],'record_revision':7");
+    deliver(NULL);
+    assert_true(queue_empty(&sites.reports));
+    put("load-balancer", "'revision':8," DRAINING);
+    deliver(NULL);
+    assert_report_has("'drained':['unused'],'record_revision':8}");
+}
+
+static void test_a_yielded_address_returns_with_a_confirmation(void **state)
+{
+    const struct ip address = world_ip(VIP);
+
+    (void)state;
+    start_as(MINE, PLAIN);
+    world.link.on_yielded(&sites, &address);
+    expect("pass " VIP "\ncommit\n");
+    finish_commit(NULL, "");
+    assert_int_equal(sites.n_answered, 0);
+    sites_confirm(&sites, 1);
+    expect("confirm\ntranslate " VIP "\ncommit\n");
+    finish_commit(NULL, "answer " VIP "\n");
+}
+
+static void test_what_the_kernel_refuses_is_released_and_reported(void **state)
+{
+    const struct ip address = world_ip(VIP);
+
+    (void)state;
+    start_as(MINE, PLAIN);
+    world.forwarding.on_refused(&sites, &address, "No room");
+    expect("release " VIP "\n");
+    assert_lease_has("'failure':'','refused':[{'address':'" VIP "','reason':'No room'}]");
+    world.forwarding.on_refused(&sites, &address, NULL);
+    expect("answer " VIP "\n");
+    assert_true(sites.has_news);
+
+    finish_commit("No NAT", "release " VIP "\n");
+    assert_lease_has("'failure':'No NAT','refused':[]");
+    finish_commit(NULL, "answer " VIP "\n");
+}
+
+static void test_an_interface_that_is_down_keeps_the_flows(void **state)
+{
+    (void)state;
+    start_as(MINE, CHECKED);
+    world.route_fault = "No carrier";
+    world.link.on_interfaces(&sites);
+    expect("unprobe 10.0.0.1\nunprobe 10.0.0.2\nrelease " VIP "\n");
+    assert_lease_has("'routes':[],'failure':'No carrier'");
+
+    network("six", "'type':'lan','config':{'ipv6.routes':'2001:db8::/64'}");
+    deliver("");
+    assert_lease_has("'routes':['2001:db8::/64'],'failure':'',"
+                     "'refused':[{'address':'" VIP "','reason':'No carrier'}]");
+    world.route_fault = NULL;
+    world.link.on_interfaces(&sites);
+    expect("probe 10.0.0.1 ?\nprobe 10.0.0.2 ?\nanswer " VIP "\n");
+}
+
+static void test_an_own_address_gets_no_rules(void **state)
+{
+    (void)state;
+    start_as(MINE, PLAIN);
+    world.own_address = VIP;
+    world.link.on_interfaces(&sites);
+    expect("remove " VIP "\nrelease " VIP "\ncommit\n");
+    assert_lease_has("'reason':'It is an address of this node'");
+}
+
+static void test_bad_records_stop_no_other_and_held_ones_are_reported_first(void **state)
+{
+    struct buffer body = {0};
+    size_t n = 0;
+
+    (void)state;
+    start_as(MINE, PLAIN);
+    for (int i = 0; i < 300; i++) {
+        char name[IP_TEXT_SIZE];
+
+        snprintf(name, sizeof name, "2001:db8::%x", i + 1);
+        line("load-balancer", "lan", name, PLAIN);
+    }
+    line("holder", "lan", "2001:db8::12c", MINE);
+    line("load-balancer", "lan", "no address", PLAIN);
+    deliver("");
+    assert_int_equal(sites.n_refused, 300);
+    assert_int_equal(sites.n_answered, 1);
+    reports_write_lease(&sites, true, &body);
+    for (const char *i = buffer_string(&body); (i = strstr(i, "reason")) != NULL; i++) {
+        n++;
+    }
+    assert_int_equal(n, REPORTS_REFUSED_MAX);
+    assert_has(&body, "{'phase':'stopping','routes':['192.0.2.80/28'],'failure':'',"
+                      "'refused':[{'address':'2001:db8::12c','reason':'The target");
+}
+
+static void test_an_ovn_network_is_served_only_on_request(void **state)
+{
+#define UPLINK(ROUTES) "'type':'physical','config':{'parent':'eth1','vlan':'7'," ROUTES "}"
+    (void)state;
+    sites_set_member(&sites, 1);
+    network("up", UPLINK("'ipv4.routes':'192.0.2.0/24'"));
+    network("ovn", "'type':'ovn','config':{'network':'up'}");
+    line("forward", "ovn", VIP, "'config':{'target_address':'10.0.0.1'}");
+    line("holder", "ovn", VIP, MINE);
+    deliver("commit\n");
+    assert_lease_has("'routes':[]");
+
+    network("ovn", "'type':'ovn','config':{'network':'up','traffic.serve':'true'}");
+    deliver("set " VIP "\ntranslate " VIP "\ncommit\n");
+    finish_commit(NULL, "answer " VIP " eth1.7\n");
+    network("up", UPLINK("'ipv4.gateway':'192.0.2.65/26'"));
+    deliver("");
+    assert_lease_has("'routes':['192.0.2.64/26']");
+
+    /* A lan network with the same address precedes it. */
+    network("lan", LAN);
+    put("load-balancer", PLAIN);
+    deliver("set " VIP "\npass " VIP "\nrelease " VIP "\ncommit\n");
+    network("lan", NULL);
+    put("load-balancer", NULL);
+    deliver("set " VIP "\ntranslate " VIP "\ncommit\n");
+
+    network("ovn", "'type':'ovn','config':{'network':'up','traffic.serve':'false'}");
+    deliver("remove " VIP "\ncommit\n");
+}
+
+static void test_each_other_holder_is_observed_by_one_address(void **state)
+{
+    struct buffer body = {0};
+
+    (void)state;
+    start_as(THEIRS, PLAIN);
+    line("load-balancer", "lan", "192.0.2.81", PLAIN);
+    line("holder", "lan", "192.0.2.81", THEIRS);
+    deliver("set 192.0.2.81\ncommit\n");
+    put("holder", THEIRS ",'stranded':true");
+    deliver("observe 2 192.0.2.81\n");
+    world.silent_ms = 770;
+    assert_int_equal(reports_write_lease(&sites, false, &body), 30);
+    assert_has(&body, "'heard':[{'member_id':2,'silent_ms':770}]");
+}
+
+static void test_reports_have_limits(void **state)
+{
+    struct buffer record = {0};
+    struct buffer body = {0};
+    struct queue sent;
+    size_t n = 0;
+
+    (void)state;
+    buffer_append_string(&record, "'config':{'healthcheck':'true'},'backends':[{'name':'a',"
+                                  "'target_address':'10.0.0.1'}],'ports':[{'protocol':'tcp',"
+                                  "'target_backend':['a'],'listen_port':'1");
+    for (int port = 2; port <= HEALTH_REPORTED_MAX + 1; port++) {
+        buffer_printf(&record, ",%d", port);
+    }
+    buffer_append_string(&record, "'}]");
+    start_as(MINE, buffer_string(&record));
+    for (int i = 1; i <= 3; i++) {
+        char name[IP_TEXT_SIZE];
+
+        snprintf(name, sizeof name, "192.0.2.8%d", i);
+        line("load-balancer", "lan", name, record.data);
+        line("holder", "lan", name, MINE);
+    }
+    deliver(NULL);
+    world_probe("10.0.0.1", CHECK_ONLINE, "");
+    expect(NULL);
+    assert_true(queue_empty(&sites.reports));
+
+    world_probe("10.0.0.1", CHECK_OFFLINE, "Refused");
+    expect(NULL);
+    queue_init(&sent);
+    reports_write_health(&sites, &sent, &body);
+    for (const char *i = buffer_string(&body); (i = strstr(i, "offline")) != NULL; i++) {
+        n++;
+    }
+    assert_int_equal(n, 3 * HEALTH_REPORTED_MAX);
+    assert_false(queue_empty(&sites.reports));
+    queue_move(&sites.reports, &sent);
+    buffer_close(&body);
+    buffer_close(&record);
+}
+
+static void test_routes_have_a_limit(void **state)
+{
+    struct buffer record = {0};
+
+    (void)state;
+    buffer_append_string(&record, "'type':'lan','config':{'ipv6.routes':'fd00::/64");
+    for (int i = 1; i <= ROUTES_MAX; i++) {
+        buffer_printf(&record, ",fd00:%x::/64", i);
+    }
+    buffer_append_string(&record, "'}");
+    network("lan", buffer_string(&record));
+    line("forward", "lan", "fd00:400::1", "'ports':[]");
+    deliver(NULL);
+    assert_int_equal(sites.routes.n_working, ROUTES_MAX);
+    assert_lease_has("'reason':'A node serves at most 1024 routes'");
+    buffer_close(&record);
+}
+
+#define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
+#define RESTART_TEST(NAME)                                                                         \
+    cmocka_unit_test_prestate_setup_teardown(NAME, set_up, tear_down, adopted)
+
+int main(void)
+{
+    static char adopted[] = VIP;
+    const struct CMUnitTest tests[] = {
+        TEST(test_an_address_is_answered_after_the_kernel_has_its_rules),
+        RESTART_TEST(test_an_adopted_address_is_answered_without_a_pause),
+        RESTART_TEST(test_an_adopted_address_without_a_record_is_released),
+        TEST(test_all_records_anew_keep_the_address_and_unstored_health),
+        TEST(test_the_holder_reports_until_the_store_has_its_health),
+        TEST(test_other_nodes_follow_the_stored_health),
+        TEST(test_drained_backends_belong_to_a_revision),
+        TEST(test_a_yielded_address_returns_with_a_confirmation),
+        TEST(test_what_the_kernel_refuses_is_released_and_reported),
+        TEST(test_an_interface_that_is_down_keeps_the_flows),
+        TEST(test_an_own_address_gets_no_rules),
+        TEST(test_bad_records_stop_no_other_and_held_ones_are_reported_first),
+        TEST(test_an_ovn_network_is_served_only_on_request),
+        TEST(test_each_other_holder_is_observed_by_one_address),
+        TEST(test_reports_have_limits),
+        TEST(test_routes_have_a_limit),
+    };
+
+    log_configure(LOG_LEVEL_ERROR, LOG_TARGET_STDERR, LOG_FORMAT_TEXT);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

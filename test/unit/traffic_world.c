@@ -1,0 +1,216 @@
+#include "test/unit/traffic_world.h"
+
+#include "test/lib/cmocka_all.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+struct traffic_world world;
+
+struct probe {
+    struct ip target;
+};
+
+struct ip world_ip(const char *text)
+{
+    struct ip ip;
+
+    assert_true(ip_parse(text, &ip));
+    return ip;
+}
+
+/* The text is valid until the next call. */
+static const char *text_of(const struct ip *ip)
+{
+    static char text[IP_TEXT_SIZE];
+
+    ip_format(ip, text);
+    return text;
+}
+
+static int note(const char *verb, const struct ip *address, const char *rest)
+{
+    buffer_printf(&world.transcript, "%s %s%s%s\n", verb, text_of(address), rest == NULL ? "" : " ",
+                  rest == NULL ? "" : rest);
+    return ERROR_NONE;
+}
+
+int forwarding_open(const struct forwarding_options *options, struct forwarding **ret_forwarding,
+                    struct error *error)
+{
+    (void)error;
+    world.forwarding = *options;
+    if (world.adopted != NULL) {
+        struct ip address = world_ip(world.adopted);
+
+        options->on_adopted(options->data, &address);
+    }
+    *ret_forwarding = (void *)&world;
+    return ERROR_NONE;
+}
+
+void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data), void *data)
+{
+    (void)forwarding;
+    closed(data);
+}
+
+/* The line has a character for each check: unknown, online or offline. */
+int forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag,
+                   struct error *error)
+{
+    char statuses[8] = "";
+
+    (void)forwarding;
+    (void)error;
+    for (size_t i = 0; i < service->n_checks && i < sizeof statuses - 1; i++) {
+        statuses[i] = "?+-"[service->checks[i].status];
+    }
+    world.last_tag = tag;
+    return note("set", &service->address, service->n_checks == 0 ? NULL : statuses);
+}
+
+int forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held,
+                    struct error *error)
+{
+    (void)forwarding;
+    (void)error;
+    return note(is_held ? "translate" : "pass", address, NULL);
+}
+
+int forwarding_remove(struct forwarding *forwarding, const struct ip *address, struct error *error)
+{
+    (void)forwarding;
+    (void)error;
+    return note("remove", address, NULL);
+}
+
+uint64_t forwarding_commit(struct forwarding *forwarding)
+{
+    (void)forwarding;
+    buffer_append_string(&world.transcript, "commit\n");
+    return ++world.n_commits;
+}
+
+int link_open(const struct link_options *options, struct link **ret_link, struct error *error)
+{
+    (void)error;
+    world.link = *options;
+    *ret_link = (void *)&world;
+    return ERROR_NONE;
+}
+
+void link_close(struct link *link, void (*closed)(void *data), void *data)
+{
+    (void)link;
+    closed(data);
+}
+
+int link_check_route(struct link *link, const struct ip_subnet *route, const char *parent,
+                     struct error *error)
+{
+    (void)link;
+    (void)parent;
+    return world.route_fault == NULL || route->address.family != 4
+               ? ERROR_NONE
+               : error_set(error, ERROR_UNAVAILABLE, "%s", world.route_fault);
+}
+
+bool link_is_own_address(const struct link *link, const struct ip *address)
+{
+    struct ip own;
+
+    (void)link;
+    return world.own_address != NULL && ip_parse(world.own_address, &own) &&
+           ip_compare(&own, address) == 0;
+}
+
+int link_hold(struct link *link, const struct ip *address, const char *parent, struct error *error)
+{
+    (void)link;
+    (void)error;
+    return note("answer", address, parent);
+}
+
+void link_release(struct link *link, const struct ip *address)
+{
+    (void)link;
+    note("release", address, NULL);
+}
+
+void link_confirm(struct link *link, uint64_t until_us)
+{
+    (void)link;
+    (void)until_us;
+    buffer_append_string(&world.transcript, "confirm\n");
+}
+
+int link_observe(struct link *link, uint64_t member_id, const struct ip *address,
+                 const char *parent, struct error *error)
+{
+    (void)link;
+    (void)parent;
+    (void)error;
+    buffer_printf(&world.transcript, "observe %" PRIu64 " %s\n", member_id,
+                  address == NULL ? "no more" : text_of(address));
+    return ERROR_NONE;
+}
+
+bool link_get_silence(const struct link *link, uint64_t member_id, uint64_t *ret_silent_ms)
+{
+    (void)link;
+    (void)member_id;
+    *ret_silent_ms = world.silent_ms;
+    return true;
+}
+
+int prober_open(uv_loop_t *loop, struct prober **ret_prober, struct error *error)
+{
+    (void)loop;
+    (void)error;
+    queue_init(&world.subscribers);
+    *ret_prober = (void *)&world;
+    return ERROR_NONE;
+}
+
+void prober_close(struct prober *prober, void (*closed)(void *data), void *data)
+{
+    (void)prober;
+    assert_true(queue_empty(&world.subscribers));
+    closed(data);
+}
+
+int prober_add(struct prober *prober, struct probe_subscriber *subscriber,
+               const struct service_check *check, const struct check_settings *settings,
+               struct error *error)
+{
+    (void)prober;
+    (void)settings;
+    (void)error;
+    subscriber->probe = malloc(sizeof *subscriber->probe);
+    assert_non_null(subscriber->probe);
+    subscriber->probe->target = check->address;
+    queue_push(&world.subscribers, &subscriber->link);
+    return note("probe", &check->address, (char[]){"?+-"[check->status], '\0'});
+}
+
+void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
+{
+    (void)prober;
+    note("unprobe", &subscriber->probe->target, NULL);
+    queue_remove(&subscriber->link);
+    free(subscriber->probe);
+}
+
+void world_probe(const char *target, enum check_status status, const char *reason)
+{
+    struct ip address = world_ip(target);
+
+    for (struct queue *i = world.subscribers.next; i != &world.subscribers; i = i->next) {
+        struct probe_subscriber *subscriber = queue_object(i, struct probe_subscriber, link);
+
+        if (ip_compare(&subscriber->probe->target, &address) == 0) {
+            subscriber->on_status(subscriber, status, reason);
+        }
+    }
+}

@@ -1,0 +1,32 @@
+/* traffic_world.h - stand-ins for the kernel, the link and the prober of lbtrafficd. They write what
+ * they are told to a transcript, one line for each call. */
+#ifndef LBSTATE_TEST_TRAFFIC_WORLD_H
+#define LBSTATE_TEST_TRAFFIC_WORLD_H
+
+#include "traffic/forwarding.h"
+#include "traffic/link.h"
+#include "traffic/prober.h"
+
+struct traffic_world {
+    /* Set by the test; NULL: none. */
+    const char *adopted;
+    const char *own_address;
+    const char *route_fault; /* Of all IPv4 routes. */
+    uint64_t silent_ms;
+
+    struct buffer transcript;
+    struct forwarding_options forwarding; /* The test calls the callbacks. */
+    struct link_options link;
+    uint64_t n_commits;
+    int64_t last_tag;
+    struct queue subscribers;
+};
+
+extern struct traffic_world world;
+
+struct ip world_ip(const char *text);
+
+/* Gives the status to each subscriber of TARGET. */
+void world_probe(const char *target, enum check_status status, const char *reason);
+
+#endif
