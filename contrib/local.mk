@@ -35,21 +35,27 @@ contrib/completion/lbctl: contrib/completion/lbctl.bash
 	$(AM_V_GEN)$(MKDIR_P) contrib/completion && cp $< $@
 
 # The directories of an installation are known to make only.
-lbstated_service = contrib/systemd/lbstated.service
-CLEANFILES += $(lbstated_service) $(sysusers_DATA) $(tmpfiles_DATA)
-EXTRA_DIST += contrib/systemd/lbstated.service.in \
-	contrib/systemd/lbstate.sysusers contrib/systemd/lbstate.tmpfiles
-$(lbstated_service): contrib/systemd/lbstated.service.in Makefile
+services = contrib/systemd/lbstated.service contrib/systemd/lbtrafficd.service
+CLEANFILES += $(services) $(sysusers_DATA) $(tmpfiles_DATA)
+EXTRA_DIST += contrib/systemd/lbstated.service.in contrib/systemd/lbtrafficd.service.in \
+	contrib/systemd/lbstate.sysusers contrib/systemd/lbstate-traffic.sysusers \
+	contrib/systemd/lbstate.tmpfiles
+contrib/systemd/lbstated.service: contrib/systemd/lbstated.service.in
+contrib/systemd/lbtrafficd.service: contrib/systemd/lbtrafficd.service.in
+$(services): Makefile
 	$(AM_V_GEN)$(MKDIR_P) contrib/systemd && \
-	sed -e 's|@sbindir[@]|$(sbindir)|g' -e 's|@sysconfdir[@]|$(sysconfdir)|g' $< >$@.tmp && mv $@.tmp $@
+	sed -e 's|@sbindir[@]|$(sbindir)|g' -e 's|@sysconfdir[@]|$(sysconfdir)|g' \
+		$(srcdir)/$@.in >$@.tmp && mv $@.tmp $@
 contrib/systemd/lbstate.conf: contrib/systemd/lbstate.sysusers
+	$(AM_V_GEN)$(MKDIR_P) contrib/systemd && cp $< $@
+contrib/systemd/lbstate-traffic.conf: contrib/systemd/lbstate-traffic.sysusers
 	$(AM_V_GEN)$(MKDIR_P) contrib/systemd && cp $< $@
 contrib/systemd/tmpfiles/lbstate.conf: contrib/systemd/lbstate.tmpfiles
 	$(AM_V_GEN)$(MKDIR_P) contrib/systemd/tmpfiles && cp $< $@
 
 if SYSTEMD_UNIT
-systemdsystemunit_DATA = $(lbstated_service)
-sysusers_DATA = contrib/systemd/lbstate.conf
+systemdsystemunit_DATA = $(services)
+sysusers_DATA = contrib/systemd/lbstate.conf contrib/systemd/lbstate-traffic.conf
 tmpfiles_DATA = contrib/systemd/tmpfiles/lbstate.conf
 endif
 

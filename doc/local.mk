@@ -21,5 +21,5 @@ EXTRA_DIST += \
 	doc/watch.md
 
 # generate-database isn't installed, so neither is its page.
-dist_man_MANS = doc/man/lbctl.1 doc/man/lbstated.8
+dist_man_MANS = doc/man/lbctl.1 doc/man/lbstated.8 doc/man/lbtrafficd.8
 EXTRA_DIST += doc/man/generate-database.1

@@ -11,7 +11,8 @@ test/shell/bench_traffic.log: bench/backend$(EXEEXT) bench/connect$(EXEEXT)
 # contrib/check runs it, so that `make check` needs no linters.
 dist_check_SCRIPTS += test/shell/lint.sh
 test/shell/completion.log: lbctl$(EXEEXT)
-test/shell/man.log: lbctl$(EXEEXT) lbstated$(EXEEXT) src/generate/generate-database$(EXEEXT)
-test/shell/systemd.log: lbstated$(EXEEXT)
+test/shell/man.log: lbctl$(EXEEXT) lbstated$(EXEEXT) lbtrafficd$(EXEEXT) \
+	src/generate/generate-database$(EXEEXT)
+test/shell/systemd.log: lbstated$(EXEEXT) lbtrafficd$(EXEEXT)
 test/shell/readme.log: lbctl$(EXEEXT) lbstated$(EXEEXT)
 test/shell/bench.log: lbctl$(EXEEXT) lbstated$(EXEEXT) bench/load$(EXEEXT)

@@ -6,6 +6,7 @@ set -u
 pages=${srcdir:-.}/doc/man
 LBCTL=${LBCTL:-./lbctl}
 LBSTATED=${LBSTATED:-./lbstated}
+LBTRAFFICD=${LBTRAFFICD:-./lbtrafficd}
 GENERATE=${GENERATE:-./src/generate/generate-database}
 n_failed=0
 
@@ -49,7 +50,7 @@ check_verb() {
 # What the pages tell, taken out once.
 declare -A told
 verbs=$(sed -nE 's/^\.It Ic //; T; s/ (O[op]|Ar)( .*)?$//; p' "$pages/lbctl.1")
-for page in lbctl.1 lbstated.8 generate-database.1; do
+for page in lbctl.1 lbstated.8 lbtrafficd.8 generate-database.1; do
     told[$page]=$(grep -oE 'Fl -[a-z-]+( |$)' "$pages/$page" | sed 's/ $//')
     if ! command -v mandoc >/dev/null; then
         fail "$page: not checked, because mandoc isn't installed (contrib/setup installs it)"
@@ -67,6 +68,7 @@ n_verbs=0
 check_verb
 ((n_verbs >= 33)) || fail "only $n_verbs verbs were found"
 check_options lbstated.8 < <("$LBSTATED" --help | long_options)
+check_options lbtrafficd.8 < <("$LBTRAFFICD" --help | long_options)
 check_options generate-database.1 < <("$GENERATE" --help | long_options)
 echo "$n_verbs verbs, $n_failed failed"
 exit $((n_failed > 0))
