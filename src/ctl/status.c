@@ -237,9 +237,8 @@ static int print_traffic(struct ctl *ctl, const json_t *status, struct lbstate_e
     has_failed = buffer_failed(&problems);
     buffer_close(&problems);
     if (is_set(status, "own_view")) {
-        buffer_append_string(&text, "\nNo leader answers. This is the own view of ");
-        traffic_text_member(&text, status, "member");
-        buffer_append_string(&text, ", which may be out of date.\n");
+        buffer_append_string(
+            &text, "\nNo leader answered in time. This is only this member's own view.\n");
     }
     if (has_failed) {
         buffer_close(&text);

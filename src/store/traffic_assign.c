@@ -135,16 +135,15 @@ static int write_holder(struct work *work, const struct db_value *row, struct as
         .since = stays ? row[COLUMN_SINCE].integer : r->now_s,
         .stranded = wanted.is_stranded,
     };
-    int rv;
+    int rv = ERROR_NONE;
 
-    if (stays && was_stranded == wanted.is_stranded &&
-        strcmp(row[COLUMN_MEMBER].bytes.data, holder.member) == 0) {
-        return ERROR_NONE;
-    }
     r->n_moved += has_holder && !stays;
-    rv = traffic_records_put_holder(work->tx, has_holder ? CHANGE_UPDATE : CHANGE_CREATE,
-                                    &work->network, &holder, error);
-    if (rv != ERROR_NONE || !wanted.is_stranded) {
+    if (!stays || was_stranded != wanted.is_stranded ||
+        strcmp(row[COLUMN_MEMBER].bytes.data, holder.member) != 0) {
+        rv = traffic_records_put_holder(work->tx, has_holder ? CHANGE_UPDATE : CHANGE_CREATE,
+                                        &work->network, &holder, error);
+    }
+    if (rv != ERROR_NONE || !wanted.is_stranded || !row[COLUMN_HAS_HEALTH].integer) {
         return rv;
     }
     /* Nobody reports on the targets any longer. */

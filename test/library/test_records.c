@@ -224,6 +224,13 @@ static void a_transaction_is_applied_whole_or_not_at_all(void **state)
     lbstate_v2_project_free(read);
     lbstate_transaction_result_free(result);
     lbstate_transaction_free(transaction);
+
+    assert_ok(lbstate_transaction_new(&transaction, &problem));
+    lbstate_transaction_delete(transaction, LBSTATE_KIND_HOLDER, NULL, "ovn0", "198.18.0.1", 1);
+    assert_int_equal(lbstate_transaction_commit(client, transaction, NULL, &problem),
+                     LBSTATE_INVALID);
+    assert_non_null(strstr(problem.error.message, "can only be watched"));
+    lbstate_transaction_free(transaction);
 }
 
 static void a_list_has_all_pages(void **state)

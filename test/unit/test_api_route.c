@@ -92,6 +92,7 @@ static bool is_for_readers(const char *pattern)
     bool matches;
 
     assert_int_equal(regcomp(&regex,
+                             "^/internal/traffic/networks/[{][}]/load-balancers/[{][}]$|"
                              "^/$|^/internal/ready$|^/2\\.0/(watch|openapi\\.json)$|^/[12]\\.0("
                              "|/projects(/[{][}](/state)?)?"
                              "|/networks(/[{][}](/state|/leases)?)?"

@@ -21,6 +21,8 @@ def await_refusal_of_traffic(member, awaited):
     for request in [("POST", "/1.0/networks", {"name": "lan", "type": "lan"}),
                     ("PATCH", "/1.0/networks/ovn0", {"config": {"traffic.serve": "true"}}),
                     ("POST", BALANCERS, frontend("healthcheck.http_path", "/")),
+                    ("POST", "/internal/traffic/lease", {"phase": "serving"}),
+                    ("POST", "/internal/traffic/health", {"reports": []}),
                     ("POST", FORWARDS, frontend("traffic.preserve_source", "true"))]:
         await_refusal(member, awaited, *request)
 

@@ -4,6 +4,7 @@ import collections
 import json
 import signal
 import threading
+import time
 
 from watching import Watch, add_network, address, daemons, write
 
@@ -174,7 +175,10 @@ def single_server(member):
     assert statuses(member) == ["unknown"] * 6
     assert metrics(member)["lbstate_traffic_unheld_addresses"] == "1"
     assert f"refuses {FIRST}: No such chain" in member.lbctl("status", "--timeout", "100")
-    node.set(refused=[])
+    report(member, TARGET)
+    node.set(failure="No nftables")
+    wait_for("the end of the late report", lambda: traffic(member)["health"] is None)
+    node.set(refused=[], failure="")
     wait_for("the return", lambda: not traffic(member)["holder"]["stranded"])
 
     step("holders go with their records, also after SQL, and when a network is no longer served")
@@ -225,6 +229,26 @@ def members(cluster, node):
     n1.lbctl("cluster", "restore", "n2")
     wait_for("equal counts", rebalance)
 
+    step("an evacuation waits for a member that is late")
+    n1.take_lead()
+    for node in nodes[:2]:
+        node.set(phase="starting")
+    wait_for("the phases", lambda: [(m["lease"] or {}).get("phase") for m in n1.get(
+        "/internal/traffic/status")["members"]] == ["starting", "starting", "serving"])
+    left = []
+    evacuation = threading.Thread(
+        target=lambda: left.append(n1.lbctl("cluster", "evacuate", "n3") and counts(n1)["n3"]))
+    began = time.monotonic()
+    evacuation.start()
+    wait_for("the record", lambda: n1.get("/internal/traffic/status")["members"][2]["evacuated"])
+    evacuation.join(0.5)
+    for node in nodes[:2]:
+        node.set(phase="serving")
+    evacuation.join()
+    assert left == [0] or time.monotonic() - began >= 5, left
+    n1.lbctl("cluster", "restore", "n3")
+    wait_for("equal counts", rebalance)
+
     step("a dead leader loses its addresses, and no other one moves")
     n1.take_lead()
     before = holders(n2)
@@ -241,7 +265,7 @@ def members(cluster, node):
     try:
         status = json.loads(n2.lbctl("status", "--format", "json"))
         assert status["own_view"] and status["served_addresses"] == 300, status
-        assert "own view of n2" in n2.lbctl("status")
+        assert "this member's own view" in n2.lbctl("status")
     finally:
         n3.process.send_signal(signal.SIGCONT)
 

@@ -23,6 +23,9 @@
 /* It waits this long after its start if there is no lease, and before it answers a task. */
 #define WARM_UP_US UINT64_C(1000000)
 
+/* A task waits this long for members with late leases to take the addresses of an evacuated one. */
+#define PATIENCE_US UINT64_C(5000000)
+
 /* After a pause of this process, the age of a lease says nothing about its sender. */
 #define PAUSE_US UINT64_C(2000000)
 
@@ -55,7 +58,8 @@ struct assigner {
     bool rebalances;
     struct traffic_cursor cursor;
     size_t n_moved;
-    struct queue tasks;
+    struct queue tasks; /* After the sweep: those that wait until PATIENT_UNTIL_US. */
+    uint64_t patient_until_us;
 
     bool writes; /* REQUEST belongs to the store. */
     struct store_assign_request request;
@@ -188,6 +192,20 @@ static void end_closing(struct assigner *a)
     }
 }
 
+/* Ends the tasks whose sweep is over. */
+static void end_swept_tasks(struct assigner *a)
+{
+    bool must_wait = a->sweeps;
+
+    for (size_t i = 0; i < a->members.n; i++) {
+        must_wait |= a->members.all[i].is_evacuated && a->members.all[i].n_held > 0 &&
+                     clock_monotonic_us() < a->patient_until_us;
+    }
+    if (!must_wait) {
+        end_tasks(&a->tasks, CLOCK_NEVER_US, ERROR_NONE, NULL);
+    }
+}
+
 static void end_sweep(struct assigner *a)
 {
     if (a->n_moved > 0) {
@@ -195,7 +213,7 @@ static void end_sweep(struct assigner *a)
                   LOG_INTEGER("addresses", a->n_moved));
     }
     a->sweeps = false;
-    end_tasks(&a->tasks, CLOCK_NEVER_US, ERROR_NONE, NULL);
+    end_swept_tasks(a);
 }
 
 static void take_result(struct assigner *a)
@@ -395,6 +413,7 @@ static bool run(struct assigner *a)
     if (!a->runs || now_us - a->ticked_us >= PAUSE_US) {
         a->runs = true;
         a->epoch = epoch;
+        a->has_failed = false;
         a->ticked_us = now_us;
         leases_reset(&a->leases, now_us);
         uv_timer_start(&a->timer, on_tick, TICK_MS, TICK_MS);
@@ -424,6 +443,7 @@ static void on_tick(uv_timer_t *timer)
         a->ticked_us = now_us = clock_monotonic_us();
         a->must_sweep |= leases_judge(&a->leases, now_us);
         write_next(a, now_us);
+        end_swept_tasks(a);
     } else if (a->runs) {
         stop(a);
     }
@@ -501,6 +521,7 @@ void assigner_settle(struct api *api, struct cluster_task *task, bool rebalances
         task->done(task);
     } else {
         a->must_rebalance |= rebalances;
+        a->patient_until_us = clock_monotonic_us() + PATIENCE_US;
         queue_push(&a->waiting, &task->queue);
         advance(a);
     }

@@ -24,7 +24,8 @@ void assigner_renew(struct api *api, int64_t member_id, const struct lease *leas
 const struct leases *assigner_leases(const struct api *api);
 
 /* Calls the DONE of TASK when all addresses have been looked at since this call; at once if there
- * are no holders. REBALANCES: also move addresses until the counts are even. ERROR_NOT_LEADER,
+ * are no holders. Waits some seconds longer while an evacuated member holds one.
+ * REBALANCES: also move addresses until the counts are even. ERROR_NOT_LEADER,
  * ERROR_TIMEOUT. */
 void assigner_settle(struct api *api, struct cluster_task *task, bool rebalances);
 
