@@ -200,6 +200,9 @@ int verb_backend_drain(struct ctl *ctl, struct lbstate_error *error);
 int verb_backend_enable(struct ctl *ctl, struct lbstate_error *error);
 int verb_backend_disable(struct ctl *ctl, struct lbstate_error *error);
 
+/* load_balancer_wait.c */
+int verb_backend_wait(struct ctl *ctl, struct lbstate_error *error);
+
 /* load_balancer_ports.c */
 int verb_port_add(struct ctl *ctl, struct lbstate_error *error);
 int verb_port_remove(struct ctl *ctl, struct lbstate_error *error);

@@ -56,6 +56,17 @@ static const struct verb backend_verbs[] = {
      .options = OPTION_BIT(OPTION_DETACH) | OPTION_BIT(OPTION_TARGET),
      .notes = NOTES_OF_BACKEND,
      .example = "lbctl lb backend remove ovn0 198.51.100.10 spare"},
+    {.name = "wait",
+     .summary = "Wait until a drained backend has no connection left",
+     .run = verb_backend_wait,
+     .words = "NETWORK LISTEN_ADDRESS BACKEND",
+     .n_words_min = 3,
+     .n_words_max = 3,
+     .notes = "Exits with 4 after --timeout, and with 1 if the backend is active or is "
+              "removed.\n" NOTES_OF_BACKEND,
+     .example = "lbctl lb backend drain ovn0 198.51.100.10 b1\n"
+                "lbctl lb backend wait ovn0 198.51.100.10 b1 --timeout 1 ||\n"
+                "    lbctl lb backend disable ovn0 198.51.100.10 b1"},
     {.name = "weight",
      .summary = "Set a backend's share of new connections",
      .run = verb_backend_weight,
