@@ -4,20 +4,14 @@
 #include "base/log.h"
 #include "base/table.h"
 #include "traffic/claims.h"
-#include "traffic/frame_socket.h"
-#include "traffic/interfaces.h"
 #include "traffic/multicast.h"
+#include "traffic/pings.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-#define PING_INTERVAL_MS 100
-#define PING_ALL_AFTER   5 /* Unanswered pings: the holder's MAC address may have changed. */
-
-#define FROZEN_US       (600 * 1000) /* The leader moves addresses after 0.8 s of silence. */
-#define WARNING_GAP_US  (10 * 1000 * 1000)
+#define FROZEN_US       UINT64_C(600000) /* The leader moves addresses after 0.8 s of silence. */
+#define WARNING_GAP_US  UINT64_C(10000000)
 #define RELOAD_DELAY_MS 10 /* Notifications come in bursts. */
 #define RELOAD_RETRY_MS 200
 
@@ -26,29 +20,11 @@
 #define BATCHES_MAX         8
 #define BATCHES_BEFORE_PING 256
 
-/* An address on its interface. */
-struct place {
-    struct ip address;
-    char parent[INTERFACE_NAME_SIZE + 1]; /* A name that was cut is still too long to match. */
-    const struct interface *interface;    /* NULL: it has no working one. */
-    uint64_t epoch;                       /* That of INTERFACE, or 0. */
-};
-
 struct held {
     struct table_entry entry;
     struct place place;
     struct claim claim;            /* In the claims while it has an interface. */
     struct membership *membership; /* IPv6: from its first frame on, which paces the joins. */
-};
-
-struct observed {
-    struct observed *next;
-    uint64_t member_id;
-    struct place place;
-    bool has_mac;
-    struct mac mac;
-    bool awaits_answer;
-    uint64_t n_unanswered; /* Pings in a row. Each had a whole interval for its answer. */
 };
 
 struct link {
@@ -59,7 +35,7 @@ struct link {
 
     struct table held; /* By address. */
     struct claims claims;
-    struct observed *observed;
+    struct pings pings;
 
     uint64_t last_awake_us;
     uint64_t next_burst_us; /* The earliest time of each. */
@@ -88,41 +64,9 @@ static void warn(struct link *link, const char *message, struct log_field field)
     }
 }
 
-static void set_parent(struct place *place, const char *parent)
+static bool send_frame(void *data, const struct place *place, const struct frame *frame)
 {
-    snprintf(place->parent, sizeof place->parent, "%s", parent == NULL ? "" : parent);
-}
-
-/* True: the place has another interface now, or its interface was interrupted. */
-static bool locate(const struct link *link, struct place *place)
-{
-    const struct ip_subnet host = {place->address, place->address.family == 4 ? 32 : 128};
-    uint64_t former_epoch = place->epoch;
-
-    place->interface = interfaces_find(link->interfaces, &host, place->parent);
-    place->epoch = place->interface == NULL ? 0 : place->interface->epoch;
-    return place->epoch != former_epoch;
-}
-
-static bool is_at(const struct place *place, const struct received_frame *received)
-{
-    return place->interface != NULL && place->interface->index == received->interface &&
-           ip_compare(&place->address, &received->frame.address) == 0;
-}
-
-/* Returns a frame to all. An IPv4 request without an asker changes no neighbour's cache. */
-static struct frame frame_from(const struct place *place, enum frame_kind kind)
-{
-    return (struct frame){
-        .kind = kind,
-        .address = place->address,
-        .asker = place->address.family == 4 ? (struct ip){.family = 4} : place->interface->ipv6,
-        .sender = place->interface->mac,
-    };
-}
-
-static bool send_frame(struct link *link, const struct place *place, const struct frame *frame)
-{
+    struct link *link = data;
     struct error error;
     int code = frame_socket_send(link->fds[place->address.family == 6], place->interface->index,
                                  frame, &error);
@@ -137,7 +81,7 @@ static bool send_for_claim(void *data, struct claim *claim, enum frame_kind kind
 {
     struct link *link = data;
     struct held *held = queue_object(claim, struct held, claim);
-    struct frame frame = frame_from(&held->place, kind);
+    struct frame frame = place_make_frame(&held->place, kind);
 
     if (frame.address.family == 6 && held->membership == NULL) {
         struct ip group = frame_group_of(&frame.address);
@@ -173,7 +117,7 @@ static void locate_held(struct link *link, struct held *held)
 {
     bool had_claim = held->place.epoch != 0;
 
-    if (!locate(link, &held->place)) {
+    if (!place_locate(&held->place, link->interfaces)) {
         return;
     }
     if (had_claim) {
@@ -181,15 +125,6 @@ static void locate_held(struct link *link, struct held *held)
     }
     if (held->place.interface != NULL) {
         claims_add(&link->claims, &held->claim, clock_monotonic_us());
-    }
-}
-
-static void locate_observed(const struct link *link, struct observed *observed)
-{
-    if (locate(link, &observed->place)) {
-        observed->has_mac = false;
-        observed->awaits_answer = false;
-        observed->n_unanswered = 0;
     }
 }
 
@@ -227,15 +162,8 @@ static void handle_frame(struct link *link, const struct received_frame *receive
     const struct frame *frame = &received->frame;
     struct held *held = find_held(link, &frame->address);
 
-    for (struct observed *observed = link->observed; observed != NULL; observed = observed->next) {
-        if (frame->kind == FRAME_CLAIM && is_at(&observed->place, received)) {
-            observed->has_mac = true;
-            observed->mac = frame->sender;
-            observed->awaits_answer = false;
-            observed->n_unanswered = 0;
-        }
-    }
-    if (held == NULL || !is_at(&held->place, received)) {
+    pings_hear(&link->pings, received);
+    if (held == NULL || !place_has_frame(&held->place, received)) {
         return;
     }
     if (frame->kind == FRAME_CLAIM || frame->kind == FRAME_CHALLENGE) {
@@ -309,40 +237,22 @@ static void on_frames(uv_poll_t *poll, int status, int events)
     schedule_claims(link);
 }
 
-static void ping(struct link *link, struct observed *observed)
-{
-    struct frame frame = frame_from(&observed->place, FRAME_PING);
-
-    frame.is_unicast = observed->has_mac && observed->n_unanswered < PING_ALL_AFTER;
-    frame.receiver = observed->mac;
-    observed->awaits_answer = send_frame(link, &observed->place, &frame);
-}
-
-/* Silence is counted in pings, so time in which the process didn't run adds nothing to it. */
 static void on_ping_due(uv_timer_t *timer)
 {
     struct link *link = timer->data;
-    bool has_heard_all[2];
 
     for (size_t i = 0; i < 2; i++) {
         bool is_drained = receive(link, link->fds[i], BATCHES_BEFORE_PING);
+        bool has_dropped = frame_socket_has_dropped(link->fds[i]);
 
-        has_heard_all[i] = !frame_socket_has_dropped(link->fds[i]) && is_drained;
-    }
-    if (link->is_closing) {
-        return;
-    }
-    for (struct observed *observed = link->observed; observed != NULL; observed = observed->next) {
-        if (observed->awaits_answer && has_heard_all[observed->place.address.family == 6]) {
-            observed->n_unanswered++;
+        if (link->is_closing) {
+            return;
         }
-        if (observed->place.interface != NULL) {
-            ping(link, observed);
-        }
+        pings_send(&link->pings, i == 0 ? 4 : 6, is_drained && !has_dropped, send_frame, link);
     }
     schedule_claims(link);
     uv_update_time(link->options.loop);
-    uv_timer_start(timer, on_ping_due, PING_INTERVAL_MS, 0);
+    uv_timer_start(timer, on_ping_due, PINGS_INTERVAL_MS, 0);
 }
 
 static void on_reload_due(uv_timer_t *timer)
@@ -366,9 +276,7 @@ static void on_reload_due(uv_timer_t *timer)
     for (struct held *held = next_held(link, NULL); held != NULL; held = next_held(link, held)) {
         locate_held(link, held);
     }
-    for (struct observed *observed = link->observed; observed != NULL; observed = observed->next) {
-        locate_observed(link, observed);
-    }
+    pings_locate(&link->pings, link->interfaces);
     schedule_claims(link);
     link->options.on_interfaces(link->options.data);
 }
@@ -396,12 +304,7 @@ static void link_free(struct link *link)
         free(held);
     }
     table_close(&link->held);
-    while (link->observed != NULL) {
-        struct observed *first = link->observed;
-
-        link->observed = first->next;
-        free(first);
-    }
+    pings_close(&link->pings);
     multicast_close(&link->multicast);
     for (size_t i = 0; i < 2; i++) {
         if (link->fds[i] >= 0) {
@@ -459,7 +362,7 @@ int link_open(const struct link_options *options, struct link **ret_link, struct
         link_close(link, NULL, NULL);
         return (int)error->code;
     }
-    uv_timer_start(&link->ping_timer, on_ping_due, PING_INTERVAL_MS, 0);
+    uv_timer_start(&link->ping_timer, on_ping_due, PINGS_INTERVAL_MS, 0);
     *ret_link = link;
     return ERROR_NONE;
 }
@@ -519,7 +422,7 @@ int link_hold(struct link *link, const struct ip *address, const char *parent, s
         held->place.address = *address;
         table_add(&link->held, &held->entry, &held->place.address, sizeof *address);
     }
-    set_parent(&held->place, parent);
+    place_set_parent(&held->place, parent);
     locate_held(link, held);
     schedule_claims(link);
     return ERROR_NONE;
@@ -548,46 +451,12 @@ void link_confirm(struct link *link, uint64_t until_us)
 int link_observe(struct link *link, uint64_t member_id, const struct ip *address,
                  const char *parent, struct error *error)
 {
-    struct observed **at = &link->observed;
-    struct observed *observed;
-
-    while (*at != NULL && (*at)->member_id != member_id) {
-        at = &(*at)->next;
-    }
-    observed = *at;
-    if (address == NULL) {
-        *at = observed == NULL ? NULL : observed->next;
-        free(observed);
-        return ERROR_NONE;
-    }
-    if (observed == NULL) {
-        observed = calloc(1, sizeof *observed);
-        if (observed == NULL) {
-            return error_no_memory(error);
-        }
-        observed->member_id = member_id;
-        *at = observed;
-    }
-    if (ip_compare(&observed->place.address, address) != 0) {
-        observed->place.address = *address;
-        observed->has_mac = false; /* The new holder of the former address may have answered. */
-        observed->awaits_answer = false;
-    }
-    set_parent(&observed->place, parent);
-    locate_observed(link, observed);
-    return ERROR_NONE;
+    return pings_set(&link->pings, link->interfaces, member_id, address, parent)
+               ? ERROR_NONE
+               : error_no_memory(error);
 }
 
 bool link_get_silence(const struct link *link, uint64_t member_id, uint64_t *ret_silent_ms)
 {
-    const struct observed *observed = link->observed;
-
-    while (observed != NULL && observed->member_id != member_id) {
-        observed = observed->next;
-    }
-    if (observed == NULL || observed->place.interface == NULL) {
-        return false;
-    }
-    *ret_silent_ms = observed->n_unanswered * PING_INTERVAL_MS;
-    return true;
+    return pings_get_silence(&link->pings, member_id, ret_silent_ms);
 }

@@ -5,6 +5,7 @@ fuzz_tests = \
 	test/fuzz/fuzz_generate \
 	test/fuzz/fuzz_http \
 	test/fuzz/fuzz_sql_guard \
+	test/fuzz/fuzz_traffic \
 	test/fuzz/fuzz_wal \
 	test/fuzz/fuzz_websocket \
 	test/fuzz/fuzz_wire
@@ -16,6 +17,8 @@ test_fuzz_fuzz_generate_SOURCES = test/fuzz/fuzz_generate.c test/fuzz/replay.c
 test_fuzz_fuzz_generate_LDADD = $(generate_libraries)
 test_fuzz_fuzz_http_SOURCES = test/fuzz/fuzz_http.c test/fuzz/replay.c
 test_fuzz_fuzz_sql_guard_SOURCES = test/fuzz/fuzz_sql_guard.c test/fuzz/replay.c
+test_fuzz_fuzz_traffic_SOURCES = test/fuzz/fuzz_traffic.c test/fuzz/replay.c
+test_fuzz_fuzz_traffic_LDADD = $(traffic_libraries)
 test_fuzz_fuzz_wal_SOURCES = test/fuzz/fuzz_wal.c test/fuzz/replay.c
 test_fuzz_fuzz_websocket_SOURCES = test/fuzz/fuzz_websocket.c test/fuzz/replay.c
 test_fuzz_fuzz_wire_SOURCES = test/fuzz/fuzz_wire.c test/fuzz/replay.c

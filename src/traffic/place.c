@@ -1,0 +1,36 @@
+#include "traffic/place.h"
+
+#include <stdio.h>
+
+void place_set_parent(struct place *place, const char *parent)
+{
+    snprintf(place->parent, sizeof place->parent, "%s", parent == NULL ? "" : parent);
+}
+
+bool place_locate(struct place *place, const struct interfaces *interfaces)
+{
+    const struct ip_subnet host = {place->address, place->address.family == 4 ? 32 : 128};
+    uint64_t former_epoch = place->epoch;
+
+    place->interface = interfaces_find(interfaces, &host, place->parent);
+    place->epoch = place->interface == NULL ? 0 : place->interface->epoch;
+    return place->epoch != former_epoch;
+}
+
+bool place_has_frame(const struct place *place, const struct received_frame *received)
+{
+    return place->interface != NULL && place->interface->index == received->interface &&
+           ip_compare(&place->address, &received->frame.address) == 0;
+}
+
+/* An ARP request without an asker changes no neighbour's cache. In IPv6 it would disturb the
+ * detection of duplicates. */
+struct frame place_make_frame(const struct place *place, enum frame_kind kind)
+{
+    return (struct frame){
+        .kind = kind,
+        .address = place->address,
+        .asker = place->address.family == 4 ? (struct ip){.family = 4} : place->interface->ipv6,
+        .sender = place->interface->mac,
+    };
+}

@@ -1,0 +1,28 @@
+/* place.h - an address on the link, and the interface through which this node reaches that link. */
+#ifndef LBSTATE_TRAFFIC_PLACE_H
+#define LBSTATE_TRAFFIC_PLACE_H
+
+#include "traffic/frame_socket.h"
+#include "traffic/interfaces.h"
+
+struct place {
+    struct ip address;
+    char parent[INTERFACE_NAME_SIZE + 1]; /* A name that was cut is still too long to match. */
+    const struct interface *interface;    /* NULL: it has no working one. */
+    uint64_t epoch;                       /* That of INTERFACE, or 0. */
+};
+
+/* PARENT may be NULL. */
+void place_set_parent(struct place *place, const char *parent);
+
+/* Finds the interface. It must be called after each change of the place or of INTERFACES. True: it
+ * is another one now, or it was interrupted. */
+bool place_locate(struct place *place, const struct interfaces *interfaces);
+
+/* True: the frame is about the address, and has arrived on its interface. */
+bool place_has_frame(const struct place *place, const struct received_frame *received);
+
+/* Returns a frame to all. The place must have an interface. */
+struct frame place_make_frame(const struct place *place, enum frame_kind kind);
+
+#endif

@@ -1,0 +1,299 @@
+/* The pure parts of the link and the prober, and the table in which both find things. */
+#include "base/clock.h"
+#include "base/table.h"
+#include "test/lib/cmocka_all.h"
+#include "traffic/claims.h"
+#include "traffic/probe_rules.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#define N_CLAIMS 3300
+
+static const struct mac low = {{2, 0, 0, 0, 0, 1}};
+static const struct mac own = {{2, 0, 0, 0, 0, 2}};
+static const struct mac high = {{2, 0, 0, 0, 0, 3}};
+
+static struct claims claims;
+static struct claim held[N_CLAIMS];
+static uint64_t now_us;
+static bool can_send;
+static unsigned n_sent;
+static char transcript[256]; /* Of the first claim: A or C for the kind, and the millisecond. */
+
+static bool record(void *data, struct claim *claim, enum frame_kind kind)
+{
+    size_t used = strlen(transcript);
+
+    (void)data;
+    n_sent += can_send;
+    if (can_send && claim == held) {
+        snprintf(transcript + used, sizeof transcript - used, "%s%c%u", used == 0 ? "" : " ",
+                 kind == FRAME_CLAIM ? 'A' : 'C', (unsigned)(now_us / 1000));
+    }
+    return can_send;
+}
+
+static void begin(bool is_confirmed)
+{
+    now_us = 0;
+    n_sent = 0;
+    can_send = true;
+    transcript[0] = '\0';
+    claims_init(&claims, record, NULL);
+    claims_confirm(&claims, is_confirmed ? CLOCK_NEVER_US : 0, now_us);
+    claims_add(&claims, held, now_us);
+}
+
+/* Runs until END_MS, and checks what was sent since the last call. */
+static void expect_until(uint64_t end_ms, const char *expected)
+{
+    for (; now_us < end_ms * 1000; now_us += 1000) {
+        if (claims_due_us(&claims) <= now_us) {
+            claims_run(&claims, now_us);
+        }
+    }
+    assert_string_equal(transcript, expected);
+    transcript[0] = '\0';
+}
+
+static bool contest(enum frame_kind kind, struct mac sender)
+{
+    return claims_contest(&claims, held, &(struct frame){.kind = kind, .sender = sender}, &own,
+                          now_us);
+}
+
+static bool ask(enum frame_kind kind, bool is_unicast)
+{
+    const struct frame frame = {.kind = kind, .is_unicast = is_unicast};
+
+    if (!claims_may_answer(held, &frame)) {
+        return false;
+    }
+    claims_answered(&claims, held, &frame, now_us);
+    return true;
+}
+
+static void a_confirmed_holder_announces_and_defends(void **state)
+{
+    (void)state;
+    begin(true);
+    assert_true(ask(FRAME_REQUEST, false));
+    expect_until(40000, "A0 A200 A1200 A2200 A32200");
+    for (unsigned i = 0; i < 100; i++) {
+        assert_true(contest(i % 2 == 0 ? FRAME_CLAIM : FRAME_CHALLENGE, low));
+    }
+    expect_until(45000, "A40000 A41000");
+
+    assert_true(ask(FRAME_PING, true));
+    claims_doubt(&claims, now_us);
+    claims_confirm(&claims, now_us + 5000000, now_us);
+    expect_until(46000, "");
+    assert_true(ask(FRAME_PING, false));
+    expect_until(51000, "A46000 A47000");
+    claims_confirm(&claims, now_us, now_us); /* A response that came too late. */
+    expect_until(52000, "");
+    claims_confirm(&claims, now_us + 800000, now_us);
+    expect_until(60000, "A52000");
+}
+
+static void an_unconfirmed_holder_asks_first(void **state)
+{
+    (void)state;
+    begin(false);
+    expect_until(250, "C0 C100");
+    assert_false(ask(FRAME_REQUEST, false));
+    assert_true(ask(FRAME_PING, false));
+    assert_true(contest(FRAME_CHALLENGE, high));
+    expect_until(2000, "");
+    assert_true(ask(FRAME_REQUEST, false));
+    assert_true(ask(FRAME_REQUEST, false));
+    expect_until(31000, "C2000 C30250");
+    claims_doubt(&claims, now_us);
+    assert_false(ask(FRAME_REQUEST, true));
+    expect_until(31050, "C31000");
+    assert_false(contest(FRAME_CLAIM, high));
+}
+
+static void one_of_two_unconfirmed_holders_defends(void **state)
+{
+    (void)state;
+    begin(false);
+    expect_until(2000, "C0 C100");
+    assert_true(contest(FRAME_CHALLENGE, low));
+    expect_until(4000, "A2000");
+    assert_true(ask(FRAME_REQUEST, false));
+    assert_true(contest(FRAME_CHALLENGE, low));
+    expect_until(4010, "C4000");
+    assert_true(contest(FRAME_CHALLENGE, high));
+    expect_until(4020, "A4010");
+}
+
+static void announcements_are_paced_and_not_lost(void **state)
+{
+    (void)state;
+    begin(true);
+    can_send = false;
+    expect_until(10, "");
+    can_send = true;
+    expect_until(11, "A10");
+    for (size_t i = 1; i < N_CLAIMS; i++) {
+        claims_add(&claims, &held[i], now_us);
+    }
+    expect_until(12, "");
+    assert_int_equal(n_sent, 1 + CLAIMS_BURST);
+    expect_until(5000, "A210 A1210 A2210");
+    assert_int_equal(n_sent, 4 * N_CLAIMS);
+
+    /* After a lapse, an address that has just moved here comes before the others. */
+    claims_confirm(&claims, 0, now_us);
+    claims_remove(&claims, held);
+    claims_add(&claims, held, now_us);
+    claims_confirm(&claims, CLOCK_NEVER_US, now_us);
+    expect_until(5001, "A5000");
+
+    /* Strangers can cause one refresh of all of them in 13 s. */
+    expect_until(10000, "A5200 A6200 A7200");
+    n_sent = 0;
+    for (; now_us < 20000000; now_us += 1000) {
+        assert_true(ask(FRAME_PING, false));
+        claims_run(&claims, now_us);
+    }
+    assert_int_equal(n_sent, 2 * N_CLAIMS);
+}
+
+static void invalid_frames_are_refused(void **state)
+{
+    struct frame frame = {.kind = FRAME_CHALLENGE, .sender = own};
+    uint8_t data[FRAME_SIZE_MAX];
+    struct frame parsed;
+    size_t size;
+
+    (void)state;
+    assert_true(ip_parse("2001:db8::80", &frame.address) && ip_parse("fe80::1", &frame.asker));
+    size = frame_write(&frame, data);
+    assert_true(frame_parse(data, size, &parsed));
+    assert_int_equal(parsed.kind, FRAME_CHALLENGE);
+    for (size_t i = 0; i < size; i++) {
+        assert_false(frame_parse(data, i, &parsed));
+        data[i] ^= 0x10;
+        /* The MAC addresses, the traffic class and the flow label may be anything. */
+        assert_int_equal(frame_parse(data, size, &parsed), i < 12 || (i >= 15 && i < 18));
+        data[i] ^= 0x10;
+    }
+    frame.sender.bytes[0] = 1;
+    assert_false(frame_parse(data, frame_write(&frame, data), &parsed));
+}
+
+static void results_count_in_a_row(void **state)
+{
+    const struct check_settings settings = {.n_successes = 2, .n_failures = 3};
+    const char results[] = "-+-++--+---+";
+    const char expected[] = "000011111100";
+    struct probe_count count = {CHECK_UNKNOWN, 0};
+
+    (void)state;
+    for (size_t i = 0; results[i] != '\0'; i++) {
+        assert_int_equal(probe_count(&count, results[i] == '+', &settings),
+                         i == 0 || expected[i] != expected[i - 1]);
+        assert_int_equal(count.status, expected[i] == '1' ? CHECK_ONLINE : CHECK_OFFLINE);
+    }
+    assert_int_equal(probe_result_of_errno(EMFILE).verdict, PROBE_VOID);
+    assert_int_equal(probe_result_of_errno(EHOSTUNREACH).verdict, PROBE_FAILED);
+}
+
+static void turns_are_spread_over_the_interval(void **state)
+{
+    unsigned n_by_tenth[100] = {0};
+
+    (void)state;
+    for (uint32_t serial = 1; serial <= 30000; serial++) {
+        uint64_t turn_ms = probe_turn_ms(serial, 10000, 123456);
+
+        assert_in_range(turn_ms, 123456, 133455);
+        assert_int_equal(probe_turn_ms(serial, 10000, turn_ms + 1), turn_ms + 10000);
+        n_by_tenth[(turn_ms - 123456) / 100]++;
+    }
+    for (size_t i = 0; i < 100; i++) {
+        assert_in_range(n_by_tenth[i], 290, 310);
+    }
+    assert_int_equal(probe_turn_ms(7, 1, 5), 5);
+    assert_in_range(probe_turn_ms(7, UINT32_MAX, 5), 5, UINT64_C(4) + UINT32_MAX);
+}
+
+static void the_final_http_status_decides(void **state)
+{
+    static const struct {
+        const char *response;
+        enum probe_verdict verdict;
+    } cases[] = {
+        {"", PROBE_PENDING},
+        {"HTTP/1.1 200", PROBE_PENDING},
+        {"HTTP/1.1 200\r", PROBE_PASSED},
+        {"HTTP/1.0 399 ", PROBE_PASSED},
+        {"HTTP/1.1 400 ", PROBE_FAILED},
+        {"HTTP/1.1 2000 ", PROBE_FAILED},
+        {"HTTP/1.1 000 ", PROBE_FAILED},
+        {"2", PROBE_FAILED},
+        {"HTTP/1.1 103 \r\nLink: </a>\r\n", PROBE_PENDING},
+        {"HTTP/1.1 103 \r\n\r\nHTTP/1.1 204 ", PROBE_PASSED},
+        {"HTTP/1.1 100 \r\n\r\nHTTP/1.1 500 ", PROBE_FAILED},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(
+            probe_result_of_response(cases[i].response, strlen(cases[i].response)).verdict,
+            cases[i].verdict);
+    }
+}
+
+static void a_table_finds_and_visits_its_entries(void **state)
+{
+    static struct item {
+        unsigned key;
+        struct table_entry entry;
+    } items[1000];
+    struct table table = {0};
+    struct table_entry *next;
+    unsigned n_visited = 0;
+
+    (void)state;
+    assert_null(table_next(&table, NULL));
+    for (unsigned i = 0; i < 1000; i++) {
+        items[i].key = i;
+        table_add(&table, &items[i].entry, &items[i].key, sizeof i);
+    }
+    for (struct table_entry *at = table_next(&table, NULL); at != NULL; at = next) {
+        next = table_next(&table, at);
+        n_visited++;
+        if (table_object(at, struct item, entry)->key % 2 == 1) {
+            table_remove(&table, at);
+        }
+    }
+    assert_int_equal(n_visited, 1000);
+    assert_int_equal(table.n_entries, 500);
+    for (unsigned i = 0; i < 1000; i++) {
+        assert_ptr_equal(table_object(table_find(&table, &i, sizeof i), struct item, entry),
+                         i % 2 == 0 ? &items[i] : NULL);
+    }
+    table_close(&table);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_confirmed_holder_announces_and_defends),
+        cmocka_unit_test(an_unconfirmed_holder_asks_first),
+        cmocka_unit_test(one_of_two_unconfirmed_holders_defends),
+        cmocka_unit_test(announcements_are_paced_and_not_lost),
+        cmocka_unit_test(invalid_frames_are_refused),
+        cmocka_unit_test(results_count_in_a_row),
+        cmocka_unit_test(turns_are_spread_over_the_interval),
+        cmocka_unit_test(the_final_http_status_decides),
+        cmocka_unit_test(a_table_finds_and_visits_its_entries),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

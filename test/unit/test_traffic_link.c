@@ -1,0 +1,440 @@
+/* The link against the real kernel. The switch of the nodes A and B is a bridge that snoops on MLD.
+ * It is also their neighbour. */
+#include "base/clock.h"
+#include "test/unit/wire_fixture.h"
+#include "traffic/frame_socket.h"
+#include "traffic/link.h"
+
+#include <linux/if_packet.h>
+#include <net/if.h>
+#include <string.h>
+#include <unistd.h>
+
+#define MAC_A  "02:00:00:00:00:0a"
+#define MAC_B  "02:00:00:00:00:0b"
+#define IPV4   "198.18.0.128"
+#define IPV6   "2001:db8::80"
+#define N_MANY 3300
+#define MANY   0x1000 /* The last two bytes of the first of them. */
+
+struct node {
+    char letter;
+    struct machine machine;
+    struct link *link;
+    unsigned n_changes;
+    unsigned n_yielded;
+
+    /* What the switch has seen of it. */
+    unsigned n_claims; /* For IPV4 and IPV6. */
+    unsigned n_pings_to_all;
+};
+
+static struct node a;
+static struct node b;
+static struct machine lan;
+static int bridge_index;
+static uv_poll_t sniffers[2];
+static int sniffer_fds[2];
+static bool was_announced[2][N_MANY];
+static unsigned n_announced;
+static struct error error;
+
+static void on_sniffed(uv_poll_t *poll, int status, int events)
+{
+    size_t family = (size_t)(poll - sniffers);
+    struct frame_batch batch = {.is_last = false};
+
+    (void)status;
+    (void)events;
+    while (!batch.is_last) {
+        assert_int_equal(frame_socket_receive(sniffer_fds[family], &batch, &error), 0);
+        for (size_t i = 0; i < batch.n_frames; i++) {
+            const struct frame *frame = &batch.frames[i].frame;
+            const uint8_t *end = frame->address.bytes + (family == 0 ? 2 : 14);
+            struct node *sender = frame->sender.bytes[5] == 0x0a ? &a : &b;
+            unsigned number = (unsigned)end[0] << 8 | end[1];
+
+            sender->n_claims += frame->kind == FRAME_CLAIM && number == 0x80;
+            sender->n_pings_to_all += frame->kind == FRAME_PING && !frame->is_unicast;
+            if (frame->kind == FRAME_CLAIM && number - MANY < N_MANY) {
+                n_announced += !was_announced[family][number - MANY];
+                was_announced[family][number - MANY] = true;
+            }
+        }
+    }
+}
+
+static void on_interfaces(void *data)
+{
+    ((struct node *)data)->n_changes++;
+}
+
+static void on_yielded(void *data, const struct ip *address)
+{
+    assert_int_equal(address->bytes[address->family == 4 ? 3 : 15], 0x80);
+    ((struct node *)data)->n_yielded++;
+}
+
+static void add_addresses(const struct node *node, const char *name)
+{
+    wire_do(&node->machine,
+            "ip link set %s up; ip address add 198.18.0.%d/16 dev %s;"
+            "ip address add 2001:db8::%c/64 dev %s",
+            name, node->letter - 'a' + 10, name, node->letter, name);
+}
+
+static void plug_in(const struct node *node)
+{
+    wire_do(&lan,
+            "n=%c; ip link add p$n type veth peer eth0 address 02:00:00:00:00:0$n "
+            "netns /proc/$PPID/fd/%d; ip link set p$n master br0 up",
+            node->letter, node->machine.namespace);
+    add_addresses(node, "eth0");
+}
+
+/* Returns what link_check_route() says. */
+static const char *check(const struct node *node, const char *route, const char *parent)
+{
+    struct ip_subnet subnet;
+
+    assert_true(ip_subnet_parse(route, &subnet));
+    return link_check_route(node->link, &subnet, parent, &error) == 0 ? "" : error.message;
+}
+
+static bool works(const struct node *node)
+{
+    return check(node, IPV4 "/28", NULL)[0] == '\0' && check(node, IPV6 "/124", NULL)[0] == '\0';
+}
+
+static void start_node(struct node *node, char letter)
+{
+    const struct link_options options = {&node->machine.loop, node, on_interfaces, on_yielded};
+
+    *node = (struct node){.letter = letter};
+    wire_start(&node->machine);
+    wire_do(&node->machine,
+            "cd /proc/sys/net; echo 1 | tee ipv4/ip_forward ipv6/conf/all/forwarding >/dev/null");
+    assert_int_equal(link_open(&options, &node->link, &error), 0);
+    plug_in(node);
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    wire_start(&lan);
+    wire_do(&lan, "ip link add br0 address 02:00:00:00:00:01 type bridge; ip link set br0 up;"
+                  "ip address add 198.18.0.1/16 dev br0; ip address add 2001:db8::1/64 dev br0");
+    bridge_index = (int)if_nametoindex("br0");
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(frame_socket_open(i == 0 ? 4 : 6, &sniffer_fds[i], &error), 0);
+        uv_poll_init(&lan.loop, &sniffers[i], sniffer_fds[i]);
+        uv_poll_start(&sniffers[i], UV_READABLE, on_sniffed);
+    }
+    start_node(&a, 'a');
+    start_node(&b, 'b');
+    WIRE_WAIT(works(&a) && works(&b) &&
+              wire_holds(&lan, "[ $(bridge link | grep -c forwarding) = 2 ];"
+                               "ip link show br0 | grep -q 'state UP'"));
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    link_close(a.link, NULL, NULL);
+    link_close(b.link, NULL, NULL);
+    for (size_t i = 0; i < 2; i++) {
+        uv_close((uv_handle_t *)&sniffers[i], NULL);
+        close(sniffer_fds[i]);
+    }
+    wire_stop_all();
+    return 0;
+}
+
+static void hold(const struct node *node, bool is_confirmed)
+{
+    const struct ip both[] = {wire_ip(IPV4), wire_ip(IPV6)};
+
+    link_confirm(node->link, is_confirmed ? CLOCK_NEVER_US : 0);
+    assert_int_equal(link_hold(node->link, &both[0], NULL, &error), 0);
+    assert_int_equal(link_hold(node->link, &both[1], NULL, &error), 0);
+}
+
+static void observe(const struct node *node, uint64_t member_id, const char *text)
+{
+    const struct ip address = wire_ip(text);
+
+    assert_int_equal(link_observe(node->link, member_id, &address, NULL, &error), 0);
+}
+
+static uint64_t silence_ms(const struct node *node, uint64_t member_id)
+{
+    uint64_t silent_ms = 0;
+
+    assert_true(link_get_silence(node->link, member_id, &silent_ms));
+    return silent_ms;
+}
+
+static bool neighbour_has(const char *text)
+{
+    return wire_holds(&lan, "[ $(ip neighbour | grep -cE '^(" IPV4 "|" IPV6 ") .*%s') = 2 ]", text);
+}
+
+static bool neighbour_finds(const char *mac)
+{
+    return neighbour_has(mac) ||
+           !wire_holds(&lan, "for a in " IPV4 " " IPV6 "; do ip neighbour replace $a dev br0 use;"
+                             "done");
+}
+
+static void make_neighbour_forget(void)
+{
+    wire_do(&lan, "ip neighbour flush dev br0");
+}
+
+static void make_neighbour_believe(const char *mac, const char *state)
+{
+    wire_do(&lan,
+            "for a in " IPV4 " " IPV6 "; do ip neighbour replace $a dev br0 lladdr %s nud %s; done",
+            mac, state);
+}
+
+static void says_what_a_route_lacks(void **state)
+{
+    const struct ip own = wire_ip("2001:db8::a");
+    const struct ip other = wire_ip("2001:db8::b");
+
+    (void)state;
+    assert_true(link_is_own_address(a.link, &own));
+    assert_false(link_is_own_address(a.link, &other));
+    assert_string_equal(check(&a, "192.0.2.0/28", "eth0"), "");
+    assert_non_null(strstr(check(&a, "192.0.2.0/28", NULL), "contains 192.0.2.0/28"));
+    assert_non_null(strstr(check(&a, "198.18.0.0/15", NULL), "contains 198.18.0.0/15"));
+    assert_string_equal(check(&a, IPV4 "/28", "eth1"), "There is no interface eth1");
+    assert_non_null(strstr(check(&a, IPV4 "/28", "lo"), "not an Ethernet interface"));
+
+    wire_do(&a.machine,
+            "cd /proc/sys/net;"
+            "echo 0 | tee ipv6/conf/all/forwarding ipv4/conf/eth0/forwarding >/dev/null");
+    WIRE_WAIT(strstr(check(&a, IPV4 "/28", NULL), "eth0 does not forward IPv4") != NULL);
+    WIRE_WAIT(strstr(check(&a, IPV6 "/124", NULL), "eth0 does not forward IPv6") != NULL);
+    a.n_changes = 0;
+    wire_do(&lan, "ip link set pa down");
+    WIRE_WAIT(strstr(check(&a, IPV4 "/28", NULL), "eth0 has no carrier") != NULL);
+    assert_true(a.n_changes > 0);
+    wire_do(&a.machine, "ip link set eth0 down");
+    WIRE_WAIT(strstr(check(&a, IPV4 "/28", NULL), "eth0 is down") != NULL);
+}
+
+static void answers_a_real_neighbour(void **state)
+{
+    const struct ip ipv6 = wire_ip(IPV6);
+
+    (void)state;
+    /* A port now gets only the groups that it has joined. */
+    wire_do(&lan, "ip link set br0 type bridge mcast_query_response_interval 1 mcast_querier 1");
+    hold(&a, false);
+    WIRE_WAIT(neighbour_finds(MAC_A " REACHABLE"));
+    WIRE_WAIT(wire_holds(&lan, "bridge mdb | grep -q 'port pa grp ff02::1:ff00:80 '"));
+    wire_do(&a.machine, "! ip address | grep -qE '" IPV4 "|" IPV6 "'");
+
+    make_neighbour_believe(MAC_A, "probe"); /* It asks by unicast. */
+    WIRE_WAIT(neighbour_has(MAC_A " REACHABLE"));
+
+    wire_do(&lan, "cd /proc/sys/net/ipv6; echo 1 >conf/br0/accept_dad;"
+                  "echo 200 >conf/br0/dad_transmits; ip address add " IPV6 "/128 dev br0");
+    WIRE_WAIT(wire_holds(&lan, "ip address | grep -q dadfailed"));
+
+    link_release(a.link, &ipv6);
+    wire_do(&a.machine, "! ip maddress | grep -q ff02::1:ff00:80$");
+}
+
+static void the_confirmed_holder_wins(void **state)
+{
+    (void)state;
+    hold(&a, false);
+    WIRE_WAIT(neighbour_finds(MAC_A));
+    hold(&b, true);
+    WIRE_WAIT(a.n_yielded == 2 && neighbour_has(MAC_B));
+    assert_int_equal(b.n_yielded, 0);
+}
+
+static void expect_a_to_yield_silently(void)
+{
+    WIRE_WAIT(a.n_yielded == 2);
+    assert_int_equal(a.n_claims, 0);
+    assert_int_equal(b.n_yielded, 0);
+}
+
+static void takes_nothing_back_when_the_carrier_returns(void **state)
+{
+    (void)state;
+    hold(&a, false);
+    WIRE_WAIT(neighbour_finds(MAC_A));
+    wire_do(&lan, "ip link set pa down");
+    WIRE_WAIT(!works(&a));
+    hold(&b, true);
+    WIRE_WAIT(b.n_claims >= 8); /* Its announcements are over. */
+    a.n_claims = 0;
+    wire_do(&lan, "ip link set pa up");
+    expect_a_to_yield_silently();
+}
+
+static void takes_nothing_back_after_a_freeze(void **state)
+{
+    (void)state;
+    hold(&a, false);
+    WIRE_WAIT(neighbour_finds(MAC_A));
+    a.machine.is_frozen = true;
+    make_neighbour_forget();
+    assert_false(neighbour_finds(MAC_A)); /* Its requests wait for A. */
+    hold(&b, true);
+    wire_run_for(700);
+    a.n_claims = 0;
+    a.machine.is_frozen = false;
+    expect_a_to_yield_silently();
+}
+
+static void announces_again_when_a_partition_heals(void **state)
+{
+    (void)state;
+    wire_do(&lan, "ip link set pa nomaster");
+    observe(&a, 2, IPV4);
+    hold(&b, true);
+    WIRE_WAIT(b.n_claims >= 8);
+    make_neighbour_believe(MAC_A, "stale");
+    wire_do(&lan, "ip link set pa master br0");
+    WIRE_WAIT(neighbour_has(MAC_B));
+}
+
+static void follows_its_interface(void **state)
+{
+    (void)state;
+    hold(&a, true);
+    WIRE_WAIT(a.n_claims >= 8);
+
+    wire_do(&a.machine, "ip link set eth0 down; ip address flush eth0; ip link set eth0 name new0");
+    add_addresses(&a, "new0");
+    WIRE_WAIT(a.n_claims >= 10 && neighbour_finds(MAC_A));
+
+    wire_do(&a.machine, "ip link delete new0");
+    plug_in(&a);
+    make_neighbour_forget();
+    WIRE_WAIT(neighbour_finds(MAC_A " REACHABLE"));
+
+    wire_do(&a.machine, "ip address flush eth0; ip link add br1 address 02:00:00:00:01:0a type "
+                        "bridge; ip link set eth0 master br1");
+    add_addresses(&a, "br1");
+    WIRE_WAIT(neighbour_has("02:00:00:00:01:0a"));
+    make_neighbour_forget();
+    WIRE_WAIT(neighbour_finds("02:00:00:00:01:0a REACHABLE"));
+    assert_non_null(strstr(check(&a, IPV4 "/28", "eth0"), "is a port of a bridge"));
+}
+
+/* Sends from the switch to A, with a tag unless VLAN is 0. */
+static void inject(const struct frame *frame, uint8_t vlan)
+{
+    const struct sockaddr_ll to = {.sll_family = AF_PACKET, .sll_ifindex = bridge_index};
+    uint8_t data[FRAME_SIZE_MAX + 4];
+    size_t size = frame_write(frame, data);
+
+    if (vlan != 0) {
+        memmove(data + 16, data + 12, size - 12);
+        memcpy(data + 12, (uint8_t[]){0x81, 0, 0, vlan}, 4);
+        size += 4;
+    }
+    assert_int_equal(sendto(sniffer_fds[0], data, size, 0, (const void *)&to, sizeof to), size);
+}
+
+static void ignores_other_vlans_and_its_own_frames(void **state)
+{
+    struct frame claim = {.kind = FRAME_CLAIM, .sender = {{2, 0, 0, 0, 0, 0x0a}}};
+
+    (void)state;
+    hold(&a, false);
+    claim.address = wire_ip(IPV4);
+    inject(&claim, 0);
+    claim.sender.bytes[5] = 1;
+    inject(&claim, 7);
+    claim.address = wire_ip(IPV6);
+    inject(&claim, 7);
+    WIRE_WAIT(neighbour_finds(MAC_A));
+    assert_int_equal(a.n_yielded, 0);
+    inject(&claim, 0);
+    WIRE_WAIT(a.n_yielded == 1);
+}
+
+static void counts_only_real_silence(void **state)
+{
+    struct frame noise = {.address = wire_ip("198.18.0.99"), .sender = {{2, 0, 0, 0, 0, 1}}};
+    uint64_t silent_ms;
+
+    (void)state;
+    assert_false(link_get_silence(a.link, 4, &silent_ms));
+    observe(&a, 4, IPV4);
+    observe(&a, 6, IPV6);
+    WIRE_WAIT(silence_ms(&a, 4) >= 200 && silence_ms(&a, 6) >= 200);
+    hold(&b, false);
+    WIRE_WAIT(silence_ms(&a, 4) == 0 && silence_ms(&a, 6) == 0);
+    wire_run_for(0);
+    a.n_pings_to_all = 0;
+    wire_run_for(300);
+    assert_int_equal(a.n_pings_to_all, 0);
+
+    b.machine.is_frozen = true;
+    WIRE_WAIT(silence_ms(&a, 4) >= 200 && silence_ms(&a, 6) >= 200);
+    a.machine.is_frozen = true;
+    silent_ms = silence_ms(&a, 4);
+    wire_run_for(300);
+    for (unsigned i = 0; i < 12000; i++) { /* They overflow the queue. */
+        inject(&noise, 0);
+    }
+    a.machine.is_frozen = false;
+    wire_run_for(0);
+    assert_int_equal(silence_ms(&a, 4), silent_ms);
+
+    b.machine.is_frozen = false;
+    WIRE_WAIT(silence_ms(&a, 4) == 0 && silence_ms(&a, 6) == 0);
+    assert_int_equal(link_observe(a.link, 6, NULL, NULL, &error), 0);
+    assert_false(link_get_silence(a.link, 6, &silent_ms));
+    wire_do(&lan, "ip link set pa down");
+    WIRE_WAIT(!link_get_silence(a.link, 4, &silent_ms));
+}
+
+static void announces_thousands_of_addresses(void **state)
+{
+    struct ip both[] = {wire_ip("198.18.16.0"), wire_ip("2001:db8::1000")};
+
+    (void)state;
+    link_confirm(a.link, CLOCK_NEVER_US);
+    for (unsigned i = 0; i < 2 * N_MANY; i++) {
+        assert_int_equal(link_hold(a.link, &both[i % 2], NULL, &error), 0);
+        assert_true(ip_next(&both[i % 2], &both[i % 2]));
+    }
+    WIRE_WAIT(n_announced == 2 * N_MANY);
+    wire_do(&a.machine, "[ $(grep -c ff0200000000000000000001ff001 /proc/net/igmp6) = %d ]",
+            N_MANY);
+    wire_do(&lan, "ip link set pa down");
+    WIRE_WAIT(wire_holds(&a.machine, "! grep -q ff0200000000000000000001ff001 /proc/net/igmp6"));
+}
+
+#define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(says_what_a_route_lacks),
+        TEST(answers_a_real_neighbour),
+        TEST(the_confirmed_holder_wins),
+        TEST(takes_nothing_back_when_the_carrier_returns),
+        TEST(takes_nothing_back_after_a_freeze),
+        TEST(announces_again_when_a_partition_heals),
+        TEST(follows_its_interface),
+        TEST(ignores_other_vlans_and_its_own_frames),
+        TEST(counts_only_real_silence),
+        TEST(announces_thousands_of_addresses),
+    };
+
+    wire_isolate();
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

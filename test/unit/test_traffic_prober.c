@@ -1,0 +1,409 @@
+/* The prober against the real kernel. The peer has all of 198.19.0.0/16, and drops what is sent to
+ * 198.20.0.0/16. */
+#include "test/unit/wire_fixture.h"
+#include "traffic/probe_target.h"
+#include "traffic/prober.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#define PORT_HTTP   80
+#define PORT_MUTE   81 /* It accepts nothing, and reads no datagram. */
+#define PORT_CLOSED 82
+#define PORT_ECHO   7
+#define FILES_MAX   512
+#define CHECKS_MAX  31000
+#define NEVER_MS    (10 * WIRE_PATIENCE_MS)
+
+struct check {
+    struct probe_subscriber subscriber;
+    enum check_status status;
+    char reason[PROBE_REASON_SIZE];
+    unsigned n_changes;
+};
+
+static const struct check_settings fast = {20, NEVER_MS, 2, 2, NULL};
+static const struct check_settings once = {NEVER_MS, NEVER_MS, 1, 1, NULL};
+static const char *const peers[] = {"198.18.0.2", "2001:db8::2"};
+
+static struct machine node;
+static struct machine peer;
+static struct prober *prober;
+static struct check checks[CHECKS_MAX];
+static size_t n_checks;
+static size_t n_by_status[CHECK_OFFLINE + 1]; /* Changes to each. */
+
+static const char *response; /* NULL: the server only closes. */
+static char request[512];
+static unsigned n_requests;
+static int mute_fds[2];
+
+static void on_status(struct probe_subscriber *subscriber, enum check_status status,
+                      const char *reason)
+{
+    struct check *check = subscriber->data;
+
+    assert_int_not_equal(status, check->status);
+    assert_int_equal(reason[0] == '\0', status == CHECK_ONLINE);
+    check->status = status;
+    check->n_changes++;
+    n_by_status[status]++;
+    snprintf(check->reason, sizeof check->reason, "%s", reason);
+}
+
+static struct check *add_known(struct ip address, uint8_t protocol, unsigned port,
+                               const struct check_settings *settings, enum check_status status)
+{
+    const struct service_check target = {address, protocol, (uint16_t)port, (uint16_t)port, status};
+    struct check *check = &checks[n_checks++];
+    struct error error;
+
+    *check =
+        (struct check){.subscriber = {.data = check, .on_status = on_status}, .status = status};
+    assert_int_equal(prober_add(prober, &check->subscriber, &target, settings, &error), 0);
+    assert_int_equal(check->n_changes, 0);
+    return check;
+}
+
+static struct check *add(const char *address, uint8_t protocol, unsigned port,
+                         const struct check_settings *settings)
+{
+    return add_known(wire_ip(address), protocol, port, settings, CHECK_UNKNOWN);
+}
+
+static void remove_all(void)
+{
+    while (n_checks > 0) {
+        prober_remove(prober, &checks[--n_checks].subscriber);
+    }
+}
+
+/* REASON is "" for online. */
+static void expect(const struct check *check, const char *reason)
+{
+    WIRE_WAIT(check->status != CHECK_UNKNOWN);
+    assert_string_equal(check->reason, reason);
+}
+
+static int open_port(int type, uint16_t port)
+{
+    const struct sockaddr_in6 any = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
+    int fd;
+
+    wire_enter(&peer);
+    fd = socket(AF_INET6, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    assert_int_equal(bind(fd, (const void *)&any, sizeof any), 0);
+    assert_true(type == SOCK_DGRAM || listen(fd, 4096) == 0);
+    return fd;
+}
+
+static void serve(int fd, uv_poll_cb on_readable)
+{
+    uv_poll_t *poll = malloc(sizeof *poll);
+
+    assert_non_null(poll);
+    assert_int_equal(uv_poll_init(&peer.loop, poll, fd), 0);
+    uv_poll_start(poll, UV_READABLE, on_readable);
+}
+
+static int fd_of(const void *poll)
+{
+    int fd = -1;
+
+    assert_int_equal(uv_fileno(poll, &fd), 0);
+    return fd;
+}
+
+static void on_served(uv_handle_t *handle)
+{
+    free(handle);
+}
+
+static void stop_serving(uv_handle_t *handle, void *data)
+{
+    (void)data;
+    if (!uv_is_closing(handle)) {
+        int fd = fd_of(handle);
+
+        uv_close(handle, on_served);
+        close(fd);
+    }
+}
+
+static void on_request(uv_poll_t *poll, int status, int events)
+{
+    ssize_t size = read(fd_of(poll), request, sizeof request - 1);
+
+    (void)status;
+    (void)events;
+    if (size > 0) {
+        request[size] = '\0';
+        n_requests++;
+        if (response != NULL) {
+            send(fd_of(poll), response, strlen(response), MSG_NOSIGNAL);
+        }
+    }
+    stop_serving((uv_handle_t *)poll, NULL);
+}
+
+static void on_connection(uv_poll_t *poll, int status, int events)
+{
+    int fd = accept4(fd_of(poll), NULL, NULL, SOCK_CLOEXEC);
+
+    (void)status;
+    (void)events;
+    if (fd >= 0) {
+        serve(fd, on_request);
+    }
+}
+
+static void on_datagram(uv_poll_t *poll, int status, int events)
+{
+    union socket_address sender;
+    socklen_t size = sizeof sender;
+
+    (void)status;
+    (void)events;
+    if (recvfrom(fd_of(poll), request, sizeof request, 0, &sender.any, &size) >= 0) {
+        sendto(fd_of(poll), "here", 4, 0, &sender.any, size);
+    }
+}
+
+static int set_up(void **state)
+{
+    struct error error;
+
+    (void)state;
+    wire_start(&peer);
+    wire_start(&node);
+    wire_do(&node,
+            "ip link add eth0 type veth peer eth0 netns /proc/$PPID/fd/%d; ip link set eth0 up;"
+            "ip address add 198.18.0.1/24 dev eth0; ip address add 2001:db8::1/64 dev eth0;"
+            "ip route add 198.19.0.0/16 via 198.18.0.2; ip route add 198.20.0.0/16 via 198.18.0.2",
+            peer.namespace);
+    wire_do(&peer, "ip link set eth0 up; ip address add 198.18.0.2/24 dev eth0;"
+                   "ip address add 2001:db8::2/64 dev eth0; ip route add blackhole 198.20.0.0/16;"
+                   "ip route add local 198.19.0.0/16 dev lo");
+    WIRE_WAIT(wire_holds(&node, "ip link show eth0 | grep -q 'state UP'") &&
+              wire_holds(&peer, "ip link show eth0 | grep -q 'state UP';"
+                                "! ip address | grep -q tentative"));
+    serve(open_port(SOCK_STREAM, PORT_HTTP), on_connection);
+    serve(open_port(SOCK_DGRAM, PORT_ECHO), on_datagram);
+    mute_fds[0] = open_port(SOCK_STREAM, PORT_MUTE);
+    mute_fds[1] = open_port(SOCK_DGRAM, PORT_MUTE);
+    assert_int_equal(prober_open(&node.loop, &prober, &error), 0);
+    memset(n_by_status, 0, sizeof n_by_status);
+    n_requests = 0;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    remove_all();
+    prober_close(prober, NULL, NULL);
+    uv_walk(&peer.loop, stop_serving, NULL);
+    close(mute_fds[0]);
+    close(mute_fds[1]);
+    wire_stop_all();
+    return 0;
+}
+
+static void connects(void **state)
+{
+    const struct check_settings brief = {NEVER_MS, 600, 1, 1, NULL};
+    struct check *check;
+    int fd;
+
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        expect(add(peers[i], IPPROTO_TCP, PORT_MUTE, &once), "");
+        expect(add(peers[i], IPPROTO_TCP, PORT_CLOSED, &once), "Connection refused");
+    }
+    expect(add("192.0.2.1", IPPROTO_TCP, PORT_HTTP, &once), "Network is unreachable");
+    expect(add("198.20.0.1", IPPROTO_TCP, PORT_HTTP, &brief), "Timed out");
+    wire_do(&node, "[ $(cat /proc/net/tcp /proc/net/tcp6 | wc -l) = 2 ]"); /* No TIME_WAIT. */
+
+    check = add(peers[0], IPPROTO_TCP, PORT_CLOSED, &fast);
+    expect(check, "Connection refused");
+    fd = open_port(SOCK_STREAM, PORT_CLOSED);
+    WIRE_WAIT(check->status == CHECK_ONLINE);
+    close(fd);
+    WIRE_WAIT(check->status == CHECK_OFFLINE);
+    assert_int_equal(check->n_changes, 3);
+}
+
+static void requests_a_page(void **state)
+{
+    static char endless[8192];
+    const struct {
+        const char *response;
+        const char *reason;
+    } cases[] = {
+        {"HTTP/1.1 503 \033[2Jevil\r\n\r\n", "HTTP status 503"},
+        {"SSH-2.0-evil\r\n", "Not HTTP"},
+        {NULL, "Closed without an HTTP status"},
+        {endless, "Interim HTTP responses are too long"},
+        {"HTTP/1.0 302 Found\r\n\r\n", ""},
+    };
+    struct check_settings settings = once;
+
+    (void)state;
+    snprintf(endless, sizeof endless, "HTTP/1.1 103 %08000d", 0);
+    settings.http_path = "/health?deep=1";
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        remove_all();
+        response = cases[i].response;
+        expect(add(peers[1], IPPROTO_TCP, PORT_HTTP, &settings), cases[i].reason);
+    }
+    assert_string_equal(request, "GET /health?deep=1 HTTP/1.1\r\nHost: [2001:db8::2]:80\r\n"
+                                 "User-Agent: lbtrafficd\r\nConnection: close\r\n\r\n");
+    settings.timeout_ms = 100;
+    expect(add(peers[0], IPPROTO_TCP, PORT_MUTE, &settings), "Timed out");
+}
+
+static void shares_probes_and_their_status(void **state)
+{
+    struct check_settings settings = once;
+    char path[] = "/";
+    struct check *late;
+
+    (void)state;
+    response = "HTTP/1.1 500 \r\n\r\n";
+    settings.http_path = "/";
+    expect(add(peers[0], IPPROTO_TCP, PORT_HTTP, &settings), "HTTP status 500");
+    settings.http_path = path;
+    late = add_known(wire_ip(peers[0]), IPPROTO_TCP, PORT_HTTP, &settings, CHECK_ONLINE);
+    WIRE_WAIT(late->status == CHECK_OFFLINE);
+    assert_string_equal(late->reason, "HTTP status 500");
+    assert_int_equal(n_requests, 1);
+    assert_int_equal(checks[0].n_changes, 1);
+
+    /* A known status changes only by the count. */
+    settings = (struct check_settings){10, NEVER_MS, 1, 5, "/"};
+    late = add_known(wire_ip(peers[0]), IPPROTO_TCP, PORT_HTTP, &settings, CHECK_ONLINE);
+    WIRE_WAIT(late->status == CHECK_OFFLINE);
+    assert_true(n_requests >= 1 + 5);
+}
+
+static void blames_no_target_for_its_own_faults(void **state)
+{
+    const struct check_settings brief = {NEVER_MS, 200, 1, 1, NULL};
+    struct check *check = add(peers[0], IPPROTO_TCP, PORT_MUTE, &once);
+    int fds[FILES_MAX];
+    size_t n_fds = 0;
+
+    (void)state;
+    while ((fds[n_fds] = open("/dev/null", O_RDONLY | O_CLOEXEC)) >= 0) {
+        n_fds++;
+    }
+    wire_run_for(50);
+    while (n_fds > 0) {
+        close(fds[--n_fds]);
+    }
+    assert_int_equal(check->status, CHECK_UNKNOWN);
+    expect(check, "");
+
+    check = add("198.20.0.1", IPPROTO_TCP, PORT_MUTE, &brief);
+    wire_run_for(0);
+    node.is_frozen = true;
+    wire_run_for(600);
+    node.is_frozen = false;
+    wire_run_for(0);
+    assert_int_equal(check->status, CHECK_UNKNOWN);
+    expect(check, "Timed out");
+}
+
+static void sends_datagrams(void **state)
+{
+    const struct check_settings brief = {NEVER_MS, 100, 1, 1, NULL};
+
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        add(peers[i], IPPROTO_UDP, PORT_ECHO, &once);
+        add(peers[i], IPPROTO_UDP, PORT_MUTE, &brief);
+        add(peers[i], IPPROTO_UDP, PORT_CLOSED, &once);
+        add(peers[i], IPPROTO_UDP, PORT_CLOSED, &fast);
+    }
+    for (size_t i = 0; i < n_checks; i++) {
+        expect(&checks[i], i % 4 < 2 ? "" : "Connection refused");
+    }
+    expect(add("192.0.2.1", IPPROTO_UDP, PORT_ECHO, &once), "Network is unreachable");
+}
+
+/* The kernel sends six errors at once, and then one a second. */
+static void waits_for_the_limit_on_errors(void **state)
+{
+    const struct check_settings settings = {NEVER_MS, 2000, 1, 1, NULL};
+
+    (void)state;
+    for (unsigned i = 0; i < 9; i++) {
+        add(peers[0], IPPROTO_UDP, 1000 + i, &settings);
+    }
+    add(peers[0], IPPROTO_UDP, PORT_MUTE, &settings);
+    WIRE_WAIT(n_by_status[CHECK_ONLINE] + n_by_status[CHECK_OFFLINE] == n_checks);
+    assert_int_equal(n_by_status[CHECK_OFFLINE], 9);
+    assert_int_equal(checks[9].status, CHECK_ONLINE);
+}
+
+static void counts_errors_that_come_after_the_timeout(void **state)
+{
+    const struct check_settings settings = {500, 20, 3, 3, NULL};
+    struct check *check;
+
+    (void)state;
+    wire_do(&node, "echo 100 >/proc/sys/net/ipv4/neigh/eth0/retrans_time_ms");
+    check = add_known(wire_ip("198.18.0.3"), IPPROTO_UDP, PORT_ECHO, &settings, CHECK_ONLINE);
+    WIRE_WAIT(check->status == CHECK_OFFLINE);
+    assert_string_equal(check->reason, "No route to host");
+}
+
+static void add_many(const char *first, size_t n, uint8_t protocol,
+                     const struct check_settings *settings)
+{
+    struct ip address = wire_ip(first);
+
+    for (size_t i = 0; i < n; i++) {
+        add_known(address, protocol, PORT_MUTE, settings, CHECK_UNKNOWN);
+        assert_true(ip_next(&address, &address));
+    }
+}
+
+/* There are more black holes, and more silent UDP ports, than descriptors. */
+static void black_holes_hold_up_no_other_target(void **state)
+{
+    const struct check_settings brief = {NEVER_MS, 1000, 1, 1, NULL};
+
+    (void)state;
+    add_many("198.20.0.1", FILES_MAX + 1, IPPROTO_TCP, &once);
+    add_many("198.19.0.1", 3000, IPPROTO_TCP, &once);
+    add_many("198.19.0.1", 3000, IPPROTO_UDP, &brief);
+    WIRE_WAIT(n_by_status[CHECK_ONLINE] == 6000);
+    assert_int_equal(n_by_status[CHECK_OFFLINE], 0);
+}
+
+#define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(connects),
+        TEST(requests_a_page),
+        TEST(shares_probes_and_their_status),
+        TEST(blames_no_target_for_its_own_faults),
+        TEST(sends_datagrams),
+        TEST(waits_for_the_limit_on_errors),
+        TEST(counts_errors_that_come_after_the_timeout),
+        TEST(black_holes_hold_up_no_other_target),
+    };
+
+    wire_isolate();
+    if (setrlimit(RLIMIT_NOFILE, &(struct rlimit){FILES_MAX, FILES_MAX}) != 0) {
+        perror("setrlimit");
+        return 1;
+    }
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
