@@ -7,12 +7,6 @@
 static_assert(sizeof(struct element) == 2 * sizeof(struct ip) + 12,
               "elements are compared as bytes");
 
-#define PORTS(NAME)                                                                                \
-    {                                                                                              \
-        (NAME), "type ~ . inet_proto . inet_service : classid;",                                   \
-            {FIELD_ADDRESS, FIELD_PROTOCOL, FIELD_PORT}, {FIELD_POOL},                             \
-    }
-
 /* A slot has no named type in nft. The modulus is no part of its type. */
 #define SLOT_KEY "typeof $ daddr . meta priority . numgen random mod 1"
 
@@ -20,10 +14,15 @@ const struct set_layout set_layouts[SET_ID_MAX] = {
     [SET_HELD] = {"held", "type ~;", {FIELD_ADDRESS}, {FIELD_NONE}},
     [SET_CONNECTIONS] = {"connections", "type ~; counter;", {FIELD_ADDRESS}, {FIELD_NONE}},
     [SET_REFUSED] = {"refused", "type ~; counter;", {FIELD_ADDRESS}, {FIELD_NONE}},
-    [SET_PORTS_1] = PORTS("ports_1"),
-    [SET_PORTS_16] = PORTS("ports_16"),
-    [SET_PORTS_256] = PORTS("ports_256"),
-    [SET_PORTS_4096] = PORTS("ports_4096"),
+    [SET_PORTS] = {"ports",
+                   "type ~ . inet_proto . inet_service : classid;",
+                   {FIELD_ADDRESS, FIELD_PROTOCOL, FIELD_PORT},
+                   {FIELD_POOL}},
+    /* The port's low byte is zero, as the padding behind the high byte must be. */
+    [SET_INTERVALS] = {"intervals",
+                       "typeof $ daddr . meta l4proto . @th,16,8 : meta priority;",
+                       {FIELD_ADDRESS, FIELD_PROTOCOL, FIELD_PORT},
+                       {FIELD_POOL}},
     [SET_TCP_TARGETS] = {"tcp_targets",
                          SLOT_KEY " : $ daddr . tcp dport;",
                          {FIELD_ADDRESS, FIELD_POOL, FIELD_SLOT},

@@ -12,10 +12,8 @@ enum set_id {
     SET_HELD,
     SET_CONNECTIONS, /* These two have all services, and exist for their counters. */
     SET_REFUSED,
-    SET_PORTS_1, /* Aligned intervals of 1, 16, 256 and 4096 listen ports, to their pool. */
-    SET_PORTS_16,
-    SET_PORTS_256,
-    SET_PORTS_4096,
+    SET_PORTS,       /* A listen port, to its pool. */
+    SET_INTERVALS,   /* The same for the 256 ports that have the same high byte as PORT. */
     SET_TCP_TARGETS, /* A slot of a pool, to an address and a port. */
     SET_UDP_TARGETS,
     SET_HOSTS, /* The same for targets that get the client's destination port. */

@@ -1,6 +1,6 @@
 /* forwarding.h - makes the kernel translate the packets of services.
  *
- * The rules are in one nftables table. A thread of this module applies them, because loading many
+ * The rules are in one nftables table. libuv's thread pool applies them, because loading many
  * takes a second. All functions and callbacks run on the loop, and none of them blocks, except the
  * last two. */
 #ifndef LBSTATE_TRAFFIC_FORWARDING_H
@@ -30,7 +30,9 @@ struct forwarding_options {
     void (*on_refused)(void *data, const struct ip *address, const char *reason);
 
     /* A target of this held service, whose state isn't TARGET_ACTIVE, has no connection left. TAG
-     * is that of forwarding_set(). Called once for each tag and backend. */
+     * is that of forwarding_set(). Called once for each tag and backend while the address is held.
+     * A TCP connection counts until it is closed. A UDP flow goes on and counts until it has been
+     * idle for the kernel's timeout, or its target fails. */
     void (*on_drained)(void *data, const struct ip *address, int64_t tag, size_t backend);
 };
 
@@ -43,7 +45,7 @@ MUST_CHECK int forwarding_open(const struct forwarding_options *options,
 void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data), void *data);
 
 /* These note a change for the next commit. SERVICE is copied. A new service isn't held. Only held
- * addresses are translated. ERROR_NO_MEMORY. */
+ * addresses are translated. An address without a service can't be held. ERROR_NO_MEMORY. */
 MUST_CHECK int forwarding_set(struct forwarding *forwarding, const struct service *service,
                               int64_t tag, struct error *error);
 MUST_CHECK int forwarding_hold(struct forwarding *forwarding, const struct ip *address,
@@ -51,7 +53,8 @@ MUST_CHECK int forwarding_hold(struct forwarding *forwarding, const struct ip *a
 MUST_CHECK int forwarding_remove(struct forwarding *forwarding, const struct ip *address,
                                  struct error *error);
 
-/* Has the noted changes applied atomically. Afterwards the flows are deleted that must not go on.
+/* Has the noted changes applied atomically; thousands of elements go in parts, of whole services.
+ * Afterwards the flows are deleted that must not go on.
  * Returns the number of the commit, from 1. Commits that wait are merged. */
 uint64_t forwarding_commit(struct forwarding *forwarding);
 

@@ -5,27 +5,23 @@
 #include <assert.h>
 #include <netinet/in.h>
 
-static void add_intervals(const struct service *service, const struct service_port *port,
-                          uint32_t pool, struct elements *out)
-{
-    uint32_t first = port->first;
+#define INTERVAL_SIZE 256
 
-    while (first <= port->last) {
+static void add_range(const struct service *service, const struct service_port *port, uint32_t pool,
+                      struct elements *out)
+{
+    for (uint32_t first = port->first; first <= port->last;) {
+        bool is_interval = first % INTERVAL_SIZE == 0 && first + INTERVAL_SIZE - 1 <= port->last;
         struct element element = {
             .address = service->address,
-            .set = SET_PORTS_4096,
+            .set = is_interval ? SET_INTERVALS : SET_PORTS,
             .protocol = port->protocol,
             .port = (uint16_t)first,
             .pool = pool,
         };
-        uint32_t size = 4096;
 
-        while (first % size != 0 || first + size - 1 > port->last) {
-            size /= 16;
-            element.set--;
-        }
         elements_add(out, &element);
-        first += size;
+        first += is_interval ? INTERVAL_SIZE : 1;
     }
 }
 
@@ -38,7 +34,7 @@ static void add_port(const struct service *service, const struct service_port *p
     uint32_t targets[SLOTS_MAX];
     struct picker picker;
 
-    add_intervals(service, port, pool, out);
+    add_range(service, port, pool, out);
     if (number == PICKER_NONE) {
         return;
     }

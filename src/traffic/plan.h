@@ -1,8 +1,9 @@
 /* plan.h - what the kernel should have for a service: its elements, and its flows. Pure functions.
  *
- * A listen port maps to a pool, and each slot of the pool to a target. A range of ports is split
- * into at most 104 aligned intervals, so all sets are hash tables. The kernel's sets of arbitrary
- * intervals take time for each element, at every lookup and every commit. */
+ * A listen port maps to a pool, and each slot of the pool to a target. A range is split into aligned
+ * intervals of 256 ports and the single ports at its ends: at most 764 elements. So all sets are hash
+ * tables. The kernel's sets of arbitrary intervals take time for each element, at every lookup and
+ * every commit. */
 #ifndef LBSTATE_TRAFFIC_PLAN_H
 #define LBSTATE_TRAFFIC_PLAN_H
 

@@ -19,18 +19,14 @@ static const struct family {
 } families[] = {{"ip", "ipv4_addr", "icmp"}, {"ip6", "ipv6_addr", "icmpv6"}};
 
 /* The packet's priority carries the pool from one lookup to the next. Marks aren't used, because
- * firewalls and policy routing have their own meanings for them.
+ * firewalls and policy routing have their own meanings for them. The high byte of the port is
+ * a raw expression, because nft lists a mask in a form that it can't load again.
  *
  * Only a SYN opens a flow. Otherwise a client could continue another's orphaned connection. */
 static const char translate_rules[] =
     "    tcp flags & (fin | syn | rst | ack) != syn accept\n"
-    "    meta priority set $ daddr . meta l4proto . th dport map @ports_1_$ goto pick_$\n"
-    "    meta priority set $ daddr . meta l4proto . (th dport & 0xfff0) map @ports_16_$"
-    " goto pick_$\n"
-    "    meta priority set $ daddr . meta l4proto . (th dport & 0xff00) map @ports_256_$"
-    " goto pick_$\n"
-    "    meta priority set $ daddr . meta l4proto . (th dport & 0xf000) map @ports_4096_$"
-    " goto pick_$\n"
+    "    meta priority set $ daddr . meta l4proto . th dport map @ports_$ goto pick_$\n"
+    "    meta priority set $ daddr . meta l4proto . @th,16,8 map @intervals_$ goto pick_$\n"
     "    dnat $ to $ daddr map @defaults_$\n";
 
 static const char family_chains[] =
@@ -41,19 +37,20 @@ static const char family_chains[] =
     "    meta l4proto tcp update @direct_$ { $ daddr . tcp dport }\n"
     "}\n"
 
-    /* With random ports, two CPUs don't choose the same one for clients that have the same. */
+    /* The client's port stays unless it is taken; then the kernel picks one at random. With only
+     * random ports, about 1% of the SYNs met a backend's socket in TIME_WAIT and were sent again. */
     "chain source_$ {\n"
     "    meta priority set none\n"
     "    ct original $ daddr @connections_$\n"
     "    ct original $ daddr @keeps_source_$"
     " ct original $ daddr . $ saddr . $ daddr != @hairpins_$ goto keep_source_$\n"
-    "    snat $ to ct original $ daddr fully-random\n"
+    "    snat $ to ct original $ daddr\n"
     "}\n";
 
 static const char shared_chains[] =
     "chain refuse {\n"
     "    ct state invalid,untracked drop\n"
-    "    meta l4proto { icmp, ipv6-icmp } drop\n"
+    "    meta l4proto { 1, 58 } drop\n" /* The names of ICMP would need /etc/protocols. */
     "    meta l4proto tcp reject with tcp reset\n"
     "    reject\n"
     "}\n"
@@ -199,21 +196,13 @@ static void write_table(struct buffer *text)
     buffer_append_string(text, "}\n");
 }
 
-/* nft's first line is "LOCATION: Error: REASON", and its second the rule. */
+/* nft's first line is "LOCATION: Error: REASON". */
 static int set_nft_error(const char *output, struct error *error)
 {
     const char *reason = strstr(output, "Error: ");
-    const char *rule;
-    int size;
 
     reason = reason == NULL ? output : reason + strlen("Error: ");
-    size = (int)strcspn(reason, "\n");
-    rule = reason + size + strspn(reason + size, "\n ");
-    if (*rule == '\0') {
-        return error_set(error, ERROR_IO, "nftables: %.*s", size, reason);
-    }
-    return error_set(error, ERROR_IO, "nftables: %.*s, at \"%.*s\"", size, reason,
-                     (int)strcspn(rule, "\n"), rule);
+    return error_set(error, ERROR_IO, "nftables: %.*s", (int)strcspn(reason, "\n"), reason);
 }
 
 /* Each run has its own context, because a context caches what the kernel had. */

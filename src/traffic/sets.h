@@ -1,7 +1,7 @@
 /* sets.h - reads and changes the elements in the kernel.
  *
- * Elements don't pass through libnftables, which takes about ten times the memory for them and
- * reloads its cache after each commit. The functions block, and have the errors of nfnetlink.h. */
+ * Elements don't pass through libnftables, which needs kilobytes for each and reloads its cache after
+ * each commit. The functions block, and have the errors of nfnetlink.h. */
 #ifndef LBSTATE_TRAFFIC_SETS_H
 #define LBSTATE_TRAFFIC_SETS_H
 

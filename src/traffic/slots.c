@@ -89,20 +89,31 @@ unsigned slots_choose_picker(const struct service *service, const struct service
     return find_picker(1, FIRST_BY_CLIENT - 1, n_wanted, max_slots);
 }
 
-/* Each target takes its share of the free slots, and leaves one for each later target. */
+/* A light target, whose share is below a slot, gets one. Each other target takes its share of the
+ * remaining slots, and leaves one for each later target. */
 static void fill_by_share(const struct service *service, const struct service_port *port,
                           uint32_t n_slots, uint32_t *out_targets)
 {
     struct usable left = sum_usable(service, port);
+    uint32_t light_below = (left.weight + n_slots - 1) / n_slots;
     uint32_t slot = 0;
 
     assert(left.n_targets > 0 && left.n_targets <= n_slots);
+    for (uint32_t i = 0; i < port->n_targets; i++) {
+        const struct target *target = &port->targets[i];
+
+        if (slots_target_is_usable(service, target) && target->weight < light_below) {
+            out_targets[slot++] = i;
+            left.weight -= target->weight;
+            left.n_targets--;
+        }
+    }
     for (uint32_t i = 0; left.weight > 0; i++) {
         const struct target *target = &port->targets[i];
         uint32_t n_free = n_slots - slot;
         uint32_t n;
 
-        if (!slots_target_is_usable(service, target)) {
+        if (!slots_target_is_usable(service, target) || target->weight < light_below) {
             continue;
         }
         n = (n_free * target->weight + left.weight / 2) / left.weight;

@@ -247,9 +247,8 @@ static void a_udp_socket_follows_the_changes(void **state)
     (void)state;
     web_serve(&web);
     hold(false);
-    /* The node tracks this datagram as it routes it. The port has another flow's answer after it. */
+    /* The node tracks this datagram as it routes it, without a translation. */
     assert_int_equal(send(fd, "x", 1, 0), 1);
-    assert_int_equal(lan_connect_socket(fd, LISTEN_ADDRESS, 80), 0);
     hold(true);
     fixture_await_sweep();
     first = lan_exchange(fd).target;
@@ -380,6 +379,90 @@ static void invalid_segments_cause_no_reset(void **state)
     assert_true(lan_run(NODE, has_none) && lan_run(CLIENTS, has_none));
 }
 
+static void clients_with_the_same_port_dont_collide(void **state)
+{
+    int fds[N_CLIENTS];
+    struct web web;
+
+    (void)state;
+    web_init(&web);
+    web.ports[0].n_targets = 1;
+    fixture_serve(&web.service);
+    for (int i = 0; i < N_CLIENTS; i++) {
+        fds[i] = lan_socket(CLIENTS, SOCK_STREAM, 0, FIRST_CLIENT + i, 20000);
+        assert_int_equal(lan_connect_socket(fds[i], LISTEN_ADDRESS, 80), 0);
+    }
+    /* A lost SYN would have been counted twice. */
+    assert_counts(N_CLIENTS, 0);
+    for (int i = 0; i < N_CLIENTS; i++) {
+        close(fds[i]);
+    }
+}
+
+static void only_a_live_holder_translates_its_own_clients(void **state)
+{
+    int fd = lan_socket(NODE, SOCK_DGRAM, 0, 0, 0);
+    struct web web;
+
+    (void)state;
+    web_serve(&web);
+    assert_int_equal(lan_connect_socket(fd, LISTEN_ADDRESS, 80), 0);
+    assert_int_equal(lan_exchange(fd).error, 0);
+    hold(false);
+    fixture_await_sweep();
+    assert_int_equal(send(fd, "x", 1, 0), 1);
+    assert_counts(1, 0);
+
+    /* The first flow is gone, so this one is new. */
+    hold(true);
+    fixture_await_sweep();
+    assert_int_equal(lan_exchange(fd).error, 0);
+    assert_counts(2, 0);
+    close(fd);
+
+    /* As if the daemon had died, and the timeout had passed. */
+    assert_true(lan_run(NODE, "nft flush set inet lbstate alive"));
+    fd = lan_socket(NODE, SOCK_DGRAM, 0, 0, 0);
+    assert_int_equal(lan_connect_socket(fd, LISTEN_ADDRESS, 80), 0);
+    assert_int_equal(send(fd, "x", 1, 0), 1);
+    assert_counts(2, 0);
+    close(fd);
+}
+
+static void on_many_counted(void *data, const struct forwarding_count *counts, size_t n_counts)
+{
+    assert_non_null(counts);
+    *(size_t *)data = n_counts;
+}
+
+static void many_services_load_in_parts(void **state)
+{
+    struct error error = ERROR_INIT;
+    size_t n_counts = 0;
+    struct web web;
+
+    (void)state;
+    web_init(&web);
+    for (int i = 1; i <= 1000; i++) {
+        web.service.address.bytes[8] = (uint8_t)(i >> 8);
+        web.service.address.bytes[9] = (uint8_t)i;
+        assert_int_equal(forwarding_set(fixture.forwarding, &web.service, 1, &error), ERROR_NONE);
+    }
+    web_serve(&web);
+    assert_int_equal(try(CLIENTS, 0, 80).error, 0);
+    assert_int_equal(forwarding_count(fixture.forwarding, on_many_counted, &n_counts, &error), 0);
+    while (n_counts == 0) {
+        fixture_step();
+    }
+    /* A dump may miss elements while the kernel is still growing the set. */
+    assert_in_range(n_counts, 500, 1001);
+
+    /* Services that went while the daemon was down. */
+    fixture_restart();
+    web_serve(&web);
+    assert_counts(1, 0);
+}
+
 static void a_restart_keeps_flows_and_counters(void **state)
 {
     int fd = open_udp(80);
@@ -412,19 +495,24 @@ static void the_table_is_repaired(void **state)
 {
     static const char *const damages[] = {
         "nft flush ruleset",
-        "nft delete element inet lbstate held_ip '{ 192.0.2.80 }'",
+        /* An operator's saved rules must load again. */
+        "r=$(nft list ruleset) && printf 'flush ruleset\\n%s\\n' \"$r\" | nft -f /dev/stdin &&"
+        " nft delete element inet lbstate held_ip '{ 192.0.2.80 }'",
         "nft 'delete table inet lbstate; table inet lbstate { set held_ip { type mark; }; }'",
     };
     struct web web;
 
     (void)state;
-    web_serve(&web);
+    web_init(&web);
+    web.ports[1].last = 1000;
+    web.service.keeps_source = true;
+    fixture_serve(&web.service);
     for (size_t i = 0; i < sizeof(damages) / sizeof(damages[0]); i++) {
         assert_true(lan_run(NODE, damages[i]));
         while (!lan_run(NODE, "nft list set inet lbstate held_ip 2>&1 | grep -q 192.0.2.80")) {
             fixture_step();
         }
-        assert_int_equal(try(CLIENTS, 0, 80).error, 0);
+        assert_int_equal(try(CLIENTS, ROUTED_CLIENT, 80).error, 0);
     }
 }
 
@@ -520,6 +608,9 @@ int main(void)
         IN_FAMILY(draining_waits_for_open_connections, 4),
         IN_BOTH(both_ends_of_a_deleted_flow_are_reset),
         IN_FAMILY(invalid_segments_cause_no_reset, 4),
+        IN_FAMILY(clients_with_the_same_port_dont_collide, 4),
+        IN_FAMILY(only_a_live_holder_translates_its_own_clients, 4),
+        IN_FAMILY(many_services_load_in_parts, 6),
         IN_BOTH(a_restart_keeps_flows_and_counters),
         IN_FAMILY(the_table_is_repaired, 4),
         IN_FAMILY(a_refused_service_stops_no_other, 4),

@@ -1,0 +1,347 @@
+/* The elements and flows that a service should have in the kernel. */
+#include "test/lib/cmocka_all.h"
+#include "traffic/plan.h"
+#include "traffic/slots.h"
+
+#include <netinet/in.h>
+#include <string.h>
+
+#define N_TARGETS_MAX 1024
+
+static struct target targets[N_TARGETS_MAX];
+static struct service_check checks[N_TARGETS_MAX];
+static struct service_port ports[2];
+static struct service service;
+static struct elements elements;
+
+static struct ip address(size_t number)
+{
+    return (struct ip){4, {10, 0, (uint8_t)(number >> 8), (uint8_t)number}};
+}
+
+/* TCP port 80, to port 8080 of checked targets of weight 1. */
+static void make_service(size_t n_targets)
+{
+    for (size_t i = 0; i < n_targets; i++) {
+        targets[i] = (struct target){address(i), 8080, 1, TARGET_ACTIVE, i, i};
+        checks[i].status = CHECK_UNKNOWN;
+    }
+    ports[0] = (struct service_port){IPPROTO_TCP, 80, 80, targets, n_targets};
+    service = (struct service){address(5000), .ports = ports, .n_ports = 1, .checks = checks,
+                               .n_checks = n_targets};
+}
+
+static size_t count(enum set_id set)
+{
+    size_t n = 0;
+
+    plan_elements(&service, true, &elements);
+    assert_false(elements_failed(&elements));
+    for (size_t i = 0; i < elements_count(&elements); i++) {
+        n += elements_at(&elements, i)->set == set;
+    }
+    return n;
+}
+
+/* Returns the number of slots of the first port. */
+static uint32_t fill(uint32_t *out_targets)
+{
+    struct picker picker = picker_get(slots_choose_picker(&service, ports, SLOTS_MAX));
+
+    slots_fill(&service, ports, picker, out_targets);
+    return picker.n_slots;
+}
+
+static uint32_t count_shares(uint32_t *out_shares)
+{
+    static uint32_t slots[SLOTS_MAX];
+    uint32_t n_slots = fill(slots);
+
+    memset(out_shares, 0, ports[0].n_targets * sizeof(*out_shares));
+    for (uint32_t i = 0; i < n_slots; i++) {
+        out_shares[slots[i]]++;
+    }
+    return n_slots;
+}
+
+static void a_plain_service_has_few_elements(void **state)
+{
+    const struct ip own = address(5000);
+    const uint32_t pool = 0x02060050;
+    const struct element expected[] = {
+        {own, .set = SET_HELD},
+        {own, .set = SET_CONNECTIONS},
+        {own, .set = SET_REFUSED},
+        {own, .set = SET_PORTS, .protocol = IPPROTO_TCP, .port = 80, .pool = pool},
+        {own, address(0), pool, 0, 8080, .set = SET_TCP_TARGETS},
+        {own, address(2), pool, 1, .set = SET_HOSTS},
+    };
+
+    (void)state;
+    make_service(3);
+    checks[1].status = CHECK_OFFLINE;
+    targets[2].port = 0;
+    plan_elements(&service, true, &elements);
+    assert_int_equal(elements.buffer.size, sizeof(expected));
+    assert_memory_equal(elements.buffer.data, expected, sizeof(expected));
+    plan_elements(&service, false, &elements);
+    assert_int_equal(elements_count(&elements), 5);
+    plan_elements(NULL, true, &elements);
+    assert_int_equal(elements_count(&elements), 0);
+}
+
+static void a_range_is_split_into_intervals(void **state)
+{
+    static const uint16_t cases[][4] = {
+        {1, 65535, 255, 255}, {1, 65534, 510, 254}, {256, 511, 0, 1},
+        {256, 510, 255, 0},   {255, 512, 2, 1},     {65535, 65535, 1, 0},
+    };
+
+    (void)state;
+    make_service(3);
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        ports[0].first = cases[i][0];
+        ports[0].last = cases[i][1];
+        assert_int_equal(count(SET_PORTS), cases[i][2]);
+        assert_int_equal(count(SET_INTERVALS), cases[i][3]);
+        assert_int_equal(count(SET_TCP_TARGETS), 3);
+    }
+}
+
+static void weights_become_slots(void **state)
+{
+    static uint32_t shares[N_TARGETS_MAX];
+
+    (void)state;
+    make_service(2);
+    targets[0].weight = 300;
+    targets[1].weight = 100;
+    assert_int_equal(count_shares(shares), 4);
+    assert_int_equal(shares[0], 3);
+    targets[0].weight = 1;
+    targets[1].weight = 1000;
+    assert_int_equal(count_shares(shares), 1024);
+    assert_int_equal(shares[0], 1);
+
+    make_service(1000);
+    assert_int_equal(count_shares(shares), SLOTS_MAX);
+    for (size_t i = 0; i < 1000; i++) {
+        assert_in_range(shares[i], 16, 17);
+    }
+
+    make_service(N_TARGETS_MAX);
+    for (size_t i = 0; i < N_TARGETS_MAX; i++) {
+        targets[i].weight = (uint16_t)(i % 2 == 0 ? 1000 : 1);
+    }
+    assert_int_equal(count_shares(shares), SLOTS_MAX);
+    for (size_t i = 0; i < N_TARGETS_MAX; i++) {
+        assert_int_equal(shares[i], i % 2 == 0 ? 31 : 1);
+    }
+}
+
+static void the_slots_of_a_service_are_limited(void **state)
+{
+    static struct service_port many[SERVICE_TARGETS_MAX / 2];
+
+    (void)state;
+    make_service(2);
+    targets[1].weight = 1000;
+    for (size_t i = 0; i < SERVICE_TARGETS_MAX / 2; i++) {
+        many[i] =
+            (struct service_port){IPPROTO_TCP, (uint16_t)(i + 1), (uint16_t)(i + 1), targets, 2};
+    }
+    service.ports = many;
+    service.n_ports = SERVICE_TARGETS_MAX / 2;
+    assert_int_equal(count(SET_TCP_TARGETS), PLAN_SLOTS_MAX);
+}
+
+static void affinity_moves_only_the_clients_of_a_failed_target(void **state)
+{
+    static uint32_t before[SLOTS_MAX];
+    static uint32_t after[SLOTS_MAX];
+    uint32_t shares[9];
+    uint32_t checksum = 0;
+
+    (void)state;
+    make_service(9);
+    service.has_affinity = true;
+    targets[8].weight = 8;
+    assert_int_equal(count_shares(shares), 2048);
+    assert_in_range(shares[8], 950, 1100);
+    for (size_t i = 0; i < 8; i++) {
+        assert_in_range(shares[i], 95, 160);
+    }
+
+    fill(before);
+    checks[3].status = CHECK_OFFLINE;
+    assert_int_equal(fill(after), 2048);
+    for (size_t i = 0; i < 2048; i++) {
+        assert_true(before[i] == 3 ? after[i] != 3 : after[i] == before[i]);
+        checksum = checksum * 31 + before[i];
+    }
+    /* Nodes of another version make this choice. */
+    assert_int_equal(checksum, 0x953a186f);
+}
+
+static bool keeps(uint8_t protocol, size_t target, uint16_t target_port, bool *busy)
+{
+    struct flow flow = {protocol, address(9),      service.address, 80,
+                        true,     address(target), target_port,     true};
+
+    return plan_keeps_flow(&service, &flow, busy);
+}
+
+static void flows_go_on_or_end(void **state)
+{
+    bool busy[3] = {false};
+    struct flow flow;
+
+    (void)state;
+    make_service(4);
+    ports[1] = (struct service_port){IPPROTO_UDP, 70, 90, targets, 4};
+    service.n_ports = 2;
+    targets[1].state = TARGET_DRAIN;
+    targets[2].state = TARGET_OFF;
+    checks[3].status = CHECK_OFFLINE;
+    assert_int_equal(plan_count_backends(&service), 3);
+    for (size_t i = 0; i < 5; i++) {
+        assert_int_equal(keeps(IPPROTO_TCP, i, 8080, busy), i != 2);
+        assert_int_equal(keeps(IPPROTO_UDP, i, 8080, busy), i < 2);
+    }
+    assert_memory_equal(busy, ((bool[]){false, true, false}), sizeof(busy));
+    assert_false(keeps(IPPROTO_UDP, 0, 8081, busy));
+
+    /* Another backend has the same target as the one that is off. */
+    targets[3] = (struct target){address(2), 8080, 1, TARGET_ACTIVE, 3, 2};
+    assert_true(keeps(IPPROTO_TCP, 2, 8080, busy));
+
+    busy[1] = false;
+    flow =
+        (struct flow){IPPROTO_TCP, address(9), service.address, 80, true, address(1), 8080, false};
+    assert_true(plan_keeps_flow(&service, &flow, busy));
+    assert_false(busy[1]);
+    assert_true(plan_keeps_flow(NULL, &flow, busy));
+    flow.protocol = IPPROTO_UDP;
+    assert_false(plan_keeps_flow(NULL, &flow, busy));
+    flow.is_translated = false;
+    assert_false(plan_keeps_flow(&service, &flow, busy));
+    assert_true(plan_keeps_flow(NULL, &flow, busy));
+
+    service.n_ports = 0;
+    service.has_default = true;
+    service.default_target = address(1);
+    assert_true(keeps(IPPROTO_UDP, 1, 80, busy));
+    assert_false(keeps(IPPROTO_UDP, 0, 80, busy));
+}
+
+static uint32_t draw(uint32_t limit)
+{
+    static uint64_t seed = 20;
+
+    seed = seed * 6364136223846793005U + 1442695040888963407U;
+    return (uint32_t)(seed >> 33) % limit;
+}
+
+static void change_at_random(void)
+{
+    struct target *target = &targets[draw(6)];
+    struct service_port *port = &ports[draw(2)];
+
+    target->weight = (uint16_t)(1 + draw(draw(8) == 0 ? 100 : 3));
+    target->state = draw(3) == 0 ? (enum target_state)draw(3) : TARGET_ACTIVE;
+    target->port = (uint16_t)draw(2);
+    checks[draw(6)].status = (enum check_status)draw(3);
+    port->n_targets = 1 + draw(6);
+    if (draw(4) == 0) {
+        port->first = (uint16_t)(250 + draw(10));
+        port->last = (uint16_t)(port->first + draw(2) * 260);
+        service.has_affinity = draw(4) == 0;
+        service.keeps_source = draw(2) == 0;
+        service.has_default = draw(2) == 0;
+        service.default_target = address(draw(8));
+    }
+}
+
+/* Returns the index of the element with the key of ELEMENT, or the number of elements. */
+static size_t find_key(const struct elements *kernel, const struct element *element)
+{
+    bool is_port = element->set == SET_PORTS || element->set == SET_INTERVALS;
+    size_t i = 0;
+
+    for (; i < elements_count(kernel); i++) {
+        const struct element *other = elements_at(kernel, i);
+
+        if (other->set == element->set && other->slot == element->slot &&
+            (is_port ? other->port == element->port && other->protocol == element->protocol
+                     : other->pool == element->pool) &&
+            (element->set != SET_HAIRPINS || ip_compare(&other->target, &element->target) == 0)) {
+            break;
+        }
+    }
+    return i;
+}
+
+/* As the kernel does, the model refuses to delete a missing key and to add an existing one. */
+static void differences_lead_to_the_wanted_state(void **state)
+{
+    struct elements kernel = {0};
+    struct elements old = {0};
+    struct elements difference = {0};
+
+    (void)state;
+    make_service(6);
+    ports[1] = (struct service_port){IPPROTO_UDP, 53, 53, targets, 6};
+    service.n_ports = 2;
+    for (int round = 0; round < 300; round++) {
+        struct elements swapped = old;
+
+        change_at_random();
+        plan_elements(draw(20) == 0 ? NULL : &service, draw(2) == 0, &elements);
+        elements_subtract(&old, &elements, &difference);
+        for (size_t i = 0; i < elements_count(&difference); i++) {
+            size_t place = find_key(&kernel, elements_at(&difference, i));
+
+            assert_true(place < elements_count(&kernel));
+            kernel.buffer.size -= sizeof(struct element);
+            *elements_at(&kernel, place) = *elements_at(&kernel, elements_count(&kernel));
+        }
+        elements_clear(&difference);
+        elements_subtract(&elements, &old, &difference);
+        for (size_t i = 0; i < elements_count(&difference); i++) {
+            assert_int_equal(find_key(&kernel, elements_at(&difference, i)),
+                             elements_count(&kernel));
+            elements_add(&kernel, elements_at(&difference, i));
+        }
+        elements_clear(&difference);
+        elements_sort(&kernel);
+        assert_int_equal(kernel.buffer.size, elements.buffer.size);
+        assert_memory_equal(kernel.buffer.data, elements.buffer.data, kernel.buffer.size);
+        old = elements;
+        elements = swapped;
+    }
+    elements_close(&kernel);
+    elements_close(&old);
+    elements_close(&difference);
+}
+
+static int free_elements(void **state)
+{
+    (void)state;
+    elements_close(&elements);
+    return 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_plain_service_has_few_elements),
+        cmocka_unit_test(a_range_is_split_into_intervals),
+        cmocka_unit_test(weights_become_slots),
+        cmocka_unit_test(the_slots_of_a_service_are_limited),
+        cmocka_unit_test(affinity_moves_only_the_clients_of_a_failed_target),
+        cmocka_unit_test(flows_go_on_or_end),
+        cmocka_unit_test(differences_lead_to_the_wanted_state),
+    };
+
+    return cmocka_run_group_tests_name("plan", tests, NULL, free_elements);
+}
