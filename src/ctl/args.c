@@ -186,7 +186,7 @@ static int parse_format(struct arguments *arguments, const char *text, struct lb
 
 static int parse_values(struct arguments *arguments, struct lbstate_error *error)
 {
-    unsigned timeout_s;
+    unsigned timeout_s = 0;
     int rv;
 
     if (arguments->values[OPTION_FORMAT] != NULL) {

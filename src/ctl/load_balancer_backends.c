@@ -269,7 +269,7 @@ static int read_weight(struct ctl *ctl, unsigned *ret_weight, struct lbstate_err
 
 static int set_weight(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
 {
-    unsigned weight;
+    unsigned weight = 0;
     int rv = read_weight(ctl, &weight, error);
 
     return rv != LBSTATE_OK ? rv : set_member(ctl, lb, "weight", json_integer(weight), error);
@@ -277,7 +277,7 @@ static int set_weight(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
 
 int verb_backend_weight(struct ctl *ctl, struct lbstate_error *error)
 {
-    unsigned weight;
+    unsigned weight = 0;
     int rv = read_weight(ctl, &weight, error);
 
     return rv != LBSTATE_OK ? rv : record_modify(ctl, load_balancer_path_v2, set_weight, error);

@@ -269,7 +269,7 @@ static int try_address(struct search *search, const struct ip *ip, struct error 
     return add_used(search->used, ip, error);
 }
 
-/* The route of a lan network is a pool, not a subnet: its first and last address are like others. */
+/* The route of a lan network is a pool, not a subnet: its first and last address count, too. */
 static bool may_choose(const struct search *search, const struct ip_subnet *route,
                        const struct ip_subnet *subnet, const struct ip *ip)
 {

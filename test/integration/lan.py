@@ -126,6 +126,45 @@ def one_command_changes_a_backend(server):
           [["192.0.2.4:8080", "192.0.2.5:8080"], ["192.0.2.4:8080", "dns"]])
 
 
+def waiting_ends_with_the_holders_report(server):
+    """The test reports in place of lbtrafficd."""
+    wait = "lb backend wait lan 192.0.2.80 192.0.2.5"
+
+    def start_waiting():
+        waiter = subprocess.Popen(command(server, f"{wait} --timeout 110"), text=True,
+                                  stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        assert "No lbtrafficd holds the address" in waiter.stderr.readline()
+        return waiter
+
+    def report(drained, record_revision):
+        def is_stored():
+            server.call("POST", "/internal/traffic/lease",
+                        {"phase": "serving", "routes": ["192.0.2.80/28"]})
+            server.call("POST", "/internal/traffic/health", {"reports": [{
+                "project": "default", "network": "lan", "name": "192.0.2.80", "record": {
+                    "targets": [], "drained": drained, "record_revision": record_revision}}]})
+            return server.count("SELECT count(*) FROM traffic_health")
+        wait_for("the report to be stored", is_stored)
+
+    lbctl(server, wait, 1, "is active")
+    lbctl(server, "lb backend drain lan 192.0.2.80 192.0.2.5")
+    with start_waiting() as waiter:
+        lbctl(server, "lb backend enable lan 192.0.2.80 192.0.2.5")
+        assert "is active" in waiter.stderr.read()
+        equal(waiter.wait(), 1)
+
+    lbctl(server, "lb backend drain lan 192.0.2.80 192.0.2.5")
+    drain = get(server, WEB)["revision"]
+    with start_waiting() as waiter:
+        report(["spare"], drain)
+        report(["192.0.2.5:8080"], drain - 2)  # About the first drain.
+        lbctl(server, f"{wait} --timeout 1", 4)
+        equal(waiter.poll(), None)
+        report(["192.0.2.5:8080"], drain)
+        equal((waiter.stdout.read(), waiter.wait()), ("Backend 192.0.2.5 is drained\n", 0))
+    lbctl(server, wait)
+
+
 def concurrent_commands_lose_no_change(server):
     hosts = [f"192.0.2.{i}" for i in range(20, 28)]
     lbctl(server, "lb create lan 192.0.2.82 --port tcp:80")
@@ -145,8 +184,9 @@ def bad_records_are_refused(server):
                 at("192.0.2.81", backends=[{"name": "b", "target_address": target}]))
         refused(400, "config.target_address", server, "POST", forwards("lan"),
                 at("192.0.2.81", config={"target_address": target}))
-        refused(400, "ports[0].target_address", server, "POST", forwards("lan"), at(
-            "192.0.2.81", ports=[{"protocol": "tcp", "listen_port": "1", "target_address": target}]))
+        port = {"protocol": "tcp", "listen_port": "1", "target_address": target}
+        refused(400, "ports[0].target_address", server, "POST", forwards("lan"),
+                at("192.0.2.81", ports=[port]))
     for path in "up", "/a b", "/a\r\nHost: b", "/\u00e4", "/a#b", "/" * 1025:
         refused(400, "config.healthcheck.http_path", server, "PATCH", WEB,
                 {"config": {"healthcheck.http_path": path}})
@@ -248,9 +288,10 @@ def an_export_restores_everything(server):
 with running_cluster(CURRENT) as cluster:
     make_networks(cluster.members[0])
     for test in (two_commands_make_a_load_balancer, short_forms_have_lists_and_ipv6,
-                 one_command_changes_a_backend, concurrent_commands_lose_no_change,
-                 bad_records_are_refused, routes_keep_their_records,
-                 an_address_has_one_served_record, restricted_projects_gain_no_address,
-                 an_export_restores_everything, an_import_from_incus_serves_nothing):
+                 one_command_changes_a_backend, waiting_ends_with_the_holders_report,
+                 concurrent_commands_lose_no_change, bad_records_are_refused,
+                 routes_keep_their_records, an_address_has_one_served_record,
+                 restricted_projects_gain_no_address, an_export_restores_everything,
+                 an_import_from_incus_serves_nothing):
         step(test.__name__)
         test(cluster.members[0])

@@ -108,8 +108,8 @@ void collection_rename(struct api_call *call);
 void collection_update(struct api_call *call); /* PUT and PATCH. */
 void collection_delete(struct api_call *call);
 
-/* Makes CALL wait for the update of the schema if CONFIG, of a network or a frontend, has a key that
- * members of the previous version refuse. */
+/* Makes CALL wait for the update of the schema if CONFIG, of a network or a frontend, has a key
+ * that members of the previous version refuse. */
 void collection_require_schema(struct api_call *call, const struct string_map *config);
 
 #endif
