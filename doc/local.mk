@@ -18,6 +18,7 @@ EXTRA_DIST += \
 	doc/recovery.md \
 	doc/threads.md \
 	doc/traffic-protocol.md \
+	doc/traffic.md \
 	doc/watch.md
 
 # generate-database isn't installed, so neither is its page.

@@ -26,7 +26,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator, Mapping
-from typing import Any, TypeVar
+from typing import IO, Any, TypeVar
 
 LIMIT_S = 120  # For something that hangs, not for something slow.
 SKIPPED = 77
@@ -75,6 +75,7 @@ def leave_network() -> None:
         pathlib.Path("/proc/self/uid_map").write_text(f"0 {user} 1")
         pathlib.Path("/proc/self/gid_map").write_text(f"0 {group} 1")
     os.environ["PATH"] += ":/usr/sbin:/sbin"
+    os.environ["no_proxy"] = "*"
     most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
 
@@ -236,21 +237,46 @@ class Node(Host):
     def lbctl(self, *arguments: Argument, stdin: str = "") -> str:
         return self.run(self.lab.build / "lbctl", "--socket", self.socket, *arguments, stdin=stdin)
 
-    def request(self, method: str, target: str, body: object = None) -> Any:
-        """Returns the metadata of lbstated's response. Raises Failure for an error."""
+    @contextlib.contextmanager
+    def send(self, method: str, target: str, body: object = None,
+             headers: Mapping[str, str] | None = None) -> Iterator[IO[bytes]]:
+        """Yields the body of lbstated's response. Raises Failure for an error."""
+        what = f"{self.name}: {method} {target}"
         with contextlib.closing(http.client.HTTPConnection("lbstate")) as connection:
             connection.sock = socket.socket(socket.AF_UNIX)
             connection.sock.settimeout(LIMIT_S)
             try:
                 connection.sock.connect(str(self.socket))
-                connection.request(method, target, None if body is None else json.dumps(body))
-                response = connection.getresponse()
-                text = response.read()
+                connection.request(method, target, None if body is None else json.dumps(body),
+                                   headers or {})
+                with connection.getresponse() as response:
+                    if response.status >= 300:
+                        raise Failure(f"{what}: {response.status} {response.read(1000)!r}")
+                    yield response
             except (OSError, http.client.HTTPException) as error:
-                raise Failure(f"{self.name}: {method} {target}: {error!r}") from error
-        if response.status >= 300:
-            raise Failure(f"{self.name}: {method} {target}: {response.status} {text[:1000]!r}")
-        return json.loads(text)["metadata"]
+                raise Failure(f"{what}: {error!r}") from error
+
+    def request(self, method: str, target: str, body: object = None,
+                headers: Mapping[str, str] | None = None) -> Any:
+        """Returns the decoded response, without the envelope that all but /2.0 have."""
+        with self.send(method, target, body, headers) as response:
+            value = json.loads(response.read() or "null")
+        return value if target.startswith("/2.0") else value["metadata"]
+
+    def records(self, kind: str) -> dict[str, Any]:
+        """Returns the records of a kind of the watch, such as `holder`, by their names."""
+        records: dict[str, Any] = {}
+        with self.send("GET", f"/2.0/watch?since=0&kind={kind}") as response:
+            for line in map(json.loads, response):
+                if line["type"] == "progress":
+                    return records
+                if line["type"] == "delete":
+                    del records[line["name"]]
+                elif line["type"] == "reset":
+                    records.clear()
+                else:
+                    records[line["name"]] = line["record"]
+        raise Failure(f"{self.name} has ended the watch")
 
     def members(self) -> dict[str, Any]:
         """Returns the status of each member by its name: `leads`, `raft_role` and more."""
@@ -305,6 +331,27 @@ class Lab:
             for node in nodes:
                 node.traffic.start()
         return nodes
+
+    def await_serving(self) -> None:
+        """Waits until the leader knows that each node's lbtrafficd can take addresses."""
+        def is_serving(lease: Any) -> bool:
+            return bool(lease and lease["fresh"] and lease["phase"] == "serving" and
+                        lease["routes"] and not lease["failure"])
+
+        def attempt() -> bool:
+            members = self.nodes[0].request("GET", "/internal/traffic/status")["members"]
+            if not all(is_serving(member.get("lease")) for member in members):
+                raise Failure(str(members))
+            return True
+        wait_for("all nodes to serve", attempt)
+
+    def holder(self, address: str, asked: Node) -> Node:
+        """Waits until ASKED knows a holder of ADDRESS."""
+        record: Any = wait_for(f"a holder of {address}",
+                               lambda: asked.records("holder").get(address))
+        if len(self.nodes) == 1:
+            return asked
+        return next(node for node in self.nodes if node.name == record["member"])
 
     def count_voters(self) -> int:
         return [member["raft_role"] for member in self.nodes[0].members().values()].count("voter")

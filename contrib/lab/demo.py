@@ -1,0 +1,108 @@
+#!/usr/bin/env -S python3 -B
+"""The last part of contrib/demo: a client fetches pages while a backend and then the holder die.
+
+    contrib/lab/demo.py BUILD
+"""
+import collections
+import contextlib
+import http.client
+import signal
+import sys
+import time
+
+from lab import LIMIT_S, Host, Process, running_lab, wait_for
+
+ADDRESS = "192.0.2.80"
+COMMANDS = (
+    "network create lan --type lan ipv4.routes=192.0.2.80/28",
+    f"lb create lan {ADDRESS} --port tcp:80 --backend 192.0.2.4:8080 --backend 192.0.2.5:8080 "
+    "healthcheck=true healthcheck.interval=1 healthcheck.failure_count=1",
+)
+TIMEOUT_S = 0.25
+INTERVAL_S = 0.02
+N_IN_A_ROW = 50
+
+
+def say(text: str) -> None:
+    print(f"\n== {text}", flush=True)
+
+
+def fetch(client: Host, address: str = ADDRESS, port: int = 80) -> str | None:
+    """Returns the page, which is the name of a backend."""
+    connection = http.client.HTTPConnection(address, port, timeout=TIMEOUT_S)
+    with client.entered(), contextlib.closing(connection):
+        try:
+            connection.request("GET", "/")
+            return connection.getresponse().read().decode()
+        except (OSError, http.client.HTTPException):
+            return None
+
+
+def start_web_server(host: Host) -> Process:
+    folder = host.lab.folder / host.name
+    folder.mkdir()
+    (folder / "index.html").write_text(host.name)
+    server = host.spawn("http", sys.executable, "-m", "http.server", "--directory", folder, 8080)
+    wait_for(f"the web server of {host}", lambda: fetch(host, host.ipv4, 8080))
+    return server
+
+
+def fetch_until_steady(client: Host, began: float) -> None:
+    """Fetches pages until many in a row have arrived, and prints what the client has seen."""
+    pages: collections.Counter[str] = collections.Counter()
+    n_failed = n_in_a_row = 0
+    last = began
+    longest_s = 0.0
+    while n_in_a_row < N_IN_A_ROW:
+        page = fetch(client)
+        now = time.monotonic()
+        if page:
+            pages[page] += 1
+            n_in_a_row += 1
+            longest_s, last = max(longest_s, now - last), now
+        else:
+            n_failed += 1
+            n_in_a_row = 0
+        if now > began + LIMIT_S:
+            sys.exit(f"contrib/demo: requests still fail after {LIMIT_S} s")
+        time.sleep(INTERVAL_S)
+    served = " and ".join(f"{n} pages from {name}" for name, n in sorted(pages.items()))
+    print(f"{served}; {n_failed} requests failed; the longest pause was {longest_s * 1000:.0f} ms")
+
+
+def main(build: str) -> None:
+    with running_lab(build) as lab:
+        say("A LAN in network namespaces: three nodes, the web servers b1 and b2, and a client")
+        nodes = lab.add_cluster(3)
+        servers = [start_web_server(lab.add_host(f"b{i}", 3 + i)) for i in (1, 2)]
+        client = lab.add_host("client", 100)
+        for command in COMMANDS:
+            print("lbctl", command)
+            nodes[0].lbctl(*command.split())
+        wait_for("the first page", lambda: fetch(client))
+
+        say(f"The client fetches http://{ADDRESS}/ every {INTERVAL_S * 1000:.0f} ms")
+        fetch_until_steady(client, time.monotonic())
+
+        say("Killing the web server b1 with kill -9")
+        servers[0].kill()
+        fetch_until_steady(client, time.monotonic())
+
+        holder = lab.holder(ADDRESS, nodes[0])
+        say(f"Killing {holder}, which holds {ADDRESS}: it loses its cable and both daemons")
+        began = time.monotonic()
+        holder.pull_cable()
+        for daemon in (holder.traffic, holder.store):
+            daemon.stop(signal.SIGKILL)
+        fetch_until_steady(client, began)
+
+        say("lbctl status")
+        survivor = next(node for node in nodes if node is not holder)
+        print(survivor.attempt(lab.build / "lbctl", "--socket", survivor.socket, "status").stdout,
+              end="")
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 2:
+        sys.exit("usage: contrib/lab/demo.py BUILD")
+    main(sys.argv[1])
