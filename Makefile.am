@@ -89,6 +89,7 @@ include test/torture/local.mk
 include test/simulation/local.mk
 include test/upgrade/local.mk
 include test/watch/local.mk
+include test/traffic/local.mk
 include test/procedures/local.mk
 include test/drills/local.mk
 include test/health/local.mk

@@ -1,0 +1,203 @@
+#!/usr/bin/env -S python3 -B
+"""Three nodes: who holds an address, and what clients see when parts of the cluster fail."""
+import contextlib
+import shutil
+import signal
+import subprocess
+
+from fixture import CHECKED, FAMILIES, await_text, case, health, run_cases, running_site
+from lab import wait_for
+from peers import UDP, Connections, Server, ask, await_outcomes, exchange, outcome
+
+
+def others(site, node):
+    return [other for other in site.nodes if other is not node]
+
+
+def await_move(site, address, old):
+    """Returns the new holder."""
+    asked = others(site, old)[0]
+    return wait_for(f"{address} to leave {old}",
+                    lambda: (new := site.lab.holder(address, asked)) is not old and new)
+
+
+def await_neighbour(site, address):
+    """Waits until the client, which sends nothing meanwhile, has learnt the holder."""
+    wait_for(f"an announcement of {address}", lambda: site.holder(address).mac in site.client.run(
+        "ip", "neighbour", "show", address))
+
+
+def await_cluster(site):
+    for node in site.nodes:
+        node.await_ready()
+    site.lab.await_serving()
+
+
+@case
+def every_node_is_a_client(site):
+    for family in FAMILIES:
+        address = site.serve(site.backends, family)
+        for node in site.nodes:
+            await_outcomes(node, address, 80, {"b1", "b2", "b3"})
+
+
+@case
+def every_member_shows_health(site):
+    b1, b2, _ = site.backends
+    with Server(b1, 9000):
+        address = site.create([b1, b2], target_port="9000", config=CHECKED)
+        for node in site.nodes:
+            site.await_health(node, address, health([b1], [b2]))
+            await_text("lb info", lambda: node.lbctl("lb", "info", "lan", address),
+                       "online", "offline", "refused")
+            await_text("the status", lambda: node.lbctl("status"), b2.ipv4, address)
+            if shutil.which("incus"):
+                await_text("incus' info", lambda: site.incus(
+                    node, "network", "load-balancer", "info", "lan", address), "online", "offline")
+
+
+@case
+def holder_loses_its_cable(site):
+    for family in FAMILIES:
+        address = site.serve(site.backends, family)
+        old = site.holder(address)
+        wait_for(f"{old} to lead", lambda: old.members()[old.name]["leads"] or old.request(
+            "POST", "/internal/cluster/transfer", {"server_name": old.name}) and False)
+        with Connections(site.client, [address], 80, 10) as connections:
+            old.pull_cable()
+            new = await_move(site, address, old)
+            site.await_backends(address, *site.backends)
+            await_outcomes(site.client, address, 80, {"b1", "b2", "b3"}, UDP)
+            assert {outcome(exchange, client) for client in connections.clients} == {"reset"}
+        own = getattr(new, family)
+        assert ask(new, getattr(site.backends[0], family), 8080).source == own
+        old.plug_in()
+        await_cluster(site)
+        await_neighbour(site, address)
+
+
+@case
+def frozen_or_killed_daemon_loses_its_address(site):
+    address = site.serve(site.backends)
+    for how in (signal.SIGSTOP, signal.SIGKILL):
+        old = site.holder(address)
+        old.traffic.send(how)
+        await_move(site, address, old)
+        await_neighbour(site, address)
+        site.await_backends(address, *site.backends)
+        if how == signal.SIGSTOP:
+            old.traffic.send(signal.SIGCONT)
+        else:
+            old.traffic.reap(-how)
+            old.traffic.start()
+        await_cluster(site)
+        await_neighbour(site, address)
+        await_outcomes(old, address, 80, {"b1", "b2", "b3"})
+
+
+@case
+def evacuation_moves_addresses_first(site):
+    addresses = [site.serve(site.backends) for _ in range(6)]
+    old = site.holder(addresses[0])
+    wait_for("the evacuation", lambda: [old.lbctl("cluster", "evacuate", old.name)])
+    holders = wait_for("the holders", lambda: old.records("holder"))
+    assert old.name not in [holders[address]["member"] for address in addresses], holders
+    old.traffic.stop()
+    old.pull_cable()
+    for address in addresses:
+        site.await_backends(address, *site.backends)
+    old.plug_in()
+    old.traffic.start()
+    wait_for("the return", lambda: [old.lbctl("cluster", "restore", old.name)])
+    await_cluster(site)
+
+
+@case
+def restarts_move_no_address(site):
+    address = site.serve(site.backends)
+
+    def restart(name, how):
+        site.await_backends(address, *site.backends)
+        with Connections(site.client, [address], 80, 100) as connections:
+            daemon = getattr(site.holder(address), name)
+            daemon.stop(how)
+            daemon.start()
+            await_cluster(site)
+            site.delete(site.serve(site.backends))
+            connections.check()
+
+    for name in ("traffic", "store"):
+        for how in (signal.SIGTERM, signal.SIGKILL):
+            site.unless_moved(lambda: restart(name, how))
+
+
+@case
+def healed_partition_is_announced(site):
+    addresses = [site.serve(site.backends, family) for family in FAMILIES]
+    site.lab.switch.ip("link add island up type bridge")
+    for address in addresses:
+        old = site.holder(address)
+        site.lab.switch.ip(*(f"link set {host.port} master island"
+                             for host in (old, site.client, *site.backends)))
+        await_move(site, address, old)
+        site.client.ip("neighbour flush all")
+        site.await_backends(address, *site.backends)
+        assert old.mac in site.client.run("ip", "neighbour", "show", address)
+        for host in (old, site.client, *site.backends):
+            host.plug_in()
+        await_cluster(site)
+        await_neighbour(site, address)
+        site.await_backends(address, *site.backends)
+
+
+@case
+def node_whose_rules_are_refused_holds_nothing(site):
+    address = site.serve(site.backends)
+    old = site.holder(address)
+    table = next(line for line in old.run("nft", "list", "tables").splitlines())
+    # The kernel lets only its owner change such a table, and deletes it with the owner.
+    with old.entered(), subprocess.Popen(["nft", "-i"], stdin=subprocess.PIPE, text=True) as owner:
+        print(f"delete {table}; add {table} {{ flags owner; }}", file=owner.stdin, flush=True)
+        await_move(site, address, old)
+        site.await_backends(address, *site.backends)
+        await_text("the status", lambda: old.lbctl("status"), "not permitted")
+    await_cluster(site)
+    assert address in old.run("nft", "list", *table.split())
+
+
+@case
+def traffic_outlives_the_store(site):
+    b1, b2, _ = site.backends
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(Server(b1, 9001))
+        second = stack.enter_context(Server(b2, 9001))
+        address = site.serve([b1, b2], target_port="9001", config=CHECKED)
+        survivor, *lost = site.nodes
+        for node in lost:
+            node.store.stop(signal.SIGKILL)
+        await_text("the status", lambda: survivor.attempt(
+            site.lab.build / "lbctl", "--socket", survivor.socket, "status").stdout, "n2", "n3")
+        site.await_backends(address, b1, b2)
+        connections = stack.enter_context(Connections(site.client, [address], 80, 10))
+
+        survivor.store.stop(signal.SIGKILL)
+        second.close()
+        site.await_backends(address, b1)
+
+        for node in site.nodes:
+            node.traffic.stop(signal.SIGKILL)
+            node.traffic.start()
+        site.client.ip("neighbour flush all")
+        site.await_backends(address, b1)
+        connections.check()
+
+        for node in site.nodes:
+            node.store.start()
+        await_cluster(site)
+        site.await_health(survivor, address, health([b1], [b2]))
+
+
+with running_site(3) as shared:
+    shared.add_network()
+    shared.lab.await_serving()
+    run_cases(shared)

@@ -1,0 +1,176 @@
+"""The LAN that the cases of a script share. Import it first: it makes contrib/lab importable."""
+import contextlib
+import itertools
+import os
+import pathlib
+import sys
+import time
+
+TOP = pathlib.Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(TOP / "contrib/lab"))
+
+from lab import LIMIT_S, Failure, running_lab, wait_for  # noqa: E402
+from peers import Server, await_outcomes  # noqa: E402
+
+FAMILIES = ("ipv4", "ipv6")
+ROUTES = {"ipv4.routes": "192.0.2.128/25", "ipv6.routes": "2001:db8::100/120"}
+CHECKED = {"healthcheck": "true", "healthcheck.interval": "1", "healthcheck.timeout": "30",
+           "healthcheck.failure_count": "1", "healthcheck.success_count": "1"}
+
+cases = []
+
+
+def case(function):
+    cases.append(function)
+    return function
+
+
+def backend(host, family="ipv4", target_port="8080", **fields):
+    return {"name": host.name, "target_address": getattr(host, family),
+            "target_port": target_port, **fields}
+
+
+class Site:
+    """Nodes, a client, and the backends b1 to b3, which listen on port 8080."""
+
+    def __init__(self, lab, n_nodes):
+        self.lab = lab
+        self.nodes = lab.add_cluster(n_nodes)
+        self.node = self.nodes[0]
+        self.client = lab.add_host("client", 100)
+        self.backends = [lab.add_host(f"b{i}", 3 + i) for i in (1, 2, 3)]
+        self.servers = [Server(host, 8080) for host in self.backends]
+        self.numbers = itertools.count(1)
+        self.keys = itertools.count()
+
+    def write(self, method, target, body=None):
+        """Repeats a write through /2.0 while there is no leader."""
+        headers = {"Idempotency-Key": f"write-{next(self.keys)}"}
+
+        def attempt():
+            node = next(node for node in self.nodes if node.store.process)
+            try:
+                return [node.request(method, f"/2.0/{target}", body, headers)]
+            except Failure as failure:
+                assert ": 503 " in str(failure) or ": 504 " in str(failure), failure
+                raise
+        return wait_for(f"{method} {target}", attempt)[0]
+
+    def add_network(self):
+        self.write("POST", "networks", {"name": "lan", "type": "lan", "config": ROUTES})
+
+    def free_address(self, family="ipv4"):
+        number = next(self.numbers)
+        return f"192.0.2.{128 + number}" if family == "ipv4" else f"2001:db8::{256 + number:x}"
+
+    def create(self, hosts, family="ipv4", listen_port="80", target_port="8080", config=None,
+               address=None, network="lan"):
+        """Creates a load balancer for TCP and UDP. Returns its address."""
+        address = address or self.free_address(family)
+        self.write("POST", f"networks/{network}/load-balancers", {
+            "listen_address": address, "config": config or {},
+            **self.targets([backend(host, family, target_port) for host in hosts], listen_port)})
+        return address
+
+    def serve(self, hosts, family="ipv4", **options):
+        """As create(), and waits until the client reaches all HOSTS."""
+        address = self.create(hosts, family, **options)
+        self.await_backends(address, *hosts)
+        return address
+
+    @staticmethod
+    def targets(backends, listen_port="80"):
+        names = [each["name"] for each in backends]
+        return {"backends": backends,
+                "ports": [{"protocol": protocol, "listen_port": listen_port,
+                           "target_backend": names} for protocol in ("tcp", "udp") if names]}
+
+    def set_backends(self, address, *backends):
+        self.write("PATCH", f"networks/lan/load-balancers/{address}", self.targets(backends))
+
+    def delete(self, address):
+        self.write("DELETE", f"networks/lan/load-balancers/{address}")
+
+    def delete_all(self):
+        for kind in ("load-balancers", "forwards"):
+            for record in self.write("GET", f"networks/lan/{kind}")["items"]:
+                self.write("DELETE", f"networks/lan/{kind}/{record['listen_address']}")
+
+    def await_backends(self, address, *hosts):
+        await_outcomes(self.client, address, 80, {host.name for host in hosts})
+
+    def holder(self, address):
+        return self.lab.holder(address, next(node for node in self.nodes if node.store.process))
+
+    def await_health(self, node, address, expected):
+        """EXPECTED maps (address, protocol) to a status. Returns the targets in the same way."""
+        def attempt():
+            targets = {(target["address"], target["protocol"]): target for target in
+                       node.records("health").get(address, {}).get("targets", [])}
+            if {key: target["status"] for key, target in targets.items()} != expected:
+                raise Failure(str(targets))
+            return [targets]
+        return wait_for(f"the health {expected} of {address} on {node}", attempt)[0]
+
+    def incus(self, node, *arguments):
+        return node.run("incus", *arguments, env={"INCUS_SOCKET": str(node.socket),
+                                                  "INCUS_CONF": str(self.lab.folder / "incus")})
+
+    def shell(self, host, script, node=None):
+        """Runs lines as a user types them, with the programs of this build."""
+        return host.run("bash", "-ec", script, env={
+            "PATH": f"{self.lab.build}:{os.environ['PATH']}",
+            "LBSTATE_SOCKET": str((node or host).socket)})
+
+    def unless_moved(self, scenario):
+        """Runs SCENARIO, which needs every address to stay with its holder.
+
+        On a slow machine a holder can be late, and then rightly loses its addresses. Such a run
+        proves nothing, and is repeated. Any other failure counts, and so do moves in every run.
+        """
+        def holders():
+            return wait_for("the holders", lambda: self.node.records("holder"))
+
+        deadline = time.monotonic() + 2 * LIMIT_S
+        while True:
+            before = holders()
+            try:
+                scenario()
+            except (AssertionError, Failure, OSError):
+                if before.items() <= holders().items():
+                    raise
+            if before.items() <= holders().items():
+                return
+            assert time.monotonic() < deadline, "addresses have moved in every run"
+            print("an address has moved; once more", flush=True)
+
+
+def health(online=(), offline=(), family="ipv4"):
+    """The argument of await_health() for a load balancer of create()."""
+    return {(getattr(host, family), protocol): status for protocol in ("tcp", "udp")
+            for status, hosts in (("online", online), ("offline", offline)) for host in hosts}
+
+
+def await_text(what, read, *words):
+    """Waits until READ returns a text with all WORDS, and returns it."""
+    def attempt():
+        text = read()
+        if not all(word in text for word in words):
+            raise Failure(text)
+        return text
+    return wait_for(f"{words} in {what}", attempt)
+
+
+@contextlib.contextmanager
+def running_site(n_nodes):
+    with running_lab() as lab:
+        yield Site(lab, n_nodes)
+
+
+def run_cases(site):
+    """Runs the cases that the command line names, or all. Each begins without records."""
+    by_name = {function.__name__: function for function in cases}
+    for name in sys.argv[1:] or by_name:
+        print(time.strftime("%T"), name, flush=True)
+        by_name[name](site)
+        site.delete_all()

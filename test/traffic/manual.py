@@ -1,0 +1,136 @@
+#!/usr/bin/env -S python3 -B
+"""What README.md and doc/traffic.md tell operators, word for word, on three nodes."""
+import concurrent.futures
+import pathlib
+import re
+import shutil
+import signal
+import sys
+
+from fixture import FAMILIES, TOP, await_text, case, run_cases, running_site
+from lab import SKIPPED, TWO_CAPABILITIES, Daemon, wait_for
+from peers import Connections, Server, await_outcomes
+
+ADDRESS = "192.0.2.80"
+
+
+def blocks(document, heading):
+    """Returns the lines of each block of code below a heading."""
+    section = re.split(r"^#+ ", (TOP / document).read_text().split(f"# {heading}\n")[1],
+                       flags=re.MULTILINE)[0]
+    return [[line[4:] for line in block.splitlines()]
+            for block in re.findall(r"(?:^    .*\n)+", section, re.MULTILINE)]
+
+
+def first_load_balancer(site):
+    *commands, curl = blocks("README.md", "lbstate")[0]
+    prepare, first = blocks("doc/traffic.md", "Set-up")
+    assert first == [*commands, curl] and len(commands) == 2
+
+    for node in site.nodes:
+        node.sysctl("net.ipv4.ip_forward", 0)
+        site.shell(node, "\n".join(prepare))
+    site.shell(site.node, "\n".join(commands))
+    for host in (site.client, *site.nodes):
+        page = wait_for("a page", lambda: site.shell(host, curl, site.node))
+        assert re.fullmatch(f"b[12] 8080 {ADDRESS}\n", page), page
+    site.await_backends(ADDRESS, *site.backends[:2])
+
+
+def everyday_commands(site):
+    b1, b2, b3 = site.backends
+    show, add, drain, enable, remove, tune, forward, maintain = (
+        "\n".join(block) for block in blocks("doc/traffic.md", "Everyday commands"))
+
+    await_text("the status", lambda: site.shell(site.node, show), ADDRESS, "n3", "online")
+    site.shell(site.node, add)
+    site.await_backends(ADDRESS, b1, b2, b3)
+
+    def drain_waits():
+        site.shell(site.node, enable)
+        site.await_backends(ADDRESS, b1, b2, b3)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            with Connections(site.client, [ADDRESS], 80, 100) as connections:
+                waiting = pool.submit(site.shell, site.node, drain)
+                site.await_backends(ADDRESS, b2, b3)
+                connections.check()
+                assert not waiting.done(), waiting.result()
+            waiting.result()
+    site.unless_moved(drain_waits)
+
+    site.shell(site.node, enable)
+    site.shell(site.node, remove)
+    site.await_backends(ADDRESS, b1, b3)
+    site.shell(site.node, forward)
+    await_outcomes(site.client, "192.0.2.81", 8080, {"b1"})
+    site.shell(site.node, maintain)
+    site.shell(site.node, tune)
+    site.servers[2].close()
+    site.await_backends(ADDRESS, b1)
+    site.servers[2] = Server(b3, 8080)
+
+
+@case
+def incus_manages_the_records(site):
+    b1, b2, _ = site.backends
+    balancer, forward = site.free_address(), site.free_address()
+    for command in (f"load-balancer create lan {balancer}",
+                    f"load-balancer backend add lan {balancer} web {b1.ipv4} 8080",
+                    f"load-balancer port add lan {balancer} tcp 80 web",
+                    f"forward create lan {forward}",
+                    f"forward port add lan {forward} tcp 80 {b2.ipv4} 8080"):
+        site.incus(site.node, "network", *command.split())
+    site.await_backends(balancer, b1)
+    site.await_backends(forward, b2)
+
+
+def start_conntrackd(node):
+    text = (TOP / "contrib/conntrackd.conf").read_text()
+    for old, new in (("192.0.2.11", node.ipv4), ("2001:db8::b", node.ipv6),
+                     ("/run/", f"{node.lab.folder}/{node}-"), ("Syslog yes", "Syslog no")):
+        assert old in text
+        text = text.replace(old, new)
+    if pathlib.Path("/proc/self/uid_map").read_text().split()[2] == "1":
+        text = re.sub(r".*SocketBuffer.*", "", text)  # A user namespace can't force their sizes.
+    path = node.lab.folder / f"{node}-conntrackd.conf"
+    path.write_text(text)
+    # Without CAP_SYS_NICE it can't take a real-time priority.
+    daemon = Daemon(node, "conntrackd", *TWO_CAPABILITIES, "conntrackd", "-C", path)
+    daemon.start()
+    await_text("conntrackd's log", daemon.log.read_text, "starting in console mode")
+    return daemon
+
+
+@case
+def connections_survive_with_conntrackd(site):
+    daemons = {node: start_conntrackd(node) for node in site.nodes}
+    # Each node holds some of these, so all send and receive flows.
+    addresses = [site.serve(site.backends, family) for family in FAMILIES * 3]
+    with Connections(site.client, addresses, 80, 240) as connections:
+        for node in site.nodes:
+            wait_for(f"all flows on {node}", lambda: 240 <= sum(
+                node.run("conntrack", "-L", "-f", family, "-p", "tcp", "--dport", 80,
+                         "--state", "ESTABLISHED").count("\n") for family in FAMILIES))
+        holder = site.holder(addresses[0])
+        holder.pull_cable()
+        for daemon in (holder.traffic, holder.store, daemons[holder]):
+            daemon.stop(signal.SIGKILL)
+        for server in site.servers:
+            server.push()
+        connections.check_pushed()
+        connections.check()
+
+
+for program in ("conntrackd", "incus"):
+    if not shutil.which(program) and not shutil.which(program, path="/usr/sbin"):
+        print(f"skipped, because {program} is missing: contrib/setup installs it")
+        sys.exit(SKIPPED)
+
+with running_site(3) as shared:
+    first_load_balancer(shared)
+    everyday_commands(shared)
+    shared.delete_all()
+    shared.write("DELETE", "networks/lan")
+    shared.add_network()
+    shared.lab.await_serving()
+    run_cases(shared)

@@ -1,0 +1,387 @@
+#!/usr/bin/env -S python3 -B
+"""What one node does with packets. With a single node no address moves, however slow it is."""
+import collections
+import concurrent.futures
+import contextlib
+import pathlib
+import signal
+import socket
+
+from fixture import CHECKED, FAMILIES, await_text, backend, case, health, run_cases, running_site
+from lab import LIMIT_S, wait_for
+from peers import (TCP, UDP, Connections, Server, ask, await_flow, await_outcomes, connect,
+                   exchange, open_raw, outcome, read_segment, send_segment)
+
+SYN, RST, ACK = 0x02, 0x04, 0x10
+FORWARDING = ("net.ipv4.ip_forward", "net.ipv6.conf.all.forwarding")
+
+
+@case
+def balances_both_protocols_and_families(site):
+    for family in FAMILIES:
+        address = site.serve(site.backends, family)
+        await_outcomes(site.client, address, 80, {"b1", "b2", "b3"}, UDP)
+        for kind in (TCP, UDP):
+            assert ask(site.client, address, 80, kind)[1:] == (8080, address)
+
+
+@case
+def client_is_a_backend_or_the_node(site):
+    b1, b2, _ = site.backends
+    for family in FAMILIES:
+        address = site.serve([b1, b2], family)
+        for host in (b1, site.node):
+            for kind in (TCP, UDP):
+                await_outcomes(host, address, 80, {"b1", "b2"}, kind)
+
+
+@case
+def backend_is_the_node(site):
+    with Server(site.node, 8080):
+        for family in FAMILIES:
+            address = site.serve([site.node], family)
+            await_outcomes(site.client, address, 80, {"n1"}, UDP)
+            await_outcomes(site.node, address, 80, {"n1"})
+
+
+@case
+def maps_ranges_and_target_ports(site):
+    b1 = site.backends[0]
+    with Server(b1, 8081), Server(b1, 8082):
+        for family in FAMILIES:
+            for listen_port, target_port, expected in (
+                    ("1000-60000", "", {8080: 8080, 8082: 8082}),
+                    ("80,1000-60000", "8081", {80: 8081, 1000: 8081, 60000: 8081}),
+                    ("80-81,443", "8080-8082", {80: 8080, 81: 8081, 443: 8082})):
+                address = site.create([b1], family, listen_port, target_port)
+                for port, reached in expected.items():
+                    await_outcomes(site.client, address, port, {"b1"})
+                    for kind in (TCP, UDP):
+                        assert ask(site.client, address, port, kind).port == reached
+
+
+@case
+def forwards(site):
+    b1, b2, _ = site.backends
+    for family in FAMILIES:
+        address = site.free_address(family)
+        site.node.lbctl("forward", "create", "lan", address,
+                        f"target_address={getattr(b1, family)}")
+        site.node.lbctl("forward", "port", "add", "lan", address, "tcp", 80,
+                        getattr(b2, family), 8080)
+        await_outcomes(site.client, address, 80, {"b2"})
+        for kind in (TCP, UDP):
+            await_outcomes(site.client, address, 8080, {"b1"}, kind)
+
+
+@case
+def answers_ping_and_exposes_no_service_of_the_node(site):
+    with Server(site.node, 22):
+        for family in FAMILIES:
+            address = site.serve(site.backends[:1], family)
+            site.client.run("ping", "-c", 1, "-w", LIMIT_S - 1, address)
+            for kind in (TCP, UDP):
+                assert ask(site.client, getattr(site.node, family), 22, kind).backend == "n1"
+                for host in (site.client, site.node):
+                    assert outcome(ask, host, address, 22, kind, timeout_s=0.2) != "n1"
+
+
+@case
+def weights(site):
+    b1, b2, b3 = site.backends
+    address = site.serve([b3])
+    site.set_backends(address, backend(b1, weight=3), backend(b2))
+    site.await_backends(address, b1, b2)
+    counts = collections.Counter(ask(site.client, address, 80, UDP).backend for _ in range(1000))
+    assert 660 < counts["b1"] < 840, counts  # Six standard deviations.
+
+
+@case
+def affinity(site):
+    sources = [f"192.0.2.{number}" for number in range(30, 60)]
+    site.client.ip(*(f"address replace {source}/24 dev eth0" for source in sources))
+    address = site.create(site.backends, config={"traffic.affinity": "true"})
+    wait_for("an answer", lambda: outcome(ask, site.client, address, 80).startswith("b"))
+    chosen = [{ask(site.client, address, 80, source=source).backend for _ in range(4)}
+              for source in sources]
+    assert all(len(backends) == 1 for backends in chosen), chosen
+    assert len(set.union(*chosen)) > 1, chosen
+
+
+@case
+def preserves_the_source(site):
+    b3 = site.backends[2]
+    for family in FAMILIES:
+        client = getattr(site.client, family)
+        route = f"{client} via {getattr(site.node, family)}"
+        # A redirect would tell the backend that the client is its neighbour.
+        b3.sysctl(f"net.{family}.conf.all.accept_redirects", 0)
+        b3.sysctl(f"net.{family}.conf.eth0.accept_redirects", 0)
+        b3.ip(f"route add {route}")
+        address = site.serve([b3], family, config={"traffic.preserve_source": "true"})
+        for kind in (TCP, UDP):
+            assert ask(site.client, address, 80, kind).source == client
+        b3.ip(f"route delete {route}")
+
+
+@case
+def drain_keeps_connections_and_off_ends_them(site):
+    b1, b2, _ = site.backends
+    address = site.serve([b1])
+
+    def drained():
+        return site.node.records("health").get(address, {}).get("drained")
+
+    with Connections(site.client, [address], 80, 3) as connections:
+        site.set_backends(address, backend(b1, state="drain"), backend(b2))
+        site.await_backends(address, b2)
+        connections.check()
+        assert not drained()
+    wait_for("b1 to be drained", lambda: drained() == ["b1"])
+
+    with connect(site.client, address, 80) as client:
+        assert exchange(client).backend == "b2"
+        site.set_backends(address, backend(b1), backend(b2, state="off"))
+        site.await_backends(address, b1)
+        wait_for("b2 to be drained", lambda: drained() == ["b2"])
+        assert outcome(exchange, client) == "reset"
+
+
+@case
+def udp_socket_follows_the_record(site):
+    b1, b2, _ = site.backends
+    for family in FAMILIES:
+        address = site.create([], family)
+        site.client.run("ping", "-c", 1, "-w", LIMIT_S - 1, address)
+        with connect(site.client, address, 80, UDP) as client:
+            await_flow(client, {"refused", "silent"})
+            for hosts in ([b1], [b2], [], [b1]):
+                site.set_backends(address, *(backend(host, family) for host in hosts))
+                await_flow(client, {host.name for host in hosts} or {"refused", "silent"})
+            site.delete(address)
+            await_flow(client, {"refused", "silent"})
+
+
+@case
+def health_by_tcp_udp_and_http(site):
+    b1, b2, _ = site.backends
+    addresses = {family: site.create([b1, b2], family, target_port="9000", config=CHECKED)
+                 for family in FAMILIES}
+
+    def expect(online, offline):
+        for family, address in addresses.items():
+            targets = site.await_health(site.node, address, health(online, offline, family))
+            assert {target["port"] for target in targets.values()} == {9000}
+            for kind in (TCP, UDP):
+                await_outcomes(site.client, address, 80,
+                               {host.name for host in online} or {"refused"}, kind)
+
+    expect([], [b1, b2])
+    with Server(b1, 9000) as first, connect(site.client, addresses["ipv4"], 80, UDP) as flow:
+        first.statuses["/ready"] = 200
+        with Server(b2, 9000) as second:
+            second.statuses["/ready"] = 503
+            expect([b1, b2], [])
+            http = site.create([b1, b2], target_port="9000",
+                               config={**CHECKED, "healthcheck.http_path": "/ready"})
+            targets = site.await_health(site.node, http,
+                                        {**health([b1, b2]), (b2.ipv4, "tcp"): "offline"})
+            assert "503" in targets[b2.ipv4, "tcp"]["reason"], targets
+            site.await_backends(http, b1)
+            await_flow(flow, {"b1", "b2"})
+        expect([b1], [b2])
+        await_flow(flow, {"b1"})
+
+
+@case
+def health_stays_through_an_edit(site):
+    b1, b2, b3 = site.backends
+    with Server(b1, 9001), Server(b3, 9001):
+        address = site.create([b1, b2], target_port="9001",
+                              config={**CHECKED, "healthcheck.interval": "3600"})
+        before = site.await_health(site.node, address, health([b1], [b2]))
+        with Server(b2, 9001):  # A check that began anew would find it.
+            site.set_backends(address, *(backend(host, target_port="9001", name=f"new-{host}")
+                                         for host in (b3, b2, b1)))
+            after = site.await_health(site.node, address, health([b1, b3], [b2]))
+            assert before.items() <= after.items(), after
+            site.await_backends(address, b1, b3)
+
+
+@case
+def segment_outside_the_window_resets_nothing(site):
+    b1 = site.backends[0]
+    address = site.serve([b1])
+    with Connections(site.client, [address], 80, 1) as connections:
+        for host in (b1, site.client):
+            with open_raw(host) as raw:
+                connections.check()
+                last = read_segment(raw, lambda segment: segment.size > 0)
+            send_segment(host, last.target, last.source, last.acknowledged + 2**30, last.next, ACK)
+            connections.check()
+
+    # An invalid segment for the node's own address still gets the kernel's usual answer.
+    with open_raw(site.client) as raw:
+        send_segment(site.client, (site.client.ipv4, 999), (site.node.ipv4, 999), 1, 1, SYN | ACK)
+        assert read_segment(raw, lambda segment: segment.target[1] == 999).flags & RST
+
+
+@case
+def burst_from_equal_source_ports_loses_no_syn(site):
+    sources = [f"192.0.2.{number}" for number in range(30, 50)]
+    site.client.ip(*(f"address replace {source}/24 dev eth0" for source in sources))
+    address = site.serve(site.backends[:1])
+
+    def count_repeated_syns():
+        with site.client.entered():
+            lines = pathlib.Path("/proc/thread-self/net/netstat").read_text().splitlines()
+        return dict(zip(lines[0].split(), lines[1].split()))["TCPSynRetrans"]
+
+    def open_many(source):
+        for port in range(2000, 2010):
+            client = stack.enter_context(site.client.make_socket(address))
+            client.settimeout(LIMIT_S)
+            client.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            client.bind((source, port))
+            client.connect((address, 80))
+            assert exchange(client).backend == "b1"
+
+    with contextlib.ExitStack() as stack, pinned_neighbours(site, address):
+        before = count_repeated_syns()
+        with concurrent.futures.ThreadPoolExecutor(len(sources)) as pool:
+            list(pool.map(open_many, sources))
+        assert count_repeated_syns() == before
+
+
+@contextlib.contextmanager
+def pinned_neighbours(site, address):
+    """No packet waits for a slow daemon's answer to ARP."""
+    for host in (site.client, *site.backends):
+        host.ip(f"neighbour replace {address} lladdr {site.node.mac} dev eth0")
+    yield
+    for host in (site.client, *site.backends):
+        host.ip(f"neighbour delete {address} dev eth0")
+
+
+@case
+def refused_record_stops_no_other(site):
+    b1 = site.backends[0]
+    own = site.free_address()
+    site.node.ip(f"address add {own}/24 dev eth0")
+    site.create([b1], address=own)
+    site.serve([b1])
+    await_text("the status", lambda: site.node.lbctl("status"),
+               f"refuses {own}: It is an address of this node")
+    await_text("the log", site.node.traffic.log.read_text, own)
+    assert outcome(ask, site.client, own, 80) == "refused"
+    site.node.ip(f"address delete {own}/24 dev eth0")
+    site.await_backends(own, b1)
+
+
+@case
+def ovn_network_is_served_on_request(site):
+    b1 = site.backends[0]
+    site.node.lbctl("network", "create", "UPLINK", "--type", "physical", "parent=eth0",
+                    "ipv4.gateway=198.51.100.1/24", "ipv4.routes=203.0.113.0/24",
+                    "ipv4.ovn.ranges=198.51.100.100-198.51.100.110")
+    site.node.lbctl("network", "create", "ovn0", "--type", "ovn", "network=UPLINK",
+                    "ipv4.address=192.0.2.1/25", "ipv4.nat=true", "ipv6.address=none")
+    for number, host in enumerate((site.node, site.client, b1), 1):
+        host.ip(f"address add 203.0.113.{number}/24 dev eth0")
+    address = site.create([b1], address="203.0.113.80", network="ovn0")
+    site.serve([b1])  # So the daemon has seen the record before this one.
+    assert address not in site.node.records("holder")
+    await_outcomes(site.client, address, 80, {"silent"})
+    site.node.lbctl("network", "set", "ovn0", "traffic.serve=true")
+    site.await_backends(address, b1)
+    site.node.lbctl("network", "unset", "ovn0", "traffic.serve")
+    await_outcomes(site.client, address, 80, {"silent"})
+
+
+@case
+def rebuilds_flushed_rules(site):
+    address = site.serve(site.backends)
+    logged = site.node.traffic.log.read_text()
+    site.node.run("nft", "flush", "ruleset")
+    site.await_backends(address, *site.backends)
+    await_text("the log", lambda: site.node.traffic.log.read_text()[len(logged):], "table")
+
+
+@case
+def restarted_interface_serves_again(site):
+    node = site.node
+    addresses = [site.serve(site.backends, family) for family in FAMILIES]
+    node.ip("link set eth0 down", "address flush dev eth0", "link set eth0 up",
+            f"address add {node.ipv4}/24 dev eth0", f"address add {node.ipv6}/64 dev eth0")
+    site.client.ip("neighbour flush all")
+    for address in addresses:
+        site.await_backends(address, *site.backends)
+
+
+@case
+def thousand_connections_survive_changes_and_restarts(site):
+    b1, b2, b3 = site.backends
+    node = site.node
+    addresses = [site.serve([b1, b2], family) for family in FAMILIES]
+    with (Connections(site.client, addresses, 80, 1000) as connections,
+          contextlib.ExitStack() as stack):
+        flows = [stack.enter_context(connect(site.client, address, 80, UDP))
+                 for address in addresses * 10]
+        answers = [exchange(flow) for flow in flows]
+
+        def check():
+            connections.check()
+            assert [exchange(flow) for flow in flows] == answers
+
+        site.set_backends(addresses[0], backend(b3), backend(b2, weight=2), backend(b1))
+        site.await_backends(addresses[0], b1, b2, b3)
+        for daemon in (node.traffic, node.store):
+            for how in (signal.SIGTERM, signal.SIGKILL):
+                daemon.stop(how)
+                with pinned_neighbours(site, addresses[0]), pinned_neighbours(site, addresses[1]):
+                    check()
+                    site.await_backends(addresses[0], b1, b2, b3)
+                    daemon.start()
+                    node.await_ready()
+                    site.delete(site.serve([b1]))
+                    check()
+
+
+@case
+def check_names_what_the_host_lacks(site):
+    node = site.node
+
+    def check():
+        result = node.attempt(site.lab.build / "lbtrafficd", "--check")
+        return result.returncode, result.stdout + result.stderr
+
+    assert check()[0] == 0, check()
+    for setting in FORWARDING:
+        node.sysctl(setting, 0)
+    node.run("nft", "add table inet wall; add chain inet wall pass "
+             "{ type filter hook forward priority 0; policy drop; }")
+    status, said = check()
+    assert status == 1 and "ip_forward" in said and "wall" in said, said
+    node.run("nft", "delete table inet wall")
+    for setting in FORWARDING:
+        node.sysctl(setting, 1)
+
+
+@case
+def cleanup_removes_all_of_its_own(site):
+    node = site.node
+    address = site.serve(site.backends)
+    node.run("nft", "add table inet other")
+    assert address in node.run("conntrack", "-L")
+    node.traffic.stop()
+    node.run(site.lab.build / "lbtrafficd", "--cleanup")
+    assert node.run("nft", "list", "tables") == "table inet other\n"
+    assert address not in node.run("conntrack", "-L")
+    assert address not in node.run("ip", "route", "show", "table", "all")
+    node.traffic.start()
+    site.await_backends(address, *site.backends)
+
+
+with running_site(1) as shared:
+    shared.add_network()
+    run_cases(shared)
