@@ -270,8 +270,8 @@ static void respond(const struct metrics_call *m)
         write_host(&out, &api->host);
     }
     write_http(&out, api);
-    write_events(&out, api);
     write_watchers(&out, api);
+    write_events(&out, api);
     traffic_metrics_write(&out, m->has_traffic ? &m->traffic.summary : NULL);
     write_store(&out, api);
     complete = write_requests(&out, api) && write_statements(&out, api);

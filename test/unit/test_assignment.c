@@ -3,7 +3,7 @@
 
 #include "rules/assignment.h"
 
-#include <string.h>
+#include <assert.h>
 
 #define N_MEMBERS_MAX   9
 #define N_ADDRESSES_MAX 200
@@ -13,6 +13,7 @@ static uint64_t seed = 0x2545f4914f6cdd1d;
 
 static unsigned draw(unsigned n)
 {
+    assert(n > 0);
     seed ^= seed << 13;
     seed ^= seed >> 7;
     seed ^= seed << 17;
@@ -168,9 +169,9 @@ static void only_necessary_moves_happen_once(void **state)
 
 static void expect_even(const struct world *world, size_t n_serving)
 {
-    size_t share = world->n_addresses / n_serving;
-
     for (size_t i = 0; i < n_serving; i++) {
+        size_t share = world->n_addresses / n_serving;
+
         assert_in_range(world->members[i].n_held, share, share + 1);
     }
 }

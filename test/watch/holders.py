@@ -46,8 +46,9 @@ class Node:
 
 
 def rows(member, query):
-    return wait_for(query, lambda: member.call(
-        "POST", "/internal/sql", {"database": "global", "query": query}))["Results"][0]["rows"] or []
+    body = {"database": "global", "query": query}
+    response = wait_for(query, lambda: member.call("POST", "/internal/sql", body))
+    return response["Results"][0]["rows"] or []
 
 
 def holders(member):
@@ -87,7 +88,8 @@ def add_lan(member, n):
         "listen_address": FIRST, "config": {"healthcheck": "true"},
         "backends": [{"name": f"b{i}", "target_address": f"10.0.0.{i}", "target_port": "8080-8081"}
                      for i in (1, 2, 3)],
-        "ports": [{"protocol": "tcp", "listen_port": "80-81", "target_backend": ["b1", "b2", "b3"]}]})
+        "ports": [{"protocol": "tcp", "listen_port": "80-81",
+                   "target_backend": ["b1", "b2", "b3"]}]})
     for start in range(1, n, 200):
         write(member, "POST", "/2.0/transactions", {"operations": [
             {"op": "create", "kind": "forward" if i % 2 else "load-balancer", "network": "lan",
@@ -152,7 +154,8 @@ def single_server(member):
         ("health", targets)]
     since = 'since 2026-12-25 18:17:26 UTC: Refused "\\x1b\n'
     info = member.lbctl("lb", "info", "lan", FIRST)
-    assert info.startswith("Holder: this server since") and f"tcp/8081: offline {since}" in info, info
+    assert info.startswith("Holder: this server since"), info
+    assert f"tcp/8081: offline {since}" in info, info
     status = member.lbctl("status", "--timeout", "100")
     assert f"lan {FIRST} -> 10.0.0.1 tcp/8080-8081 {since}" in status, status
     assert "and 595 more" in status and len(status.splitlines()) < 24, status
