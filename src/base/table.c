@@ -53,8 +53,9 @@ static void try_to_grow(struct table *table)
         next = table_next(table, entry);
         insert(&grown, entry);
     }
-    table_close(table);
-    *table = grown;
+    free(table->buckets);
+    table->buckets = grown.buckets;
+    table->mask = grown.mask;
 }
 
 void table_close(struct table *table)
