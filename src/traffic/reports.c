@@ -31,17 +31,16 @@ static void write_refused(const struct sites *sites, struct json_writer *w)
     json_write_array_end(w);
 }
 
-uint64_t reports_write_lease(struct sites *sites, bool is_stopping, struct buffer *body)
+uint64_t reports_write_lease(struct sites *sites, const char *phase, struct buffer *body)
 {
     const char *failure =
         sites->failure[0] != '\0' ? sites->failure : routes_failure(&sites->routes);
-    const char *phase = sites->has_committed ? "serving" : "starting";
     struct json_writer w;
     uint64_t left_ms;
 
     json_writer_init(&w, body, false);
     json_write_object_begin(&w);
-    json_write_member(&w, "phase", is_stopping ? "stopping" : phase);
+    json_write_member(&w, "phase", phase);
     json_write_key(&w, "routes");
     routes_write(&sites->routes, &w);
     json_write_member(&w, "failure", failure == NULL ? "" : failure);

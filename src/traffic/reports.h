@@ -11,7 +11,7 @@
 #define REPORTS_BATCH_SIZE ((size_t)256 * 1024)
 
 /* Writes a lease, and clears sites->has_news. Returns what witness_write() does. */
-uint64_t reports_write_lease(struct sites *sites, bool is_stopping, struct buffer *body);
+uint64_t reports_write_lease(struct sites *sites, const char *phase, struct buffer *body);
 
 /* Writes a batch of the first sites->reports, and moves them to SENT. A site leaves SENT when it changes,
  * and returns to sites->reports if its health still differs. */

@@ -35,6 +35,7 @@ static void set_connected(struct session *session, const struct lbstate_error *l
         log_event(LOG_LEVEL_WARNING, "store", "Can't follow the records; the rules stay",
                   LOG_TEXT("reason", loss->message));
     }
+    session->sites->has_news |= session->is_connected != (loss == NULL);
     session->is_connected = loss == NULL;
     session->has_logged_loss = loss != NULL;
 }
@@ -110,20 +111,29 @@ static int confirm(struct session *session, uint64_t now_us, struct error *error
     return sites_settle(session->sites, error);
 }
 
+/* Without the watch this node wouldn't learn of an address that the leader gives it. */
+static const char *phase_of(const struct session *session)
+{
+    if (session->stop != SESSION_RUNNING) {
+        return "stopping";
+    }
+    return session->sites->has_committed && session->is_connected ? "serving" : "starting";
+}
+
 static int renew_lease(struct session *session, uint64_t now_us, struct error *error)
 {
-    bool is_stopping = session->phase == SESSION_STOP_WANTED;
+    bool is_stopping = session->stop == SESSION_STOP_WANTED;
     uint64_t left_ms;
 
-    if (session->lease.is_busy || session->phase == SESSION_STOP_SENT ||
+    if (session->lease.is_busy || session->stop == SESSION_STOP_SENT ||
         (now_us < session->lease_due_us && !session->sites->has_news && !is_stopping)) {
         return ERROR_NONE;
     }
     if (is_stopping) {
-        session->phase = SESSION_STOP_SENT;
+        session->stop = SESSION_STOP_SENT;
     }
     /* The moment at which a holder has been silent for long enough is news, too. */
-    left_ms = reports_write_lease(session->sites, is_stopping, &session->lease.body);
+    left_ms = reports_write_lease(session->sites, phase_of(session), &session->lease.body);
     session->lease_due_us = after_ms(now_us, MIN(left_ms + 1, LEASE_INTERVAL_MS));
     return caller_post(&session->lease, error);
 }
@@ -171,14 +181,14 @@ int session_advance(struct session *session, struct error *error)
 
 void session_stop(struct session *session)
 {
-    if (session->phase == SESSION_RUNNING) {
-        session->phase = SESSION_STOP_WANTED;
+    if (session->stop == SESSION_RUNNING) {
+        session->stop = SESSION_STOP_WANTED;
     }
 }
 
 bool session_has_stopped(const struct session *session)
 {
-    return session->phase == SESSION_STOP_SENT && !session->lease.is_busy;
+    return session->stop == SESSION_STOP_SENT && !session->lease.is_busy;
 }
 
 static int open_watch(struct session *session, uv_loop_t *loop, const char *socket,

@@ -8,14 +8,14 @@
 
 #define SESSION_LEASE_PATH "/internal/traffic/lease"
 
-enum session_phase { SESSION_RUNNING, SESSION_STOP_WANTED, SESSION_STOP_SENT };
+enum session_ending { SESSION_RUNNING, SESSION_STOP_WANTED, SESSION_STOP_SENT };
 
 struct session {
     bool is_connected; /* Read-only: the watch delivers. */
 
     /* Private. */
     struct sites *sites;
-    enum session_phase phase;
+    enum session_ending stop;
     struct error failure; /* Of a callback; session_advance() returns it. */
     uv_timer_t timer;     /* Only wakes the loop. */
 

@@ -120,7 +120,7 @@ static void assert_lease_has(const char *part)
 {
     struct buffer body = {0};
 
-    reports_write_lease(&sites, false, &body);
+    reports_write_lease(&sites, "serving", &body);
     assert_has(&body, part);
 }
 
@@ -171,12 +171,13 @@ static void test_an_address_is_answered_after_the_kernel_has_its_rules(void **st
 {
     (void)state;
     expect("");
-    assert_lease_has("{'phase':'starting','routes':[],'failure':'','refused':[],'heard':[]}");
+    assert_lease_has("{'phase':'serving','routes':[],'failure':'','refused':[],'heard':[]}");
     sites_set_member(&sites, 1);
     network("lan", LAN);
     deliver("commit\n");
+    assert_false(sites.has_committed);
     finish_commit(NULL, "");
-    assert_true(sites.has_news);
+    assert_true(sites.has_committed && sites.has_news);
     assert_lease_has("{'phase':'serving','routes':['192.0.2.80/28'],'failure':''");
 
     put("load-balancer", PLAIN);
@@ -376,7 +377,7 @@ static void test_bad_records_stop_no_other_and_held_ones_are_reported_first(void
     deliver("");
     assert_int_equal(sites.n_refused, 300);
     assert_int_equal(sites.n_answered, 1);
-    reports_write_lease(&sites, true, &body);
+    reports_write_lease(&sites, "stopping", &body);
     for (const char *i = buffer_string(&body); (i = strstr(i, "reason")) != NULL; i++) {
         n++;
     }
@@ -428,7 +429,7 @@ static void test_each_other_holder_is_observed_by_one_address(void **state)
     put("holder", THEIRS ",'stranded':true");
     deliver("observe 2 192.0.2.81\n");
     world.silent_ms = 770;
-    assert_int_equal(reports_write_lease(&sites, false, &body), 30);
+    assert_int_equal(reports_write_lease(&sites, "serving", &body), 30);
     assert_has(&body, "'heard':[{'member_id':2,'silent_ms':770}]");
 }
 

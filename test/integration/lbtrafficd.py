@@ -1,0 +1,181 @@
+#!/usr/bin/env python3
+"""lbtrafficd as a process, and what it sends to a stand-in for lbstated."""
+import http.server
+import json
+import pathlib
+import queue
+import re
+import socket
+import socketserver
+import sys
+import threading
+
+TOP = pathlib.Path(__file__).resolve().parents[2]
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(TOP / "contrib/lab"))
+from lab import LIMIT_S, Daemon, running_lab, wait_for
+
+ADDRESS = "192.0.2.80"
+RECORDS = [
+    ("network", "lan", {"type": "lan", "config": {"ipv4.routes": "192.0.2.80/28"}}),
+    ("load-balancer", ADDRESS, {
+        "listen_address": ADDRESS, "revision": 1, "config": {"healthcheck": "true"},
+        "backends": [{"name": "b", "target_address": "192.0.2.209", "target_port": "8080"}],
+        "ports": [{"protocol": "tcp", "listen_port": "80", "target_backend": ["b"]}]}),
+    ("holder", ADDRESS, {"member_id": 1}),
+]
+
+
+class Store(socketserver.ThreadingUnixStreamServer):
+    """Refuses watches unless IS_OPEN is set, and refuses the first report of health."""
+    daemon_threads = True
+
+    def __init__(self, path):
+        super().__init__(str(path), Handler)
+        self.is_open = threading.Event()
+        self.leases = queue.Queue()
+        self.reports = []
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def handle_error(self, request, client_address):
+        if not isinstance(sys.exc_info()[1], ConnectionError):
+            super().handle_error(request, client_address)
+
+    def await_lease(self, phase):
+        def take():
+            lease = self.leases.get(timeout=LIMIT_S)
+            return lease if lease["phase"] == phase else None
+        return wait_for(f"the phase {phase}", take, 0)
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    def log_message(self, *_):
+        pass
+
+    def respond(self, status, body):
+        self.send_response(status)
+        self.send_header("Lbstate-History", "0" * 32)
+        if self.command == "POST":
+            self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body.encode())
+
+    def do_GET(self):
+        if not self.server.is_open.is_set():
+            self.respond(503, "{}")
+            return
+        self.respond(200, "".join(
+            json.dumps({"revision": 1, "type": "create", "kind": kind, "project": "default",
+                        "network": "lan", "name": name, "record": record}) + "\n"
+            for kind, name, record in RECORDS if "since=0" in self.path))
+        while self.server.is_open.is_set():
+            self.wfile.write(b'{"revision":1,"type":"progress"}\n')
+            threading.Event().wait(0.05)
+
+    def do_POST(self):
+        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        if "phase" in body:
+            self.server.leases.put(body)
+        else:
+            self.server.reports.append(body)
+        self.respond(503 if "phase" not in body and len(self.server.reports) == 1 else 200,
+                     json.dumps({"type": "sync", "status_code": 200,
+                                 "metadata": {"member_id": 1, "member": "n1", "revision": 1}}))
+
+
+def check_refusals(host, program):
+    for arguments, text in [
+            (["--nonsense"], "Unknown option --nonsense"), (["--socket"], "needs a value"),
+            (["word"], "Unexpected argument"), (["--socket", "x" * 108], "1 to 107 bytes"),
+            (["--log-level=loud"], "--log-level must"), (["--log-target=x"], "--log-target must"),
+            (["--log-format=x"], "--log-format must"), (["--metrics-address=80"], "HOST:PORT"),
+            (["--check", "--cleanup"], "Only one of")]:
+        result = host.attempt(*program, *arguments)
+        assert result.returncode == 2 and text in result.stderr, result
+    result = host.attempt("setpriv", "--bounding-set=-all", "--inh-caps=-all", *program)
+    assert result.returncode == 1 and "CAP_NET_" in result.stderr, result
+    result = host.attempt(*program, "--metrics-address=192.0.2.7:9181")
+    assert result.returncode == 75 and "--metrics-address" in result.stderr, result
+
+
+def scrape(host):
+    with host.make_socket("127.0.0.1") as client:
+        client.settimeout(LIMIT_S)
+        client.connect(("127.0.0.1", 9181))
+        client.sendall(b"GET /metrics HTTP/1.0\r\n\r\n")
+        return client.makefile().read()
+
+
+def await_metrics(host, **gauges):
+    lines = {f"lbtraffic_{name} {value}" for name, value in gauges.items()}
+    wait_for(f"{lines}", lambda: lines <= set(scrape(host).splitlines()))
+
+
+def check_listed_metrics(text):
+    served = {(name, kind, meaning) for name, meaning, kind
+              in re.findall(r"^# HELP (\S+) (.*)\n# TYPE \S+ (\S+)$", text, re.MULTILINE)}
+    listed = re.findall(r"^\| `(lbtraffic_\w+)` \| (\w+) \| (.*?) \|",
+                        (TOP / "doc/metrics.md").read_text(), re.MULTILINE)
+    assert served == set(listed), served ^ set(listed)
+    assert (f'lbtraffic_connections_total{{project="default",network="lan",address="{ADDRESS}"}} 0'
+            in text), text
+
+
+def main():
+    with running_lab() as lab, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+        host = lab.add_host("node", 201)
+        host.sysctl("net.ipv4.ip_forward", 1)
+        lab.add_host("backend", 209)
+        store = Store(lab.folder / "socket")
+        program = [lab.build / "lbtrafficd", "--socket", lab.folder / "socket"]
+        check_refusals(host, program)
+
+        systemd.bind(str(lab.folder / "notify"))
+        systemd.settimeout(LIMIT_S)
+        daemon = Daemon(host, "lbtrafficd", "env", f"NOTIFY_SOCKET={lab.folder}/notify",
+                        "WATCHDOG_USEC=600000000", *program, "--metrics-address=127.0.0.1:9181")
+        daemon.start()
+        assert [systemd.recv(100), systemd.recv(100)] == [b"READY=1", b"WATCHDOG=1"]
+        for thread in pathlib.Path(f"/proc/{daemon.process.pid}/task").iterdir():
+            sets = re.findall(r"Cap(?:Prm|Eff|Bnd):\t0*(\w+)", (thread / "status").read_text())
+            assert sets == ["3000"] * 3, sets
+
+        print("A lease comes before the records.")
+        assert store.await_lease("starting")["routes"] == []
+        await_metrics(host, held_addresses=0, rules_applied=0, store_connected=0)
+        store.is_open.set()
+        assert store.await_lease("serving")["routes"] == ["192.0.2.80/28"]
+        await_metrics(host, held_addresses=1, rules_applied=1, store_connected=1, refused_records=0)
+        check_listed_metrics(scrape(host))
+
+        print("A report is sent again after a failure.")
+        wait_for("two reports", lambda: len(store.reports) >= 2)
+        assert store.reports[0] == store.reports[1]
+        assert store.reports[0]["reports"][0]["record"]["targets"][0]["status"] == "offline"
+
+        print("A second daemon and a clean-up are refused.")
+        for arguments in [], ["--cleanup"]:
+            result = host.attempt(*program, *arguments)
+            assert result.returncode == 1 and f"process {daemon.process.pid}" in result.stderr
+
+        print("Without the watch it keeps its addresses, and takes no others.")
+        store.is_open.clear()
+        store.await_lease("starting")
+        await_metrics(host, held_addresses=1, rules_applied=1, store_connected=0)
+
+        print("The rules stay until the clean-up.")
+        daemon.stop()
+        store.await_lease("stopping")
+        assert systemd.recv(100) == b"STOPPING=1"
+        for n_held in 1, 0:
+            daemon.start()
+            while systemd.recv(100) != b"READY=1":
+                pass
+            await_metrics(host, held_addresses=n_held)
+            daemon.stop()
+            host.run(*program, "--cleanup")
+            store.await_lease("leaving")
+
+
+if __name__ == "__main__":
+    main()
