@@ -26,6 +26,9 @@ noinst_PROGRAMS += contrib/impair-link
 contrib_impair_link_SOURCES = contrib/impair_link.c
 contrib_impair_link_LDADD = $(base_libraries)
 
+prometheusdir = $(pkgdatadir)/prometheus
+dist_prometheus_DATA = contrib/prometheus/alerts.yml
+
 # bash looks for a file that is named as the command.
 dist_zshcompletion_DATA = contrib/completion/_lbctl
 bashcompletion_DATA = contrib/completion/lbctl

@@ -5,8 +5,9 @@ dist_check_SCRIPTS += test/shell/completion.sh test/shell/man.sh test/shell/syst
 	test/shell/readme.sh test/shell/bench.sh test/shell/package.sh
 SOURCE_TESTS += test/shell/man.sh test/shell/completion.sh test/shell/systemd.sh \
 	test/shell/readme.sh test/shell/bench.sh test/shell/package.sh
-dist_check_SCRIPTS += test/shell/bench_traffic.py
-SOURCE_TESTS += test/shell/bench_traffic.py
+dist_check_SCRIPTS += test/shell/alerts.sh test/shell/bench_traffic.py
+SOURCE_TESTS += test/shell/alerts.sh test/shell/bench_traffic.py
+EXTRA_DIST += test/shell/alerts.yml
 test/shell/bench_traffic.log: bench/backend$(EXEEXT) bench/connect$(EXEEXT)
 # contrib/check runs it, so that `make check` needs no linters.
 dist_check_SCRIPTS += test/shell/lint.sh

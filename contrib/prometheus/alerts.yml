@@ -1,0 +1,119 @@
+# Alert rules for lbstate. doc/metrics.md lists the metrics.
+#
+# The rules expect the scrape jobs "lbstated" and "lbtrafficd", each with every member as a target.
+# If one Prometheus scrapes several clusters, give the targets of each a label "cluster".
+groups:
+  - name: lbstated
+    rules:
+      - alert: LbstateDaemonDown
+        expr: up{job=~"lbstated|lbtrafficd"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} on {{ $labels.instance }} doesn't answer."
+
+      - alert: LbstateNotReady
+        expr: lbstate_ready == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reaches no leader, or is blocked. See `lbctl status`."
+
+      - alert: LbstateDiskFillingUp
+        expr: lbstate_state_directory_free_bytes < 1e9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has less than 1 GB free. See \"Full disk\" in recovery.md."
+
+      - alert: LbstateRequestsFailing
+        expr: rate(lbstate_http_responses_total{code="5xx"}[5m]) > 0
+        for: 10m # Longer than the range, so that a single election doesn't count.
+        labels: {severity: warning}
+        annotations:
+          summary: "Requests to {{ $labels.instance }} keep failing. See its log."
+
+      - alert: LbstateTooManyClients
+        expr: rate(lbstate_http_refused_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses API clients. See \"Limits\" in api.md."
+
+      # Only the leader has the next two metrics. Without `instance`, an election starts no new alert.
+      - alert: LbstateMemberUnhealthy
+        expr: min without (instance) (lbstate_cluster_member_healthy) == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Member {{ $labels.member }} is offline or blocked. See `lbctl cluster list`."
+
+      - alert: LbstateNoRedundancy
+        expr: min without (instance) (lbstate_cluster_survivable_failures) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The next failure of a voter stops all writes.
+
+  - name: traffic
+    rules:
+      # Every member reports holders and health. Without `instance`, they raise one alert together.
+      - alert: LbstateAddressesUnheld
+        expr: max without (instance) (lbstate_traffic_unheld_addresses) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Listen addresses without a holder: {{ $value }}. See `lbctl status`."
+
+      - alert: LbstateHoldersDisagree
+        expr: >
+          sum by (cluster) (lbtraffic_held_addresses)
+          != max by (cluster) (sum by (cluster, instance) (lbstate_traffic_held_addresses))
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The nodes hold more or fewer addresses than are assigned. See `lbctl status`.
+
+      - alert: LbstateTargetOffline
+        expr: max without (instance, reason) (lbstate_traffic_target_offline) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Target {{ $labels.target_address }}, port {{ $labels.port }}, of load balancer
+            {{ $labels.listen_address }} fails its health check. See `lbctl lb info`.
+
+      - alert: LbstateManyTargetsOffline
+        expr: max without (instance) (lbstate_traffic_offline_targets) >= 10
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} targets fail their health checks. See `lbctl status`."
+
+      - alert: LbstateConnectionsRefused
+        expr: rate(lbtraffic_refused_total[5m]) > 0.01 * rate(lbtraffic_connections_total[5m])
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            {{ $labels.address }} refuses clients for lack of a backend. See `lbctl lb info`.
+
+      - alert: LbstateRecordsRefused
+        expr: lbtraffic_refused_records > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Records that {{ $labels.instance }} can't serve: {{ $value }}. See `lbctl status`."
+
+      - alert: LbstateRulesNotApplied
+        expr: lbtraffic_rules_applied == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The kernel of {{ $labels.instance }} refuses the rules. Run `lbtrafficd --check`."
+
+      - alert: LbstateRulesStale
+        expr: lbtraffic_store_connected == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "lbtrafficd on {{ $labels.instance }} gets no changes from its lbstated."

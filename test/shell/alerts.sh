@@ -1,0 +1,29 @@
+#!/bin/bash
+# The alert rules as Prometheus reads them. Each has a test, and uses only documented metrics.
+set -eu
+top=$(cd "$(dirname "$0")/../.." && pwd)
+rules=$top/contrib/prometheus/alerts.yml
+tests=$top/test/shell/alerts.yml
+
+fail() {
+    echo "FAIL: $*"
+    exit 1
+}
+
+metrics=$(grep -oE '\b(lbstate|lbtraffic)_[a-z_]+' "$rules" | sort -u)
+[[ -n $metrics ]] || fail "the rules have no metric"
+for metric in $metrics; do
+    grep -qE "^\| \`$metric\` \| (gauge|counter) " "$top/doc/metrics.md" ||
+        fail "doc/metrics.md doesn't list $metric"
+done
+while read -r alert; do
+    grep -qF "alertname=\"$alert\"" "$tests" || fail "$alert has no test"
+done < <(sed -n 's/^ *- alert: //p' "$rules")
+
+command -v promtool >/dev/null || exit 77
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+cp "$rules" "$work/rules.yml"
+cp "$tests" "$work/tests.yml"
+promtool check rules --lint-fatal "$work/rules.yml"
+promtool test rules "$work/tests.yml"

@@ -1,0 +1,82 @@
+# For `promtool test rules`. alerts.sh puts it beside a copy of the rules.
+rule_files: [rules.yml]
+evaluation_interval: 1m
+tests:
+  - name: a restart, an election and a moved address raise no alert
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lbstated", instance="n1"}', values: 1x4 0 1x20}
+      - {series: 'up{job="another", instance="n1"}', values: 0x25}
+      - {series: 'lbstate_ready{instance="n1"}', values: 1x4 0 1x20}
+      - {series: 'lbstate_state_directory_free_bytes{instance="n1"}', values: 2000000000x25}
+      - {series: 'lbstate_http_responses_total{instance="n1", code="5xx"}', values: 0x4 7x20}
+      - {series: 'lbstate_http_responses_total{instance="n1", code="4xx"}', values: 0+9x25}
+      - {series: 'lbstate_http_refused_total{instance="n1"}', values: 3x25}
+      - {series: 'lbstate_cluster_member_healthy{instance="n2", member="n1"}', values: 1x4 0 1x20}
+      - {series: 'lbstate_cluster_survivable_failures{instance="n2"}', values: 1x4 0 1x20}
+      - {series: 'lbstate_traffic_unheld_addresses{instance="n1"}', values: 0x4 1 0x20}
+      - {series: 'lbstate_traffic_held_addresses{instance="n1", member="n1"}', values: 2x4 1x20}
+      - {series: 'lbstate_traffic_held_addresses{instance="n1", member="n2"}', values: 1x4 2x20}
+      - {series: 'lbstate_traffic_held_addresses{instance="n2", member="n1"}', values: 2x4 1x20}
+      - {series: 'lbstate_traffic_held_addresses{instance="n2", member="n2"}', values: 1x4 2x20}
+      - {series: 'lbtraffic_held_addresses{instance="t1"}', values: 2x5 1x19}
+      - {series: 'lbtraffic_held_addresses{instance="t2"}', values: 1x4 2x20}
+      - {series: 'lbstate_traffic_offline_targets{instance="n1"}', values: 0x4 10 0x20}
+      - {series: 'lbstate_traffic_target_offline{instance="n1", port="80"}', values: _x5 1 stale}
+      - {series: 'lbtraffic_connections_total{instance="t1", address="a"}', values: 0+1000x25}
+      - {series: 'lbtraffic_refused_total{instance="t1", address="a"}', values: 0x4 3x20}
+      - {series: 'lbtraffic_refused_records{instance="t1"}', values: 0x4 1 0x20}
+      - {series: 'lbtraffic_rules_applied{instance="t1"}', values: 1x4 0 1x20}
+      - {series: 'lbtraffic_store_connected{instance="t1"}', values: 1x4 0 1x20}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[1h])
+        eval_time: 24m
+        exp_samples: []
+
+  - name: each lasting fault raises one alert, however many members report it
+    interval: 1m
+    input_series:
+      - {series: 'up{job="lbtrafficd", instance="t3"}', values: 0x25}
+      - {series: 'lbstate_ready{instance="n1"}', values: 0x25}
+      - {series: 'lbstate_state_directory_free_bytes{instance="n1"}', values: 900000000x25}
+      - {series: 'lbstate_http_responses_total{instance="n1", code="5xx"}', values: 0+1x25}
+      - {series: 'lbstate_http_refused_total{instance="n1"}', values: 0+1x25}
+      # The leader changes a minute before the end.
+      - {series: 'lbstate_cluster_member_healthy{instance="n1", member="n3"}', values: 0x22 stale}
+      - {series: 'lbstate_cluster_member_healthy{instance="n2", member="n3"}', values: _x23 0 0}
+      - {series: 'lbstate_cluster_survivable_failures{instance="n1"}', values: 0x22 stale}
+      - {series: 'lbstate_cluster_survivable_failures{instance="n2"}', values: _x23 0 0}
+      - {series: 'lbstate_traffic_unheld_addresses{instance="n1"}', values: 1x25}
+      - {series: 'lbstate_traffic_unheld_addresses{instance="n2"}', values: 1x25}
+      - {series: 'lbstate_traffic_held_addresses{instance="n1", member="n1"}', values: 1x25}
+      - {series: 'lbstate_traffic_held_addresses{instance="n2", member="n1"}', values: 1x25}
+      - {series: 'lbtraffic_held_addresses{instance="t1"}', values: 1x25}
+      - {series: 'lbtraffic_held_addresses{instance="t2"}', values: 1x25}
+      - {series: 'lbstate_traffic_offline_targets{instance="n1"}', values: 10x25}
+      - {series: 'lbstate_traffic_offline_targets{instance="n2"}', values: 10x25}
+      - {series: 'lbstate_traffic_target_offline{instance="n1", port="80"}', values: 1x25}
+      - {series: 'lbstate_traffic_target_offline{instance="n2", port="80"}', values: 1x25}
+      - {series: 'lbtraffic_connections_total{instance="t1", address="a"}', values: 0x25}
+      - {series: 'lbtraffic_refused_total{instance="t1", address="a"}', values: 0+1x25}
+      - {series: 'lbtraffic_refused_records{instance="t1"}', values: 1x25}
+      - {series: 'lbtraffic_rules_applied{instance="t1"}', values: 0x25}
+      - {series: 'lbtraffic_store_connected{instance="t1"}', values: 0x25}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 24m
+        exp_samples:
+          - {labels: '{alertname="LbstateDaemonDown"}', value: 1}
+          - {labels: '{alertname="LbstateNotReady"}', value: 1}
+          - {labels: '{alertname="LbstateDiskFillingUp"}', value: 1}
+          - {labels: '{alertname="LbstateRequestsFailing"}', value: 1}
+          - {labels: '{alertname="LbstateTooManyClients"}', value: 1}
+          - {labels: '{alertname="LbstateMemberUnhealthy"}', value: 1}
+          - {labels: '{alertname="LbstateNoRedundancy"}', value: 1}
+          - {labels: '{alertname="LbstateAddressesUnheld"}', value: 1}
+          - {labels: '{alertname="LbstateHoldersDisagree"}', value: 1}
+          - {labels: '{alertname="LbstateTargetOffline"}', value: 1}
+          - {labels: '{alertname="LbstateManyTargetsOffline"}', value: 1}
+          - {labels: '{alertname="LbstateConnectionsRefused"}', value: 1}
+          - {labels: '{alertname="LbstateRecordsRefused"}', value: 1}
+          - {labels: '{alertname="LbstateRulesNotApplied"}', value: 1}
+          - {labels: '{alertname="LbstateRulesStale"}', value: 1}
