@@ -169,8 +169,13 @@ static void fill_by_rendezvous(const struct service *service, const struct servi
                                uint32_t n_slots, uint32_t *out_targets)
 {
     uint32_t best_draws[SLOTS_MAX];
-    bool is_first = true;
+    uint16_t best_weights[SLOTS_MAX];
 
+    /* A weight of 0 loses to every target. */
+    for (uint32_t slot = 0; slot < n_slots; slot++) {
+        best_draws[slot] = 1;
+        best_weights[slot] = 0;
+    }
     for (uint32_t i = 0; i < port->n_targets; i++) {
         const struct target *target = &port->targets[i];
         uint64_t hash = hash_target(target);
@@ -180,8 +185,8 @@ static void fill_by_rendezvous(const struct service *service, const struct servi
         }
         for (uint32_t slot = 0; slot < n_slots; slot++) {
             uint32_t x = (uint32_t)mix(hash + slot) | 1;
-            uint64_t limit = is_first ? UINT64_MAX : (uint64_t)best_draws[slot] * target->weight;
-            uint64_t best_weight = is_first ? 1 : port->targets[out_targets[slot]].weight;
+            uint64_t limit = (uint64_t)best_draws[slot] * target->weight;
+            uint64_t best_weight = best_weights[slot];
             uint32_t draw;
 
             /* 1 - x is below the logarithm, which most losers therefore don't need. */
@@ -191,12 +196,11 @@ static void fill_by_rendezvous(const struct service *service, const struct servi
             draw = negative_log(x);
             if (draw * best_weight < limit) {
                 best_draws[slot] = draw;
+                best_weights[slot] = target->weight;
                 out_targets[slot] = i;
             }
         }
-        is_first = false;
     }
-    assert(!is_first);
 }
 
 void slots_fill(const struct service *service, const struct service_port *port,

@@ -212,7 +212,7 @@ int sweeper_resume(struct sweeper *sweeper, const struct ip *address, struct sna
         sweeper->has_news = true;
         schedule(sweeper, 0);
     }
-    return ERROR_NONE;
+    return ERROR_NONE; /* NOLINT(clang-analyzer-unix.Malloc): the table has the task. */
 }
 
 static int compare_addresses(const void *a, const void *b)

@@ -493,11 +493,13 @@ static void a_restart_keeps_flows_and_counters(void **state)
 
 static void the_table_is_repaired(void **state)
 {
+    /* An operator's saved rules must load again. */
+    static const char reload_and_delete[] =
+        "r=$(nft list ruleset) && printf 'flush ruleset\\n%s\\n' \"$r\" | nft -f /dev/stdin &&"
+        " nft delete element inet lbstate held_ip '{ 192.0.2.80 }'";
     static const char *const damages[] = {
         "nft flush ruleset",
-        /* An operator's saved rules must load again. */
-        "r=$(nft list ruleset) && printf 'flush ruleset\\n%s\\n' \"$r\" | nft -f /dev/stdin &&"
-        " nft delete element inet lbstate held_ip '{ 192.0.2.80 }'",
+        reload_and_delete,
         "nft 'delete table inet lbstate; table inet lbstate { set held_ip { type mark; }; }'",
     };
     struct web web;
