@@ -113,7 +113,7 @@ int frontend_address_check_uplink(struct store_tx *tx, const struct frontend_add
         return rv;
     }
     rv =
-        uplink.type == NETWORK_LAN
+        address->network->type == NETWORK_LAN
             ? frontend_address_check_lan(&address->ip, &uplink, projects, error)
             : frontend_check_project(&address->ip, uplink.name, &projects->effective.config, error);
     if (rv != ERROR_NONE) {
