@@ -47,14 +47,8 @@ int __wrap_VfsApply(sqlite3_vfs *vfs, const char *filename, unsigned n, unsigned
                     void *frames)
 {
     struct engine_control *control = engine_state();
-    int rv;
+    int rv = __real_VfsApply(vfs, filename, n, pages, frames);
 
-#if !defined(LBSTATE_ENGINE_COWSQL)
-    if (control != NULL) {
-        engine_announce_commits(control); /* The leader's own disk may have made the majority. */
-    }
-#endif
-    rv = __real_VfsApply(vfs, filename, n, pages, frames);
     if (rv == 0) {
         wal.applied = true;
         wal.n_pages += n;
@@ -67,6 +61,10 @@ int __wrap_VfsApply(sqlite3_vfs *vfs, const char *filename, unsigned n, unsigned
         if (control != NULL) {
             engine_clock_hurry(control);
             engine_end_hiding(control, raft_last_applied(control->raft) + 1, 0);
+#if !defined(LBSTATE_ENGINE_COWSQL)
+            /* The leader's own disk may have made the majority, so no message need follow. */
+            engine_announce_commits(control, raft_last_applied(control->raft) + 1);
+#endif
         }
     }
     return rv;

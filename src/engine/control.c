@@ -134,17 +134,16 @@ int __wrap_raft_step(struct raft *raft, struct raft_event *event, struct raft_up
 {
     int rv;
 
+    if (own != NULL && event->type == ENGINE_NOTICE_EVENT) {
+        engine_step_notices(own, event, update);
+        return 0;
+    }
     if (own != NULL) {
         apply_latency(own);
     }
     rv = __real_raft_step(raft, event, update);
     if (rv != 0 && own != NULL && event->type == RAFT_SUBMIT) {
         engine_answer_refused_promotion(raft, event->submit.entries, rv);
-    }
-    if (rv == 0 && own != NULL) {
-        raft->update = update; /* The notices join the messages of this step. */
-        engine_announce_commits(own);
-        raft->update = NULL;
     }
     if (own != NULL) {
         report_leader(own);
@@ -207,7 +206,7 @@ void __wrap_recvCb(struct raft_io *io, struct raft_message *message)
 {
     __real_recvCb(io, message);
     if (own != NULL) {
-        engine_announce_commits(own);
+        engine_announce_commits(own, raft_last_applied(own->raft));
         report_leader(own);
     }
 }

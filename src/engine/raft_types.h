@@ -74,6 +74,8 @@ WRAPPED(int, UvWriterSubmit, struct UvWriter *writer, struct UvWriterReq *reques
         void (*done)(struct UvWriterReq *, int));
 WRAPPED(int, membershipUncommittedChange, struct raft *raft, raft_index index,
         const struct raft_entry *entry);
+int LegacyForwardToRaftIo(struct raft *raft, struct raft_event *event);
+WRAPPED(void, LegacyFireCompletedRequests, struct raft *raft);
 int MessageEnqueue(struct raft *raft, struct raft_message *message);
 
 static inline bool engine_layout_is_known(struct raft *raft)

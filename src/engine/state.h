@@ -15,7 +15,9 @@
 
 struct raft;
 struct raft_entry;
+struct raft_event;
 struct raft_log;
+struct raft_update;
 
 struct engine_control {
     /* Set by any thread. */
@@ -151,9 +153,14 @@ extern unsigned statement_ms_max;
 
 /* -- commit_notice.c -- */
 
-/* To be called when the commit index may have risen, or a follower may have stored entries. With
- * cowsql that must be within a step. */
-void engine_announce_commits(struct engine_control *control);
+/* For dqlite only. To be called when the leader has applied the entries up to APPLIED, or a follower
+ * may have stored entries. */
+void engine_announce_commits(struct engine_control *control, uint64_t applied);
+
+/* For cowsql only: an event type that the engine doesn't have, and the step that handles it. */
+#define ENGINE_NOTICE_EVENT 0
+void engine_step_notices(struct engine_control *control, const struct raft_event *event,
+                         struct raft_update *update);
 
 /* To be called at each tick, with the time since the last one. */
 void engine_age_announcements(struct engine_control *control, unsigned passed_ms);

@@ -247,6 +247,6 @@ void process_step(const struct event *event)
     memory_enter(event->node);
     event->run(event->node, event->data);
 #if defined(LBSTATE_ENGINE_COWSQL)
-    LegacyFireCompletedRequests(&event->node->process->raft);
+    __wrap_LegacyFireCompletedRequests(&event->node->process->raft);
 #endif
 }

@@ -10,7 +10,6 @@
 #define IO_FUNCTION(NAME) (NAME)
 
 const struct raft_entry *logGet(struct raft_log *log, raft_index index);
-void LegacyFireCompletedRequests(struct raft *raft);
 
 #else
 

@@ -69,6 +69,7 @@ static int on_send(struct raft_io *io, struct raft_io_send *request,
     if (message->type == RAFT_APPEND_ENTRIES) {
         sent->previous = message->append_entries.prev_log_index;
         sent->commit = message->append_entries.leader_commit;
+        sent->applied = rig.raft->last_applied;
     } else if (message->type == RAFT_APPEND_ENTRIES_RESULT) {
         sent->n_successes += message->append_entries_result.rejected == 0;
         sent->acknowledged = message->append_entries_result.last_log_index;
@@ -131,6 +132,9 @@ static void settle(void)
         assert_true(uv_loop_alive(&node.loop));
         uv_run(&node.loop, UV_RUN_ONCE);
     }
+#if defined(LBSTATE_ENGINE_COWSQL)
+    __wrap_LegacyFireCompletedRequests(rig.raft); /* As the engine's loop does. */
+#endif
     while (node.n_sends > 0) {
         node.n_sends--;
         node.sends[node.n_sends].done(node.sends[node.n_sends].request, 0);

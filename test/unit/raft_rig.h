@@ -15,6 +15,7 @@
 struct rig_sent {
     raft_index previous;     /* The entry before those that it sent. */
     raft_index commit;       /* The commit index that it sent with them. */
+    raft_index applied;      /* The last entry that it had applied by then. */
     raft_index acknowledged; /* The last entry that it confirmed. */
     unsigned n_successes;    /* Responses that reject nothing. */
     bool vote_granted;

@@ -251,6 +251,7 @@ static void commit_is_announced_to_each_member_that_has_the_entry(void)
     rig_announce_commits();
     commit_first_entry();
     assert_int_equal(rig.sent[3].commit, 2);
+    assert_int_equal(rig.sent[3].applied, 2); /* No member is ahead of the leader's replica. */
     rig.sent[2].commit = 0;
     rig.sent[3].commit = 0;
     rig_respond(3, 0, 2);
