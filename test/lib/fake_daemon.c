@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #define CONNECTIONS_MAX 300
-#define REQUESTS_MAX    5000
+#define REQUESTS_MAX    20000
 
 struct connection {
     int fd; /* -1: free. */
