@@ -264,8 +264,8 @@ static void respond(struct api_call *call)
         write_host(&out, &api->host);
     }
     write_http(&out, api);
-    write_events(&out, api);
     write_watchers(&out, api);
+    write_events(&out, api);
     write_store(&out, api);
     complete = write_requests(&out, api) && write_statements(&out, api);
     if (!complete || buffer_failed(&out)) {
