@@ -108,6 +108,29 @@ printf 'struct\0' >"$two/d.h"
 diff -u "$two/expected" "$two/stderr" >&2 || fail "headers that clash"
 test -z "$(ls -A "$two/out")" || fail "headers that clash: something was written"
 
+# Templates of the OpenAPI document that are wrong.
+api=$work/api
+mkdir -p "$api/out"
+echo '{"info": 1,}' >"$api/syntax.json"
+echo '{"info": {}}' >"$api/version.json"
+# shellcheck disable=SC2016
+echo '{"info": "a ${name}"}' >"$api/variable.json"
+echo '{"info": {"version": "2.0"}, "components": {"schemas": {"lamp": {}}}}' >"$api/twice.json"
+cat >"$api/expected" <<'END'
+syntax.json: error: line 1: the name of a member was expected
+version.json: error: info.version or components.schemas is missing
+variable.json: error: `a ${name}` names no string of a row
+variable.json: note: add it to each of x-rows, and use it within x-each
+twice.json: error: duplicate schema `lamp`: a struct has that name
+END
+for template in syntax version variable twice; do
+    (cd "$api" && "$generate" --schema "$here/right/versions/schema.sql" --output-dir out \
+        --openapi-template $template.json --openapi out/openapi.json \
+        "$here/right/versions/input.h" 2>>stderr) && fail "the template $template.json is taken"
+done
+diff -u "$api/expected" "$api/stderr" >&2 || fail "wrong templates"
+test -z "$(ls -A "$api/out")" || fail "wrong templates: something was written"
+
 # The report says what each statement costs; the steps themselves are the engine's.
 mkdir -p "$work/report"
 (cd "$here/right/cost" && "$generate" --schema schema.sql --output-dir "$work/report" \
