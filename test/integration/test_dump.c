@@ -170,7 +170,9 @@ static size_t assert_same_database(sqlite3 *db)
     tables = assert_same(db, tables_query);
     for (char *name = strtok_r(tables, "\n", &rest); name != NULL;
          name = strtok_r(NULL, "\n", &rest)) {
-        assert_same_table(db, name);
+        if (strcmp(name, "store_changes") != 0) {
+            assert_same_table(db, name);
+        }
         n++;
     }
     free(tables);
@@ -199,6 +201,9 @@ static void a_loaded_dump_is_the_database(void **state)
     assert_true(assert_same_database(db) >= 15);
     check = local_rows(db, "PRAGMA integrity_check");
     assert_string_equal(check, "ok\n");
+    free(check);
+    check = local_rows(db, "SELECT count(*) FROM store_changes"); /* A dump omits the change log. */
+    assert_string_equal(check, "0\n");
     free(check);
     check = local_rows(db, "SELECT count(*) FROM hard");
     assert_string_equal(check, "34\n");

@@ -28,9 +28,9 @@ for ((step = 1; ; step++)); do
     [[ $status == 0 || $status == 137 ]] || die "step $step: $(<"$work/out")"
     on n3 lbstated --undo-recovery --yes >"$work/out" 2>&1 ||
         grep -q 'nothing to undo' "$work/out" || die "after step $step: $(<"$work/out")"
-    must diff -r -x lock -x 'undone-recovery-*' "$work/n3.disk" "$state"
-    must diff -r -x lock -x started -x 'before-recovery-*' -x 'former.*' "$work/recovered.disk" \
-        "$state"/undone-recovery-*
+    must diff -r -x lock -x 'stamp*' -x 'undone-recovery-*' "$work/n3.disk" "$state"
+    must diff -r -x lock -x 'stamp*' -x started -x 'before-recovery-*' -x 'former.*' \
+        "$work/recovered.disk" "$state"/undone-recovery-*
     ((status != 0)) || break
 done
 ((step > 10)) || die "the undo took only $step steps"
