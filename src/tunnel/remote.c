@@ -1,10 +1,10 @@
 #include "tunnel/internal.h"
+#include "tunnel/round_trip.h"
 
 #include "base/log.h"
 
 #include <assert.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <openssl/rand.h>
 #include <stdio.h>
 #include <string.h>
@@ -169,12 +169,11 @@ void remote_forget(struct remote *remote, const struct link *link)
 
 void remote_measure(struct remote *remote, int fd)
 {
-    struct tcp_info info = {0};
-    socklen_t size = sizeof info;
+    uint64_t rtt_us;
 
-    if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0) {
+    if (round_trip_measure(fd, &rtt_us)) {
         pthread_mutex_lock(&remote->tunnel->lock);
-        remote->status.rtt_us = info.tcpi_rtt;
+        remote->status.rtt_us = rtt_us;
         pthread_mutex_unlock(&remote->tunnel->lock);
     }
 }

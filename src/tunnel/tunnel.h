@@ -130,7 +130,7 @@ int tunnel_raft_connect(void *arg, const char *raft_address, int *ret_fd);
 /* The state of the connections to a member. */
 struct tunnel_status {
     unsigned n_links;  /* Open links, incoming and outgoing. */
-    uint64_t rtt_us;   /* Smoothed by the kernel (TCP_INFO); 0: not measured yet. */
+    uint64_t rtt_us;   /* See round_trip.h; 0: not measured yet. */
     char failure[256]; /* Why the last attempt to connect failed; "": it didn't. */
     bool refused;      /* The last attempt failed because the member doesn't know our key. */
 };

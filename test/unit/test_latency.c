@@ -6,6 +6,7 @@
 #include "test/lib/cmocka_all.h"
 #include "test/lib/temp_dir.h"
 #include "test/unit/tunnel_fixture.h"
+#include "tunnel/round_trip.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -130,10 +131,20 @@ static void node_that_stands_alone_has_no_network(void **state)
     fixture_free(f);
 }
 
+static void outage_is_not_taken_for_a_slow_network(void **state)
+{
+    (void)state;
+    assert_int_equal(round_trip_choose(125000, 250000, 100), 100);   /* One sample of a second. */
+    assert_int_equal(round_trip_choose(110000, 20000, 100), 110000); /* A lasting delay. */
+    assert_int_equal(round_trip_choose(120000, 60000, 120000), 120000); /* The first sample. */
+    assert_int_equal(round_trip_choose(0, 250000, UINT32_MAX), 0);      /* No sample. */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(latency_follows_disk_and_network),
+        cmocka_unit_test(outage_is_not_taken_for_a_slow_network),
         cmocka_unit_test(percentile_leaves_a_tenth_out),
         cmocka_unit_test(disk_is_measured_and_left_clean),
         cmocka_unit_test(failure_to_measure_is_reported),
