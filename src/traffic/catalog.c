@@ -166,10 +166,11 @@ static void remove_entry(struct catalog *catalog, struct entry *entry)
 
 static void remove_network(struct catalog *catalog, struct network *network)
 {
-    struct queue *link;
+    struct queue *next;
 
-    while ((link = queue_pop(&network->entries)) != NULL) {
-        remove_entry(catalog, queue_object(link, struct entry, in_network));
+    for (struct queue *i = network->entries.next; i != &network->entries; i = next) {
+        next = i->next;
+        remove_entry(catalog, queue_object(i, struct entry, in_network));
     }
     table_remove(&catalog->networks, &network->in_catalog);
     buffer_close(&network->uplink);

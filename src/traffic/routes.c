@@ -89,7 +89,7 @@ static void check_route(void *data, const struct route *route)
         check->has_changed |= before != NULL;
         log_route(checked);
     }
-}
+} /* NOLINT(clang-analyzer-unix.Malloc): the table owns CHECKED. */
 
 int routes_check(struct routes *routes, const struct catalog *catalog, struct link *link,
                  bool *ret_changed, struct error *error)

@@ -244,7 +244,7 @@ static int add_ports(struct builder *b, const char *protocol, const char *listen
                      struct destination *destinations, size_t n_destinations, struct error *error)
 {
     struct service_port run = {.n_targets = n_destinations};
-    struct port_list listen;
+    struct port_list listen = {0};
     int rv;
 
     if (strcmp(protocol, "tcp") != 0 && strcmp(protocol, "udp") != 0) {

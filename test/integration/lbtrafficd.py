@@ -13,7 +13,7 @@ import threading
 TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(TOP / "contrib/lab"))
-from lab import LIMIT_S, Daemon, running_lab, wait_for
+from lab import LIMIT_S, Daemon, running_lab, wait_for  # noqa: E402
 
 ADDRESS = "192.0.2.80"
 RECORDS = [
