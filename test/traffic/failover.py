@@ -27,6 +27,12 @@ def await_neighbour(site, address):
         "ip", "neighbour", "show", address))
 
 
+def take_lead(node):
+    if not node.members()[node.name]["leads"]:
+        node.request("POST", "/internal/cluster/transfer", {"server_name": node.name})
+    return node.members()[node.name]["leads"]
+
+
 def await_cluster(site):
     for node in site.nodes:
         node.await_ready()
@@ -58,12 +64,16 @@ def every_member_shows_health(site):
 
 @case
 def holder_loses_its_cable(site):
+    def connect_through_leader():
+        site.await_backends(address, *site.backends)
+        holder = site.holder(address)
+        wait_for(f"{holder} to lead", lambda: take_lead(holder))
+        return holder, Connections(site.client, [address], 80, 10)
+
     for family in FAMILIES:
         address = site.serve(site.backends, family)
-        old = site.holder(address)
-        wait_for(f"{old} to lead", lambda: old.members()[old.name]["leads"] or old.request(
-            "POST", "/internal/cluster/transfer", {"server_name": old.name}) and False)
-        with Connections(site.client, [address], 80, 10) as connections:
+        old, connections = site.unless_moved(connect_through_leader)
+        with connections:
             old.pull_cable()
             new = await_move(site, address, old)
             site.await_backends(address, *site.backends)
@@ -100,8 +110,10 @@ def evacuation_moves_addresses_first(site):
     addresses = [site.serve(site.backends) for _ in range(6)]
     old = site.holder(addresses[0])
     wait_for("the evacuation", lambda: [old.lbctl("cluster", "evacuate", old.name)])
-    holders = wait_for("the holders", lambda: old.records("holder"))
-    assert old.name not in [holders[address]["member"] for address in addresses], holders
+    status = wait_for("the leader's view", lambda: not (
+        view := old.request("GET", "/internal/traffic/status"))["own_view"] and view)
+    assert len(status["addresses"]) == len(addresses), status
+    assert old.name not in [each["member"] for each in status["addresses"]], status
     old.traffic.stop()
     old.pull_cable()
     for address in addresses:
@@ -135,16 +147,21 @@ def restarts_move_no_address(site):
 def healed_partition_is_announced(site):
     addresses = [site.serve(site.backends, family) for family in FAMILIES]
     site.lab.switch.ip("link add island up type bridge")
-    for address in addresses:
+
+    def is_served_by_old_holder():
+        """False: a slow machine has moved the address before the partition."""
         old = site.holder(address)
-        site.lab.switch.ip(*(f"link set {host.port} master island"
-                             for host in (old, site.client, *site.backends)))
+        island = (old, site.client, *site.backends)
+        site.lab.switch.ip(*(f"link set {host.port} master island" for host in island))
         await_move(site, address, old)
         site.client.ip("neighbour flush all")
-        site.await_backends(address, *site.backends)
-        assert old.mac in site.client.run("ip", "neighbour", "show", address)
-        for host in (old, site.client, *site.backends):
+        seen = outcome(ask, site.client, address, 80, timeout_s=10)
+        for host in island:
             host.plug_in()
+        return seen in ("b1", "b2", "b3")
+
+    for address in addresses:
+        wait_for("a holder that serves without the others", is_served_by_old_holder)
         await_cluster(site)
         await_neighbour(site, address)
         site.await_backends(address, *site.backends)
@@ -154,7 +171,7 @@ def healed_partition_is_announced(site):
 def node_whose_rules_are_refused_holds_nothing(site):
     address = site.serve(site.backends)
     old = site.holder(address)
-    table = next(line for line in old.run("nft", "list", "tables").splitlines())
+    table = old.run("nft", "list", "tables").strip()
     # The kernel lets only its owner change such a table, and deletes it with the owner.
     with old.entered(), subprocess.Popen(["nft", "-i"], stdin=subprocess.PIPE, text=True) as owner:
         print(f"delete {table}; add {table} {{ flags owner; }}", file=owner.stdin, flush=True)

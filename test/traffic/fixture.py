@@ -40,6 +40,9 @@ class Site:
         self.client = lab.add_host("client", 100)
         self.backends = [lab.add_host(f"b{i}", 3 + i) for i in (1, 2, 3)]
         self.servers = [Server(host, 8080) for host in self.backends]
+        for host in (self.client, *self.backends):
+            for family in FAMILIES:  # They would give up on a slow daemon after three seconds.
+                host.sysctl(f"net.{family}.neigh.eth0.mcast_solicit", LIMIT_S)
         self.numbers = itertools.count(1)
         self.keys = itertools.count()
 
@@ -123,7 +126,7 @@ class Site:
             "LBSTATE_SOCKET": str((node or host).socket)})
 
     def unless_moved(self, scenario):
-        """Runs SCENARIO, which needs every address to stay with its holder.
+        """Returns the result of SCENARIO, which needs every address to stay with its holder.
 
         On a slow machine a holder can be late, and then rightly loses its addresses. Such a run
         proves nothing, and is repeated. Any other failure counts, and so do moves in every run.
@@ -135,12 +138,13 @@ class Site:
         while True:
             before = holders()
             try:
-                scenario()
+                result = scenario()
             except (AssertionError, Failure, OSError):
                 if before.items() <= holders().items():
                     raise
-            if before.items() <= holders().items():
-                return
+            else:
+                if before.items() <= holders().items():
+                    return result
             assert time.monotonic() < deadline, "addresses have moved in every run"
             print("an address has moved; once more", flush=True)
 

@@ -9,7 +9,7 @@ import sys
 
 from fixture import FAMILIES, TOP, await_text, case, run_cases, running_site
 from lab import SKIPPED, TWO_CAPABILITIES, Daemon, wait_for
-from peers import Connections, Server, await_outcomes
+from peers import Connections, Server, await_answer, await_outcomes
 
 ADDRESS = "192.0.2.80"
 
@@ -103,14 +103,24 @@ def start_conntrackd(node):
 
 @case
 def connections_survive_with_conntrackd(site):
-    daemons = {node: start_conntrackd(node) for node in site.nodes}
     # Each node holds some of these, so all send and receive flows.
     addresses = [site.serve(site.backends, family) for family in FAMILIES * 3]
-    with Connections(site.client, addresses, 80, 240) as connections:
+    daemons = {node: start_conntrackd(node) for node in site.nodes}
+
+    def open_connections():
+        for address in addresses:
+            await_answer(site.client, address, 80)
+        return Connections(site.client, addresses, 80, 240)
+
+    def has_flows(node):
+        text = "".join(node.run("conntrack", "-L", "-f", family, "-p", "tcp", "--state",
+                                "ESTABLISHED") for family in FAMILIES)
+        return all(f"dst={client.getpeername()[0]} sport={client.getsockname()[1]} " in text
+                   for client in connections.clients)
+
+    with site.unless_moved(open_connections) as connections:
         for node in site.nodes:
-            wait_for(f"all flows on {node}", lambda: 240 <= sum(
-                node.run("conntrack", "-L", "-f", family, "-p", "tcp", "--dport", 80,
-                         "--state", "ESTABLISHED").count("\n") for family in FAMILIES))
+            wait_for(f"all flows on {node}", lambda: has_flows(node))
         holder = site.holder(addresses[0])
         holder.pull_cable()
         for daemon in (holder.traffic, holder.store, daemons[holder]):

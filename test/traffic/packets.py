@@ -9,8 +9,8 @@ import socket
 
 from fixture import CHECKED, FAMILIES, await_text, backend, case, health, run_cases, running_site
 from lab import LIMIT_S, wait_for
-from peers import (TCP, UDP, Connections, Server, ask, await_flow, await_outcomes, connect,
-                   exchange, open_raw, outcome, read_segment, send_segment)
+from peers import (TCP, UDP, Connections, Server, ask, await_answer, await_flow, await_outcomes,
+                   connect, exchange, open_raw, outcome, read_segment, send_segment)
 
 SYN, RST, ACK = 0x02, 0x04, 0x10
 FORWARDING = ("net.ipv4.ip_forward", "net.ipv6.conf.all.forwarding")
@@ -55,7 +55,7 @@ def maps_ranges_and_target_ports(site):
                     ("80-81,443", "8080-8082", {80: 8080, 81: 8081, 443: 8082})):
                 address = site.create([b1], family, listen_port, target_port)
                 for port, reached in expected.items():
-                    await_outcomes(site.client, address, port, {"b1"})
+                    await_answer(site.client, address, port)
                     for kind in (TCP, UDP):
                         assert ask(site.client, address, port, kind).port == reached
 
@@ -101,7 +101,7 @@ def affinity(site):
     sources = [f"192.0.2.{number}" for number in range(30, 60)]
     site.client.ip(*(f"address replace {source}/24 dev eth0" for source in sources))
     address = site.create(site.backends, config={"traffic.affinity": "true"})
-    wait_for("an answer", lambda: outcome(ask, site.client, address, 80).startswith("b"))
+    await_answer(site.client, address, 80)
     chosen = [{ask(site.client, address, 80, source=source).backend for _ in range(4)}
               for source in sources]
     assert all(len(backends) == 1 for backends in chosen), chosen
@@ -196,6 +196,7 @@ def health_by_tcp_udp_and_http(site):
 @case
 def health_stays_through_an_edit(site):
     b1, b2, b3 = site.backends
+    b2.sysctl("net.ipv4.icmp_ratemask", 0)  # The only probe must get its error.
     with Server(b1, 9001), Server(b3, 9001):
         address = site.create([b1, b2], target_port="9001",
                               config={**CHECKED, "healthcheck.interval": "3600"})
@@ -345,6 +346,34 @@ def thousand_connections_survive_changes_and_restarts(site):
                     node.await_ready()
                     site.delete(site.serve([b1]))
                     check()
+
+
+@case
+def metrics_count_connections(site):
+    node = site.node
+    node.traffic.stop()
+    node.traffic.start("--metrics-address", "127.0.0.1:9181")
+    address = site.serve(site.backends[:1])
+
+    def count():
+        text = node.run("curl", "--silent", "--fail", "http://127.0.0.1:9181/metrics")
+        return [int(line.split()[-1]) for line in text.splitlines()
+                if line.startswith("lbtraffic_connections_total{") and f'"{address}"' in line]
+
+    [before] = wait_for("the counter", count)
+    with Connections(site.client, [address], 80, 25):
+        wait_for("25 more connections", lambda: count() == [before + 25])
+
+
+@case
+def parent_names_the_interface(site):
+    address = site.serve(site.backends[:1])
+    site.node.lbctl("network", "set", "lan", "parent=eth1")
+    await_text("the log", site.node.traffic.log.read_text, "eth1")
+    site.client.ip("neighbour flush all")
+    await_outcomes(site.client, address, 80, {"silent"})
+    site.node.lbctl("network", "set", "lan", "parent=eth0")
+    site.await_backends(address, site.backends[0])
 
 
 @case

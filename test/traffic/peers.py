@@ -150,6 +150,11 @@ def await_outcomes(host, address, port, expected, kind=TCP):
     wait_for(f"{expected} from {host} at {address} port {port} ({kind.name})", attempt)
 
 
+def await_answer(host, address, port):
+    wait_for(f"an answer at {address} port {port}", lambda: outcome(
+        ask, host, address, port, timeout_s=ATTEMPT_S) not in ("refused", "reset", "silent"))
+
+
 def await_flow(client, expected):
     """Waits until a UDP socket that stays open has the EXPECTED outcome."""
     client.settimeout(ATTEMPT_S)
