@@ -7,12 +7,18 @@
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 /* Shorter failures are usual: an election, a restart. */
 #define QUIET_US (2 * 1000 * 1000)
+
+/* A request that times out costs lbstated its connection to the leader. If the next one gave up
+ * during the new handshake, too, a slow leader would spend its time on abandoned handshakes. So
+ * after a longer failure, requests get at least this time, until a response is fast again. */
+#define SLOW_TIMEOUT_MS 1000
 
 static int connect_socket(void *data, uint64_t member_id, int *ret_fd, struct error *error)
 {
@@ -44,7 +50,6 @@ int caller_open(struct caller *caller, const struct caller_options *options, str
         .options = *options,
         .headers = {{"Content-Type", "application/json"}, {"Lbstate-Timeout-Ms", caller->timeout}},
     };
-    snprintf(caller->timeout, sizeof caller->timeout, "%u", options->timeout_ms);
     return peers_open(&peers, &caller->peers, error);
 }
 
@@ -72,6 +77,7 @@ static void note_failure(struct caller *caller, const char *reason)
     }
     if (!caller->has_logged && clock_monotonic_us() - caller->failing_since_us >= QUIET_US) {
         caller->has_logged = true;
+        caller->is_slow = true;
         log_event(LOG_LEVEL_WARNING, "store", "Requests fail",
                   LOG_TEXT("path", caller->options.path), LOG_TEXT("reason", reason));
     }
@@ -82,6 +88,9 @@ static void note_success(struct caller *caller)
     if (caller->has_logged) {
         log_event(LOG_LEVEL_INFO, "store", "Requests succeed again",
                   LOG_TEXT("path", caller->options.path));
+    }
+    if (clock_monotonic_us() - caller->sent_us < 500 * (uint64_t)caller->options.timeout_ms) {
+        caller->is_slow = false;
     }
     caller->failing_since_us = 0;
     caller->has_logged = false;
@@ -118,11 +127,13 @@ static void on_done(struct peer_request *request)
 int caller_post(struct caller *caller, struct error *error)
 {
     struct peer_request *request = &caller->request;
+    unsigned timeout_ms = MAX(caller->options.timeout_ms, caller->is_slow ? SLOW_TIMEOUT_MS : 0);
 
     assert(!caller->is_busy);
     if (buffer_failed(&caller->body)) {
         return error_no_memory(error);
     }
+    snprintf(caller->timeout, sizeof caller->timeout, "%u", timeout_ms);
     caller->is_busy = true;
     caller->sent_us = clock_monotonic_us();
     peer_request_init(request);
@@ -133,7 +144,7 @@ int caller_post(struct caller *caller, struct error *error)
     request->n_headers = sizeof caller->headers / sizeof caller->headers[0];
     request->body = caller->body.data;
     request->body_size = caller->body.size;
-    request->deadline_us = caller->sent_us + 2000 * (uint64_t)caller->options.timeout_ms;
+    request->deadline_us = caller->sent_us + 2000 * (uint64_t)timeout_ms;
     request->done = on_done;
     peers_submit(caller->peers, request);
     return ERROR_NONE;

@@ -33,6 +33,7 @@ struct caller {
     char timeout[16];
     uint64_t failing_since_us; /* 0: the last request has succeeded. */
     bool has_logged;
+    bool is_slow; /* Until a response takes less than half of the usual time limit. */
 };
 
 /* ERROR_NO_MEMORY, ERROR_IO. */

@@ -35,6 +35,8 @@ class Store(socketserver.ThreadingUnixStreamServer):
         self.is_open = threading.Event()
         self.leases = queue.Queue()
         self.reports = []
+        self.needed_ms = 0  # Requests with a shorter time limit fail.
+        self.has_answered_slowly = False
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def handle_error(self, request, client_address):
@@ -74,7 +76,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        timeout_ms = int(self.headers.get("Lbstate-Timeout-Ms", 0))
+        if timeout_ms < self.server.needed_ms:
+            self.respond(504, "{}")
+            return
         if "phase" in body:
+            self.server.has_answered_slowly |= 0 < self.server.needed_ms <= timeout_ms
             self.server.leases.put(body)
         else:
             self.server.reports.append(body)
@@ -162,6 +169,11 @@ def main():
         store.is_open.clear()
         store.await_lease("starting")
         await_metrics(host, held_addresses=1, rules_applied=1, store_connected=0)
+
+        print("A slow leader gets more time for a lease.")
+        store.needed_ms = 1000
+        wait_for("a lease with more time", lambda: store.has_answered_slowly)
+        store.needed_ms = 0
 
         print("The rules stay until the clean-up.")
         daemon.stop()
