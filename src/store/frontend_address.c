@@ -105,7 +105,7 @@ int frontend_address_check_lan(const struct ip *ip, const struct network *networ
 int frontend_address_check_uplink(struct store_tx *tx, const struct frontend_address *address,
                                   const struct store_projects *projects, struct error *error)
 {
-    struct network uplink;
+    struct network uplink = {0};
     int rv;
 
     rv = load_uplink(tx, address->network, &uplink, error);
@@ -113,7 +113,7 @@ int frontend_address_check_uplink(struct store_tx *tx, const struct frontend_add
         return rv;
     }
     rv =
-        address->network->type == NETWORK_LAN
+        uplink.type == NETWORK_LAN
             ? frontend_address_check_lan(&address->ip, &uplink, projects, error)
             : frontend_check_project(&address->ip, uplink.name, &projects->effective.config, error);
     if (rv != ERROR_NONE) {

@@ -199,13 +199,16 @@ static bool check_schema(struct relay *r)
     return false;
 }
 
-/* Calls call->prepare, unless another member will carry R out. False: R has been answered. */
+/* Calls call->prepare, unless another member will carry R out. During an upgrade it is always
+ * called, because it may set call->min_schema. False: R has been answered. */
 static bool prepare(struct relay *r)
 {
     struct api_call *call = r->call;
+    const int64_t schema = store_schema_version(call->api->store);
+    const bool is_upgrade = schema > 0 && schema < schema_of_program.version;
     struct error error;
 
-    if (call->prepare == NULL || relay_other_leader(call->api) != 0) {
+    if (call->prepare == NULL || (relay_other_leader(call->api) != 0 && !is_upgrade)) {
         return true;
     }
     if (call->prepare(call, r->request, &error) != ERROR_NONE) {
