@@ -107,18 +107,22 @@ def measure_failover(table: Table, lab_of: NewLab, turns: int) -> None:
 
 def measure_changes(table: Table, cluster: Lbtraffic) -> None:
     leader = cluster.leader()
-    changed, created = [], []
-    for turn in range(CHANGES):
-        old, new = 1 + turn * cluster.size // CHANGES, cluster.size + 1 + turn
-        for group in (1, 0):
-            time.sleep(0.02)
-            leader.request("PUT", f"{RECORDS}/{listen_address(old)}", cluster.record(old, group))
-            changed.append(1000 * cluster.await_answer(old, group, CHANGE_PERIOD))
+
+    def change(method: str, target: str, changed: int, group: int = 0) -> float:
         time.sleep(0.02)
-        leader.request("POST", RECORDS, cluster.record(new))
-        created.append(1000 * cluster.await_answer(new, period=CHANGE_PERIOD))
-        leader.request("DELETE", f"{RECORDS}/{listen_address(new)}")
-    for what, times in (("changed backends", changed), ("a new load balancer", created)):
+        leader.request(method, target, cluster.record(changed, group))
+        return 1000 * cluster.await_answer(changed, group, CHANGE_PERIOD)
+
+    changed, replaced, created = [], [], []
+    for turn in range(CHANGES):
+        old, new = 1 + turn * cluster.size // CHANGES, cluster.size + 1 + 2 * turn
+        for group in (1, 0):
+            changed.append(change("PUT", f"{RECORDS}/{listen_address(old)}", old, group))
+        replaced.append(change("POST", RECORDS, new))
+        created.append(change("POST", RECORDS, new + 1))
+        cluster.transact([{"op": "delete", "name": listen_address(new + i)} for i in range(2)])
+    for what, times in (("changed backends", changed), ("a new load balancer", created),
+                        ("a new one after a delete", replaced[1:])):
         text = f"{what} to the first connection, {cluster.size:,} load balancers"
         table.add(f"{text}, median", "ms", [statistics.median(times)], most=CHANGE_GOAL_MS)
         table.add(f"{text}, longest", "ms", [max(times)])
