@@ -395,7 +395,7 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
                           listener->loading.is_held,
                           needs_sweep(listener, forwarding->job.rebuilds), error);
     assign(&listener->loaded, listener->is_refused ? (struct state){0} : listener->loading);
-    if (listener->is_refused != was_refused && change->new_service != NULL) {
+    if ((listener->is_refused || was_refused) && change->new_service != NULL) {
         forwarding->options.on_refused(forwarding->options.data, &listener->address,
                                        change->refusal);
     }

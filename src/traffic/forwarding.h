@@ -25,8 +25,8 @@ struct forwarding_options {
      * second, and calls this again. It also rebuilds a table that somebody else has changed. */
     void (*on_committed)(void *data, uint64_t number, const char *failure);
 
-    /* The kernel has refused this service, and has none of its rules. Called before ON_COMMITTED.
-     * REASON is NULL when a later try has succeeded. */
+    /* The kernel has refused this service, and has none of its rules. Called before ON_COMMITTED,
+     * after each try. REASON is NULL when a later try has succeeded. */
     void (*on_refused)(void *data, const struct ip *address, const char *reason);
 
     /* A target of this held service, whose state isn't TARGET_ACTIVE, has no connection left. TAG

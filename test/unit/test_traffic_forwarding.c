@@ -537,6 +537,11 @@ static void a_refused_service_stops_no_other(void **state)
     assert_int_equal(try(CLIENTS, 0, 80).error, 0);
     assert_counts(1, 0);
 
+    /* A record that is deleted and made again within one job looks like a change. */
+    fixture.refusal[0] = '\0';
+    fixture_serve(&other.service);
+    assert_string_equal(fixture.refusal, "netfilter: a set is full");
+
     other.service.keeps_source = false;
     fixture_serve(&other.service);
     assert_string_equal(fixture.refusal, "");
