@@ -15,6 +15,10 @@
 #define REPEAT_MS           250
 #define REPEAT_PAUSE_FACTOR 9
 
+/* A sweep takes milliseconds of CPU time. The announcement of a new address and its first
+ * connections come first. */
+#define START_DELAY_MS 8
+
 /* What is to be done for an address. It stays while its service has backends that aren't active, to
  * remember which of them were reported. */
 struct task {
@@ -210,7 +214,7 @@ int sweeper_resume(struct sweeper *sweeper, const struct ip *address, struct sna
     task->is_awaited = is_awaited;
     if (!sweeper->has_news) {
         sweeper->has_news = true;
-        schedule(sweeper, 0);
+        schedule(sweeper, START_DELAY_MS);
     }
     return ERROR_NONE; /* NOLINT(clang-analyzer-unix.Malloc): the table has the task. */
 }
