@@ -13,7 +13,7 @@
 /* A network lives while the store has it or while it has entries, so that the order of a
  * revision's changes is irrelevant. */
 struct network {
-    struct table_entry in_catalog;
+    struct hash_entry in_catalog;
     struct queue entries;
     bool exists;
     enum lbstate_network_type type;
@@ -24,7 +24,7 @@ struct network {
 
 /* The entries with one listen address. There is rarely more than one. */
 struct listing {
-    struct table_entry in_catalog;
+    struct hash_entry in_catalog;
     struct ip address;
     struct queue entries;
 };
@@ -46,21 +46,21 @@ static void write_key(struct buffer *key, const char *project, const char *name)
 
 static struct network *find_network(const struct catalog *catalog, const struct buffer *key)
 {
-    return table_object(table_find(&catalog->networks, key->data, key->size), struct network,
-                        in_catalog);
+    return hash_table_object(hash_table_find(&catalog->networks, key->data, key->size),
+                             struct network, in_catalog);
 }
 
 static struct network *next_network(const struct catalog *catalog, const struct network *network)
 {
-    return table_object(
-        table_next(&catalog->networks, network == NULL ? NULL : &network->in_catalog),
+    return hash_table_object(
+        hash_table_next(&catalog->networks, network == NULL ? NULL : &network->in_catalog),
         struct network, in_catalog);
 }
 
 static struct listing *find_listing(const struct catalog *catalog, const struct ip *address)
 {
-    return table_object(table_find(&catalog->listings, address, sizeof *address), struct listing,
-                        in_catalog);
+    return hash_table_object(hash_table_find(&catalog->listings, address, sizeof *address),
+                             struct listing, in_catalog);
 }
 
 /* Returns the network that has the routes of NETWORK. NULL: NETWORK isn't served. */
@@ -156,7 +156,7 @@ static void remove_entry(struct catalog *catalog, struct entry *entry)
     queue_remove(&entry->in_network);
     queue_remove(&entry->in_listing);
     if (queue_empty(&entry->listing->entries)) {
-        table_remove(&catalog->listings, &entry->listing->in_catalog);
+        hash_table_remove(&catalog->listings, &entry->listing->in_catalog);
         free(entry->listing);
     }
     clear_service(&entry->record);
@@ -172,7 +172,7 @@ static void remove_network(struct catalog *catalog, struct network *network)
         next = i->next;
         remove_entry(catalog, queue_object(i, struct entry, in_network));
     }
-    table_remove(&catalog->networks, &network->in_catalog);
+    hash_table_remove(&catalog->networks, &network->in_catalog);
     buffer_close(&network->uplink);
     buffer_close(&network->routes);
     free(network);
@@ -186,8 +186,8 @@ void catalog_close(struct catalog *catalog)
         next = next_network(catalog, network);
         remove_network(catalog, network);
     }
-    table_close(&catalog->networks);
-    table_close(&catalog->listings);
+    hash_table_close(&catalog->networks);
+    hash_table_close(&catalog->listings);
 }
 
 /* Finds or adds the network of CHANGE. NULL: out of memory. */
@@ -201,7 +201,7 @@ static struct network *get_network(struct catalog *catalog, const struct lbstate
         (network = calloc(1, sizeof *network + key.size)) != NULL) {
         queue_init(&network->entries);
         memcpy(network->key, key.data, key.size);
-        table_add(&catalog->networks, &network->in_catalog, network->key, key.size);
+        hash_table_add(&catalog->networks, &network->in_catalog, network->key, key.size);
     }
     buffer_close(&key);
     return network;
@@ -325,7 +325,8 @@ static struct entry *add_entry(struct catalog *catalog, struct network *network,
         }
         listing->address = *address;
         queue_init(&listing->entries);
-        table_add(&catalog->listings, &listing->in_catalog, &listing->address, sizeof *address);
+        hash_table_add(&catalog->listings, &listing->in_catalog, &listing->address,
+                       sizeof *address);
     }
     entry->record.project = network->key;
     entry->record.network = network->key + strlen(network->key) + 1;

@@ -4,7 +4,7 @@
 #define LBSTATE_TRAFFIC_CATALOG_H
 
 #include "base/queue.h"
-#include "base/table.h"
+#include "base/hash_table.h"
 #include "lbstate/watch.h"
 #include "traffic/service.h"
 
@@ -44,8 +44,8 @@ struct catalog {
     bool routes_changed; /* For the owner to clear. */
 
     /* Private. */
-    struct table networks;
-    struct table listings;
+    struct hash_table networks;
+    struct hash_table listings;
     int64_t last_version;
 };
 

@@ -4,7 +4,7 @@
 
 #include "base/log.h"
 #include "base/queue.h"
-#include "base/table.h"
+#include "base/hash_table.h"
 #include "traffic/counters.h"
 #include "traffic/loader.h"
 #include "traffic/plan.h"
@@ -25,7 +25,7 @@ struct state {
 };
 
 struct listener {
-    struct table_entry entry;
+    struct hash_entry entry;
     struct ip address;
     struct state noted;
     struct state committed;
@@ -55,7 +55,7 @@ struct forwarding {
     uv_poll_t events;
     unsigned n_ticks;
 
-    struct table listeners;
+    struct hash_table listeners;
     struct queue noted;
     struct queue committed;
     uint64_t last_number;     /* Of the last commit. */
@@ -91,15 +91,15 @@ static void assign(struct state *state, struct state from)
 
 static struct listener *find_listener(const struct forwarding *forwarding, const struct ip *address)
 {
-    return table_object(table_find(&forwarding->listeners, address, sizeof(*address)),
-                        struct listener, entry);
+    return hash_table_object(hash_table_find(&forwarding->listeners, address, sizeof(*address)),
+                             struct listener, entry);
 }
 
 static struct listener *next_listener(const struct forwarding *forwarding,
                                       const struct listener *listener)
 {
-    return table_object(
-        table_next(&forwarding->listeners, listener == NULL ? NULL : &listener->entry),
+    return hash_table_object(
+        hash_table_next(&forwarding->listeners, listener == NULL ? NULL : &listener->entry),
         struct listener, entry);
 }
 
@@ -112,15 +112,15 @@ static struct listener *get_listener(struct forwarding *forwarding, const struct
         listener->address = *address;
         queue_init(&listener->noted_link);
         queue_init(&listener->committed_link);
-        table_add(&forwarding->listeners, &listener->entry, &listener->address,
-                  sizeof(listener->address));
+        hash_table_add(&forwarding->listeners, &listener->entry, &listener->address,
+                       sizeof(listener->address));
     }
     return listener;
 }
 
 static void remove_listener(struct forwarding *forwarding, struct listener *listener)
 {
-    table_remove(&forwarding->listeners, &listener->entry);
+    hash_table_remove(&forwarding->listeners, &listener->entry);
     queue_remove(&listener->noted_link);
     queue_remove(&listener->committed_link);
     snapshot_unref(listener->noted.snapshot);
@@ -146,7 +146,7 @@ static void destroy(struct forwarding *forwarding)
         next = next_listener(forwarding, listener);
         remove_listener(forwarding, listener);
     }
-    table_close(&forwarding->listeners);
+    hash_table_close(&forwarding->listeners);
     loader_close(forwarding->loader);
     free(forwarding);
 }

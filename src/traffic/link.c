@@ -2,7 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "base/table.h"
+#include "base/hash_table.h"
 #include "traffic/claims.h"
 #include "traffic/multicast.h"
 #include "traffic/pings.h"
@@ -21,7 +21,7 @@
 #define BATCHES_BEFORE_PING 256
 
 struct held {
-    struct table_entry entry;
+    struct hash_entry entry;
     struct place place;
     struct claim claim;            /* In the claims while it has an interface. */
     struct membership *membership; /* IPv6: from its first frame on, which paces the joins. */
@@ -33,7 +33,7 @@ struct link {
     int fds[2]; /* For IPv4 and IPv6. */
     struct multicast multicast;
 
-    struct table held; /* By address. */
+    struct hash_table held; /* By address. */
     struct claims claims;
     struct pings pings;
 
@@ -97,13 +97,14 @@ static bool send_for_claim(void *data, struct claim *claim, enum frame_kind kind
 
 static struct held *find_held(const struct link *link, const struct ip *address)
 {
-    return table_object(table_find(&link->held, address, sizeof *address), struct held, entry);
+    return hash_table_object(hash_table_find(&link->held, address, sizeof *address), struct held,
+                             entry);
 }
 
 static struct held *next_held(const struct link *link, const struct held *held)
 {
-    return table_object(table_next(&link->held, held == NULL ? NULL : &held->entry), struct held,
-                        entry);
+    return hash_table_object(hash_table_next(&link->held, held == NULL ? NULL : &held->entry),
+                             struct held, entry);
 }
 
 static void end_claim(struct link *link, struct held *held)
@@ -303,7 +304,7 @@ static void link_free(struct link *link)
         next = next_held(link, held);
         free(held);
     }
-    table_close(&link->held);
+    hash_table_close(&link->held);
     pings_close(&link->pings);
     multicast_close(&link->multicast);
     for (size_t i = 0; i < 2; i++) {
@@ -420,7 +421,7 @@ int link_hold(struct link *link, const struct ip *address, const char *parent, s
             return error_no_memory(error);
         }
         held->place.address = *address;
-        table_add(&link->held, &held->entry, &held->place.address, sizeof *address);
+        hash_table_add(&link->held, &held->entry, &held->place.address, sizeof *address);
     }
     place_set_parent(&held->place, parent);
     locate_held(link, held);
@@ -438,7 +439,7 @@ void link_release(struct link *link, const struct ip *address)
     if (held->place.interface != NULL) {
         end_claim(link, held);
     }
-    table_remove(&link->held, &held->entry);
+    hash_table_remove(&link->held, &held->entry);
     free(held);
 }
 

@@ -17,7 +17,7 @@ struct multicast_socket {
 };
 
 struct membership {
-    struct table_entry entry;
+    struct hash_entry entry;
     struct ipv6_mreq request; /* The key. */
     struct multicast_socket *socket;
     size_t n_users;
@@ -25,14 +25,14 @@ struct membership {
 
 void multicast_close(struct multicast *multicast)
 {
-    struct table_entry *next;
+    struct hash_entry *next;
 
-    for (struct table_entry *at = table_next(&multicast->memberships, NULL); at != NULL;
+    for (struct hash_entry *at = hash_table_next(&multicast->memberships, NULL); at != NULL;
          at = next) {
-        next = table_next(&multicast->memberships, at);
-        free(table_object(at, struct membership, entry));
+        next = hash_table_next(&multicast->memberships, at);
+        free(hash_table_object(at, struct membership, entry));
     }
-    table_close(&multicast->memberships);
+    hash_table_close(&multicast->memberships);
     while (multicast->sockets != NULL) {
         struct multicast_socket *first = multicast->sockets;
 
@@ -80,8 +80,9 @@ int multicast_join(struct multicast *multicast, int interface, const struct ip *
     struct membership *membership;
 
     memcpy(&request.ipv6mr_multiaddr, group->bytes, sizeof group->bytes);
-    membership = table_object(table_find(&multicast->memberships, &request, sizeof request),
-                              struct membership, entry);
+    membership =
+        hash_table_object(hash_table_find(&multicast->memberships, &request, sizeof request),
+                          struct membership, entry);
     if (membership == NULL) {
         membership = calloc(1, sizeof *membership);
         if (membership == NULL) {
@@ -96,8 +97,8 @@ int multicast_join(struct multicast *multicast, int interface, const struct ip *
             return code;
         }
         membership->socket->n_memberships++;
-        table_add(&multicast->memberships, &membership->entry, &membership->request,
-                  sizeof request);
+        hash_table_add(&multicast->memberships, &membership->entry, &membership->request,
+                       sizeof request);
     }
     membership->n_users++;
     *ret_membership = membership;
@@ -112,6 +113,6 @@ void multicast_leave(struct multicast *multicast, struct membership *membership)
     /* It fails only for a membership that the socket doesn't have. */
     (void)set_option(membership, IPV6_LEAVE_GROUP);
     membership->socket->n_memberships--;
-    table_remove(&multicast->memberships, &membership->entry);
+    hash_table_remove(&multicast->memberships, &membership->entry);
     free(membership);
 }

@@ -7,14 +7,14 @@
 #define LBSTATE_TRAFFIC_MULTICAST_H
 
 #include "base/error.h"
-#include "base/table.h"
+#include "base/hash_table.h"
 #include "rules/ip.h"
 
 struct membership;
 
 /* All members are private. */
 struct multicast {
-    struct table memberships;
+    struct hash_table memberships;
     struct multicast_socket *sockets;
 };
 

@@ -1,7 +1,7 @@
 #include "traffic/probe_udp.h"
 
 #include "base/queue.h"
-#include "base/table.h"
+#include "base/hash_table.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -26,12 +26,12 @@ struct udp_prober {
     uv_loop_t *loop;
     void (*on_result)(void *data, const struct probe_result *result);
     struct udp_socket *sockets[2]; /* For IPv4 and IPv6; NULL until it is needed. */
-    struct table hosts;            /* By address. */
-    struct table probes;           /* By target: one of those that have it. */
+    struct hash_table hosts;       /* By address. */
+    struct hash_table probes;      /* By target: one of those that have it. */
 };
 
 struct host {
-    struct table_entry entry;
+    struct hash_entry entry;
     struct ip address;
     struct udp_prober *prober;
     size_t n_probes;
@@ -41,7 +41,7 @@ struct host {
 };
 
 struct udp_probe {
-    struct table_entry entry;
+    struct hash_entry entry;
     struct probe_target target;
     struct queue siblings; /* A ring of the probes with the same target. */
     struct host *host;
@@ -66,8 +66,8 @@ static void free_data(uv_handle_t *handle)
 static struct udp_probe *find_probe(const struct udp_prober *prober,
                                     const struct probe_target *target)
 {
-    return table_object(table_find(&prober->probes, target, sizeof *target), struct udp_probe,
-                        entry);
+    return hash_table_object(hash_table_find(&prober->probes, target, sizeof *target),
+                             struct udp_probe, entry);
 }
 
 static struct udp_probe *next_sibling(const struct udp_probe *probe)
@@ -330,8 +330,8 @@ void udp_probe_start(struct udp_probe *probe)
 /* NULL: out of memory. */
 static struct host *get_host(struct udp_prober *prober, const struct ip *address)
 {
-    struct host *host =
-        table_object(table_find(&prober->hosts, address, sizeof *address), struct host, entry);
+    struct host *host = hash_table_object(hash_table_find(&prober->hosts, address, sizeof *address),
+                                          struct host, entry);
 
     if (host != NULL) {
         return host;
@@ -346,7 +346,7 @@ static struct host *get_host(struct udp_prober *prober, const struct ip *address
     queue_init(&host->sent);
     uv_timer_init(prober->loop, &host->timer);
     host->timer.data = host;
-    table_add(&prober->hosts, &host->entry, &host->address, sizeof *address);
+    hash_table_add(&prober->hosts, &host->entry, &host->address, sizeof *address);
     return host;
 }
 
@@ -373,7 +373,7 @@ struct udp_probe *udp_probe_new(struct udp_prober *prober, const struct probe_ta
     probe->timer.data = probe;
     if (sibling == NULL) {
         queue_init(&probe->siblings);
-        table_add(&prober->probes, &probe->entry, &probe->target, sizeof *target);
+        hash_table_add(&prober->probes, &probe->entry, &probe->target, sizeof *target);
     } else {
         queue_push(&sibling->siblings, &probe->siblings);
     }
@@ -387,16 +387,16 @@ void udp_probe_free(struct udp_probe *probe)
     struct udp_prober *prober = host->prober;
 
     if (find_probe(prober, &probe->target) == probe) {
-        table_remove(&prober->probes, &probe->entry);
+        hash_table_remove(&prober->probes, &probe->entry);
         if (heir != probe) {
-            table_add(&prober->probes, &heir->entry, &heir->target, sizeof heir->target);
+            hash_table_add(&prober->probes, &heir->entry, &heir->target, sizeof heir->target);
         }
     }
     queue_remove(&probe->siblings);
     queue_remove(&probe->link);
     uv_close((uv_handle_t *)&probe->timer, free_data);
     if (--host->n_probes == 0) {
-        table_remove(&prober->hosts, &host->entry);
+        hash_table_remove(&prober->hosts, &host->entry);
         uv_close((uv_handle_t *)&host->timer, free_data);
     }
 }
@@ -422,7 +422,7 @@ void udp_prober_free(struct udp_prober *prober)
             close(prober->sockets[i]->fd);
         }
     }
-    table_close(&prober->hosts);
-    table_close(&prober->probes);
+    hash_table_close(&prober->hosts);
+    hash_table_close(&prober->probes);
     free(prober);
 }

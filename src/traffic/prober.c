@@ -1,7 +1,7 @@
 #include "traffic/prober.h"
 
 #include "base/log.h"
-#include "base/table.h"
+#include "base/hash_table.h"
 #include "traffic/probe_tcp.h"
 #include "traffic/probe_udp.h"
 
@@ -30,7 +30,7 @@ struct lane {
 
 /* An HTTP path, stored once. */
 struct path {
-    struct table_entry entry;
+    struct hash_entry entry;
     size_t n_users;
     char text[];
 };
@@ -46,7 +46,7 @@ _Static_assert(sizeof(struct probe_key) ==
                "A key has no padding");
 
 struct probe {
-    struct table_entry entry;
+    struct hash_entry entry;
     struct probe_key key;
     struct prober *prober;
     struct path *path; /* NULL: it has none. Each subscriber counts as a user. */
@@ -69,8 +69,8 @@ struct probe {
 struct prober {
     uv_loop_t *loop;
     struct udp_prober *udp;
-    struct table probes;
-    struct table paths;
+    struct hash_table probes;
+    struct hash_table paths;
     uint32_t last_serial;
 
     struct lane lanes[LANES];
@@ -286,7 +286,8 @@ static void on_work(uv_timer_t *timer)
 static struct path *take_path(struct prober *prober, const char *text)
 {
     size_t size = strlen(text) + 1;
-    struct path *path = table_object(table_find(&prober->paths, text, size), struct path, entry);
+    struct path *path =
+        hash_table_object(hash_table_find(&prober->paths, text, size), struct path, entry);
 
     if (path == NULL) {
         path = calloc(1, sizeof *path + size);
@@ -294,7 +295,7 @@ static struct path *take_path(struct prober *prober, const char *text)
             return NULL;
         }
         memcpy(path->text, text, size);
-        table_add(&prober->paths, &path->entry, path->text, size);
+        hash_table_add(&prober->paths, &path->entry, path->text, size);
     }
     path->n_users++;
     return path;
@@ -303,7 +304,7 @@ static struct path *take_path(struct prober *prober, const char *text)
 static void release_path(struct prober *prober, struct path *path)
 {
     if (path != NULL && --path->n_users == 0) {
-        table_remove(&prober->paths, &path->entry);
+        hash_table_remove(&prober->paths, &path->entry);
         free(path);
     }
 }
@@ -338,7 +339,7 @@ static struct probe *probe_new(struct prober *prober, const struct probe_key *ke
     queue_init(&probe->lane_link);
     uv_timer_init(prober->loop, &probe->timer);
     probe->timer.data = probe;
-    table_add(&prober->probes, &probe->entry, &probe->key, sizeof *key);
+    hash_table_add(&prober->probes, &probe->entry, &probe->key, sizeof *key);
     if (status == CHECK_UNKNOWN) {
         on_turn(&probe->timer);
     } else {
@@ -366,7 +367,8 @@ int prober_add(struct prober *prober, struct probe_subscriber *subscriber,
         }
     }
     key.settings.http_path = path == NULL ? NULL : path->text;
-    probe = table_object(table_find(&prober->probes, &key, sizeof key), struct probe, entry);
+    probe =
+        hash_table_object(hash_table_find(&prober->probes, &key, sizeof key), struct probe, entry);
     if (probe == NULL) {
         probe = probe_new(prober, &key, path, check->status);
     }
@@ -408,7 +410,7 @@ void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
     }
     queue_remove(&probe->news_link);
     queue_remove(&probe->lane_link);
-    table_remove(&prober->probes, &probe->entry);
+    hash_table_remove(&prober->probes, &probe->entry);
     uv_close((uv_handle_t *)&probe->timer, on_probe_closed);
 }
 
@@ -463,8 +465,8 @@ void prober_close(struct prober *prober, void (*closed)(void *data), void *data)
     assert(prober->probes.n_entries == 0);
     prober->closed = closed;
     prober->closed_data = data;
-    table_close(&prober->probes);
-    table_close(&prober->paths);
+    hash_table_close(&prober->probes);
+    hash_table_close(&prober->paths);
     udp_prober_free(prober->udp);
     uv_close((uv_handle_t *)&prober->timer, on_closed);
 }

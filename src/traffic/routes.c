@@ -7,7 +7,7 @@
 #include <string.h>
 
 struct checked_route {
-    struct table_entry entry;
+    struct hash_entry entry;
     struct route route;
     char fault[]; /* "": it works. */
 };
@@ -22,14 +22,15 @@ struct check {
 
 static const struct checked_route *find(const struct routes *routes, const struct route *route)
 {
-    return table_object(table_find(&routes->checked, route, sizeof *route), struct checked_route,
-                        entry);
+    return hash_table_object(hash_table_find(&routes->checked, route, sizeof *route),
+                             struct checked_route, entry);
 }
 
 static struct checked_route *next(const struct routes *routes, const struct checked_route *checked)
 {
-    return table_object(table_next(&routes->checked, checked == NULL ? NULL : &checked->entry),
-                        struct checked_route, entry);
+    return hash_table_object(
+        hash_table_next(&routes->checked, checked == NULL ? NULL : &checked->entry),
+        struct checked_route, entry);
 }
 
 void routes_close(struct routes *routes)
@@ -40,7 +41,7 @@ void routes_close(struct routes *routes)
         following = next(routes, i);
         free(i);
     }
-    table_close(&routes->checked);
+    hash_table_close(&routes->checked);
     routes->n_working = 0;
 }
 
@@ -83,7 +84,7 @@ static void check_route(void *data, const struct route *route)
     }
     checked->route = *route;
     memcpy(checked->fault, fault, size);
-    table_add(&check->after.checked, &checked->entry, &checked->route, sizeof *route);
+    hash_table_add(&check->after.checked, &checked->entry, &checked->route, sizeof *route);
     check->after.n_working += rv == ERROR_NONE;
     if (before == NULL || strcmp(before->fault, fault) != 0) {
         check->has_changed |= before != NULL;

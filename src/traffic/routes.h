@@ -11,7 +11,7 @@
 /* A zeroed struct has no routes. */
 struct routes {
     /* Private. */
-    struct table checked;
+    struct hash_table checked;
     size_t n_working;
 };
 

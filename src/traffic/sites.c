@@ -19,13 +19,14 @@ struct facts {
 
 static struct site *find(const struct sites *sites, const struct ip *address)
 {
-    return table_object(table_find(&sites->table, address, sizeof *address), struct site, entry);
+    return hash_table_object(hash_table_find(&sites->table, address, sizeof *address), struct site,
+                             entry);
 }
 
 static struct site *next(const struct sites *sites, const struct site *site)
 {
-    return table_object(table_next(&sites->table, site == NULL ? NULL : &site->entry), struct site,
-                        entry);
+    return hash_table_object(hash_table_next(&sites->table, site == NULL ? NULL : &site->entry),
+                             struct site, entry);
 }
 
 /* Has LINK in QUEUE, or in none. It keeps its place. */
@@ -68,7 +69,7 @@ static struct site *touch(struct sites *sites, const struct ip *address)
         queue_init(&site->in_yielded);
         queue_init(&site->in_refused);
         queue_init(&site->in_reports);
-        table_add(&sites->table, &site->entry, &site->address, sizeof *address);
+        hash_table_add(&sites->table, &site->entry, &site->address, sizeof *address);
     }
     mark(site);
     return site;
@@ -82,7 +83,7 @@ static void remove_site(struct site *site)
     queue_remove(&site->in_refused);
     queue_remove(&site->in_reports);
     witness_remove(&site->witnessed);
-    table_remove(&site->sites->table, &site->entry);
+    hash_table_remove(&site->sites->table, &site->entry);
     health_free(site->health);
     free(site->kernel_refusal);
     free(site->refusal);
@@ -503,7 +504,7 @@ void sites_close(struct sites *sites)
         following = next(sites, site);
         remove_site(site);
     }
-    table_close(&sites->table);
+    hash_table_close(&sites->table);
     witness_close(&sites->witness);
     routes_close(&sites->routes);
     catalog_close(&sites->catalog);

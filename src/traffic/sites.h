@@ -14,7 +14,7 @@
 #include "traffic/witness.h"
 
 struct site {
-    struct table_entry entry;
+    struct hash_entry entry;
     struct ip address;
     struct sites *sites;
 
@@ -61,7 +61,7 @@ struct sites {
     struct queue reports; /* Their health differs from the stored one. */
 
     /* Private. */
-    struct table table;
+    struct hash_table table;
     struct queue marked;
     struct queue uncommitted; /* Held, and waiting for the next commit, */
     struct queue committed;   /* or for the kernel; oldest first. */

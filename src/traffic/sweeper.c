@@ -1,7 +1,7 @@
 #include "traffic/sweeper.h"
 
 #include "base/log.h"
-#include "base/table.h"
+#include "base/hash_table.h"
 #include "traffic/flows.h"
 
 #include <assert.h>
@@ -22,7 +22,7 @@
 /* What is to be done for an address. It stays while its service has backends that aren't active, to
  * remember which of them were reported. */
 struct task {
-    struct table_entry entry;
+    struct hash_entry entry;
     struct ip address;
     struct snapshot *snapshot;
     bool is_held;
@@ -44,7 +44,7 @@ struct item {
 
 struct sweeper {
     struct sweeper_options options;
-    struct table tasks;
+    struct hash_table tasks;
     uv_timer_t timer;
     uint64_t rested_ms; /* The loop's time before which no sweep starts. */
     bool has_news;      /* A task has become due since the last sweep started. */
@@ -83,13 +83,14 @@ int sweeper_open(const struct sweeper_options *options, struct sweeper **ret_swe
 
 static struct task *find_task(const struct sweeper *sweeper, const struct ip *address)
 {
-    return table_object(table_find(&sweeper->tasks, address, sizeof(*address)), struct task, entry);
+    return hash_table_object(hash_table_find(&sweeper->tasks, address, sizeof(*address)),
+                             struct task, entry);
 }
 
 static struct task *next_task(const struct sweeper *sweeper, const struct task *task)
 {
-    return table_object(table_next(&sweeper->tasks, task == NULL ? NULL : &task->entry),
-                        struct task, entry);
+    return hash_table_object(hash_table_next(&sweeper->tasks, task == NULL ? NULL : &task->entry),
+                             struct task, entry);
 }
 
 static void outdate(struct task *task)
@@ -103,7 +104,7 @@ static void outdate(struct task *task)
 static void remove_task(struct sweeper *sweeper, struct task *task)
 {
     outdate(task);
-    table_remove(&sweeper->tasks, &task->entry);
+    hash_table_remove(&sweeper->tasks, &task->entry);
     snapshot_unref(task->snapshot);
     free(task->is_awaited);
     free(task);
@@ -120,7 +121,7 @@ static void on_timer_closed(uv_handle_t *handle)
         next = next_task(sweeper, task);
         remove_task(sweeper, task);
     }
-    table_close(&sweeper->tasks);
+    hash_table_close(&sweeper->tasks);
     free(sweeper);
     closed(data);
 }
@@ -196,7 +197,7 @@ int sweeper_resume(struct sweeper *sweeper, const struct ip *address, struct sna
     is_awaited = new_awaited(task, snapshot, n_backends);
     if (is_awaited != NULL && task == NULL && (task = calloc(1, sizeof(*task))) != NULL) {
         task->address = *address;
-        table_add(&sweeper->tasks, &task->entry, &task->address, sizeof(task->address));
+        hash_table_add(&sweeper->tasks, &task->entry, &task->address, sizeof(task->address));
     }
     if (is_awaited == NULL || task == NULL) {
         free(is_awaited);

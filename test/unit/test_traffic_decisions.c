@@ -1,6 +1,6 @@
 /* The pure parts of the link and the prober, and the table in which both find things. */
 #include "base/clock.h"
-#include "base/table.h"
+#include "base/hash_table.h"
 #include "test/lib/cmocka_all.h"
 #include "traffic/claims.h"
 #include "traffic/probe_rules.h"
@@ -253,32 +253,33 @@ static void a_table_finds_and_visits_its_entries(void **state)
 {
     static struct item {
         unsigned key;
-        struct table_entry entry;
+        struct hash_entry entry;
     } items[1000];
-    struct table table = {0};
-    struct table_entry *next;
+    struct hash_table table = {0};
+    struct hash_entry *next;
     unsigned n_visited = 0;
 
     (void)state;
-    assert_null(table_next(&table, NULL));
+    assert_null(hash_table_next(&table, NULL));
     for (unsigned i = 0; i < 1000; i++) {
         items[i].key = i;
-        table_add(&table, &items[i].entry, &items[i].key, sizeof i);
+        hash_table_add(&table, &items[i].entry, &items[i].key, sizeof i);
     }
-    for (struct table_entry *at = table_next(&table, NULL); at != NULL; at = next) {
-        next = table_next(&table, at);
+    for (struct hash_entry *at = hash_table_next(&table, NULL); at != NULL; at = next) {
+        next = hash_table_next(&table, at);
         n_visited++;
-        if (table_object(at, struct item, entry)->key % 2 == 1) {
-            table_remove(&table, at);
+        if (hash_table_object(at, struct item, entry)->key % 2 == 1) {
+            hash_table_remove(&table, at);
         }
     }
     assert_int_equal(n_visited, 1000);
     assert_int_equal(table.n_entries, 500);
     for (unsigned i = 0; i < 1000; i++) {
-        assert_ptr_equal(table_object(table_find(&table, &i, sizeof i), struct item, entry),
-                         i % 2 == 0 ? &items[i] : NULL);
+        assert_ptr_equal(
+            hash_table_object(hash_table_find(&table, &i, sizeof i), struct item, entry),
+            i % 2 == 0 ? &items[i] : NULL);
     }
-    table_close(&table);
+    hash_table_close(&table);
 }
 
 int main(void)

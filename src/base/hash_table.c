@@ -1,4 +1,4 @@
-#include "base/table.h"
+#include "base/hash_table.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -18,39 +18,39 @@ static uint32_t hash_of(const void *key, size_t key_size)
     return (uint32_t)(hash ^ (hash >> 32));
 }
 
-static struct table_entry **bucket_of(struct table *table, uint32_t hash)
+static struct hash_entry **bucket_of(struct hash_table *table, uint32_t hash)
 {
     return table->buckets == NULL ? &table->only_bucket : &table->buckets[hash & table->mask];
 }
 
-static struct table_entry *first_in(const struct table *table, size_t bucket)
+static struct hash_entry *first_in(const struct hash_table *table, size_t bucket)
 {
     return table->buckets == NULL ? table->only_bucket : table->buckets[bucket];
 }
 
-static void insert(struct table *table, struct table_entry *entry)
+static void insert(struct hash_table *table, struct hash_entry *entry)
 {
-    struct table_entry **bucket = bucket_of(table, entry->hash);
+    struct hash_entry **bucket = bucket_of(table, entry->hash);
 
     entry->next = *bucket;
     *bucket = entry;
     table->n_entries++;
 }
 
-static void try_to_grow(struct table *table)
+static void try_to_grow(struct hash_table *table)
 {
     size_t n_buckets = (table->mask + 1) * GROWTH;
-    struct table grown = {
-        .buckets = calloc(n_buckets, sizeof(struct table_entry *)),
+    struct hash_table grown = {
+        .buckets = calloc(n_buckets, sizeof(struct hash_entry *)),
         .mask = n_buckets - 1,
     };
-    struct table_entry *next;
+    struct hash_entry *next;
 
     if (grown.buckets == NULL) {
         return;
     }
-    for (struct table_entry *entry = table_next(table, NULL); entry != NULL; entry = next) {
-        next = table_next(table, entry);
+    for (struct hash_entry *entry = hash_table_next(table, NULL); entry != NULL; entry = next) {
+        next = hash_table_next(table, entry);
         insert(&grown, entry);
     }
     free(table->buckets);
@@ -58,16 +58,17 @@ static void try_to_grow(struct table *table)
     table->mask = grown.mask;
 }
 
-void table_close(struct table *table)
+void hash_table_close(struct hash_table *table)
 {
     free(table->buckets);
-    *table = (struct table){0};
+    *table = (struct hash_table){0};
 }
 
-void table_add(struct table *table, struct table_entry *entry, const void *key, size_t key_size)
+void hash_table_add(struct hash_table *table, struct hash_entry *entry, const void *key,
+                    size_t key_size)
 {
     assert(key_size <= UINT32_MAX);
-    assert(table_find(table, key, key_size) == NULL);
+    assert(hash_table_find(table, key, key_size) == NULL);
     if (table->n_entries > table->mask) {
         try_to_grow(table);
     }
@@ -77,9 +78,9 @@ void table_add(struct table *table, struct table_entry *entry, const void *key, 
     insert(table, entry);
 }
 
-void table_remove(struct table *table, struct table_entry *entry)
+void hash_table_remove(struct hash_table *table, struct hash_entry *entry)
 {
-    struct table_entry **at = bucket_of(table, entry->hash);
+    struct hash_entry **at = bucket_of(table, entry->hash);
 
     while (*at != entry) {
         assert(*at != NULL);
@@ -89,10 +90,10 @@ void table_remove(struct table *table, struct table_entry *entry)
     table->n_entries--;
 }
 
-struct table_entry *table_find(const struct table *table, const void *key, size_t key_size)
+struct hash_entry *hash_table_find(const struct hash_table *table, const void *key, size_t key_size)
 {
     uint32_t hash = hash_of(key, key_size);
-    struct table_entry *entry = first_in(table, hash & table->mask);
+    struct hash_entry *entry = first_in(table, hash & table->mask);
 
     for (; entry != NULL; entry = entry->next) {
         if (entry->hash == hash && entry->key_size == key_size &&
@@ -103,9 +104,9 @@ struct table_entry *table_find(const struct table *table, const void *key, size_
     return entry;
 }
 
-struct table_entry *table_next(const struct table *table, const struct table_entry *entry)
+struct hash_entry *hash_table_next(const struct hash_table *table, const struct hash_entry *entry)
 {
-    struct table_entry *next = entry == NULL ? NULL : entry->next;
+    struct hash_entry *next = entry == NULL ? NULL : entry->next;
     size_t bucket = entry == NULL ? 0 : (entry->hash & table->mask) + 1;
 
     for (; next == NULL && bucket <= table->mask; bucket++) {
