@@ -67,6 +67,8 @@ $(integration_long_scripts:.sh=.log) test/integration/enter_kill.log: \
 EXTRA_DIST += test/integration/README.md test/integration/cluster_common.bash \
 	test/data/README.md test/data/format-1.tar.xz test/data/real test/lsan.supp test/tsan.supp
 
-dist_check_SCRIPTS += test/integration/lbtrafficd.py
-CODE_TESTS += test/integration/lbtrafficd.py
-test/integration/lbtrafficd.py.log: lbtrafficd$(EXEEXT)
+# A variable, because Automake writes no rule for a target that is named here.
+integration_traffic_test = test/integration/lbtrafficd.py
+dist_check_SCRIPTS += $(integration_traffic_test)
+CODE_TESTS += $(integration_traffic_test)
+$(integration_traffic_test:%=%.log): lbtrafficd$(EXEEXT)
