@@ -229,11 +229,12 @@ static void first_entries_arent_appended_behind_a_snapshot(void)
     assert_int_equal(rig.sent[2].n_successes, 2);
 }
 
-/* Elects the node. Its entry 2 is committed when member 3 has stored it. No time passes. */
+/* Elects the node. Its entry 2 is committed when member 3 has stored it. No heartbeat is due. */
 static void commit_first_entry(void)
 {
     rig_elect();
     rig_respond(2, 0, 1);
+    raft_set_heartbeat_timeout(rig.raft, RIG_ELECTION_MS / 2);
     rig_respond(3, 0, 2);
     assert_int_equal(rig.raft->commit_index, 2);
 }
