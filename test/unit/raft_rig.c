@@ -429,6 +429,11 @@ void rig_announce_commits(void)
     engine_control_announce_commits(node.control);
 }
 
+void rig_delay_heartbeats(void)
+{
+    raft_set_heartbeat_timeout(rig.raft, RIG_ELECTION_MS / 2);
+}
+
 void rig_take_snapshots(void)
 {
     node.control->snapshot_threshold = 1;

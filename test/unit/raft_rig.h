@@ -103,6 +103,9 @@ void rig_take_snapshots(void);
 /* Makes the node tell its followers of commits at once. */
 void rig_announce_commits(void);
 
+/* From now on, no heartbeat is due when a response arrives. */
+void rig_delay_heartbeats(void);
+
 /* The current configuration. The result is valid until the next call. */
 const char *rig_voters(void);
 

@@ -234,7 +234,7 @@ static void commit_first_entry(void)
 {
     rig_elect();
     rig_respond(2, 0, 1);
-    raft_set_heartbeat_timeout(rig.raft, RIG_ELECTION_MS / 2);
+    rig_delay_heartbeats();
     rig_respond(3, 0, 2);
     assert_int_equal(rig.raft->commit_index, 2);
 }
