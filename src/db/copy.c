@@ -359,6 +359,21 @@ static int note_write(struct copy *copy, const struct db_stmt *stmt, const struc
                                    : db_recording_add(copy->recording, stmt, params, error);
 }
 
+bool copy_records(const struct db_conn *conn)
+{
+    return conn->copy != NULL && conn->copy->recording != NULL;
+}
+
+int copy_record(struct db_conn *conn, const struct db_stmt *stmt, const struct db_value *params,
+                struct error *error)
+{
+    uint64_t start_us = clock_monotonic_us();
+    int rv = db_recording_add(conn->copy->recording, stmt, params, error);
+
+    conn_observe(conn, stmt->name, rv, rv == ERROR_NONE, start_us);
+    return rv;
+}
+
 int copy_submit(struct db_conn *conn, const struct db_context *context, enum pending_kind kind,
                 const struct db_stmt *stmt, const struct db_value *params, struct error *error)
 {

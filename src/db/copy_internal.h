@@ -22,6 +22,13 @@ MUST_CHECK int copy_submit(struct db_conn *conn, const struct db_context *contex
                            enum pending_kind kind, const struct db_stmt *stmt,
                            const struct db_value *params, struct error *error);
 
+/* True: CONN is a copy that records its writes. */
+bool copy_records(const struct db_conn *conn);
+
+/* Records a write without executing it. ERROR_NO_MEMORY. */
+MUST_CHECK int copy_record(struct db_conn *conn, const struct db_stmt *stmt,
+                           const struct db_value *params, struct error *error);
+
 /* The result of the last write. */
 struct db_exec_result copy_result(const struct db_conn *conn);
 

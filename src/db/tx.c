@@ -1,6 +1,7 @@
 #include "db/tx.h"
 
 #include "db/conn_internal.h"
+#include "db/copy_internal.h"
 #include "db/sql_error.h"
 
 #include <stddef.h>
@@ -319,6 +320,22 @@ int db_exec_deferred(struct db_tx *tx, const struct db_stmt *stmt, const struct 
         return rv;
     }
     return submit(tx, tx->context, PENDING_WRITE, stmt, params, error);
+}
+
+int db_exec_unread(struct db_tx *tx, const struct db_stmt *stmt, const struct db_value *params,
+                   struct error *error)
+{
+    int rv;
+
+    if (!copy_records(tx->conn)) {
+        return db_exec_deferred(tx, stmt, params, error);
+    }
+    rv = check_step(tx, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    rv = copy_record(tx->conn, stmt, params, error);
+    return rv == ERROR_NONE ? ERROR_NONE : note_failure(tx, rv, current_savepoint(tx), error);
 }
 
 int db_tx_flush(struct db_tx *tx, struct error *error)

@@ -86,6 +86,11 @@ MUST_CHECK int db_exec(struct db_tx *tx, const struct db_stmt *stmt, const struc
 MUST_CHECK int db_exec_deferred(struct db_tx *tx, const struct db_stmt *stmt,
                                 const struct db_value *params, struct error *error);
 
+/* A deferred write to a table that the transaction doesn't read afterwards. A copy that records its
+ * writes doesn't execute it, so only the engine can refuse it. */
+MUST_CHECK int db_exec_unread(struct db_tx *tx, const struct db_stmt *stmt,
+                              const struct db_value *params, struct error *error);
+
 /* Reads the answers to all deferred writes and returns the first error. */
 MUST_CHECK int db_tx_flush(struct db_tx *tx, struct error *error);
 

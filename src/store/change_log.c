@@ -71,7 +71,7 @@ int change_log_add(struct db_tx *tx, const struct change_entry *entry, struct er
             db_blob(packed.data, packed.size),
         };
 
-        rv = db_exec_deferred(tx, &add, params, error);
+        rv = db_exec_unread(tx, &add, params, error);
     }
     buffer_close(&packed);
     return rv;

@@ -34,7 +34,7 @@ struct change_page {
 /* Returns the bytes that ENTRY counts for in the size of the log, which is before compression. */
 size_t change_entry_size(const struct change_entry *entry);
 
-/* The write is deferred. */
+/* The write is deferred. On a copy, the transaction can't read the entry (db_exec_unread()). */
 MUST_CHECK int change_log_add(struct db_tx *tx, const struct change_entry *entry,
                               struct error *error);
 

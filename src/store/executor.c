@@ -178,8 +178,13 @@ static int run_request(struct store_batch *batch, struct store_request *request,
     worker_renew(batch->worker);
     db_tx_set_context(&batch->tx, &batch->worker->context);
     if (rv == ERROR_NONE) {
+        /* A copy lacks this batch's rows of the change log, so a repetition waits for the next. */
+        bool is_early =
+            request->replayed && batch->on_copy && request->revision > batch->revision_before;
+
+        batch->is_full = is_early || batch->recording.writes.size > RECORDING_SIZE;
         rv = db_savepoint_release(&batch->tx, error);
-        if (rv != ERROR_NONE) {
+        if (rv != ERROR_NONE || is_early) {
             worker_requeue(batch->worker, request);
             return rv;
         }
@@ -295,6 +300,7 @@ static int run_batch(struct store_batch *batch, struct error *error)
     batch->revision_known = false;
     batch->n_logged = 0;
     batch->on_copy = false;
+    batch->is_full = false;
     if (!on_engine && !batch->disagreed) {
         rv = begin_on_copy(batch, error);
     }
@@ -313,7 +319,7 @@ static int run_batch(struct store_batch *batch, struct error *error)
         return rv;
     }
     batch->disagreed = false;
-    while (n_left-- > 0 && (request = worker_take(worker)) != NULL) {
+    while (!batch->is_full && n_left-- > 0 && (request = worker_take(worker)) != NULL) {
         if (batch->on_copy && must_run_on_engine(request)) {
             worker_requeue(worker, request); /* For the next batch. */
             break;
@@ -323,9 +329,6 @@ static int run_batch(struct store_batch *batch, struct error *error)
             db_tx_rollback(&batch->tx);
             batch_requeue(batch, false);
             return rv;
-        }
-        if (batch->recording.writes.size > RECORDING_SIZE) {
-            break;
         }
     }
     return batch_commit(batch, error);

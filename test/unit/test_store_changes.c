@@ -104,6 +104,29 @@ static void replayed_write_has_its_changes(void **state)
     }
 }
 
+static void write_that_is_repeated_within_a_batch_has_its_changes(void **state)
+{
+    struct store_fixture *f = *state;
+    struct task *tasks[] = {task_new_insert(f, "first", "xx"), task_new_insert(f, "second", "xx")};
+    struct task gate;
+
+    store_fixture_open(f);
+    task_hold(&gate, f, STORE_WRITE);
+    for (size_t i = 0; i < 2; i++) {
+        tasks[i]->request.run = log_deletes;
+        snprintf(tasks[i]->request.id, sizeof tasks[i]->request.id, "same");
+        task_submit(tasks[i], TIMEOUT_MS);
+    }
+    task_let_go(&gate);
+    for (size_t i = 0; i < 2; i++) {
+        task_await(tasks[i]);
+        assert_int_equal(tasks[i]->request.error.code, ERROR_NONE);
+        assert_int_equal(tasks[i]->request.replayed, i == 1);
+        assert_deletes(tasks[i]->request.changes, "first", 2);
+        task_free(tasks[i]);
+    }
+}
+
 static void cut_encoding_does_not_decode(void **state)
 {
     struct buffer encoded = {0};
@@ -298,6 +321,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STORE_TEST(revision_has_one_entry_and_needs_a_change),
         STORE_TEST(replayed_write_has_its_changes),
+        STORE_TEST(write_that_is_repeated_within_a_batch_has_its_changes),
         cmocka_unit_test(packed_entry_keeps_its_meaning),
         cmocka_unit_test(cut_encoding_does_not_decode),
         STORE_TEST(ids_are_pruned_by_their_age_without_a_write),
