@@ -115,7 +115,7 @@ static void write_that_is_repeated_within_a_batch_has_its_changes(void **state)
     for (size_t i = 0; i < 2; i++) {
         tasks[i]->request.run = log_deletes;
         snprintf(tasks[i]->request.id, sizeof tasks[i]->request.id, "same");
-        task_submit(tasks[i], TIMEOUT_MS);
+        task_submit(tasks[i], 60000);
     }
     task_let_go(&gate);
     for (size_t i = 0; i < 2; i++) {
