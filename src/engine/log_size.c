@@ -1,5 +1,7 @@
 #include "engine/log_size.h"
 
+#include <stdbool.h>
+
 /* A log of this size is never too large. With a shorter one, a member that was away for a moment
  * would need the whole snapshot instead of a few entries. */
 #define LOG_BYTES_MIN (32 * UINT64_C(1024) * 1024)
@@ -59,8 +61,15 @@ unsigned log_size_fitting(const struct log_size *size, uint64_t bytes, unsigned 
     return low;
 }
 
-/* A snapshot writes the whole database. It waits for a log of at least half that size, so the bytes
- * that are written for an entry don't grow with the database. A longer log would cost memory. */
+/* A snapshot writes the whole database, and delays commits. So it waits for a log of four times that
+ * size. A long log costs memory, so beyond 64 MiB half the size is enough. The bytes that are
+ * written for an entry then still don't grow with the database. */
+static bool is_worth_a_snapshot(uint64_t log_bytes, uint64_t database_bytes)
+{
+    return log_bytes > 4 * database_bytes ||
+           (log_bytes > 2 * LOG_BYTES_MIN && log_bytes > database_bytes / 2);
+}
+
 struct log_limits log_size_limits(const struct log_size *size, uint64_t snapshot, uint64_t applied,
                                   uint64_t n_lacking, uint64_t database_bytes)
 {
@@ -77,7 +86,7 @@ struct log_limits log_size_limits(const struct log_size *size, uint64_t snapshot
             log_size_fitting(size, CATCH_UP_FACTOR * kept_bytes, limits.trailing,
                              n_lacking < LOG_ENTRIES_MAX ? (unsigned)n_lacking : LOG_ENTRIES_MAX);
     }
-    if (bytes <= database_bytes / 2) {
+    if (!is_worth_a_snapshot(bytes, database_bytes)) {
         limits.threshold = LOG_ENTRIES_MAX;
     } else if (bytes > LOG_BYTES_MIN && bytes > database_bytes && n_entries > 0 &&
                n_entries < SNAPSHOT_ENTRIES) {
