@@ -8,7 +8,9 @@ SOURCE_TESTS += test/shell/man.sh test/shell/completion.sh test/shell/systemd.sh
 dist_check_SCRIPTS += test/shell/alerts.sh test/shell/bench_traffic.py
 SOURCE_TESTS += test/shell/alerts.sh test/shell/bench_traffic.py
 EXTRA_DIST += test/shell/alerts.yml
-test/shell/bench_traffic.log: bench/backend$(EXEEXT) bench/connect$(EXEEXT)
+# A variable, because Automake writes no rule for a target that is named here.
+bench_traffic_log = test/shell/bench_traffic.py.log
+$(bench_traffic_log): bench/backend$(EXEEXT) bench/connect$(EXEEXT)
 # contrib/check runs it, so that `make check` needs no linters.
 dist_check_SCRIPTS += test/shell/lint.sh
 test/shell/completion.log: lbctl$(EXEEXT)

@@ -142,7 +142,7 @@ static void wrong_members_are_refused_and_named(void **state)
         {RECORD_PROJECT, "{'revision':'1'}", "revision", "expected an integer, found a string"},
         {RECORD_PROJECT, "{'config':[]}", "config", "expected an object, found an array"},
         {RECORD_PROJECT, "{'config':{'a':1}}", "config.a", "expected a string, found a number"},
-        {RECORD_NETWORK, "{'type':'macvlan'}", "type", "expected 'bridge', 'ovn' or 'physical'"},
+        {RECORD_NETWORK, "{'type':'macvlan'}", "type", "expected 'bridge', 'ovn', 'physical' or 'lan'"},
         {RECORD_NETWORK, "{'type':3}", "type", "expected a string, found a number"},
         {RECORD_FORWARD, "{'location':''}", "location", "unknown field"},
         {RECORD_FORWARD, "{'backends':[]}", "backends", "unknown field"},

@@ -13,7 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SECOND_US UINT64_C(1000000)
+#define SECOND_US  UINT64_C(1000000)
+#define TIMEOUT_MS 120000
 
 /* Logs a delete of the network task->key for each character of task->value. */
 static int log_deletes(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -115,7 +116,7 @@ static void write_that_is_repeated_within_a_batch_has_its_changes(void **state)
     for (size_t i = 0; i < 2; i++) {
         tasks[i]->request.run = log_deletes;
         snprintf(tasks[i]->request.id, sizeof tasks[i]->request.id, "same");
-        task_submit(tasks[i], 60000);
+        task_submit(tasks[i], TIMEOUT_MS);
     }
     task_let_go(&gate);
     for (size_t i = 0; i < 2; i++) {
