@@ -174,8 +174,8 @@ static void await_snapshot(const char *path)
     }
 }
 
-/* After the first 32 MB the log since the last snapshot is never larger than the database. With a
- * fixed limit, a large one would be written again for every 32 MB. */
+/* After the first 64 MiB the log since the last snapshot is never larger than the database. With a
+ * fixed limit, a large one would be written again for every 64 MiB. */
 static void large_database_is_written_seldom(void **state)
 {
     struct nodes nodes;
@@ -188,15 +188,15 @@ static void large_database_is_written_seldom(void **state)
     conn = connect_to(&nodes, 0);
     engine_exec(conn, "CREATE TABLE t (a BLOB)", NULL);
     snprintf(folder, sizeof folder, "%s/engine", nodes.nodes[0].dir);
-    for (unsigned i = 0; i < 80; i++) {
+    for (unsigned i = 0; i < 170; i++) {
         engine_exec(conn, "INSERT INTO t VALUES (zeroblob(900000))", NULL);
-        if (i == 60) {
+        if (i == 100) {
             await_snapshot(folder);
         }
     }
     db_conn_close(conn);
     nodes_stop(&nodes, 0);
-    assert_in_range(last_snapshot(folder), 30, 60);
+    assert_in_range(last_snapshot(folder), 70, 100);
     nodes_close(&nodes);
 }
 
