@@ -5,9 +5,9 @@
 #include "base/buffer.h"
 #include "ctl/args.h"
 #include "ctl/hint.h"
-#include "ctl/input_value.h"
-#include "ctl/project_current.h"
-#include "ctl/text.h"
+#include "ctl/io/input_value.h"
+#include "ctl/commands/project_current.h"
+#include "ctl/io/text.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -1,7 +1,7 @@
 #include "ctl/hint.h"
 
 #include "ctl/args.h"
-#include "ctl/text.h"
+#include "ctl/io/text.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -9,4 +9,5 @@ $(libctl_a_OBJECTS): $(client_header)
 bin_PROGRAMS += lbctl
 lbctl_SOURCES = src/ctl/main.c
 lbctl_LDADD = $(ctl_libraries)
-EXTRA_DIST += src/ctl/README.md
+EXTRA_DIST += src/ctl/README.md src/ctl/commands/README.md src/ctl/files/README.md \
+	src/ctl/io/README.md

@@ -1,7 +1,7 @@
 #include "ctl/reach.h"
 
 #include "base/buffer.h"
-#include "ctl/text.h"
+#include "ctl/io/text.h"
 
 #include <netdb.h>
 #include <netinet/in.h>

@@ -1,7 +1,7 @@
 #include "ctl/verbs.h"
 
 #include "ctl/args.h"
-#include "ctl/transfer_notes.h"
+#include "ctl/files/transfer_notes.h"
 
 #include <stdbool.h>
 #include <string.h>

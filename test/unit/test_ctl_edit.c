@@ -1,7 +1,7 @@
 /* Records as YAML: what lbctl takes, from standard input and from an editor. */
 #include "ctl/ctl.h"
-#include "ctl/fields.h"
-#include "ctl/yaml_read.h"
+#include "ctl/io/fields.h"
+#include "ctl/io/yaml_read.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/ctl_run.h"
 #include "test/lib/fake_incus.h"

@@ -1,5 +1,5 @@
 /* lbctl import: which records differ from those that the daemon has. */
-#include "ctl/import.h"
+#include "ctl/files/import.h"
 #include "test/lib/cmocka_all.h"
 
 #include <string.h>

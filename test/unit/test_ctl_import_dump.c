@@ -1,6 +1,6 @@
 /* Dumps of Incus' database: what is read of them, what is in doubt, and that a
  * dump can do nothing but be one. */
-#include "ctl/import_dump.h"
+#include "ctl/files/import_dump.h"
 #include "test/lib/cmocka_all.h"
 
 #include <stdio.h>

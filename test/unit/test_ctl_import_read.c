@@ -1,5 +1,5 @@
 /* lbctl import: the files that it reads, and those that it refuses. */
-#include "ctl/import.h"
+#include "ctl/files/import.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/ctl_run.h"
 #include "test/unit/ctl_fixture.h"

@@ -1,6 +1,6 @@
 /* Values from standard input (`key=-`), and the project that was chosen. */
 #include "ctl/ctl.h"
-#include "ctl/input_value.h"
+#include "ctl/io/input_value.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/ctl_run.h"
 #include "test/lib/fake_incus.h"

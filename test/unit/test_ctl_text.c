@@ -1,7 +1,7 @@
 /* How lbctl prints: tables, YAML, JSON, and nothing that acts on a terminal. */
-#include "ctl/table.h"
-#include "ctl/text.h"
-#include "ctl/yaml.h"
+#include "ctl/io/table.h"
+#include "ctl/io/text.h"
+#include "ctl/io/yaml.h"
 #include "test/lib/cmocka_all.h"
 
 #include <locale.h>

@@ -1,0 +1,178 @@
+/* lbctl cluster join, meet. */
+#include "ctl/commands/cluster_join.h"
+
+#include "ctl/reach.h"
+#include "ctl/commands/record.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#define TOKEN_SIZE_MAX 16384 /* The daemon refuses longer ones. */
+
+/* How long the server may take to restart as a member, and how often lbctl asks. */
+#define MEMBER_TIMEOUT_S 60
+#define QUESTION_NS      200000000
+#define ANSWER_MS        5000
+
+/* -- The token ------------------------------------------------------------- */
+
+static int read_file(const char *path, char **ret_text, struct lbstate_error *error)
+{
+    FILE *file = fopen(path, "re");
+    char *text = malloc(TOKEN_SIZE_MAX + 2);
+    size_t size;
+
+    if (file == NULL || text == NULL) {
+        int reason = errno;
+
+        free(text);
+        if (file != NULL) {
+            fclose(file);
+            return ctl_no_memory(error);
+        }
+        return ctl_fail(error, LBSTATE_INVALID, "Can't read %s: %s", path, strerror(reason));
+    }
+    size = fread(text, 1, TOKEN_SIZE_MAX + 1, file);
+    text[size] = '\0';
+    fclose(file);
+    *ret_text = text;
+    return LBSTATE_OK;
+}
+
+/* The word is the token itself, @FILE, or "-" for standard input. Surrounding white space is
+ * removed. */
+static int read_token(struct ctl *ctl, const char *word, char **ret_token,
+                      struct lbstate_error *error)
+{
+    char *text;
+    size_t size;
+    size_t start;
+    int rv;
+
+    if (strcmp(word, "-") == 0) {
+        rv = ctl_read_input(ctl, TOKEN_SIZE_MAX, &text, &size, error);
+    } else if (word[0] == '@') {
+        rv = read_file(word + 1, &text, error);
+    } else {
+        text = strdup(word);
+        rv = text == NULL ? ctl_no_memory(error) : LBSTATE_OK;
+    }
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    start = strspn(text, " \t\r\n");
+    size = strlen(text + start);
+    while (size > 0 && strchr(" \t\r\n", text[start + size - 1]) != NULL) {
+        size--;
+    }
+    memmove(text, text + start, size);
+    text[size] = '\0';
+    if (size == 0 ||
+        strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=") != size) {
+        free(text);
+        return ctl_fail(error, LBSTATE_INVALID,
+                        "This isn't a join token. To get one, run `lbctl cluster add NAME` on a "
+                        "member of the cluster. A token is one line of letters and digits");
+    }
+    *ret_token = text;
+    return LBSTATE_OK;
+}
+
+/* -- Waiting until the server is a member ---------------------------------- */
+
+/* Returns the server's name in its cluster, for free(); NULL: it isn't in a cluster yet, or doesn't
+ * answer. */
+static char *own_name(struct ctl *ctl)
+{
+    const struct lbstate_request request = {
+        .method = "GET", .path = "/1.0/cluster", .timeout_ms = ANSWER_MS};
+    struct lbstate_response response;
+    struct lbstate_error error;
+    json_t *cluster;
+    char *name = NULL;
+
+    if (lbstate_call(ctl->client, &request, &response, &error) != LBSTATE_OK) {
+        return NULL;
+    }
+    if (record_decode(&response, JSON_OBJECT, &cluster, &error) == LBSTATE_OK) {
+        if (json_is_true(json_object_get(cluster, "enabled"))) {
+            name = strdup(member_text(cluster, "server_name"));
+        }
+        json_decref(cluster);
+    }
+    lbstate_response_close(&response);
+    return name;
+}
+
+static int await_member(struct ctl *ctl, char **ret_name, struct lbstate_error *error)
+{
+    const struct timespec pause = {.tv_nsec = QUESTION_NS};
+    unsigned timeout_s =
+        ctl->arguments->timeout_ms == 0 ? MEMBER_TIMEOUT_S : ctl->arguments->timeout_ms / 1000;
+    struct timespec start;
+    struct timespec now;
+
+    clock_gettime(CLOCK_MONOTONIC, &start);
+    do {
+        *ret_name = own_name(ctl);
+        if (*ret_name != NULL) {
+            return LBSTATE_OK;
+        }
+        nanosleep(&pause, NULL);
+        clock_gettime(CLOCK_MONOTONIC, &now);
+    } while (now.tv_sec - start.tv_sec < (time_t)timeout_s);
+    return ctl_fail(
+        error, LBSTATE_TIMEOUT,
+        "This server was admitted to the cluster, but isn't an active member yet. See its "
+        "log, or `lbctl cluster list` on another member");
+}
+
+int verb_cluster_join(struct ctl *ctl, struct lbstate_error *error)
+{
+    const char *address = arguments_word(ctl->arguments, 1);
+    json_t *body;
+    char *token = NULL;
+    char *name;
+    int rv = read_token(ctl, ctl->arguments->words[0], &token, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    body = json_pack("{s:b, s:s, s:s}", "enabled", 1, "cluster_token", token, "server_address",
+                     address == NULL ? "" : address);
+    free(token);
+    if (body == NULL) {
+        return ctl_no_memory(error);
+    }
+    rv = record_send(ctl, "PUT", "/1.0/cluster", body, NULL, error);
+    json_decref(body);
+    if (rv == LBSTATE_OK && address != NULL) {
+        reach_warn(ctl, address);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = await_member(ctl, &name, error);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = format_done(ctl, "This server joined the cluster as member ", name, "", error);
+        free(name);
+    }
+    return rv;
+}
+
+/* -- After a move ---------------------------------------------------------- */
+
+int verb_cluster_meet(struct ctl *ctl, struct lbstate_error *error)
+{
+    const char *address = ctl->arguments->words[0];
+    json_t *body = json_pack("{s:s}", "cluster_address", address);
+    int rv;
+
+    if (body == NULL) {
+        return ctl_no_memory(error);
+    }
+    rv = record_send(ctl, "POST", "/internal/cluster/move", body, NULL, error);
+    json_decref(body);
+    return rv == LBSTATE_OK ? format_done(ctl, "Reached a member at ", address, "", error) : rv;
+}

@@ -1,0 +1,72 @@
+/* The verbs for the server's settings, which are the config of /1.0. */
+#include "ctl/commands/edit.h"
+#include "ctl/commands/record.h"
+
+#include <stdlib.h>
+
+static const struct field server_fields[] = {
+    {"config", FIELD_TEXT_MAP, NULL},
+    {NULL, FIELD_IGNORED, NULL},
+};
+
+static const char edit_notes[] =
+    "### These are the settings of the server as YAML. Lines that start with # are ignored.\n"
+    "###\n"
+    "### For example:\n"
+    "### config:\n"
+    "###   cluster.max_voters: \"5\"\n";
+
+static int server_path(struct ctl *ctl, char **ret_path, struct lbstate_error *error)
+{
+    (void)ctl;
+    return lbstate_path(ret_path, error, "1.0", NULL);
+}
+
+int verb_config_show(struct ctl *ctl, struct lbstate_error *error)
+{
+    json_t *server;
+    char *etag;
+    int rv = format_record_check(ctl->arguments, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = record_get(ctl, "/1.0", &server, &etag, error);
+    }
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    fields_keep(server, server_fields);
+    rv = format_record(ctl, server, error);
+    json_decref(server);
+    free(etag);
+    return rv;
+}
+
+int verb_config_get(struct ctl *ctl, struct lbstate_error *error)
+{
+    return record_show_key(ctl, server_path, 0, error);
+}
+
+static int set(struct ctl *ctl, json_t *server, struct lbstate_error *error)
+{
+    return record_set(ctl, server, 0, error);
+}
+
+int verb_config_set(struct ctl *ctl, struct lbstate_error *error)
+{
+    return record_modify(ctl, server_path, set, error);
+}
+
+static int unset(struct ctl *ctl, json_t *server, struct lbstate_error *error)
+{
+    return record_unset(ctl, server, 0, error);
+}
+
+int verb_config_unset(struct ctl *ctl, struct lbstate_error *error)
+{
+    return record_modify(ctl, server_path, unset, error);
+}
+
+int verb_config_edit(struct ctl *ctl, struct lbstate_error *error)
+{
+    return edit_record(ctl, server_path, server_fields, edit_notes, error);
+}

@@ -1,0 +1,147 @@
+#include "ctl/commands/endpoint.h"
+
+#include "ctl/io/format.h"
+#include "ctl/commands/port_list.h"
+
+#include <arpa/inet.h>
+#include <string.h>
+
+#define PROTOCOL_SIZE (sizeof "tcp" - 1)
+
+struct endpoint {
+    int family;
+    char address[INET6_ADDRSTRLEN]; /* Canonical. */
+    const char *ports;              /* "": none. */
+};
+
+static bool is_port_list(const char *text)
+{
+    return text[0] != '\0' && text[strspn(text, "0123456789,-")] == '\0';
+}
+
+/* Sets the family and the address of ENDPOINT from the first SIZE bytes of TEXT. */
+static bool parse_address(const char *text, size_t size, struct endpoint *endpoint)
+{
+    char copy[INET6_ADDRSTRLEN];
+    struct in6_addr bytes;
+
+    if (size >= sizeof copy) {
+        return false;
+    }
+    memcpy(copy, text, size);
+    copy[size] = '\0';
+    endpoint->family = strchr(copy, ':') != NULL ? AF_INET6 : AF_INET;
+    return inet_pton(endpoint->family, copy, &bytes) == 1 &&
+           inet_ntop(endpoint->family, &bytes, endpoint->address, sizeof endpoint->address) != NULL;
+}
+
+static bool parse(const char *text, struct endpoint *endpoint)
+{
+    const bool in_brackets = text[0] == '[';
+    const char *address = text + in_brackets;
+    const size_t size = strcspn(address, in_brackets ? "]" : ":");
+    const char *rest = address + size;
+
+    endpoint->ports = "";
+    if (parse_address(text, strlen(text), endpoint)) {
+        return true;
+    }
+    if (!parse_address(address, size, endpoint) || (in_brackets && *rest++ != ']')) {
+        return false;
+    }
+    if (*rest == '\0') {
+        return true;
+    }
+    endpoint->ports = rest + 1;
+    return *rest == ':' && is_port_list(endpoint->ports);
+}
+
+static void append_name(struct buffer *name, const struct endpoint *endpoint)
+{
+    if (endpoint->ports[0] == '\0') {
+        buffer_append_string(name, endpoint->address);
+        return;
+    }
+    buffer_printf(name, endpoint->family == AF_INET6 ? "[%s]:" : "%s:", endpoint->address);
+    port_list_append(name, endpoint->ports);
+    for (size_t i = 0; i < name->size; i++) {
+        if (name->data[i] == ',') {
+            name->data[i] = '+';
+        }
+    }
+}
+
+int endpoint_new_backend(const char *text, json_t **ret_backend, struct lbstate_error *error)
+{
+    struct endpoint endpoint;
+    struct buffer name = {0};
+    json_t *backend = NULL;
+
+    if (!parse(text, &endpoint)) {
+        return ctl_fail(error, LBSTATE_INVALID,
+                        "\"%s\" isn't an IP address with optional ports, such as 192.0.2.4, "
+                        "192.0.2.4:8080 or [2001:db8::4]:8080",
+                        text);
+    }
+    append_name(&name, &endpoint);
+    if (buffer_string(&name) != NULL) {
+        backend = json_pack("{s:s, s:s, s:s}", "name", name.data, "target_port", endpoint.ports,
+                            "target_address", endpoint.address);
+    }
+    buffer_close(&name);
+    if (backend == NULL) {
+        return ctl_no_memory(error);
+    }
+    *ret_backend = backend;
+    return LBSTATE_OK;
+}
+
+/* Returns the ports of PROTOCOL:PORTS; NULL: TEXT has another form. */
+static const char *ports_of(const char *text)
+{
+    if (strncmp(text, "tcp:", PROTOCOL_SIZE + 1) != 0 &&
+        strncmp(text, "udp:", PROTOCOL_SIZE + 1) != 0) {
+        return NULL;
+    }
+    text += PROTOCOL_SIZE + 1;
+    return is_port_list(text) ? text : NULL;
+}
+
+int endpoint_new_port(const char *text, json_t **ret_port, struct lbstate_error *error)
+{
+    const char *ports = ports_of(text);
+    json_t *port;
+
+    if (ports == NULL) {
+        return ctl_fail(error, LBSTATE_INVALID,
+                        "--port must be tcp or udp with ports, such as tcp:80 or "
+                        "udp:53,8000-8010, not \"%s\"",
+                        text);
+    }
+    port = json_pack("{s:s%, s:s, s:[]}", "protocol", text, PROTOCOL_SIZE, "listen_port", ports,
+                     "target_backend");
+    if (port == NULL) {
+        return ctl_no_memory(error);
+    }
+    *ret_port = port;
+    return LBSTATE_OK;
+}
+
+bool endpoint_is_backend(const char *text, const json_t *backend)
+{
+    struct endpoint wanted;
+    struct endpoint target;
+
+    return parse(text, &wanted) && parse(member_text(backend, "target_address"), &target) &&
+           strcmp(wanted.address, target.address) == 0 &&
+           (wanted.ports[0] == '\0' ||
+            port_list_equal(wanted.ports, member_text(backend, "target_port")));
+}
+
+bool endpoint_is_port(const char *text, const json_t *port)
+{
+    const char *ports = ports_of(text);
+
+    return ports != NULL && strncmp(text, member_text(port, "protocol"), PROTOCOL_SIZE) == 0 &&
+           port_list_equal(ports, member_text(port, "listen_port"));
+}

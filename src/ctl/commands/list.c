@@ -1,0 +1,207 @@
+#include "ctl/commands/list.h"
+
+#include "ctl/commands/record.h"
+
+#include <string.h>
+#include <strings.h>
+
+/* In --columns, which may repeat a column. */
+#define COLUMNS_MAX 64
+
+struct selection {
+    const struct list_column *columns[COLUMNS_MAX];
+    const char *headers[COLUMNS_MAX];
+    size_t n_columns;
+};
+
+static const struct list_column *find(const struct list_column *columns, char letter)
+{
+    while (columns->letter != '\0' && columns->letter != letter) {
+        columns++;
+    }
+    return columns->letter != '\0' ? columns : NULL;
+}
+
+/* Parses letters, with optional single commas between them. */
+static int select_columns(const struct list_column *columns, const char *letters,
+                          struct selection *ret_selection, struct lbstate_error *error)
+{
+    bool may_end = false;
+
+    ret_selection->n_columns = 0;
+    for (const char *p = letters; *p != '\0'; p++) {
+        const struct list_column *column;
+
+        if (*p == ',' && may_end) {
+            may_end = false;
+            continue;
+        }
+        column = find(columns, *p);
+        if (column == NULL || ret_selection->n_columns == COLUMNS_MAX) {
+            may_end = false;
+            break;
+        }
+        ret_selection->headers[ret_selection->n_columns] = column->header;
+        ret_selection->columns[ret_selection->n_columns++] = column;
+        may_end = true;
+    }
+    if (!may_end) {
+        char known[COLUMNS_MAX + 1];
+        size_t n = 0;
+
+        while (columns[n].letter != '\0' && n < COLUMNS_MAX) {
+            known[n] = columns[n].letter;
+            n++;
+        }
+        known[n] = '\0';
+        return ctl_fail(error, LBSTATE_INVALID,
+                        "--columns must be 1 to %d of the letters %s, not \"%s\"", COLUMNS_MAX,
+                        known, letters);
+    }
+    return LBSTATE_OK;
+}
+
+static bool add_row(struct table *table, const struct selection *selection, const json_t *record)
+{
+    struct buffer cells[COLUMNS_MAX] = {{0}};
+    const char *texts[COLUMNS_MAX];
+    bool ok = true;
+
+    for (size_t i = 0; ok && i < selection->n_columns; i++) {
+        selection->columns[i]->write(&cells[i], record);
+        texts[i] = buffer_string(&cells[i]);
+        ok = texts[i] != NULL;
+    }
+    ok = ok && table_add(table, texts);
+    for (size_t i = 0; i < selection->n_columns; i++) {
+        buffer_close(&cells[i]);
+    }
+    return ok;
+}
+
+/* Fills TABLE with RECORDS, for table_close() or format_table(). */
+static int fill(const struct ctl *ctl, const json_t *records, const struct selection *selection,
+                struct table *table, struct lbstate_error *error)
+{
+    format_table_init(ctl, table, selection->headers, selection->n_columns);
+    for (size_t i = 0; i < json_array_size(records); i++) {
+        if (!add_row(table, selection, json_array_get(records, i))) {
+            table_close(table);
+            return ctl_no_memory(error);
+        }
+    }
+    return LBSTATE_OK;
+}
+
+int list_check(struct ctl *ctl, const struct list_column *columns, struct lbstate_error *error)
+{
+    const char *letters = ctl->arguments->values[OPTION_COLUMNS];
+    struct selection selection;
+
+    return letters != NULL ? select_columns(columns, letters, &selection, error) : LBSTATE_OK;
+}
+
+/* Returns DEFAULTS without parentheses. If NARROW, their content is omitted, too. */
+static const char *choose_letters(const char *defaults, bool narrow, char letters[COLUMNS_MAX + 1])
+{
+    bool within = false;
+    size_t n = 0;
+
+    for (const char *p = defaults; *p != '\0' && n < COLUMNS_MAX; p++) {
+        if (*p == '(' || *p == ')') {
+            within = *p == '(';
+        } else if (!within || !narrow) {
+            letters[n++] = *p;
+        }
+    }
+    letters[n] = '\0';
+    return letters;
+}
+
+int list_print(struct ctl *ctl, const json_t *records, const struct list_column *columns,
+               const char *defaults, struct lbstate_error *error)
+{
+    const char *wanted = ctl->arguments->values[OPTION_COLUMNS];
+    char letters[COLUMNS_MAX + 1];
+    struct selection selection;
+    struct table table;
+    int rv =
+        select_columns(columns, wanted != NULL ? wanted : choose_letters(defaults, false, letters),
+                       &selection, error);
+
+    if (rv == LBSTATE_OK && ctl->arguments->format == FORMAT_JSON) {
+        return format_json(ctl->out, records, error);
+    }
+    if (rv == LBSTATE_OK && ctl->arguments->format == FORMAT_YAML) {
+        return format_yaml(ctl->out, records, error);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = fill(ctl, records, &selection, &table, error);
+    }
+    if (rv == LBSTATE_OK && wanted == NULL && !table_fits(&table)) {
+        table_close(&table);
+        rv = select_columns(columns, choose_letters(defaults, true, letters), &selection, error);
+        if (rv == LBSTATE_OK) {
+            rv = fill(ctl, records, &selection, &table, error);
+        }
+    }
+    return rv == LBSTATE_OK ? format_table(ctl, &table, error) : rv;
+}
+
+int list_show(struct ctl *ctl, const char *path, const struct list_column *columns,
+              const char *defaults, struct lbstate_error *error)
+{
+    json_t *records;
+    int rv = list_check(ctl, columns, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = record_list(ctl, path, &records, error);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = list_print(ctl, records, columns, defaults, error);
+        json_decref(records);
+    }
+    return rv;
+}
+
+void list_write_feature(struct buffer *out, const json_t *record, const char *key)
+{
+    static const char *const truths[] = {"true", "1", "yes", "on"};
+    const char *value = member_text(json_object_get(record, "config"), key);
+    bool is_true = false;
+
+    for (size_t i = 0; i < sizeof truths / sizeof truths[0]; i++) {
+        is_true = is_true || strcasecmp(value, truths[i]) == 0;
+    }
+    buffer_append_string(out, is_true ? "YES" : "NO");
+}
+
+void list_write_count(struct buffer *out, const json_t *record, const char *member)
+{
+    buffer_printf(out, "%zu", json_array_size(json_object_get(record, member)));
+}
+
+void list_write_project(struct buffer *out, const json_t *record)
+{
+    buffer_append_string(out, member_text(record, "project"));
+}
+
+void list_write_network(struct buffer *out, const json_t *record)
+{
+    buffer_append_string(out, member_text(record, "network"));
+}
+
+void list_write_name(struct buffer *out, const json_t *record)
+{
+    buffer_append_string(out, member_text(record, "name"));
+}
+
+void list_write_description(struct buffer *out, const json_t *record)
+{
+    buffer_append_string(out, member_text(record, "description"));
+}
+
+void list_write_used_by(struct buffer *out, const json_t *record)
+{
+    list_write_count(out, record, "used_by");
+}

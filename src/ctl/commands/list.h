@@ -1,0 +1,57 @@
+/* list.h - prints lists of records in columns. */
+#ifndef LBSTATE_CTL_LIST_H
+#define LBSTATE_CTL_LIST_H
+
+#include "ctl/io/fields.h"
+#include "ctl/io/format.h"
+
+struct list_column {
+    char letter; /* For --columns; '\0' ends a list of columns. */
+    const char *header;
+
+    /* Appends the cell of RECORD, an object. */
+    void (*write)(struct buffer *out, const json_t *record);
+};
+
+/* Gets the list at PATH and prints it, as JSON, YAML, or a table. --columns has the letters of its
+ * columns; the default is DEFAULTS, whose letters in parentheses are omitted if the terminal is too
+ * narrow for all: "nt(m)s". LBSTATE_INVALID, before a request is sent: a letter isn't in
+ * COLUMNS. */
+int list_show(struct ctl *ctl, const char *path, const struct list_column *columns,
+              const char *defaults, struct lbstate_error *error);
+
+/* Checks that --columns has only letters of COLUMNS. LBSTATE_INVALID. No request is sent. */
+int list_check(struct ctl *ctl, const struct list_column *columns, struct lbstate_error *error);
+
+/* The same as list_show() for RECORDS that were fetched before. */
+int list_print(struct ctl *ctl, const json_t *records, const struct list_column *columns,
+               const char *defaults, struct lbstate_error *error);
+
+/* Prints the records of the collection KIND ("forwards") of the network in the first word. Without
+ * that word, prints those of all OVN networks of the project, or with --all-projects of all
+ * projects; these records have the additional members "network" and "project", for which COLUMNS
+ * begins with two columns. DEFAULTS has the other columns. */
+int list_of_networks(struct ctl *ctl, const char *kind, const struct list_column *columns,
+                     const char *defaults, struct lbstate_error *error);
+
+/* Writes PATH, which has a query, with a filter for the words to the empty RET_PATH, for
+ * buffer_close() also after an error. The word NAME selects names that begin with it. A word
+ * key=value uses the daemon's filters; a key that isn't in FIELDS is one of the config. A record
+ * must match all words. LBSTATE_INVALID: a word isn't a filter. */
+int list_filter(struct ctl *ctl, const char *path, const struct field *fields,
+                struct buffer *ret_path, struct lbstate_error *error);
+
+/* Writes "YES" if the boolean config key is true, else "NO". */
+void list_write_feature(struct buffer *out, const json_t *record, const char *key);
+
+/* Writes the number of elements of the member, an array. */
+void list_write_count(struct buffer *out, const json_t *record, const char *member);
+
+/* Columns of several kinds of records. */
+void list_write_project(struct buffer *out, const json_t *record);
+void list_write_network(struct buffer *out, const json_t *record);
+void list_write_name(struct buffer *out, const json_t *record);
+void list_write_description(struct buffer *out, const json_t *record);
+void list_write_used_by(struct buffer *out, const json_t *record);
+
+#endif

@@ -1,0 +1,22 @@
+/* load_balancer.h - shared by the verbs for load balancers and for their parts. */
+#ifndef LBSTATE_CTL_LOAD_BALANCER_H
+#define LBSTATE_CTL_LOAD_BALANCER_H
+
+#include "ctl/commands/record.h"
+
+/* A record_path for the load balancer that the first two words name. */
+int load_balancer_path(struct ctl *ctl, char **ret_path, struct lbstate_error *error);
+
+/* The same in /2.0, which has the weights and states of backends. */
+int load_balancer_path_v2(struct ctl *ctl, char **ret_path, struct lbstate_error *error);
+
+/* Adds the ports of --port to LB, each with all backends of --backend. */
+int load_balancer_add_options(struct ctl *ctl, json_t *lb, struct lbstate_error *error);
+
+/* Finds the backend of LB that has the third word as its name, or else all that have it as their
+ * address. RET_BACKENDS is an array of LB's own objects, for json_decref(). LBSTATE_REFUSED: there
+ * is none. */
+int load_balancer_find_backends(struct ctl *ctl, const json_t *lb, json_t **ret_backends,
+                                struct lbstate_error *error);
+
+#endif

@@ -1,0 +1,314 @@
+/* The verbs for backends. Each gets the load balancer, changes it, and puts it back. Those that the
+ * incus client has, too, use /1.0, so that they work during an upgrade. */
+#include "ctl/commands/load_balancer.h"
+
+#include "ctl/commands/endpoint.h"
+#include "ctl/commands/record_parts.h"
+
+#include <string.h>
+
+#define WEIGHT_MAX 1000
+
+static int add_to_port(json_t *port, const json_t *backend, struct lbstate_error *error)
+{
+    json_t *names = record_part_list(port, "target_backend");
+
+    return json_array_append(names, json_object_get(backend, "name")) == 0 ? LBSTATE_OK
+                                                                           : ctl_no_memory(error);
+}
+
+/* Appends PART, whose ownership it takes, to the list MEMBER of LB. */
+static int add_part(json_t *lb, const char *member, json_t *part, struct lbstate_error *error)
+{
+    return json_array_append_new(record_part_list(lb, member), part) == 0 ? LBSTATE_OK
+                                                                          : ctl_no_memory(error);
+}
+
+int load_balancer_add_options(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
+{
+    const struct arguments *arguments = ctl->arguments;
+    const size_t first_port = json_array_size(json_object_get(lb, "ports"));
+    int rv = LBSTATE_OK;
+
+    for (size_t i = 0; rv == LBSTATE_OK && i < arguments->ports.n_values; i++) {
+        json_t *port;
+
+        rv = endpoint_new_port(arguments->ports.values[i], &port, error);
+        if (rv == LBSTATE_OK) {
+            rv = add_part(lb, "ports", port, error);
+        }
+    }
+    for (size_t i = 0; rv == LBSTATE_OK && i < arguments->backends.n_values; i++) {
+        json_t *ports = json_object_get(lb, "ports");
+        json_t *backend;
+
+        rv = endpoint_new_backend(arguments->backends.values[i], &backend, error);
+        if (rv == LBSTATE_OK) {
+            rv = add_part(lb, "backends", backend, error);
+        }
+        for (size_t j = first_port; rv == LBSTATE_OK && j < json_array_size(ports); j++) {
+            rv = add_to_port(json_array_get(ports, j), backend, error);
+        }
+    }
+    return rv;
+}
+
+/* -- add ------------------------------------------------------------------- */
+
+static bool has_name_word(const struct arguments *arguments)
+{
+    return arguments->n_words > 3;
+}
+
+/* Makes the backend that the command line describes, for json_decref(). */
+static int new_backend(struct ctl *ctl, json_t **ret_backend, struct lbstate_error *error)
+{
+    const struct arguments *arguments = ctl->arguments;
+    const char *weight_text = arguments->values[OPTION_WEIGHT];
+    const char *target_port = arguments_word(arguments, 4);
+    json_t *backend = NULL;
+    unsigned weight = 0;
+    int rv = LBSTATE_OK;
+
+    if (weight_text != NULL) {
+        rv = arguments_number("--weight", weight_text, WEIGHT_MAX, &weight, error);
+    }
+    if (rv == LBSTATE_OK && has_name_word(arguments)) {
+        backend = json_pack("{s:s, s:s, s:s, s:s}", "name", arguments->words[2], "description", "",
+                            "target_port", target_port != NULL ? target_port : "", "target_address",
+                            arguments->words[3]);
+    } else if (rv == LBSTATE_OK) {
+        rv = endpoint_new_backend(arguments->words[2], &backend, error);
+    }
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    if (json_object_set_new(backend, "description", json_string(record_part_description(ctl))) !=
+            0 ||
+        (weight != 0 && json_object_set_new(backend, "weight", json_integer(weight)) != 0)) {
+        json_decref(backend);
+        return ctl_no_memory(error);
+    }
+    *ret_backend = backend;
+    return LBSTATE_OK;
+}
+
+/* True: a new backend gets connections from PORT. */
+static bool joins_port(const struct arguments *arguments, const json_t *port)
+{
+    for (size_t i = 0; i < arguments->ports.n_values; i++) {
+        if (endpoint_is_port(arguments->ports.values[i], port)) {
+            return true;
+        }
+    }
+    return arguments->ports.n_values == 0 && !has_name_word(arguments);
+}
+
+static int check_port_exists(const json_t *ports, const char *text, struct lbstate_error *error)
+{
+    struct buffer known = {0};
+
+    for (size_t i = 0; i < json_array_size(ports); i++) {
+        const json_t *port = json_array_get(ports, i);
+
+        if (endpoint_is_port(text, port)) {
+            buffer_close(&known);
+            return LBSTATE_OK;
+        }
+        buffer_printf(&known, " %s:%s", member_text(port, "protocol"),
+                      member_text(port, "listen_port"));
+    }
+    if (buffer_string(&known) == NULL) {
+        ctl_no_memory(error);
+    } else {
+        ctl_fail(error, LBSTATE_REFUSED, "The load balancer has no port %s. Its ports:%s", text,
+                 known.size > 0 ? known.data : " none");
+    }
+    buffer_close(&known);
+    return (int)error->code;
+}
+
+static int add_backend(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
+{
+    const struct arguments *arguments = ctl->arguments;
+    json_t *ports = json_object_get(lb, "ports");
+    json_t *backend;
+    int rv = new_backend(ctl, &backend, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = add_part(lb, "backends", backend, error);
+    }
+    for (size_t i = 0; rv == LBSTATE_OK && i < arguments->ports.n_values; i++) {
+        rv = check_port_exists(ports, arguments->ports.values[i], error);
+    }
+    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(ports); i++) {
+        if (joins_port(arguments, json_array_get(ports, i))) {
+            rv = add_to_port(json_array_get(ports, i), backend, error);
+        }
+    }
+    return rv;
+}
+
+/* Checks the command line before the first request. */
+static int check_add(struct ctl *ctl, struct lbstate_error *error)
+{
+    json_t *part = NULL;
+    int rv = new_backend(ctl, &part, error);
+
+    for (size_t i = 0; rv == LBSTATE_OK && i < ctl->arguments->ports.n_values; i++) {
+        json_decref(part);
+        part = NULL;
+        rv = endpoint_new_port(ctl->arguments->ports.values[i], &part, error);
+    }
+    json_decref(part);
+    return rv;
+}
+
+int verb_backend_add(struct ctl *ctl, struct lbstate_error *error)
+{
+    const struct arguments *arguments = ctl->arguments;
+    const bool is_v1 = has_name_word(arguments) && arguments->ports.n_values == 0 &&
+                       arguments->values[OPTION_WEIGHT] == NULL;
+    int rv = check_add(ctl, error);
+
+    return rv != LBSTATE_OK ? rv
+                            : record_modify(ctl, is_v1 ? load_balancer_path : load_balancer_path_v2,
+                                            add_backend, error);
+}
+
+/* -- Backends that exist --------------------------------------------------- */
+
+int load_balancer_find_backends(struct ctl *ctl, const json_t *lb, json_t **ret_backends,
+                                struct lbstate_error *error)
+{
+    const char *word = ctl->arguments->words[2];
+    const json_t *backends = json_object_get(lb, "backends");
+    json_t *found = json_array();
+    bool is_name = false;
+    bool ok = found != NULL;
+
+    for (size_t i = 0; ok && !is_name && i < json_array_size(backends); i++) {
+        json_t *backend = json_array_get(backends, i);
+
+        is_name = strcmp(member_text(backend, "name"), word) == 0;
+        if (is_name) {
+            json_array_clear(found);
+        }
+        if (is_name || endpoint_is_backend(word, backend)) {
+            ok = json_array_append(found, backend) == 0;
+        }
+    }
+    if (!ok || json_array_size(found) == 0) {
+        json_decref(found);
+        return ok ? ctl_fail(error, LBSTATE_REFUSED, "No matching backend found")
+                  : ctl_no_memory(error);
+    }
+    *ret_backends = found;
+    return LBSTATE_OK;
+}
+
+/* Removes each element of LIST that equals VALUE. */
+static void remove_all(json_t *list, const json_t *value)
+{
+    for (size_t i = json_array_size(list); i-- > 0;) {
+        if (json_equal(json_array_get(list, i), value)) {
+            json_array_remove(list, i);
+        }
+    }
+}
+
+static int remove_backends(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
+{
+    const bool detach = ctl->arguments->values[OPTION_DETACH] != NULL;
+    const json_t *ports = json_object_get(lb, "ports");
+    json_t *found;
+    int rv = load_balancer_find_backends(ctl, lb, &found, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    for (size_t i = 0; i < json_array_size(found); i++) {
+        const json_t *backend = json_array_get(found, i);
+
+        remove_all(json_object_get(lb, "backends"), backend);
+        for (size_t j = 0; detach && j < json_array_size(ports); j++) {
+            remove_all(json_object_get(json_array_get(ports, j), "target_backend"),
+                       json_object_get(backend, "name"));
+        }
+    }
+    json_decref(found);
+    return LBSTATE_OK;
+}
+
+int verb_backend_remove(struct ctl *ctl, struct lbstate_error *error)
+{
+    return record_modify(ctl, load_balancer_path, remove_backends, error);
+}
+
+/* Sets the member KEY of the chosen backends to VALUE, and takes ownership of VALUE. */
+static int set_member(struct ctl *ctl, json_t *lb, const char *key, json_t *value,
+                      struct lbstate_error *error)
+{
+    json_t *found = NULL;
+    int rv = load_balancer_find_backends(ctl, lb, &found, error);
+
+    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(found); i++) {
+        if (json_object_set(json_array_get(found, i), key, value) != 0) {
+            rv = ctl_no_memory(error);
+        }
+    }
+    json_decref(found);
+    json_decref(value);
+    return rv;
+}
+
+static int read_weight(struct ctl *ctl, unsigned *ret_weight, struct lbstate_error *error)
+{
+    return arguments_number("WEIGHT", ctl->arguments->words[3], WEIGHT_MAX, ret_weight, error);
+}
+
+static int set_weight(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
+{
+    unsigned weight = 0;
+    int rv = read_weight(ctl, &weight, error);
+
+    return rv != LBSTATE_OK ? rv : set_member(ctl, lb, "weight", json_integer(weight), error);
+}
+
+int verb_backend_weight(struct ctl *ctl, struct lbstate_error *error)
+{
+    unsigned weight = 0;
+    int rv = read_weight(ctl, &weight, error);
+
+    return rv != LBSTATE_OK ? rv : record_modify(ctl, load_balancer_path_v2, set_weight, error);
+}
+
+static int set_drain(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
+{
+    return set_member(ctl, lb, "state", json_string("drain"), error);
+}
+
+int verb_backend_drain(struct ctl *ctl, struct lbstate_error *error)
+{
+    return record_modify(ctl, load_balancer_path_v2, set_drain, error);
+}
+
+static int set_active(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
+{
+    return set_member(ctl, lb, "state", json_string("active"), error);
+}
+
+int verb_backend_enable(struct ctl *ctl, struct lbstate_error *error)
+{
+    return record_modify(ctl, load_balancer_path_v2, set_active, error);
+}
+
+static int set_off(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
+{
+    return set_member(ctl, lb, "state", json_string("off"), error);
+}
+
+int verb_backend_disable(struct ctl *ctl, struct lbstate_error *error)
+{
+    return record_modify(ctl, load_balancer_path_v2, set_off, error);
+}

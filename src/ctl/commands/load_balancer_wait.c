@@ -1,0 +1,242 @@
+/* lbctl load-balancer backend wait: follows the watch until the holder of the address reports that
+ * the backends have no connection left (doc/traffic-protocol.md). */
+#include "ctl/commands/load_balancer.h"
+
+#include "base/clock.h"
+#include "lbstate/watch.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define NO_HOLDER "No lbtrafficd holds the address, so none reports on its connections"
+
+struct waiter {
+    struct ctl *ctl;
+    json_t *network;
+    json_t *lb;
+    json_t *backends; /* Those of LB that are waited for. */
+    /* A revision of the load balancer since which all BACKENDS get no new connections. Reports on
+     * older ones may be about an earlier drain. 0: the watch hasn't shown the load balancer. */
+    int64_t revision;
+    bool is_held;
+    bool is_drained;
+    struct lbstate_error disconnection; /* Its code is LBSTATE_OK while the watch is connected. */
+};
+
+static int network_path(struct ctl *ctl, char **ret_path, struct lbstate_error *error)
+{
+    return lbstate_path(ret_path, error, "2.0", "networks", ctl->arguments->words[0], NULL);
+}
+
+static int get(struct ctl *ctl, record_path make_path, json_t **ret_record,
+               struct lbstate_error *error)
+{
+    char *etag = NULL;
+    char *path;
+    int rv = make_path(ctl, &path, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = record_get(ctl, path, ret_record, &etag, error);
+        free(path);
+        free(etag);
+    }
+    return rv;
+}
+
+static const char *name_at(const struct waiter *waiter, size_t i)
+{
+    return member_text(json_array_get(waiter->backends, i), "name");
+}
+
+static int check_draining(const struct lbstate_load_balancer *lb, const char *name,
+                          struct lbstate_error *error)
+{
+    for (size_t i = 0; i < lb->n_backends; i++) {
+        if (strcmp(lb->backends[i].name, name) != 0) {
+            continue;
+        }
+        if (lb->backends[i].state == LBSTATE_BACKEND_STATE_ACTIVE) {
+            return ctl_fail(error, LBSTATE_REFUSED,
+                            "Backend \"%s\" is active. To drain it, run `lbctl load-balancer "
+                            "backend drain`",
+                            name);
+        }
+        return LBSTATE_OK;
+    }
+    return ctl_fail(error, LBSTATE_REFUSED, "Backend \"%s\" was removed", name);
+}
+
+static int take_load_balancer(struct waiter *waiter, const struct lbstate_load_balancer *lb,
+                              struct lbstate_error *error)
+{
+    int rv = LBSTATE_OK;
+
+    if (lb == NULL) {
+        return ctl_fail(error, LBSTATE_REFUSED, "The load balancer was deleted");
+    }
+    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(waiter->backends); i++) {
+        rv = check_draining(lb, name_at(waiter, i), error);
+    }
+    if (waiter->revision == 0) {
+        waiter->revision = lb->revision;
+    }
+    return rv;
+}
+
+static bool has_drained(const struct lbstate_health *health, const char *name)
+{
+    for (size_t i = 0; i < health->n_drained; i++) {
+        if (strcmp(health->drained[i], name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void take_health(struct waiter *waiter, const struct lbstate_health *health)
+{
+    bool is_drained = health != NULL && health->record_revision >= waiter->revision;
+
+    for (size_t i = 0; is_drained && i < json_array_size(waiter->backends); i++) {
+        is_drained = has_drained(health, name_at(waiter, i));
+    }
+    waiter->is_drained = is_drained;
+}
+
+/* The records of one moment come parents first, so the load balancer precedes its health. */
+static int take_changes(struct waiter *waiter, const struct lbstate_watch_event *event,
+                        struct lbstate_error *error)
+{
+    const char *address = member_text(waiter->lb, "listen_address");
+    int rv = LBSTATE_OK;
+
+    for (size_t i = 0; rv == LBSTATE_OK && i < event->n_changes; i++) {
+        const struct lbstate_change *change = event->changes[i];
+
+        if (strcmp(change->name, address) != 0) {
+            continue;
+        }
+        if (change->kind == LBSTATE_KIND_LOAD_BALANCER) {
+            rv = take_load_balancer(waiter, change->record.load_balancer, error);
+        } else if (change->kind == LBSTATE_KIND_HOLDER) {
+            waiter->is_held = change->record.holder != NULL && !change->record.holder->stranded;
+        } else if (change->kind == LBSTATE_KIND_HEALTH) {
+            take_health(waiter, change->record.health);
+        }
+    }
+    return rv;
+}
+
+static int take_event(struct waiter *waiter, const struct lbstate_watch_event *event,
+                      struct lbstate_error *error)
+{
+    const bool is_all = event->type == LBSTATE_WATCH_ALL;
+    const bool was_held = waiter->is_held;
+    int rv;
+
+    if (event->type == LBSTATE_WATCH_DISCONNECTED) {
+        waiter->disconnection = *event->reason;
+        return LBSTATE_OK;
+    }
+    waiter->disconnection.code = LBSTATE_OK;
+    if (is_all) {
+        waiter->revision = 0;
+        waiter->is_held = false;
+    }
+    rv = take_changes(waiter, event, error);
+    if (rv == LBSTATE_OK && is_all && waiter->revision == 0) {
+        rv = take_load_balancer(waiter, NULL, error);
+    }
+    if (rv == LBSTATE_OK && (is_all || was_held) && !waiter->is_held && !waiter->is_drained &&
+        waiter->ctl->arguments->values[OPTION_QUIET] == NULL) {
+        fputs("Warning: " NO_HOLDER ". Waiting for one; see `lbctl status`\n", waiter->ctl->err);
+    }
+    return rv;
+}
+
+static int time_out(const struct waiter *waiter, unsigned timeout_ms, struct lbstate_error *error)
+{
+    const char *why = "Connections are still open. Allow more time with --timeout, or end them "
+                      "with `lbctl load-balancer backend disable`";
+
+    if (waiter->disconnection.code != LBSTATE_OK) {
+        why = waiter->disconnection.message;
+    } else if (waiter->revision == 0) {
+        why = "The daemon hasn't sent the records";
+    } else if (!waiter->is_held) {
+        why = NO_HOLDER;
+    }
+    return ctl_fail(error, LBSTATE_TIMEOUT, "Not drained after %u s. %.800s", timeout_ms / 1000,
+                    why);
+}
+
+static int follow(struct waiter *waiter, struct lbstate_watch *watch, struct lbstate_error *error)
+{
+    const unsigned given_ms = waiter->ctl->arguments->timeout_ms;
+    const unsigned timeout_ms = given_ms != 0 ? given_ms : LBSTATE_TIMEOUT_DEFAULT_MS;
+    const uint64_t deadline_ms = clock_monotonic_us() / 1000 + timeout_ms;
+    int rv = LBSTATE_OK;
+
+    while (rv == LBSTATE_OK && !waiter->is_drained) {
+        const uint64_t now_ms = clock_monotonic_us() / 1000;
+        const struct lbstate_watch_event *event;
+        struct lbstate_problem problem;
+
+        if (now_ms >= deadline_ms) {
+            return time_out(waiter, timeout_ms, error);
+        }
+        rv = lbstate_watch_next(watch, (int)(deadline_ms - now_ms), &event, &problem);
+        if (rv == LBSTATE_OK) {
+            rv = take_event(waiter, event, error);
+        } else if (rv == LBSTATE_TIMEOUT) {
+            rv = LBSTATE_OK;
+        } else {
+            *error = problem.error;
+        }
+    }
+    return rv;
+}
+
+static int await(struct waiter *waiter, struct lbstate_error *error)
+{
+    /* The network may belong to another project than the command's. */
+    const struct lbstate_watch_options options = {
+        .kinds = 1U << LBSTATE_KIND_LOAD_BALANCER | 1U << LBSTATE_KIND_HOLDER |
+                 1U << LBSTATE_KIND_HEALTH,
+        .project = member_text(waiter->network, "project"),
+        .network = member_text(waiter->network, "name"),
+    };
+    struct lbstate_problem problem;
+    struct lbstate_watch *watch;
+    int rv = lbstate_watch_open(waiter->ctl->client, &options, &watch, &problem);
+
+    if (rv != LBSTATE_OK) {
+        *error = problem.error;
+        return rv;
+    }
+    rv = follow(waiter, watch, error);
+    lbstate_watch_close(watch);
+    return rv;
+}
+
+int verb_backend_wait(struct ctl *ctl, struct lbstate_error *error)
+{
+    struct waiter waiter = {.ctl = ctl};
+    int rv = get(ctl, network_path, &waiter.network, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = get(ctl, load_balancer_path_v2, &waiter.lb, error);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = load_balancer_find_backends(ctl, waiter.lb, &waiter.backends, error);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = await(&waiter, error);
+    }
+    json_decref(waiter.backends);
+    json_decref(waiter.lb);
+    json_decref(waiter.network);
+    return rv != LBSTATE_OK
+               ? rv
+               : format_done(ctl, "Backend ", ctl->arguments->words[2], " is drained", error);
+}

@@ -1,0 +1,349 @@
+#include "ctl/commands/record.h"
+
+#include "ctl/io/json_text.h"
+#include "ctl/io/yaml_read.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+int record_decode(const struct lbstate_response *response, json_type type, json_t **ret_value,
+                  struct lbstate_error *error)
+{
+    json_error_t json_error;
+    json_t *value = json_loadb(response->metadata, response->metadata_size,
+                               JSON_DECODE_ANY | JSON_ALLOW_NUL, &json_error);
+
+    if (value == NULL) {
+        return ctl_fail(error, LBSTATE_PROTOCOL, "The answer isn't JSON: %s", json_error.text);
+    }
+    if (type == JSON_ARRAY && json_is_null(value)) {
+        value = json_array();
+        if (value == NULL) {
+            return ctl_no_memory(error);
+        }
+    }
+    if (json_typeof(value) != type) {
+        json_decref(value);
+        return ctl_fail(error, LBSTATE_PROTOCOL, "The answer isn't a JSON %s",
+                        type == JSON_ARRAY ? "list" : "record");
+    }
+    *ret_value = value;
+    return LBSTATE_OK;
+}
+
+int record_decode_list(const struct lbstate_response *response, json_t **ret_records,
+                       struct lbstate_error *error)
+{
+    json_t *records;
+    int rv = record_decode(response, JSON_ARRAY, &records, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    for (size_t i = 0; i < json_array_size(records); i++) {
+        if (!json_is_object(json_array_get(records, i))) {
+            json_decref(records);
+            return ctl_fail(error, LBSTATE_PROTOCOL, "The answer isn't a list of records");
+        }
+    }
+    *ret_records = records;
+    return LBSTATE_OK;
+}
+
+int record_list(struct ctl *ctl, const char *path, json_t **ret_records,
+                struct lbstate_error *error)
+{
+    struct lbstate_request request = {.method = "GET", .path = path};
+    struct lbstate_response response;
+    int rv = lbstate_call(ctl->client, &request, &response, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = record_decode_list(&response, ret_records, error);
+        lbstate_response_close(&response);
+    }
+    return rv;
+}
+
+int record_get(struct ctl *ctl, const char *path, json_t **ret_record, char **ret_etag,
+               struct lbstate_error *error)
+{
+    struct lbstate_request request = {.method = "GET", .path = path};
+    struct lbstate_response response;
+    int rv = lbstate_call(ctl->client, &request, &response, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    rv = record_decode(&response, JSON_OBJECT, ret_record, error);
+    if (rv == LBSTATE_OK) {
+        *ret_etag = response.etag;
+        response.etag = NULL;
+    }
+    lbstate_response_close(&response);
+    return rv;
+}
+
+/* Gets the record for a command that prints it in the format that --format names. */
+static int get_to_print(struct ctl *ctl, record_path make_path, json_t **ret_record,
+                        struct lbstate_error *error)
+{
+    char *path;
+    char *etag;
+    int rv = format_record_check(ctl->arguments, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = make_path(ctl, &path, error);
+    }
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    rv = record_get(ctl, path, ret_record, &etag, error);
+    free(path);
+    if (rv == LBSTATE_OK) {
+        free(etag);
+    }
+    return rv;
+}
+
+int record_show(struct ctl *ctl, record_path make_path, struct lbstate_error *error)
+{
+    json_t *record;
+    int rv = get_to_print(ctl, make_path, &record, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = format_record(ctl, record, error);
+        json_decref(record);
+    }
+    return rv;
+}
+
+int record_info(struct ctl *ctl, record_path make_path, record_print print,
+                struct lbstate_error *error)
+{
+    enum format format = ctl->arguments->format;
+    json_t *record;
+    char *path;
+    char *etag;
+    int rv = make_path(ctl, &path, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    rv = record_get(ctl, path, &record, &etag, error);
+    free(path);
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    rv = format == FORMAT_JSON || format == FORMAT_YAML ? format_record(ctl, record, error)
+                                                        : print(ctl, record, error);
+    json_decref(record);
+    free(etag);
+    return rv;
+}
+
+char *record_text(const json_t *record)
+{
+    return json_text(record, JSON_COMPACT);
+}
+
+int record_send(struct ctl *ctl, const char *method, const char *path, const json_t *record,
+                const char *if_match, struct lbstate_error *error)
+{
+    struct lbstate_request request = {.method = method, .path = path, .if_match = if_match};
+    struct lbstate_response response;
+    char *body = NULL;
+    int rv;
+
+    if (record != NULL) {
+        body = record_text(record);
+        if (body == NULL) {
+            return ctl_no_memory(error);
+        }
+    }
+    request.body = body;
+    rv = lbstate_call(ctl->client, &request, &response, error);
+    if (rv == LBSTATE_OK) {
+        lbstate_response_close(&response);
+    }
+    free(body);
+    return rv;
+}
+
+int record_create(struct ctl *ctl, const char *path, json_t *record, struct lbstate_error *error)
+{
+    int rv =
+        record != NULL ? record_send(ctl, "POST", path, record, NULL, error) : ctl_no_memory(error);
+
+    json_decref(record);
+    return rv;
+}
+
+static int delete_one(struct ctl *ctl, record_path_of make_path, const char *kind, const char *name,
+                      struct lbstate_error *error)
+{
+    char *path;
+    int rv = make_path(ctl, name, &path, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    rv = record_send(ctl, "DELETE", path, NULL, NULL, error);
+    free(path);
+    return rv == LBSTATE_OK ? format_done(ctl, kind, name, " deleted", error) : rv;
+}
+
+/* After such an error, all further requests would fail, too. */
+static bool is_hopeless(int code)
+{
+    return code == LBSTATE_UNREACHABLE || code == LBSTATE_TIMEOUT || code == LBSTATE_NO_MEMORY;
+}
+
+int record_delete_each(struct ctl *ctl, size_t first, record_path_of make_path, const char *kind,
+                       struct lbstate_error *error)
+{
+    const struct arguments *arguments = ctl->arguments;
+    int worst = LBSTATE_OK;
+    int rv = LBSTATE_OK;
+
+    for (size_t i = first; i < arguments->n_words; i++) {
+        if (arguments->words[i][0] == '\0') {
+            return ctl_fail(error, LBSTATE_INVALID, "A name is empty");
+        }
+    }
+    if (arguments->n_words == first + 1) {
+        return delete_one(ctl, make_path, kind, arguments->words[first], error);
+    }
+    for (size_t i = first; i < arguments->n_words; i++) {
+        const char *name = arguments->words[i];
+
+        rv = is_hopeless(rv) ? ctl_fail(error, (enum lbstate_code)rv, "Not attempted")
+                             : delete_one(ctl, make_path, kind, name, error);
+        if (rv != LBSTATE_OK) {
+            fflush(ctl->out);
+            ctl_print_error(ctl, name, error);
+            ctl->error_printed = true;
+        }
+        if (ctl_exit_of((enum lbstate_code)rv) > ctl_exit_of((enum lbstate_code)worst)) {
+            worst = rv;
+        }
+    }
+    return worst;
+}
+
+int record_rename(struct ctl *ctl, record_path make_path, const char *kind,
+                  struct lbstate_error *error)
+{
+    struct buffer message = {0};
+    json_t *body;
+    char *path;
+    int rv = make_path(ctl, &path, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    body = json_pack("{s:s}", "name", ctl->arguments->words[1]);
+    rv = record_create(ctl, path, body, error);
+    free(path);
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    buffer_printf(&message, "%s%s renamed to ", kind, ctl->arguments->words[0]);
+    rv = buffer_string(&message) != NULL
+             ? format_done(ctl, message.data, ctl->arguments->words[1], "", error)
+             : ctl_no_memory(error);
+    buffer_close(&message);
+    return rv;
+}
+
+static int show_key(struct ctl *ctl, const json_t *record, const char *key,
+                    struct lbstate_error *error)
+{
+    bool is_property = ctl->arguments->values[OPTION_PROPERTY] != NULL;
+    const json_t *value =
+        json_object_get(is_property ? record : json_object_get(record, "config"), key);
+
+    if (value == NULL && is_property) {
+        return ctl_fail(error, LBSTATE_REFUSED, "The property \"%s\" does not exist", key);
+    }
+    if (value == NULL) {
+        return LBSTATE_OK;
+    }
+    if (ctl->arguments->format == FORMAT_JSON) {
+        return format_json(ctl->out, value, error);
+    }
+    return json_is_string(value) ? format_text(ctl, json_string_value(value), error)
+                                 : format_yaml(ctl->out, value, error);
+}
+
+int record_show_key(struct ctl *ctl, record_path make_path, size_t key_word,
+                    struct lbstate_error *error)
+{
+    json_t *record;
+    int rv = get_to_print(ctl, make_path, &record, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = show_key(ctl, record, ctl->arguments->words[key_word], error);
+        json_decref(record);
+    }
+    return rv;
+}
+
+/* Reads a new record from standard input; it is empty if there is no input, or on a terminal. A
+ * script may run this command with an input that is meant for another one, so the message names the
+ * input. */
+static int read_new(struct ctl *ctl, const struct field *fields, json_t **ret_record,
+                    struct lbstate_error *error)
+{
+    static const char empty[] = "{}";
+    char *text = NULL;
+    size_t size;
+    int rv = LBSTATE_OK;
+
+    if (!ctl_is_terminal(ctl->in)) {
+        rv = ctl_read_input(ctl, YAML_SIZE_MAX, &text, &size, error);
+    }
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    if (text == NULL || yaml_is_blank(text)) {
+        rv = fields_read(empty, strlen(empty), fields, ret_record, error);
+    } else {
+        rv = fields_read(text, size, fields, ret_record, error);
+        if (rv == LBSTATE_INVALID) {
+            struct lbstate_error why = *error;
+
+            ctl_fail(
+                error, LBSTATE_INVALID,
+                "Standard input: %.800s. If this command needs no input, run it with </dev/null",
+                why.message);
+        }
+    }
+    free(text);
+    return rv;
+}
+
+int record_new(struct ctl *ctl, const struct field *fields, size_t first, json_t **ret_record,
+               struct lbstate_error *error)
+{
+    const char *description = ctl->arguments->values[OPTION_DESCRIPTION];
+    json_t *record;
+    int rv = read_new(ctl, fields, &record, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    if (description != NULL &&
+        json_object_set_new(record, "description", json_string(description)) != 0) {
+        rv = ctl_no_memory(error);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = arguments_apply_pairs(ctl->arguments, first, false, json_object_get(record, "config"),
+                                   error);
+    }
+    if (rv != LBSTATE_OK) {
+        json_decref(record);
+        return rv;
+    }
+    *ret_record = record;
+    return LBSTATE_OK;
+}

@@ -1,0 +1,98 @@
+/* record.h - actions on records of any kind. */
+#ifndef LBSTATE_CTL_RECORD_H
+#define LBSTATE_CTL_RECORD_H
+
+#include "ctl/args.h"
+#include "ctl/io/fields.h"
+#include "ctl/io/format.h"
+
+#include <jansson.h>
+
+/* RET_RECORDS is an array of objects, for json_decref(). */
+int record_list(struct ctl *ctl, const char *path, json_t **ret_records,
+                struct lbstate_error *error);
+
+/* RET_RECORD is an object, for json_decref(). RET_ETAG is for free(); NULL if the daemon sent
+ * none. */
+int record_get(struct ctl *ctl, const char *path, json_t **ret_record, char **ret_etag,
+               struct lbstate_error *error);
+
+/* Sends RECORD; NULL: no body. With IF_MATCH, which may be NULL, the daemon refuses the request if
+ * the record's ETag is another one. */
+int record_send(struct ctl *ctl, const char *method, const char *path, const json_t *record,
+                const char *if_match, struct lbstate_error *error);
+
+/* Makes the path of the record that the words in CTL name. RET_PATH is for free(). */
+typedef int (*record_path)(struct ctl *ctl, char **ret_path, struct lbstate_error *error);
+
+/* Gets the record and prints it. */
+int record_show(struct ctl *ctl, record_path make_path, struct lbstate_error *error);
+
+/* Prints RECORD, an object from the daemon, as text. */
+typedef int (*record_print)(struct ctl *ctl, const json_t *record, struct lbstate_error *error);
+
+/* Gets the record and prints it, with PRINT unless the format is JSON or YAML. */
+int record_info(struct ctl *ctl, record_path make_path, record_print print,
+                struct lbstate_error *error);
+
+/* POSTs RECORD, and takes ownership of it. If RECORD is NULL, there was no memory. */
+int record_create(struct ctl *ctl, const char *path, json_t *record, struct lbstate_error *error);
+
+/* Makes the path of the record NAME in the collection that the words in CTL name. RET_PATH is for
+ * free(). */
+typedef int (*record_path_of)(struct ctl *ctl, const char *name, char **ret_path,
+                              struct lbstate_error *error);
+
+/* Deletes the records that the words from FIRST on name, one after the other, and prints a line for
+ * each. After a failure it goes on with the next one. Prints the failures of several records at
+ * once, and returns the one with the highest exit code. */
+int record_delete_each(struct ctl *ctl, size_t first, record_path_of make_path, const char *kind,
+                       struct lbstate_error *error);
+
+/* Renames the record to the second word, and prints a line. */
+int record_rename(struct ctl *ctl, record_path make_path, const char *kind,
+                  struct lbstate_error *error);
+
+/* Changes RECORD in place, by the arguments in CTL. May be called several times, with different
+ * records. */
+typedef int (*record_change)(struct ctl *ctl, json_t *record, struct lbstate_error *error);
+
+/* Gets the record, changes it, and puts it back. If another client changed the record in between,
+ * starts again, until the time of --timeout is up. */
+int record_modify(struct ctl *ctl, record_path make_path, record_change change,
+                  struct lbstate_error *error);
+
+/* A record_change that sets the key=value pairs from the word FIRST on, in the config or, with
+ * --property, in the record itself. */
+int record_set(struct ctl *ctl, json_t *record, size_t first, struct lbstate_error *error);
+
+/* A record_change that unsets the keys from the word FIRST on, in the config or, with --property,
+ * in the record itself. */
+int record_unset(struct ctl *ctl, json_t *record, size_t first, struct lbstate_error *error);
+
+/* Gets the record, and prints the value of the key in the word KEY_WORD, from the config or, with
+ * --property, from the record itself. Prints nothing for a config key that isn't set. */
+int record_show_key(struct ctl *ctl, record_path make_path, size_t key_word,
+                    struct lbstate_error *error);
+
+/* Makes a record of FIELDS from YAML on standard input, unless that is a terminal, and then from
+ * --description, --config and the key=value pairs from the word FIRST on. For json_decref(). */
+int record_new(struct ctl *ctl, const struct field *fields, size_t first, json_t **ret_record,
+               struct lbstate_error *error);
+
+/* Returns the members of RECORD that a PUT may change; NULL: no memory. */
+json_t *record_writable(const json_t *record);
+
+/* Returns the JSON text for a body, for free(); NULL: no memory. */
+char *record_text(const json_t *record);
+
+/* Decodes the metadata of a response. LBSTATE_PROTOCOL: it isn't of TYPE. A list that is null
+ * counts as empty. */
+int record_decode(const struct lbstate_response *response, json_type type, json_t **ret_value,
+                  struct lbstate_error *error);
+
+/* Decodes a list of objects, for json_decref(). LBSTATE_PROTOCOL: it is another value. */
+int record_decode_list(const struct lbstate_response *response, json_t **ret_records,
+                       struct lbstate_error *error);
+
+#endif

@@ -1,0 +1,178 @@
+/* Changes a part of a record: gets the record, changes it, and puts it back. */
+#include "ctl/commands/record.h"
+
+#include "base/clock.h"
+
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* The longest pause between two tries. */
+#define PAUSE_MAX_MS 1000
+
+static const char *const writable_members[] = {"roles",  "failure_domain", "description", "config",
+                                               "groups", "members",        "backends",    "ports"};
+#define N_WRITABLE_MEMBERS (sizeof writable_members / sizeof writable_members[0])
+
+json_t *record_writable(const json_t *record)
+{
+    json_t *writable = json_object();
+
+    for (size_t i = 0; writable != NULL && i < N_WRITABLE_MEMBERS; i++) {
+        json_t *value = json_object_get(record, writable_members[i]);
+
+        if (value != NULL && json_object_set(writable, writable_members[i], value) != 0) {
+            json_decref(writable);
+            writable = NULL;
+        }
+    }
+    return writable;
+}
+
+static bool is_changed_by_others(int code, const struct lbstate_error *error)
+{
+    return code == LBSTATE_REFUSED && error->http_status == 412;
+}
+
+static int modify_once(struct ctl *ctl, const char *path, record_change change,
+                       struct lbstate_error *error)
+{
+    json_t *record;
+    json_t *writable;
+    char *etag;
+    int rv = record_get(ctl, path, &record, &etag, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    rv = change(ctl, record, error);
+    if (rv == LBSTATE_OK) {
+        writable = record_writable(record);
+        rv = writable != NULL ? record_send(ctl, "PUT", path, writable, etag, error)
+                              : ctl_no_memory(error);
+        json_decref(writable);
+    }
+    json_decref(record);
+    free(etag);
+    return rv;
+}
+
+/* Waits half to all of the longest pause after N_TRIES tries, so that commands that collided don't
+ * collide again. */
+static void back_off(unsigned n_tries)
+{
+    unsigned longest_ms = n_tries < 6 ? 16U << n_tries : PAUSE_MAX_MS;
+    uint64_t draw = clock_monotonic_us() + (uint64_t)getpid() * 7919;
+
+    (void)poll(NULL, 0, (int)(longest_ms / 2 + draw % (longest_ms / 2)));
+}
+
+int record_modify(struct ctl *ctl, record_path make_path, record_change change,
+                  struct lbstate_error *error)
+{
+    unsigned timeout_ms = ctl->arguments->timeout_ms;
+    uint64_t deadline_us =
+        clock_monotonic_us() +
+        (uint64_t)(timeout_ms != 0 ? timeout_ms : LBSTATE_TIMEOUT_DEFAULT_MS) * 1000;
+    char *path;
+    int rv = make_path(ctl, &path, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    rv = modify_once(ctl, path, change, error);
+    for (unsigned n_tries = 1;
+         is_changed_by_others(rv, error) && clock_monotonic_us() < deadline_us; n_tries++) {
+        back_off(n_tries);
+        rv = modify_once(ctl, path, change, error);
+    }
+    free(path);
+    if (is_changed_by_others(rv, error)) {
+        return ctl_fail(error, LBSTATE_REFUSED,
+                        "Nothing was changed, because other clients keep changing this record. Try "
+                        "again, or allow more time with --timeout");
+    }
+    return rv;
+}
+
+/* Sets the property of RECORD whose NAME has SIZE bytes. It must be a text that a PUT may change;
+ * other properties identify the record, or have their own verbs. */
+static int set_property(json_t *record, const char *name, size_t size, const char *value,
+                        struct lbstate_error *error)
+{
+    char names[128] = "";
+
+    for (size_t i = 0; i < N_WRITABLE_MEMBERS; i++) {
+        const char *member = writable_members[i];
+        size_t used = strlen(names);
+
+        if (!json_is_string(json_object_get(record, member))) {
+            continue;
+        }
+        if (strlen(member) == size && memcmp(member, name, size) == 0) {
+            return json_object_set_new(record, member, json_string(value)) == 0
+                       ? LBSTATE_OK
+                       : ctl_no_memory(error);
+        }
+        snprintf(names + used, sizeof names - used, "%s%s", used == 0 ? "" : ", ", member);
+    }
+    return ctl_fail(error, LBSTATE_INVALID,
+                    "The property \"%.*s\" can't be changed. These can be: %s", (int)size, name,
+                    names);
+}
+
+/* Sets members of the record itself. */
+static int set_properties(struct ctl *ctl, json_t *record, size_t first,
+                          struct lbstate_error *error)
+{
+    const struct arguments *a = ctl->arguments;
+    int rv = LBSTATE_OK;
+
+    if (a->n_words == first + 2 && strchr(a->words[first], '=') == NULL) {
+        return set_property(record, a->words[first], strlen(a->words[first]), a->words[first + 1],
+                            error);
+    }
+    for (size_t i = first; i < a->n_words && rv == LBSTATE_OK; i++) {
+        const char *equals = strchr(a->words[i], '=');
+
+        rv = equals == NULL ? ctl_fail(error, LBSTATE_INVALID, "\"%s\" isn't of the form key=value",
+                                       a->words[i])
+                            : set_property(record, a->words[i], (size_t)(equals - a->words[i]),
+                                           equals + 1, error);
+    }
+    return rv;
+}
+
+int record_set(struct ctl *ctl, json_t *record, size_t first, struct lbstate_error *error)
+{
+    json_t *config = json_object_get(record, "config");
+
+    if (ctl->arguments->values[OPTION_PROPERTY] != NULL) {
+        return set_properties(ctl, record, first, error);
+    }
+    if (!json_is_object(config)) {
+        config = json_object();
+        if (json_object_set_new(record, "config", config) != 0) {
+            return ctl_no_memory(error);
+        }
+    }
+    return arguments_apply_pairs(ctl->arguments, first, true, config, error);
+}
+
+int record_unset(struct ctl *ctl, json_t *record, size_t first, struct lbstate_error *error)
+{
+    json_t *config = json_object_get(record, "config");
+    int rv = LBSTATE_OK;
+
+    for (size_t i = first; i < ctl->arguments->n_words && rv == LBSTATE_OK; i++) {
+        const char *key = ctl->arguments->words[i];
+
+        if (ctl->arguments->values[OPTION_PROPERTY] != NULL) {
+            rv = set_property(record, key, strlen(key), "", error);
+        } else {
+            json_object_del(config, key); /* Fails if the key is absent, which is fine. */
+        }
+    }
+    return rv;
+}

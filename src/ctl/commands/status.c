@@ -1,0 +1,268 @@
+/* lbctl status: members, holders and failed backends on one screen. */
+#include "ctl/commands/record.h"
+#include "ctl/io/text.h"
+#include "ctl/commands/traffic_text.h"
+
+#include <string.h>
+
+#define STATUS "/internal/traffic/status"
+#define VIEW   "/internal/cluster/view"
+
+/* Together they stay below two seconds. The daemon's own view of the members takes up to one. */
+#define LEADER_WAIT_MS 700
+#define VIEW_WAIT_MS   1150
+
+#define LINES_MAX 6 /* Of each list. */
+
+static json_int_t integer_of(const json_t *object, const char *key)
+{
+    return json_integer_value(json_object_get(object, key));
+}
+
+static bool is_set(const json_t *object, const char *key)
+{
+    return json_is_true(json_object_get(object, key));
+}
+
+static int get(struct ctl *ctl, const char *path, unsigned timeout_ms, json_t **ret_object,
+               struct lbstate_error *error)
+{
+    struct lbstate_request request = {.method = "GET", .path = path, .timeout_ms = timeout_ms};
+    struct lbstate_response response;
+    int rv = lbstate_call(ctl->client, &request, &response, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = record_decode(&response, JSON_OBJECT, ret_object, error);
+        lbstate_response_close(&response);
+    }
+    return rv;
+}
+
+/* Adds to each of MEMBERS whether it answers the daemon. Without that knowledge the status is still
+ * worth printing. */
+static int add_own_view(struct ctl *ctl, json_t *members, struct lbstate_error *error)
+{
+    struct lbstate_error ignored;
+    json_t *view = NULL;
+    const json_t *seen;
+    int rv = LBSTATE_OK;
+
+    if (get(ctl, VIEW, VIEW_WAIT_MS, &view, &ignored) != LBSTATE_OK) {
+        return LBSTATE_OK;
+    }
+    seen = json_object_get(view, "members");
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        json_t *member = json_array_get(members, i);
+
+        for (size_t j = 0; j < json_array_size(seen); j++) {
+            const json_t *other = json_array_get(seen, j);
+            bool answers = strcmp(member_text(other, "status"), "Offline") != 0;
+
+            if (strcmp(member_text(member, "name"), member_text(other, "server_name")) == 0 &&
+                json_object_set_new(member, "online", json_boolean(answers)) != 0) {
+                rv = ctl_no_memory(error);
+            }
+        }
+    }
+    json_decref(view);
+    return rv;
+}
+
+static int get_status(struct ctl *ctl, json_t **ret_status, struct lbstate_error *error)
+{
+    unsigned timeout_ms = ctl->arguments->timeout_ms;
+    int rv = get(ctl, STATUS, timeout_ms != 0 ? timeout_ms : LEADER_WAIT_MS, ret_status, error);
+
+    if (rv != LBSTATE_TIMEOUT && rv != LBSTATE_REFUSED) {
+        return rv;
+    }
+    rv = get(ctl, STATUS "?consistency=local", 0, ret_status, error);
+    return rv != LBSTATE_OK ? rv
+                            : add_own_view(ctl, json_object_get(*ret_status, "members"), error);
+}
+
+static const char *name_of(const json_t *member)
+{
+    return strcmp(member_text(member, "name"), "none") == 0 ? "this server"
+                                                            : member_text(member, "name");
+}
+
+static void describe_lease(const json_t *lease, char *out, size_t size)
+{
+    if (lease == NULL) {
+        snprintf(out, size, "unknown");
+    } else if (json_is_null(lease)) {
+        snprintf(out, size, "not running");
+    } else if (!is_set(lease, "fresh")) {
+        snprintf(out, size, "silent for %.1fs", (double)integer_of(lease, "age_ms") / 1000);
+    } else {
+        snprintf(out, size, "%s",
+                 member_text(lease, "failure")[0] != '\0' ? "failing"
+                                                          : member_text(lease, "phase"));
+    }
+}
+
+static int print_members(struct ctl *ctl, const json_t *members, struct lbstate_error *error)
+{
+    static const char *const headers[] = {"MEMBER", "LBSTATED", "LBTRAFFICD", "ADDRESSES"};
+    struct table table;
+
+    format_table_init(ctl, &table, headers, sizeof headers / sizeof headers[0]);
+    table.style = TABLE_COMPACT;
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        const char *contact = is_set(member, "online") ? "online" : "offline";
+        char state[48];
+        char lease[48];
+        char held[24];
+
+        snprintf(state, sizeof state, "%s%s%s",
+                 json_object_get(member, "online") == NULL ? "unknown" : contact,
+                 is_set(member, "leads") ? ", leader" : "",
+                 is_set(member, "evacuated") ? ", evacuated" : "");
+        describe_lease(json_object_get(member, "lease"), lease, sizeof lease);
+        snprintf(held, sizeof held, "%" JSON_INTEGER_FORMAT, integer_of(member, "held_addresses"));
+        if (!table_add(&table, (const char *const[]){name_of(member), state, lease, held})) {
+            table_close(&table);
+            return ctl_no_memory(error);
+        }
+    }
+    return format_table(ctl, &table, error);
+}
+
+static void append_place(struct buffer *out, const json_t *item)
+{
+    buffer_append_string(out, "  ");
+    if (strcmp(member_text(item, "project"), "default") != 0) {
+        traffic_text_member(out, item, "project");
+        buffer_append_char(out, '/');
+    }
+    traffic_text_member(out, item, "network");
+    buffer_append_char(out, ' ');
+    traffic_text_member(out, item, "listen_address");
+}
+
+static void append_address(struct buffer *out, const json_t *address)
+{
+    append_place(out, address);
+    if (member_text(address, "member")[0] == '\0') {
+        buffer_append_string(out, ": no holder");
+    } else {
+        buffer_append_string(out, ": ");
+        traffic_text_holder(out, address);
+    }
+}
+
+static void append_offline(struct buffer *out, const json_t *item)
+{
+    const json_t *target = json_object_get(item, "target");
+
+    append_place(out, item);
+    buffer_append_string(out, " -> ");
+    traffic_text_member(out, target, "address");
+    buffer_append_char(out, ' ');
+    traffic_text_member(out, target, "protocol");
+    buffer_printf(out, "/%" JSON_INTEGER_FORMAT, integer_of(target, "port"));
+    if (integer_of(target, "last_port") != integer_of(target, "port")) {
+        buffer_printf(out, "-%" JSON_INTEGER_FORMAT, integer_of(target, "last_port"));
+    }
+    traffic_text_transition(out, target);
+}
+
+/* Appends the first of ITEMS, which are a part of N_ALL. */
+static void append_list(struct buffer *out, const json_t *items, json_int_t n_all,
+                        void (*append)(struct buffer *out, const json_t *item))
+{
+    json_int_t n = 0;
+
+    for (; n < LINES_MAX && (size_t)n < json_array_size(items); n++) {
+        append(out, json_array_get(items, (size_t)n));
+        buffer_append_char(out, '\n');
+    }
+    if (n < n_all) {
+        buffer_printf(out, "  and %" JSON_INTEGER_FORMAT " more\n", n_all - n);
+    }
+}
+
+/* Appends at most two lines, so that no member hides the problems of another one. */
+static void append_problems(struct buffer *out, const json_t *member)
+{
+    const json_t *lease = json_object_get(member, "lease");
+    const json_t *refused = json_object_get(lease, "refused");
+
+    if (member_text(lease, "failure")[0] != '\0') {
+        buffer_append_string(out, "  ");
+        text_escape(out, name_of(member), strlen(name_of(member)));
+        buffer_append_string(out, " can serve no address: ");
+        traffic_text_member(out, lease, "failure");
+        buffer_append_char(out, '\n');
+    }
+    if (json_array_size(refused) > 0) {
+        buffer_append_string(out, "  ");
+        text_escape(out, name_of(member), strlen(name_of(member)));
+        buffer_append_string(out, " refuses ");
+        traffic_text_member(out, json_array_get(refused, 0), "address");
+        buffer_append_string(out, ": ");
+        traffic_text_member(out, json_array_get(refused, 0), "reason");
+        if (json_array_size(refused) > 1) {
+            buffer_printf(out, " (and %zu more)", json_array_size(refused) - 1);
+        }
+        buffer_append_char(out, '\n');
+    }
+}
+
+static int print_traffic(struct ctl *ctl, const json_t *status, struct lbstate_error *error)
+{
+    const json_t *members = json_object_get(status, "members");
+    json_int_t n_served = integer_of(status, "served_addresses");
+    json_int_t n_offline = integer_of(status, "offline_targets");
+    struct buffer problems = {0};
+    struct buffer text = {0};
+    bool has_failed;
+
+    buffer_printf(&text,
+                  "\nAddresses: %" JSON_INTEGER_FORMAT ", %" JSON_INTEGER_FORMAT
+                  " without a working holder\n",
+                  n_served, integer_of(status, "unheld_addresses"));
+    append_list(&text, json_object_get(status, "addresses"), n_served, append_address);
+    buffer_printf(&text, "\nOffline backends: %" JSON_INTEGER_FORMAT "\n", n_offline);
+    append_list(&text, json_object_get(status, "offline"), n_offline, append_offline);
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        append_problems(&problems, json_array_get(members, i));
+    }
+    if (problems.size > 0) {
+        buffer_append_string(&text, "\nProblems:\n");
+        buffer_append(&text, problems.data, problems.size);
+    }
+    has_failed = buffer_failed(&problems);
+    buffer_close(&problems);
+    if (is_set(status, "own_view")) {
+        buffer_append_string(
+            &text, "\nNo leader answered in time. This is only this member's own view.\n");
+    }
+    if (has_failed) {
+        buffer_close(&text);
+        return ctl_no_memory(error);
+    }
+    return traffic_text_print(ctl, &text, error);
+}
+
+int verb_status_show(struct ctl *ctl, struct lbstate_error *error)
+{
+    json_t *status = NULL;
+    int rv = format_record_check(ctl->arguments, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = get_status(ctl, &status, error);
+    }
+    if (rv == LBSTATE_OK && ctl->arguments->format != FORMAT_DEFAULT) {
+        rv = format_record(ctl, status, error);
+    } else if (rv == LBSTATE_OK) {
+        rv = print_members(ctl, json_object_get(status, "members"), error);
+        if (rv == LBSTATE_OK) {
+            rv = print_traffic(ctl, status, error);
+        }
+    }
+    json_decref(status);
+    return rv;
+}

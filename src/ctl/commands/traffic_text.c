@@ -1,0 +1,62 @@
+#include "ctl/commands/traffic_text.h"
+
+#include "ctl/io/format.h"
+#include "ctl/io/text.h"
+
+#include <string.h>
+#include <time.h>
+
+void traffic_text_member(struct buffer *out, const json_t *object, const char *key)
+{
+    const char *text = member_text(object, key);
+
+    text_escape(out, text, strlen(text));
+}
+
+void traffic_text_since(struct buffer *out, const json_t *object)
+{
+    time_t since = (time_t)json_integer_value(json_object_get(object, "since"));
+    char text[64];
+    struct tm tm;
+
+    if (gmtime_r(&since, &tm) != NULL && strftime(text, sizeof text, "%F %T UTC", &tm) > 0) {
+        buffer_printf(out, " since %s", text);
+    }
+}
+
+void traffic_text_transition(struct buffer *out, const json_t *target)
+{
+    traffic_text_since(out, target);
+    if (member_text(target, "reason")[0] != '\0') {
+        buffer_append_string(out, ": ");
+        traffic_text_member(out, target, "reason");
+    }
+}
+
+void traffic_text_holder(struct buffer *out, const json_t *holder)
+{
+    /* A single server has no name. */
+    if (strcmp(member_text(holder, "member"), "none") == 0) {
+        buffer_append_string(out, "this server");
+    } else {
+        traffic_text_member(out, holder, "member");
+    }
+    if (json_is_true(json_object_get(holder, "stranded"))) {
+        buffer_append_string(out, ", which doesn't serve it");
+    } else {
+        traffic_text_since(out, holder);
+    }
+}
+
+int traffic_text_print(struct ctl *ctl, struct buffer *text, struct lbstate_error *error)
+{
+    int rv = LBSTATE_OK;
+
+    if (buffer_string(text) != NULL) {
+        fputs(text->data, ctl->out);
+    } else {
+        rv = ctl_no_memory(error);
+    }
+    buffer_close(text);
+    return rv;
+}

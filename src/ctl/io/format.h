@@ -1,0 +1,45 @@
+/* format.h - prints values from the daemon. */
+#ifndef LBSTATE_CTL_FORMAT_H
+#define LBSTATE_CTL_FORMAT_H
+
+#include "ctl/args.h"
+#include "ctl/io/table.h"
+
+#include <jansson.h>
+
+/* Prints VALUE as one line of JSON, with escapes for characters that would act on a terminal. */
+int format_json(FILE *out, const json_t *value, struct lbstate_error *error);
+
+int format_yaml(FILE *out, const json_t *value, struct lbstate_error *error);
+
+/* LBSTATE_INVALID: the format is one for tables, which only lists have. */
+int format_record_check(const struct arguments *arguments, struct lbstate_error *error);
+
+/* Prints a record as YAML or JSON. */
+int format_record(struct ctl *ctl, const json_t *record, struct lbstate_error *error);
+
+/* Prints TABLE in the format of the arguments, by default as a grid, and closes it. Not for JSON
+ * and YAML. */
+int format_table(struct ctl *ctl, struct table *table, struct lbstate_error *error);
+
+/* Prepares TABLE for table_add() and format_table(). */
+void format_table_init(const struct ctl *ctl, struct table *table, const char *const *headers,
+                       size_t n_columns);
+
+/* Prints VALUE as indented JSON. */
+int format_json_lines(FILE *out, const json_t *value, struct lbstate_error *error);
+
+/* Prints TEXT and a line feed. On a terminal, characters that would act on it are escaped. */
+int format_text(struct ctl *ctl, const char *text, struct lbstate_error *error);
+
+/* The same for TEXT of several lines, the last of which has its line feed. */
+int format_lines(struct ctl *ctl, const char *text, struct lbstate_error *error);
+
+/* Prints "BEFORE NAME AFTER", with NAME escaped, unless --quiet was given. */
+int format_done(struct ctl *ctl, const char *before, const char *name, const char *after,
+                struct lbstate_error *error);
+
+/* Returns the text of a member; "" if it is absent, or not a string. Borrowed. */
+const char *member_text(const json_t *object, const char *key);
+
+#endif

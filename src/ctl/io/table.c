@@ -1,0 +1,292 @@
+#include "ctl/io/table.h"
+
+#include "ctl/io/table_fold.h"
+#include "ctl/io/text.h"
+
+#include <ctype.h>
+#include <string.h>
+
+void table_init(struct table *table, const char *const *headers, size_t n_columns)
+{
+    memset(table, 0, sizeof *table);
+    table->style = TABLE_GRID;
+    table->with_headers = true;
+    table->headers = headers;
+    table->n_columns = n_columns;
+    table->last = &table->first;
+}
+
+void table_close(struct table *table)
+{
+    arena_close(&table->arena);
+}
+
+/* Makes the drawn form of TEXT. SCRATCH is emptied first. */
+static bool make_cell(struct table *table, const char *text, struct buffer *scratch,
+                      struct table_cell *cell)
+{
+    buffer_reset(scratch);
+    if (table->raw) {
+        cell->width = strlen(text); /* The bytes will do: raw styles don't use the width. */
+        buffer_append_string(scratch, text);
+    } else {
+        cell->width = text_escape(scratch, text, strlen(text));
+    }
+    cell->size = scratch->size;
+    cell->text =
+        buffer_failed(scratch)
+            ? NULL
+            : arena_memdup(&table->arena, scratch->size > 0 ? scratch->data : "", scratch->size);
+    return cell->text != NULL;
+}
+
+static bool make_row(struct table *table, const char *const *texts, struct table_row **ret_row)
+{
+    struct table_row *row =
+        arena_calloc(&table->arena, 1, sizeof *row + table->n_columns * sizeof(struct table_cell));
+    struct buffer scratch = {0};
+    bool ok = row != NULL;
+
+    for (size_t i = 0; ok && i < table->n_columns; i++) {
+        ok = make_cell(table, texts[i], &scratch, &row->cells[i]);
+    }
+    buffer_close(&scratch);
+    if (ok) {
+        *ret_row = row;
+    }
+    return ok;
+}
+
+bool table_add(struct table *table, const char *const *texts)
+{
+    struct table_row *row;
+
+    if (!make_row(table, texts, &row)) {
+        return false;
+    }
+    *table->last = row;
+    table->last = &row->next;
+    return true;
+}
+
+static void draw_repeated(struct buffer *out, char c, size_t n)
+{
+    while (n-- > 0) {
+        buffer_append_char(out, c);
+    }
+}
+
+static void draw_line(struct buffer *out, const size_t *widths, size_t n_columns)
+{
+    for (size_t i = 0; i < n_columns; i++) {
+        buffer_append_char(out, '+');
+        draw_repeated(out, '-', widths[i] + 2);
+    }
+    buffer_append_string(out, "+\n");
+}
+
+/* Draws a line of ROW, and removes it from the row's cells. Returns whether there are more lines.
+ * OUTER is drawn at both ends. If a centred cell has an odd number of blanks, the right side gets
+ * one more. */
+static bool draw_line_of_row(const struct table *table, struct buffer *out, struct table_row *row,
+                             const char *outer, const char *between, bool centred)
+{
+    bool more = false;
+
+    for (size_t i = 0; i < table->n_columns; i++) {
+        struct table_cell line = fold_line(&row->cells[i], table->widths[i]);
+        size_t left = centred ? (table->widths[i] - line.width) / 2 : 0;
+
+        buffer_append_string(out, i == 0 ? outer : between);
+        buffer_append_char(out, ' ');
+        draw_repeated(out, ' ', left);
+        buffer_append(out, line.text, line.size);
+        draw_repeated(out, ' ', table->widths[i] - line.width - left + 1);
+        more = more || row->cells[i].size > 0;
+    }
+    buffer_append_string(out, outer);
+    buffer_append_char(out, '\n');
+    return more;
+}
+
+static void draw_row(const struct table *table, struct buffer *out, struct table_row *row,
+                     const char *outer, const char *between, bool centred)
+{
+    while (draw_line_of_row(table, out, row, outer, between, centred)) {
+    }
+}
+
+static void draw_grid(const struct table *table, struct buffer *out)
+{
+    draw_line(out, table->widths, table->n_columns);
+    if (table->with_headers) {
+        draw_row(table, out, table->header_row, "|", "|", true);
+        draw_line(out, table->widths, table->n_columns);
+    }
+    for (struct table_row *row = table->first; row != NULL; row = row->next) {
+        draw_row(table, out, row, "|", "|", false);
+        draw_line(out, table->widths, table->n_columns);
+    }
+}
+
+static void draw_compact(const struct table *table, struct buffer *out)
+{
+    if (table->with_headers) {
+        draw_row(table, out, table->header_row, " ", "", true);
+    }
+    for (struct table_row *row = table->first; row != NULL; row = row->next) {
+        draw_row(table, out, row, " ", "", false);
+    }
+}
+
+static void draw_markdown_row(const struct table *table, struct buffer *out,
+                              const struct table_row *row)
+{
+    for (size_t i = 0; i < table->n_columns; i++) {
+        const struct table_cell *cell = &row->cells[i];
+
+        buffer_append_string(out, "| ");
+        for (size_t j = 0; j < cell->size; j++) {
+            if (cell->text[j] == '|') {
+                buffer_append_char(out, '\\');
+            }
+            buffer_append_char(out, cell->text[j]);
+        }
+        buffer_append_char(out, ' ');
+    }
+    buffer_append_string(out, "|\n");
+}
+
+/* Markdown has no tables without headers. */
+static void draw_markdown(const struct table *table, struct buffer *out)
+{
+    draw_markdown_row(table, out, table->header_row);
+    for (size_t i = 0; i < table->n_columns; i++) {
+        buffer_append_string(out, "|---");
+    }
+    buffer_append_string(out, "|\n");
+    for (const struct table_row *row = table->first; row != NULL; row = row->next) {
+        draw_markdown_row(table, out, row);
+    }
+}
+
+static bool needs_quotes(const struct table_cell *cell)
+{
+    return memchr(cell->text, ',', cell->size) != NULL ||
+           memchr(cell->text, '"', cell->size) != NULL ||
+           memchr(cell->text, '\n', cell->size) != NULL ||
+           memchr(cell->text, '\r', cell->size) != NULL || cell->text[0] == ' ';
+}
+
+/* Whether a spreadsheet would treat the cell as a formula. Amounts such as -1.5 or +3ms aren't
+ * formulas. */
+static bool is_formula(const struct table_cell *cell)
+{
+    static const char amount[] = "0123456789.abcdefghijklmnopqrstuvwxyz";
+    size_t i = 1;
+
+    if (cell->size < 2 || strchr("=@+-\t\r", cell->text[0]) == NULL) {
+        return false;
+    }
+    while (i < cell->size && strchr(amount, cell->text[i]) != NULL) {
+        i++;
+    }
+    return i < cell->size || !isdigit((unsigned char)cell->text[1]) ||
+           strchr("+-", cell->text[0]) == NULL;
+}
+
+static void draw_csv_row(const struct table *table, struct buffer *out, const struct table_row *row)
+{
+    for (size_t i = 0; i < table->n_columns; i++) {
+        const struct table_cell *cell = &row->cells[i];
+        bool is_guarded = !table->allows_formulas && is_formula(cell);
+
+        buffer_append_string(out, i > 0 ? "," : "");
+        if (!needs_quotes(cell)) {
+            buffer_append_string(out, is_guarded ? "'" : "");
+            buffer_append(out, cell->text, cell->size);
+            continue;
+        }
+        buffer_append_string(out, is_guarded ? "\"'" : "\"");
+        for (size_t j = 0; j < cell->size; j++) {
+            if (cell->text[j] == '"') {
+                buffer_append_char(out, '"');
+            }
+            buffer_append_char(out, cell->text[j]);
+        }
+        buffer_append_char(out, '"');
+    }
+    buffer_append_char(out, '\n');
+}
+
+static void draw_csv(const struct table *table, struct buffer *out)
+{
+    if (table->with_headers) {
+        draw_csv_row(table, out, table->header_row);
+    }
+    for (const struct table_row *row = table->first; row != NULL; row = row->next) {
+        draw_csv_row(table, out, row);
+    }
+}
+
+static void measure_row(struct table *table, const struct table_row *row)
+{
+    for (size_t i = 0; i < table->n_columns; i++) {
+        size_t width = row->cells[i].width;
+        size_t word_width = table->width_max > 0 ? fold_widest_word(&row->cells[i]) : 0;
+
+        table->widths[i] = width > table->widths[i] ? width : table->widths[i];
+        table->word_widths[i] =
+            word_width > table->word_widths[i] ? word_width : table->word_widths[i];
+    }
+}
+
+/* Headers may be names of columns from a query, so they are escaped like cells. */
+static bool measure(struct table *table)
+{
+    table->widths = arena_calloc(&table->arena, table->n_columns + 1, sizeof *table->widths);
+    table->word_widths =
+        arena_calloc(&table->arena, table->n_columns + 1, sizeof *table->word_widths);
+    if (table->widths == NULL || table->word_widths == NULL ||
+        !make_row(table, table->headers, &table->header_row)) {
+        return false;
+    }
+    if (table->with_headers) {
+        measure_row(table, table->header_row);
+    }
+    for (const struct table_row *row = table->first; row != NULL; row = row->next) {
+        measure_row(table, row);
+    }
+    return true;
+}
+
+bool table_fits(struct table *table)
+{
+    return table->width_max == 0 || !measure(table) ||
+           fold_total(table->word_widths, table->n_columns) <= table->width_max;
+}
+
+bool table_draw(struct table *table, struct buffer *out)
+{
+    if (!measure(table)) {
+        return false;
+    }
+    switch (table->style) {
+    case TABLE_GRID:
+        if (table->width_max > 0) {
+            fold_columns(table->widths, table->word_widths, table->n_columns, table->width_max);
+        }
+        draw_grid(table, out);
+        break;
+    case TABLE_COMPACT:
+        draw_compact(table, out);
+        break;
+    case TABLE_MARKDOWN:
+        draw_markdown(table, out);
+        break;
+    case TABLE_CSV:
+        draw_csv(table, out);
+        break;
+    }
+    return !buffer_failed(out);
+}
