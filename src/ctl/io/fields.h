@@ -3,6 +3,7 @@
 #define LBSTATE_CTL_FIELDS_H
 
 #include "ctl/ctl.h"
+#include "ctl/io/reader.h"
 
 #include <jansson.h>
 
@@ -26,6 +27,13 @@ struct field {
  * text is empty, or null. RET_RECORD is for json_decref(). */
 int fields_read(const char *text, size_t size, const struct field *fields, json_t **ret_record,
                 struct lbstate_error *error);
+
+/* Gives the members of INPUT, a mapping, the types of FIELDS in place, and removes the ignored and
+ * the null ones. It adds none. LBSTATE_INVALID, as input_fail() words it: a member has another
+ * type, or isn't in FIELDS; the message suggests the nearest known name. If WARNINGS, an array,
+ * isn't NULL, an unknown member is removed instead, and that message is appended. */
+int fields_check(struct input *input, const struct field *fields, json_t *warnings,
+                 struct lbstate_error *error);
 
 /* Removes the members from RECORD that aren't in FIELDS. */
 void fields_keep(json_t *record, const struct field *fields);

@@ -1,0 +1,72 @@
+/* plan.h - the path of import and apply from records in files to transactions.
+ *
+ * The daemon makes the plan: plan_check() sends the steps as dry runs, which say what each would
+ * do. plan_commit() sends those that change something, each with the revision that the check saw.
+ * lbctl itself knows no rule of records.
+ *
+ * Each function returns an enum lbstate_code. A step that the daemon refuses is no error of the
+ * function. Errors are those of lbstate_call(). */
+#ifndef LBSTATE_CTL_PLAN_H
+#define LBSTATE_CTL_PLAN_H
+
+#include "ctl/files/kinds.h"
+#include "ctl/io/reader.h"
+
+#include <stdint.h>
+
+/* The operations of the same names in doc/api-2.md. */
+enum step_op { STEP_APPLY, STEP_RESTORE, STEP_DELETE };
+
+enum step_action {
+    STEP_UNCHECKED,
+    STEP_KEEPS, /* The stored record stays as it is. */
+    STEP_CREATES,
+    STEP_UPDATES,
+    STEP_DELETES,
+    STEP_REFUSED
+};
+
+/* What is to happen to one record. It owns all that it points to; see step_close(). */
+struct step {
+    /* Set by the caller. */
+    enum step_op op;
+    enum file_kind_id kind;
+    char *project;      /* NULL if the kind isn't in a project. */
+    char *network;      /* NULL if the kind isn't in a network. */
+    char *name;         /* NULL for the server. */
+    struct input input; /* The record, after fields_check(); zeroed for a delete. */
+
+    /* Set by plan_check(). */
+    enum step_action action;
+    json_t *before;   /* The stored record; NULL if there is none, or if it stays. */
+    json_t *after;    /* The record as it would be stored; NULL if it stays or is deleted. */
+    json_t *warnings; /* An array of strings; NULL if there is none. */
+    char *problem;    /* STEP_REFUSED: the daemon's reason, after "FILE:LINE: FIELD: ". */
+
+    /* The caller sets IS_SKIPPED between check and commit; plan_commit() sets IS_DONE. */
+    bool is_skipped;
+    bool is_done;
+};
+
+void step_close(struct step *step);
+
+struct plan;
+
+/* OWNER is the name of the set for STEP_APPLY, or NULL. CTL and OWNER are borrowed. */
+int plan_new(struct ctl *ctl, const char *owner, struct plan **ret_plan,
+             struct lbstate_error *error);
+/* PLAN may be NULL. */
+void plan_free(struct plan *plan);
+
+/* Checks any number of STEPS, in their order, and changes nothing. A step sees the projects and
+ * networks that earlier steps would create or change, also those of earlier calls that weren't
+ * committed. The plan keeps copies of only these.
+ * LBSTATE_REFUSED with http_status 404 or 503: the daemon or the cluster has an earlier version. */
+int plan_check(struct plan *plan, struct step *steps, size_t n_steps, struct lbstate_error *error);
+
+/* Commits the checked STEPS that change something and aren't skipped, in their order and in as few
+ * transactions as the daemon's limits allow. Stops at the first transaction that fails.
+ * LBSTATE_REFUSED with http_status 412: a record has changed since the check; the message names it. */
+int plan_commit(struct plan *plan, struct step *steps, size_t n_steps, struct lbstate_error *error);
+
+#endif
