@@ -39,6 +39,11 @@ const char *cluster_own_name(const struct cluster *c)
     return c->name;
 }
 
+void cluster_get_link_metrics(struct cluster *c, struct tunnel_metrics *ret_metrics)
+{
+    tunnel_get_metrics(c->options.tunnel, ret_metrics);
+}
+
 uint64_t cluster_own_id(const struct cluster *c)
 {
     return c->options.own_id;

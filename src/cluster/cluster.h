@@ -74,6 +74,7 @@ void cluster_close(struct cluster *cluster, void (*closed)(void *data), void *da
 
 struct leadership *cluster_leadership(struct cluster *cluster);
 struct peers *cluster_peers(struct cluster *cluster);
+void cluster_get_link_metrics(struct cluster *cluster, struct tunnel_metrics *ret_metrics);
 
 /* Returns a reference, to be freed with directory_free(). The directory of a standalone node has
  * no members. */

@@ -39,8 +39,6 @@ struct join_token {
 /* ERROR_INVALID: TEXT is no join token; the message says why. */
 MUST_CHECK int join_token_decode(const char *text, struct join_token *ret_token,
                                  struct error *error);
-/* OUT records a lack of memory; see buffer_string(). */
-void join_token_encode(const struct join_token *token, struct buffer *out);
 
 struct join_options {
     struct tunnel *tunnel;

@@ -105,51 +105,6 @@ void db_conn_wake(struct db_conn *conn)
     }
 }
 
-int db_conn_leader(struct db_conn *conn, const struct db_context *context, struct arena *arena,
-                   uint64_t *ret_id, const char **ret_address, struct error *error)
-{
-    struct conn_report report;
-    struct wire_message message;
-    struct wire_server server;
-    const char *address;
-    int rv;
-
-    rv = conn_check_idle(conn, context, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    if (conn->copy != NULL) {
-        return error_set(error, ERROR_UNAVAILABLE, "A copy of the database doesn't know who leads");
-    }
-    wire_encode_leader(&conn->channel.out);
-    rv = conn_send(conn, context, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    rv = conn_receive(conn, context, "leader", &message, &report, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    rv = conn_check_decoded(conn, wire_decode_server(&message, &server, error), "leader", error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    if (server.id == 0 || server.address[0] == '\0') {
-        return error_set(error, ERROR_UNAVAILABLE, "The cluster has no leader now");
-    }
-    address = ret_address == NULL ? "" : arena_strdup(arena, server.address);
-    if (address == NULL) {
-        return error_no_memory(error);
-    }
-    if (ret_id != NULL) {
-        *ret_id = server.id;
-    }
-    if (ret_address != NULL) {
-        *ret_address = address;
-    }
-    return ERROR_NONE;
-}
-
 /* True: a statement that is its own transaction failed and changed nothing. */
 static bool surely_not_applied(const struct conn_report *report, int rv)
 {

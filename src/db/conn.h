@@ -87,12 +87,6 @@ bool db_conn_broken(const struct db_conn *conn);
  * isn't closed. */
 void db_conn_wake(struct db_conn *conn);
 
-/* Asks the node at the other end which node leads. Either output may be NULL. The address is in
- * ARENA. ERROR_UNAVAILABLE: there is no leader. */
-MUST_CHECK int db_conn_leader(struct db_conn *conn, const struct db_context *context,
-                              struct arena *arena, uint64_t *ret_id, const char **ret_address,
-                              struct error *error);
-
 struct db_exec_result {
     int64_t last_insert_id;
     uint64_t rows_affected;

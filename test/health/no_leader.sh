@@ -13,6 +13,7 @@ count_known_members() {
 contrib cluster start -n 3 --loopback
 find_voters
 must_write "$l"
+await '^lbstate_link_sent_bytes_total [1-9]' all_metrics "$l"
 lb "$l" config set cluster.offline_threshold=60 || die "the threshold can't be set"
 
 # The removal waits for the suspended voter. Meanwhile the leader loses its majority.

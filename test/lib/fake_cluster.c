@@ -64,6 +64,12 @@ struct leadership *cluster_leadership(struct cluster *c)
     return c->leadership;
 }
 
+void cluster_get_link_metrics(struct cluster *c, struct tunnel_metrics *ret_metrics)
+{
+    (void)c;
+    *ret_metrics = (struct tunnel_metrics){0};
+}
+
 struct peers *cluster_peers(struct cluster *c)
 {
     return c->peers;

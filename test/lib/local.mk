@@ -24,6 +24,7 @@ test_lib_libtest_a_SOURCES = \
 	test/lib/sql_file.c test/lib/sql_file.h \
 	test/lib/store_fixture.c test/lib/store_fixture.h \
 	test/lib/temp_dir.c test/lib/temp_dir.h \
+	test/lib/token_text.c test/lib/token_text.h \
 	test/lib/ws_client.c test/lib/ws_client.h \
 	test/unit/http_fixture.c test/unit/http_fixture.h \
 	test/unit/parse_json.c test/unit/parse_json.h \

@@ -1,6 +1,7 @@
 #include "test/unit/settings_fixture.h"
 
 #include "test/lib/cmocka_all.h"
+#include "test/lib/token_text.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,6 +2,7 @@
  * cluster that is as the test says. */
 #include "cluster/join.h"
 #include "test/unit/api_cluster_world.h"
+#include "test/lib/token_text.h"
 
 #include <stdio.h>
 #include <string.h>

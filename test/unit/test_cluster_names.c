@@ -3,6 +3,7 @@
 #include "cluster/join.h"
 #include "cluster/names.h"
 #include "test/lib/cmocka_all.h"
+#include "test/lib/token_text.h"
 
 #include <openssl/evp.h>
 #include <stdio.h>

@@ -386,20 +386,6 @@ static void savepoint_of_a_late_caller_spares_the_others(void **state)
     assert_false(db_conn_broken(conn));
 }
 
-/* -- Leader and servers --------------------------------------------------------- */
-
-static void leader_is_told(void **state)
-{
-    struct error error = ERROR_INIT;
-    const char *address;
-    uint64_t id;
-
-    (void)state;
-    assert_int_equal(db_conn_leader(conn, &context, &arena, &id, &address, &error), ERROR_NONE);
-    assert_int_equal(id, 1);
-    assert_true(address[0] != '\0');
-}
-
 static void database_names_are_checked(void **state)
 {
     struct db_conn_options options = {.address = engine_address(), .database = ""};
@@ -499,7 +485,6 @@ int main(void)
         TEST(query_past_its_deadline_is_stopped),
         TEST(canceled_query_leaves_the_transaction_alive),
         TEST(savepoint_of_a_late_caller_spares_the_others),
-        TEST(leader_is_told),
         TEST(database_names_are_checked),
         TEST(addresses_are_checked),
         TEST(full_queue_is_waited_for_until_the_deadline),

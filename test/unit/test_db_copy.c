@@ -213,8 +213,6 @@ static void a_copy_is_only_read(void **state)
     assert_refused(
         db_conn_query_sql(copy, &context, "ATTACH ':memory:' AS x", 1, &arena, &rows, &error),
         &error, ERROR_INVALID);
-    assert_refused(db_conn_leader(copy, &context, &arena, NULL, NULL, &error), &error,
-                   ERROR_UNAVAILABLE);
     assert_int_equal(db_tx_begin(&tx, copy, DB_READ, &context, &error), ERROR_NONE);
     assert_refused(db_query(&tx, &wrong_columns, NULL, &arena, &rows, &error), &error,
                    ERROR_INTERNAL);

@@ -8,14 +8,12 @@
 #include <string.h>
 
 /* Requests and responses, as the protocol numbers them. */
-#define LEADER    0
 #define PREPARE   4
 #define EXEC      5
 #define QUERY     6
 #define FINALIZE  7
 #define EXEC_SQL  8
 #define INTERRUPT 10
-#define SERVER    1
 #define RESULT    6
 #define ROWS      7
 #define EMPTY     8
@@ -145,21 +143,6 @@ static void peer_that_hangs_up_is_an_io_error(void **state)
     peer_do(&peer, PEER_GREET);
     peer_do(&peer, PEER_CLOSE);
     assert_int_equal(open_conn(&error), ERROR_IO);
-    close_conn();
-}
-
-static void no_leader_is_unavailable(void **state)
-{
-    const uint64_t nobody[] = {0, 0};
-    struct error error = ERROR_INIT;
-
-    (void)state;
-    peer_greet(&peer);
-    peer_expect(&peer, LEADER);
-    peer_send_message(&peer, SERVER, nobody, 2);
-    assert_int_equal(open_conn(&error), ERROR_NONE);
-    assert_int_equal(db_conn_leader(conn, &context, &arena, NULL, NULL, &error), ERROR_UNAVAILABLE);
-    assert_false(db_conn_broken(conn));
     close_conn();
 }
 
@@ -693,7 +676,6 @@ int main(void)
         TEST(garbage_is_no_engine),
         TEST(length_that_cannot_be_is_refused),
         TEST(peer_that_hangs_up_is_an_io_error),
-        TEST(no_leader_is_unavailable),
         TEST(commit_that_is_answered_is_applied),
         TEST(commit_whose_answer_is_lost_is_unknown),
         TEST(commit_without_an_answer_is_unknown_at_the_deadline),

@@ -64,6 +64,27 @@ static void write_cluster(struct buffer *out, struct cluster *cluster)
                   "Entries of the leader's log that the member hasn't stored.", count_lacking);
 }
 
+static void write_links(struct buffer *out, struct cluster *cluster)
+{
+    struct tunnel_metrics tunnel;
+
+    cluster_get_link_metrics(cluster, &tunnel);
+    prometheus_single(out, "lbstate_links", PROMETHEUS_GAUGE,
+                      "Open TLS connections with other members.", tunnel.links);
+    prometheus_single(out, "lbstate_link_accepts_total", PROMETHEUS_COUNTER,
+                      "TLS connections that this member accepted.", tunnel.accepted);
+    prometheus_single(out, "lbstate_link_refusals_total", PROMETHEUS_COUNTER,
+                      "TLS connections that it refused for their key or a limit.", tunnel.refused);
+    prometheus_single(out, "lbstate_link_connects_total", PROMETHEUS_COUNTER,
+                      "TLS connections that it opened.", tunnel.connects);
+    prometheus_single(out, "lbstate_link_connect_failures_total", PROMETHEUS_COUNTER,
+                      "TLS connections that it failed to open.", tunnel.failures);
+    prometheus_single(out, "lbstate_link_received_bytes_total", PROMETHEUS_COUNTER,
+                      "Data from other members, after decryption.", tunnel.bytes_in);
+    prometheus_single(out, "lbstate_link_sent_bytes_total", PROMETHEUS_COUNTER,
+                      "Data for other members, before encryption.", tunnel.bytes_out);
+}
+
 void api_write_health_metrics(const struct api *api, struct buffer *out)
 {
     struct error reason;
@@ -73,5 +94,6 @@ void api_write_health_metrics(const struct api *api, struct buffer *out)
                       api_check_ready(api, &reason) == ERROR_NONE);
     if (api_is_clustered(api)) {
         write_cluster(out, api->cluster);
+        write_links(out, api->cluster);
     }
 }
