@@ -4,24 +4,18 @@
 
 #include "api/api.h"
 
-/* All collections of records: the name, the path, the handler that renames a record (NULL: there
- * is none), and who may call (routes.c). Each collection is defined in its own file (collection.h). */
+/* The table of the kinds of records, parents first. Each is defined in its own file (collection.h).
+ * A row has the collection, its routes (routes.c), its path without the version, and the handler
+ * that renames a record in /1.0 (NULL: there is none). */
 #define API_COLLECTIONS(X)                                                                         \
-    X(api_cluster_groups, "/1.0/cluster/groups", collection_rename, ADMINS)                        \
-    X(api_forwards, "/1.0/networks/{}/forwards", NULL, READERS)                                    \
-    X(api_load_balancers, "/1.0/networks/{}/load-balancers", NULL, READERS)                        \
-    X(api_networks, "/1.0/networks", collection_rename, READERS)                                   \
-    X(api_projects, "/1.0/projects", collection_rename, READERS)
+    X(api_cluster_groups, ROUTES_V1, "/cluster/groups", collection_rename)                         \
+    X(api_projects, ROUTES_BOTH, "/projects", collection_rename)                                   \
+    X(api_networks, ROUTES_BOTH, "/networks", collection_rename)                                   \
+    X(api_load_balancers, ROUTES_BOTH, "/networks/{}/load-balancers", NULL)                        \
+    X(api_forwards, ROUTES_BOTH, "/networks/{}/forwards", NULL)
 
-#define API_DECLARE_COLLECTION(name, path, rename, callers) extern const struct collection name;
+#define API_DECLARE_COLLECTION(name, routes, path, rename) extern const struct collection name;
 API_COLLECTIONS(API_DECLARE_COLLECTION)
-
-/* Those that /2.0 has, with their paths. */
-#define API_COLLECTIONS_V2(X)                                                                      \
-    X(api_forwards, "/2.0/networks/{}/forwards")                                                   \
-    X(api_load_balancers, "/2.0/networks/{}/load-balancers")                                       \
-    X(api_networks, "/2.0/networks")                                                               \
-    X(api_projects, "/2.0/projects")
 
 /* root.c, transaction.c */
 void handle_v2_get(struct api_call *call);

@@ -15,8 +15,16 @@
     {path, callers, &records, collection_list, collection_create, NULL, NULL, NULL},               \
     {path "/{}", callers, &records, collection_get, rename, collection_update, collection_update,  \
      collection_delete},
-#define ROUTES_V2(records, path) ROUTES(records, path, NULL, READERS)
+/* The values of the second column of API_COLLECTIONS. */
+#define ROUTES_NONE(records, path, rename)
+#define ROUTES_V1(records, path, rename) ROUTES(records, "/1.0" path, rename, ADMINS)
+#define ROUTES_BOTH(records, path, rename)                                                         \
+    ROUTES(records, "/1.0" path, rename, READERS) ROUTES(records, "/2.0" path, NULL, READERS)
+#define LIST_ROUTES(records, routes, path, rename) routes(records, path, rename)
+#define LIST_COLLECTION(records, routes, path, rename) &records,
 // clang-format on
+
+const struct collection *const api_collections[] = {API_COLLECTIONS(LIST_COLLECTION) NULL};
 
 const struct route api_routes[] = {
     {.pattern = "/", .callers = READERS, .get = handle_root_get},
@@ -145,6 +153,6 @@ const struct route api_routes[] = {
     {.pattern = "/2.0", .callers = READERS, .get = handle_v2_get},
     {.pattern = "/2.0/openapi.json", .callers = READERS, .get = handle_openapi_get},
     {.pattern = "/2.0/transactions", .callers = ADMINS, .post = handle_transactions_post},
-    API_COLLECTIONS(ROUTES) API_COLLECTIONS_V2(ROUTES_V2)};
+    API_COLLECTIONS(LIST_ROUTES)};
 
 const size_t api_n_routes = sizeof api_routes / sizeof api_routes[0];

@@ -14,6 +14,7 @@
 //generate-database:mapper json -e sql_body *
 //generate-database:mapper json -e cluster_body *
 //generate-database:mapper json -e cluster_object_body *
+//generate-database:mapper json -e cluster_group_body *
 //generate-database:mapper json -e cluster_action_body *
 //generate-database:mapper json -e cluster_own_body *
 
@@ -54,6 +55,15 @@ struct cluster_object_body {
     bool has_groups;         //db: json=no
     bool has_members;        //db: json=no
     bool has_config;         //db: json=no
+};
+
+/* A group in a transaction of /2.0. */
+struct cluster_group_body {
+    const char *name;
+    const char *description;
+    struct string_map config;
+    const char **members; //db: max=256
+    size_t n_members;
 };
 
 struct cluster_action_body {

@@ -83,9 +83,9 @@ MUST_CHECK int body_sql(const char *text, size_t size, struct arena *arena,
 MUST_CHECK int body_v2_parse(const char *text, size_t size, struct json_t **ret_json,
                              struct error *error);
 
-/* Reads a record of /2.0 into RET_BODY, which by KIND is a struct project_body, network_body or
- * frontend_body. The result doesn't refer to JSON. An absent listen_address is "". Fields that the
- * daemon sets are ignored, and null in config becomes "".
+/* Reads a record of /2.0 into RET_BODY, which by KIND is a struct project_body, network_body,
+ * frontend_body, cluster_group_body or config_body. The result doesn't refer to JSON. An absent
+ * listen_address is "". Fields that the daemon sets are ignored, and null in config becomes "".
  * ERROR_INVALID: an unknown field, a wrong type or a value that isn't allowed, as in
  * `backends[0].weight: expected 1 to 1000, found 0`. The message begins with error->field and ": ";
  * if JSON itself isn't an object, it begins with `body: ` and the field is "". ERROR_NO_MEMORY. */

@@ -3,26 +3,31 @@
 #include "entity/network.mapper.h"
 #include "entity/network_frontend.mapper.h"
 #include "entity/project.mapper.h"
+#include "entity/request_body.mapper.h"
 #include "entity/traffic.mapper.h"
 
 #include <string.h>
 
-static const char *const names[RECORD_N_KINDS] = {
+static const char *const names[] = {
     [RECORD_PROJECT] = "project",
     [RECORD_NETWORK] = "network",
     [RECORD_LOAD_BALANCER] = "load-balancer",
     [RECORD_FORWARD] = "forward",
     [RECORD_HOLDER] = "holder",
     [RECORD_HEALTH] = "health",
+    [RECORD_CLUSTER_GROUP] = "cluster-group",
+    [RECORD_SERVER] = "server",
 };
 
-static const struct json_type *const types[RECORD_N_KINDS] = {
+static const struct json_type *const types[] = {
     [RECORD_PROJECT] = &project_v2_0_json,
     [RECORD_NETWORK] = &network_v2_0_json,
     [RECORD_LOAD_BALANCER] = &network_load_balancer_v2_0_json,
     [RECORD_FORWARD] = &network_forward_v2_0_json,
     [RECORD_HOLDER] = &traffic_holder_v2_0_json,
     [RECORD_HEALTH] = &traffic_health_v2_0_json,
+    [RECORD_CLUSTER_GROUP] = &cluster_group_body_json,
+    [RECORD_SERVER] = &config_body_json,
 };
 
 const char *record_kind_name(enum record_kind kind)

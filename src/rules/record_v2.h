@@ -16,7 +16,9 @@ enum record_kind {
     RECORD_FORWARD = 3,       /* struct network_forward */
     RECORD_HOLDER = 4,        /* struct traffic_holder; only in the watch, as is the next */
     RECORD_HEALTH = 5,        /* struct traffic_health */
-    RECORD_N_KINDS
+    RECORD_N_KINDS,           /* The change log and the watch have only the kinds above. */
+    RECORD_CLUSTER_GROUP = RECORD_N_KINDS, /* struct cluster_group_body */
+    RECORD_SERVER,                         /* struct config_body */
 };
 
 /* "load-balancer". */

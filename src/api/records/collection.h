@@ -10,6 +10,7 @@
 #include "api/records/list.h"
 #include "rules/etag.h"
 #include "rules/record_v2.h"
+#include "store/warnings.h"
 
 #include <jansson.h>
 
@@ -29,10 +30,15 @@ struct record_view {
 };
 
 /* What /2.0 needs besides the steps. No function but the last depends on a call, because a
- * transaction has many records. */
+ * transaction has many records.
+ *
+ * Cluster groups and the server are only in the operations `apply` and `restore` of transactions.
+ * Their steps log with store_tx_unwatched(), and needn't notice that nothing changes. Their view
+ * needs only its object. They need get, update, append_url and, if they have names, create and
+ * new_name, but no WRITE_ITEM. */
 struct collection_v2 {
     enum record_kind kind;
-    const char *name_field; /* "name" or "listen_address". */
+    const char *name_field; /* "name" or "listen_address"; NULL for the server. */
     bool is_frontend; /* It is in a network, and its request is a struct store_frontend_request. */
 
     /* Returns the request for the steps, in ARENA. It borrows the texts of REF. NULL: out of
@@ -44,6 +50,13 @@ struct collection_v2 {
                      struct arena *arena, struct error *error);
     /* DONE is a finished get. */
     struct record_view (*view)(const struct store_request *done);
+    /* Stores the record that READ_BODY has read for an update, whether it exists or not, and logs
+     * the change as a create or an update does. It changes nothing if the stored record is equal.
+     * In a project it sets request->result to the record's own project. WARNINGS is NULL if nobody
+     * reads them. ERROR_INVALID, ERROR_NOT_FOUND and ERROR_CONFLICT, with a field of the record, or
+     * with the field "project" or "network". */
+    int (*restore)(struct store_request *request, struct store_tx *tx, struct warnings *warnings,
+                   struct error *error);
     /* Writes the record with ID to the response of CALL, on a thread of the store. */
     int (*write_item)(struct api_call *call, struct store_tx *tx, int64_t id, struct error *error);
 };
@@ -99,6 +112,9 @@ struct collection {
 
     struct collection_v2 v2; /* Zeroed if /2.0 doesn't have the kind. */
 };
+
+/* All collections, in the order of API_COLLECTIONS; NULL follows the last. */
+extern const struct collection *const api_collections[];
 
 /* Handlers for routes that have a collection, in both versions. /2.0 has no rename. */
 void collection_list(struct api_call *call);

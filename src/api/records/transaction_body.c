@@ -1,6 +1,5 @@
 #include "api/records/transaction_body.h"
 
-#include "api/handlers.h"
 #include "rules/body.h"
 #include "rules/text.h"
 
@@ -11,9 +10,6 @@ static const char *const op_names[RECORD_OP_N_TYPES] = {
     [RECORD_OP_CREATE] = "create", [RECORD_OP_UPDATE] = "update", [RECORD_OP_PATCH] = "patch",
     [RECORD_OP_DELETE] = "delete", [RECORD_OP_CHECK] = "check",
 };
-
-#define LIST_COLLECTION(name, path) &(name),
-static const struct collection *const collections[] = {API_COLLECTIONS_V2(LIST_COLLECTION)};
 
 int transaction_error_in(struct error *error, const char *path)
 {
@@ -92,9 +88,10 @@ static int read_type_and_kind(json_t *object, struct record_op *op, struct error
         return refuse("op", "expected create, update, patch, delete or check", error);
     }
     op->type = (enum record_op_type)type;
-    for (size_t i = 0; i < sizeof collections / sizeof collections[0]; i++) {
-        if (field_is(object, "kind", record_kind_name(collections[i]->v2.kind))) {
-            op->collection = collections[i];
+    for (const struct collection *const *c = api_collections; *c != NULL; c++) {
+        if ((*c)->v2.new_request != NULL &&
+            field_is(object, "kind", record_kind_name((*c)->v2.kind))) {
+            op->collection = *c;
             return ERROR_NONE;
         }
     }

@@ -1,0 +1,15 @@
+/* warnings.h - what a write accepts, although its user should know of it. */
+#ifndef LBSTATE_STORE_WARNINGS_H
+#define LBSTATE_STORE_WARNINGS_H
+
+#include "base/buffer.h"
+
+/* A zeroed struct is an empty list. Its owner closes TEXTS, which records a lack of memory. */
+struct warnings {
+    struct buffer texts; /* Each ends in a NUL. */
+};
+
+/* Adds a copy of TEXT. WARNINGS is NULL if nobody reads them. */
+void warnings_add(struct warnings *warnings, const char *text);
+
+#endif
