@@ -16,7 +16,11 @@ int client_check_socket(const char *path, struct lbstate_error *error);
 int client_call(struct lbstate_client *client, const struct lbstate_request *request, bool writes,
                 struct lbstate_response *ret_response, struct lbstate_problem *problem);
 
-/* The same, but decodes the response as shape_decode() does, and stores the pointer at RET_OBJECT,
+/* Posts BODY to /2.0/transactions. KEY is its Idempotency-Key; NULL for a dry run. */
+int client_post_transaction(struct lbstate_client *client, const char *body, const char *key,
+                            struct lbstate_response *ret_response, struct lbstate_problem *problem);
+
+/* As client_call(), but decodes the response as shape_decode() does, and stores the pointer at RET_OBJECT,
  * unless that is NULL. The outcome of a write whose response can't be decoded is unknown. */
 int client_call_for(struct lbstate_client *client, const struct lbstate_request *request,
                     bool writes, const struct shape *shape, void *ret_object,

@@ -342,8 +342,10 @@ int lbstate_call(struct lbstate_client *client, const struct lbstate_request *re
     return rv == LBSTATE_OK ? call_and_wait(client, transfer, ret_response, error) : rv;
 }
 
-int client_call(struct lbstate_client *client, const struct lbstate_request *request, bool writes,
-                struct lbstate_response *ret_response, struct lbstate_problem *problem)
+/* KEY may be NULL. */
+static int call_with_key(struct lbstate_client *client, const struct lbstate_request *request,
+                         bool writes, const char *key, struct lbstate_response *ret_response,
+                         struct lbstate_problem *problem)
 {
     struct transfer_settings settings = client->settings;
     struct transfer *transfer;
@@ -355,9 +357,29 @@ int client_call(struct lbstate_client *client, const struct lbstate_request *req
     if (rv != LBSTATE_OK) {
         return rv;
     }
+    if (key != NULL && !transfer_set_key(transfer, key)) {
+        transfer_free(transfer);
+        return client_no_memory(&problem->error);
+    }
     transfer->writes = writes;
     transfer->problem = problem;
     return call_and_wait(client, transfer, ret_response, &problem->error);
+}
+
+int client_call(struct lbstate_client *client, const struct lbstate_request *request, bool writes,
+                struct lbstate_response *ret_response, struct lbstate_problem *problem)
+{
+    return call_with_key(client, request, writes, NULL, ret_response, problem);
+}
+
+int client_post_transaction(struct lbstate_client *client, const char *body, const char *key,
+                            struct lbstate_response *ret_response, struct lbstate_problem *problem)
+{
+    const struct lbstate_request request = {
+        .method = "POST", .path = "/2.0/transactions", .body = body};
+
+    problem_clear(problem);
+    return call_with_key(client, &request, key != NULL, key, ret_response, problem);
 }
 
 int client_stream(struct lbstate_client *client, const char *path, client_take take, void *data,

@@ -228,6 +228,12 @@ err_after_alloc:
     return client_no_memory(error);
 }
 
+bool transfer_set_key(struct transfer *transfer, const char *key)
+{
+    return add_header(transfer, "Idempotency-Key", key) &&
+           curl_easy_setopt(transfer->easy, CURLOPT_HTTPHEADER, transfer->headers) == CURLE_OK;
+}
+
 void transfer_begin(struct transfer *transfer)
 {
     uint64_t now_us = clock_monotonic_us();

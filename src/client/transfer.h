@@ -67,6 +67,9 @@ struct transfer {
 int transfer_new(const struct transfer_settings *settings, const struct lbstate_request *request,
                  struct transfer **ret_transfer, struct lbstate_error *error);
 
+/* Adds an Idempotency-Key. Returns false if there is no memory. */
+bool transfer_set_key(struct transfer *transfer, const char *key);
+
 /* To be called each time before curl gets the handle. The first call sets the deadline; each call
  * gives curl the time that is left. */
 void transfer_begin(struct transfer *transfer);

@@ -9,6 +9,7 @@
 #ifndef LBSTATE_CTL_PLAN_H
 #define LBSTATE_CTL_PLAN_H
 
+#include "base/buffer.h"
 #include "ctl/files/kinds.h"
 #include "ctl/io/reader.h"
 
@@ -42,6 +43,9 @@ struct step {
     json_t *after;    /* The record as it would be stored; NULL if it stays or is deleted. */
     json_t *warnings; /* An array of strings; NULL if there is none. */
     char *problem;    /* STEP_REFUSED: the daemon's reason, after "FILE:LINE: FIELD: ". */
+    /* Of the stored record; 0 if there is none. For a delete the caller sets it. */
+    int64_t revision;
+    bool is_in_default; /* PROJECT has no such network of its own, and uses that of "default". */
 
     /* The caller sets IS_SKIPPED between check and commit; plan_commit() sets IS_DONE. */
     bool is_skipped;
@@ -49,6 +53,15 @@ struct step {
 };
 
 void step_close(struct step *step);
+
+/* True: the step was checked, changes something, and isn't skipped. */
+bool step_changes(const struct step *step);
+
+/* Returns the project that has the record of a checked STEP; NULL if its kind is in none. */
+const char *step_project(const struct step *step);
+
+/* Appends the kind and the names, "load-balancer default/lan/192.0.2.80", without escapes. */
+void step_describe(const struct step *step, struct buffer *out);
 
 struct plan;
 
@@ -64,9 +77,17 @@ void plan_free(struct plan *plan);
  * LBSTATE_REFUSED with http_status 404 or 503: the daemon or the cluster has an earlier version. */
 int plan_check(struct plan *plan, struct step *steps, size_t n_steps, struct lbstate_error *error);
 
+/* True: one dry run had all steps that PLAN has checked, so each saw all that came before it. */
+bool plan_is_exact(const struct plan *plan);
+
 /* Commits the checked STEPS that change something and aren't skipped, in their order and in as few
  * transactions as the daemon's limits allow. Stops at the first transaction that fails.
  * LBSTATE_REFUSED with http_status 412: a record has changed since the check; the message names it. */
 int plan_commit(struct plan *plan, struct step *steps, size_t n_steps, struct lbstate_error *error);
+
+/* The same in one transaction. LBSTATE_TOO_LARGE: the steps exceed its limits; nothing was
+ * changed. */
+int plan_commit_at_once(struct plan *plan, struct step *steps, size_t n_steps,
+                        struct lbstate_error *error);
 
 #endif

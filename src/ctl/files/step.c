@@ -1,0 +1,199 @@
+#include "ctl/files/step.h"
+
+#include "base/json_writer.h"
+#include "ctl/io/format.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static void forget_result(struct step *step)
+{
+    json_decref(step->before);
+    json_decref(step->after);
+    json_decref(step->warnings);
+    free(step->problem);
+    step->before = step->after = step->warnings = NULL;
+    step->problem = NULL;
+}
+
+void step_close(struct step *step)
+{
+    forget_result(step);
+    input_close(&step->input);
+    free(step->project);
+    free(step->network);
+    free(step->name);
+    *step = (struct step){0};
+}
+
+bool step_changes(const struct step *step)
+{
+    return !step->is_skipped && (step->action == STEP_CREATES || step->action == STEP_UPDATES ||
+                                 step->action == STEP_DELETES);
+}
+
+const char *step_project(const struct step *step)
+{
+    return step->is_in_default ? "default" : step->project;
+}
+
+void step_describe(const struct step *step, struct buffer *out)
+{
+    const char *const names[] = {step_project(step), step->network, step->name};
+    char separator = ' ';
+
+    buffer_append_string(out, file_kinds[step->kind].name);
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (names[i] != NULL) {
+            buffer_append_char(out, separator);
+            buffer_append_string(out, names[i]);
+            separator = '/';
+        }
+    }
+}
+
+/* The reader limits the depth of VALUE. */
+static void write_value(struct json_writer *w, json_t *value)
+{
+    switch (json_typeof(value)) {
+    case JSON_OBJECT:
+        json_write_object_begin(w);
+        for (void *i = json_object_iter(value); i != NULL; i = json_object_iter_next(value, i)) {
+            json_write_key(w, json_object_iter_key(i));
+            write_value(w, json_object_iter_value(i));
+        }
+        json_write_object_end(w);
+        break;
+    case JSON_ARRAY:
+        json_write_array_begin(w);
+        for (size_t i = 0; i < json_array_size(value); i++) {
+            write_value(w, json_array_get(value, i));
+        }
+        json_write_array_end(w);
+        break;
+    case JSON_STRING:
+        json_write_string_n(w, json_string_value(value), json_string_length(value));
+        break;
+    case JSON_INTEGER:
+        json_write_integer(w, json_integer_value(value));
+        break;
+    case JSON_REAL:
+        json_write_double(w, json_real_value(value));
+        break;
+    case JSON_TRUE:
+    case JSON_FALSE:
+        json_write_bool(w, json_is_true(value));
+        break;
+    case JSON_NULL:
+        json_write_null(w);
+        break;
+    }
+}
+
+static void write_name(struct json_writer *w, const char *key, const char *name)
+{
+    if (name != NULL) {
+        json_write_member(w, key, name);
+    }
+}
+
+void step_write(const struct step *step, const char *owner, bool is_commit, struct buffer *out)
+{
+    static const char *const ops[] = {
+        [STEP_APPLY] = "apply", [STEP_RESTORE] = "restore", [STEP_DELETE] = "delete"};
+    const bool has_owner = step->op == STEP_APPLY && step->kind >= FILE_KIND_PROJECT;
+    struct json_writer w;
+
+    json_writer_init(&w, out, false);
+    json_write_object_begin(&w);
+    json_write_member(&w, "op", ops[step->op]);
+    json_write_member(&w, "kind", file_kinds[step->kind].name);
+    write_name(&w, "project", step->project);
+    write_name(&w, "network", step->network);
+    write_name(&w, "owner", has_owner ? owner : NULL);
+    if (is_commit || step->op == STEP_DELETE) {
+        json_write_key(&w, "if_revision");
+        json_write_integer(&w, step->revision);
+    }
+    if (step->op == STEP_DELETE) {
+        json_write_member(&w, "name", step->name);
+    } else {
+        json_write_key(&w, "record");
+        write_value(&w, step->input.json);
+    }
+    json_write_object_end(&w);
+    buffer_append_char(out, ',');
+}
+
+/* Returns the rest of TEXT if it begins with PREFIX; else TEXT. */
+static const char *skip(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : text;
+}
+
+/* Returns the name that a file has for PATH, "operations[1].record.backends[0].weight". */
+static const char *field_in_file(const struct step *step, const char *path)
+{
+    const char *name_field = file_kinds[step->kind].name_field;
+
+    if (skip(path, "operations[") != path) {
+        path = skip(skip(path + strcspn(path, "]"), "]"), ".");
+    }
+    if (strcmp(path, "name") == 0 && name_field != NULL) {
+        return name_field;
+    }
+    return strcmp(path, "record") == 0 || strcmp(path, "owner") == 0 ? "" : skip(path, "record.");
+}
+
+int step_refuse(struct step *step, const char *detail, const char *field,
+                struct lbstate_error *error)
+{
+    const char *reason = skip(detail, field);
+    struct buffer text = {0};
+
+    reason = skip(reason, ": ") != reason ? skip(reason, ": ") : detail;
+    if (step->input.file != NULL) {
+        struct lbstate_error located;
+
+        (void)input_fail(&step->input, field_in_file(step, field), &located, "%s", reason);
+        buffer_append_string(&text, located.message);
+    } else {
+        step_describe(step, &text);
+        buffer_printf(&text, ": %s", reason);
+    }
+    if (buffer_string(&text) == NULL) {
+        buffer_close(&text);
+        return ctl_no_memory(error);
+    }
+    forget_result(step);
+    step->problem = buffer_detach(&text, &(size_t){0});
+    step->action = STEP_REFUSED;
+    return LBSTATE_OK;
+}
+
+int step_read_result(struct step *step, const json_t *result, struct lbstate_error *error)
+{
+    const json_t *problem = json_object_get(result, "error");
+
+    step->is_in_default = step->project != NULL && strcmp(step->project, "default") != 0 &&
+                          strcmp(member_text(result, "project"), "default") == 0;
+    if (step->op != STEP_DELETE) {
+        step->revision = json_integer_value(json_object_get(result, "revision"));
+    }
+    if (problem != NULL) {
+        return step_refuse(step, member_text(problem, "detail"), member_text(problem, "field"),
+                           error);
+    }
+    forget_result(step);
+    step->before = json_incref(json_object_get(result, "before"));
+    step->after = json_incref(json_object_get(result, "after"));
+    step->warnings = json_incref(json_object_get(result, "warnings"));
+    if (!json_is_true(json_object_get(result, "changed"))) {
+        step->action = STEP_KEEPS;
+    } else if (step->op == STEP_DELETE) {
+        step->action = STEP_DELETES;
+    } else {
+        step->action = step->before != NULL ? STEP_UPDATES : STEP_CREATES;
+    }
+    return LBSTATE_OK;
+}
