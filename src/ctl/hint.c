@@ -30,6 +30,7 @@ static const struct {
     {404, NULL, "forward not found", "To list the forwards, run `lbctl network forward list @%`"},
     {404, NULL, "Network not found",
      "To list the networks, run `lbctl network list --all-projects`"},
+    {409, NULL, "or NIC: ", "An address can be used only once on an uplink: choose another one"},
     {409, NULL, "overlaps",
      "An address can be used only once on an uplink. To find its user, run `lbctl load-balancer "
      "list --all-projects` and `lbctl forward list --all-projects`"},

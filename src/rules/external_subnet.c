@@ -100,20 +100,29 @@ static const char *host_fault(const struct ip *ip, const struct network *uplink)
     return ip_subnet_is_network_id(&subnet, ip) ? "is the network ID of the uplink network" : NULL;
 }
 
-/* Checks that a host can have the address, if SUBNET is a single address. The uplink's routes don't
- * matter here. */
-static int check_host(const struct ip_subnet *subnet, const struct network *uplink,
-                      struct error *error)
+int external_subnet_check_host(const struct ip *ip, const struct network *uplink,
+                               struct error *error)
 {
-    const bool is_host = subnet->prefix == (subnet->address.family == 4 ? 32 : 128);
-    const char *fault = is_host ? host_fault(&subnet->address, uplink) : NULL;
+    const char *fault = host_fault(ip, uplink);
     char text[IP_TEXT_SIZE];
 
     if (fault == NULL) {
         return ERROR_NONE;
     }
-    ip_format(&subnet->address, text);
+    ip_format(ip, text);
     return error_set(error, ERROR_INVALID, "Address %s %s", TEXT_QUOTED(text), fault);
+}
+
+static bool is_host(const struct ip_subnet *subnet)
+{
+    return subnet->prefix == (subnet->address.family == 4 ? 32 : 128);
+}
+
+static int check_host(const struct ip_subnet *subnet, const struct network *uplink,
+                      struct error *error)
+{
+    return is_host(subnet) ? external_subnet_check_host(&subnet->address, uplink, error)
+                           : ERROR_NONE;
 }
 
 int external_subnet_check_uplink(const struct ip_subnet *subnet, const struct network *uplink,
@@ -129,7 +138,8 @@ int external_subnet_check_uplink(const struct ip_subnet *subnet, const struct ne
     if (rv != ERROR_NONE) {
         return rv;
     }
-    if (routed) {
+    /* No route would make an address such as 0.0.0.0 valid. */
+    if (routed || (is_host(subnet) && ip_host_fault(&subnet->address) != NULL)) {
         return check_host(subnet, uplink, error);
     }
     if (uplink->type == NETWORK_LAN) {

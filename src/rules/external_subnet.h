@@ -34,6 +34,10 @@ MUST_CHECK int external_subnet_is_routed(const struct ip_subnet *subnet,
                                          const struct network *uplink, bool *ret_routed,
                                          struct error *error);
 
+/* Checks that a host of UPLINK can have the address IP. The uplink's routes don't matter. */
+MUST_CHECK int external_subnet_check_host(const struct ip *ip, const struct network *uplink,
+                                          struct error *error);
+
 /* Checks whether SUBNET may be used on UPLINK. ERROR_INVALID: `Uplink network doesn't contain
  * "203.0.113.9/32" in its routes`, `Requested subnet "192.0.2.1/32" would mask the uplink gateway`.
  * A single address must also be one that a host can have: `Address "192.0.2.255" is the broadcast

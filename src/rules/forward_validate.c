@@ -58,13 +58,17 @@ static bool has_targets_of(const struct network_forward *forward,
     return *default_target_of(other) == '\0' || has_target(forward, default_target_of(other));
 }
 
-/* True: TARGET, written as TEXT, is in the network's subnet, or is a target of the current
- * record. */
+/* True: TARGET, written as TEXT, is valid, or is a target of the current record. */
 static bool may_be_target(const struct target_rules *rules, const char *text,
                           const struct ip *target)
 {
-    return rules->subnet == NULL || ip_subnet_has_host(rules->subnet, target) ||
+    return frontend_may_target(target, rules->listen, rules->subnet) ||
            (rules->current != NULL && has_target(rules->current, text));
+}
+
+static bool is_in_network(const struct target_rules *rules, const struct ip *target)
+{
+    return rules->subnet == NULL || ip_subnet_has_host(rules->subnet, target);
 }
 
 static int check_default_target(const char *text, const struct target_rules *rules,
@@ -80,11 +84,11 @@ static int check_default_target(const char *text, const struct target_rules *rul
                          "Cannot mix IP versions in listen address and default target address");
     }
     *ret_target = target;
-    if (rules->type == NETWORK_LAN) {
-        return frontend_check_lan_target(&target, rules->listen, error);
-    }
     if (may_be_target(rules, text, &target)) {
         return ERROR_NONE;
+    }
+    if (is_in_network(rules, &target)) {
+        return frontend_refuse_target(&target, rules->listen, error);
     }
     if (!ip_subnet_contains(rules->subnet, &target)) {
         return error_set(error, ERROR_INVALID,
@@ -118,11 +122,11 @@ static int check_target(const char *text, size_t index, const struct target_rule
                          "target address",
                          index);
     }
-    if (rules->type == NETWORK_LAN) {
-        return frontend_check_lan_target(&target, rules->listen, error);
-    }
     if (may_be_target(rules, text, &target)) {
         return ERROR_NONE;
+    }
+    if (is_in_network(rules, &target)) {
+        return frontend_refuse_target(&target, rules->listen, error);
     }
     if (!ip_subnet_contains(rules->subnet, &target)) {
         return error_set(error, ERROR_INVALID,

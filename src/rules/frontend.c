@@ -8,6 +8,7 @@
 #include "rules/project.h"
 #include "rules/text.h"
 
+#include <assert.h>
 #include <limits.h>
 #include <string.h>
 
@@ -119,15 +120,24 @@ int frontend_target_subnet(const struct network *network, int family, const char
     return rv;
 }
 
-int frontend_check_lan_target(const struct ip *target, const struct ip *listen, struct error *error)
+static const char *target_fault(const struct ip *target, const struct ip *listen)
 {
-    const char *fault =
-        ip_compare(target, listen) == 0 ? "is the listen address" : ip_host_fault(target);
+    return ip_compare(target, listen) == 0 ? "is the listen address" : ip_host_fault(target);
+}
+
+bool frontend_may_target(const struct ip *target, const struct ip *listen,
+                         const struct ip_subnet *subnet)
+{
+    return (subnet == NULL || ip_subnet_has_host(subnet, target)) &&
+           target_fault(target, listen) == NULL;
+}
+
+int frontend_refuse_target(const struct ip *target, const struct ip *listen, struct error *error)
+{
+    const char *fault = target_fault(target, listen);
     char text[IP_TEXT_SIZE];
 
-    if (fault == NULL) {
-        return ERROR_NONE;
-    }
+    assert(fault != NULL);
     ip_format(target, text);
     return error_set(error, ERROR_INVALID, "Target address \"%s\" %s", text, fault);
 }

@@ -56,10 +56,14 @@ MUST_CHECK int frontend_target_subnet(const struct network *network, int family,
                                       const char *targets, struct ip_subnet *ret_subnet,
                                       bool *ret_has_subnet, struct error *error);
 
-/* Checks a target of a frontend on a lan network: it may be any host but LISTEN. ERROR_INVALID:
- * `Target address "127.0.0.1" is a loopback address`. */
-MUST_CHECK int frontend_check_lan_target(const struct ip *target, const struct ip *listen,
-                                         struct error *error);
+/* True: TARGET is a host other than LISTEN, and is in SUBNET unless that is NULL. */
+bool frontend_may_target(const struct ip *target, const struct ip *listen,
+                         const struct ip_subnet *subnet);
+
+/* Returns the error for a TARGET that no subnet would allow: `Target address "127.0.0.1" is a
+ * loopback address`. */
+MUST_CHECK int frontend_refuse_target(const struct ip *target, const struct ip *listen,
+                                      struct error *error);
 
 /* The place of a frontend in lists. */
 struct frontend_key {

@@ -46,9 +46,8 @@ static const struct config_rule rules[] = {
 /* The rules for the targets of a load balancer. */
 struct target_rules {
     const struct ip *listen;
-    enum network_type type;
     const struct ip_subnet *subnet; /* NULL: the network has no subnet of this family. */
-    const struct network_load_balancer *current; /* Its targets may be outside SUBNET; or NULL. */
+    const struct network_load_balancer *current; /* Its targets are accepted; may be NULL. */
 };
 
 /* A backend that has passed the checks. */
@@ -148,12 +147,12 @@ static int check_target(const struct network_load_balancer_backend *backend,
                          "Cannot mix IP versions in listen address and backend %s target address",
                          TEXT_QUOTED(backend->name));
     }
-    if (targets->type == NETWORK_LAN) {
-        return frontend_check_lan_target(&target, targets->listen, error);
-    }
-    if (subnet == NULL || ip_subnet_has_host(subnet, &target) ||
+    if (frontend_may_target(&target, targets->listen, subnet) ||
         (targets->current != NULL && has_target(targets->current, backend->target_address))) {
         return ERROR_NONE;
+    }
+    if (subnet == NULL || ip_subnet_has_host(subnet, &target)) {
+        return frontend_refuse_target(&target, targets->listen, error);
     }
     if (!ip_subnet_contains(subnet, &target)) {
         return error_set(error, ERROR_INVALID,
@@ -263,7 +262,7 @@ int load_balancer_validate(const struct network_load_balancer *current,
                            const struct network_load_balancer *lb, const struct ip *listen,
                            const struct network *network, struct error *error)
 {
-    struct target_rules targets = {.listen = listen, .type = network->type, .current = current};
+    struct target_rules targets = {.listen = listen, .current = current};
     struct known_backends known;
     struct ip_subnet subnet;
     bool has_subnet;

@@ -170,8 +170,13 @@ static int check_bgp_peer(const struct network *network, const char *key, const 
 static int check_value(const struct network *network, const struct config_rule *rule,
                        const char *key, const char *value, struct error *error)
 {
-    int rv = check_bgp_peer(network, key, value, error);
+    int rv;
 
+    if (rule->required && *value == '\0') {
+        error_set(error, ERROR_INVALID, "Option %s is required", TEXT_QUOTED(key));
+        return cause_config(ERROR_INVALID, key, error);
+    }
+    rv = check_bgp_peer(network, key, value, error);
     if (rv == ERROR_NONE) {
         rv = config_rule_check(rule, value, error);
     }
@@ -304,6 +309,9 @@ int network_validate_change(const struct network *current, const struct network 
     }
     if (rv == ERROR_NONE && network->type == NETWORK_BRIDGE) {
         rv = network_check_bridge_ranges(network, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = network_check_new_ranges(current, network, error);
     }
     return rv != ERROR_NONE ? rv : record_check_network(current, network, error);
 }

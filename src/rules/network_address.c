@@ -45,14 +45,16 @@ bool network_gateway_subnet(const struct network *uplink, int family, struct ip_
     return true;
 }
 
-/* Chooses the first free address of the range. Skips the gateway, even if it is in the range. */
-static bool choose_from_range(const struct ip_range *range, const struct ip *gateway,
+/* Chooses the first free address of the range. Skips the gateway, the network ID and the broadcast
+ * address, even if they are in the range. */
+static bool choose_from_range(const struct ip_range *range, const struct ip_subnet *gateway,
                               bool (*taken)(const struct ip *ip, void *data), void *data,
                               struct ip *ret_ip)
 {
     struct ip ip = range->first;
 
-    while (ip_compare(&ip, gateway) == 0 || taken(&ip, data)) {
+    while (ip_compare(&ip, &gateway->address) == 0 || !ip_subnet_has_host(gateway, &ip) ||
+           taken(&ip, data)) {
         if (!ip_next(&ip, &ip) || !ip_range_contains(range, &ip)) {
             return false;
         }
@@ -81,7 +83,7 @@ static int choose_from_ranges(const char *ranges, const struct ip_subnet *gatewa
         if (rv != ERROR_NONE) {
             error_prefix(error, "Failed to parse uplink IPv%d OVN ranges: ", family);
         } else {
-            found = choose_from_range(&range, &gateway->address, taken, data, ret_ip);
+            found = choose_from_range(&range, gateway, taken, data, ret_ip);
         }
     }
     text_list_close(&list);

@@ -16,4 +16,15 @@ MUST_CHECK int network_range_parse(const char *text, const struct ip_subnet *sub
  * with the ranges of its DHCP server. */
 MUST_CHECK int network_check_bridge_ranges(const struct network *network, struct error *error);
 
+/* Checks the lists of ranges that NETWORK has and CURRENT, which may be NULL, doesn't: no range is
+ * backward, and those for ovn networks are in the gateway's subnet. So an uplink can move in two
+ * steps: first its gateway, then its ranges. ERROR_INVALID, ERROR_NO_MEMORY. */
+MUST_CHECK int network_check_new_ranges(const struct network *current,
+                                        const struct network *network, struct error *error);
+
+/* *RET_OFFERED: UPLINK may give IP to a network, as one of its ranges or, if it has none, of its
+ * subnet. ERROR_NO_MEMORY. */
+MUST_CHECK int network_ranges_offer(const struct network *uplink, const struct ip *ip,
+                                    bool *ret_offered, struct error *error);
+
 #endif

@@ -4,6 +4,7 @@
 #include "entity/network_frontend.mapper.h"
 #include "rules/config_key.h"
 #include "rules/external_subnet.h"
+#include "rules/network.h"
 #include "rules/project.h"
 #include "rules/restricted_subnet.h"
 #include "rules/text.h"
@@ -269,8 +270,24 @@ static int check_listen_addresses(struct store_tx *tx, const struct network *net
     return rv;
 }
 
-/* Checks all addresses and subnets that NETWORK uses on its uplink, except those in volatile.*
- * keys. */
+/* Adds an obstacle if no host can have NETWORK's own address of FAMILY after the uplink's change:
+ * it becomes the gateway, for example. An address may leave the subnet, so that an uplink can move. */
+static void check_own_address(const struct network *network, int family,
+                              const struct network *current, const struct network *changed,
+                              struct obstacles *obstacles)
+{
+    struct error why;
+    struct ip ip;
+
+    if (network_uplink_address(network, family, &ip) &&
+        external_subnet_check_host(&ip, current, &why) == ERROR_NONE &&
+        external_subnet_check_host(&ip, changed, &why) != ERROR_NONE) {
+        add(obstacles, "network \"%s\" in project \"%s\" (volatile.network.ipv%d.address): %s",
+            network->name, network->project_name, family, why.message);
+    }
+}
+
+/* Checks all addresses and subnets that NETWORK uses on its uplink, except its own addresses. */
 static int check_external(struct store_tx *tx, const struct network *network,
                           const struct parent *current, const struct parent *changed,
                           struct obstacles *obstacles, struct error *error)
@@ -371,6 +388,8 @@ static int check_uplink(struct store_tx *tx, const struct network *current,
     }
     rv = network_get_many(tx->db, &selector, 1, tx->arena, &behind, error);
     for (size_t i = 0; rv == ERROR_NONE && i < behind.n_objects; i++) {
+        check_own_address(&behind.objects[i], 4, current, changed, &obstacles);
+        check_own_address(&behind.objects[i], 6, current, changed, &obstacles);
         rv = check_external(tx, &behind.objects[i], &before, &after, &obstacles, error);
     }
     if (rv == ERROR_NONE && current->type == NETWORK_LAN) {

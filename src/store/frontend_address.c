@@ -23,6 +23,40 @@ static int overlap_host(const struct frontend_address *address, struct error *er
     return overlap(address->kind, host, error);
 }
 
+static int load_network(struct store_tx *tx, int64_t id, struct network *ret_network,
+                        struct error *error)
+{
+    struct network_selector selector = network_by_id(id);
+    struct network_list list;
+    int rv = network_get_many(tx->db, &selector, 1, tx->arena, &list, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (list.n_objects != 1) {
+        return error_set(error, ERROR_CORRUPT, "A record refers to a network that doesn't exist");
+    }
+    *ret_network = list.objects[0];
+    return ERROR_NONE;
+}
+
+/* As overlap(), and names the network HOLDER_ID, whose address or subnet is HELD. No list of load
+ * balancers or forwards would show it. */
+static int overlap_network(struct store_tx *tx, enum frontend_kind kind, const char *text,
+                           const char *held, int64_t holder_id, struct error *error)
+{
+    struct network holder = {0};
+    struct error plain;
+    int rv = load_network(tx, holder_id, &holder, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    overlap(kind, text, &plain);
+    return error_set(error, ERROR_CONFLICT, "%s: \"%s\" of network \"%s\" in project \"%s\"",
+                     plain.message, held, holder.name, holder.project_name);
+}
+
 int frontend_address_check_own(struct store_tx *tx, struct frontend_address *address,
                                struct error *error)
 {
@@ -43,7 +77,8 @@ int frontend_address_check_own(struct store_tx *tx, struct frontend_address *add
         return rv;
     }
     if (held.network_id != network->id) {
-        return overlap(address->kind, address->text, error);
+        return overlap_network(tx, address->kind, address->text, address->text, held.network_id,
+                               error);
     }
     address->is_networks_own = true;
     return ERROR_NONE;
@@ -52,24 +87,11 @@ int frontend_address_check_own(struct store_tx *tx, struct frontend_address *add
 static int load_uplink(struct store_tx *tx, const struct network *network,
                        struct network *ret_uplink, struct error *error)
 {
-    struct network_selector selector = network_by_id(network->uplink_id.value);
-    struct network_list list;
-    int rv;
-
     if (network->type == NETWORK_LAN) {
         *ret_uplink = *network;
         return ERROR_NONE;
     }
-    rv = network_get_many(tx->db, &selector, 1, tx->arena, &list, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    if (list.n_objects != 1) {
-        return error_set(error, ERROR_CORRUPT, "The uplink of network \"%s\" doesn't exist",
-                         network->name);
-    }
-    *ret_uplink = list.objects[0];
-    return ERROR_NONE;
+    return load_network(tx, network->uplink_id.value, ret_uplink, error);
 }
 
 int frontend_address_find_free(struct store_tx *tx, struct frontend_address *address,
@@ -112,6 +134,10 @@ int frontend_address_check_uplink(struct store_tx *tx, const struct frontend_add
     if (rv != ERROR_NONE) {
         return rv;
     }
+    if (ip_host_fault(&address->ip) != NULL) {
+        return frontend_check_uplink(&address->ip, &uplink,
+                                     error); /* The project isn't the cause. */
+    }
     rv =
         uplink.type == NETWORK_LAN
             ? frontend_address_check_lan(&address->ip, &uplink, projects, error)
@@ -133,7 +159,10 @@ int frontend_address_check_others(struct store_tx *tx, const struct frontend_add
         rv = store_uplink_find_subnet(tx, network, &address->ip, &subnet, error);
     }
     if (rv == ERROR_NONE && subnet.subnet != NULL) {
-        return overlap_host(address, error);
+        char host[IP_TEXT_SIZE];
+
+        ip_format_host(&address->ip, host);
+        return overlap_network(tx, address->kind, host, subnet.subnet, subnet.network_id, error);
     }
     if (rv == ERROR_NONE && network_is_served(network)) {
         rv = served_check_address(tx, address->text, error);

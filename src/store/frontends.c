@@ -160,19 +160,20 @@ static int already_exists(const struct store_frontend_request *r, struct error *
 }
 
 /* Rejects an IPv4 address in IPv6 spelling ("::ffff:198.51.100.23") for a load balancer, as Incus
- * does: it finds no route of the uplink for such an address. */
+ * does. */
 static int check_spelling(const struct store_frontend_request *r, const struct ip *ip,
                           struct error *error)
 {
-    char host[IP_TEXT_SIZE];
+    char text[IP_TEXT_SIZE];
 
     if (r->kind == FRONTEND_FORWARD || ip->family != 4 ||
         strchr(r->body->frontend.listen_address, ':') == NULL) {
         return ERROR_NONE;
     }
-    ip_format_host(ip, host);
-    return error_set(error, ERROR_INVALID, "Uplink network doesn't contain \"%s\" in its routes",
-                     host);
+    ip_format(ip, text);
+    return error_set(error, ERROR_INVALID,
+                     "Listen address \"%s\" is an IPv4 address in the notation of IPv6: use \"%s\"",
+                     r->body->frontend.listen_address, text);
 }
 
 /* Sets the ip and the text of ADDRESS to the body's address, or to a free one. */
@@ -235,9 +236,9 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = frontend_address_check_uplink(tx, &address, projects, error);
-    if (rv == ERROR_NONE && network->type == NETWORK_OVN) {
-        rv = check_spelling(r, &address.ip, error);
+    rv = network->type == NETWORK_OVN ? check_spelling(r, &address.ip, error) : ERROR_NONE;
+    if (rv == ERROR_NONE) {
+        rv = frontend_address_check_uplink(tx, &address, projects, error);
     }
     if (rv == ERROR_NONE) {
         rv = frontend_address_check_others(tx, &address, error);

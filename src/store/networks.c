@@ -419,7 +419,7 @@ static int prepare_change(struct store_network_request *r, struct store_tx *tx,
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = store_uplink_inherit_addresses(current, network, tx->arena, error);
+    rv = store_uplink_inherit_addresses(current, network, &uplink, tx->arena, error);
     if (rv == ERROR_NONE && network->uplink_id.set) {
         rv = store_uplink_check_subnets(current, network, &uplink, project, error);
         if (rv == ERROR_NONE) {

@@ -5,6 +5,7 @@
 #include "rules/config_key.h"
 #include "rules/external_subnet.h"
 #include "rules/network.h"
+#include "rules/network_range.h"
 #include "rules/project.h"
 #include "store/external_address.h"
 #include "store/lookup.h"
@@ -122,6 +123,27 @@ static bool has_subnet(const struct ip_subnet *subnets, size_t n_subnets,
     return false;
 }
 
+/* Checks the own addresses that NETWORK has and CURRENT doesn't. */
+static int check_own_addresses(const struct network *current, const struct network *network,
+                               const struct network *uplink, struct error *error)
+{
+    for (size_t i = 0; i < N_FAMILIES; i++) {
+        struct ip before;
+        struct ip ip;
+
+        if (!network_uplink_address(network, families[i].family, &ip) ||
+            (has_same_uplink(current, network) &&
+             network_uplink_address(current, families[i].family, &before) &&
+             ip_compare(&before, &ip) == 0)) {
+            continue;
+        }
+        if (external_subnet_check_host(&ip, uplink, error) != ERROR_NONE) {
+            return error_in_field(error, "config.%s", families[i].uplink_address);
+        }
+    }
+    return ERROR_NONE;
+}
+
 int store_uplink_check_subnets(const struct network *current, const struct network *network,
                                const struct network *uplink, const struct project *project,
                                struct error *error)
@@ -131,7 +153,7 @@ int store_uplink_check_subnets(const struct network *current, const struct netwo
     size_t n_before =
         has_same_uplink(current, network) ? external_subnets_of_network(current, before) : 0;
     size_t n_subnets = external_subnets_of_network(network, subnets);
-    int rv = ERROR_NONE;
+    int rv = check_own_addresses(current, network, uplink, error);
 
     for (size_t i = 0; rv == ERROR_NONE && i < n_subnets; i++) {
         if (has_subnet(before, n_before, &subnets[i])) {
@@ -205,19 +227,26 @@ static bool has_family(const struct network *network, size_t i)
 }
 
 int store_uplink_inherit_addresses(const struct network *current, struct network *network,
-                                   struct arena *arena, struct error *error)
+                                   const struct network *uplink, struct arena *arena,
+                                   struct error *error)
 {
     for (size_t i = 0; i < N_FAMILIES; i++) {
         const char *key = families[i].uplink_address;
         const char *before = string_map_get_or_empty(&current->config, key);
         const char *after = string_map_get_or_empty(&network->config, key);
+        bool is_offered = false;
+        struct ip ip;
 
         if (!has_same_uplink(current, network)) {
             if (strcmp(before, after) == 0) {
                 string_map_remove(&network->config, key);
             }
-        } else if (*before != '\0' && *after == '\0' && has_family(network, i) &&
-                   !string_map_set(&network->config, arena, key, before)) {
+        } else if (network->uplink_id.set && *after == '\0' && has_family(network, i) &&
+                   network_uplink_address(current, families[i].family, &ip) &&
+                   network_ranges_offer(uplink, &ip, &is_offered, error) != ERROR_NONE) {
+            return (int)error->code;
+        }
+        if (is_offered && !string_map_set(&network->config, arena, key, before)) {
             return error_no_memory(error);
         }
     }

@@ -26,19 +26,19 @@ MUST_CHECK int store_uplink_find(struct store_tx *tx, const struct network *curr
                                  struct network *ret_uplink, struct error *error);
 
 /* Checks that UPLINK and the restrictions of PROJECT allow the subnets that NETWORK routes without
- * translation, and its addresses for translation. Those that CURRENT has are allowed.
- * ERROR_INVALID. */
+ * translation, and its addresses for translation, and that a host can have its own addresses. Those
+ * that CURRENT has are allowed. ERROR_INVALID. */
 MUST_CHECK int store_uplink_check_subnets(const struct network *current,
                                           const struct network *network,
                                           const struct network *uplink,
                                           const struct project *project, struct error *error);
 
 /* A network's own addresses on the uplink are in its config. If a change omits them, this function
- * copies them from CURRENT. On another uplink it removes those of CURRENT, which are of no use
- * there. */
+ * copies those of CURRENT that UPLINK still offers. On another uplink it removes those of CURRENT,
+ * which are of no use there. UPLINK is read only if NETWORK has one. */
 MUST_CHECK int store_uplink_inherit_addresses(const struct network *current,
-                                              struct network *network, struct arena *arena,
-                                              struct error *error);
+                                              struct network *network, const struct network *uplink,
+                                              struct arena *arena, struct error *error);
 
 /* If the config lacks own addresses on the uplink, chooses free ones and adds them. SEED makes the
  * hardware address from which an IPv6 address can be derived. */

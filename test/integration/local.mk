@@ -29,6 +29,7 @@ dist_check_SCRIPTS += $(integration_scripts) $(integration_source_scripts) \
 	$(integration_long_scripts) test/integration/enter_kill.sh
 CODE_TESTS += $(integration_tests) $(integration_scripts)
 integration_python = \
+	test/integration/addresses.py \
 	test/integration/openapi.py \
 	test/integration/read_socket.py \
 	test/integration/restore_history.py \

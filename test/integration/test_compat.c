@@ -327,8 +327,8 @@ static void own_subnets_keep_to_the_restrictions(void **state)
     assert_error(
         "POST", "/1.0/networks/ovn0/load-balancers", "{\"listen_address\":\"::ffff:198.18.0.200\"}",
         400,
-        "Failed creating load balancer: Uplink network doesn't contain \"198.18.0.200/32\" "
-        "in its routes");
+        "Failed creating load balancer: Listen address \"::ffff:198.18.0.200\" is an IPv4 address "
+        "in the notation of IPv6: use \"198.18.0.200\"");
     assert_error("POST", "/1.0/networks",
                  N("c", "\"ipv4.address\":\"10.1.0.1/24\",\"ipv6.address\":\"none\""), 400,
                  "Uplink network doesn't contain \"10.1.0.0/24\" in its routes");

@@ -226,8 +226,8 @@ static void a_networks_own_address_has_one_listener(void **state)
     snprintf(body, sizeof body, "{\"listen_address\": \"%s\"}", theirs);
     snprintf(expected, sizeof expected,
              "Failed creating forward: Forward listen address \"%s\" overlaps with another network "
-             "or NIC",
-             theirs);
+             "or NIC: \"%s\" of network \"ovn1\" in project \"default\"",
+             theirs, theirs);
     assert_error("POST", LIST, body, 409, expected);
 
     snprintf(body, sizeof body, "{\"listen_address\": \"%s\"}", ours);
@@ -242,8 +242,8 @@ static void a_networks_own_address_has_one_listener(void **state)
     assert_int_equal(world_status(sock, "DELETE", path, NULL), 200);
     snprintf(expected, sizeof expected,
              "Failed creating load balancer: Load balancer listen address \"%s\" overlaps with "
-             "another network or NIC",
-             ours);
+             "another network or NIC: \"%s\" of network \"ovn0\" in project \"default\"",
+             ours, ours);
     assert_error("POST", "/1.0/networks/ovn1/load-balancers", body, 409, expected);
     assert_int_equal(world_status(sock, "POST", "/1.0/networks/ovn0/load-balancers", body), 201);
 

@@ -46,6 +46,8 @@ static void refusals_have_hints(void **state)
         {409, "Load balancer listen address \"192.0.2.1/32\" overlaps with another network or NIC",
          ". An address can be used only once on an uplink. To find its user, run `lbctl "
          "load-balancer list --all-projects` and `lbctl forward list --all-projects`"},
+        {409, "\"192.0.2.1\" overlaps with another network or NIC: \"192.0.2.1\" of network \"o\"",
+         ". An address can be used only once on an uplink: choose another one"},
         {409, "A load balancer for that listen address already exists",
          ". To change the existing record, use the commands set or edit"},
         {412, "ETag doesn't match: a vs b",

@@ -114,9 +114,7 @@ static void configs_are_validated(void **state)
         {NETWORK_OVN, "x1", OVN "user.a=b;volatile.other=1", ""},
         {NETWORK_OVN, "x1", "", "Option \"network\" is required"},
         {NETWORK_OVN, "x1", "foo=bar", "Invalid option for network \"x1\" option \"foo\""},
-        {NETWORK_PHYSICAL, "x1", "",
-         "Invalid value for network \"x1\" option \"parent\": Network interface is too short "
-         "(minimum 2 characters)"},
+        {NETWORK_PHYSICAL, "x1", "", "Option \"parent\" is required"},
         {(enum network_type)77, "x1", "", "Unknown driver"},
         /* A bridge is an interface. */
         {NETWORK_BRIDGE, "b", "",
