@@ -225,8 +225,7 @@ static void configs_are_validated(void **state)
          "Invalid value for network \"x1\" option \"tunnel.a.remote\": Not an IP address "
          "\"192.0.2.1,192.0.2.2\""},
         {NETWORK_BRIDGE, "x1", "tunnel.a.interface=",
-         "Invalid value for network \"x1\" option \"tunnel.a.interface\": Network interface is too "
-         "short (minimum 2 characters)"},
+         "Option \"tunnel.a.interface\" is required"},
         {NETWORK_BRIDGE, "x1", "bridge.driver=linux",
          "Invalid value for network \"x1\" option \"bridge.driver\": Invalid value \"linux\" (not "
          "one of [native openvswitch])"},
