@@ -112,15 +112,17 @@ static void yaml_that_could_surprise_is_refused(void **state)
 static void fields_are_checked(void **state)
 {
     static const struct field inner[] = {
-        {"name", FIELD_TEXT, NULL},
-        {"to", FIELD_TEXT_LIST, NULL},
-        {"on", FIELD_FLAG, NULL},
-        {NULL, FIELD_IGNORED, NULL},
+        {"name", FIELD_TEXT, NULL, FIELD_EDITED},
+        {"to", FIELD_TEXT_LIST, NULL, FIELD_EDITED},
+        {"on", FIELD_FLAG, NULL, FIELD_EDITED},
+        {0},
     };
     static const struct field fields[] = {
-        {"description", FIELD_TEXT, NULL},   {"config", FIELD_TEXT_MAP, NULL},
-        {"parts", FIELD_RECORD_LIST, inner}, {"status", FIELD_IGNORED, NULL},
-        {NULL, FIELD_IGNORED, NULL},
+        {"description", FIELD_TEXT, NULL, FIELD_EDITED},
+        {"config", FIELD_TEXT_MAP, NULL, FIELD_EDITED},
+        {"parts", FIELD_RECORD_LIST, inner, FIELD_EDITED},
+        {"status", FIELD_IGNORED, NULL, FIELD_EDITED},
+        {0},
     };
     static const struct {
         const char *yaml;

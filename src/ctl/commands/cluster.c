@@ -7,12 +7,18 @@
 #include <string.h>
 
 static const struct field member_fields[] = {
-    {"roles", FIELD_TEXT_LIST, NULL},      {"failure_domain", FIELD_TEXT, NULL},
-    {"description", FIELD_TEXT, NULL},     {"config", FIELD_TEXT_MAP, NULL},
-    {"groups", FIELD_TEXT_LIST, NULL},     {"server_name", FIELD_IGNORED, NULL},
-    {"url", FIELD_IGNORED, NULL},          {"database", FIELD_IGNORED, NULL},
-    {"status", FIELD_IGNORED, NULL},       {"message", FIELD_IGNORED, NULL},
-    {"architecture", FIELD_IGNORED, NULL}, {NULL, FIELD_IGNORED, NULL},
+    {"roles", FIELD_TEXT_LIST, NULL, FIELD_EDITED},
+    {"failure_domain", FIELD_TEXT, NULL, FIELD_EDITED},
+    {"description", FIELD_TEXT, NULL, FIELD_EDITED},
+    {"config", FIELD_TEXT_MAP, NULL, FIELD_EDITED},
+    {"groups", FIELD_TEXT_LIST, NULL, FIELD_EDITED},
+    {"server_name", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {"url", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {"database", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {"status", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {"message", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {"architecture", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {0},
 };
 
 static const char edit_notes[] =

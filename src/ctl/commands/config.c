@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 static const struct field server_fields[] = {
-    {"config", FIELD_TEXT_MAP, NULL},
-    {NULL, FIELD_IGNORED, NULL},
+    {"config", FIELD_TEXT_MAP, NULL, FIELD_EDITED},
+    {0},
 };
 
 static const char edit_notes[] =

@@ -7,25 +7,29 @@
 #include <string.h>
 
 static const struct field backend_fields[] = {
-    {"name", FIELD_TEXT, NULL},        {"description", FIELD_TEXT, NULL},
-    {"target_port", FIELD_TEXT, NULL}, {"target_address", FIELD_TEXT, NULL},
-    {NULL, FIELD_IGNORED, NULL},
+    {"name", FIELD_TEXT, NULL, FIELD_EDITED},
+    {"description", FIELD_TEXT, NULL, FIELD_EDITED},
+    {"target_port", FIELD_TEXT, NULL, FIELD_EDITED},
+    {"target_address", FIELD_TEXT, NULL, FIELD_EDITED},
+    {0},
 };
 
 static const struct field port_fields[] = {
-    {"description", FIELD_TEXT, NULL}, {"protocol", FIELD_TEXT, NULL},
-    {"listen_port", FIELD_TEXT, NULL}, {"target_backend", FIELD_TEXT_LIST, NULL},
-    {NULL, FIELD_IGNORED, NULL},
+    {"description", FIELD_TEXT, NULL, FIELD_EDITED},
+    {"protocol", FIELD_TEXT, NULL, FIELD_EDITED},
+    {"listen_port", FIELD_TEXT, NULL, FIELD_EDITED},
+    {"target_backend", FIELD_TEXT_LIST, NULL, FIELD_EDITED},
+    {0},
 };
 
 static const struct field load_balancer_fields[] = {
-    {"description", FIELD_TEXT, NULL},
-    {"config", FIELD_TEXT_MAP, NULL},
-    {"backends", FIELD_RECORD_LIST, backend_fields},
-    {"ports", FIELD_RECORD_LIST, port_fields},
-    {"listen_address", FIELD_IGNORED, NULL},
-    {"location", FIELD_IGNORED, NULL},
-    {NULL, FIELD_IGNORED, NULL},
+    {"description", FIELD_TEXT, NULL, FIELD_EDITED},
+    {"config", FIELD_TEXT_MAP, NULL, FIELD_EDITED},
+    {"backends", FIELD_RECORD_LIST, backend_fields, FIELD_EDITED},
+    {"ports", FIELD_RECORD_LIST, port_fields, FIELD_EDITED},
+    {"listen_address", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {"location", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {0},
 };
 
 static const char edit_notes[] =

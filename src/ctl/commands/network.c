@@ -6,11 +6,16 @@
 #include <string.h>
 
 static const struct field network_fields[] = {
-    {"description", FIELD_TEXT, NULL}, {"config", FIELD_TEXT_MAP, NULL},
-    {"name", FIELD_IGNORED, NULL},     {"type", FIELD_IGNORED, NULL},
-    {"used_by", FIELD_IGNORED, NULL},  {"managed", FIELD_IGNORED, NULL},
-    {"status", FIELD_IGNORED, NULL},   {"locations", FIELD_IGNORED, NULL},
-    {"project", FIELD_IGNORED, NULL},  {NULL, FIELD_IGNORED, NULL},
+    {"description", FIELD_TEXT, NULL, FIELD_EDITED},
+    {"config", FIELD_TEXT_MAP, NULL, FIELD_EDITED},
+    {"name", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {"type", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {"used_by", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {"managed", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {"status", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {"locations", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {"project", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {0},
 };
 
 static const char edit_notes[] =

@@ -7,9 +7,11 @@
 #include <string.h>
 
 static const struct field project_fields[] = {
-    {"description", FIELD_TEXT, NULL}, {"config", FIELD_TEXT_MAP, NULL},
-    {"name", FIELD_IGNORED, NULL},     {"used_by", FIELD_IGNORED, NULL},
-    {NULL, FIELD_IGNORED, NULL},
+    {"description", FIELD_TEXT, NULL, FIELD_EDITED},
+    {"config", FIELD_TEXT_MAP, NULL, FIELD_EDITED},
+    {"name", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {"used_by", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {0},
 };
 
 static const char edit_notes[] =

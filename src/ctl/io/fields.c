@@ -149,12 +149,12 @@ static int read_field(const json_t *value, const char *place, const struct field
     return LBSTATE_OK;
 }
 
-static bool is_field(const struct field *fields, const char *name)
+const struct field *fields_find(const struct field *fields, const char *name)
 {
     while (fields->name != NULL && strcmp(fields->name, name) != 0) {
         fields++;
     }
-    return fields->name != NULL;
+    return fields->name != NULL ? fields : NULL;
 }
 
 static int check_names(const json_t *value, const char *place, const struct field *fields,
@@ -165,7 +165,7 @@ static int check_names(const json_t *value, const char *place, const struct fiel
 
     json_object_foreach((json_t *)value, key, member)
     {
-        if (!is_field(fields, key)) {
+        if (fields_find(fields, key) == NULL) {
             return ctl_fail(error, LBSTATE_INVALID, "%s%s%s isn't a field of this record", place,
                             place[0] != '\0' ? "." : "", key);
         }
@@ -221,7 +221,7 @@ void fields_keep(json_t *record, const struct field *fields)
 
     json_object_foreach_safe(record, next, key, member)
     {
-        if (!is_field(fields, key)) {
+        if (fields_find(fields, key) == NULL) {
             json_object_del(record, key);
         }
     }

@@ -7,19 +7,30 @@
 
 #include <jansson.h>
 
+#define FIELD_WARNINGS_MAX 20
+
 enum field_type {
-    FIELD_IGNORED,  /* `show` prints it, but a PUT can't change it. */
-    FIELD_TEXT,     /* "" if it is absent. */
-    FIELD_FLAG,     /* true or false; omitted if it is absent. */
-    FIELD_TEXT_MAP, /* {} if it is absent. */
+    FIELD_IGNORED, /* The daemon or Incus prints it, but no record stores it. */
+    FIELD_TEXT,
+    FIELD_FLAG,
+    FIELD_INTEGER,
+    FIELD_TEXT_MAP,
     FIELD_TEXT_LIST,
     FIELD_RECORD_LIST
+};
+
+/* What `create` and `edit` do with a field of their input. */
+enum field_use {
+    FIELD_EDITED,
+    FIELD_FIXED, /* They don't send it: the command line or the daemon sets it. */
+    FIELD_API_2  /* They refuse it, because they write through /1.0, which lacks it. */
 };
 
 struct field {
     const char *name; /* NULL ends a list. */
     enum field_type type;
     const struct field *fields; /* Of the records of a FIELD_RECORD_LIST. */
+    enum field_use use;
 };
 
 /* Parses a record in YAML for a PUT or POST: returns all FIELDS but the ignored ones, in their
@@ -31,9 +42,13 @@ int fields_read(const char *text, size_t size, const struct field *fields, json_
 /* Gives the members of INPUT, a mapping, the types of FIELDS in place, and removes the ignored and
  * the null ones. It adds none. LBSTATE_INVALID, as input_fail() words it: a member has another
  * type, or isn't in FIELDS; the message suggests the nearest known name. If WARNINGS, an array,
- * isn't NULL, an unknown member is removed instead, and that message is appended. */
+ * isn't NULL, an unknown member is removed instead, and that message is appended; one last warning
+ * stands for all after the first FIELD_WARNINGS_MAX. Null within a map or list of texts is "". */
 int fields_check(struct input *input, const struct field *fields, json_t *warnings,
                  struct lbstate_error *error);
+
+/* Returns NULL if FIELDS has no field NAME. */
+const struct field *fields_find(const struct field *fields, const char *name);
 
 /* Removes the members from RECORD that aren't in FIELDS. */
 void fields_keep(json_t *record, const struct field *fields);

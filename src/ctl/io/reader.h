@@ -2,7 +2,9 @@
  * ends.
  *
  * A caller either takes a whole value, or enters a mapping or a list and takes its items one by
- * one. So a file of any size needs only the memory of the largest value that is taken.
+ * one. So a file of any size needs only the memory of the largest value that is taken, and of the
+ * keys of the entered mappings. A key that is there twice is refused, and so are YAML's anchors,
+ * aliases and tags.
  *
  * Each function returns an enum lbstate_code. LBSTATE_INVALID: the text is malformed or over a
  * limit; the message begins with "FILE:LINE: ". LBSTATE_REFUSED: the file can't be read.
@@ -15,12 +17,19 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#define READER_DEPTH_MAX 32 /* Lists and mappings within each other. */
+
+/* Limits of a value that is taken: the bytes of its keys and scalars, and the number of its parts. */
+#define READER_SIZE_MAX   ((size_t)16 * 1024 * 1024)
+#define READER_VALUES_MAX 1000000
+
 struct reader;
 struct input_lines;
 
 /* A value that was read, with the lines of its parts. Empty while it is zeroed. */
 struct input {
-    /* Scalars of YAML are strings (80 is "80") or null; fields_check() gives them their types. */
+    /* Scalars of YAML are strings (80 is "80") or null. JSON also has booleans, and integers from 0
+     * on; its other numbers are strings. fields_check() gives all their types. No string has a NUL. */
     json_t *json;
     const char *file;          /* For messages; borrowed from the caller of reader_new(). */
     size_t line;               /* Where the value begins, from 1. */
@@ -67,7 +76,8 @@ void input_close(struct input *input);
  * "config.ipv4.address". For a missing field it is the line of the nearest part that exists. */
 size_t input_line(const struct input *input, const char *field);
 
-/* Sets ERROR to "FILE:LINE: FIELD: message", and returns LBSTATE_INVALID. FIELD may be "". */
+/* Sets ERROR to "FILE:LINE: FIELD: message", and returns LBSTATE_INVALID. FIELD may be "". If the
+ * field has a character that only looks like ASCII, the message says so. */
 int input_fail(const struct input *input, const char *field, struct lbstate_error *error,
                const char *format, ...) __attribute__((format(printf, 4, 5)));
 

@@ -1,0 +1,296 @@
+/* Checks the names and types of the members of a record. */
+#include "ctl/guess.h"
+#include "ctl/io/fields.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* For the path of a value in a message. A longer one is truncated. */
+#define PATH_SIZE 512
+
+struct check {
+    const struct input *input;
+    json_t *warnings;
+    size_t n_unknown;
+    struct lbstate_error *error;
+};
+
+/* The way from a value up to the record, for which it is NULL. It becomes text only for a message. */
+struct place {
+    const struct place *parent;
+    const char *key; /* NULL: the value is in a list. */
+    size_t index;
+};
+
+static void write_path(const struct place *place, char path[PATH_SIZE])
+{
+    size_t size;
+
+    path[0] = '\0';
+    if (place == NULL) {
+        return;
+    }
+    write_path(place->parent, path);
+    size = strlen(path);
+    if (place->key != NULL) {
+        snprintf(path + size, PATH_SIZE - size, "%s%s", size > 0 ? "." : "", place->key);
+    } else {
+        snprintf(path + size, PATH_SIZE - size, "[%zu]", place->index);
+    }
+}
+
+static int fail_on_type(const struct check *check, const struct place *place, const json_t *value,
+                        const char *expected)
+{
+    char path[PATH_SIZE];
+
+    write_path(place, path);
+    if (json_is_string(value)) {
+        const char *text = json_string_value(value);
+        const char *colon = strchr(text, ':');
+        bool lacks_space = strstr(expected, "mapping") != NULL && colon != NULL && colon[1] != ' ';
+
+        return input_fail(check->input, path, check->error, "Expected %s, found \"%.80s\"%s",
+                          expected, text, lacks_space ? ". A colon needs a space after it" : "");
+    }
+    return input_fail(check->input, path, check->error, "Expected %s, found %s", expected,
+                      json_is_object(value)    ? "a mapping"
+                      : json_is_array(value)   ? "a list"
+                      : json_is_integer(value) ? "a number"
+                      : json_is_null(value)    ? "nothing"
+                      : json_is_true(value)    ? "true"
+                                               : "false");
+}
+
+/* Leaves GUESS->best empty if no name is similar. Case doesn't count as a difference. */
+static void guess_field(const struct field *fields, const char *key, struct guess *guess)
+{
+    char word[GUESS_SIZE_MAX];
+    size_t size = strlen(key);
+
+    *guess = (struct guess){.word = word, .size = size};
+    for (size_t i = 0; i < size && i < sizeof word; i++) {
+        word[i] = key[i] >= 'A' && key[i] <= 'Z' ? (char)(key[i] - 'A' + 'a') : key[i];
+    }
+    for (; fields->name != NULL; fields++) {
+        if (fields->type != FIELD_IGNORED) {
+            guess_try(guess, fields->name, strlen(fields->name));
+        }
+    }
+    guess->word = NULL;
+}
+
+static int fail_on_name(const struct check *check, const struct place *place,
+                        const struct field *fields, struct lbstate_error *error)
+{
+    char names[PATH_SIZE] = "";
+    char path[PATH_SIZE];
+    struct guess guess;
+
+    write_path(place, path);
+    guess_field(fields, place->key, &guess);
+    if (guess.best[0] != '\0') {
+        return input_fail(check->input, path, error, "Unknown field. Did you mean \"%s\"?",
+                          guess.best);
+    }
+    for (; fields->name != NULL; fields++) {
+        size_t size = strlen(names);
+
+        if (fields->type != FIELD_IGNORED) {
+            snprintf(names + size, sizeof names - size, "%s%s", size > 0 ? ", " : "", fields->name);
+        }
+    }
+    return input_fail(check->input, path, error, "Unknown field. The fields here are: %s", names);
+}
+
+/* A message that was truncated within a character isn't UTF-8, which json_string() would refuse. */
+static int warn(const struct check *check, const struct lbstate_error *warning)
+{
+    return json_array_append_new(check->warnings, json_string_nocheck(warning->message)) == 0
+               ? LBSTATE_OK
+               : ctl_no_memory(check->error);
+}
+
+static int report_unknown(struct check *check, const struct place *place,
+                          const struct field *fields)
+{
+    struct lbstate_error warning;
+
+    if (check->warnings == NULL) {
+        return fail_on_name(check, place, fields, check->error);
+    }
+    check->n_unknown++;
+    if (check->n_unknown > FIELD_WARNINGS_MAX + 1) {
+        return LBSTATE_OK;
+    }
+    if (check->n_unknown > FIELD_WARNINGS_MAX) {
+        input_fail(check->input, "", &warning, "The record has further unknown fields");
+    } else {
+        fail_on_name(check, place, fields, &warning);
+    }
+    return warn(check, &warning);
+}
+
+/* Each check_* function sets *RET_NEW to a new reference if VALUE must be replaced. */
+
+static int check_text(const struct check *check, const struct place *place, const json_t *value,
+                      json_t **ret_new)
+{
+    char number[24];
+
+    if (json_is_string(value)) {
+        return LBSTATE_OK;
+    }
+    if (json_is_object(value) || json_is_array(value)) {
+        return fail_on_type(check, place, value, "a text");
+    }
+    snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
+    *ret_new = json_string(json_is_null(value)    ? ""
+                           : json_is_true(value)  ? "true"
+                           : json_is_false(value) ? "false"
+                                                  : number);
+    return *ret_new != NULL ? LBSTATE_OK : ctl_no_memory(check->error);
+}
+
+static int check_flag(const struct check *check, const struct place *place, const json_t *value,
+                      json_t **ret_new)
+{
+    static const char *const words[] = {"false", "true", "False", "True", "FALSE", "TRUE"};
+
+    if (json_is_boolean(value)) {
+        return LBSTATE_OK;
+    }
+    for (size_t i = 0; json_is_string(value) && i < sizeof words / sizeof words[0]; i++) {
+        if (strcmp(json_string_value(value), words[i]) == 0) {
+            *ret_new = json_boolean(i % 2 == 1);
+            return LBSTATE_OK;
+        }
+    }
+    return fail_on_type(check, place, value, "true or false");
+}
+
+static int check_integer(const struct check *check, const struct place *place, const json_t *value,
+                         json_t **ret_new)
+{
+    const char *text = json_is_string(value) ? json_string_value(value) : "";
+    const char *digits = text + (text[0] == '-');
+    long long number;
+    char *end;
+
+    if (json_is_integer(value)) {
+        return LBSTATE_OK;
+    }
+    errno = 0;
+    number = strtoll(text, &end, 10);
+    if (digits[0] < '0' || digits[0] > '9' || *end != '\0' || errno != 0) {
+        return fail_on_type(check, place, value, "a whole number");
+    }
+    *ret_new = json_integer(number);
+    return *ret_new != NULL ? LBSTATE_OK : ctl_no_memory(check->error);
+}
+
+static int check_map(const struct check *check, const struct place *place, json_t *map)
+{
+    int rv = LBSTATE_OK;
+
+    if (!json_is_object(map)) {
+        return fail_on_type(check, place, map, "a mapping of keys to texts");
+    }
+    for (void *i = json_object_iter(map); i != NULL && rv == LBSTATE_OK;
+         i = json_object_iter_next(map, i)) {
+        const struct place inner = {.parent = place, .key = json_object_iter_key(i)};
+        json_t *replacement = NULL;
+
+        rv = check_text(check, &inner, json_object_iter_value(i), &replacement);
+        if (replacement != NULL) {
+            json_object_iter_set_new(map, i, replacement); /* Allocates nothing. */
+        }
+    }
+    return rv;
+}
+
+static int check_record(struct check *check, const struct place *place, json_t *record,
+                        const struct field *fields);
+
+static int check_list(struct check *check, const struct place *place, json_t *list,
+                      const struct field *field)
+{
+    int rv = LBSTATE_OK;
+
+    if (!json_is_array(list)) {
+        return fail_on_type(check, place, list, "a list");
+    }
+    for (size_t i = 0; i < json_array_size(list) && rv == LBSTATE_OK; i++) {
+        const struct place inner = {.parent = place, .index = i};
+        json_t *element = json_array_get(list, i);
+        json_t *replacement = NULL;
+
+        rv = field->type == FIELD_TEXT_LIST ? check_text(check, &inner, element, &replacement)
+                                            : check_record(check, &inner, element, field->fields);
+        if (replacement != NULL) {
+            json_array_set_new(list, i, replacement); /* Allocates nothing. */
+        }
+    }
+    return rv;
+}
+
+static int check_member(struct check *check, const struct place *place, json_t *value,
+                        const struct field *field, json_t **ret_new)
+{
+    switch (field->type) {
+    case FIELD_TEXT:
+        return check_text(check, place, value, ret_new);
+    case FIELD_FLAG:
+        return check_flag(check, place, value, ret_new);
+    case FIELD_INTEGER:
+        return check_integer(check, place, value, ret_new);
+    case FIELD_TEXT_MAP:
+        return check_map(check, place, value);
+    case FIELD_TEXT_LIST:
+    case FIELD_RECORD_LIST:
+        return check_list(check, place, value, field);
+    case FIELD_IGNORED:
+        break;
+    }
+    return LBSTATE_OK;
+}
+
+static int check_record(struct check *check, const struct place *place, json_t *record,
+                        const struct field *fields)
+{
+    int rv = LBSTATE_OK;
+    void *next;
+
+    if (!json_is_object(record)) {
+        return fail_on_type(check, place, record, "a mapping");
+    }
+    for (void *i = json_object_iter(record); i != NULL && rv == LBSTATE_OK; i = next) {
+        const struct place inner = {.parent = place, .key = json_object_iter_key(i)};
+        const struct field *field = fields_find(fields, inner.key);
+        json_t *value = json_object_iter_value(i);
+        json_t *replacement = NULL;
+
+        next = json_object_iter_next(record, i);
+        if (field == NULL) {
+            rv = report_unknown(check, &inner, fields);
+        }
+        if (field == NULL || field->type == FIELD_IGNORED || json_is_null(value)) {
+            json_object_del(record, inner.key);
+            continue;
+        }
+        rv = check_member(check, &inner, value, field, &replacement);
+        if (replacement != NULL) {
+            json_object_iter_set_new(record, i, replacement);
+        }
+    }
+    return rv;
+}
+
+int fields_check(struct input *input, const struct field *fields, json_t *warnings,
+                 struct lbstate_error *error)
+{
+    struct check check = {.input = input, .warnings = warnings, .error = error};
+
+    return check_record(&check, NULL, input->json, fields);
+}
