@@ -8,6 +8,7 @@
  * A row has the collection, its routes (routes.c), its path without the version, and the handler
  * that renames a record in /1.0 (NULL: there is none). */
 #define API_COLLECTIONS(X)                                                                         \
+    X(api_settings, ROUTES_NONE, "", NULL)                                                         \
     X(api_cluster_groups, ROUTES_V1, "/cluster/groups", collection_rename)                         \
     X(api_projects, ROUTES_BOTH, "/projects", collection_rename)                                   \
     X(api_networks, ROUTES_BOTH, "/networks", collection_rename)                                   \

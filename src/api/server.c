@@ -149,7 +149,7 @@ static void answer_get(struct api_call *call, const struct string_map *config, i
 
 static void finish_get(struct api_call *call, struct store_request *done)
 {
-    answer_get(call, &((const struct store_server_request *)done)->config, done->revision);
+    answer_get(call, &((const struct store_server_request *)done)->stored.config, done->revision);
 }
 
 /* Sets CONFIG to the strings of the object JSON, which are borrowed. */

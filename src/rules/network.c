@@ -320,3 +320,39 @@ int network_validate(const struct network *network, struct error *error)
 {
     return network_validate_change(NULL, network, error);
 }
+
+/* Checks KEY of NETWORK as if it were the only one. */
+static int check_key_alone(const struct network *network, const char *key, struct error *error)
+{
+    const struct config_rule *rule = config_rule_find(network_rules(network->type), key);
+    struct string_pair pair = {key, string_map_get_or_empty(&network->config, key)};
+    struct network alone = *network;
+
+    alone.config = (struct string_map){.pairs = &pair, .n_pairs = 1};
+    if (rule == NULL) {
+        return check_other_key(&alone, &pair, error);
+    }
+    if (strcmp(pair.value, "auto") == 0 &&
+        (strcmp(key, "ipv4.address") == 0 || strcmp(key, "ipv6.address") == 0)) {
+        error_set(error, ERROR_INVALID,
+                  "A restore chooses no address: set %s to a subnet or to \"none\"", key);
+        return error_in_field(error, "config.%s", key);
+    }
+    return check_value(&alone, rule, key, pair.value, error);
+}
+
+int network_check_syntax(const struct network *network, struct error *error)
+{
+    int rv = ERROR_NONE;
+
+    for (const struct config_rule *rule = network_rules(network->type);
+         rv == ERROR_NONE && rule->key != NULL; rule++) {
+        if (rule->required) {
+            rv = check_key_alone(network, rule->key, error);
+        }
+    }
+    for (size_t i = 0; rv == ERROR_NONE && i < network->config.n_pairs; i++) {
+        rv = check_key_alone(network, network->config.pairs[i].key, error);
+    }
+    return rv;
+}

@@ -39,6 +39,10 @@ MUST_CHECK int network_validate(const struct network *network, struct error *err
 MUST_CHECK int network_validate_change(const struct network *current, const struct network *network,
                                        struct error *error);
 
+/* Checks each config key and its value alone, as every release has done. The value "auto" is
+ * refused, because it is never stored. */
+MUST_CHECK int network_check_syntax(const struct network *network, struct error *error);
+
 /* Returns the network's own address of FAMILY on its uplink, from volatile.network.ipv4.address or
  * .ipv6.address; false if it has none. */
 bool network_uplink_address(const struct network *network, int family, struct ip *ret_ip);

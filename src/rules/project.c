@@ -113,7 +113,7 @@ static int check_restricted_subnets(const char *value, struct error *error)
     return rv;
 }
 
-int project_validate(const struct project *project, struct error *error)
+int project_check_syntax(const struct project *project, struct error *error)
 {
     for (size_t i = 0; i < project->config.n_pairs; i++) {
         const struct string_pair *pair = &project->config.pairs[i];
@@ -138,6 +138,16 @@ int project_validate(const struct project *project, struct error *error)
         if (rv != ERROR_NONE) {
             return cause_config(rv, pair->key, error);
         }
+    }
+    return ERROR_NONE;
+}
+
+int project_validate(const struct project *project, struct error *error)
+{
+    int rv = project_check_syntax(project, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
     }
     if (config_is_true(string_map_get_or_empty(&project->config, "restricted")) &&
         config_is_false(string_map_get_or_empty(&project->config, "features.profiles"))) {

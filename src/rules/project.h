@@ -20,6 +20,9 @@ MUST_CHECK int project_validate_name(const char *name, struct error *error);
  * ERROR_TOO_LARGE: see record_size.h. */
 MUST_CHECK int project_validate(const struct project *project, struct error *error);
 
+/* The part of project_validate() that checks each key and its value alone. */
+MUST_CHECK int project_check_syntax(const struct project *project, struct error *error);
+
 /* Sets the absent features that Incus enables for a new project. */
 MUST_CHECK int project_fill_config(struct project *project, struct arena *arena,
                                    struct error *error);
@@ -36,8 +39,8 @@ bool project_allows_networks(const struct project *project, size_t n);
 /* True: users of the project may see and use the network with that name. */
 bool project_allows_network(const struct project *project, const char *network);
 
-/* True: a project with its own networks also uses this network of "default". For that the project
- * must be restricted, and have the name in restricted.networks.access. */
+/* True: a project with its own networks also uses this network of "default", unless it has one of
+ * that name. For that it must be restricted, and have the name in restricted.networks.access. */
 bool project_shares_network(const struct project *project, const char *network);
 
 /* True: networks of the project may use this uplink. */

@@ -8,6 +8,7 @@
 #include "rules/project.h"
 #include "rules/restricted_subnet.h"
 #include "rules/text.h"
+#include "store/lookup.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -483,19 +484,26 @@ int store_dependents_check_features(const struct store_project *current,
     return ERROR_NONE;
 }
 
-/* A project can't share a network that has the name of one of its own. */
-static int check_shared_networks(const struct store_project *current, const struct project *changed,
-                                 struct error *error)
+/* A project can't begin to share a network of "default" that has the name of one of its own. */
+static int check_shared_networks(struct store_tx *tx, const struct store_project *current,
+                                 const struct project *changed, struct error *error)
 {
-    for (size_t i = 0; i < current->n_used_by; i++) {
-        if (project_shares_network(changed, current->used_by[i].network)) {
-            return error_set(error, ERROR_INVALID,
-                             "Network \"%s\" in restricted.networks.access conflicts with an "
-                             "existing project network",
-                             current->used_by[i].network);
+    int rv = ERROR_NONE;
+
+    for (size_t i = 0; rv == ERROR_NONE && i < current->n_used_by; i++) {
+        const char *name = current->used_by[i].network;
+
+        if (!project_shares_network(&current->project, name)) {
+            rv = store_check_not_shared(tx, changed, name, error);
+        }
+        if (rv == ERROR_INVALID) {
+            error_set(error, ERROR_INVALID,
+                      "Network \"%s\" in restricted.networks.access conflicts with an existing "
+                      "project network",
+                      name);
         }
     }
-    return ERROR_NONE;
+    return rv;
 }
 
 static int check_limit(const struct store_project *current, const struct project *changed,
@@ -519,10 +527,8 @@ static int check_restrictions(struct store_tx *tx, const struct network *network
     const struct parent after = {.project = changed};
     const char *uplink = string_map_get_or_empty(&network->config, "network");
 
-    if ((project_allows_network(current, network->name) &&
-         !project_allows_network(changed, network->name)) ||
-        (network->type == NETWORK_LAN && project_allows_lans(current) &&
-         !project_allows_lans(changed))) {
+    if (network->type == NETWORK_LAN && project_allows_lans(current) &&
+        !project_allows_lans(changed)) {
         add(obstacles, "network \"%s\": Network not allowed in project", network->name);
         return ERROR_NONE;
     }
@@ -543,7 +549,7 @@ int store_dependents_check_project(struct store_tx *tx, const struct store_proje
     struct network_list networks;
     int rv;
 
-    rv = check_shared_networks(current, changed, error);
+    rv = check_shared_networks(tx, current, changed, error);
     if (rv == ERROR_NONE) {
         rv = check_limit(current, changed, error);
     }

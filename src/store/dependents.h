@@ -2,7 +2,7 @@
  * depend on it.
  *
  * A change is rejected if it makes a valid dependent record invalid, because such a record could
- * neither be changed nor be restored from a backup. Records that were invalid before don't count.
+ * not be created again. Records that were invalid before don't count.
  * The message names the first records concerned. Errors are ERROR_INVALID and those of the
  * store. */
 #ifndef LBSTATE_STORE_DEPENDENTS_H

@@ -94,6 +94,16 @@ static int load_uplink(struct store_tx *tx, const struct network *network,
     return load_network(tx, network->uplink_id.value, ret_uplink, error);
 }
 
+int frontend_address_check_network(const struct frontend_address *address, struct error *error)
+{
+    if (address->network->type == NETWORK_OVN && !address->network->uplink_id.set) {
+        error_set(error, ERROR_INVALID, "Isolated OVN network cannot use network %ss",
+                  frontend_kind_name(address->kind));
+        return error_in_field(error, "network");
+    }
+    return ERROR_NONE;
+}
+
 int frontend_address_find_free(struct store_tx *tx, struct frontend_address *address,
                                const struct store_projects *projects, struct address_cache *cache,
                                struct error *error)
@@ -148,8 +158,8 @@ int frontend_address_check_uplink(struct store_tx *tx, const struct frontend_add
     return frontend_check_uplink(&address->ip, &uplink, error);
 }
 
-int frontend_address_check_others(struct store_tx *tx, const struct frontend_address *address,
-                                  struct error *error)
+int frontend_address_check_subnets(struct store_tx *tx, const struct frontend_address *address,
+                                   struct error *error)
 {
     const struct network *network = address->network;
     struct network_external_subnet subnet = {.subnet = NULL};
@@ -164,7 +174,15 @@ int frontend_address_check_others(struct store_tx *tx, const struct frontend_add
         ip_format_host(&address->ip, host);
         return overlap_network(tx, address->kind, host, subnet.subnet, subnet.network_id, error);
     }
-    if (rv == ERROR_NONE && network_is_served(network)) {
+    return rv;
+}
+
+int frontend_address_check_others(struct store_tx *tx, const struct frontend_address *address,
+                                  struct error *error)
+{
+    int rv = frontend_address_check_subnets(tx, address, error);
+
+    if (rv == ERROR_NONE && network_is_served(address->network)) {
         rv = served_check_address(tx, address->text, error);
     }
     return rv;

@@ -19,6 +19,10 @@ struct frontend_address {
     bool is_networks_own;    /* The network's own address on the uplink, without a frontend. */
 };
 
+/* Checks that the network of ADDRESS has an uplink, or is a lan network. ERROR_INVALID. */
+MUST_CHECK int frontend_address_check_network(const struct frontend_address *address,
+                                              struct error *error);
+
 /* Replaces the ip of ADDRESS by a free one of its family. Errors of free_address_find(). */
 MUST_CHECK int frontend_address_find_free(struct store_tx *tx, struct frontend_address *address,
                                           const struct store_projects *projects,
@@ -43,8 +47,12 @@ MUST_CHECK int frontend_address_check_uplink(struct store_tx *tx,
                                              const struct store_projects *projects,
                                              struct error *error);
 
-/* Checks that ADDRESS is in no subnet of another network, and passes served_check_address() if
- * its network is served. */
+/* Checks that ADDRESS is in no subnet of another network. */
+MUST_CHECK int frontend_address_check_subnets(struct store_tx *tx,
+                                              const struct frontend_address *address,
+                                              struct error *error);
+
+/* frontend_address_check_subnets(), and served_check_address() if the network is served. */
 MUST_CHECK int frontend_address_check_others(struct store_tx *tx,
                                              const struct frontend_address *address,
                                              struct error *error);

@@ -1,5 +1,6 @@
 #include "store/frontends.h"
 
+#include "entity/network.mapper.h"
 #include "rules/config_key.h"
 #include "rules/network.h"
 #include "store/frontend_address.h"
@@ -20,10 +21,9 @@ static int fail(const struct store_frontend_request *r, const char *doing, struc
     return error_prefix(error, "Failed %s %s: ", doing, frontend_kind_name(r->kind));
 }
 
-/* Finds the network. ERROR_INVALID: its type has no frontends. */
-static int find_network(const struct store_frontend_request *r, struct store_tx *tx,
-                        struct store_projects *ret_projects, struct network *ret_network,
-                        struct error *error)
+int store_frontend_find_network(const struct store_frontend_request *r, struct store_tx *tx,
+                                struct store_projects *ret_projects, struct network *ret_network,
+                                struct error *error)
 {
     int rv;
 
@@ -31,7 +31,9 @@ static int find_network(const struct store_frontend_request *r, struct store_tx 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = store_load_network(tx, ret_projects, r->network, ret_network, error);
+    rv = r->is_exact ? network_get_one(tx->db, ret_projects->effective.id, r->network, tx->arena,
+                                       ret_network, error)
+                     : store_load_network(tx, ret_projects, r->network, ret_network, error);
     if (rv == ERROR_NONE && !network_type_has_frontends(ret_network->type)) {
         rv = error_set(error, ERROR_INVALID, "Network driver \"%s\" does not support %ss",
                        network_type_name(ret_network->type), frontend_kind_name(r->kind));
@@ -79,7 +81,7 @@ int store_frontend_list(struct store_request *request, struct store_tx *tx, stru
     struct store_frontend_request *r = from_base(request);
     struct store_projects projects;
     struct network network;
-    int rv = find_network(r, tx, &projects, &network, error);
+    int rv = store_frontend_find_network(r, tx, &projects, &network, error);
 
     if (rv != ERROR_NONE) {
         return rv;
@@ -96,7 +98,7 @@ int store_frontend_get(struct store_request *request, struct store_tx *tx, struc
     struct network network;
     int rv;
 
-    rv = find_network(r, tx, &projects, &network, error);
+    rv = store_frontend_find_network(r, tx, &projects, &network, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -137,8 +139,8 @@ int store_frontend_find(struct store_request *request, struct store_tx *tx, stru
     return ERROR_NONE;
 }
 
-static int log_change(struct store_tx *tx, enum change_type type, const struct network *network,
-                      const struct frontend_record *record, struct error *error)
+int store_frontend_log(struct store_tx *tx, enum change_type type, const struct network *network,
+                       const struct frontend_record *record, struct error *error)
 {
     const struct change change = {
         .type = type,
@@ -206,12 +208,10 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
     int64_t id;
     int rv;
 
-    if (network->type == NETWORK_OVN && !network->uplink_id.set) {
-        error_set(error, ERROR_INVALID, "Isolated OVN network cannot use network %ss",
-                  frontend_kind_name(r->kind));
-        return error_in_field(error, "network");
+    rv = frontend_address_check_network(&address, error);
+    if (rv == ERROR_NONE) {
+        rv = frontend_record_merge(r->body, false, tx->arena, &record, error);
     }
-    rv = frontend_record_merge(r->body, false, tx->arena, &record, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -254,7 +254,7 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
     if (rv == ERROR_NONE) {
         rv = store_blame(frontend_address_hold(tx, &address, id, error), "listen_address", error);
     }
-    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_CREATE, network, &record, error);
+    return rv != ERROR_NONE ? rv : store_frontend_log(tx, CHANGE_CREATE, network, &record, error);
 }
 
 int store_frontend_create(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -262,7 +262,7 @@ int store_frontend_create(struct store_request *request, struct store_tx *tx, st
     struct store_frontend_request *r = from_base(request);
     struct store_projects projects;
     struct network network;
-    int rv = find_network(r, tx, &projects, &network, error);
+    int rv = store_frontend_find_network(r, tx, &projects, &network, error);
 
     if (rv != ERROR_NONE) {
         return rv;
@@ -297,7 +297,7 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
         return ERROR_NONE;
     }
     rv = frontend_record_update(tx, &record, error);
-    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_UPDATE, network, &record, error);
+    return rv != ERROR_NONE ? rv : store_frontend_log(tx, CHANGE_UPDATE, network, &record, error);
 }
 
 int store_frontend_update(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -308,7 +308,7 @@ int store_frontend_update(struct store_request *request, struct store_tx *tx, st
     struct network network;
     int rv;
 
-    rv = find_network(r, tx, &projects, &network, error);
+    rv = store_frontend_find_network(r, tx, &projects, &network, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -329,7 +329,7 @@ int store_frontend_delete(struct store_request *request, struct store_tx *tx, st
     struct network network;
     int rv;
 
-    rv = find_network(r, tx, &projects, &network, error);
+    rv = store_frontend_find_network(r, tx, &projects, &network, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -347,7 +347,7 @@ int store_frontend_delete(struct store_request *request, struct store_tx *tx, st
         return fail(r, "deleting", error);
     }
     /* The response of /2.0 is made from the first change. */
-    rv = log_change(tx, CHANGE_DELETE, &network, &record, error);
+    rv = store_frontend_log(tx, CHANGE_DELETE, &network, &record, error);
     if (rv != ERROR_NONE) {
         return rv;
     }

@@ -6,6 +6,8 @@
 #include "rules/frontend.h"
 #include "store/free_address.h"
 #include "store/frontend_index.h"
+#include "store/frontend_record.h"
+#include "store/lookup.h"
 #include "store/store.h"
 
 struct store_frontend_request {
@@ -18,6 +20,7 @@ struct store_frontend_request {
     const char *listen_address;       /* Any spelling; unused by create and list. */
     const struct frontend_body *body; /* Create and update. */
     bool patch;                       /* Update: keep fields that the body doesn't name. */
+    bool is_exact; /* Restore, and the get before it: ignore which networks the project allows. */
     /* Create. If it isn't NULL, the address 0.0.0.0 or :: stands for a free one. */
     struct address_cache *addresses;
 
@@ -53,5 +56,17 @@ MUST_CHECK int store_frontend_update(struct store_request *request, struct store
                                      struct error *error);
 MUST_CHECK int store_frontend_delete(struct store_request *request, struct store_tx *tx,
                                      struct error *error);
+
+/* -- Shared with the restore -- */
+
+/* Finds the network of R. Errors of the list. */
+MUST_CHECK int store_frontend_find_network(const struct store_frontend_request *r,
+                                           struct store_tx *tx, struct store_projects *ret_projects,
+                                           struct network *ret_network, struct error *error);
+
+/* store_tx_log() for RECORD of NETWORK. */
+MUST_CHECK int store_frontend_log(struct store_tx *tx, enum change_type type,
+                                  const struct network *network,
+                                  const struct frontend_record *record, struct error *error);
 
 #endif

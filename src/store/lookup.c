@@ -36,19 +36,47 @@ int store_find_projects(struct store_tx *tx, const char *project,
     return ERROR_NONE;
 }
 
+static int find_in_default(struct store_tx *tx, const char *network, struct network *ret_network,
+                           struct error *error)
+{
+    int64_t id;
+    int rv = project_id(tx->db, PROJECT_DEFAULT, &id, error);
+
+    return rv != ERROR_NONE ? rv
+                            : network_get_one(tx->db, id, network, tx->arena, ret_network, error);
+}
+
 int store_find_network(struct store_tx *tx, const struct store_projects *projects,
                        const char *network, struct network *ret_network, struct error *error)
 {
-    struct project owner = projects->effective;
-    int rv;
+    int rv =
+        network_get_one(tx->db, projects->effective.id, network, tx->arena, ret_network, error);
 
-    if (project_shares_network(&projects->requested, network)) {
-        rv = project_get_one(tx->db, PROJECT_DEFAULT, tx->arena, &owner, error);
-        if (rv != ERROR_NONE) {
-            return rv;
-        }
+    if (rv != ERROR_NOT_FOUND || !project_shares_network(&projects->requested, network)) {
+        return rv;
     }
-    return network_get_one(tx->db, owner.id, network, tx->arena, ret_network, error);
+    error_clear(error);
+    return find_in_default(tx, network, ret_network, error);
+}
+
+int store_check_not_shared(struct store_tx *tx, const struct project *project, const char *network,
+                           struct error *error)
+{
+    struct network shared;
+    int rv = project_shares_network(project, network) ? find_in_default(tx, network, &shared, error)
+                                                      : ERROR_NOT_FOUND;
+
+    if (rv == ERROR_NOT_FOUND) {
+        error_clear(error);
+        return ERROR_NONE;
+    }
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    return error_set(error, ERROR_INVALID,
+                     "Network name \"%s\" is reserved for a network shared from the default "
+                     "project",
+                     network);
 }
 
 int store_check_network_allowed(const struct store_projects *projects, const char *network,

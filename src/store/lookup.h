@@ -19,11 +19,16 @@ int store_blame(int rv, const char *field, struct error *error);
 MUST_CHECK int store_find_projects(struct store_tx *tx, const char *project,
                                    struct store_projects *ret_projects, struct error *error);
 
-/* Finds a network of the effective project, or one of "default" that the requested project shares.
- * ERROR_NOT_FOUND: `Network not found`. */
+/* Finds a network of the effective project, or else one of "default" that the requested project
+ * shares. ERROR_NOT_FOUND: `Network not found`. */
 MUST_CHECK int store_find_network(struct store_tx *tx, const struct store_projects *projects,
                                   const char *network, struct network *ret_network,
                                   struct error *error);
+
+/* Checks that a network of PROJECT with this name hides none that PROJECT shares with "default".
+ * ERROR_INVALID. */
+MUST_CHECK int store_check_not_shared(struct store_tx *tx, const struct project *project,
+                                      const char *network, struct error *error);
 
 /* Checks that the requested project may use NETWORK. ERROR_NOT_FOUND: it may not; the error is the
  * same as for a network that doesn't exist. */

@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int log_change(struct store_tx *tx, enum change_type type, const struct network *network,
+int store_network_log(struct store_tx *tx, enum change_type type, const struct network *network,
                       struct error *error)
 {
     const struct change change = {.type = type,
@@ -122,6 +122,16 @@ static int find_shared(struct store_tx *tx, const struct store_projects *project
     return network_get_many(tx->db, &selector, 1, tx->arena, list, error);
 }
 
+static bool has_network(const struct network_list *list, const char *name)
+{
+    for (size_t i = 0; i < list->n_objects; i++) {
+        if (strcmp(list->objects[i].name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int store_network_list(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct store_network_request *r = from_base(request);
@@ -158,7 +168,7 @@ int store_network_list(struct store_request *request, struct store_tx *tx, struc
         const char *name = shared.objects[i].name;
 
         if (project_shares_network(&projects.requested, name) &&
-            project_allows_network(&projects.requested, name)) {
+            project_allows_network(&projects.requested, name) && !has_network(&list, name)) {
             result[n++].network = shared.objects[i];
         }
     }
@@ -176,8 +186,10 @@ int store_network_get(struct store_request *request, struct store_tx *tx, struct
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = store_find_network(tx, &projects, r->network, &network, error);
-    if (rv == ERROR_NONE) {
+    rv = r->is_exact ? network_get_one(tx->db, projects.requested.id, r->network, tx->arena,
+                                       &network, error)
+                     : store_find_network(tx, &projects, r->network, &network, error);
+    if (rv == ERROR_NONE && !r->is_exact) {
         rv = store_check_network_allowed(&projects, r->network, error);
     }
     return rv != ERROR_NONE ? rv : return_network(r, tx, &network, error);
@@ -202,44 +214,37 @@ int store_network_leases(struct store_request *request, struct store_tx *tx, str
     return rv != ERROR_NONE ? rv : return_network(r, tx, &network, error);
 }
 
-/* Enforces the project's limits.networks. */
-static int check_limit(struct store_tx *tx, const struct project *project, struct error *error)
+int store_network_check_limit(struct store_tx *tx, const struct project *project,
+                              struct error *error)
 {
-    struct store_user *users;
-    size_t n_users;
+    static const struct db_stmt count = {
+        .name = "networks.count_by_project",
+        .sql = "SELECT count(*) FROM networks WHERE project_id = ?",
+        .n_params = 1,
+        .n_columns = 1,
+    };
+    const struct db_value param = db_integer(project->id);
+    struct db_rows rows;
     int rv;
 
     if (project_allows_networks(project, SIZE_MAX)) {
         return ERROR_NONE;
     }
-    rv = store_find_project_users(tx, project, &users, &n_users, error);
-    if (rv == ERROR_NONE && !project_allows_networks(project, n_users + 1)) {
+    rv = db_query(tx->db, &count, &param, tx->arena, &rows, error);
+    if (rv == ERROR_NONE && !project_allows_networks(project, (size_t)rows.values[0].integer + 1)) {
         return error_set(error, ERROR_INVALID, "Networks limit has been reached for project");
     }
     return rv;
 }
 
-/* Rejects the name of a network that the requested project shares with "default". */
-static int check_not_shared(const struct store_projects *projects, const char *name,
-                            struct error *error)
-{
-    if (project_shares_network(&projects->requested, name)) {
-        return error_set(error, ERROR_INVALID,
-                         "Network name \"%s\" is reserved for a network shared from the default "
-                         "project",
-                         name);
-    }
-    return ERROR_NONE;
-}
-
 /* Checks that the requested project may have a network with this name. */
-static int check_name_allowed(const struct store_projects *projects, const char *name,
-                              struct error *error)
+static int check_name_allowed(struct store_tx *tx, const struct store_projects *projects,
+                              const char *name, struct error *error)
 {
     if (!project_allows_network(&projects->requested, name)) {
         return error_set(error, ERROR_FORBIDDEN, "Network not allowed in project");
     }
-    return check_not_shared(projects, name, error);
+    return store_check_not_shared(tx, &projects->requested, name, error);
 }
 
 /* Returns the error for a request with ?target=. Incus has some config keys per member, but here
@@ -277,7 +282,7 @@ static int prepare(struct store_network_request *r, struct store_tx *tx,
     bool exists;
     int rv;
 
-    rv = check_name_allowed(projects, network->name, error);
+    rv = check_name_allowed(tx, projects, network->name, error);
     if (rv != ERROR_NONE) {
         return store_blame(rv, "name", error);
     }
@@ -307,7 +312,7 @@ static int prepare(struct store_network_request *r, struct store_tx *tx,
         error_set(error, ERROR_CONFLICT, "Network \"%s\" already exists", network->name);
         return error_in_field(error, "name");
     }
-    rv = check_limit(tx, &projects->effective, error);
+    rv = store_network_check_limit(tx, &projects->effective, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -338,6 +343,13 @@ static int prepare(struct store_network_request *r, struct store_tx *tx,
         return rv;
     }
     return store_uplink_choose_addresses(tx, NULL, network, &uplink, r->seed, error);
+}
+
+static int hold(struct store_tx *tx, const struct network *network, struct error *error)
+{
+    int rv = store_uplink_check_overlaps(tx, network, error);
+
+    return rv != ERROR_NONE ? rv : store_uplink_hold(tx, network, error);
 }
 
 int store_network_create(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -373,8 +385,8 @@ int store_network_create(struct store_request *request, struct store_tx *tx, str
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = store_uplink_hold(tx, &network, error);
-    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_CREATE, &network, error);
+    rv = hold(tx, &network, error);
+    return rv != ERROR_NONE ? rv : store_network_log(tx, CHANGE_CREATE, &network, error);
 }
 
 /* Applies BODY to a copy of CURRENT, replacing or patching it. */
@@ -467,8 +479,8 @@ static int update(struct store_network_request *r, struct store_tx *tx,
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = store_uplink_hold(tx, &network, error);
-    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_UPDATE, &network, error);
+    rv = hold(tx, &network, error);
+    return rv != ERROR_NONE ? rv : store_network_log(tx, CHANGE_UPDATE, &network, error);
 }
 
 int store_network_update(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -498,7 +510,7 @@ int store_network_rename(struct store_request *request, struct store_tx *tx, str
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = check_not_shared(&projects, r->body->name, error);
+    rv = store_check_not_shared(tx, &projects.requested, r->body->name, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -522,9 +534,9 @@ int store_network_rename(struct store_request *request, struct store_tx *tx, str
         return error_set(error, ERROR_CONFLICT, "Network \"%s\" already exists", r->body->name);
     }
     if (rv == ERROR_NONE) {
-        rv = log_change(tx, CHANGE_DELETE, &network, error);
+        rv = store_network_log(tx, CHANGE_DELETE, &network, error);
     }
-    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_CREATE, &renamed, error);
+    return rv != ERROR_NONE ? rv : store_network_log(tx, CHANGE_CREATE, &renamed, error);
 }
 
 int store_network_delete(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -544,5 +556,5 @@ int store_network_delete(struct store_request *request, struct store_tx *tx, str
     }
     request->result = projects.effective.name;
     rv = network_delete_by_id(tx->db, network.id, error);
-    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_DELETE, &network, error);
+    return rv != ERROR_NONE ? rv : store_network_log(tx, CHANGE_DELETE, &network, error);
 }

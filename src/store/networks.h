@@ -25,7 +25,8 @@ struct store_network_request {
     const struct network_body *body; /* Create, update, rename (its name). */
     bool patch;                      /* Update: keep fields that the body doesn't name. */
     bool checks_type; /* Update: refuse a body with another type. Incus ignores it. */
-    uint64_t seed;    /* Create, update: seed for addresses chosen at random. */
+    bool is_exact; /* Get: find what a restore replaces, whatever the project allows or shares. */
+    uint64_t seed; /* Create, update: seed for addresses chosen at random. */
 
     /* Outputs, in base.arena. */
     struct store_network *networks; /* Ordered by project and name; get: one. */
@@ -53,5 +54,15 @@ MUST_CHECK int store_network_rename(struct store_request *request, struct store_
                                     struct error *error);
 MUST_CHECK int store_network_delete(struct store_request *request, struct store_tx *tx,
                                     struct error *error);
+
+/* -- Shared with the restore -- */
+
+/* Checks that limits.networks of PROJECT allows one more network. ERROR_INVALID. */
+MUST_CHECK int store_network_check_limit(struct store_tx *tx, const struct project *project,
+                                         struct error *error);
+
+/* store_tx_log() for NETWORK. */
+MUST_CHECK int store_network_log(struct store_tx *tx, enum change_type type,
+                                 const struct network *network, struct error *error);
 
 #endif

@@ -30,13 +30,16 @@ static const struct db_stmt select_all_networks = {
     .n_columns = N_COLUMNS,
 };
 
-/* The networks of the project ?3, and those of the default project in the JSON array ?4. */
+/* The networks of the project ?3, and those of the default project in the JSON array ?4 that they
+ * don't hide. */
 static const struct db_stmt select_networks = {
     .name = "network.page",
     .sql = "SELECT id, '', name FROM networks WHERE project_id = ?3 AND name > ?1"
            " UNION ALL SELECT id, '', name FROM networks"
            " WHERE project_id = (SELECT id FROM projects WHERE name = '" PROJECT_DEFAULT "')"
            " AND name IN (SELECT value FROM json_each(?4) WHERE value > ?1)"
+           " AND NOT EXISTS (SELECT 1 FROM networks AS own"
+           " WHERE own.project_id = ?3 AND own.name = networks.name)"
            " ORDER BY 3 LIMIT ?2",
     .n_params = 4,
     .n_columns = N_COLUMNS,

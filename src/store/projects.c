@@ -13,7 +13,7 @@
 
 #include <string.h>
 
-static int log_change(struct store_tx *tx, enum change_type type, const struct project *project,
+int store_project_log(struct store_tx *tx, enum change_type type, const struct project *project,
                       struct error *error)
 {
     const struct change change = {.type = type,
@@ -86,7 +86,7 @@ int store_project_get(struct store_request *request, struct store_tx *tx, struct
 }
 
 static int check_restricted_subnet(struct store_tx *tx, int64_t default_id, const char *element,
-                                   struct error *error)
+                                   bool needs_uplink, struct error *error)
 {
     struct restricted_subnet restricted;
     char text[IP_TEXT_SIZE];
@@ -104,6 +104,10 @@ static int check_restricted_subnet(struct store_tx *tx, int64_t default_id, cons
         return error_no_memory(error);
     }
     rv = network_get_one(tx->db, default_id, name, tx->arena, &uplink, error);
+    if (rv == ERROR_NOT_FOUND && !needs_uplink) {
+        error_clear(error);
+        return ERROR_NONE;
+    }
     if (rv == ERROR_NOT_FOUND) {
         return error_set(error, ERROR_INVALID, "Invalid uplink network %s: Network not found",
                          TEXT_QUOTED(name));
@@ -123,7 +127,8 @@ static int check_restricted_subnet(struct store_tx *tx, int64_t default_id, cons
 /* restricted.networks.subnets may name only existing uplinks, and subnets that they route. Entries
  * that CURRENT, which may be NULL, has already are allowed. */
 static int check_restricted_subnets(struct store_tx *tx, const struct project *current,
-                                    const struct project *project, struct error *error)
+                                    const struct project *project, bool needs_uplinks,
+                                    struct error *error)
 {
     static const char key[] = "restricted.networks.subnets";
     const char *before = current == NULL ? "" : string_map_get_or_empty(&current->config, key);
@@ -145,7 +150,7 @@ static int check_restricted_subnets(struct store_tx *tx, const struct project *c
     }
     while (rv == ERROR_NONE && (element = text_list_next(&list)) != NULL) {
         if (!text_list_has(before, element)) {
-            rv = check_restricted_subnet(tx, owner.id, element, error);
+            rv = check_restricted_subnet(tx, owner.id, element, needs_uplinks, error);
         }
     }
     text_list_close(&list);
@@ -154,6 +159,12 @@ static int check_restricted_subnets(struct store_tx *tx, const struct project *c
         store_blame(rv, "config.restricted.networks.subnets", error);
     }
     return rv;
+}
+
+int store_project_check_subnets(struct store_tx *tx, const struct project *project,
+                                struct error *error)
+{
+    return check_restricted_subnets(tx, NULL, project, false, error);
 }
 
 int store_project_create(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -177,7 +188,7 @@ int store_project_create(struct store_request *request, struct store_tx *tx, str
     }
     rv = project_validate(&project, error);
     if (rv == ERROR_NONE) {
-        rv = check_restricted_subnets(tx, NULL, &project, error);
+        rv = check_restricted_subnets(tx, NULL, &project, true, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
@@ -192,7 +203,7 @@ int store_project_create(struct store_request *request, struct store_tx *tx, str
             error, "Failed creating project \"%s\": Failed adding database record: ", project.name);
         return store_blame(rv, "name", error);
     }
-    return log_change(tx, CHANGE_CREATE, &project, error);
+    return store_project_log(tx, CHANGE_CREATE, &project, error);
 }
 
 static int update(struct store_project_request *r, struct store_tx *tx,
@@ -221,7 +232,7 @@ static int update(struct store_project_request *r, struct store_tx *tx,
         rv = record_check_project(&current->project, &changed, error);
     }
     if (rv == ERROR_NONE) {
-        rv = check_restricted_subnets(tx, &current->project, &changed, error);
+        rv = check_restricted_subnets(tx, &current->project, &changed, true, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
@@ -239,7 +250,7 @@ static int update(struct store_project_request *r, struct store_tx *tx,
         return rv;
     }
     rv = project_update(tx->db, current->project.name, &changed, error);
-    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_UPDATE, &changed, error);
+    return rv != ERROR_NONE ? rv : store_project_log(tx, CHANGE_UPDATE, &changed, error);
 }
 
 int store_project_update(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -304,9 +315,9 @@ int store_project_rename(struct store_request *request, struct store_tx *tx, str
         return name_is_taken(r->body->name, error);
     }
     if (rv == ERROR_NONE) {
-        rv = log_change(tx, CHANGE_DELETE, &current.project, error);
+        rv = store_project_log(tx, CHANGE_DELETE, &current.project, error);
     }
-    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_CREATE, &renamed, error);
+    return rv != ERROR_NONE ? rv : store_project_log(tx, CHANGE_CREATE, &renamed, error);
 }
 
 int store_project_delete(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -330,5 +341,5 @@ int store_project_delete(struct store_request *request, struct store_tx *tx, str
         return error_set(error, ERROR_INVALID, "Only empty projects can be removed.");
     }
     rv = project_delete_by_name(tx->db, r->name, error);
-    return rv != ERROR_NONE ? rv : log_change(tx, CHANGE_DELETE, &current.project, error);
+    return rv != ERROR_NONE ? rv : store_project_log(tx, CHANGE_DELETE, &current.project, error);
 }

@@ -44,4 +44,15 @@ MUST_CHECK int store_project_rename(struct store_request *request, struct store_
 MUST_CHECK int store_project_delete(struct store_request *request, struct store_tx *tx,
                                     struct error *error);
 
+/* -- Shared with the restore -- */
+
+/* Checks that those uplinks in restricted.networks.subnets that exist route their subnets.
+ * ERROR_INVALID. */
+MUST_CHECK int store_project_check_subnets(struct store_tx *tx, const struct project *project,
+                                           struct error *error);
+
+/* store_tx_log() for PROJECT. */
+MUST_CHECK int store_project_log(struct store_tx *tx, enum change_type type,
+                                 const struct project *project, struct error *error);
+
 #endif

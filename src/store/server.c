@@ -1,6 +1,7 @@
 #include "store/server.h"
 
 #include "entity/server_config.mapper.h"
+#include "rules/cause.h"
 #include "rules/record_size.h"
 #include "rules/server_config.h"
 
@@ -32,7 +33,7 @@ int store_server_load(struct store_tx *tx, struct string_map *ret_config, struct
 
 int store_server_get(struct store_request *request, struct store_tx *tx, struct error *error)
 {
-    return store_server_load(tx, &from_base(request)->config, error);
+    return store_server_load(tx, &from_base(request)->stored.config, error);
 }
 
 static int set_key(struct store_tx *tx, const struct string_map *current, const char *key,
@@ -73,7 +74,7 @@ int store_server_update(struct store_request *request, struct store_tx *tx, stru
     for (size_t i = 0; i < r->changes->n_pairs; i++) {
         rv = server_config_check(r->changes->pairs[i].key, r->changes->pairs[i].value, error);
         if (rv != ERROR_NONE) {
-            return rv;
+            return cause_config(rv, r->changes->pairs[i].key, error);
         }
         rv = set_key(tx, &current, r->changes->pairs[i].key, r->changes->pairs[i].value, error);
         if (rv != ERROR_NONE) {

@@ -3,6 +3,7 @@
 #define LBSTATE_STORE_SERVER_H
 
 #include "base/string_map.h"
+#include "entity/request_body.h"
 #include "store/store.h"
 
 struct store_server_request {
@@ -13,7 +14,7 @@ struct store_server_request {
     bool patch;                       /* Update: keep the keys that aren't named. */
 
     /* Outputs, in base.arena. */
-    struct string_map config;
+    struct config_body stored;
 };
 
 /* For store_request.run. Errors in addition to those of the store: ERROR_INVALID (an unknown key,

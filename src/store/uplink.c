@@ -9,6 +9,7 @@
 #include "rules/project.h"
 #include "store/external_address.h"
 #include "store/lookup.h"
+#include "store/routed_subnet.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -31,29 +32,32 @@ static const struct {
 int store_uplink_choose(struct store_tx *tx, struct network *network, const struct project *project,
                         struct error *error)
 {
-    struct store_projects projects;
-    struct network_selector selector;
-    struct network_list list;
+    /* CROSS JOIN keeps the order of the loops, so no network that has an uplink is read. */
+    static const struct db_stmt select_uplinks = {
+        .name = "networks.get_uplinks",
+        .sql = "SELECT type, CAST(networks.name AS TEXT) FROM networks"
+               " CROSS JOIN projects ON projects.id = project_id"
+               " WHERE uplink_id IS NULL AND +projects.name = '" PROJECT_DEFAULT "'",
+        .n_columns = 2,
+    };
     const char *found = NULL;
     size_t n_found = 0;
+    struct db_rows rows;
     int rv;
 
     if (network->type != NETWORK_OVN || string_map_get(&network->config, "network") != NULL) {
         return ERROR_NONE;
     }
-    rv = store_find_projects(tx, PROJECT_DEFAULT, &projects, error);
+    rv = db_query(tx->db, &select_uplinks, NULL, tx->arena, &rows, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
-    selector = network_by_project_id(projects.effective.id);
-    rv = network_get_many(tx->db, &selector, 1, tx->arena, &list, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    for (size_t i = 0; i < list.n_objects; i++) {
-        if (network_type_is_uplink(list.objects[i].type) &&
-            project_allows_uplink(project, list.objects[i].name)) {
-            found = list.objects[i].name;
+    for (size_t i = 0; i < rows.n_rows; i++) {
+        const struct db_value *row = &rows.values[i * rows.n_columns];
+
+        if (network_type_is_uplink((enum network_type)row[0].integer) &&
+            project_allows_uplink(project, row[1].bytes.data)) {
+            found = row[1].bytes.data;
             n_found++;
         }
     }
@@ -176,46 +180,33 @@ static void choose_hwaddr(uint64_t seed, char out[HWADDR_SIZE])
              (unsigned)(seed >> 8 & 0xff), (unsigned)(seed & 0xff));
 }
 
-/* Finds the subnets that networks hold on an uplink. */
-static int find_subnets(struct store_tx *tx, int64_t uplink_id,
-                        struct network_external_subnet_list *ret_subnets, struct error *error)
-{
-    struct network_external_subnet_selector selector =
-        network_external_subnet_by_uplink_id(uplink_id);
-
-    return network_external_subnet_get_many(tx->db, &selector, 1, tx->arena, ret_subnets, error);
-}
-
 /* The search for a free address on an uplink. */
 struct search {
     struct store_tx *tx;
     int64_t uplink_id;
-    struct network_external_subnet_list subnets;
     struct error error; /* Of a look-up. It ends the search, whose result is then invalid. */
 };
 
 static bool is_taken(const struct ip *ip, void *data)
 {
     struct search *search = data;
+    const struct ip_subnet host = external_subnet_of_host(ip);
+    struct network_external_subnet subnet;
     struct external_address held;
     char text[IP_TEXT_SIZE];
     int rv;
 
+    if (search->error.code != ERROR_NONE) {
+        return false;
+    }
     ip_format(ip, text);
     rv = external_address_get(search->tx, search->uplink_id, text, &held, &search->error);
     if (rv != ERROR_NOT_FOUND) {
         return rv == ERROR_NONE;
     }
     error_clear(&search->error);
-    for (size_t i = 0; i < search->subnets.n_objects; i++) {
-        struct ip_subnet subnet;
-
-        if (ip_subnet_parse(search->subnets.objects[i].subnet, &subnet) &&
-            ip_subnet_contains(&subnet, ip)) {
-            return true;
-        }
-    }
-    return false;
+    rv = routed_subnet_find(search->tx, search->uplink_id, &host, 0, &subnet, &search->error);
+    return rv == ERROR_NONE && subnet.subnet != NULL;
 }
 
 /* True: NETWORK has a subnet of family I, so it needs an address of this family on the uplink. */
@@ -264,6 +255,20 @@ static bool lacks_address(const struct network *network, const struct network *u
            network_gateway_subnet(uplink, families[i].family, &gateway);
 }
 
+int store_uplink_check_addresses(const struct network *network, const struct network *uplink,
+                                 struct error *error)
+{
+    for (size_t i = 0; i < N_FAMILIES; i++) {
+        if (lacks_address(network, uplink, i)) {
+            return error_set(error, ERROR_INVALID,
+                             "The network has no IPv%d address on its uplink, which has a gateway: "
+                             "its next change sets %s",
+                             families[i].family, families[i].uplink_address);
+        }
+    }
+    return ERROR_NONE;
+}
+
 static int choose_address(struct store_tx *tx, struct network *network,
                           const struct network *uplink, uint64_t seed, size_t i,
                           struct error *error)
@@ -275,10 +280,6 @@ static int choose_address(struct store_tx *tx, struct network *network,
     char *copy;
     int rv;
 
-    rv = find_subnets(tx, uplink->id, &search.subnets, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
     choose_hwaddr(seed, hwaddr);
     rv = network_choose_uplink_address(uplink, families[i].family, hwaddr, is_taken, &search, &ip,
                                        error);
@@ -387,24 +388,9 @@ int store_uplink_find_subnet(struct store_tx *tx, const struct network *network,
                              const struct ip *ip, struct network_external_subnet *ret_subnet,
                              struct error *error)
 {
-    struct network_external_subnet found = {.subnet = NULL};
-    struct network_external_subnet_list list;
-    int rv;
+    const struct ip_subnet host = external_subnet_of_host(ip);
 
-    rv = find_subnets(tx, network->uplink_id.value, &list, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    for (size_t i = 0; i < list.n_objects; i++) {
-        struct ip_subnet subnet;
-
-        if (list.objects[i].network_id != network->id &&
-            ip_subnet_parse(list.objects[i].subnet, &subnet) && ip_subnet_contains(&subnet, ip)) {
-            found = list.objects[i];
-        }
-    }
-    *ret_subnet = found;
-    return ERROR_NONE;
+    return routed_subnet_find(tx, network->uplink_id.value, &host, network->id, ret_subnet, error);
 }
 
 static int hold_address(struct store_tx *tx, const struct network *network, const char *address,
@@ -486,10 +472,7 @@ static int hold_addresses(struct store_tx *tx, const struct network *network, st
 
         rv = is_held(tx, network, own[i], &held, error);
         if (rv == ERROR_NONE && !held) {
-            rv = check_address(tx, network, own[i], error);
-            if (rv == ERROR_NONE) {
-                rv = hold_address(tx, network, own[i], error);
-            }
+            rv = hold_address(tx, network, own[i], error);
         }
     }
     return rv;
@@ -534,43 +517,53 @@ static int check_addresses_in(struct store_tx *tx, const struct network *network
     return rv;
 }
 
-/* As check_addresses_in(), and checks that SUBNET overlaps with no subnet in HELD of another
- * network. */
+/* Checks SUBNET of NETWORK against the addresses and subnets of other networks, unless NETWORK holds
+ * it already. */
 static int check_subnet(struct store_tx *tx, const struct network *network,
-                        const struct network_external_subnet_list *held,
-                        const struct ip_subnet *subnet, const char *text, struct error *error)
+                        const struct ip_subnet *subnet, struct error *error)
 {
-    int rv = check_addresses_in(tx, network, subnet, text, error);
+    const int64_t uplink_id = network->uplink_id.value;
+    struct network_external_subnet held;
+    char text[IP_TEXT_SIZE];
+    int rv = routed_subnet_get(tx, uplink_id, subnet, &held, error);
 
-    if (rv != ERROR_NONE) {
+    if (rv != ERROR_NONE || (held.subnet != NULL && held.network_id == network->id)) {
         return rv;
     }
-    for (size_t i = 0; i < held->n_objects; i++) {
-        const struct network_external_subnet *other = &held->objects[i];
-        struct ip_subnet parsed;
-
-        if (other->network_id != network->id && ip_subnet_parse(other->subnet, &parsed) &&
-            ip_subnet_overlaps(subnet, &parsed)) {
-            return overlap(tx, text, other->subnet, other->network_id, error);
-        }
+    ip_subnet_format(subnet, text);
+    rv = check_addresses_in(tx, network, subnet, text, error);
+    if (rv == ERROR_NONE) {
+        rv = routed_subnet_find(tx, uplink_id, subnet, network->id, &held, error);
     }
-    return ERROR_NONE;
+    return rv != ERROR_NONE || held.subnet == NULL
+               ? rv
+               : overlap(tx, text, held.subnet, held.network_id, error);
 }
 
-static bool holds_subnet(const struct network_external_subnet_list *held,
-                         const struct network *network, const char *text)
+int store_uplink_check_overlaps(struct store_tx *tx, const struct network *network,
+                                struct error *error)
 {
-    for (size_t i = 0; i < held->n_objects; i++) {
-        if (held->objects[i].network_id == network->id &&
-            strcmp(held->objects[i].subnet, text) == 0) {
-            return true;
+    char own[OWN_ADDRESSES_MAX][IP_TEXT_SIZE];
+    struct ip_subnet subnets[2];
+    size_t n_own = network->uplink_id.set ? own_addresses(network, own) : 0;
+    size_t n_subnets = network->uplink_id.set ? external_subnets_untranslated(network, subnets) : 0;
+    int rv = ERROR_NONE;
+
+    for (size_t i = 0; rv == ERROR_NONE && i < n_own; i++) {
+        bool held;
+
+        rv = is_held(tx, network, own[i], &held, error);
+        if (rv == ERROR_NONE && !held) {
+            rv = check_address(tx, network, own[i], error);
         }
     }
-    return false;
+    for (size_t i = 0; rv == ERROR_NONE && i < n_subnets; i++) {
+        rv = check_subnet(tx, network, &subnets[i], error);
+    }
+    return store_blame(rv, "config", error);
 }
 
 static int hold_subnet(struct store_tx *tx, const struct network *network,
-                       const struct network_external_subnet_list *held,
                        const struct ip_subnet *subnet, struct error *error)
 {
     char text[IP_TEXT_SIZE];
@@ -579,33 +572,28 @@ static int hold_subnet(struct store_tx *tx, const struct network *network,
         .subnet = text,
         .network_id = network->id,
     };
+    struct network_external_subnet held;
     int64_t id;
-    int rv = ERROR_NONE;
+    int rv = routed_subnet_get(tx, row.uplink_id, subnet, &held, error);
 
-    ip_subnet_format(subnet, text);
-    if (!holds_subnet(held, network, text)) {
-        rv = check_subnet(tx, network, held, subnet, text, error);
+    if (rv != ERROR_NONE) {
+        return rv;
     }
-    return rv != ERROR_NONE ? rv : network_external_subnet_create(tx->db, &row, &id, error);
+    ip_subnet_format(subnet, text);
+    return held.subnet != NULL ? overlap(tx, text, held.subnet, held.network_id, error)
+                               : network_external_subnet_create(tx->db, &row, &id, error);
 }
 
 static int hold_subnets(struct store_tx *tx, const struct network *network, struct error *error)
 {
     struct ip_subnet subnets[2];
     size_t n_subnets = network->uplink_id.set ? external_subnets_untranslated(network, subnets) : 0;
-    struct network_external_subnet_list held;
     uint64_t deleted;
-    int rv = ERROR_NONE;
+    int rv =
+        network_external_subnet_delete_many_by_network_id(tx->db, network->id, &deleted, error);
 
-    if (n_subnets > 0) {
-        rv = find_subnets(tx, network->uplink_id.value, &held, error);
-    }
-    if (rv == ERROR_NONE) {
-        rv =
-            network_external_subnet_delete_many_by_network_id(tx->db, network->id, &deleted, error);
-    }
     for (size_t i = 0; rv == ERROR_NONE && i < n_subnets; i++) {
-        rv = hold_subnet(tx, network, &held, &subnets[i], error);
+        rv = hold_subnet(tx, network, &subnets[i], error);
     }
     return rv;
 }

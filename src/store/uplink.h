@@ -46,6 +46,16 @@ MUST_CHECK int store_uplink_choose_addresses(struct store_tx *tx, const struct n
                                              struct network *network, const struct network *uplink,
                                              uint64_t seed, struct error *error);
 
+/* Checks that store_uplink_choose_addresses() would have nothing to choose. ERROR_INVALID. */
+MUST_CHECK int store_uplink_check_addresses(const struct network *network,
+                                            const struct network *uplink, struct error *error);
+
+/* Checks that NETWORK's own addresses are in no subnet of another network, and that its subnets
+ * overlap with nothing of another network. What it holds already is allowed; the id of a new network
+ * is 0. ERROR_CONFLICT. */
+MUST_CHECK int store_uplink_check_overlaps(struct store_tx *tx, const struct network *network,
+                                           struct error *error);
+
 /* Finds the subnet that contains IP and that another network routes on NETWORK's uplink. .subnet is
  * NULL if there is none. */
 MUST_CHECK int store_uplink_find_subnet(struct store_tx *tx, const struct network *network,
@@ -55,7 +65,7 @@ MUST_CHECK int store_uplink_find_subnet(struct store_tx *tx, const struct networ
 
 /* Updates the stored addresses and subnets of NETWORK, whose id must be set, to match its config.
  * If a frontend of the network listens on an own address, the frontend keeps it. ERROR_CONFLICT:
- * another network holds the address. */
+ * another network holds the same address or the same subnet. */
 MUST_CHECK int store_uplink_hold(struct store_tx *tx, const struct network *network,
                                  struct error *error);
 

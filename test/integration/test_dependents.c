@@ -239,11 +239,6 @@ static void project_keeps_what_its_networks_need(void **state)
          "network \"n2\": restricted.networks.uplinks doesn't have its uplink \"UPLINK\""},
         {"PATCH", P1,
          "{\"config\": {\"restricted\": \"true\", \"restricted.networks.uplinks\": \"UPLINK\", "
-         "\"restricted.devices.nic\": \"block\"}}",
-         "Used by network \"n1\": Network not allowed in project; network \"n2\": Network not "
-         "allowed in project"},
-        {"PATCH", P1,
-         "{\"config\": {\"restricted\": \"true\", \"restricted.networks.uplinks\": \"UPLINK\", "
          "\"restricted.networks.subnets\": \"UPLINK:198.18.4.0/24\"}}",
          "Used by load balancer \"198.18.0.1\" of network \"n1\" in project \"p1\": Project "
          "doesn't contain \"198.18.0.1/32\" in its restricted uplink subnets"},
@@ -254,9 +249,8 @@ static void project_keeps_what_its_networks_need(void **state)
          "{\"config\": {\"restricted\": \"true\", \"restricted.networks.uplinks\": \"UPLINK\", "
          "\"restricted.networks.subnets\": \"UPLINK:198.18.0.0/24\"}}",
          ""},
-        {"PATCH", P1, "{\"config\": {\"restricted.devices.nic\": \"block\"}}",
-         "Used by network \"n1\": Network not allowed in project; network \"n2\": Network not "
-         "allowed in project"},
+        {"PATCH", P1, "{\"config\": {\"restricted.devices.nic\": \"block\"}}", ""},
+        {"PATCH", P1, "{\"config\": {\"restricted.devices.nic\": \"allow\"}}", ""},
         {"PATCH", "/1.0/projects/default", "{\"config\": {\"restricted\": \"true\"}}",
          "Used by network \"ovn0\": restricted.networks.uplinks doesn't have its uplink "
          "\"UPLINK\"; network \"ovn1\": restricted.networks.uplinks doesn't have its uplink "

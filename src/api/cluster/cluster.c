@@ -297,11 +297,12 @@ static void enable(struct api_call *call, struct enabling *e, const char *addres
 static void finish_config(struct api_call *call, struct store_request *done)
 {
     struct enabling *e = (struct enabling *)done;
-    const char *address = string_map_get_or_empty(&e->config.config, SERVER_CONFIG_CLUSTER_ADDRESS);
+    const char *address =
+        string_map_get_or_empty(&e->config.stored.config, SERVER_CONFIG_CLUSTER_ADDRESS);
     struct error error;
 
     if (address[0] == '\0') {
-        address = string_map_get_or_empty(&e->config.config, SERVER_CONFIG_CORE_ADDRESS);
+        address = string_map_get_or_empty(&e->config.stored.config, SERVER_CONFIG_CORE_ADDRESS);
     }
     if (address[0] == '\0') {
         error_set(&error, ERROR_INVALID,

@@ -19,6 +19,7 @@ struct record_ref {
     const char *project; /* As requested; unused for a project. */
     const char *network; /* Of a load balancer or forward. */
     const char *name;
+    bool is_exact; /* For a restore: the record is found whatever its project allows or shares. */
 };
 
 /* A record that was read. */

@@ -11,6 +11,7 @@
 #include "rules/etag.h"
 #include "rules/health.h"
 #include "store/frontends.h"
+#include "store/restore.h"
 #include "store/traffic_health.h"
 #include "api/relay/relay.h"
 
@@ -37,12 +38,14 @@ static struct store_request *new_request(enum frontend_kind kind, const struct r
     f->request.listen_address = ref->name;
     f->request.body = &f->body;
     f->request.patch = is_patch;
+    f->request.is_exact = ref->is_exact;
     return &f->request.base;
 }
 
 static struct store_request *begin(struct api_call *call, enum frontend_kind kind)
 {
-    const struct record_ref ref = {call->project, call->params[0], call->params[1]};
+    const struct record_ref ref = {
+        .project = call->project, .network = call->params[0], .name = call->params[1]};
     struct store_request *request = new_request(kind, &ref, api_is_patch(call), &call->http->arena);
 
     if (request == NULL) {
@@ -211,6 +214,7 @@ const struct collection api_load_balancers = {
            .new_request = new_load_balancer_request,
            .read_body = read_body_v2,
            .view = view,
+           .restore = store_frontend_restore,
            .write_item = write_item},
 };
 
@@ -301,5 +305,6 @@ const struct collection api_forwards = {
            .new_request = new_forward_request,
            .read_body = read_body_v2,
            .view = view,
+           .restore = store_frontend_restore,
            .write_item = write_item},
 };

@@ -14,6 +14,7 @@
 #include "rules/network_state.h"
 #include "rules/record_json.h"
 #include "store/networks.h"
+#include "store/restore.h"
 #include "store/schema.h"
 #include "api/relay/relay.h"
 
@@ -190,7 +191,8 @@ static struct store_request *new_request_v2(const struct record_ref *ref, bool i
                                                 .network = ref->name,
                                                 .body = &n->body,
                                                 .patch = is_patch,
-                                                .checks_type = true};
+                                                .checks_type = true,
+                                                .is_exact = ref->is_exact};
     return &n->request.base;
 }
 
@@ -255,6 +257,7 @@ const struct collection api_networks = {
            .new_request = new_request_v2,
            .read_body = read_body_v2,
            .view = view,
+           .restore = store_network_restore,
            .write_item = write_item},
 };
 

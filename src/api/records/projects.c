@@ -14,6 +14,7 @@
 #include "rules/project_state.h"
 #include "rules/record_json.h"
 #include "store/projects.h"
+#include "store/restore.h"
 
 struct project_call {
     struct store_project_request request;
@@ -210,6 +211,7 @@ const struct collection api_projects = {
            .new_request = new_request_v2,
            .read_body = read_body_v2,
            .view = view,
+           .restore = store_project_restore,
            .write_item = write_item},
 };
 

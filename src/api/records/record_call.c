@@ -33,9 +33,10 @@ static void format_etag(int64_t revision, char out[ETAG_SIZE])
 static struct record_ref ref_of(const struct api_call *call)
 {
     if (call->collection->v2.is_frontend) {
-        return (struct record_ref){call->project, call->params[0], call->params[1]};
+        return (struct record_ref){
+            .project = call->project, .network = call->params[0], .name = call->params[1]};
     }
-    return (struct record_ref){call->project, NULL, call->params[0]};
+    return (struct record_ref){.project = call->project, .name = call->params[0]};
 }
 
 /* NULL: the call has been answered. */
