@@ -7,7 +7,8 @@
 #include "entity/network.h"
 #include "rules/ip.h"
 
-#define NETWORK_NAME_MAX 15
+#define NETWORK_NAME_MAX       15
+#define NETWORK_FIRST_FREE_MAX 256
 
 /* Parses "bridge", "ovn", "physical" and "lan"; false for other words (`Unknown driver`). */
 bool network_type_parse(const char *word, enum network_type *ret_type);
@@ -52,8 +53,11 @@ bool network_uplink_address(const struct network *network, int family, struct ip
  * behind it then don't get an address of FAMILY either. */
 bool network_gateway_subnet(const struct network *uplink, int family, struct ip_subnet *ret_subnet);
 
-/* Chooses the first free address from the uplink's ipv4.ovn.ranges or ipv6.ovn.ranges; TAKEN
- * returns true for addresses in use. Without IPv6 ranges it chooses the address in the gateway's
+/* Chooses a free address from the uplink's ipv4.ovn.ranges or ipv6.ovn.ranges; TAKEN returns true
+ * for addresses in use. It is the first one, as in Incus, unless addresses beyond the first
+ * NETWORK_FIRST_FREE_MAX are in use: then the search takes logarithmic time, and may leave a gap
+ * until no other address is free.
+ * Without IPv6 ranges it chooses the address in the gateway's
  * subnet that belongs to the network's hardware address. ERROR_INVALID: the uplink doesn't have
  * FAMILY, there is no range, or no free address. */
 MUST_CHECK int network_choose_uplink_address(const struct network *uplink, int family,

@@ -12,6 +12,9 @@
  * links. */
 #define OVN_MTU "1500"
 
+/* Of an address in a range; keeps sums of indexes from overflowing. */
+#define INDEX_MAX (UINT64_C(1) << 40)
+
 bool network_uplink_address(const struct network *network, int family, struct ip *ret_ip)
 {
     const char *text =
@@ -45,53 +48,128 @@ bool network_gateway_subnet(const struct network *uplink, int family, struct ip_
     return true;
 }
 
-/* Chooses the first free address of the range. Skips the gateway, the network ID and the broadcast
- * address, even if they are in the range. */
-static bool choose_from_range(const struct ip_range *range, const struct ip_subnet *gateway,
-                              bool (*taken)(const struct ip *ip, void *data), void *data,
-                              struct ip *ret_ip)
-{
-    struct ip ip = range->first;
+/* The search for a free address in an uplink's ranges. */
+struct search {
+    const struct ip_subnet *gateway;
+    bool (*taken)(const struct ip *ip, void *data);
+    void *data;
+    uint64_t n_passed; /* Addresses of all ranges before IP. */
+    struct ip ip;      /* The result. */
+};
 
-    while (ip_compare(&ip, &gateway->address) == 0 || !ip_subnet_has_host(gateway, &ip) ||
-           taken(&ip, data)) {
-        if (!ip_next(&ip, &ip) || !ip_range_contains(range, &ip)) {
-            return false;
+/* The gateway, the network ID and the broadcast address aren't free, even if a range has them. */
+static bool is_free(const struct search *search, const struct ip *ip)
+{
+    return ip_compare(ip, &search->gateway->address) != 0 &&
+           ip_subnet_has_host(search->gateway, ip) && !search->taken(ip, search->data);
+}
+
+/* Finds the address with INDEX in RANGE. False: the range ends before it. */
+static bool address_at(const struct ip_range *range, uint64_t index, struct ip *ret_ip)
+{
+    uint64_t carry = index;
+
+    *ret_ip = range->first;
+    for (size_t i = ret_ip->family == 4 ? 4 : 16; i > 0; i--) {
+        carry += ret_ip->bytes[i - 1];
+        ret_ip->bytes[i - 1] = (uint8_t)carry;
+        carry >>= 8;
+    }
+    return carry == 0 && ip_range_contains(range, ret_ip);
+}
+
+static bool is_used(const struct search *search, const struct ip_range *range, uint64_t index)
+{
+    struct ip ip;
+
+    return address_at(range, index, &ip) && !is_free(search, &ip);
+}
+
+/* The next two functions return the index of a free address, or the size of RANGE. */
+
+static uint64_t find_first(const struct search *search, const struct ip_range *range)
+{
+    uint64_t index = 0;
+
+    while (is_used(search, range, index)) {
+        index++;
+    }
+    return index;
+}
+
+/* Doubles the index, and then bisects. It finds the end of the used addresses, or a gap in them. */
+static uint64_t find_any(const struct search *search, const struct ip_range *range)
+{
+    uint64_t low = 0;
+    uint64_t high = 0;
+
+    while (high < INDEX_MAX && is_used(search, range, high)) {
+        low = high + 1;
+        high = 2 * high + 1;
+    }
+    while (low < high) {
+        uint64_t middle = low + (high - low) / 2;
+
+        if (is_used(search, range, middle)) {
+            low = middle + 1;
+        } else {
+            high = middle;
         }
     }
-    *ret_ip = ip;
-    return true;
+    return high;
+}
+
+static int search_ranges(struct search *search, const char *ranges,
+                         uint64_t (*find)(const struct search *, const struct ip_range *),
+                         bool *ret_found, struct error *error)
+{
+    struct text_list list;
+    const char *item;
+    int rv = ERROR_NONE;
+
+    if (!text_list_init(&list, ranges)) {
+        return error_no_memory(error);
+    }
+    *ret_found = false;
+    while (rv == ERROR_NONE && !*ret_found && (item = text_list_next(&list)) != NULL) {
+        struct ip_range range;
+
+        rv = network_range_parse(item, search->gateway, &range, error);
+        if (rv == ERROR_NONE) {
+            const uint64_t index = find(search, &range);
+
+            search->n_passed += index;
+            *ret_found = address_at(&range, index, &search->ip) && is_free(search, &search->ip);
+        }
+    }
+    text_list_close(&list);
+    return rv;
 }
 
 static int choose_from_ranges(const char *ranges, const struct ip_subnet *gateway,
                               bool (*taken)(const struct ip *ip, void *data), void *data,
                               struct ip *ret_ip, struct error *error)
 {
+    struct search search = {.gateway = gateway, .taken = taken, .data = data};
     const int family = gateway->address.family;
-    struct text_list list;
-    const char *item;
     bool found = false;
-    int rv = ERROR_NONE;
+    int rv = search_ranges(&search, ranges, find_any, &found, error);
 
-    if (!text_list_init(&list, ranges)) {
-        return error_no_memory(error);
+    /* A range that is invalid matters only if the earlier ones have no gap. */
+    if (rv == ERROR_INVALID ||
+        (rv == ERROR_NONE && (!found || search.n_passed <= NETWORK_FIRST_FREE_MAX))) {
+        error_clear(error);
+        rv = search_ranges(&search, ranges, find_first, &found, error);
     }
-    while (rv == ERROR_NONE && !found && (item = text_list_next(&list)) != NULL) {
-        struct ip_range range;
-
-        rv = network_range_parse(item, gateway, &range, error);
-        if (rv != ERROR_NONE) {
-            error_prefix(error, "Failed to parse uplink IPv%d OVN ranges: ", family);
-        } else {
-            found = choose_from_range(&range, gateway, taken, data, ret_ip);
-        }
+    if (rv != ERROR_NONE) {
+        return error_prefix(error, "Failed to parse uplink IPv%d OVN ranges: ", family);
     }
-    text_list_close(&list);
-    if (rv == ERROR_NONE && !found) {
-        rv = error_set(error, ERROR_INVALID,
-                       "Failed to allocate uplink IPv%d address: No free IPs available", family);
+    if (!found) {
+        return error_set(error, ERROR_INVALID,
+                         "Failed to allocate uplink IPv%d address: No free IPs available", family);
     }
-    return rv;
+    *ret_ip = search.ip;
+    return ERROR_NONE;
 }
 
 /* Chooses the address whose interface identifier is formed from the hardware address (RFC 4291,
