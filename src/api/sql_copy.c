@@ -1,6 +1,7 @@
 #include "api/sql_copy.h"
 
 #include "api/relay/relay.h"
+#include "api/relay/relay_stream.h"
 #include "api/response.h"
 #include "base/clock.h"
 
@@ -93,6 +94,7 @@ static void on_leading(struct api_call *call, struct store_request *done)
 
 static void pass_on(struct sql_copy *copy)
 {
+    const uint64_t leader_id = relay_other_leader(copy->call.api);
     struct http_request *http = copy->call.http;
 
     copy->may_pass_on = false;
@@ -102,6 +104,8 @@ static void pass_on(struct sql_copy *copy)
     http->body_size = copy->body_size;
     if (copy->pass_on != NULL) {
         copy->pass_on(copy);
+    } else if (copy->is_large && leader_id != 0 && http->peer.kind != HTTP_PEER_MEMBER) {
+        relay_stream(&copy->call, leader_id, copy->deadline_us);
     } else {
         copy->call.runs_once = true;
         api_submit(&copy->call, &copy->revision, STORE_READ, copy->name, run_nothing, on_leading);

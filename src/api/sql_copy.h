@@ -23,6 +23,7 @@ struct sql_copy {
     /* Relays the request to the leader. If it is set, a member that doesn't lead calls it at once,
      * and the leader's first snapshot may be some seconds old: see sql_copy_renew(). */
     void (*pass_on)(struct sql_copy *copy);
+    bool is_large; /* The request is a GET whose response may have any size. */
 
     /* For READY. */
     struct db_snapshot *snapshot;

@@ -1,246 +1,11 @@
-/* sql_dump.c - GET /internal/sql: the database as SQL text.
- *
- * The dump is made from a snapshot twice. The first run finds its size, and any error, before the
- * answer begins. The second run, for large dumps only, writes the text to the client. So a dump
- * needs no memory except for the snapshot, which is kept until the client has read everything. */
+/* sql_dump.c - GET /internal/sql: the database as SQL text. */
 #include "api/handlers.h"
 
-#include "api/response.h"
-#include "api/sql_copy.h"
-#include "base/clock.h"
-#include "base/log.h"
-#include "http/response.h"
+#include "api/document.h"
 #include "store/dump.h"
 
-#include <errno.h>
-#include <inttypes.h>
-#include <poll.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
-/* A dump up to this size, in bytes, is kept in memory and answered like other requests. */
-#define KEPT_SIZE_MAX ((size_t)8 * 1024 * 1024)
-
-/* Interval at which the dump checks whether it was canceled while the client doesn't read. */
-#define LOOK_MS 100
-
-/* A client that doesn't read the dump is disconnected after the same time as for other answers. */
-static const struct http_limits limits = HTTP_LIMITS_DEFAULT;
-
-struct dump_call {
-    struct sql_copy copy;
-    struct store_dump_request dump;
-    struct response response; /* The text, unless it is too large. */
-    size_t size;              /* Bytes of the whole dump. */
-};
-
-/* A dump that is being written to its client. */
-struct stream {
-    struct store_dump_request dump;
-    struct db_snapshot *snapshot;
-    int fd;
-    struct buffer head; /* The headers, and the beginning of the envelope. */
-    bool is_head;       /* The request is a HEAD, which wants no body. */
-    uint64_t read_us;   /* When the client last read; monotonic. */
-};
-
-static const char envelope_end[] = RESPONSE_END;
-
-/* -- Writing, on a thread of the store ------------------------------------- */
-
-static int await_client(const struct stream *stream, const struct db_context *context,
-                        struct error *error)
-{
-    struct pollfd watched = {.fd = stream->fd, .events = POLLOUT};
-
-    if (poll(&watched, 1, LOOK_MS) < 0 && errno != EINTR) {
-        return error_errno(error, ERROR_IO, errno, "Failed waiting for the client");
-    }
-    if (clock_monotonic_us() - stream->read_us > limits.idle_timeout_ms * UINT64_C(1000)) {
-        return error_set(error, ERROR_TIMEOUT, "The client doesn't read the dump");
-    }
-    return db_context_check(context, error);
-}
-
-static int send_all(void *data, const struct db_context *context, const char *bytes, size_t size,
-                    struct error *error)
-{
-    struct stream *stream = data;
-    int rv = ERROR_NONE;
-
-    stream->read_us = clock_monotonic_us();
-    while (rv == ERROR_NONE && size > 0) {
-        ssize_t n = send(stream->fd, bytes, size, MSG_NOSIGNAL | MSG_DONTWAIT);
-
-        if (n >= 0) {
-            bytes += n;
-            size -= (size_t)n;
-            stream->read_us = clock_monotonic_us();
-        } else if (errno == EAGAIN || errno == EINTR) {
-            rv = await_client(stream, context, error);
-        } else {
-            rv = error_errno(error, ERROR_IO, errno, "The client is gone");
-        }
-    }
-    return rv;
-}
-
-static int run_stream(struct store_request *request, struct store_tx *tx, struct error *error)
-{
-    struct stream *stream = (struct stream *)request;
-    int rv = send_all(stream, tx->db->context, stream->head.data, stream->head.size, error);
-
-    if (stream->is_head) {
-        return rv;
-    }
-    if (rv == ERROR_NONE) {
-        rv = store_dump(request, tx, error);
-    }
-    if (rv == ERROR_NONE) {
-        rv = send_all(stream, tx->db->context, envelope_end, sizeof envelope_end - 1, error);
-    }
-    return rv;
-}
-
-/* Ends the stream. After an error the client notices that it got fewer bytes than announced. */
-static void on_streamed(struct store_request *request)
-{
-    struct stream *stream = request->data;
-
-    if (request->error.code != ERROR_NONE) {
-        log_event(LOG_LEVEL_INFO, "api", "A dump wasn't completed",
-                  LOG_TEXT("reason", request->error.message));
-    }
-    arena_close(&request->arena);
-    db_snapshot_unref(stream->snapshot);
-    buffer_close(&stream->head);
-    close(stream->fd);
-    free(stream);
-}
-
-static bool write_head(struct stream *stream, size_t size, int64_t revision)
-{
-    struct buffer *head = &stream->head;
-    struct response envelope;
-    char text[24];
-    const struct http_header headers[] = {{"Content-Type", "application/json"},
-                                          {"Lbstate-Revision", text}};
-
-    snprintf(text, sizeof text, "%" PRId64, revision);
-    response_begin(&envelope);
-    http_response_head(head, 200, headers, 2, envelope.body.size + size + sizeof envelope_end - 1,
-                       HTTP_CLOSE);
-    if (!stream->is_head) {
-        buffer_append(head, envelope.body.data, envelope.body.size);
-    }
-    if (buffer_failed(&envelope.body)) {
-        buffer_close(head);
-        return false;
-    }
-    response_discard(&envelope);
-    return !buffer_failed(head);
-}
-
-/* Takes the socket from the HTTP server, and writes the dump to it on a thread of the store. */
-static void stream(struct dump_call *d, int64_t revision)
-{
-    struct store *store = d->copy.call.api->store;
-    struct stream *stream = calloc(1, sizeof *stream);
-    struct store_request *request = &stream->dump.base;
-    struct buffer input;
-    struct error error;
-
-    if (stream == NULL) {
-        error_no_memory(&error);
-        goto refuse;
-    }
-    stream->is_head = d->copy.call.http->is_head;
-    if (!write_head(stream, d->size, revision)) {
-        error_no_memory(&error);
-        goto refuse;
-    }
-    stream->dump.kind = d->dump.kind;
-    stream->dump.take = send_all;
-    stream->dump.data = stream;
-    stream->snapshot = db_snapshot_ref(d->copy.snapshot);
-    sql_copy_end(&d->copy);
-    if (http_take_socket(d->copy.call.http, &stream->fd, &input, &error) != ERROR_NONE) {
-        goto refuse;
-    }
-    buffer_close(&input);
-    store_request_init(request);
-    request->data = stream;
-    request->kind = STORE_STREAM;
-    request->name = "sql_dump";
-    request->run = run_stream;
-    request->done = on_streamed;
-    request->snapshot = stream->snapshot;
-    store_submit(store, request);
-    return;
-
-refuse:
-    sql_copy_end(&d->copy);
-    if (stream != NULL) {
-        db_snapshot_unref(stream->snapshot);
-        buffer_close(&stream->head);
-        free(stream);
-    }
-    response_error(&d->copy.call, &error);
-}
-
-/* -- Measuring ------------------------------------------------------------- */
-
-static int measure(void *data, const struct db_context *context, const char *bytes, size_t size,
-                   struct error *error)
-{
-    struct dump_call *d = data;
-
-    (void)context;
-    (void)error;
-    d->size += size;
-    if (d->size <= KEPT_SIZE_MAX) {
-        buffer_append(&d->response.body, bytes, size);
-    }
-    return ERROR_NONE;
-}
-
-static int run_measure(struct store_request *request, struct store_tx *tx, struct error *error)
-{
-    struct dump_call *d = ((struct store_dump_request *)request)->data;
-    int rv;
-
-    response_begin(&d->response);
-    rv = store_dump(request, tx, error);
-    if (rv != ERROR_NONE || d->size > KEPT_SIZE_MAX) {
-        response_discard(&d->response);
-    }
-    return rv;
-}
-
-static void on_measured(struct sql_copy *copy, struct store_request *done)
-{
-    struct dump_call *d = (struct dump_call *)copy;
-    struct response response = d->response; /* D is freed with the answer. */
-
-    if (d->size > KEPT_SIZE_MAX) {
-        stream(d, done->revision);
-    } else {
-        sql_copy_end(copy);
-        response_send(&response, &copy->call, NULL, done->revision);
-    }
-}
-
-static void begin_dump(struct sql_copy *copy)
-{
-    struct dump_call *d = (struct dump_call *)copy;
-
-    d->dump.take = measure;
-    d->dump.data = d;
-    sql_copy_run(copy, &d->dump.base, STORE_QUERY, run_measure, on_measured);
-}
 
 /* Reads the kind of dump: dump= is 0, 1 or 2, as in Incus 7, or schema= is 1, as in Incus 6. Text
  * that isn't a number counts as 0. Returns false for an unknown kind. */
@@ -263,19 +28,17 @@ static bool read_dump_kind(struct api_call *call, enum store_dump_kind *ret_kind
 
 void handle_sql_get(struct api_call *call)
 {
-    struct dump_call *d = api_alloc(call, sizeof *d);
+    struct store_dump_request *dump = api_alloc(call, sizeof *dump);
     const char *database = http_query_get(call->http, "database");
 
-    if (d == NULL) {
+    if (dump == NULL) {
         return;
     }
     if (database == NULL || strcmp(database, "global") != 0) {
         api_fail(call, ERROR_INVALID, "Invalid database");
-    } else if (!read_dump_kind(call, &d->dump.kind)) {
+    } else if (!read_dump_kind(call, &dump->kind)) {
         api_fail(call, ERROR_INVALID, "dump must be 0 (all), 1 (the schema) or 2 (the names)");
     } else {
-        d->copy.name = "sql_dump";
-        d->copy.ready = begin_dump;
-        sql_copy_begin(&d->copy, call);
+        document_send(call, "sql_dump", store_dump, &dump->document, sizeof *dump);
     }
 }

@@ -440,3 +440,8 @@ const char *peer_header_get(const struct peer_request *request, const char *name
     }
     return NULL;
 }
+
+int peers_connect(struct peers *peers, uint64_t member_id, int *ret_fd, struct error *error)
+{
+    return peers->options.connect(peers->options.data, member_id, ret_fd, error);
+}

@@ -95,6 +95,11 @@ void peers_submit(struct peers *peers, struct peer_request *request);
  * before this function returns. Must not be called after DONE. */
 void peer_cancel(struct peers *peers, struct peer_request *request);
 
+/* Returns a connected socket to the member, for a response that this client can't hold. The caller
+ * owns it. Errors are those of peers_options.connect. */
+MUST_CHECK int peers_connect(struct peers *peers, uint64_t member_id, int *ret_fd,
+                             struct error *error);
+
 /* Closes the member's idle connections, because the member was removed, or no longer leads. */
 void peers_forget(struct peers *peers, uint64_t member_id);
 

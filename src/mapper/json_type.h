@@ -47,6 +47,9 @@ enum json_mode {
 /* Write an object with the members in the table's order, and the value of one member. NULL text
  * is written as "", and arrays are never null. */
 void json_type_write(struct json_writer *w, const struct json_type *type, const void *object);
+/* The same without the braces, for an object with further members. */
+void json_type_write_members(struct json_writer *w, const struct json_type *type,
+                             const void *object);
 void json_field_write(struct json_writer *w, const struct field *field, const void *object);
 
 /* Fills the struct at RET_OBJECT, which has type->size bytes. Missing members get their defaults

@@ -61,9 +61,9 @@ void json_field_write(struct json_writer *w, const struct field *field, const vo
     }
 }
 
-void json_type_write(struct json_writer *w, const struct json_type *type, const void *object)
+void json_type_write_members(struct json_writer *w, const struct json_type *type,
+                             const void *object)
 {
-    json_write_object_begin(w);
     for (size_t i = 0; i < type->n_fields; i++) {
         const struct field *field = &type->fields[i];
 
@@ -72,6 +72,12 @@ void json_type_write(struct json_writer *w, const struct json_type *type, const 
             json_field_write(w, field, object);
         }
     }
+}
+
+void json_type_write(struct json_writer *w, const struct json_type *type, const void *object)
+{
+    json_write_object_begin(w);
+    json_type_write_members(w, type, object);
     json_write_object_end(w);
 }
 

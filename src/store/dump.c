@@ -32,7 +32,8 @@ static int query(struct dump *d, const char *sql, size_t max_rows, struct arena 
 
 static int pass(struct dump *d, const char *json, size_t size, struct error *error)
 {
-    return d->request->take(d->request->data, d->tx->db->context, json, size, error);
+    return d->request->document.take(d->request->document.data, d->tx->db->context, json, size,
+                                     error);
 }
 
 /* Passes TEXT on as a part of the JSON string. */

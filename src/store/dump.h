@@ -2,7 +2,7 @@
 #ifndef LBSTATE_STORE_DUMP_H
 #define LBSTATE_STORE_DUMP_H
 
-#include "store/store.h"
+#include "store/document.h"
 
 enum store_dump_kind {
     STORE_DUMP_ALL,    /* Schema and rows, which recreate the database. */
@@ -11,15 +11,8 @@ enum store_dump_kind {
 };
 
 struct store_dump_request {
-    struct store_request base;
-
-    /* Inputs. */
+    struct store_document document; /* Gets {"text":"..."}, as in Incus. */
     enum store_dump_kind kind;
-    /* Receives the answer, {"text":"..."} as in Incus, piece by piece, on the store's thread. A
-     * piece has about 64 KiB, or as much as one row needs. An error ends the dump. */
-    int (*take)(void *data, const struct db_context *context, const char *json, size_t size,
-                struct error *error);
-    void *data;
 };
 
 /* For store_request.run of a read of a copy (STORE_READ_LOCAL, STORE_QUERY, STORE_STREAM). SQLite

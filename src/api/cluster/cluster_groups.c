@@ -202,6 +202,7 @@ const struct collection api_cluster_groups = {
     .append_url = append_url,
     .project_of = project_of,
     .changed = cluster_call_changed,
+    .export = &export_groups,
     .v2 = {.kind = RECORD_CLUSTER_GROUP,
            .name_field = "name",
            .new_request = new_request_v2,

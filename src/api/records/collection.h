@@ -10,6 +10,7 @@
 #include "api/records/list.h"
 #include "rules/etag.h"
 #include "rules/record_v2.h"
+#include "store/export.h"
 #include "store/warnings.h"
 
 #include <jansson.h>
@@ -110,6 +111,8 @@ struct collection {
     void (*changed)(struct api_call *call, const struct store_request *done);
     /* Answers a rename. NULL: a rename is answered like a creation. */
     void (*answer_rename)(struct api_call *call, int64_t revision);
+
+    const struct export_section *export; /* Every kind is in backups. */
 
     struct collection_v2 v2; /* Zeroed if /2.0 doesn't have the kind. */
 };

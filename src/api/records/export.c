@@ -1,53 +1,27 @@
 #include "api/records/export.h"
 
-#include "api/response.h"
-#include "api/sql_copy.h"
+#include "api/document.h"
+#include "api/records/collection.h"
 #include "store/export.h"
 
-struct export_call {
-    struct sql_copy copy;
-    struct store_export_request export;
-    struct response response;
-};
-
-static int run_export(struct store_request *request, struct store_tx *tx, struct error *error)
-{
-    struct response *response = &((struct export_call *)request->data)->response;
-    int rv;
-
-    response_begin(response);
-    rv = store_export(request, tx, error);
-    if (rv != ERROR_NONE) {
-        response_discard(response);
-    }
-    return rv;
-}
-
-static void on_exported(struct sql_copy *copy, struct store_request *done)
-{
-    struct response response =
-        /* A copy, because the answer frees COPY. */
-        ((struct export_call *)copy)->response;
-
-    sql_copy_end(copy);
-    response_send(&response, &copy->call, NULL, done->revision);
-}
-
-static void begin_export(struct sql_copy *copy)
-{
-    struct export_call *e = (struct export_call *)copy;
-
-    e->export.json = &e->response.json;
-    sql_copy_run(copy, &e->export.base, STORE_QUERY, run_export, on_exported);
-}
+#include <assert.h>
+#include <string.h>
 
 void handle_export_get(struct api_call *call)
 {
-    struct export_call *e = api_alloc(call, sizeof *e);
+    /* Not "project": released versions of `lbctl import` send that, and expect all records. */
+    const char *given = http_query_get(call->http, "only-project");
+    const char *project = given == NULL ? "" : given;
+    const size_t size = sizeof(struct store_export_request) + strlen(project) + 1;
+    struct store_export_request *r = api_alloc(call, size);
 
-    if (e != NULL) {
-        e->copy.name = "export";
-        e->copy.ready = begin_export;
-        sql_copy_begin(&e->copy, call);
+    if (r == NULL) {
+        return;
     }
+    for (const struct collection *const *c = api_collections; *c != NULL; c++) {
+        assert((*c)->export != NULL && r->n_sections < EXPORT_SECTIONS_MAX);
+        r->sections[r->n_sections++] = (*c)->export;
+    }
+    memcpy(r->project, project, strlen(project) + 1);
+    document_send(call, "export", store_export, &r->document, size);
 }

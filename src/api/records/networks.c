@@ -252,6 +252,7 @@ const struct collection api_networks = {
     .etag = etag,
     .new_name = new_name,
     .append_url = append_url,
+    .export = &export_networks,
     .v2 = {.kind = RECORD_NETWORK,
            .name_field = "name",
            .new_request = new_request_v2,

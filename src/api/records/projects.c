@@ -206,6 +206,7 @@ const struct collection api_projects = {
     .append_url = append_url,
     .project_of = project_of,
     .answer_rename = answer_rename,
+    .export = &export_projects,
     .v2 = {.kind = RECORD_PROJECT,
            .name_field = "name",
            .new_request = new_request_v2,

@@ -58,6 +58,7 @@ const struct collection api_settings = {
     .get = {.name = "server_get", .run = store_server_get},
     .update = {.name = "server_update", .run = store_server_update, .event = "config-updated"},
     .append_url = append_url,
+    .export = &export_settings,
     .v2 = {.kind = RECORD_SERVER,
            .new_request = new_request,
            .read_body = read_body,

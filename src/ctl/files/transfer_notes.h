@@ -3,10 +3,11 @@
 #define LBSTATE_CTL_TRANSFER_NOTES_H
 
 #define NOTES_OF_EXPORT                                                                            \
-    "Saves all projects, networks, load balancers, forwards and the server's settings, as of\n"    \
-    "one moment, for `lbctl import`. An existing FILE is replaced once the new one is\n"           \
-    "complete. Without FILE, or with -, writes to standard output.\n"                              \
+    "Saves all projects, networks, load balancers, forwards, cluster groups and the server's\n"    \
+    "settings, as of one moment, for `lbctl import`. An existing FILE is replaced once the new\n"  \
+    "one is complete. Without FILE, or with -, writes to standard output.\n"                       \
     "\n"                                                                                           \
+    "--project saves only that project, its networks with their records, and their uplinks.\n"     \
     "--local saves this member's own copy, which needs no majority of the members, and shows\n"    \
     "the time of its newest change."
 
