@@ -232,6 +232,12 @@ int tunnel_connect(struct tunnel *tunnel, uint64_t member_id, int *ret_fd, struc
     return error_set(error, ERROR_UNAVAILABLE, "There is no network");
 }
 
+void tunnel_get_metrics(struct tunnel *tunnel, struct tunnel_metrics *ret_metrics)
+{
+    (void)tunnel;
+    *ret_metrics = (struct tunnel_metrics){0};
+}
+
 void tunnel_get_status(struct tunnel *tunnel, uint64_t member_id, struct tunnel_status *ret_status)
 {
     const struct world_peer *peer = &world->peers[member_id];
