@@ -89,6 +89,9 @@ int main(int argc, char **argv)
         printf("lbstated %s (%s)\n", PACKAGE_VERSION, node_engine_version());
         return END_STOPPED;
     }
+    for (size_t i = 0; action != DAEMON_RUN && i < settings.doubts.n_warnings; i++) {
+        fprintf(stderr, "lbstated: warning: %s\n", settings.doubts.warnings[i]);
+    }
     if (action == DAEMON_CHECK) {
         return run_check(&settings);
     }
@@ -106,6 +109,10 @@ int main(int argc, char **argv)
     log_event(LOG_LEVEL_INFO, "daemon", "Starting", LOG_TEXT("version", PACKAGE_VERSION),
               LOG_TEXT("engine", node_engine_version()), LOG_TEXT("state_dir", settings.state_dir),
               LOG_TEXT("socket", settings.socket));
+    for (size_t i = 0; i < settings.doubts.n_warnings; i++) {
+        log_event(LOG_LEVEL_WARNING, "daemon", "A setting may not be what was meant",
+                  LOG_TEXT("detail", settings.doubts.warnings[i]));
+    }
     if (daemon_run(&settings, &error) != ERROR_NONE) {
         log_event(LOG_LEVEL_ERROR, "daemon", "Can't run", LOG_TEXT("error", error_name(error.code)),
                   LOG_TEXT("detail", error.message));

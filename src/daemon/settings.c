@@ -198,6 +198,7 @@ static int set(struct daemon_settings *settings, const char *name, const char *v
                          has_token(name) ? "a setting" : name);
     }
     if (strcmp(name, "state-dir") == 0) {
+        settings->doubts.state_dir_refusal[0] = '\0'; /* It was about an overridden value. */
         return set_text(settings->state_dir, sizeof settings->state_dir, name, value, error);
     }
     if (strcmp(name, "socket") == 0) {
@@ -248,20 +249,27 @@ static int set(struct daemon_settings *settings, const char *name, const char *v
 }
 
 /* Requires absolute paths, because the working directory of a service isn't obvious. */
-static int set_from_file(void *data, const char *name, const char *value, struct error *error)
+static int set_from_file(void *data, const struct settings_line *line, struct error *error)
 {
-    int rv = set(data, name, value, error);
+    struct daemon_settings *settings = data;
+    const char *name = line->name;
     bool is_path = strcmp(name, "state-dir") == 0 || strcmp(name, "socket") == 0 ||
                    strcmp(name, "read-socket") == 0;
+    bool is_token_file = strcmp(name, "join") == 0 && line->value[0] == '@';
+    const char *odd = settings_odd_character(name);
+    int rv = set(settings, name, line->value, error);
 
-    if (strcmp(name, "join") == 0 && value[0] == '@') {
-        is_path = true;
-        value++;
+    if (rv == ERROR_NONE && (is_path || is_token_file) &&
+        line->value[is_token_file ? 1 : 0] != '/') {
+        rv = error_set(error, ERROR_INVALID, "%s must be an absolute path", name);
     }
-    if (rv == ERROR_NONE && is_path && value[0] != '/') {
-        return error_set(error, ERROR_INVALID, "%s must be an absolute path", name);
+    if (rv == ERROR_NONE) {
+        return settings_doubts_add(&settings->doubts, line, is_path, error);
     }
-    return rv;
+    if (odd == NULL) {
+        odd = settings_odd_character(line->value);
+    }
+    return odd != NULL ? error_set(error, ERROR_INVALID, "the line has %s", odd) : rv;
 }
 
 static const struct option options[] = {
@@ -421,6 +429,9 @@ int daemon_settings_read(int argc, char **argv, struct daemon_settings *ret_sett
         rv = error_set(error, ERROR_INVALID,
                        "--%s can only be used with --recover or --undo-recovery",
                        settings.recover_yes ? "yes" : "accept-loss");
+    }
+    if (rv == ERROR_NONE && settings.doubts.state_dir_refusal[0] != '\0') {
+        rv = error_set(error, ERROR_INVALID, "%s", settings.doubts.state_dir_refusal);
     }
     if (rv == ERROR_NONE) {
         rv = check_read_socket(&settings, error);

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "cluster/join.h"
+#include "daemon/settings_doubts.h"
 
 #include <limits.h>
 #include <stdbool.h>
@@ -32,6 +33,7 @@ struct daemon_settings {
     char join[JOIN_TOKEN_SIZE_MAX + 1];           /* A join token, or "@FILE"; "": not set. */
     bool recover_yes;
     bool recover_accept_loss;
+    struct settings_doubts doubts; /* The caller shows its warnings. */
 };
 
 enum daemon_action {

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static void defaults_hold(void **state)
@@ -175,6 +176,9 @@ static void file_is_read_and_options_win(void **state)
     assert_int_equal(settings.latency_ms, 7);
 }
 
+#define QUOTE_IT       ". If the path is meant so, put it in quotes"
+#define NO_BREAK_SPACE "a no-break space or another special space. Replace it with a plain space"
+
 static void wrong_files_are_named_with_the_line(void **state)
 {
     static const struct {
@@ -194,6 +198,22 @@ static void wrong_files_are_named_with_the_line(void **state)
         {"state-dir = srv/s\n", ":1: state-dir must be an absolute path"},
         {"socket = ~/socket\n", ":1: socket must be an absolute path"},
         {"join = @token\n", ":1: join must be an absolute path"},
+        {"# a\r\n# b\r\rsockett = /b\r", ":4: sockett is not a setting"},
+        {"\nstate-dir = /nonexistent;\n",
+         ":2: state-dir ends with a semicolon, comma, backslash or quote" QUOTE_IT},
+        {"socket = /a\"\n", ":1: socket ends with a semicolon, comma, backslash or quote" QUOTE_IT},
+        {"state-dir = /nonexistent // c\n",
+         ":1: state-dir has more than a path. A comment begins with \" #\"" QUOTE_IT},
+        {"state-dir = /nonexistent socket = /a\n",
+         ":1: state-dir has more than a path. A comment begins with \" #\"" QUOTE_IT},
+        {"state-dir = /nonexistent\xc2\xa0\n", ":1: state-dir has " NO_BREAK_SPACE QUOTE_IT},
+        {"state-dir = /nonexistent\xa0\n", ":1: state-dir has a byte that isn't UTF-8" QUOTE_IT},
+        {"state-dir = /nonexistent\x1a", ":1: state-dir has a control character" QUOTE_IT},
+        {"state-dir\xc2\xa0= /a\n", ":1: the line has " NO_BREAK_SPACE},
+        {"socket = \xe2\x80\x9c/a\xe2\x80\x9d\n",
+         ":1: the line has typographic quotes. Replace them with \" or '"},
+        {"state-dir = /a\nstate-dir = /nonexistent\nstate-dir = /nonexistent\n",
+         ":3: state-dir has another value in line 1. Remove one of the lines"},
     };
 
     (void)state;
@@ -223,6 +243,10 @@ static void values_are_read_as_people_write_them(void **state)
         {"socket = /a=b", "/a=b"},
         {"socket = \"/a # b\"  # a comment", "/a # b"},
         {"socket = '/a'", "/a"},
+        {"socket = '/a;'", "/a;"},
+        {"socket = /my sockets/k\xc3\xb6ln", "/my sockets/k\xc3\xb6ln"},
+        {"# a comment\rsocket = /a\rgroup = adm\r", "/a"},
+        {"# a comment\n\xef\xbb\xbfsocket = /a", "/a"},
         {"; a comment\n\t# another one\n\n\tsocket = /a", "/a"},
         {"group = adm\n    socket = /a", "/a"},
     };
@@ -237,6 +261,75 @@ static void values_are_read_as_people_write_them(void **state)
         }
         assert_string_equal(settings.socket, cases[i].socket);
     }
+}
+
+static void the_last_of_two_values_counts_with_a_warning(void **state)
+{
+    struct error error = ERROR_INIT;
+    char text[512] = "";
+    char expected[128];
+    char path[32];
+
+    (void)state;
+    assert_int_equal(read_text("socket = /a\nsocket = '/a'\n", &error, path), ERROR_NONE);
+    assert_int_equal(settings.doubts.n_warnings, 0);
+    for (int i = 0; i < SETTINGS_WARNINGS_MAX + 2; i++) {
+        snprintf(text + strlen(text), sizeof text - strlen(text), "socket = /%d\n", i);
+    }
+    assert_int_equal(read_text(text, &error, path), ERROR_NONE);
+    assert_string_equal(settings.socket, "/9");
+    assert_int_equal(settings.doubts.n_warnings, SETTINGS_WARNINGS_MAX);
+    snprintf(expected, sizeof expected,
+             "%s:2: socket has another value in line 1. Remove one of the lines", path);
+    assert_string_equal(settings.doubts.warnings[0], expected);
+}
+
+/* Reads the lines of BEFORE, and then "state-dir = FOLDER/NAME". */
+static int read_state_dir(const char *before, const char *folder, const char *name)
+{
+    struct error error = ERROR_INIT;
+    char text[128];
+    char path[32];
+
+    snprintf(text, sizeof text, "%sstate-dir = %s/%s\n", before, folder, name);
+    return read_text(text, &error, path);
+}
+
+static void a_doubtful_directory_with_a_state_stays_in_use(void **state)
+{
+    static const char overridden[] = "state-dir = /nonexistent;\n";
+    struct error error = ERROR_INIT;
+    enum daemon_action action;
+    char folder[] = "/tmp/lbstate-settings-XXXXXX";
+    char directory[64];
+    char file[80];
+    char path[32];
+
+    (void)state;
+    assert_non_null(mkdtemp(folder));
+    snprintf(directory, sizeof directory, "%s/x;", folder);
+    snprintf(file, sizeof file, "%s/node.json", directory);
+    assert_int_equal(mkdir(directory, 0700), 0);
+    assert_int_equal(read_state_dir("", folder, "x;"), ERROR_INVALID);
+    assert_int_equal(read_state_dir("", folder, "x;#comment"), ERROR_NONE);
+    assert_int_equal(settings.doubts.n_warnings, 1);
+
+    assert_int_equal(mknod(file, S_IFREG | 0600, 0), 0);
+    assert_int_equal(read_state_dir("", folder, "x;"), ERROR_NONE);
+    assert_string_equal(settings.state_dir, directory);
+    assert_int_equal(settings.doubts.n_warnings, 1);
+    assert_int_equal(read_state_dir("state-dir = /a\n", folder, "x;"), ERROR_NONE);
+    assert_string_equal(settings.state_dir, directory);
+    /* The state shows where the path ends. */
+    assert_int_equal(read_state_dir("", folder, "x;#comment"), ERROR_INVALID);
+    assert_int_equal(read_state_dir("", folder, "x; the state"), ERROR_INVALID);
+    assert_int_equal(unlink(file), 0);
+    assert_int_equal(rmdir(directory), 0);
+    assert_int_equal(rmdir(folder), 0);
+
+    make_file(overridden, sizeof overridden - 1, path);
+    assert_int_equal(READ("--config", path, "--state-dir", "/a"), ERROR_NONE);
+    unlink(path);
 }
 
 static void files_have_a_limit(void **state)
@@ -269,6 +362,10 @@ static void a_file_that_is_no_text_is_refused(void **state)
     make_file(data, sizeof data - 1, path);
     assert_int_equal(READ("--config", path), ERROR_INVALID);
     assert_non_null(strstr(error.message, "isn't a text file"));
+    unlink(path);
+    make_file("\xff\xfe#\0", 4, path);
+    assert_int_equal(READ("--config", path), ERROR_INVALID);
+    assert_non_null(strstr(error.message, ":1: the text is in UTF-16 or UTF-32. Save it as UTF-8"));
     unlink(path);
 }
 
@@ -403,6 +500,8 @@ int main(void)
         cmocka_unit_test(file_is_read_and_options_win),
         cmocka_unit_test(wrong_files_are_named_with_the_line),
         cmocka_unit_test(values_are_read_as_people_write_them),
+        cmocka_unit_test(the_last_of_two_values_counts_with_a_warning),
+        cmocka_unit_test(a_doubtful_directory_with_a_state_stays_in_use),
         cmocka_unit_test(files_have_a_limit),
         cmocka_unit_test(a_file_that_is_no_text_is_refused),
         cmocka_unit_test(token_in_a_file_is_taken),
