@@ -46,7 +46,7 @@ bool ctl_is_terminal(FILE *file)
 }
 
 /* Without this line, a pipe that stays open would look like a daemon that hangs. */
-static void warn_if_waiting(const struct ctl *ctl)
+void ctl_warn_if_waiting(const struct ctl *ctl)
 {
     struct pollfd input = {.fd = fileno(ctl->in), .events = POLLIN};
 
@@ -64,7 +64,7 @@ int ctl_read_input(struct ctl *ctl, size_t size_max, char **ret_text, size_t *re
     struct buffer text = {0};
     size_t n;
 
-    warn_if_waiting(ctl);
+    ctl_warn_if_waiting(ctl);
     do {
         char *to = buffer_reserve(&text, INPUT_CHUNK_SIZE);
 

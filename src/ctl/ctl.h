@@ -40,8 +40,12 @@ enum ctl_exit ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err);
 /* Returns false for a FILE without a file descriptor, too. */
 bool ctl_is_terminal(FILE *file);
 
-/* Reads all of standard input, for free(); more than SIZE_MAX bytes are refused. If no input comes,
- * prints to ctl->err that lbctl waits, unless ctl->err is NULL or --quiet was given. */
+/* Waits a moment for standard input. If none comes, prints to ctl->err that lbctl waits, unless
+ * ctl->err is NULL or --quiet was given. */
+void ctl_warn_if_waiting(const struct ctl *ctl);
+
+/* Reads all of standard input after ctl_warn_if_waiting(), for free(). More than SIZE_MAX bytes are
+ * refused. */
 int ctl_read_input(struct ctl *ctl, size_t size_max, char **ret_text, size_t *ret_size,
                    struct lbstate_error *error);
 

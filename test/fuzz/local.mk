@@ -4,6 +4,7 @@ fuzz_tests = \
 	test/fuzz/fuzz_filter \
 	test/fuzz/fuzz_generate \
 	test/fuzz/fuzz_http \
+	test/fuzz/fuzz_reader \
 	test/fuzz/fuzz_sql_guard \
 	test/fuzz/fuzz_traffic \
 	test/fuzz/fuzz_wal \
@@ -16,6 +17,7 @@ test_fuzz_fuzz_filter_SOURCES = test/fuzz/fuzz_filter.c test/fuzz/replay.c
 test_fuzz_fuzz_generate_SOURCES = test/fuzz/fuzz_generate.c test/fuzz/replay.c
 test_fuzz_fuzz_generate_LDADD = $(generate_libraries)
 test_fuzz_fuzz_http_SOURCES = test/fuzz/fuzz_http.c test/fuzz/replay.c
+test_fuzz_fuzz_reader_SOURCES = test/fuzz/fuzz_reader.c test/fuzz/replay.c
 test_fuzz_fuzz_sql_guard_SOURCES = test/fuzz/fuzz_sql_guard.c test/fuzz/replay.c
 test_fuzz_fuzz_traffic_SOURCES = test/fuzz/fuzz_traffic.c test/fuzz/replay.c
 test_fuzz_fuzz_traffic_LDADD = $(traffic_libraries)

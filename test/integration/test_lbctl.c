@@ -99,7 +99,38 @@ static void a_forward_is_edited_as_it_is_shown(void **state)
                  "Error: ");
     assert_holds(
         LBCTL_INPUT(2, "ports: [{snat: 1}]", "network", "forward", "edit", "ovn0", "198.18.0.2"),
-        "ports[0].snat must be true or false");
+        "ports[0].snat: Expected true or false");
+}
+
+static void a_refusal_names_the_line(void **state)
+{
+    static const char wrong[] =
+        "description: a\r\nbackends:\r\n- name: b\r\n  target_address: 10.10.10.311\r\n";
+    char *output;
+
+    (void)state;
+    world_make(world_daemon.socket);
+    assert_holds(LBCTL_INPUT(1, wrong, "lb", "create", "ovn0", "198.18.0.1"),
+                 "for backend \"b\". See standard input:4: backends[0].target_address\n");
+    free(LBCTL_INPUT(0, "{\"description\": \"\\ud83d\\ude80\"}", "lb", "create", "ovn0",
+                     "198.18.0.1"));
+    assert_says(LBCTL(0, "lb", "get", "ovn0", "198.18.0.1", "-p", "description"),
+                "\xf0\x9f\x9a\x80\n");
+    assert_holds(LBCTL_INPUT(1, wrong, "lb", "edit", "ovn0", "198.18.0.1"),
+                 "for backend \"b\". See standard input:4: backends[0].target_address\n");
+
+    free(LBCTL(0, "project", "create", "p1", "features.networks=true"));
+    assert_holds(LBCTL_INPUT(1, "config:\n  user.a: b\n  foo: c\n", "project", "edit", "p1"),
+                 "See standard input:3: config.foo");
+    free(LBCTL(0, "network", "create", "n1", "--project", "p1", "network=UPLINK",
+               "ipv4.address=10.40.0.1/24", "ipv4.nat=true", "ipv6.address=none"));
+    assert_holds(LBCTL_INPUT(1, wrong, "lb", "create", "n1", "198.18.0.2", "--project", "p1"),
+                 "See standard input:4: backends[0].target_address");
+
+    /* The command line has no line. */
+    output = LBCTL_INPUT(1, "config: {user.a: b}", "lb", "create", "ovn0", "198.18.0.3", "foo=c");
+    assert_null(strstr(output, "standard input"));
+    free(output);
 }
 
 static void several_are_deleted(void **state)
@@ -363,6 +394,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(values_come_from_standard_input, world_set_up,
                                         world_tear_down),
+        cmocka_unit_test_setup_teardown(a_refusal_names_the_line, world_set_up, world_tear_down),
         cmocka_unit_test_setup_teardown(a_forward_is_edited_as_it_is_shown, world_set_up,
                                         world_tear_down),
         cmocka_unit_test_setup_teardown(several_are_deleted, world_set_up, world_tear_down),

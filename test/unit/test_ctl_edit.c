@@ -1,7 +1,5 @@
 /* Records as YAML: what lbctl takes, from standard input and from an editor. */
 #include "ctl/ctl.h"
-#include "ctl/io/fields.h"
-#include "ctl/io/yaml_read.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/ctl_run.h"
 #include "test/lib/fake_incus.h"
@@ -35,140 +33,64 @@ static void stop(struct fake_incus *incus)
     fake_incus_stop(incus);
 }
 
-static void yaml_is_read_as_text(void **state)
+/* A body has all fields that /1.0 can change. A flag that isn't there is left to the daemon. */
+static void missing_fields_become_empty(void **state)
 {
-    static const struct {
-        const char *yaml;
-        const char *json;
-    } cases[] = {
-        {"", "null"},
-        {"# nothing\n", "null"},
-        {"---\n...\n", "null"},
-        {"a: 80\nb: true\nc: 1.50\nd: 0x10\ne: 2001-01-01\n",
-         "{\"a\":\"80\",\"b\":\"true\",\"c\":\"1.50\",\"d\":\"0x10\",\"e\":\"2001-01-01\"}"},
-        {"a: null\nb: ~\nc:\nd: ''\ne: \"null\"\n",
-         "{\"a\":null,\"b\":null,\"c\":null,\"d\":\"\",\"e\":\"null\"}"},
-        {"- a\n- [b, c]\n- {d: e}\n", "[\"a\",[\"b\",\"c\"],{\"d\":\"e\"}]"},
-        {"a: |\n  one\n  two\n", "{\"a\":\"one\\ntwo\\n\"}"},
-        {"{\"json\": [\"is\", \"YAML\"]}", "{\"json\":[\"is\",\"YAML\"]}"},
-        {"a: \"\\u00e4\"", "{\"a\":\"\xc3\xa4\"}"},
-        {"[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]", "[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]"},
-    };
+    struct fake_incus incus = {0};
+    const char *socket;
 
     (void)state;
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct lbstate_error error;
-        json_t *value;
-        char *json;
+    start(&incus);
+    socket = fake_daemon_socket(incus.daemon);
+    assert_int_equal(lbctl_with("{ports: [{target_backend: [a, 2]}], config: {a: 1, b: ~}}", socket,
+                                "lb", "edit", "ovn0", "192.0.2.1"),
+                     0);
+    assert_string_equal(fake_daemon_request(incus.daemon, 0),
+                        "PUT " LB " {\"description\":\"\",\"config\":{\"a\":\"1\",\"b\":\"\"},"
+                        "\"backends\":[],\"ports\":[{\"description\":\"\",\"protocol\":\"\","
+                        "\"listen_port\":\"\",\"target_backend\":[\"a\",\"2\"]}]}");
+    lbctl_with("ports: [{snat: true}, {}]", socket, "forward", "edit", "ovn0", "192.0.2.1");
+    assert_non_null(strstr(fake_daemon_request(incus.daemon, 1), "\"\",\"snat\":true},{"));
+    assert_non_null(strstr(fake_daemon_request(incus.daemon, 1), "\"target_address\":\"\"}]}"));
 
-        assert_int_equal(yaml_read(cases[i].yaml, strlen(cases[i].yaml), &value, &error), 0);
-        json = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
-        assert_string_equal(json, cases[i].json);
-        free(json);
-        json_decref(value);
-    }
+    assert_int_equal(lbctl_with("backends:\n- name: a\n  weight: 2\n", socket, "lb", "edit", "ovn0",
+                                "192.0.2.1"),
+                     2);
+    assert_string_equal(
+        ctl_printed.err,
+        "Error: standard input:3: backends[0].weight: This command can't set the field. "
+        "Use `lbctl apply` or `lbctl load-balancer backend`\n");
+    assert_int_equal(lbctl_with("{}\n---\n{}\n", socket, "network", "edit", "ovn0"), 2);
+    assert_string_equal(ctl_printed.err, "Error: standard input:3: This command takes one "
+                                         "document. For several, use `lbctl apply`\n");
+    assert_int_equal(fake_daemon_n_requests(incus.daemon), 2);
+    stop(&incus);
 }
 
-static void yaml_that_could_surprise_is_refused(void **state)
+static void input_for_another_record_gets_a_warning(void **state)
 {
-    static const struct {
-        const char *yaml;
-        const char *message;
-    } cases[] = {
-        {"a: &x 1\n", "Line 1: Anchors (&), aliases (*) and tags (!) aren't supported"},
-        {"a: 1\nb: *a\n", "Line 2: Anchors (&), aliases (*) and tags (!) aren't supported"},
-        {"a: !!int 1\n", "Line 1: Anchors (&), aliases (*) and tags (!) aren't supported"},
-        {"a: !x [b]\n", "Line 1: Anchors (&), aliases (*) and tags (!) aren't supported"},
-        {"&k a: 1\n", "Line 1: A key must be a plain text"},
-        {"? [a]\n: 1\n", "Line 1: A key must be a plain text"},
-        {"a: 1\nb: 2\na: 3\n", "Line 3: the key \"a\" is there twice"},
-        {"a: 1\n---\nb: 2\n", "Line 3: The YAML has more than one document"},
-        {"a: \"x\\0y\"\n", "Line 1: Text can't contain a NUL character"},
-        {"a: [b\n", "Line 2: did not find expected ',' or ']', while parsing a flow sequence"},
-        {"a: 1\n\tb: 2\n",
-         "Line 2: found a tab character that violates indentation, while scanning a plain scalar"},
-        {"[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]", "Line 1: The YAML is nested too deeply"},
-    };
-    char *long_text = calloc(1, YAML_SIZE_MAX + 1);
-    struct lbstate_error error;
-    json_t *value;
+    struct fake_incus incus = {0};
+    const char *socket;
 
     (void)state;
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        assert_int_equal(yaml_read(cases[i].yaml, strlen(cases[i].yaml), &value, &error),
-                         LBSTATE_INVALID);
-        assert_string_equal(error.message, cases[i].message);
-    }
-    assert_int_equal(yaml_read("a: \xff", 4, &value, &error), LBSTATE_INVALID);
-    assert_non_null(long_text);
-    memset(long_text, '\n', YAML_SIZE_MAX + 1);
-    assert_int_equal(yaml_read(long_text, YAML_SIZE_MAX, &value, &error), LBSTATE_OK);
-    json_decref(value);
-    assert_int_equal(yaml_read(long_text, YAML_SIZE_MAX + 1, &value, &error), LBSTATE_INVALID);
-    assert_string_equal(error.message, "The YAML has more than 4194304 bytes");
-    free(long_text);
-}
-
-static void fields_are_checked(void **state)
-{
-    static const struct field inner[] = {
-        {"name", FIELD_TEXT, NULL, FIELD_EDITED},
-        {"to", FIELD_TEXT_LIST, NULL, FIELD_EDITED},
-        {"on", FIELD_FLAG, NULL, FIELD_EDITED},
-        {0},
-    };
-    static const struct field fields[] = {
-        {"description", FIELD_TEXT, NULL, FIELD_EDITED},
-        {"config", FIELD_TEXT_MAP, NULL, FIELD_EDITED},
-        {"parts", FIELD_RECORD_LIST, inner, FIELD_EDITED},
-        {"status", FIELD_IGNORED, NULL, FIELD_EDITED},
-        {0},
-    };
-    static const struct {
-        const char *yaml;
-        const char *result;
-    } cases[] = {
-        {"{}", "{\"description\":\"\",\"config\":{},\"parts\":[]}"},
-        {"{status: [x], description: null, config: null, parts: null}",
-         "{\"description\":\"\",\"config\":{},\"parts\":[]}"},
-        {"{config: {a: 1, b: ~}, parts: [{name: x, to: [a, 2]}, {}]}",
-         "{\"description\":\"\",\"config\":{\"a\":\"1\",\"b\":\"\"},\"parts\":[{\"name\":\"x\","
-         "\"to\":[\"a\",\"2\"]},{\"name\":\"\",\"to\":[]}]}"},
-        /* A flag that isn't there is none: the daemon knows what it is then. */
-        {"{parts: [{on: true}, {on: false}, {on: null}]}",
-         "{\"description\":\"\",\"config\":{},\"parts\":[{\"name\":\"\",\"to\":[],\"on\":true},"
-         "{\"name\":\"\",\"to\":[],\"on\":false},{\"name\":\"\",\"to\":[]}]}"},
-        {"{parts: [{on: yes}]}", "parts[0].on must be true or false"},
-        {"{parts: [{on: [true]}]}", "parts[0].on must be true or false"},
-        {"[]", "A record must be a mapping"},
-        {"text", "A record must be a mapping"},
-        {"{descriptoin: x}", "descriptoin isn't a field of this record"},
-        {"{description: [x]}", "description must be a text"},
-        {"{config: [x]}", "config must be a mapping of keys to texts"},
-        {"{config: {a: {b: c}}}", "config.a must be a text"},
-        {"{parts: {}}", "parts must be a list"},
-        {"{parts: [x]}", "parts[0] must be a mapping"},
-        {"{parts: [{}, {nam: x}]}", "parts[1].nam isn't a field of this record"},
-        {"{parts: [{to: [[]]}]}", "parts[0].to[0] must be a text"},
-    };
-
-    (void)state;
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct lbstate_error error;
-        json_t *record;
-        int rv = fields_read(cases[i].yaml, strlen(cases[i].yaml), fields, &record, &error);
-
-        if (rv == LBSTATE_OK) {
-            char *json = json_dumps(record, JSON_COMPACT);
-
-            assert_string_equal(json, cases[i].result);
-            free(json);
-            json_decref(record);
-        } else {
-            assert_int_equal(rv, LBSTATE_INVALID);
-            assert_string_equal(error.message, cases[i].result);
-        }
-    }
+    start(&incus);
+    fake_incus_add(&incus, "default", NETWORK "/load-balancers/2001:db8::1", "{}");
+    socket = fake_daemon_socket(incus.daemon);
+    assert_int_equal(
+        lbctl_with("\nlisten_address: 192.0.2.9\n", socket, "lb", "edit", "ovn0", "192.0.2.1"), 0);
+    assert_string_equal(
+        ctl_printed.err,
+        "Warning: standard input:2: listen_address: The input is for \"192.0.2.9\", "
+        "but the command changes \"192.0.2.1\"\n");
+    assert_int_equal(lbctl_with("name: ovn1\n", socket, "network", "edit", "ovn0"), 0);
+    assert_string_equal(ctl_printed.err,
+                        "Warning: standard input:1: name: The input is for \"ovn1\", "
+                        "but the command changes \"ovn0\"\n");
+    assert_int_equal(
+        lbctl_with("listen_address: 2001:DB8:0::1\n", socket, "lb", "edit", "ovn0", "2001:db8::1"),
+        0);
+    assert_string_equal(ctl_printed.err, "");
+    stop(&incus);
 }
 
 /* What `show` prints can be given back to `edit` and `create`. */
@@ -200,7 +122,9 @@ static void standard_input_replaces_and_creates(void **state)
     assert_string_equal(fake_daemon_request(incus.daemon, 3),
                         "PUT " NETWORK " {\"description\":\"\",\"config\":{\"a\":\"1\"}}");
     assert_int_equal(lbctl_with("backends: []\n", socket, "network", "edit", "ovn0"), 2);
-    assert_string_equal(ctl_printed.err, "Error: backends isn't a field of this record\n");
+    assert_string_equal(ctl_printed.err,
+                        "Error: standard input:1: backends: Unknown field. The fields here are: "
+                        "name, type, description, config, owner\n");
     assert_int_equal(fake_daemon_n_requests(incus.daemon), 4);
     stop(&incus);
 }
@@ -230,10 +154,11 @@ static void nothing_is_no_record(void **state)
     /* A record may be made of nothing, but not of a null. */
     assert_int_equal(lbctl_with("# Nothing.\n", socket, "network", "create", "n1"), 0);
     assert_int_equal(lbctl_with("null\n", socket, "network", "create", "n2"), 2);
-    assert_non_null(strstr(ctl_printed.err, "Error: Standard input: The input is empty"));
+    assert_non_null(strstr(ctl_printed.err, "Error: The input is empty"));
     assert_int_equal(lbctl_with("a\nb\n", socket, "network", "create", "n2"), 2);
-    assert_string_equal(ctl_printed.err, "Error: Standard input: A record must be a mapping. If "
-                                         "this command needs no input, run it with </dev/null\n");
+    assert_string_equal(ctl_printed.err,
+                        "Error: standard input:1: Expected a mapping, found \"a b\". If "
+                        "this command needs no input, run it with </dev/null\n");
     assert_int_equal(fake_daemon_n_requests(incus.daemon), 2);
     stop(&incus);
 }
@@ -355,8 +280,10 @@ static void a_mistake_goes_back_to_the_editor(void **state)
         "sed -i -e 's/^descripton: old/description: cured/' -e t -e 's/^description/descripton/'",
         1);
     assert_int_equal(run_on_terminal(fake_daemon_socket(incus.daemon), "\n", &err), 0);
-    assert_string_equal(err, "Config parsing error: descripton isn't a field of this record\n"
-                             "Press enter to open the editor again or ctrl+c to abort change\n");
+    assert_ptr_equal(strstr(err, "Config parsing error: /tmp/lbctl-edit-"), err);
+    assert_non_null(strstr(err,
+                           ": descripton: Unknown field. Did you mean \"description\"?\n"
+                           "Press enter to open the editor again or ctrl+c to abort change\n"));
     free(err);
     record = fake_incus_record(&incus, "default", LB);
     assert_non_null(strstr(record, "\"description\":\"cured\""));
@@ -383,8 +310,8 @@ static void what_was_written_is_kept_if_it_fails(void **state)
     /* End of file instead of the enter key: the user gives up. */
     setenv("EDITOR", "sed -i -e 's/^description/descripton/'", 1);
     assert_int_equal(run_on_terminal(fake_daemon_socket(incus.daemon), "\x04", &err), 2);
-    assert_non_null(strstr(
-        err, "Error: descripton isn't a field of this record. Your text is in /tmp/lbctl-edit-"));
+    assert_non_null(strstr(err, ": descripton: Unknown field. Did you mean \"description\"? Your "
+                                "text is in /tmp/lbctl-edit-"));
     free(err);
     assert_int_equal(n_files(), 1);
 
@@ -430,14 +357,16 @@ static void a_refusal_that_can_be_cured_goes_back_to_the_editor(void **state)
         struct refusing refusing = {.status = cases[i].status};
         struct fake_daemon *daemon = fake_daemon_start(refuse_once, &refusing);
         bool cured = cases[i].exit == 0;
+        size_t n_dry_runs = cases[i].status == 400; /* It asks for the field. */
         char *err;
 
         assert_int_equal(run_on_terminal(fake_daemon_socket(daemon), "\n", &err), cases[i].exit);
         assert_non_null(strstr(fake_daemon_request(daemon, 1), "\"description\":\"old+\""));
-        assert_int_equal(fake_daemon_n_requests(daemon), cured ? 3 : 2);
+        assert_int_equal(fake_daemon_n_requests(daemon), (cured ? 3 : 2) + n_dry_runs);
         assert_int_equal(strstr(err, "Press enter to open the editor again") != NULL, cured);
         if (cured) {
-            assert_non_null(strstr(fake_daemon_request(daemon, 2), "\"description\":\"old++\""));
+            assert_non_null(
+                strstr(fake_daemon_request(daemon, 2 + n_dry_runs), "\"description\":\"old++\""));
             assert_non_null(strstr(err, "It doesn't fit\n"));
         }
         assert_int_equal(n_files(), cured ? 0 : 1);
@@ -486,9 +415,8 @@ static int remove_folder(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(yaml_is_read_as_text),
-        cmocka_unit_test(yaml_that_could_surprise_is_refused),
-        cmocka_unit_test(fields_are_checked),
+        cmocka_unit_test(missing_fields_become_empty),
+        cmocka_unit_test(input_for_another_record_gets_a_warning),
         cmocka_unit_test(standard_input_replaces_and_creates),
         cmocka_unit_test(nothing_is_no_record),
         cmocka_unit_test(a_byte_order_mark_is_skipped),

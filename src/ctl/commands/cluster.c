@@ -7,19 +7,22 @@
 #include <string.h>
 
 static const struct field member_fields[] = {
-    {"roles", FIELD_TEXT_LIST, NULL, FIELD_EDITED},
-    {"failure_domain", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"description", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"config", FIELD_TEXT_MAP, NULL, FIELD_EDITED},
-    {"groups", FIELD_TEXT_LIST, NULL, FIELD_EDITED},
-    {"server_name", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {"url", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {"database", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {"status", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {"message", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {"architecture", FIELD_IGNORED, NULL, FIELD_EDITED},
+    {.name = "roles", .type = FIELD_TEXT_LIST},
+    {.name = "failure_domain", .type = FIELD_TEXT},
+    {.name = "description", .type = FIELD_TEXT},
+    {.name = "config", .type = FIELD_TEXT_MAP},
+    {.name = "groups", .type = FIELD_TEXT_LIST},
+    {.name = "server_name", .type = FIELD_TEXT, .use = FIELD_FIXED},
+    {.name = "url", .type = FIELD_IGNORED},
+    {.name = "database", .type = FIELD_IGNORED},
+    {.name = "status", .type = FIELD_IGNORED},
+    {.name = "message", .type = FIELD_IGNORED},
+    {.name = "architecture", .type = FIELD_IGNORED},
     {0},
 };
+
+/* Files can't create members, so file_kinds lacks them. */
+static const struct file_kind member_kind = {.name_field = "server_name", .fields = member_fields};
 
 static const char edit_notes[] =
     "### This is the member as YAML. Lines that start with # are ignored.\n"
@@ -82,7 +85,7 @@ int verb_cluster_unset(struct ctl *ctl, struct lbstate_error *error)
 
 int verb_cluster_edit(struct ctl *ctl, struct lbstate_error *error)
 {
-    return edit_record(ctl, member_path, member_fields, edit_notes, error);
+    return edit_record(ctl, member_path, &member_kind, edit_notes, error);
 }
 
 /* Sends {KEY: VALUE} by POST or PUT. */

@@ -1,16 +1,10 @@
 /* lbctl cluster group: the verbs for groups of members. */
+#include "ctl/commands/create.h"
 #include "ctl/commands/edit.h"
 #include "ctl/commands/list.h"
 #include "ctl/commands/record.h"
 
-static const struct field group_fields[] = {
-    {"description", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"members", FIELD_TEXT_LIST, NULL, FIELD_EDITED},
-    {"config", FIELD_TEXT_MAP, NULL, FIELD_EDITED},
-    {"name", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {"used_by", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {0},
-};
+static const struct file_kind *const kind = &file_kinds[FILE_KIND_CLUSTER_GROUP];
 
 static const char edit_notes[] =
     "### This is the group as YAML. Lines that start with # are ignored.\n"
@@ -55,23 +49,14 @@ int verb_cluster_group_show(struct ctl *ctl, struct lbstate_error *error)
 int verb_cluster_group_create(struct ctl *ctl, struct lbstate_error *error)
 {
     const char *name = ctl->arguments->words[0];
-    json_t *group;
-    int rv = record_new(ctl, group_fields, 1, &group, error);
+    int rv = create_record(ctl, "/1.0/cluster/groups", kind, NULL, error);
 
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
-    if (json_object_set_new(group, "name", json_string(name)) != 0) {
-        json_decref(group);
-        return ctl_no_memory(error);
-    }
-    rv = record_create(ctl, "/1.0/cluster/groups", group, error);
     return rv == LBSTATE_OK ? format_done(ctl, "Cluster group ", name, " created", error) : rv;
 }
 
 int verb_cluster_group_edit(struct ctl *ctl, struct lbstate_error *error)
 {
-    return edit_record(ctl, group_path, group_fields, edit_notes, error);
+    return edit_record(ctl, group_path, kind, edit_notes, error);
 }
 
 int verb_cluster_group_rename(struct ctl *ctl, struct lbstate_error *error)

@@ -4,10 +4,7 @@
 
 #include <stdlib.h>
 
-static const struct field server_fields[] = {
-    {"config", FIELD_TEXT_MAP, NULL, FIELD_EDITED},
-    {0},
-};
+static const struct file_kind *const kind = &file_kinds[FILE_KIND_SERVER];
 
 static const char edit_notes[] =
     "### These are the settings of the server as YAML. Lines that start with # are ignored.\n"
@@ -34,7 +31,7 @@ int verb_config_show(struct ctl *ctl, struct lbstate_error *error)
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    fields_keep(server, server_fields);
+    fields_keep(server, kind->fields);
     rv = format_record(ctl, server, error);
     json_decref(server);
     free(etag);
@@ -68,5 +65,5 @@ int verb_config_unset(struct ctl *ctl, struct lbstate_error *error)
 
 int verb_config_edit(struct ctl *ctl, struct lbstate_error *error)
 {
-    return edit_record(ctl, server_path, server_fields, edit_notes, error);
+    return edit_record(ctl, server_path, kind, edit_notes, error);
 }

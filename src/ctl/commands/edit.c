@@ -1,39 +1,76 @@
 #include "ctl/commands/edit.h"
 
+#include "ctl/commands/record_input.h"
 #include "ctl/io/editor.h"
 #include "ctl/io/text.h"
 #include "ctl/io/yaml.h"
-#include "ctl/io/yaml_read.h"
 
+#include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-/* Parses TEXT and sends the record. */
-static int put(struct ctl *ctl, const char *path, const struct field *fields, const char *text,
-               size_t size, const char *etag, struct lbstate_error *error)
+/* Prints LEAD and the message of ERROR as a line. */
+static void print_message(struct ctl *ctl, const char *lead, const struct lbstate_error *error)
 {
-    json_t *record;
-    int rv = fields_read(text, size, fields, &record, error);
+    struct buffer line = {0};
 
-    if (rv == LBSTATE_OK) {
-        rv = record_send(ctl, "PUT", path, record, etag, error);
-        json_decref(record);
-    }
-    return rv;
+    text_escape(&line, error->message, strlen(error->message));
+    fprintf(ctl->err, "%s: %s\n", lead, buffer_string(&line) != NULL ? line.data : "Out of memory");
+    buffer_close(&line);
 }
 
-static int edit_input(struct ctl *ctl, const char *path, const struct field *fields,
-                      struct lbstate_error *error)
+/* An IPv6 address has many spellings. */
+static bool is_same_name(const char *a, const char *b)
 {
-    char *text;
-    size_t size;
-    int rv = ctl_read_input(ctl, YAML_SIZE_MAX, &text, &size, error);
+    struct in6_addr x;
+    struct in6_addr y;
 
-    if (rv == LBSTATE_OK) {
-        rv = put(ctl, path, fields, text, size, NULL, error);
-        free(text);
+    return strcmp(a, b) == 0 || (inet_pton(AF_INET6, a, &x) == 1 &&
+                                 inet_pton(AF_INET6, b, &y) == 1 && memcmp(&x, &y, sizeof x) == 0);
+}
+
+/* The user may have taken the wrong file. It is no error, because Incus allows it. */
+static void warn_of_other_name(struct ctl *ctl, const struct input *input,
+                               const struct file_kind *kind)
+{
+    const char *name = ctl->arguments->words[record_input_name_word(kind)];
+    const char *other = json_string_value(json_object_get(input->json, kind->name_field));
+    struct lbstate_error warning;
+
+    if (other != NULL && other[0] != '\0' && !is_same_name(name, other)) {
+        input_fail(input, kind->name_field, &warning,
+                   "The input is for \"%.200s\", but the command changes \"%.200s\"", other, name);
+        print_message(ctl, "Warning", &warning);
     }
+}
+
+/* Reads FILE and sends the record. */
+static int put(struct ctl *ctl, const char *path, const struct file_kind *kind, const char *file,
+               const char *etag, struct lbstate_error *error)
+{
+    struct input input;
+    json_t *record;
+    int rv = record_input_read(ctl, file, kind, &input, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    if (input.json == NULL) {
+        return ctl_fail(error, LBSTATE_INVALID, RECORD_INPUT_EMPTY);
+    }
+    rv = record_input_body(&input, kind, &record, error);
+    if (rv == LBSTATE_OK) {
+        if (kind->name_field != NULL) {
+            warn_of_other_name(ctl, &input, kind);
+        }
+        rv = record_send(ctl, "PUT", path, record, etag, error);
+        if (rv != LBSTATE_OK) {
+            record_input_locate(ctl, &input, kind, "update", record, error);
+        }
+        json_decref(record);
+    }
+    input_close(&input);
     return rv;
 }
 
@@ -48,15 +85,10 @@ static bool is_curable(const struct lbstate_error *error)
 /* Prints the error. Returns false if the user wants to stop. */
 static bool ask(struct ctl *ctl, const struct lbstate_error *error)
 {
-    struct buffer line = {0};
     int c;
 
-    text_escape(&line, error->message, strlen(error->message));
-    fprintf(ctl->err,
-            "Config parsing error: %s\n"
-            "Press enter to open the editor again or ctrl+c to abort change\n",
-            buffer_string(&line) != NULL ? line.data : "Out of memory");
-    buffer_close(&line);
+    print_message(ctl, "Config parsing error", error);
+    fputs("Press enter to open the editor again or ctrl+c to abort change\n", ctl->err);
     fflush(ctl->err);
     do {
         c = getc(ctl->in);
@@ -65,25 +97,22 @@ static bool ask(struct ctl *ctl, const struct lbstate_error *error)
 }
 
 /* Runs the editor on FILE until the record was put, or the user stops. */
-static int edit_file(struct ctl *ctl, const char *path, const struct field *fields,
+static int edit_file(struct ctl *ctl, const char *path, const struct file_kind *kind,
                      const char *file, const char *shown, const char *etag,
                      struct lbstate_error *error)
 {
     for (;;) {
-        char *text;
-        size_t size;
-        int rv = editor_run(file, &text, &size, error);
+        bool is_changed;
+        int rv = editor_run(file, shown, &is_changed, error);
 
         if (rv != LBSTATE_OK) {
             return rv;
         }
-        if (strcmp(text, shown) == 0) {
-            free(text);
+        if (!is_changed) {
             fputs("Nothing was changed\n", ctl->err);
             return LBSTATE_OK;
         }
-        rv = put(ctl, path, fields, text, size, etag, error);
-        free(text);
+        rv = put(ctl, path, kind, file, etag, error);
         if (rv == LBSTATE_OK || !is_curable(error) || !ask(ctl, error)) {
             return rv;
         }
@@ -104,12 +133,12 @@ static int end_file(const char *file, int rv, struct lbstate_error *error)
                  "Another client changed the record in the meantime. Edit it again");
         error->http_status = 0; /* The message is complete: no hint is needed. */
     }
-    snprintf(error->message, sizeof error->message, "%.800s. Your text is in %.200s", why.message,
-             file);
+    snprintf(error->message, sizeof error->message, "%.800s%s Your text is in %.200s", why.message,
+             text_full_stop(why.message), file);
     return rv;
 }
 
-static int edit_on_terminal(struct ctl *ctl, const char *path, const struct field *fields,
+static int edit_on_terminal(struct ctl *ctl, const char *path, const struct file_kind *kind,
                             const char *notes, struct lbstate_error *error)
 {
     char file[EDITOR_PATH_SIZE];
@@ -121,14 +150,14 @@ static int edit_on_terminal(struct ctl *ctl, const char *path, const struct fiel
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    fields_keep(record, fields);
+    fields_keep(record, kind->fields);
     buffer_append_string(&text, notes);
     buffer_append_char(&text, '\n');
     yaml_write(&text, record);
     rv = buffer_string(&text) != NULL ? editor_file(text.data, text.size, file, error)
                                       : ctl_no_memory(error);
     if (rv == LBSTATE_OK) {
-        rv = edit_file(ctl, path, fields, file, text.data, etag, error);
+        rv = edit_file(ctl, path, kind, file, text.data, etag, error);
         rv = end_file(file, rv, error);
     }
     buffer_close(&text);
@@ -137,7 +166,7 @@ static int edit_on_terminal(struct ctl *ctl, const char *path, const struct fiel
     return rv;
 }
 
-int edit_record(struct ctl *ctl, record_path make_path, const struct field *fields,
+int edit_record(struct ctl *ctl, record_path make_path, const struct file_kind *kind,
                 const char *notes, struct lbstate_error *error)
 {
     char *path;
@@ -146,8 +175,8 @@ int edit_record(struct ctl *ctl, record_path make_path, const struct field *fiel
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    rv = ctl_is_terminal(ctl->in) ? edit_on_terminal(ctl, path, fields, notes, error)
-                                  : edit_input(ctl, path, fields, error);
+    rv = ctl_is_terminal(ctl->in) ? edit_on_terminal(ctl, path, kind, notes, error)
+                                  : put(ctl, path, kind, "-", NULL, error);
     free(path);
     return rv;
 }

@@ -2,14 +2,14 @@
 #ifndef LBSTATE_CTL_EDIT_H
 #define LBSTATE_CTL_EDIT_H
 
-#include "ctl/io/fields.h"
 #include "ctl/commands/record.h"
+#include "ctl/files/kinds.h"
 
 /* On a terminal: gets the record, and opens it in the user's editor, below NOTES (comment lines).
  * The user can correct errors in the editor. Puts the record back unless it changed in the
- * meantime. Without a terminal: replaces the record by the YAML of standard input, whatever the
- * record was before. */
-int edit_record(struct ctl *ctl, record_path make_path, const struct field *fields,
+ * meantime. Without a terminal: replaces the record by standard input, whatever the
+ * record was before. Warns if the input names another record. */
+int edit_record(struct ctl *ctl, record_path make_path, const struct file_kind *kind,
                 const char *notes, struct lbstate_error *error);
 
 #endif

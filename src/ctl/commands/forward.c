@@ -1,28 +1,12 @@
 /* The verbs for network forwards and their ports. */
+#include "ctl/commands/create.h"
 #include "ctl/commands/edit.h"
 #include "ctl/commands/list.h"
 #include "ctl/commands/record_parts.h"
 
 #include <stdlib.h>
 
-static const struct field port_fields[] = {
-    {"description", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"protocol", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"listen_port", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"target_port", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"target_address", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"snat", FIELD_FLAG, NULL, FIELD_EDITED},
-    {0},
-};
-
-static const struct field forward_fields[] = {
-    {"description", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"config", FIELD_TEXT_MAP, NULL, FIELD_EDITED},
-    {"ports", FIELD_RECORD_LIST, port_fields, FIELD_EDITED},
-    {"listen_address", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {"location", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {0},
-};
+static const struct file_kind *const kind = &file_kinds[FILE_KIND_FORWARD];
 
 static const char edit_notes[] =
     "### This is the forward as YAML. Lines that start with # are ignored.\n"
@@ -100,22 +84,13 @@ int verb_forward_get(struct ctl *ctl, struct lbstate_error *error)
 int verb_forward_create(struct ctl *ctl, struct lbstate_error *error)
 {
     const char *address = ctl->arguments->words[1];
-    json_t *forward;
     char *path;
     int rv = forwards_path(ctl, &path, error);
 
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    rv = record_new(ctl, forward_fields, 2, &forward, error);
-    if (rv == LBSTATE_OK) {
-        if (json_object_set_new(forward, "listen_address", json_string(address)) != 0) {
-            json_decref(forward);
-            rv = ctl_no_memory(error);
-        } else {
-            rv = record_create(ctl, path, forward, error);
-        }
-    }
+    rv = create_record(ctl, path, kind, NULL, error);
     free(path);
     return rv == LBSTATE_OK ? format_done(ctl, "Network forward ", address, " created", error) : rv;
 }
@@ -142,7 +117,7 @@ int verb_forward_unset(struct ctl *ctl, struct lbstate_error *error)
 
 int verb_forward_edit(struct ctl *ctl, struct lbstate_error *error)
 {
-    return edit_record(ctl, forward_path, forward_fields, edit_notes, error);
+    return edit_record(ctl, forward_path, kind, edit_notes, error);
 }
 
 static int path_of(struct ctl *ctl, const char *address, char **ret_path,

@@ -1,36 +1,13 @@
 #include "ctl/commands/load_balancer.h"
 
+#include "ctl/commands/create.h"
 #include "ctl/commands/edit.h"
 #include "ctl/commands/list.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-static const struct field backend_fields[] = {
-    {"name", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"description", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"target_port", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"target_address", FIELD_TEXT, NULL, FIELD_EDITED},
-    {0},
-};
-
-static const struct field port_fields[] = {
-    {"description", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"protocol", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"listen_port", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"target_backend", FIELD_TEXT_LIST, NULL, FIELD_EDITED},
-    {0},
-};
-
-static const struct field load_balancer_fields[] = {
-    {"description", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"config", FIELD_TEXT_MAP, NULL, FIELD_EDITED},
-    {"backends", FIELD_RECORD_LIST, backend_fields, FIELD_EDITED},
-    {"ports", FIELD_RECORD_LIST, port_fields, FIELD_EDITED},
-    {"listen_address", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {"location", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {0},
-};
+static const struct file_kind *const kind = &file_kinds[FILE_KIND_LOAD_BALANCER];
 
 static const char edit_notes[] =
     "### This is the load balancer as YAML. Lines that start with # are ignored.\n"
@@ -106,7 +83,6 @@ int verb_load_balancer_get(struct ctl *ctl, struct lbstate_error *error)
 int verb_load_balancer_create(struct ctl *ctl, struct lbstate_error *error)
 {
     const char *address = ctl->arguments->words[1];
-    json_t *lb;
     char *path;
     int rv = lbstate_path(&path, error, "1.0", "networks", ctl->arguments->words[0],
                           "load-balancers", NULL);
@@ -114,16 +90,7 @@ int verb_load_balancer_create(struct ctl *ctl, struct lbstate_error *error)
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    rv = record_new(ctl, load_balancer_fields, 2, &lb, error);
-    if (rv == LBSTATE_OK) {
-        rv = json_object_set_new(lb, "listen_address", json_string(address)) == 0
-                 ? load_balancer_add_options(ctl, lb, error)
-                 : ctl_no_memory(error);
-        if (rv == LBSTATE_OK) {
-            rv = record_send(ctl, "POST", path, lb, NULL, error);
-        }
-        json_decref(lb);
-    }
+    rv = create_record(ctl, path, kind, load_balancer_add_options, error);
     free(path);
     return rv == LBSTATE_OK ? format_done(ctl, "Network load balancer ", address, " created", error)
                             : rv;
@@ -151,7 +118,7 @@ int verb_load_balancer_unset(struct ctl *ctl, struct lbstate_error *error)
 
 int verb_load_balancer_edit(struct ctl *ctl, struct lbstate_error *error)
 {
-    return edit_record(ctl, load_balancer_path, load_balancer_fields, edit_notes, error);
+    return edit_record(ctl, load_balancer_path, kind, edit_notes, error);
 }
 
 static int path_of(struct ctl *ctl, const char *address, char **ret_path,

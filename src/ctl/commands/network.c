@@ -1,3 +1,4 @@
+#include "ctl/commands/create.h"
 #include "ctl/commands/edit.h"
 #include "ctl/commands/list.h"
 #include "ctl/commands/record.h"
@@ -5,18 +6,7 @@
 #include <ctype.h>
 #include <string.h>
 
-static const struct field network_fields[] = {
-    {"description", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"config", FIELD_TEXT_MAP, NULL, FIELD_EDITED},
-    {"name", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {"type", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {"used_by", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {"managed", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {"status", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {"locations", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {"project", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {0},
-};
+static const struct file_kind *const kind = &file_kinds[FILE_KIND_NETWORK];
 
 static const char edit_notes[] =
     "### This is the network as YAML. Lines that start with # are ignored.\n"
@@ -83,7 +73,7 @@ int verb_network_list(struct ctl *ctl, struct lbstate_error *error)
     }
     rv = list_filter(
         ctl, all ? "/1.0/networks?recursion=1&all-projects=true" : "/1.0/networks?recursion=1",
-        network_fields, &path, error);
+        kind->fields, &path, error);
     if (rv == LBSTATE_OK) {
         rv = list_show(ctl, path.data, columns, all ? "ent(m)46du(s)" : "nt(m)46du(s)", error);
     }
@@ -101,22 +91,20 @@ int verb_network_get(struct ctl *ctl, struct lbstate_error *error)
     return record_show_key(ctl, network_path, 1, error);
 }
 
+static int add_type(struct ctl *ctl, json_t *network, struct lbstate_error *error)
+{
+    const char *type = ctl->arguments->values[OPTION_TYPE];
+
+    return json_object_set_new(network, "type", json_string(type != NULL ? type : "")) == 0
+               ? LBSTATE_OK
+               : ctl_no_memory(error);
+}
+
 int verb_network_create(struct ctl *ctl, struct lbstate_error *error)
 {
     const char *name = ctl->arguments->words[0];
-    const char *type = ctl->arguments->values[OPTION_TYPE];
-    json_t *network;
-    int rv = record_new(ctl, network_fields, 1, &network, error);
+    int rv = create_record(ctl, "/1.0/networks", kind, add_type, error);
 
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
-    if (json_object_set_new(network, "name", json_string(name)) != 0 ||
-        json_object_set_new(network, "type", json_string(type != NULL ? type : "")) != 0) {
-        json_decref(network);
-        return ctl_no_memory(error);
-    }
-    rv = record_create(ctl, "/1.0/networks", network, error);
     return rv == LBSTATE_OK ? format_done(ctl, "Network ", name, " created", error) : rv;
 }
 
@@ -154,7 +142,7 @@ int verb_network_unset(struct ctl *ctl, struct lbstate_error *error)
 
 int verb_network_edit(struct ctl *ctl, struct lbstate_error *error)
 {
-    return edit_record(ctl, network_path, network_fields, edit_notes, error);
+    return edit_record(ctl, network_path, kind, edit_notes, error);
 }
 
 int verb_network_rename(struct ctl *ctl, struct lbstate_error *error)

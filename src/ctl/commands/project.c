@@ -1,3 +1,4 @@
+#include "ctl/commands/create.h"
 #include "ctl/commands/edit.h"
 #include "ctl/commands/list.h"
 #include "ctl/commands/project_current.h"
@@ -6,13 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const struct field project_fields[] = {
-    {"description", FIELD_TEXT, NULL, FIELD_EDITED},
-    {"config", FIELD_TEXT_MAP, NULL, FIELD_EDITED},
-    {"name", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {"used_by", FIELD_IGNORED, NULL, FIELD_EDITED},
-    {0},
-};
+static const struct file_kind *const kind = &file_kinds[FILE_KIND_PROJECT];
 
 static const char edit_notes[] =
     "### This is the project as YAML. Lines that start with # are ignored.\n"
@@ -99,7 +94,7 @@ int verb_project_list(struct ctl *ctl, struct lbstate_error *error)
     int rv = list_check(ctl, columns, error);
 
     if (rv == LBSTATE_OK) {
-        rv = list_filter(ctl, "/1.0/projects?recursion=1", project_fields, &path, error);
+        rv = list_filter(ctl, "/1.0/projects?recursion=1", kind->fields, &path, error);
     }
     if (rv == LBSTATE_OK) {
         rv = record_list(ctl, path.data, &projects, error);
@@ -128,17 +123,8 @@ int verb_project_get(struct ctl *ctl, struct lbstate_error *error)
 int verb_project_create(struct ctl *ctl, struct lbstate_error *error)
 {
     const char *name = ctl->arguments->words[0];
-    json_t *project;
-    int rv = record_new(ctl, project_fields, 1, &project, error);
+    int rv = create_record(ctl, "/1.0/projects", kind, NULL, error);
 
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
-    if (json_object_set_new(project, "name", json_string(name)) != 0) {
-        json_decref(project);
-        return ctl_no_memory(error);
-    }
-    rv = record_create(ctl, "/1.0/projects", project, error);
     return rv == LBSTATE_OK ? format_done(ctl, "Project ", name, " created", error) : rv;
 }
 
@@ -164,7 +150,7 @@ int verb_project_unset(struct ctl *ctl, struct lbstate_error *error)
 
 int verb_project_edit(struct ctl *ctl, struct lbstate_error *error)
 {
-    return edit_record(ctl, project_path, project_fields, edit_notes, error);
+    return edit_record(ctl, project_path, kind, edit_notes, error);
 }
 
 int verb_project_rename(struct ctl *ctl, struct lbstate_error *error)

@@ -1,7 +1,6 @@
 #include "ctl/commands/record.h"
 
 #include "ctl/io/json_text.h"
-#include "ctl/io/yaml_read.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -169,15 +168,6 @@ int record_send(struct ctl *ctl, const char *method, const char *path, const jso
     return rv;
 }
 
-int record_create(struct ctl *ctl, const char *path, json_t *record, struct lbstate_error *error)
-{
-    int rv =
-        record != NULL ? record_send(ctl, "POST", path, record, NULL, error) : ctl_no_memory(error);
-
-    json_decref(record);
-    return rv;
-}
-
 static int delete_one(struct ctl *ctl, record_path_of make_path, const char *kind, const char *name,
                       struct lbstate_error *error)
 {
@@ -242,7 +232,8 @@ int record_rename(struct ctl *ctl, record_path make_path, const char *kind,
         return rv;
     }
     body = json_pack("{s:s}", "name", ctl->arguments->words[1]);
-    rv = record_create(ctl, path, body, error);
+    rv = body != NULL ? record_send(ctl, "POST", path, body, NULL, error) : ctl_no_memory(error);
+    json_decref(body);
     free(path);
     if (rv != LBSTATE_OK) {
         return rv;
@@ -286,64 +277,4 @@ int record_show_key(struct ctl *ctl, record_path make_path, size_t key_word,
         json_decref(record);
     }
     return rv;
-}
-
-/* Reads a new record from standard input; it is empty if there is no input, or on a terminal. A
- * script may run this command with an input that is meant for another one, so the message names the
- * input. */
-static int read_new(struct ctl *ctl, const struct field *fields, json_t **ret_record,
-                    struct lbstate_error *error)
-{
-    static const char empty[] = "{}";
-    char *text = NULL;
-    size_t size;
-    int rv = LBSTATE_OK;
-
-    if (!ctl_is_terminal(ctl->in)) {
-        rv = ctl_read_input(ctl, YAML_SIZE_MAX, &text, &size, error);
-    }
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
-    if (text == NULL || yaml_is_blank(text)) {
-        rv = fields_read(empty, strlen(empty), fields, ret_record, error);
-    } else {
-        rv = fields_read(text, size, fields, ret_record, error);
-        if (rv == LBSTATE_INVALID) {
-            struct lbstate_error why = *error;
-
-            ctl_fail(
-                error, LBSTATE_INVALID,
-                "Standard input: %.800s. If this command needs no input, run it with </dev/null",
-                why.message);
-        }
-    }
-    free(text);
-    return rv;
-}
-
-int record_new(struct ctl *ctl, const struct field *fields, size_t first, json_t **ret_record,
-               struct lbstate_error *error)
-{
-    const char *description = ctl->arguments->values[OPTION_DESCRIPTION];
-    json_t *record;
-    int rv = read_new(ctl, fields, &record, error);
-
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
-    if (description != NULL &&
-        json_object_set_new(record, "description", json_string(description)) != 0) {
-        rv = ctl_no_memory(error);
-    }
-    if (rv == LBSTATE_OK) {
-        rv = arguments_apply_pairs(ctl->arguments, first, false, json_object_get(record, "config"),
-                                   error);
-    }
-    if (rv != LBSTATE_OK) {
-        json_decref(record);
-        return rv;
-    }
-    *ret_record = record;
-    return LBSTATE_OK;
 }

@@ -3,7 +3,6 @@
 #define LBSTATE_CTL_RECORD_H
 
 #include "ctl/args.h"
-#include "ctl/io/fields.h"
 #include "ctl/io/format.h"
 
 #include <jansson.h>
@@ -34,9 +33,6 @@ typedef int (*record_print)(struct ctl *ctl, const json_t *record, struct lbstat
 /* Gets the record and prints it, with PRINT unless the format is JSON or YAML. */
 int record_info(struct ctl *ctl, record_path make_path, record_print print,
                 struct lbstate_error *error);
-
-/* POSTs RECORD, and takes ownership of it. If RECORD is NULL, there was no memory. */
-int record_create(struct ctl *ctl, const char *path, json_t *record, struct lbstate_error *error);
 
 /* Makes the path of the record NAME in the collection that the words in CTL name. RET_PATH is for
  * free(). */
@@ -74,11 +70,6 @@ int record_unset(struct ctl *ctl, json_t *record, size_t first, struct lbstate_e
  * --property, from the record itself. Prints nothing for a config key that isn't set. */
 int record_show_key(struct ctl *ctl, record_path make_path, size_t key_word,
                     struct lbstate_error *error);
-
-/* Makes a record of FIELDS from YAML on standard input, unless that is a terminal, and then from
- * --description, --config and the key=value pairs from the word FIRST on. For json_decref(). */
-int record_new(struct ctl *ctl, const struct field *fields, size_t first, json_t **ret_record,
-               struct lbstate_error *error);
 
 /* Returns the members of RECORD that a PUT may change; NULL: no memory. */
 json_t *record_writable(const json_t *record);

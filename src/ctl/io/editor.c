@@ -1,7 +1,6 @@
 #include "ctl/io/editor.h"
 
 #include "base/buffer.h"
-#include "ctl/io/yaml_read.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -96,22 +95,25 @@ static int run(const char *editor, const char *path, struct lbstate_error *error
     return LBSTATE_OK;
 }
 
-static int read_file(const char *path, char **ret_text, size_t *ret_size,
-                     struct lbstate_error *error)
+static bool has_text(const char *path, const char *text)
 {
     FILE *file = fopen(path, "re");
-    struct ctl ctl = {.in = file};
-    int rv;
+    bool is_same;
+    int c;
 
     if (file == NULL) {
-        return ctl_fail(error, LBSTATE_INVALID, "Can't read %s: %s", path, strerror(errno));
+        return false;
     }
-    rv = ctl_read_input(&ctl, YAML_SIZE_MAX, ret_text, ret_size, error);
+    while ((c = getc(file)) == (unsigned char)*text && *text != '\0') {
+        text++;
+    }
+    is_same = c == EOF && *text == '\0' && !ferror(file);
     fclose(file);
-    return rv;
+    return is_same;
 }
 
-int editor_run(const char *path, char **ret_text, size_t *ret_size, struct lbstate_error *error)
+int editor_run(const char *path, const char *original, bool *ret_is_changed,
+               struct lbstate_error *error)
 {
     const char *editor = variable("VISUAL");
     int rv;
@@ -120,5 +122,8 @@ int editor_run(const char *path, char **ret_text, size_t *ret_size, struct lbsta
         editor = variable("EDITOR");
     }
     rv = run(editor != NULL ? editor : "editor", path, error);
-    return rv == LBSTATE_OK ? read_file(path, ret_text, ret_size, error) : rv;
+    if (rv == LBSTATE_OK) {
+        *ret_is_changed = !has_text(path, original);
+    }
+    return rv;
 }

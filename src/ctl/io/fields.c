@@ -1,153 +1,27 @@
 #include "ctl/io/fields.h"
 
-#include "ctl/io/yaml_read.h"
+#include "ctl/guess.h"
 
-#include <stdarg.h>
-#include <stdbool.h>
-#include <stdio.h>
+#include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
-/* For the path of a value: "backends[2].name". */
-#define PLACE_SIZE 256
+/* For the path of a value in a message. A longer one is truncated. */
+#define PATH_SIZE 512
 
-/* Truncates a long path, which is only used in messages. */
-static void make_place(char out[PLACE_SIZE], const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+struct check {
+    const struct input *input;
+    json_t *warnings;
+    size_t n_unknown;
+    struct lbstate_error *error;
+};
 
-static void make_place(char out[PLACE_SIZE], const char *format, ...)
-{
-    va_list args;
-
-    va_start(args, format);
-    if (vsnprintf(out, PLACE_SIZE, format, args) < 0) {
-        out[0] = '\0';
-    }
-    va_end(args);
-}
-
-static int wrong_type(const char *place, const char *wanted, struct lbstate_error *error)
-{
-    return ctl_fail(error, LBSTATE_INVALID, "%s must be %s", place, wanted);
-}
-
-/* null means the same as an absent member. */
-static bool is_absent(const json_t *value)
-{
-    return value == NULL || json_is_null(value);
-}
-
-static int read_text(const json_t *value, const char *place, json_t **ret_copy,
-                     struct lbstate_error *error)
-{
-    json_t *copy;
-
-    if (!is_absent(value) && !json_is_string(value)) {
-        return wrong_type(place, "a text", error);
-    }
-    copy = is_absent(value) ? json_string("") : json_copy((json_t *)value);
-    if (copy == NULL) {
-        return ctl_no_memory(error);
-    }
-    *ret_copy = copy;
-    return LBSTATE_OK;
-}
-
-static int read_text_map(const json_t *value, const char *place, json_t *copy,
-                         struct lbstate_error *error)
-{
-    const char *key;
-    json_t *member;
-
-    if (!json_is_object(value)) {
-        return wrong_type(place, "a mapping of keys to texts", error);
-    }
-    json_object_foreach((json_t *)value, key, member)
-    {
-        char inner[PLACE_SIZE];
-        json_t *text;
-        int rv;
-
-        make_place(inner, "%s.%s", place, key);
-        rv = read_text(member, inner, &text, error);
-        if (rv != LBSTATE_OK) {
-            return rv;
-        }
-        if (json_object_set_new(copy, key, text) != 0) {
-            return ctl_no_memory(error);
-        }
-    }
-    return LBSTATE_OK;
-}
-
-static int read_record(const json_t *value, const char *place, const struct field *fields,
-                       json_t **ret_copy, struct lbstate_error *error);
-
-static int read_list(const json_t *value, const char *place, const struct field *field,
-                     json_t *copy, struct lbstate_error *error)
-{
-    if (!json_is_array(value)) {
-        return wrong_type(place, "a list", error);
-    }
-    for (size_t i = 0; i < json_array_size(value); i++) {
-        const json_t *element = json_array_get(value, i);
-        char inner[PLACE_SIZE];
-        json_t *element_copy;
-        int rv;
-
-        make_place(inner, "%s[%zu]", place, i);
-        rv = field->type == FIELD_TEXT_LIST
-                 ? read_text(element, inner, &element_copy, error)
-                 : read_record(element, inner, field->fields, &element_copy, error);
-        if (rv != LBSTATE_OK) {
-            return rv;
-        }
-        if (json_array_append_new(copy, element_copy) != 0) {
-            return ctl_no_memory(error);
-        }
-    }
-    return LBSTATE_OK;
-}
-
-/* YAML has all scalars as texts. */
-static int read_flag(const json_t *value, const char *place, json_t **ret_copy,
-                     struct lbstate_error *error)
-{
-    const char *text = json_string_value(value);
-
-    if (text == NULL || (strcmp(text, "true") != 0 && strcmp(text, "false") != 0)) {
-        return wrong_type(place, "true or false", error);
-    }
-    *ret_copy = json_boolean(text[0] == 't'); /* Can't fail: the value is static. */
-    return LBSTATE_OK;
-}
-
-static int read_field(const json_t *value, const char *place, const struct field *field,
-                      json_t **ret_copy, struct lbstate_error *error)
-{
-    json_t *copy;
-    int rv = LBSTATE_OK;
-
-    if (field->type == FIELD_TEXT) {
-        return read_text(value, place, ret_copy, error);
-    }
-    if (field->type == FIELD_FLAG) {
-        return read_flag(value, place, ret_copy, error);
-    }
-    copy = field->type == FIELD_TEXT_MAP ? json_object() : json_array();
-    if (copy == NULL) {
-        return ctl_no_memory(error);
-    }
-    if (!is_absent(value)) {
-        rv = field->type == FIELD_TEXT_MAP ? read_text_map(value, place, copy, error)
-                                           : read_list(value, place, field, copy, error);
-    }
-    if (rv != LBSTATE_OK) {
-        json_decref(copy);
-        return rv;
-    }
-    *ret_copy = copy;
-    return LBSTATE_OK;
-}
+/* The way from a value up to the record, for which it is NULL. It becomes text only for a message. */
+struct place {
+    const struct place *parent;
+    const char *key; /* NULL: the value is in a list. */
+    size_t index;
+};
 
 const struct field *fields_find(const struct field *fields, const char *name)
 {
@@ -155,62 +29,6 @@ const struct field *fields_find(const struct field *fields, const char *name)
         fields++;
     }
     return fields->name != NULL ? fields : NULL;
-}
-
-static int check_names(const json_t *value, const char *place, const struct field *fields,
-                       struct lbstate_error *error)
-{
-    const char *key;
-    json_t *member;
-
-    json_object_foreach((json_t *)value, key, member)
-    {
-        if (fields_find(fields, key) == NULL) {
-            return ctl_fail(error, LBSTATE_INVALID, "%s%s%s isn't a field of this record", place,
-                            place[0] != '\0' ? "." : "", key);
-        }
-    }
-    return LBSTATE_OK;
-}
-
-/* PLACE is "" for the record itself. */
-static int read_record(const json_t *value, const char *place, const struct field *fields,
-                       json_t **ret_copy, struct lbstate_error *error)
-{
-    json_t *copy;
-    int rv;
-
-    if (!json_is_object(value)) {
-        return wrong_type(place[0] != '\0' ? place : "A record", "a mapping", error);
-    }
-    rv = check_names(value, place, fields, error);
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
-    copy = json_object();
-    if (copy == NULL) {
-        return ctl_no_memory(error);
-    }
-    for (const struct field *field = fields; rv == LBSTATE_OK && field->name != NULL; field++) {
-        char inner[PLACE_SIZE];
-        json_t *member;
-
-        member = json_object_get(value, field->name);
-        if (field->type == FIELD_IGNORED || (field->type == FIELD_FLAG && is_absent(member))) {
-            continue;
-        }
-        make_place(inner, "%s%s%s", place, place[0] != '\0' ? "." : "", field->name);
-        rv = read_field(member, inner, field, &member, error);
-        if (rv == LBSTATE_OK && json_object_set_new(copy, field->name, member) != 0) {
-            rv = ctl_no_memory(error);
-        }
-    }
-    if (rv != LBSTATE_OK) {
-        json_decref(copy);
-        return rv;
-    }
-    *ret_copy = copy;
-    return LBSTATE_OK;
 }
 
 void fields_keep(json_t *record, const struct field *fields)
@@ -227,23 +45,274 @@ void fields_keep(json_t *record, const struct field *fields)
     }
 }
 
-int fields_read(const char *text, size_t size, const struct field *fields, json_t **ret_record,
-                struct lbstate_error *error)
+static void write_path(const struct place *place, char path[PATH_SIZE])
 {
-    json_t *value;
-    int rv = yaml_read(text, size, &value, error);
+    size_t size;
 
-    if (rv != LBSTATE_OK) {
-        return rv;
+    path[0] = '\0';
+    if (place == NULL) {
+        return;
     }
-    /* An empty input is rather a mistake, or a missing key (yq prints null then), than the wish to
-     * empty the record, which is what Incus would do. */
-    if (json_is_null(value)) {
-        return ctl_fail(
-            error, LBSTATE_INVALID,
-            "The input is empty, and nothing was changed. To empty the record, write {}");
+    write_path(place->parent, path);
+    size = strlen(path);
+    if (place->key != NULL) {
+        snprintf(path + size, PATH_SIZE - size, "%s%s", size > 0 ? "." : "", place->key);
+    } else {
+        snprintf(path + size, PATH_SIZE - size, "[%zu]", place->index);
     }
-    rv = read_record(value, "", fields, ret_record, error);
-    json_decref(value);
+}
+
+static int fail_on_type(const struct check *check, const struct place *place, const json_t *value,
+                        const char *expected)
+{
+    char path[PATH_SIZE];
+
+    write_path(place, path);
+    if (json_is_string(value)) {
+        const char *text = json_string_value(value);
+        const char *colon = strchr(text, ':');
+        bool lacks_space = strstr(expected, "mapping") != NULL && colon != NULL && colon[1] != ' ';
+
+        return input_fail(check->input, path, check->error, "Expected %s, found \"%.80s\"%s",
+                          expected, text, lacks_space ? ". A colon needs a space after it" : "");
+    }
+    return input_fail(check->input, path, check->error, "Expected %s, found %s", expected,
+                      json_is_object(value)    ? "a mapping"
+                      : json_is_array(value)   ? "a list"
+                      : json_is_integer(value) ? "a number"
+                      : json_is_null(value)    ? "nothing"
+                      : json_is_true(value)    ? "true"
+                                               : "false");
+}
+
+/* Leaves GUESS->best empty if no name is similar. Case doesn't count as a difference. */
+static void guess_field(const struct field *fields, const char *key, struct guess *guess)
+{
+    char word[GUESS_SIZE_MAX];
+    size_t size = strlen(key);
+
+    *guess = (struct guess){.word = word, .size = size};
+    for (size_t i = 0; i < size && i < sizeof word; i++) {
+        word[i] = key[i] >= 'A' && key[i] <= 'Z' ? (char)(key[i] - 'A' + 'a') : key[i];
+    }
+    for (; fields->name != NULL; fields++) {
+        if (fields->type != FIELD_IGNORED) {
+            guess_try(guess, fields->name, strlen(fields->name));
+        }
+    }
+    guess->word = NULL;
+}
+
+static int fail_on_name(const struct check *check, const struct place *place,
+                        const struct field *fields, struct lbstate_error *error)
+{
+    char names[PATH_SIZE] = "";
+    char path[PATH_SIZE];
+    struct guess guess;
+
+    write_path(place, path);
+    guess_field(fields, place->key, &guess);
+    if (guess.best[0] != '\0') {
+        return input_fail(check->input, path, error, "Unknown field. Did you mean \"%s\"?",
+                          guess.best);
+    }
+    for (; fields->name != NULL; fields++) {
+        size_t size = strlen(names);
+
+        if (fields->type != FIELD_IGNORED) {
+            snprintf(names + size, sizeof names - size, "%s%s", size > 0 ? ", " : "", fields->name);
+        }
+    }
+    return input_fail(check->input, path, error, "Unknown field. The fields here are: %s", names);
+}
+
+/* A message that was truncated within a character isn't UTF-8, which json_string() would refuse. */
+static int warn(const struct check *check, const struct lbstate_error *warning)
+{
+    return json_array_append_new(check->warnings, json_string_nocheck(warning->message)) == 0
+               ? LBSTATE_OK
+               : ctl_no_memory(check->error);
+}
+
+static int report_unknown(struct check *check, const struct place *place,
+                          const struct field *fields)
+{
+    struct lbstate_error warning;
+
+    if (check->warnings == NULL) {
+        return fail_on_name(check, place, fields, check->error);
+    }
+    check->n_unknown++;
+    if (check->n_unknown > FIELD_WARNINGS_MAX + 1) {
+        return LBSTATE_OK;
+    }
+    if (check->n_unknown > FIELD_WARNINGS_MAX) {
+        input_fail(check->input, "", &warning, "The record has further unknown fields");
+    } else {
+        fail_on_name(check, place, fields, &warning);
+    }
+    return warn(check, &warning);
+}
+
+/* Each check_* function sets *RET_NEW to a new reference if VALUE must be replaced. */
+
+static int check_text(const struct check *check, const struct place *place, const json_t *value,
+                      json_t **ret_new)
+{
+    char number[24];
+
+    if (json_is_string(value)) {
+        return LBSTATE_OK;
+    }
+    if (json_is_object(value) || json_is_array(value)) {
+        return fail_on_type(check, place, value, "a text");
+    }
+    snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
+    *ret_new = json_string(json_is_null(value)    ? ""
+                           : json_is_true(value)  ? "true"
+                           : json_is_false(value) ? "false"
+                                                  : number);
+    return *ret_new != NULL ? LBSTATE_OK : ctl_no_memory(check->error);
+}
+
+static int check_flag(const struct check *check, const struct place *place, const json_t *value,
+                      json_t **ret_new)
+{
+    static const char *const words[] = {"false", "true", "False", "True", "FALSE", "TRUE"};
+
+    if (json_is_boolean(value)) {
+        return LBSTATE_OK;
+    }
+    for (size_t i = 0; json_is_string(value) && i < sizeof words / sizeof words[0]; i++) {
+        if (strcmp(json_string_value(value), words[i]) == 0) {
+            *ret_new = json_boolean(i % 2 == 1);
+            return LBSTATE_OK;
+        }
+    }
+    return fail_on_type(check, place, value, "true or false");
+}
+
+static int check_integer(const struct check *check, const struct place *place, const json_t *value,
+                         json_t **ret_new)
+{
+    const char *text = json_is_string(value) ? json_string_value(value) : "";
+    const char *digits = text + (text[0] == '-');
+    long long number;
+    char *end;
+
+    if (json_is_integer(value)) {
+        return LBSTATE_OK;
+    }
+    errno = 0;
+    number = strtoll(text, &end, 10);
+    if (digits[0] < '0' || digits[0] > '9' || *end != '\0' || errno != 0) {
+        return fail_on_type(check, place, value, "a whole number");
+    }
+    *ret_new = json_integer(number);
+    return *ret_new != NULL ? LBSTATE_OK : ctl_no_memory(check->error);
+}
+
+static int check_map(const struct check *check, const struct place *place, json_t *map)
+{
+    int rv = LBSTATE_OK;
+
+    if (!json_is_object(map)) {
+        return fail_on_type(check, place, map, "a mapping of keys to texts");
+    }
+    for (void *i = json_object_iter(map); i != NULL && rv == LBSTATE_OK;
+         i = json_object_iter_next(map, i)) {
+        const struct place inner = {.parent = place, .key = json_object_iter_key(i)};
+        json_t *replacement = NULL;
+
+        rv = check_text(check, &inner, json_object_iter_value(i), &replacement);
+        if (replacement != NULL) {
+            json_object_iter_set_new(map, i, replacement); /* Allocates nothing. */
+        }
+    }
     return rv;
+}
+
+static int check_record(struct check *check, const struct place *place, json_t *record,
+                        const struct field *fields);
+
+static int check_list(struct check *check, const struct place *place, json_t *list,
+                      const struct field *field)
+{
+    int rv = LBSTATE_OK;
+
+    if (!json_is_array(list)) {
+        return fail_on_type(check, place, list, "a list");
+    }
+    for (size_t i = 0; i < json_array_size(list) && rv == LBSTATE_OK; i++) {
+        const struct place inner = {.parent = place, .index = i};
+        json_t *element = json_array_get(list, i);
+        json_t *replacement = NULL;
+
+        rv = field->type == FIELD_TEXT_LIST ? check_text(check, &inner, element, &replacement)
+                                            : check_record(check, &inner, element, field->fields);
+        if (replacement != NULL) {
+            json_array_set_new(list, i, replacement); /* Allocates nothing. */
+        }
+    }
+    return rv;
+}
+
+static int check_member(struct check *check, const struct place *place, json_t *value,
+                        const struct field *field, json_t **ret_new)
+{
+    switch (field->type) {
+    case FIELD_TEXT:
+        return check_text(check, place, value, ret_new);
+    case FIELD_FLAG:
+        return check_flag(check, place, value, ret_new);
+    case FIELD_INTEGER:
+        return check_integer(check, place, value, ret_new);
+    case FIELD_TEXT_MAP:
+        return check_map(check, place, value);
+    case FIELD_TEXT_LIST:
+    case FIELD_RECORD_LIST:
+        return check_list(check, place, value, field);
+    case FIELD_IGNORED:
+        break;
+    }
+    return LBSTATE_OK;
+}
+
+static int check_record(struct check *check, const struct place *place, json_t *record,
+                        const struct field *fields)
+{
+    int rv = LBSTATE_OK;
+    void *next;
+
+    if (!json_is_object(record)) {
+        return fail_on_type(check, place, record, "a mapping");
+    }
+    for (void *i = json_object_iter(record); i != NULL && rv == LBSTATE_OK; i = next) {
+        const struct place inner = {.parent = place, .key = json_object_iter_key(i)};
+        const struct field *field = fields_find(fields, inner.key);
+        json_t *value = json_object_iter_value(i);
+        json_t *replacement = NULL;
+
+        next = json_object_iter_next(record, i);
+        if (field == NULL) {
+            rv = report_unknown(check, &inner, fields);
+        }
+        if (field == NULL || field->type == FIELD_IGNORED || json_is_null(value)) {
+            json_object_del(record, inner.key);
+            continue;
+        }
+        rv = check_member(check, &inner, value, field, &replacement);
+        if (replacement != NULL) {
+            json_object_iter_set_new(record, i, replacement);
+        }
+    }
+    return rv;
+}
+
+int fields_check(struct input *input, const struct field *fields, json_t *warnings,
+                 struct lbstate_error *error)
+{
+    struct check check = {.input = input, .warnings = warnings, .error = error};
+
+    return check_record(&check, NULL, input->json, fields);
 }

@@ -1,4 +1,4 @@
-/* fields.h - the members of each kind of record, and parsing of records in YAML. */
+/* fields.h - tables of the fields of records, and the check of an input against them. */
 #ifndef LBSTATE_CTL_FIELDS_H
 #define LBSTATE_CTL_FIELDS_H
 
@@ -32,12 +32,6 @@ struct field {
     const struct field *fields; /* Of the records of a FIELD_RECORD_LIST. */
     enum field_use use;
 };
-
-/* Parses a record in YAML for a PUT or POST: returns all FIELDS but the ignored ones, in their
- * order. LBSTATE_INVALID, with the path: a member isn't in FIELDS, or has another type; also if the
- * text is empty, or null. RET_RECORD is for json_decref(). */
-int fields_read(const char *text, size_t size, const struct field *fields, json_t **ret_record,
-                struct lbstate_error *error);
 
 /* Gives the members of INPUT, a mapping, the types of FIELDS in place, and removes the ignored and
  * the null ones. It adds none. LBSTATE_INVALID, as input_fail() words it: a member has another

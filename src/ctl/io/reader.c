@@ -1,6 +1,6 @@
 #include "ctl/io/reader.h"
 
-#include "ctl/io/lookalike.h"
+#include "base/lookalike.h"
 #include "ctl/io/reader_lines.h"
 #include "ctl/io/reader_token.h"
 

@@ -1,7 +1,7 @@
 /* Tokens of JSON. libyaml can't serve: it refuses surrogate pairs, long keys and some characters,
  * and is slow. base/json_read.h needs the whole text in memory, and knows no lines of values. */
+#include "base/lookalike.h"
 #include "base/utf8.h"
-#include "ctl/io/lookalike.h"
 #include "ctl/io/reader_token.h"
 
 #include <assert.h>

@@ -1,5 +1,7 @@
 #include "ctl/io/reader_lines.h"
 
+#include "ctl/io/text.h"
+
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -82,8 +84,8 @@ int input_fail(const struct input *input, const char *field, struct lbstate_erro
 {
     struct input_part part = find(input, field);
     char message[sizeof error->message];
-    const char *lead = "";
-    char line[24] = "";
+    char place[24] = "";
+    const char *colon;
     va_list args;
 
     va_start(args, format);
@@ -91,15 +93,16 @@ int input_fail(const struct input *input, const char *field, struct lbstate_erro
         message[0] = '\0';
     }
     va_end(args);
+    colon = field[0] != '\0' && message[0] != '\0' ? ": " : "";
     if (part.line > 0) {
-        snprintf(line, sizeof line, ":%zu", part.line);
+        snprintf(place, sizeof place, ":%zu", part.line);
     }
     if (part.lookalike != NULL) {
-        lead = message[0] != '\0' && message[strlen(message) - 1] == '?' ? " The line has "
-                                                                         : ". The line has ";
+        size_t size = strlen(message);
+
+        snprintf(message + size, sizeof message - size, "%s The line has %s",
+                 text_full_stop(message), part.lookalike);
     }
-    return ctl_fail(error, LBSTATE_INVALID, "%s%s%s%s%s%s%s%s",
-                    input->file != NULL ? input->file : "", line, input->file != NULL ? ": " : "",
-                    field, field[0] != '\0' ? ": " : "", message, lead,
-                    part.lookalike != NULL ? part.lookalike : "");
+    return ctl_fail(error, LBSTATE_INVALID, "%s%s%s%s%s%s", input->file != NULL ? input->file : "",
+                    place, input->file != NULL ? ": " : "", field, colon, message);
 }

@@ -1,5 +1,5 @@
 /* Tokens of YAML, from libyaml. */
-#include "ctl/io/lookalike.h"
+#include "base/lookalike.h"
 #include "ctl/io/reader_token.h"
 
 #include <string.h>

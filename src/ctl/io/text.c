@@ -20,6 +20,11 @@ size_t text_columns(uint32_t character)
     return columns >= 0 ? (size_t)columns : 1;
 }
 
+const char *text_full_stop(const char *sentence)
+{
+    return sentence[0] != '\0' && sentence[strlen(sentence) - 1] == '?' ? "" : ".";
+}
+
 size_t text_mark_size(const char *text, size_t size)
 {
     static const char mark[] = "\xef\xbb\xbf";

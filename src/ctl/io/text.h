@@ -20,6 +20,9 @@ size_t text_columns(uint32_t character);
  * invalid UTF-8. Returns the columns that it takes. */
 size_t text_escape(struct buffer *out, const char *text, size_t size);
 
+/* Returns what ends SENTENCE before another one: ".", or "" after a question mark. */
+const char *text_full_stop(const char *sentence);
+
 /* Returns the size of the byte order mark that some editors write at the start of a text: 3, or 0
  * if there is none. */
 size_t text_mark_size(const char *text, size_t size);

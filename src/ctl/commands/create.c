@@ -1,0 +1,69 @@
+#include "ctl/commands/create.h"
+
+#include "ctl/commands/record_input.h"
+#include "ctl/io/text.h"
+
+/* A script may run the command with an input that is meant for another one, so the message says how
+ * to give none. */
+static int read_input(struct ctl *ctl, const struct file_kind *kind, struct input *ret_input,
+                      struct lbstate_error *error)
+{
+    int rv = record_input_read(ctl, "-", kind, ret_input, error);
+
+    if (rv == LBSTATE_INVALID) {
+        const struct lbstate_error why = *error;
+
+        ctl_fail(error, LBSTATE_INVALID,
+                 "%.900s%s If this command needs no input, run it with </dev/null", why.message,
+                 text_full_stop(why.message));
+    }
+    return rv;
+}
+
+static int add_arguments(struct ctl *ctl, const struct file_kind *kind, json_t *record,
+                         struct lbstate_error *error)
+{
+    const char *description = ctl->arguments->values[OPTION_DESCRIPTION];
+    size_t name_word = record_input_name_word(kind);
+    int rv;
+
+    if (description != NULL &&
+        json_object_set_new(record, "description", json_string(description)) != 0) {
+        return ctl_no_memory(error);
+    }
+    rv = arguments_apply_pairs(ctl->arguments, name_word + 1, false,
+                               json_object_get(record, "config"), error);
+    if (rv == LBSTATE_OK &&
+        json_object_set_new(record, kind->name_field,
+                            json_string(ctl->arguments->words[name_word])) != 0) {
+        return ctl_no_memory(error);
+    }
+    return rv;
+}
+
+int create_record(struct ctl *ctl, const char *path, const struct file_kind *kind,
+                  record_change complete, struct lbstate_error *error)
+{
+    struct input input = {0};
+    json_t *record = NULL;
+    int rv = ctl_is_terminal(ctl->in) ? LBSTATE_OK : read_input(ctl, kind, &input, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = record_input_body(&input, kind, &record, error);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = add_arguments(ctl, kind, record, error);
+    }
+    if (rv == LBSTATE_OK && complete != NULL) {
+        rv = complete(ctl, record, error);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = record_send(ctl, "POST", path, record, NULL, error);
+        if (rv != LBSTATE_OK) {
+            record_input_locate(ctl, &input, kind, "create", record, error);
+        }
+    }
+    json_decref(record);
+    input_close(&input);
+    return rv;
+}

@@ -1,0 +1,216 @@
+#include "ctl/commands/record_input.h"
+
+#include "client/call.h"
+#include "ctl/commands/record.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* For the path of a field of a table. */
+#define PATH_SIZE 96
+
+/* The start of a field in the problem of a transaction. */
+#define RECORD_PATH "operations[0].record."
+
+static int take_only_document(struct reader *reader, struct input *input,
+                              struct lbstate_error *error)
+{
+    struct reader_item item;
+    int rv = reader_next(reader, &item, error);
+
+    if (rv != LBSTATE_OK || item.type == READER_END) {
+        return rv;
+    }
+    rv = reader_take(reader, input, error);
+    if (rv == LBSTATE_OK) {
+        rv = reader_next(reader, &item, error);
+    }
+    if (rv == LBSTATE_OK && item.type != READER_END) {
+        const struct input second = {.file = input->file, .line = item.line};
+
+        return input_fail(&second, "", error,
+                          "This command takes one document. For several, use `lbctl apply`");
+    }
+    return rv;
+}
+
+int record_input_read(struct ctl *ctl, const char *file, const struct file_kind *kind,
+                      struct input *ret_input, struct lbstate_error *error)
+{
+    struct reader *reader = NULL;
+    struct input input = {0};
+    int rv = reader_new(ctl, file, &reader, error);
+
+    if (rv == LBSTATE_OK) {
+        if (strcmp(file, "-") == 0) {
+            ctl_warn_if_waiting(ctl);
+        }
+        rv = take_only_document(reader, &input, error);
+    }
+    reader_free(reader);
+    /* Null is rather a missing key (yq prints null then) than the wish to empty the record, which is
+     * what Incus would do. */
+    if (rv == LBSTATE_OK && json_is_null(input.json)) {
+        rv = ctl_fail(error, LBSTATE_INVALID, RECORD_INPUT_EMPTY);
+    }
+    if (rv == LBSTATE_OK && input.json != NULL) {
+        rv = fields_check(&input, kind->fields, NULL, error);
+    }
+    if (rv != LBSTATE_OK) {
+        input_close(&input);
+        error->code = rv == LBSTATE_REFUSED ? LBSTATE_INVALID : error->code;
+        return (int)error->code;
+    }
+    *ret_input = input;
+    return LBSTATE_OK;
+}
+
+static int fill(const struct input *input, const char *path, const json_t *record,
+                const struct field *fields, json_t *body, struct lbstate_error *error);
+
+/* Adds VALUE, which may be NULL, to BODY. Callers change the collections, so those are copies. */
+static int add_field(const struct input *input, const char *path, json_t *value,
+                     const struct field *field, json_t *body, struct lbstate_error *error)
+{
+    json_t *copy;
+    int rv = LBSTATE_OK;
+
+    if (field->type == FIELD_TEXT_MAP) {
+        copy = json_object();
+    } else if (field->type == FIELD_TEXT_LIST || field->type == FIELD_RECORD_LIST) {
+        copy = json_array();
+    } else if (value != NULL) {
+        copy = json_incref(value);
+    } else if (field->type == FIELD_TEXT) {
+        copy = json_string("");
+    } else {
+        return LBSTATE_OK;
+    }
+    if (json_object_set_new(body, field->name, copy) != 0 ||
+        (value != NULL && field->type == FIELD_TEXT_MAP && json_object_update(copy, value) != 0) ||
+        (value != NULL && field->type == FIELD_TEXT_LIST && json_array_extend(copy, value) != 0)) {
+        return ctl_no_memory(error);
+    }
+    for (size_t i = 0;
+         field->type == FIELD_RECORD_LIST && rv == LBSTATE_OK && i < json_array_size(value); i++) {
+        char inner[PATH_SIZE];
+
+        snprintf(inner, sizeof inner, "%s%s[%zu].", path, field->name, i);
+        rv = json_array_append_new(copy, json_object()) == 0
+                 ? fill(input, inner, json_array_get(value, i), field->fields,
+                        json_array_get(copy, i), error)
+                 : ctl_no_memory(error);
+    }
+    return rv;
+}
+
+/* PATH is that of RECORD within INPUT, and ends with a dot unless it is "". */
+static int fill(const struct input *input, const char *path, const json_t *record,
+                const struct field *fields, json_t *body, struct lbstate_error *error)
+{
+    int rv = LBSTATE_OK;
+
+    for (const struct field *field = fields; rv == LBSTATE_OK && field->name != NULL; field++) {
+        json_t *value = json_object_get(record, field->name);
+
+        if (field->use == FIELD_API_2 && value != NULL) {
+            char inner[PATH_SIZE];
+
+            snprintf(inner, sizeof inner, "%s%s", path, field->name);
+            rv = input_fail(input, inner, error,
+                            "This command can't set the field. Use `lbctl apply` or `lbctl "
+                            "load-balancer backend`");
+        } else if (field->use == FIELD_EDITED && field->type != FIELD_IGNORED) {
+            rv = add_field(input, path, value, field, body, error);
+        }
+    }
+    return rv;
+}
+
+int record_input_body(const struct input *input, const struct file_kind *kind, json_t **ret_body,
+                      struct lbstate_error *error)
+{
+    json_t *body = json_object();
+    int rv = body != NULL ? fill(input, "", input->json, kind->fields, body, error)
+                          : ctl_no_memory(error);
+
+    if (rv != LBSTATE_OK) {
+        json_decref(body);
+        return rv;
+    }
+    *ret_body = body;
+    return LBSTATE_OK;
+}
+
+size_t record_input_name_word(const struct file_kind *kind)
+{
+    return kind->is_in_network ? 1 : 0;
+}
+
+/* Returns the text of a dry run with BODY, for free(); NULL: no memory. */
+static char *make_dry_run(struct ctl *ctl, const struct file_kind *kind, const char *op,
+                          json_t *body)
+{
+    char **words = ctl->arguments->words;
+    const char *name = strcmp(op, "create") != 0 ? words[record_input_name_word(kind)] : NULL;
+    const char *project = kind->is_in_project ? client_settings(ctl->client)->project : NULL;
+    json_t *transaction =
+        json_pack("{s:b, s:[{s:s, s:s, s:s*, s:s*, s:s*, s:O}]}", "dry_run", 1, "operations", "op",
+                  op, "kind", kind->name, "project", project, "network",
+                  kind->is_in_network ? words[0] : NULL, "name", name, "record", body);
+    char *text = transaction != NULL ? record_text(transaction) : NULL;
+
+    json_decref(transaction);
+    return text;
+}
+
+/* Whether BODY has the member with which FIELD begins from INPUT, and not from the command line. */
+static bool is_from_input(const struct input *input, const struct file_kind *kind,
+                          const json_t *body, const char *field)
+{
+    struct lbstate_error unwanted;
+    char member[PATH_SIZE];
+    json_t *original;
+    bool is_same;
+
+    snprintf(member, sizeof member, "%.*s", (int)strcspn(field, ".["), field);
+    if (json_object_get(input->json, member) == NULL ||
+        record_input_body(input, kind, &original, &unwanted) != LBSTATE_OK) {
+        return false;
+    }
+    is_same = json_equal(json_object_get(original, member), json_object_get(body, member));
+    json_decref(original);
+    return is_same;
+}
+
+/* Errors of /1.0 name no field, so a dry run through /2.0 finds it. If that fails in any way, ERROR
+ * stays as it is. */
+void record_input_locate(struct ctl *ctl, const struct input *input, const struct file_kind *kind,
+                         const char *op, json_t *body, struct lbstate_error *error)
+{
+    struct lbstate_problem problem = {0};
+    const char *field = problem.field + strlen(RECORD_PATH);
+    struct lbstate_response response;
+    struct lbstate_error place;
+    char *text;
+
+    if (error->code != LBSTATE_REFUSED || error->http_status != 400 || input->json == NULL ||
+        !(kind->is_in_project || kind == &file_kinds[FILE_KIND_PROJECT])) {
+        return;
+    }
+    text = make_dry_run(ctl, kind, op, body);
+    if (text != NULL &&
+        client_post_transaction(ctl->client, text, NULL, &response, &problem) == LBSTATE_OK) {
+        lbstate_response_close(&response);
+    } else if (problem.error.http_status == 400 &&
+               strncmp(problem.field, RECORD_PATH, strlen(RECORD_PATH)) == 0 &&
+               is_from_input(input, kind, body, field)) {
+        size_t size = strlen(error->message);
+
+        /* The message still begins as that of Incus' client. */
+        input_fail(input, field, &place, "%s", "");
+        snprintf(error->message + size, sizeof error->message - size, ". See %.500s",
+                 place.message);
+    }
+    free(text);
+}

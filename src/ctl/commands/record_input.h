@@ -1,0 +1,29 @@
+/* record_input.h - the one record that a user gives to `create` or `edit`. */
+#ifndef LBSTATE_CTL_RECORD_INPUT_H
+#define LBSTATE_CTL_RECORD_INPUT_H
+
+#include "ctl/files/kinds.h"
+
+#define RECORD_INPUT_EMPTY                                                                         \
+    "The input is empty, and nothing was changed. To empty the record, write {}"
+
+/* Reads the only document of FILE ("-": standard input), and checks it against the fields of KIND.
+ * RET_INPUT is for input_close(); it is zeroed if the file has no document. LBSTATE_INVALID: the
+ * file can't be read, or isn't such a record. */
+int record_input_read(struct ctl *ctl, const char *file, const struct file_kind *kind,
+                      struct input *ret_input, struct lbstate_error *error);
+
+/* Makes the body of a PUT or POST of /1.0, for json_decref(): all edited fields in their order.
+ * Those that INPUT lacks are empty, but a flag is left out. */
+int record_input_body(const struct input *input, const struct file_kind *kind, json_t **ret_body,
+                      struct lbstate_error *error);
+
+/* Returns the index of the word of the command line that names a record of KIND. */
+size_t record_input_name_word(const struct file_kind *kind);
+
+/* ERROR is the result of sending BODY, which was made of INPUT. If the daemon refused a field of
+ * INPUT, adds its file, line and path to the message. OP is "create" or "update". */
+void record_input_locate(struct ctl *ctl, const struct input *input, const struct file_kind *kind,
+                         const char *op, json_t *body, struct lbstate_error *error);
+
+#endif
