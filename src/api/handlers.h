@@ -18,7 +18,8 @@
 #define API_DECLARE_COLLECTION(name, routes, path, rename) extern const struct collection name;
 API_COLLECTIONS(API_DECLARE_COLLECTION)
 
-/* root.c, transaction.c */
+/* owners.c, root.c, transaction.c */
+void handle_owner_get(struct api_call *call);
 void handle_v2_get(struct api_call *call);
 void handle_transactions_post(struct api_call *call);
 

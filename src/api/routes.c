@@ -152,6 +152,7 @@ const struct route api_routes[] = {
     {.pattern = "/internal/traffic/status", .callers = ADMINS, .get = handle_traffic_status_get},
     {.pattern = "/2.0", .callers = READERS, .get = handle_v2_get},
     {.pattern = "/2.0/openapi.json", .callers = READERS, .get = handle_openapi_get},
+    {.pattern = "/2.0/owners/{}", .callers = READERS, .get = handle_owner_get},
     {.pattern = "/2.0/transactions", .callers = ADMINS, .post = handle_transactions_post},
     API_COLLECTIONS(LIST_ROUTES)};
 

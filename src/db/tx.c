@@ -4,6 +4,7 @@
 #include "db/copy_internal.h"
 #include "db/sql_error.h"
 
+#include <assert.h>
 #include <stddef.h>
 
 /* Time for a rollback, which must work after the request's deadline, too. */
@@ -17,6 +18,9 @@ static const struct db_stmt savepoint_begin = {.name = "savepoint.begin", .sql =
 static const struct db_stmt savepoint_release = {.name = "savepoint.release", .sql = "RELEASE s"};
 static const struct db_stmt savepoint_rollback = {.name = "savepoint.rollback",
                                                   .sql = "ROLLBACK TO s"};
+static const struct db_stmt part_begin = {.name = "part.begin", .sql = "SAVEPOINT p"};
+static const struct db_stmt part_release = {.name = "part.release", .sql = "RELEASE p"};
+static const struct db_stmt part_rollback = {.name = "part.rollback", .sql = "ROLLBACK TO p"};
 
 static struct db_context undo_context(void)
 {
@@ -278,6 +282,36 @@ int db_savepoint_rollback(struct db_tx *tx, struct error *error)
     tx->in_savepoint = false;
     error_clear(error);
     return ERROR_NONE;
+}
+
+static int control_part(struct db_tx *tx, const struct db_stmt *stmt, struct error *error)
+{
+    int rv = check_step(tx, error);
+
+    assert(rv != ERROR_NONE || tx->in_savepoint);
+    return rv != ERROR_NONE ? rv : submit(tx, tx->context, PENDING_CONTROL, stmt, NULL, error);
+}
+
+int db_part_begin(struct db_tx *tx, struct error *error)
+{
+    return control_part(tx, &part_begin, error);
+}
+
+int db_part_release(struct db_tx *tx, struct error *error)
+{
+    return control_part(tx, &part_release, error);
+}
+
+int db_part_rollback(struct db_tx *tx, struct error *error)
+{
+    int rv;
+
+    /* The errors of the part's deferred writes matter only if they make the transaction fail. */
+    if (db_tx_flush(tx, error) != ERROR_NONE && tx->failure.code == ERROR_NONE) {
+        error_clear(error);
+    }
+    rv = control_part(tx, &part_rollback, error);
+    return rv != ERROR_NONE ? rv : db_part_release(tx, error);
 }
 
 int db_query(struct db_tx *tx, const struct db_stmt *stmt, const struct db_value *params,

@@ -76,6 +76,12 @@ MUST_CHECK int db_savepoint_release(struct db_tx *tx, struct error *error);
  * ended the transaction, or a deferred write from before the savepoint failed. */
 MUST_CHECK int db_savepoint_rollback(struct db_tx *tx, struct error *error);
 
+/* The same three for a part of the open savepoint. Parts nest. Unlike db_savepoint_rollback(),
+ * db_part_rollback() fails if the transaction has failed. */
+MUST_CHECK int db_part_begin(struct db_tx *tx, struct error *error);
+MUST_CHECK int db_part_release(struct db_tx *tx, struct error *error);
+MUST_CHECK int db_part_rollback(struct db_tx *tx, struct error *error);
+
 /* PARAMS has stmt->n_params values. */
 MUST_CHECK int db_query(struct db_tx *tx, const struct db_stmt *stmt, const struct db_value *params,
                         struct arena *arena, struct db_rows *ret_rows, struct error *error);

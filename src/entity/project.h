@@ -34,6 +34,8 @@ struct project {
     const char *description;
     int64_t revision;         //db: since=2.0 readonly=yes
     struct string_map config; //db: references=Config
+    /* See store/owners.h. */
+    const char *owner; //db: ignore since=2.0 readonly=yes omitempty=yes
 };
 
 struct project_filter {

@@ -181,6 +181,9 @@ static void emit_member(struct emitter *e, const struct entity *entity, const st
     if (member->is_read_only) {
         buffer_append_string(e->out, "        .is_read_only = true,\n");
     }
+    if (member->omits_empty) {
+        buffer_append_string(e->out, "        .omits_empty = true,\n");
+    }
     if (e->version == NULL && entity->n_versions > 0 && !entity_has_member_in(entity, member, 0)) {
         buffer_append_string(e->out, "        .is_added = true,\n");
     }

@@ -75,6 +75,7 @@ struct member {
     struct word since;     /* The first version of the API that has the member. */
     struct word until;     /* The first later version without it. */
     bool is_read_only;     /* The daemon sets it; its value in a request is ignored. */
+    bool omits_empty;      /* A response lacks the member while it has its default. */
     struct word max;       /* Maximum number of bytes, items or pairs, as digits. */
     bool has_range;        /* TYPE_INTEGER: requests may have MINIMUM to MAXIMUM. */
     int64_t minimum;

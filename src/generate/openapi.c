@@ -101,7 +101,7 @@ static json_t *describe_member(const struct schemas *s, const struct member *mem
 }
 
 /* Returns the name of the schema. A request may leave out any member, and may have no others. A
- * response has all, and in a later release may have more. */
+ * response has all but those with omitempty, and in a later release may have more. */
 static const char *add_struct(const struct schemas *s, const struct entity *entity)
 {
     struct arena *arena = &s->generator->arena;
@@ -125,7 +125,7 @@ static const char *add_struct(const struct schemas *s, const struct entity *enti
     properties = json_object_get(schema, "properties");
     for (size_t i = 0; i < n_members; i++) {
         json_put(properties, member_json_name(members[i]), describe_member(s, members[i]));
-        if (!s->is_input) {
+        if (!s->is_input && !members[i]->omits_empty) {
             json_push(json_object_get(schema, "required"),
                       json_string(member_json_name(members[i])));
         }

@@ -83,6 +83,16 @@ static bool read_read_only(struct generator *generator, const struct tag *tag,
     return true;
 }
 
+static bool read_omit_empty(struct generator *generator, const struct tag *tag,
+                            struct member *member)
+{
+    if (strcmp(tag->value, "yes") != 0) {
+        return malformed(generator, tag, "write `omitempty=yes`, or remove the tag");
+    }
+    member->omits_empty = true;
+    return true;
+}
+
 static bool read_max(struct generator *generator, const struct tag *tag, struct member *member)
 {
     const char *value = tag->value;
@@ -167,7 +177,7 @@ static const struct tag_reader {
 } readers[] = {
     {"since", read_since},        {"until", read_until},     {"json", read_name},
     {"readonly", read_read_only}, {"max", read_max},         {"range", read_range},
-    {"values", read_values},      {"default", read_default},
+    {"values", read_values},      {"default", read_default}, {"omitempty", read_omit_empty},
 };
 
 static const struct tag_reader *find_reader(const char *key)

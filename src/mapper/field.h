@@ -61,6 +61,7 @@ struct field {
     /* Members of JSON only. */
     bool is_key;       /* Part of the natural key; identifies an item of an array. */
     bool is_read_only; /* The daemon sets it; its value in a request is ignored. */
+    bool omits_empty;  /* It isn't written while it has its default. */
     bool is_added;     /* The table has all versions, and the first one lacks this member. */
     bool has_range;    /* FIELD_INTEGER: requests may have MINIMUM to MAXIMUM. */
     int64_t minimum;

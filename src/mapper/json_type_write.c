@@ -61,13 +61,21 @@ void json_field_write(struct json_writer *w, const struct field *field, const vo
     }
 }
 
+static bool is_written(const struct field *field, const void *object)
+{
+    if (field->is_added && field->is_read_only) {
+        return false;
+    }
+    return !(field->is_added || field->omits_empty) || !field_is_default(field, object);
+}
+
 void json_type_write_members(struct json_writer *w, const struct json_type *type,
                              const void *object)
 {
     for (size_t i = 0; i < type->n_fields; i++) {
         const struct field *field = &type->fields[i];
 
-        if (!field->is_added || !(field->is_read_only || field_is_default(field, object))) {
+        if (is_written(field, object)) {
             json_write_key(w, field->name);
             json_field_write(w, field, object);
         }

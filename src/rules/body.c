@@ -69,6 +69,22 @@ static int read_network(json_t *json, enum body_version version, struct arena *a
     return ERROR_NONE;
 }
 
+static int find_states(json_t *json, struct arena *arena, struct frontend_body *body,
+                       struct error *error)
+{
+    json_t *backends = json_object_get(json, "backends");
+    bool *has_states = arena_calloc(arena, body->lb.n_backends, sizeof *has_states);
+
+    if (has_states == NULL) {
+        return error_no_memory(error);
+    }
+    for (size_t i = 0; i < body->lb.n_backends; i++) {
+        has_states[i] = json_object_get(json_array_get(backends, i), "state") != NULL;
+    }
+    body->has_states = has_states;
+    return ERROR_NONE;
+}
+
 static int read_frontend(enum frontend_kind kind, json_t *json, enum body_version version,
                          struct arena *arena, struct frontend_body *ret_body, struct error *error)
 {
@@ -76,6 +92,9 @@ static int read_frontend(enum frontend_kind kind, json_t *json, enum body_versio
     int rv =
         read_json(frontend_types[kind][version], json, version, arena, &body, &body.given, error);
 
+    if (rv == ERROR_NONE && kind == FRONTEND_LOAD_BALANCER && version == BODY_V2) {
+        rv = find_states(json, arena, &body, error);
+    }
     if (rv == ERROR_NONE) {
         *ret_body = body;
     }

@@ -38,6 +38,8 @@ struct frontend_body {
     };
     enum body_version version;
     uint64_t given; /* The members that the body has; see body_has(). */
+    /* For each backend: the body has its state. Set only by body_v2(). */
+    const bool *has_states;
 };
 
 struct network_body {

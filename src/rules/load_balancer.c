@@ -5,6 +5,8 @@
 #include "rules/load_balancer_rules.h"
 #include "rules/normalise.h"
 
+#include <string.h>
+
 static bool normalise_port(struct network_load_balancer_port *port, const struct string_map *stored,
                            struct arena *arena)
 {
@@ -75,4 +77,18 @@ bool load_balancer_equal(const struct network_load_balancer *a,
                          const struct network_load_balancer *b)
 {
     return json_type_equal(&network_load_balancer_json, a, b);
+}
+
+void load_balancer_keep_states(const struct network_load_balancer *current,
+                               struct network_load_balancer *lb, const bool *has_states)
+{
+    for (size_t i = 0; i < current->n_backends; i++) {
+        const struct network_load_balancer_backend *old = &current->backends[i];
+
+        for (size_t j = 0; old->state != BACKEND_ACTIVE && j < lb->n_backends; j++) {
+            if (!has_states[j] && strcmp(lb->backends[j].name, old->name) == 0) {
+                lb->backends[j].state = old->state;
+            }
+        }
+    }
 }

@@ -34,3 +34,21 @@ int name_validate(const char *name, struct error *error)
     }
     return ERROR_NONE;
 }
+
+int name_validate_owner(const char *name, struct error *error)
+{
+    size_t size = 0;
+
+    while (is_alphanumeric(name[size]) ||
+           (size > 0 && name[size] != '\0' && strchr("._-", name[size]) != NULL)) {
+        size++;
+    }
+    if (size > 0 && size <= NAME_SIZE_MAX && name[size] == '\0') {
+        return ERROR_NONE;
+    }
+    error_set(error, ERROR_INVALID,
+              "owner: expected 1 to %d letters, digits, \".\", \"_\" and \"-\", beginning with a "
+              "letter or a digit",
+              NAME_SIZE_MAX);
+    return error_in_field(error, "owner");
+}

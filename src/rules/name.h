@@ -10,4 +10,8 @@
  * object. */
 MUST_CHECK int name_validate(const char *name, struct error *error);
 
+/* Checks the name of a set of records: 1 to NAME_SIZE_MAX ASCII letters, digits, '.', '_' and '-',
+ * of which the first is a letter or a digit. ERROR_INVALID, with the field "owner". */
+MUST_CHECK int name_validate_owner(const char *name, struct error *error);
+
 #endif

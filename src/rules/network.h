@@ -72,4 +72,9 @@ MUST_CHECK int network_choose_uplink_address(const struct network *uplink, int f
 MUST_CHECK int network_fill_config(struct network *network, bool is_new, uint64_t seed,
                                    struct arena *arena, struct error *error);
 
+/* Copies the config keys that the daemon fills in from CURRENT to NETWORK, its new version, unless
+ * NETWORK has other values than "auto" for them. NETWORK has no empty values. ERROR_NO_MEMORY. */
+MUST_CHECK int network_keep_filled(const struct network *current, struct network *network,
+                                   struct arena *arena, struct error *error);
+
 #endif

@@ -234,6 +234,22 @@ static uint64_t next_random(uint64_t *seed)
     return z ^ z >> 31;
 }
 
+/* -- Keys that the daemon fills in ----------------------------------------- */
+
+#define MTU_KEY "bridge.mtu"
+
+static const struct family_keys {
+    const char *address;
+    const char *nat;
+} family_keys[] = {{"ipv4.address", "ipv4.nat"}, {"ipv6.address", "ipv6.nat"}};
+
+#define N_FAMILIES (sizeof family_keys / sizeof family_keys[0])
+
+static bool has_own_subnets(enum network_type type)
+{
+    return type != NETWORK_PHYSICAL && type != NETWORK_LAN;
+}
+
 /* Sets KEY if it is absent or empty. */
 static bool set_default(struct network *network, const char *key, const char *value,
                         struct arena *arena)
@@ -242,15 +258,18 @@ static bool set_default(struct network *network, const char *key, const char *va
            string_map_set(&network->config, arena, key, value);
 }
 
-/* If ADDRESS_KEY is "auto", sets it to ADDRESS, and enables translation unless NAT_KEY is set. */
-static bool fill_address(struct network *network, const char *address_key, const char *address,
-                         const char *nat_key, struct arena *arena)
+/* Replaces the address "auto" by ADDRESS, and then enables translation unless its key is set. */
+static bool fill_address(struct network *network, const struct family_keys *keys, bool is_new,
+                         const char *address, struct arena *arena)
 {
-    if (strcmp(string_map_get_or_empty(&network->config, address_key), "auto") != 0) {
+    if (address == NULL || (is_new && !set_default(network, keys->address, "auto", arena))) {
+        return false;
+    }
+    if (strcmp(string_map_get_or_empty(&network->config, keys->address), "auto") != 0) {
         return true;
     }
-    return string_map_set(&network->config, arena, address_key, address) &&
-           set_default(network, nat_key, "true", arena);
+    return string_map_set(&network->config, arena, keys->address, address) &&
+           set_default(network, keys->nat, "true", arena);
 }
 
 int network_fill_config(struct network *network, bool is_new, uint64_t seed, struct arena *arena,
@@ -261,20 +280,51 @@ int network_fill_config(struct network *network, bool is_new, uint64_t seed, str
     const char *address_v4;
     const char *address_v6;
 
-    if (network->type == NETWORK_PHYSICAL || network->type == NETWORK_LAN) {
+    if (!has_own_subnets(network->type)) {
         return ERROR_NONE;
     }
     address_v4 = arena_printf(arena, "10.%" PRIu64 ".%" PRIu64 ".1/24", (v4 & 0xffff) % 255,
                               (v4 >> 16 & 0xffff) % 255);
     address_v6 = arena_printf(arena, "fd42:%" PRIx64 ":%" PRIx64 ":%" PRIx64 "::1/64", v6 & 0xffff,
                               v6 >> 16 & 0xffff, v6 >> 32 & 0xffff);
-    if (address_v4 == NULL || address_v6 == NULL ||
-        (is_new && !(set_default(network, "ipv4.address", "auto", arena) &&
-                     set_default(network, "ipv6.address", "auto", arena))) ||
-        !fill_address(network, "ipv4.address", address_v4, "ipv4.nat", arena) ||
-        !fill_address(network, "ipv6.address", address_v6, "ipv6.nat", arena) ||
-        (network->type == NETWORK_OVN && !set_default(network, "bridge.mtu", OVN_MTU, arena))) {
+    if (!fill_address(network, &family_keys[0], is_new, address_v4, arena) ||
+        !fill_address(network, &family_keys[1], is_new, address_v6, arena) ||
+        (network->type == NETWORK_OVN && !set_default(network, MTU_KEY, OVN_MTU, arena))) {
         return error_no_memory(error);
+    }
+    return ERROR_NONE;
+}
+
+/* True: network_fill_config() or store/uplink.h may set the key of PAIR, and WANTED leaves it to
+ * them. */
+static bool is_left_to_daemon(enum network_type type, const struct string_pair *pair,
+                              const char *wanted)
+{
+    for (size_t i = 0; has_own_subnets(type) && i < N_FAMILIES; i++) {
+        if (strcmp(pair->key, family_keys[i].address) == 0) {
+            /* "auto" asks for a subnet, and "none" isn't one. */
+            return wanted == NULL ||
+                   (strcmp(wanted, "auto") == 0 && strcmp(pair->value, "none") != 0);
+        }
+        if (strcmp(pair->key, family_keys[i].nat) == 0) {
+            return wanted == NULL;
+        }
+    }
+    return wanted == NULL && (strncmp(pair->key, "volatile.", strlen("volatile.")) == 0 ||
+                              (type == NETWORK_OVN && (strcmp(pair->key, MTU_KEY) == 0 ||
+                                                       strcmp(pair->key, "network") == 0)));
+}
+
+int network_keep_filled(const struct network *current, struct network *network, struct arena *arena,
+                        struct error *error)
+{
+    for (size_t i = 0; i < current->config.n_pairs; i++) {
+        const struct string_pair *pair = &current->config.pairs[i];
+
+        if (is_left_to_daemon(current->type, pair, string_map_get(&network->config, pair->key)) &&
+            !string_map_set(&network->config, arena, pair->key, pair->value)) {
+            return error_no_memory(error);
+        }
     }
     return ERROR_NONE;
 }

@@ -157,15 +157,45 @@ int project_validate(const struct project *project, struct error *error)
     return record_check_project(NULL, project, error);
 }
 
+static const char *const filled_keys[] = {"features.images", "features.profiles",
+                                          "features.storage.buckets", "features.storage.volumes"};
+
+#define N_FILLED_KEYS (sizeof filled_keys / sizeof filled_keys[0])
+
 int project_fill_config(struct project *project, struct arena *arena, struct error *error)
 {
-    static const char *const features[] = {"features.images", "features.profiles",
-                                           "features.storage.buckets", "features.storage.volumes"};
-
-    for (size_t i = 0; i < sizeof features / sizeof features[0]; i++) {
+    for (size_t i = 0; i < N_FILLED_KEYS; i++) {
         /* An empty value was set by a client, and keeps the feature off. */
-        if (string_map_get(&project->config, features[i]) == NULL &&
-            !string_map_set(&project->config, arena, features[i], "true")) {
+        if (string_map_get(&project->config, filled_keys[i]) == NULL &&
+            !string_map_set(&project->config, arena, filled_keys[i], "true")) {
+            return error_no_memory(error);
+        }
+    }
+    return ERROR_NONE;
+}
+
+static bool is_filled(const struct project *project, const char *key)
+{
+    /* A new database has the default project with all features. */
+    if (strcmp(project->name, PROJECT_DEFAULT) == 0) {
+        return strncmp(key, "features.", strlen("features.")) == 0;
+    }
+    for (size_t i = 0; i < N_FILLED_KEYS; i++) {
+        if (strcmp(key, filled_keys[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int project_keep_filled(const struct project *current, struct project *project, struct arena *arena,
+                        struct error *error)
+{
+    for (size_t i = 0; i < current->config.n_pairs; i++) {
+        const struct string_pair *pair = &current->config.pairs[i];
+
+        if (is_filled(current, pair->key) && string_map_get(&project->config, pair->key) == NULL &&
+            !string_map_set(&project->config, arena, pair->key, pair->value)) {
             return error_no_memory(error);
         }
     }

@@ -27,6 +27,11 @@ MUST_CHECK int project_check_syntax(const struct project *project, struct error 
 MUST_CHECK int project_fill_config(struct project *project, struct arena *arena,
                                    struct error *error);
 
+/* Copies the config keys that the daemon fills in from CURRENT to PROJECT, its new version, unless
+ * PROJECT has them. ERROR_NO_MEMORY. */
+MUST_CHECK int project_keep_filled(const struct project *current, struct project *project,
+                                   struct arena *arena, struct error *error);
+
 /* Whether the project has its own networks; if not, it uses those of "default". */
 bool project_has_networks(const struct project *project);
 

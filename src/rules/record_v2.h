@@ -21,6 +21,11 @@ enum record_kind {
     RECORD_SERVER,                         /* struct config_body */
 };
 
+static inline bool record_kind_is_watched(enum record_kind kind)
+{
+    return kind < RECORD_N_KINDS;
+}
+
 /* "load-balancer". */
 const char *record_kind_name(enum record_kind kind);
 

@@ -232,6 +232,36 @@ CREATE TABLE networks_external_subnets (
 );
 CREATE INDEX networks_external_subnets_network_id ON networks_external_subnets (network_id);
 
+-- The set that a record belongs to (src/store/owners.h); the id is that of the record. Foreign keys,
+-- unlike triggers, also delete the row of a record that INSERT OR REPLACE deletes.
+CREATE TABLE projects_owners (
+    id INTEGER PRIMARY KEY NOT NULL,
+    owner TEXT NOT NULL,
+    FOREIGN KEY (id) REFERENCES projects (id) ON DELETE CASCADE ON UPDATE CASCADE
+);
+CREATE INDEX projects_owners_owner ON projects_owners (owner);
+
+CREATE TABLE networks_owners (
+    id INTEGER PRIMARY KEY NOT NULL,
+    owner TEXT NOT NULL,
+    FOREIGN KEY (id) REFERENCES networks (id) ON DELETE CASCADE ON UPDATE CASCADE
+);
+CREATE INDEX networks_owners_owner ON networks_owners (owner);
+
+CREATE TABLE networks_load_balancers_owners (
+    id INTEGER PRIMARY KEY NOT NULL,
+    owner TEXT NOT NULL,
+    FOREIGN KEY (id) REFERENCES networks_load_balancers (id) ON DELETE CASCADE ON UPDATE CASCADE
+);
+CREATE INDEX networks_load_balancers_owners_owner ON networks_load_balancers_owners (owner);
+
+CREATE TABLE networks_forwards_owners (
+    id INTEGER PRIMARY KEY NOT NULL,
+    owner TEXT NOT NULL,
+    FOREIGN KEY (id) REFERENCES networks_forwards (id) ON DELETE CASCADE ON UPDATE CASCADE
+);
+CREATE INDEX networks_forwards_owners_owner ON networks_forwards_owners (owner);
+
 -- The holders of listen addresses, and the health of load balancers (doc/traffic-protocol.md). They
 -- have no foreign keys, so they restrict no SQL on records or members: the leader deletes the rows
 -- that such SQL leaves behind.

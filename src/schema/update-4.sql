@@ -10,6 +10,34 @@ ALTER TABLE store_tombstones RENAME TO lbstate_update_old_store_tombstones;
 ALTER TABLE store_requests ADD COLUMN is_short_lived INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE store_requests ADD COLUMN key_note TEXT;
 
+CREATE TABLE projects_owners (
+    id INTEGER PRIMARY KEY NOT NULL,
+    owner TEXT NOT NULL,
+    FOREIGN KEY (id) REFERENCES projects (id) ON DELETE CASCADE ON UPDATE CASCADE
+);
+CREATE INDEX projects_owners_owner ON projects_owners (owner);
+
+CREATE TABLE networks_owners (
+    id INTEGER PRIMARY KEY NOT NULL,
+    owner TEXT NOT NULL,
+    FOREIGN KEY (id) REFERENCES networks (id) ON DELETE CASCADE ON UPDATE CASCADE
+);
+CREATE INDEX networks_owners_owner ON networks_owners (owner);
+
+CREATE TABLE networks_load_balancers_owners (
+    id INTEGER PRIMARY KEY NOT NULL,
+    owner TEXT NOT NULL,
+    FOREIGN KEY (id) REFERENCES networks_load_balancers (id) ON DELETE CASCADE ON UPDATE CASCADE
+);
+CREATE INDEX networks_load_balancers_owners_owner ON networks_load_balancers_owners (owner);
+
+CREATE TABLE networks_forwards_owners (
+    id INTEGER PRIMARY KEY NOT NULL,
+    owner TEXT NOT NULL,
+    FOREIGN KEY (id) REFERENCES networks_forwards (id) ON DELETE CASCADE ON UPDATE CASCADE
+);
+CREATE INDEX networks_forwards_owners_owner ON networks_forwards_owners (owner);
+
 CREATE TABLE traffic_holders (
     id INTEGER PRIMARY KEY NOT NULL,
     network_id INTEGER NOT NULL,

@@ -45,6 +45,9 @@ bool batch_may_pass(int code);
 
 /* -- tx_log.c -- */
 
+/* Returns the error of store_tx_log() if TX has logged too much, or has lost a part of it. */
+MUST_CHECK int store_tx_check_log(const struct store_tx *tx, struct error *error);
+
 /* Stores the id of TX's request and what it has logged, after RUN has changed something.
  * ERROR_INTERNAL: RUN logged no change. ERROR_TOO_LARGE: its result is. */
 MUST_CHECK int store_tx_record(struct store_tx *tx, struct error *error);

@@ -10,6 +10,7 @@
 #include "store/frontend_record.h"
 #include "store/groups.h"
 #include "store/lookup.h"
+#include "store/owners.h"
 #include "store/schema_views.h"
 #include "store/server.h"
 
@@ -43,11 +44,18 @@ static int flush_if_full(struct exporter *e, struct error *error)
     return e->piece.size >= PIECE_SIZE || buffer_failed(&e->piece) ? flush(e, error) : ERROR_NONE;
 }
 
-/* Each record has its own line, so that files can be compared by line. */
-static void end_record(struct exporter *e)
+/* Ends the record with ID. Each record has its own line, so that files can be compared by line. */
+static int end_record(struct exporter *e, enum record_kind kind, int64_t id, struct error *error)
 {
+    const char *owner;
+    int rv = owner_get(e->tx, kind, id, e->tx->arena, &owner, error);
+
+    if (rv == ERROR_NONE && owner[0] != '\0') {
+        json_write_member(&e->w, "owner", owner);
+    }
     json_write_object_end(&e->w);
     buffer_append_char(&e->piece, '\n');
+    return rv;
 }
 
 static int write_sections(struct exporter *e, bool in_server, struct error *error)
@@ -240,8 +248,7 @@ static int write_project(struct exporter *e, const struct db_value *row, struct 
     if (strcmp(project.name, PROJECT_DEFAULT) == 0 && e->request->project[0] == '\0') {
         rv = write_server(e, error);
     }
-    end_record(e);
-    return rv;
+    return rv != ERROR_NONE ? rv : end_record(e, RECORD_PROJECT, project.id, error);
 }
 
 static int write_projects(struct exporter *e, struct error *error)
@@ -295,8 +302,7 @@ static int write_network(struct exporter *e, const struct db_value *row, struct 
     begin_record(&e->w, network->name, network->description, &network->config);
     json_write_member(&e->w, "project", network->project_name);
     json_write_member(&e->w, "type", network_type_name(network->type));
-    end_record(e);
-    return rv;
+    return end_record(e, RECORD_NETWORK, network->id, error);
 }
 
 static int write_networks(struct exporter *e, struct error *error)
@@ -337,8 +343,7 @@ static int write_frontend(struct exporter *e, const struct db_value *row, struct
     json_type_write_members(
         &e->w, e->kind == FRONTEND_FORWARD ? &network_forward_json : &network_load_balancer_json,
         &record.frontend);
-    end_record(e);
-    return rv;
+    return end_record(e, frontend_record_kind(&record), record.frontend.id, error);
 }
 
 static int write_frontends_of(struct exporter *e, const struct db_value *network,

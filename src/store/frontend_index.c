@@ -40,15 +40,20 @@ static const struct db_stmt select_one[] = {
                           .n_columns = 6},
 };
 
+/* Only /2.0 uses these, so the database has owners. */
+#define BY_ID_WITH_OWNER(TABLE)                                                                    \
+    ", owner FROM " TABLE " LEFT JOIN " TABLE "_owners USING (id) WHERE id = ?"
+
 static const struct db_stmt select_by_id[] = {
     [FRONTEND_LOAD_BALANCER] = {.name = "network_load_balancer.version_by_id",
-                                .sql = LOAD_BALANCERS " WHERE id = ?",
+                                .sql = "SELECT " COLUMNS
+                                       ", backends" BY_ID_WITH_OWNER("networks_load_balancers"),
                                 .n_params = 1,
-                                .n_columns = 7},
+                                .n_columns = 8},
     [FRONTEND_FORWARD] = {.name = "network_forward.version_by_id",
-                          .sql = FORWARDS " WHERE id = ?",
+                          .sql = "SELECT " COLUMNS BY_ID_WITH_OWNER("networks_forwards"),
                           .n_params = 1,
-                          .n_columns = 6},
+                          .n_columns = 7},
 };
 
 static const struct db_stmt count = {

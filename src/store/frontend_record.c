@@ -3,6 +3,24 @@
 #include "entity/network_frontend.mapper.h"
 #include "rules/forward.h"
 #include "rules/load_balancer.h"
+#include "store/owners.h"
+
+enum record_kind frontend_record_kind(const struct frontend_record *record)
+{
+    return record->kind == FRONTEND_FORWARD ? RECORD_FORWARD : RECORD_LOAD_BALANCER;
+}
+
+const char **frontend_record_owner(struct frontend_record *record)
+{
+    return record->kind == FRONTEND_FORWARD ? &record->forward.owner : &record->lb.owner;
+}
+
+int frontend_record_find_owner(struct store_tx *tx, struct arena *arena,
+                               struct frontend_record *record, struct error *error)
+{
+    return owner_get(tx, frontend_record_kind(record), record->frontend.id, arena,
+                     frontend_record_owner(record), error);
+}
 
 int frontend_record_get(struct store_tx *tx, int64_t network_id, const char *address,
                         struct frontend_record *record, struct error *error)
@@ -81,9 +99,14 @@ int frontend_record_create(struct store_tx *tx, struct frontend_record *record, 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    return record->kind == FRONTEND_FORWARD
-               ? network_forward_create(tx->db, &record->forward, ret_id, error)
-               : network_load_balancer_create(tx->db, &record->lb, ret_id, error);
+    rv = record->kind == FRONTEND_FORWARD
+             ? network_forward_create(tx->db, &record->forward, ret_id, error)
+             : network_load_balancer_create(tx->db, &record->lb, ret_id, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    return owner_set(tx, frontend_record_kind(record), *ret_id, NULL,
+                     *frontend_record_owner(record), error);
 }
 
 int frontend_record_update(struct store_tx *tx, struct frontend_record *record, struct error *error)

@@ -18,6 +18,15 @@ struct frontend_record {
     };
 };
 
+enum record_kind frontend_record_kind(const struct frontend_record *record);
+
+/* Returns the field `owner` of RECORD. */
+const char **frontend_record_owner(struct frontend_record *record);
+
+/* Reads the owner of the stored RECORD into ARENA. The functions that read records don't. */
+MUST_CHECK int frontend_record_find_owner(struct store_tx *tx, struct arena *arena,
+                                          struct frontend_record *record, struct error *error);
+
 /* The record is found by its network and its canonical address. */
 MUST_CHECK int frontend_record_get(struct store_tx *tx, int64_t network_id, const char *address,
                                    struct frontend_record *record, struct error *error);
@@ -31,7 +40,7 @@ MUST_CHECK int frontend_record_delete(struct store_tx *tx, const struct frontend
 MUST_CHECK int frontend_record_get_by_id(struct store_tx *tx, int64_t id, struct arena *arena,
                                          struct frontend_record *record, struct error *error);
 
-/* Both functions set the record's revision to that of the request. */
+/* Both functions set the record's revision to that of the request. A create also stores its owner. */
 MUST_CHECK int frontend_record_create(struct store_tx *tx, struct frontend_record *record,
                                       int64_t *ret_id, struct error *error);
 MUST_CHECK int frontend_record_update(struct store_tx *tx, struct frontend_record *record,

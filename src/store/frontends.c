@@ -2,6 +2,7 @@
 
 #include "entity/network.mapper.h"
 #include "rules/config_key.h"
+#include "rules/load_balancer.h"
 #include "rules/network.h"
 #include "store/frontend_address.h"
 #include "store/frontend_record.h"
@@ -107,10 +108,13 @@ int store_frontend_get(struct store_request *request, struct store_tx *tx, struc
         return error_no_memory(error);
     }
     rv = find_record(r, tx, &network, record, error);
+    if (rv == ERROR_NONE) {
+        rv = frontend_record_find_owner(tx, tx->arena, record, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }
-    r->owner = network.project_name;
+    r->own_project = network.project_name;
     if (r->kind == FRONTEND_FORWARD) {
         r->forward = &record->forward;
     } else {
@@ -144,7 +148,7 @@ int store_frontend_log(struct store_tx *tx, enum change_type type, const struct 
 {
     const struct change change = {
         .type = type,
-        .kind = record->kind == FRONTEND_FORWARD ? RECORD_FORWARD : RECORD_LOAD_BALANCER,
+        .kind = frontend_record_kind(record),
         .project = network->project_name,
         .network = network->name,
         .name = record->frontend.listen_address,
@@ -221,6 +225,7 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
     }
     record.frontend.listen_address = address.text;
     record.frontend.network_id = network->id;
+    *frontend_record_owner(&record) = r->owner;
     rv = frontend_record_exists(tx, r->kind, network->id, address.text, &exists, error);
     if (rv != ERROR_NONE) {
         return rv;
@@ -274,7 +279,7 @@ int store_frontend_create(struct store_request *request, struct store_tx *tx, st
 
 static int update(const struct store_frontend_request *r, struct store_tx *tx,
                   const struct network *network, const struct frontend_record *current,
-                  struct error *error)
+                  bool keeps_states, struct error *error)
 {
     struct frontend_record record = *current;
     struct ip listen;
@@ -288,6 +293,9 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
     if (rv != ERROR_NONE) {
         return rv;
     }
+    if (keeps_states && r->kind == FRONTEND_LOAD_BALANCER) {
+        load_balancer_keep_states(&current->lb, &record.lb, r->body->has_states);
+    }
     rv = frontend_record_validate(current, &record, &listen, network, error);
     if (rv != ERROR_NONE) {
         return rv;
@@ -297,12 +305,15 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
         return ERROR_NONE;
     }
     rv = frontend_record_update(tx, &record, error);
+    if (rv == ERROR_NONE) {
+        rv = frontend_record_find_owner(tx, tx->arena, &record, error);
+    }
     return rv != ERROR_NONE ? rv : store_frontend_log(tx, CHANGE_UPDATE, network, &record, error);
 }
 
-int store_frontend_update(struct store_request *request, struct store_tx *tx, struct error *error)
+static int find_and_update(struct store_frontend_request *r, struct store_tx *tx, bool keeps_states,
+                           struct error *error)
 {
-    struct store_frontend_request *r = from_base(request);
     struct store_projects projects;
     struct frontend_record current;
     struct network network;
@@ -316,9 +327,19 @@ int store_frontend_update(struct store_request *request, struct store_tx *tx, st
     if (rv != ERROR_NONE) {
         return r->patch ? rv : fail(r, "updating", error);
     }
-    request->result = projects.effective.name;
-    rv = update(r, tx, &network, &current, error);
+    r->base.result = projects.effective.name;
+    rv = update(r, tx, &network, &current, keeps_states, error);
     return rv != ERROR_NONE ? fail(r, "updating", error) : ERROR_NONE;
+}
+
+int store_frontend_update(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    return find_and_update(from_base(request), tx, false, error);
+}
+
+int store_frontend_apply(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    return find_and_update(from_base(request), tx, true, error);
 }
 
 int store_frontend_delete(struct store_request *request, struct store_tx *tx, struct error *error)

@@ -21,6 +21,7 @@ struct store_frontend_request {
     const struct frontend_body *body; /* Create and update. */
     bool patch;                       /* Update: keep fields that the body doesn't name. */
     bool is_exact; /* Restore, and the get before it: ignore which networks the project allows. */
+    const char *owner; /* Create and restore; NULL: none. */
     /* Create. If it isn't NULL, the address 0.0.0.0 or :: stands for a free one. */
     struct address_cache *addresses;
 
@@ -29,7 +30,7 @@ struct store_frontend_request {
         struct network_load_balancer *load_balancer; /* Get. */
         struct network_forward *forward;
     };
-    const char *owner;               /* Get: the project that owns the network. */
+    const char *own_project;         /* Get: the project that owns the network. */
     struct frontend_version version; /* Find. */
     int64_t network_id; /* List: for frontend_index.h. The caller reads the records one by one. */
     /* Changes: base.result is the project that owns the network. */
@@ -54,6 +55,9 @@ MUST_CHECK int store_frontend_create(struct store_request *request, struct store
                                      struct error *error);
 MUST_CHECK int store_frontend_update(struct store_request *request, struct store_tx *tx,
                                      struct error *error);
+/* An update for a body of /2.0 that keeps the state of each backend that names none. */
+MUST_CHECK int store_frontend_apply(struct store_request *request, struct store_tx *tx,
+                                    struct error *error);
 MUST_CHECK int store_frontend_delete(struct store_request *request, struct store_tx *tx,
                                      struct error *error);
 

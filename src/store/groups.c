@@ -230,9 +230,9 @@ int store_group_create(struct store_request *request, struct store_tx *tx, struc
                             : rv;
 }
 
-int store_group_update(struct store_request *request, struct store_tx *tx, struct error *error)
+static int update(const struct store_group_request *r, struct store_tx *tx, bool sets_members,
+                  struct error *error)
 {
-    struct store_group_request *r = (struct store_group_request *)request;
     const struct cluster_object_body *body = &r->body;
     struct store_group current;
     struct cluster_group changed;
@@ -257,11 +257,25 @@ int store_group_update(struct store_request *request, struct store_tx *tx, struc
     if (rv == ERROR_NONE) {
         rv = store_tx_unwatched(tx, &changed.revision, error);
     }
-    if (rv == ERROR_NONE && (body->has_members || !r->patch)) {
+    if (rv == ERROR_NONE && sets_members) {
         rv = set_members(tx, &all, changed.name, body->members, body->n_members, changed.revision,
                          error);
     }
     return rv == ERROR_NONE ? cluster_group_update(tx->db, changed.name, &changed, error) : rv;
+}
+
+int store_group_update(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    const struct store_group_request *r = (const struct store_group_request *)request;
+
+    return update(r, tx, r->body.has_members || !r->patch, error);
+}
+
+int store_group_apply(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    const struct store_group_request *r = (const struct store_group_request *)request;
+
+    return update(r, tx, r->body.has_members, error);
 }
 
 int store_group_rename(struct store_request *request, struct store_tx *tx, struct error *error)

@@ -39,6 +39,9 @@ MUST_CHECK int store_group_create(struct store_request *request, struct store_tx
                                   struct error *error);
 MUST_CHECK int store_group_update(struct store_request *request, struct store_tx *tx,
                                   struct error *error);
+/* An update that keeps the members if the body names none. */
+MUST_CHECK int store_group_apply(struct store_request *request, struct store_tx *tx,
+                                 struct error *error);
 MUST_CHECK int store_group_rename(struct store_request *request, struct store_tx *tx,
                                   struct error *error);
 MUST_CHECK int store_group_delete(struct store_request *request, struct store_tx *tx,

@@ -9,6 +9,7 @@
 #include "rules/project.h"
 #include "store/dependents.h"
 #include "store/lookup.h"
+#include "store/owners.h"
 #include "store/served.h"
 #include "store/uplink.h"
 
@@ -44,6 +45,11 @@ static int check_may_change(const struct store_projects *projects, const struct 
     return ERROR_NONE;
 }
 
+static int find_owner(struct store_tx *tx, struct network *network, struct error *error)
+{
+    return owner_get(tx, RECORD_NETWORK, network->id, tx->arena, &network->owner, error);
+}
+
 /* Finds the network that the request changes. */
 static int find_network(struct store_network_request *r, struct store_tx *tx,
                         struct store_projects *ret_projects, struct network *ret_network,
@@ -55,6 +61,9 @@ static int find_network(struct store_network_request *r, struct store_tx *tx,
         return rv;
     }
     rv = store_load_network(tx, ret_projects, r->network, ret_network, error);
+    if (rv == ERROR_NONE) {
+        rv = find_owner(tx, ret_network, error);
+    }
     return rv != ERROR_NONE ? rv : check_may_change(ret_projects, ret_network, error);
 }
 
@@ -191,6 +200,9 @@ int store_network_get(struct store_request *request, struct store_tx *tx, struct
                      : store_find_network(tx, &projects, r->network, &network, error);
     if (rv == ERROR_NONE && !r->is_exact) {
         rv = store_check_network_allowed(&projects, r->network, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = find_owner(tx, &network, error);
     }
     return rv != ERROR_NONE ? rv : return_network(r, tx, &network, error);
 }
@@ -359,6 +371,7 @@ int store_network_create(struct store_request *request, struct store_tx *tx, str
         .name = r->body->name,
         .description = r->body->description == NULL ? "" : r->body->description,
         .state = NETWORK_CREATED,
+        .owner = r->owner,
     };
     struct store_projects projects;
     int rv;
@@ -386,6 +399,9 @@ int store_network_create(struct store_request *request, struct store_tx *tx, str
         return rv;
     }
     rv = hold(tx, &network, error);
+    if (rv == ERROR_NONE) {
+        rv = owner_set(tx, RECORD_NETWORK, network.id, NULL, network.owner, error);
+    }
     return rv != ERROR_NONE ? rv : store_network_log(tx, CHANGE_CREATE, &network, error);
 }
 
@@ -450,17 +466,23 @@ static int prepare_change(struct store_network_request *r, struct store_tx *tx,
 
 static int update(struct store_network_request *r, struct store_tx *tx,
                   const struct store_projects *projects, const struct network *current,
-                  struct error *error)
+                  bool keeps_filled, struct error *error)
 {
     const char *type = network_type_name(current->type);
     struct network network;
     int rv;
 
     if (r->checks_type && r->body->type != NULL && strcmp(r->body->type, type) != 0) {
-        error_set(error, ERROR_INVALID, "type: expected \"%s\", the type of the network", type);
+        error_set(error, ERROR_INVALID,
+                  "type: expected \"%s\", the type of the network. To change the type, delete the "
+                  "network and create it again",
+                  type);
         return error_in_field(error, "type");
     }
     rv = merge(current, r->body, r->patch, tx->arena, &network, error);
+    if (rv == ERROR_NONE && keeps_filled) {
+        rv = network_keep_filled(current, &network, tx->arena, error);
+    }
     if (rv == ERROR_NONE) {
         rv = prepare_change(r, tx, &projects->effective, current, &network, error);
     }
@@ -483,9 +505,9 @@ static int update(struct store_network_request *r, struct store_tx *tx,
     return rv != ERROR_NONE ? rv : store_network_log(tx, CHANGE_UPDATE, &network, error);
 }
 
-int store_network_update(struct store_request *request, struct store_tx *tx, struct error *error)
+static int find_and_update(struct store_network_request *r, struct store_tx *tx, bool keeps_filled,
+                           struct error *error)
 {
-    struct store_network_request *r = from_base(request);
     struct store_projects projects;
     struct network current;
     int rv;
@@ -494,8 +516,18 @@ int store_network_update(struct store_request *request, struct store_tx *tx, str
     if (rv != ERROR_NONE) {
         return rv;
     }
-    request->result = projects.effective.name;
-    return update(r, tx, &projects, &current, error);
+    r->base.result = projects.effective.name;
+    return update(r, tx, &projects, &current, keeps_filled, error);
+}
+
+int store_network_update(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    return find_and_update(from_base(request), tx, false, error);
+}
+
+int store_network_apply(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    return find_and_update(from_base(request), tx, true, error);
 }
 
 int store_network_rename(struct store_request *request, struct store_tx *tx, struct error *error)

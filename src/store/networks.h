@@ -24,6 +24,7 @@ struct store_network_request {
     const char *target;              /* Create: the member named by ?target=, or NULL. */
     const struct network_body *body; /* Create, update, rename (its name). */
     bool patch;                      /* Update: keep fields that the body doesn't name. */
+    const char *owner;               /* Create and restore; NULL: none. */
     bool checks_type; /* Update: refuse a body with another type. Incus ignores it. */
     bool is_exact; /* Get: find what a restore replaces, whatever the project allows or shares. */
     uint64_t seed; /* Create, update: seed for addresses chosen at random. */
@@ -50,6 +51,9 @@ MUST_CHECK int store_network_create(struct store_request *request, struct store_
                                     struct error *error);
 MUST_CHECK int store_network_update(struct store_request *request, struct store_tx *tx,
                                     struct error *error);
+/* An update that keeps the config keys that the daemon fills in. */
+MUST_CHECK int store_network_apply(struct store_request *request, struct store_tx *tx,
+                                   struct error *error);
 MUST_CHECK int store_network_rename(struct store_request *request, struct store_tx *tx,
                                     struct error *error);
 MUST_CHECK int store_network_delete(struct store_request *request, struct store_tx *tx,

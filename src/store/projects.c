@@ -10,6 +10,7 @@
 #include "rules/text.h"
 #include "store/dependents.h"
 #include "store/lookup.h"
+#include "store/owners.h"
 
 #include <string.h>
 
@@ -28,6 +29,11 @@ int store_project_log(struct store_tx *tx, enum change_type type, const struct p
 static struct store_project_request *from_base(struct store_request *base)
 {
     return (struct store_project_request *)base;
+}
+
+static int find_owner(struct store_tx *tx, struct project *project, struct error *error)
+{
+    return owner_get(tx, RECORD_PROJECT, project->id, tx->arena, &project->owner, error);
 }
 
 static int find_users(struct store_tx *tx, struct store_project *project, struct error *error)
@@ -76,7 +82,10 @@ int store_project_get(struct store_request *request, struct store_tx *tx, struct
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = r->without_users ? ERROR_NONE : find_users(tx, project, error);
+    rv = find_owner(tx, &project->project, error);
+    if (rv == ERROR_NONE && !r->without_users) {
+        rv = find_users(tx, project, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -173,6 +182,7 @@ int store_project_create(struct store_request *request, struct store_tx *tx, str
     struct project project = {
         .name = r->body->name,
         .description = r->body->description == NULL ? "" : r->body->description,
+        .owner = r->owner,
     };
     int64_t id;
     int rv;
@@ -203,11 +213,12 @@ int store_project_create(struct store_request *request, struct store_tx *tx, str
             error, "Failed creating project \"%s\": Failed adding database record: ", project.name);
         return store_blame(rv, "name", error);
     }
-    return store_project_log(tx, CHANGE_CREATE, &project, error);
+    rv = owner_set(tx, RECORD_PROJECT, id, NULL, project.owner, error);
+    return rv != ERROR_NONE ? rv : store_project_log(tx, CHANGE_CREATE, &project, error);
 }
 
 static int update(struct store_project_request *r, struct store_tx *tx,
-                  const struct store_project *current, struct error *error)
+                  const struct store_project *current, bool keeps_filled, struct error *error)
 {
     struct project changed = current->project;
     int rv;
@@ -223,6 +234,11 @@ static int update(struct store_project_request *r, struct store_tx *tx,
         return rv;
     }
     config_drop_empty(&changed.config);
+    rv = keeps_filled ? project_keep_filled(&current->project, &changed, tx->arena, error)
+                      : ERROR_NONE;
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
     rv = store_dependents_check_features(current, &changed, error);
     if (rv != ERROR_NONE) {
         return store_blame(rv, "config", error);
@@ -250,12 +266,15 @@ static int update(struct store_project_request *r, struct store_tx *tx,
         return rv;
     }
     rv = project_update(tx->db, current->project.name, &changed, error);
+    if (rv == ERROR_NONE) {
+        rv = find_owner(tx, &changed, error);
+    }
     return rv != ERROR_NONE ? rv : store_project_log(tx, CHANGE_UPDATE, &changed, error);
 }
 
-int store_project_update(struct store_request *request, struct store_tx *tx, struct error *error)
+static int find_and_update(struct store_project_request *r, struct store_tx *tx, bool keeps_filled,
+                           struct error *error)
 {
-    struct store_project_request *r = from_base(request);
     struct store_project current = {0};
     int rv;
 
@@ -267,7 +286,17 @@ int store_project_update(struct store_request *request, struct store_tx *tx, str
     if (rv != ERROR_NONE) {
         return rv;
     }
-    return update(r, tx, &current, error);
+    return update(r, tx, &current, keeps_filled, error);
+}
+
+int store_project_update(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    return find_and_update(from_base(request), tx, false, error);
+}
+
+int store_project_apply(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    return find_and_update(from_base(request), tx, true, error);
 }
 
 static int name_is_taken(const char *name, struct error *error)
@@ -313,6 +342,9 @@ int store_project_rename(struct store_request *request, struct store_tx *tx, str
     rv = project_update(tx->db, r->name, &renamed, error);
     if (rv == ERROR_CONFLICT) {
         return name_is_taken(r->body->name, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = find_owner(tx, &renamed, error);
     }
     if (rv == ERROR_NONE) {
         rv = store_project_log(tx, CHANGE_DELETE, &current.project, error);

@@ -20,6 +20,7 @@ struct store_project_request {
     const char *name;                /* Unused by create and list. */
     const struct project_body *body; /* Create, update, rename (its name). */
     bool patch;                      /* Update: keep fields that the body doesn't name. */
+    const char *owner;               /* Create and restore; NULL: none. */
     bool without_users;              /* Get: leave USED_BY empty. */
 
     /* Outputs, in base.arena. */
@@ -39,6 +40,9 @@ MUST_CHECK int store_project_create(struct store_request *request, struct store_
                                     struct error *error);
 MUST_CHECK int store_project_update(struct store_request *request, struct store_tx *tx,
                                     struct error *error);
+/* An update that keeps the config keys that the daemon fills in. */
+MUST_CHECK int store_project_apply(struct store_request *request, struct store_tx *tx,
+                                   struct error *error);
 MUST_CHECK int store_project_rename(struct store_request *request, struct store_tx *tx,
                                     struct error *error);
 MUST_CHECK int store_project_delete(struct store_request *request, struct store_tx *tx,

@@ -5,6 +5,7 @@
 #include "entity/project.mapper.h"
 #include "entity/traffic.mapper.h"
 #include "store/frontend_record.h"
+#include "store/owners.h"
 
 #include <string.h>
 
@@ -68,7 +69,9 @@ static int load(struct store_tx *tx, int64_t id, struct arena *arena, struct cha
 
         rv = project_get_many(tx->db, &selector, 1, arena, &list, error);
         change->object = list.objects;
-        return rv;
+        return rv != ERROR_NONE
+                   ? rv
+                   : owner_get(tx, change->kind, id, arena, &list.objects->owner, error);
     }
     if (change->kind == RECORD_NETWORK) {
         struct network_selector selector = network_by_id(id);
@@ -76,7 +79,9 @@ static int load(struct store_tx *tx, int64_t id, struct arena *arena, struct cha
 
         rv = network_get_many(tx->db, &selector, 1, arena, &list, error);
         change->object = list.objects;
-        return rv;
+        return rv != ERROR_NONE
+                   ? rv
+                   : owner_get(tx, change->kind, id, arena, &list.objects->owner, error);
     }
     if (change->kind == RECORD_HOLDER) {
         struct traffic_holder_selector selector = traffic_holder_by_id(id);
@@ -100,7 +105,8 @@ static int load(struct store_tx *tx, int64_t id, struct arena *arena, struct cha
     }
     frontend->kind = change->kind == RECORD_FORWARD ? FRONTEND_FORWARD : FRONTEND_LOAD_BALANCER;
     change->object = &frontend->frontend;
-    return frontend_record_get_by_id(tx, id, arena, frontend, error);
+    rv = frontend_record_get_by_id(tx, id, arena, frontend, error);
+    return rv != ERROR_NONE ? rv : frontend_record_find_owner(tx, arena, frontend, error);
 }
 
 static const char *text_of(const struct db_value *value)

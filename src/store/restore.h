@@ -5,7 +5,8 @@
  * added to WARNINGS, which is NULL if nobody reads them. If the stored record is equal, nothing
  * changes and there is no warning.
  *
- * REQUEST is that of an update of its kind. Errors in addition to those of the store:
+ * REQUEST is that of an update of its kind. The record gets its owner, or loses the one it has.
+ * Errors in addition to those of the store:
  *   ERROR_INVALID    Syntax; a reference to a record of the wrong type; a replacement that would
  *                    leave other records without their parent.
  *   ERROR_NOT_FOUND  The project or the network.

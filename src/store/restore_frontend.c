@@ -6,6 +6,7 @@
 #include "store/frontend_address.h"
 #include "store/frontend_record.h"
 #include "store/frontends.h"
+#include "store/owners.h"
 #include "store/served.h"
 
 struct restore {
@@ -14,6 +15,7 @@ struct restore {
     struct network network;
     struct frontend_address address;
     struct frontend_record record;
+    const char *stored_owner; /* NULL for a new record. */
 };
 
 /* Makes the record from BODY. As it is its own predecessor, its ports keep their spelling. */
@@ -78,6 +80,18 @@ static int create(struct restore *restore, struct error *error)
     return store_blame(rv, "listen_address", error);
 }
 
+static int replace(struct restore *restore, struct error *error)
+{
+    struct frontend_record *record = &restore->record;
+    int rv = frontend_record_update(restore->tx, record, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    return owner_set(restore->tx, frontend_record_kind(record), record->frontend.id,
+                     restore->stored_owner, *frontend_record_owner(record), error);
+}
+
 static int put(struct restore *restore, bool is_new, struct warnings *warnings, struct error *error)
 {
     int rv = check_syntax(restore, error);
@@ -86,8 +100,7 @@ static int put(struct restore *restore, bool is_new, struct warnings *warnings, 
         rv = warn(restore, warnings, error);
     }
     if (rv == ERROR_NONE) {
-        rv = is_new ? create(restore, error)
-                    : frontend_record_update(restore->tx, &restore->record, error);
+        rv = is_new ? create(restore, error) : replace(restore, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
@@ -121,13 +134,19 @@ int store_frontend_restore(struct store_request *request, struct store_tx *tx,
     ip_format(&address->ip, address->text);
     rv = frontend_record_get(tx, restore.network.id, address->text, &current, error);
     is_new = rv == ERROR_NOT_FOUND;
+    if (rv == ERROR_NONE) {
+        rv = owner_get(tx, frontend_record_kind(&current), current.frontend.id, tx->arena,
+                       &restore.stored_owner, error);
+    }
     if (rv != ERROR_NONE && !is_new) {
         return rv;
     }
     error_clear(error);
     restore.record = current;
+    *frontend_record_owner(&restore.record) = r->owner;
     rv = read_record(&restore, r->body, error);
-    if (rv != ERROR_NONE || (!is_new && frontend_record_equal(&current, &restore.record))) {
+    if (rv != ERROR_NONE || (!is_new && owner_equal(restore.stored_owner, r->owner) &&
+                             frontend_record_equal(&current, &restore.record))) {
         return rv;
     }
     return put(&restore, is_new, warnings, error);

@@ -9,6 +9,7 @@
 #include "store/external_address.h"
 #include "store/lookup.h"
 #include "store/networks.h"
+#include "store/owners.h"
 #include "store/served.h"
 #include "store/uplink.h"
 
@@ -240,6 +241,10 @@ static int put(struct restore *restore, struct warnings *warnings, struct error 
     if (rv == ERROR_NONE) {
         rv = store_uplink_hold(tx, network, error);
     }
+    if (rv == ERROR_NONE) {
+        rv = owner_set(tx, RECORD_NETWORK, network->id, is_new ? NULL : restore->current->owner,
+                       network->owner, error);
+    }
     return rv != ERROR_NONE
                ? rv
                : store_network_log(tx, is_new ? CHANGE_CREATE : CHANGE_UPDATE, network, error);
@@ -250,6 +255,7 @@ static bool is_stored(const struct restore *restore)
     const struct network *current = restore->current;
 
     return current != NULL && strcmp(current->description, restore->network.description) == 0 &&
+           owner_equal(current->owner, restore->network.owner) &&
            string_map_equal(&current->config, &restore->network.config);
 }
 
@@ -272,6 +278,7 @@ int store_network_restore(struct store_request *request, struct store_tx *tx,
         .name = r->network,
         .description = r->body->description == NULL ? "" : r->body->description,
         .state = NETWORK_CREATED,
+        .owner = r->owner,
     };
     if (!string_map_copy(&network->config, tx->arena, &r->body->config)) {
         return error_no_memory(error);
@@ -281,6 +288,7 @@ int store_network_restore(struct store_request *request, struct store_tx *tx,
     if (rv == ERROR_NONE) {
         restore.current = &current;
         network->id = current.id;
+        rv = owner_get(tx, RECORD_NETWORK, current.id, tx->arena, &current.owner, error);
     } else if (rv == ERROR_NOT_FOUND) {
         error_clear(error);
         rv = network_validate_name(network->name, error);

@@ -4,6 +4,7 @@
 #include "rules/config_key.h"
 #include "rules/project.h"
 #include "store/dependents.h"
+#include "store/owners.h"
 #include "store/projects.h"
 
 #include <string.h>
@@ -60,6 +61,10 @@ static int put(struct store_tx *tx, const struct store_project *current, struct 
     }
     rv = current == NULL ? project_create(tx->db, project, &project->id, error)
                          : project_update(tx->db, project->name, project, error);
+    if (rv == ERROR_NONE) {
+        rv = owner_set(tx, RECORD_PROJECT, project->id,
+                       current == NULL ? NULL : current->project.owner, project->owner, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -69,9 +74,14 @@ static int put(struct store_tx *tx, const struct store_project *current, struct 
 static int replace(struct store_tx *tx, struct store_project *current, struct project *project,
                    struct warnings *warnings, struct error *error)
 {
-    int rv;
+    int rv = owner_get(tx, RECORD_PROJECT, current->project.id, tx->arena, &current->project.owner,
+                       error);
 
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
     if (strcmp(current->project.description, project->description) == 0 &&
+        owner_equal(current->project.owner, project->owner) &&
         string_map_equal(&current->project.config, &project->config)) {
         return ERROR_NONE;
     }
@@ -91,6 +101,7 @@ int store_project_restore(struct store_request *request, struct store_tx *tx,
     struct project project = {
         .name = r->name,
         .description = r->body->description == NULL ? "" : r->body->description,
+        .owner = r->owner,
     };
     struct store_project current = {0};
     int rv;

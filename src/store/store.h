@@ -98,6 +98,8 @@ MUST_CHECK int store_tx_log_event(struct store_tx *tx, const char *text, size_t 
 
 /* Returns what this request has logged so far. The result is valid until it logs more. */
 struct changes store_tx_changes(const struct store_tx *tx);
+/* The same without the first SIZE bytes, which an earlier call returned. */
+struct changes store_tx_changes_since(const struct store_tx *tx, size_t size);
 
 /* To be called by a transaction whose work grows with the number of records, for N_RECORDS more of
  * them. ERROR_BUSY, which RUN must return: the request is brief, and would read more than

@@ -7,7 +7,7 @@
 #include <assert.h>
 #include <string.h>
 
-static int check_size(const struct store_tx *tx, struct error *error)
+int store_tx_check_log(const struct store_tx *tx, struct error *error)
 {
     if (buffer_failed(&tx->changes) || buffer_failed(&tx->events)) {
         return error_no_memory(error);
@@ -29,7 +29,7 @@ int store_tx_log(struct store_tx *tx, const struct change *change, struct error 
         return rv;
     }
     change_encode(&tx->changes, change);
-    return check_size(tx, error);
+    return store_tx_check_log(tx, error);
 }
 
 int store_tx_unwatched(struct store_tx *tx, int64_t *ret_revision, struct error *error)
@@ -47,12 +47,19 @@ int store_tx_log_event(struct store_tx *tx, const char *text, size_t size, struc
     assert(tx->batch != NULL && size > 0 && text[size - 1] == '\n');
     buffer_append(&tx->events, text, size);
     tx->n_events++;
-    return check_size(tx, error);
+    return store_tx_check_log(tx, error);
 }
 
 struct changes store_tx_changes(const struct store_tx *tx)
 {
     return (struct changes){tx->changes.data, tx->changes.size};
+}
+
+struct changes store_tx_changes_since(const struct store_tx *tx, size_t size)
+{
+    assert(size <= tx->changes.size);
+    return (struct changes){size == 0 ? tx->changes.data : tx->changes.data + size,
+                            tx->changes.size - size};
 }
 
 static int add_entry(struct store_tx *tx, struct error *error)

@@ -49,22 +49,56 @@ int store_steps_check(const struct store_steps *steps, struct store_tx *tx, stru
     return ERROR_NONE;
 }
 
+/* Drops what TX has recorded and logged since STEP began. */
+static void go_back(const struct store_step *step, struct store_tx *tx)
+{
+    tx->batch->recording.writes.size = step->n_recorded;
+    tx->changes.size = step->changes_size;
+    tx->events.size = step->events_size;
+    tx->n_events = step->n_events;
+    if (tx->revision != step->revision) {
+        assert(step->revision == 0 && tx->revision == tx->batch->revision);
+        tx->batch->revision--;
+        tx->revision = 0;
+    }
+}
+
 int store_steps_undo(const struct store_steps *steps, struct store_tx *tx, struct error *error)
 {
-    struct store_batch *batch = tx->batch;
     int rv = db_savepoint_rollback(tx->db, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    batch->recording.writes.size = steps->n_recorded;
-    buffer_reset(&tx->changes);
-    buffer_reset(&tx->events);
-    if (tx->revision != 0) {
-        assert(tx->revision == batch->revision);
-        batch->revision--;
-        tx->revision = 0;
-    }
+    go_back(&(struct store_step){.n_recorded = steps->n_recorded}, tx);
     /* The executor ends the savepoint that it began. */
     return db_savepoint_begin(tx->db, error);
+}
+
+int store_step_begin(struct store_tx *tx, struct store_step *ret_step, struct error *error)
+{
+    *ret_step = (struct store_step){.n_recorded = tx->batch->recording.writes.size,
+                                    .changes_size = tx->changes.size,
+                                    .events_size = tx->events.size,
+                                    .n_events = tx->n_events,
+                                    .revision = tx->revision};
+    return db_part_begin(tx->db, error);
+}
+
+int store_step_keep(struct store_tx *tx, struct error *error)
+{
+    return db_part_release(tx->db, error);
+}
+
+int store_step_undo(const struct store_step *step, struct store_tx *tx, struct error *error)
+{
+    int rv = store_tx_check_log(tx, error);
+
+    if (rv == ERROR_NONE) {
+        rv = db_part_rollback(tx->db, error);
+    }
+    if (rv == ERROR_NONE) {
+        go_back(step, tx);
+    }
+    return rv;
 }

@@ -38,4 +38,24 @@ MUST_CHECK int store_steps_check(const struct store_steps *steps, struct store_t
 MUST_CHECK int store_steps_undo(const struct store_steps *steps, struct store_tx *tx,
                                 struct error *error);
 
+/* The state of a request before a step that may be undone alone. The members are private. */
+struct store_step {
+    size_t n_recorded;
+    size_t changes_size;
+    size_t events_size;
+    size_t n_events;
+    int64_t revision;
+};
+
+/* Begins such a step. Steps nest. Unless the request fails, each ends with store_step_keep() or
+ * store_step_undo(). Errors of all three are those of db/tx.h. */
+MUST_CHECK int store_step_begin(struct store_tx *tx, struct store_step *ret_step,
+                                struct error *error);
+MUST_CHECK int store_step_keep(struct store_tx *tx, struct error *error);
+
+/* Undoes the writes of STEP, and drops what it logged. ERROR_TOO_LARGE: it has exceeded
+ * STORE_CHANGES_SIZE_MAX, which is an error of the whole request. */
+MUST_CHECK int store_step_undo(const struct store_step *step, struct store_tx *tx,
+                               struct error *error);
+
 #endif

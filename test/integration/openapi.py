@@ -140,8 +140,8 @@ def check_routes(api):
     """The paths are those of the table of routes, and only their methods are allowed."""
     table = (SOURCE / "src/api/routes.c").read_text()
     routes = set(re.findall(r'\.pattern = "(/2\.0[^"]*)"', table))
-    for path in re.findall(r'X\(\w+, "(/2\.0[^"]*)"', (SOURCE / "src/api/handlers.h").read_text()):
-        routes |= {path, path + "/{}"}
+    for path in re.findall(r'ROUTES_BOTH, "([^"]*)"', (SOURCE / "src/api/handlers.h").read_text()):
+        routes |= {"/2.0" + path, "/2.0" + path + "/{}"}
     expect({re.sub(r"{\w+}", "{}", path) for path in api.document["paths"]}, routes)
     for path, method in itertools.product(api.document["paths"], METHODS):
         target = re.sub(r"{\w+}", "x", path) + "?unknown=1"
@@ -189,6 +189,20 @@ def check_transactions(api):
     api.call(413, "post", "/2.0/transactions", too_many)
     assert not api.accepts("transaction", too_many)
     assert not api.accepts("transaction_result", {**result, "results": [{"changed": True}]})
+
+
+def check_plans(api):
+    owned = {"op": "apply", "kind": "project", "owner": "web", "record": {"name": "p2"}}
+    api.call(200, "post", "/2.0/transactions", {"operations": [owned]})
+    expect(len(api.call(200, "get", "/2.0/owners/web?limit=1")["items"]), 1)
+    operations = [{**owned, "record": {"name": "p2", "description": "new"}},
+                  {**owned, "owner": "other"}]
+    results = api.call(200, "post", "/2.0/transactions",
+                       {"dry_run": True, "explain": True, "operations": operations})["results"]
+    expect([sorted(r.keys() & {"before", "after", "error"}) for r in results],
+           [["after", "before"], ["error"]])
+    assert not api.accepts("transaction", {"operations": [{**owned, "owner": "a b"}]})
+    api.call(204, "delete", "/2.0/projects/p2")
 
 
 def check_refusals(api):
@@ -283,6 +297,7 @@ def main(server):
     api.call(200, "get", "/2.0/openapi.json")
     urls = create_and_change(api)
     check_transactions(api)
+    check_plans(api)
     check_refusals(api)
     check_watch(api, urls)
     expect(api.succeeded, api.operations(), "operations with a validated success")

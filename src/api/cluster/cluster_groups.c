@@ -161,6 +161,7 @@ static int read_body_v2(struct store_request *request, json_t *record, bool is_c
         .config = body.config,
         .members = body.members,
         .n_members = body.n_members,
+        .has_members = json_object_get(record, "members") != NULL,
     };
     return is_create ? store_group_check_name(body.name, error) : ERROR_NONE;
 }
@@ -208,5 +209,6 @@ const struct collection api_cluster_groups = {
            .new_request = new_request_v2,
            .read_body = read_body_v2,
            .view = view,
+           .apply = store_group_apply,
            .restore = store_group_restore},
 };

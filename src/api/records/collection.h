@@ -21,6 +21,7 @@ struct record_ref {
     const char *network; /* Of a load balancer or forward. */
     const char *name;
     bool is_exact; /* For a restore: the record is found whatever its project allows or shares. */
+    const char *owner; /* That a create or a restore gives it (store/owners.h); NULL: none. */
 };
 
 /* A record that was read. */
@@ -29,6 +30,7 @@ struct record_view {
     const char *project; /* Its own, which need not be the requested one. */
     int64_t revision;
     size_t n_config_rows; /* Keys of its config that are rows of another table. */
+    const char *owner;    /* NULL or "": none. */
 };
 
 /* What /2.0 needs besides the steps. No function but the last depends on a call, because a
@@ -52,6 +54,9 @@ struct collection_v2 {
                      struct arena *arena, struct error *error);
     /* DONE is a finished get. */
     struct record_view (*view)(const struct store_request *done);
+    /* The step of the operation `apply` for an existing record: an update that keeps what the daemon
+     * has filled in. NULL: the update itself does. */
+    store_run apply;
     /* Stores the record that READ_BODY has read for an update, whether it exists or not, and logs
      * the change as a create or an update does. It changes nothing if the stored record is equal.
      * In a project it sets request->result to the record's own project. WARNINGS is NULL if nobody

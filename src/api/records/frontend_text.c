@@ -21,8 +21,7 @@ static void append_json_v2(struct buffer *text, const struct frontend_record *re
     struct json_writer w;
 
     json_writer_init(&w, text, false);
-    record_v2_write(&w, record->kind == FRONTEND_FORWARD ? RECORD_FORWARD : RECORD_LOAD_BALANCER,
-                    &record->frontend);
+    record_v2_write(&w, frontend_record_kind(record), &record->frontend);
 }
 
 static int append_text(struct buffer *text, const struct frontend_record *record,
@@ -51,6 +50,9 @@ static int make_text(struct frontend_reader *reader, int64_t id, enum frontend_f
     struct arena arena = {0};
     int rv = frontend_record_get_by_id(reader->tx, id, &arena, &record, error);
 
+    if (rv == ERROR_NONE && form == FRONTEND_FORM_JSON_V2) {
+        rv = frontend_record_find_owner(reader->tx, &arena, &record, error);
+    }
     if (rv == ERROR_NONE) {
         rv = append_text(&reader->text, &record, form, error);
     }

@@ -36,6 +36,7 @@ static struct store_request *new_request(enum frontend_kind kind, const struct r
     f->request.project = ref->project;
     f->request.network = ref->network;
     f->request.listen_address = ref->name;
+    f->request.owner = ref->owner;
     f->request.body = &f->body;
     f->request.patch = is_patch;
     f->request.is_exact = ref->is_exact;
@@ -126,8 +127,10 @@ static struct record_view view(const struct store_request *done)
     const struct store_frontend_request *r = (const struct store_frontend_request *)done;
 
     return r->kind == FRONTEND_FORWARD
-               ? (struct record_view){r->forward, r->owner, r->forward->revision, 0}
-               : (struct record_view){r->load_balancer, r->owner, r->load_balancer->revision, 0};
+               ? (struct record_view){r->forward, r->own_project, r->forward->revision, 0,
+                                      r->forward->owner}
+               : (struct record_view){r->load_balancer, r->own_project, r->load_balancer->revision,
+                                      0, r->load_balancer->owner};
 }
 
 static int write_item(struct api_call *call, struct store_tx *tx, int64_t id, struct error *error)
@@ -216,6 +219,7 @@ const struct collection api_load_balancers = {
            .read_body = read_body_v2,
            .view = view,
            .restore = store_frontend_restore,
+           .apply = store_frontend_apply,
            .write_item = write_item},
 };
 
@@ -308,5 +312,6 @@ const struct collection api_forwards = {
            .read_body = read_body_v2,
            .view = view,
            .restore = store_frontend_restore,
+           .apply = store_frontend_apply,
            .write_item = write_item},
 };

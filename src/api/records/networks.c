@@ -14,6 +14,7 @@
 #include "rules/network_state.h"
 #include "rules/record_json.h"
 #include "store/networks.h"
+#include "store/owners.h"
 #include "store/restore.h"
 #include "store/schema.h"
 #include "api/relay/relay.h"
@@ -189,6 +190,7 @@ static struct store_request *new_request_v2(const struct record_ref *ref, bool i
     }
     n->request = (struct store_network_request){.project = ref->project,
                                                 .network = ref->name,
+                                                .owner = ref->owner,
                                                 .body = &n->body,
                                                 .patch = is_patch,
                                                 .checks_type = true,
@@ -213,7 +215,7 @@ static struct record_view view(const struct store_request *done)
     const struct network *network = &networks(done)->network;
 
     return (struct record_view){network, network->project_name, network->revision,
-                                network->config.n_pairs};
+                                network->config.n_pairs, network->owner};
 }
 
 static int write_item(struct api_call *call, struct store_tx *tx, int64_t id, struct error *error)
@@ -224,6 +226,7 @@ static int write_item(struct api_call *call, struct store_tx *tx, int64_t id, st
     int rv = network_get_many(tx->db, &selector, 1, &arena, &list, error);
 
     for (size_t i = 0; rv == ERROR_NONE && i < list.n_objects; i++) {
+        rv = owner_get(tx, RECORD_NETWORK, id, &arena, &list.objects[i].owner, error);
         record_v2_write(&call->response.json, RECORD_NETWORK, &list.objects[i]);
     }
     arena_close(&arena);
@@ -259,6 +262,7 @@ const struct collection api_networks = {
            .read_body = read_body_v2,
            .view = view,
            .restore = store_network_restore,
+           .apply = store_network_apply,
            .write_item = write_item},
 };
 

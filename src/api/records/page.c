@@ -44,6 +44,11 @@ static const char *take_hex(char **text, char end)
     return strlen(decoded) == size / 2 ? decoded : NULL;
 }
 
+int page_refuse_cursor(struct error *error)
+{
+    return query_refuse(error, "cursor", "expected the \"next\" of a page of this list");
+}
+
 static int read_cursor(struct http_request *http, struct store_page_request *r, struct error *error)
 {
     const char *cursor = http_query_get(http, "cursor");
@@ -60,7 +65,7 @@ static int read_cursor(struct http_request *http, struct store_page_request *r, 
     r->after.project = take_hex(&copy, '.');
     r->after.name = r->after.project == NULL ? NULL : take_hex(&copy, '\0');
     if (r->after.name == NULL || (r->after.project[0] != '\0') != r->all_projects) {
-        return query_refuse(error, "cursor", "expected the \"next\" of a page of this list");
+        return page_refuse_cursor(error);
     }
     return ERROR_NONE;
 }
@@ -83,23 +88,33 @@ static int write_next(struct json_writer *w, const struct page_key *last, struct
 
 /* -- Pages ----------------------------------------------------------------- */
 
+int page_read_limit(struct http_request *http, size_t *ret_limit, struct error *error)
+{
+    const char *text = http_query_get(http, "limit");
+    size_t limit = text == NULL ? PAGE_LIMIT_DEFAULT : strtoul(text, NULL, 10);
+
+    if (limit < 1 || limit > PAGE_LIMIT_MAX ||
+        (text != NULL && text[strspn(text, "0123456789")] != '\0')) {
+        error_set(error, ERROR_INVALID, "limit: expected 1 to %d", PAGE_LIMIT_MAX);
+        return error_in_field(error, "limit");
+    }
+    *ret_limit = limit;
+    return ERROR_NONE;
+}
+
 static int read_query(struct http_request *http, struct store_page_request *r, struct error *error)
 {
     const char *all_projects = http_query_get(http, "all-projects");
-    const char *limit = http_query_get(http, "limit");
     int rv = query_check(http,
                          r->kind == RECORD_NETWORK ? "project consistency limit cursor all-projects"
                                                    : "project consistency limit cursor",
                          error);
 
+    if (rv == ERROR_NONE) {
+        rv = page_read_limit(http, &r->limit, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
-    }
-    r->limit = limit == NULL ? PAGE_LIMIT_DEFAULT : strtoul(limit, NULL, 10);
-    if (r->limit < 1 || r->limit > PAGE_LIMIT_MAX ||
-        (limit != NULL && limit[strspn(limit, "0123456789")] != '\0')) {
-        error_set(error, ERROR_INVALID, "limit: expected 1 to %d", PAGE_LIMIT_MAX);
-        return error_in_field(error, "limit");
     }
     r->all_projects = all_projects != NULL && strcmp(all_projects, "true") == 0;
     if (all_projects != NULL && !r->all_projects && strcmp(all_projects, "false") != 0) {

@@ -13,6 +13,7 @@
 #include "rules/project.h"
 #include "rules/project_state.h"
 #include "rules/record_json.h"
+#include "store/owners.h"
 #include "store/projects.h"
 #include "store/restore.h"
 
@@ -144,8 +145,11 @@ static struct store_request *new_request_v2(const struct record_ref *ref, bool i
     if (p == NULL) {
         return NULL;
     }
-    p->request = (struct store_project_request){
-        .name = ref->name, .body = &p->body, .patch = is_patch, .without_users = true};
+    p->request = (struct store_project_request){.name = ref->name,
+                                                .owner = ref->owner,
+                                                .body = &p->body,
+                                                .patch = is_patch,
+                                                .without_users = true};
     return &p->request.base;
 }
 
@@ -165,7 +169,8 @@ static struct record_view view(const struct store_request *done)
 {
     const struct project *project = &projects(done)->project;
 
-    return (struct record_view){project, project->name, project->revision, project->config.n_pairs};
+    return (struct record_view){project, project->name, project->revision, project->config.n_pairs,
+                                project->owner};
 }
 
 static int write_item(struct api_call *call, struct store_tx *tx, int64_t id, struct error *error)
@@ -176,6 +181,7 @@ static int write_item(struct api_call *call, struct store_tx *tx, int64_t id, st
     int rv = project_get_many(tx->db, &selector, 1, &arena, &list, error);
 
     for (size_t i = 0; rv == ERROR_NONE && i < list.n_objects; i++) {
+        rv = owner_get(tx, RECORD_PROJECT, id, &arena, &list.objects[i].owner, error);
         record_v2_write(&call->response.json, RECORD_PROJECT, &list.objects[i]);
     }
     arena_close(&arena);
@@ -213,6 +219,7 @@ const struct collection api_projects = {
            .read_body = read_body_v2,
            .view = view,
            .restore = store_project_restore,
+           .apply = store_project_apply,
            .write_item = write_item},
 };
 

@@ -138,7 +138,7 @@ static int run_write(struct store_request *request, struct store_tx *tx, struct 
 {
     struct record_call *r = (struct record_call *)request;
     struct record_run run = {.origin = &r->origin};
-    int rv = record_op_run(&r->op, &run, tx, error);
+    int rv = record_op_run(&r->op, NULL, &run, tx, error);
 
     if (rv == ERROR_NONE && store_tx_changes(tx).size == 0) {
         rv = add_unchanged(r, tx, &run.notes, error);

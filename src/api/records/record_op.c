@@ -1,8 +1,10 @@
 #include "api/records/record_op.h"
 
 #include "api/url.h"
+#include "base/crc32.h"
 #include "rules/project.h"
 #include "store/frontends.h"
+#include "store/tx_steps.h"
 
 #include <assert.h>
 #include <string.h>
@@ -32,10 +34,16 @@ bool record_op_has_body(const struct record_op *op)
     return op->type != RECORD_OP_DELETE && op->type != RECORD_OP_CHECK;
 }
 
+bool record_op_is_for_files(const struct record_op *op)
+{
+    return op->type == RECORD_OP_APPLY || op->type == RECORD_OP_RESTORE;
+}
+
 const struct collection_step *record_op_step(const struct record_op *op)
 {
     const struct collection *collection = op->collection;
 
+    assert(!record_op_is_for_files(op));
     return op->type == RECORD_OP_CREATE   ? &collection->create
            : op->type == RECORD_OP_DELETE ? &collection->delete
            : op->type == RECORD_OP_CHECK  ? &collection->get
@@ -45,6 +53,16 @@ const struct collection_step *record_op_step(const struct record_op *op)
 static bool is_frontend(const struct record_op *op)
 {
     return op->collection->v2.is_frontend;
+}
+
+static bool is_watched(const struct record_op *op)
+{
+    return record_kind_is_watched(op->collection->v2.kind);
+}
+
+static bool is_in_project(const struct record_op *op)
+{
+    return is_watched(op) && op->collection->v2.kind != RECORD_PROJECT;
 }
 
 /* Returns NAME, or ADDRESS with its canonical form if it is a listen address. */
@@ -76,13 +94,31 @@ static int check_name(const struct record_op *op, const char *name, struct error
     return error_in_field(error, "%s", field);
 }
 
+/* An apply must find its record again in the next run. */
+static int check_address_is_given(const struct record_op *op, struct error *error)
+{
+    static const uint8_t unspecified[sizeof(struct ip){0}.bytes];
+    struct ip ip;
+
+    if (!ip_parse(op->ref.name, &ip) || memcmp(ip.bytes, unspecified, sizeof unspecified) != 0) {
+        return ERROR_NONE;
+    }
+    error_set(error, ERROR_INVALID,
+              "listen_address: \"%s\" asks for a free address, so each apply would create another "
+              "record: name the address",
+              op->ref.name);
+    return error_in_field(error, "listen_address");
+}
+
 int record_op_prepare(struct record_op *op, json_t *record, struct arena *arena,
                       struct error *error)
 {
     const struct collection *collection = op->collection;
+    const bool may_create = op->type == RECORD_OP_CREATE || op->type == RECORD_OP_APPLY;
     const char *name;
     int rv;
 
+    op->ref.is_exact = op->type == RECORD_OP_RESTORE;
     op->request = collection->v2.new_request(&op->ref, op->type == RECORD_OP_PATCH, arena);
     if (op->request == NULL) {
         return error_no_memory(error);
@@ -90,8 +126,11 @@ int record_op_prepare(struct record_op *op, json_t *record, struct arena *arena,
     if (record == NULL) {
         return ERROR_NONE;
     }
-    rv = collection->v2.read_body(op->request, record, op->type == RECORD_OP_CREATE, arena, error);
-    if (rv != ERROR_NONE) {
+    rv = collection->v2.read_body(op->request, record, may_create, arena, error);
+    if (rv == ERROR_NONE && op->type == RECORD_OP_APPLY && is_frontend(op)) {
+        rv = check_address_is_given(op, error);
+    }
+    if (rv != ERROR_NONE || collection->v2.name_field == NULL) {
         return rv;
     }
     name = collection->new_name(op->request);
@@ -103,23 +142,45 @@ int record_op_prepare(struct record_op *op, json_t *record, struct arena *arena,
     return ERROR_NONE;
 }
 
+static int make_up_revision(const struct record_op *op, struct record_view *view,
+                            struct error *error)
+{
+    struct buffer text = {0};
+    struct json_writer w;
+    int rv;
+
+    json_writer_init(&w, &text, false);
+    record_v2_write(&w, op->collection->v2.kind, view->object);
+    rv = buffer_failed(&text) ? error_no_memory(error) : ERROR_NONE;
+    view->revision = (int64_t)crc32_add(0, text.data, text.size) + 1;
+    buffer_close(&text);
+    return rv;
+}
+
 int record_op_find(const struct record_op *op, struct store_tx *tx, struct record_view *ret_view,
                    struct error *error)
 {
     int rv = op->collection->get.run(op->request, tx, error);
 
-    if (rv == ERROR_NONE) {
-        *ret_view = op->collection->v2.view(op->request);
+    if (rv != ERROR_NONE) {
+        return rv;
     }
-    return rv;
+    *ret_view = op->collection->v2.view(op->request);
+    if (is_watched(op)) {
+        return ERROR_NONE;
+    }
+    /* The object may be a part of the request, which the next get overwrites. */
+    ret_view->object =
+        arena_memdup(tx->arena, ret_view->object, record_v2_type(op->collection->v2.kind)->size);
+    return ret_view->object == NULL ? error_no_memory(error)
+                                    : make_up_revision(op, ret_view, error);
 }
 
 /* ADDRESS is the listen address of a new record, which the daemon may have chosen; else "". */
 static void add_note(const struct record_op *op, struct record_run *run, bool is_changed,
                      const char *project, const char *address)
 {
-    bool is_in_default =
-        op->collection->v2.kind != RECORD_PROJECT && strcmp(project, op->ref.project) != 0;
+    bool is_in_default = is_in_project(op) && strcmp(project, op->ref.project) != 0;
 
     assert(!is_in_default || strcmp(project, PROJECT_DEFAULT) == 0);
     assert(strlen(address) + 2 <= RECORD_OP_NOTE_SIZE_MAX);
@@ -127,65 +188,128 @@ static void add_note(const struct record_op *op, struct record_run *run, bool is
                   (is_changed ? NOTE_CHANGED : 0) + (is_in_default ? NOTE_IN_DEFAULT : 0), address);
 }
 
-/* Adds the note and the event of an operation that made CHANGE. */
-static int end_changed(const struct record_op *op, struct record_run *run, struct store_tx *tx,
-                       const char *action, const struct change *change, struct error *error)
+void record_op_skip(const struct record_op *op, const struct record_view *current,
+                    struct record_run *run)
 {
-    struct lifecycle_change event = {.action = action, .project = change->project};
+    add_note(op, run, false, current != NULL ? current->project : op->ref.project, "");
+}
+
+/* Returns the step whose event OP has. */
+static const struct collection_step *step_of(const struct record_op *op,
+                                             const struct record_view *current)
+{
+    if (!record_op_is_for_files(op)) {
+        return record_op_step(op);
+    }
+    return current == NULL ? &op->collection->create : &op->collection->update;
+}
+
+static int check_owner(const struct record_op *op, const struct record_view *current,
+                       struct error *error)
+{
+    if (op->ref.owner == NULL || current->owner == NULL || current->owner[0] == '\0' ||
+        strcmp(current->owner, op->ref.owner) == 0) {
+        return ERROR_NONE;
+    }
+    error_set(error, ERROR_CONFLICT, "The record belongs to the set \"%s\", not to \"%s\"",
+              current->owner, op->ref.owner);
+    return error_in_field(error, "owner");
+}
+
+static int run_step(const struct record_op *op, const struct record_view *current,
+                    struct record_run *run, struct store_tx *tx, struct error *error)
+{
+    const struct collection_v2 *v2 = &op->collection->v2;
     int rv;
 
-    add_note(op, run, true, change->project,
-             op->type == RECORD_OP_CREATE && is_frontend(op) ? change->name : "");
-    url_append_record(&event.source, "/1.0", change->kind, change->project, change->network,
-                      change->name);
+    if (op->type == RECORD_OP_RESTORE) {
+        return v2->restore(op->request, tx, run->warnings, error);
+    }
+    if (op->type == RECORD_OP_APPLY && current != NULL && v2->apply != NULL) {
+        rv = check_owner(op, current, error);
+        return rv != ERROR_NONE ? rv : v2->apply(op->request, tx, error);
+    }
+    if (is_frontend(op)) {
+        ((struct store_frontend_request *)op->request)->addresses = &run->addresses;
+    }
+    return step_of(op, current)->run(op->request, tx, error);
+}
+
+static int run_watched(const struct record_op *op, const struct record_view *current,
+                       struct record_run *run, struct store_tx *tx, struct error *error)
+{
+    const struct collection_step *step = step_of(op, current);
+    const size_t n_logged = store_tx_changes(tx).size;
+    struct lifecycle_change event = {.action = step->event};
+    struct changes changes;
+    struct change change;
+    int rv = run_step(op, current, run, tx, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    changes = store_tx_changes_since(tx, n_logged);
+    if (changes.size == 0) {
+        add_note(op, run, false, op->request->result, "");
+        return ERROR_NONE;
+    }
+    if (!change_next(&changes, &change)) {
+        return error_set(error, ERROR_INTERNAL, "%s logged a damaged change", step->name);
+    }
+    add_note(op, run, true, change.project,
+             op->type == RECORD_OP_CREATE && is_frontend(op) ? change.name : "");
+    event.project = change.project;
+    url_append_record(&event.source, "/1.0", change.kind, change.project, change.network,
+                      change.name);
     rv = lifecycle_log(run->origin, &event, tx, error);
     buffer_close(&event.source);
     return rv;
 }
 
-static int run_check(const struct record_op *op, struct record_run *run, struct store_tx *tx,
-                     struct error *error)
+/* The step may write a record that it doesn't change, as /1.0 does. It is then undone. */
+static int run_unwatched(const struct record_op *op, const struct record_view *current,
+                         struct record_run *run, struct store_tx *tx, struct error *error)
 {
-    struct record_view view = {.project = op->ref.project};
-    int rv = record_op_find(op, tx, &view, error);
+    const struct json_type *type = record_v2_type(op->collection->v2.kind);
+    struct lifecycle_change event = {.action = step_of(op, current)->event,
+                                     .project = PROJECT_DEFAULT};
+    struct record_view after;
+    struct store_step step;
+    struct error failure;
+    int rv = store_step_begin(tx, &step, error);
 
-    if (rv != ERROR_NONE && rv != ERROR_NOT_FOUND) {
-        return rv;
-    }
-    error_clear(error);
-    add_note(op, run, false, view.project, "");
-    return ERROR_NONE;
-}
-
-int record_op_run(const struct record_op *op, struct record_run *run, struct store_tx *tx,
-                  struct error *error)
-{
-    const struct collection_step *step = record_op_step(op);
-    const size_t n_logged = store_tx_changes(tx).size;
-    struct changes changes;
-    struct change change;
-    int rv;
-
-    if (op->type == RECORD_OP_CHECK) {
-        return run_check(op, run, tx, error);
-    }
-    if (is_frontend(op)) {
-        ((struct store_frontend_request *)op->request)->addresses = &run->addresses;
-    }
-    rv = step->run(op->request, tx, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
-    changes = store_tx_changes(tx);
-    if (changes.size == n_logged) {
-        add_note(op, run, false, op->request->result, "");
+    rv = run_step(op, current, run, tx, error);
+    if (rv == ERROR_NONE) {
+        rv = record_op_find(op, tx, &after, error);
+    }
+    if (rv != ERROR_NONE ||
+        (current != NULL && json_type_equal(type, current->object, after.object))) {
+        record_op_skip(op, current, run);
+        if (store_step_undo(&step, tx, &failure) != ERROR_NONE && rv == ERROR_NONE) {
+            *error = failure;
+            return (int)error->code;
+        }
+        return rv;
+    }
+    add_note(op, run, true, "", "");
+    op->collection->append_url(&event.source, op->request, op->ref.name);
+    rv = lifecycle_log(run->origin, &event, tx, error);
+    buffer_close(&event.source);
+    return rv != ERROR_NONE ? rv : store_step_keep(tx, error);
+}
+
+int record_op_run(const struct record_op *op, const struct record_view *current,
+                  struct record_run *run, struct store_tx *tx, struct error *error)
+{
+    if (op->type == RECORD_OP_CHECK) {
+        record_op_skip(op, current, run);
         return ERROR_NONE;
     }
-    changes = (struct changes){changes.data + n_logged, changes.size - n_logged};
-    if (!change_next(&changes, &change)) {
-        return error_set(error, ERROR_INTERNAL, "%s logged a damaged change", step->name);
-    }
-    return end_changed(op, run, tx, step->event, &change, error);
+    return is_watched(op) ? run_watched(op, current, run, tx, error)
+                          : run_unwatched(op, current, run, tx, error);
 }
 
 int record_op_read_note(const struct record_op *op, const char **notes,
@@ -209,6 +333,7 @@ int record_op_read_note(const struct record_op *op, const char **notes,
     }
     ret_result->is_changed = (digit & NOTE_CHANGED) != 0;
     ret_result->project = op->collection->v2.kind == RECORD_PROJECT ? ret_result->name
+                          : !is_in_project(op)                      ? ""
                           : (digit & NOTE_IN_DEFAULT) != 0          ? PROJECT_DEFAULT
                                                                     : op->ref.project;
     *notes = note + size + 1;

@@ -21,11 +21,13 @@ enum record_op_type {
     RECORD_OP_PATCH,
     RECORD_OP_DELETE,
     RECORD_OP_CHECK, /* Changes nothing. */
+    RECORD_OP_APPLY, /* This and the next create their record or replace it. */
+    RECORD_OP_RESTORE,
     RECORD_OP_N_TYPES
 };
 
 struct record_op {
-    /* Set by the caller. A create may leave the name to record_op_prepare(). */
+    /* Set by the caller. A create may leave the name to record_op_prepare(). The server's is "". */
     enum record_op_type type;
     const struct collection *collection;
     struct record_ref ref;
@@ -37,7 +39,8 @@ struct record_op {
 struct record_run {
     const struct lifecycle_origin *origin;
     struct address_cache addresses;
-    struct buffer notes; /* One for each operation so far; records a lack of memory. */
+    struct buffer notes;       /* One for each operation so far; records a lack of memory. */
+    struct warnings *warnings; /* Gets those of the operation that runs; NULL: nobody reads them. */
 };
 
 /* Closes RUN, whose operations ended with the code RV, and makes its notes the result of REQUEST.
@@ -53,10 +56,13 @@ struct record_result {
     char address[IP_TEXT_SIZE];
 };
 
-/* True for a create, an update and a patch. */
+/* False for a delete and a check. */
 bool record_op_has_body(const struct record_op *op);
 
-/* The step that OP runs; the get for a check. */
+/* True for an apply and a restore. */
+bool record_op_is_for_files(const struct record_op *op);
+
+/* The step that OP runs; the get for a check. OP isn't one for files. */
 const struct collection_step *record_op_step(const struct record_op *op);
 
 /* Decodes RECORD, and makes the checks that need no stored data. RECORD is NULL for a delete and a
@@ -64,13 +70,20 @@ const struct collection_step *record_op_step(const struct record_op *op);
 MUST_CHECK int record_op_prepare(struct record_op *op, json_t *record, struct arena *arena,
                                  struct error *error);
 
-/* Reads the record of OP into the arena of TX. Errors of the collection's get. */
+/* Reads the record of OP into the arena of TX. For a kind that isn't watched, the revision is a
+ * checksum of the record, and never 0. Errors of the collection's get. */
 MUST_CHECK int record_op_find(const struct record_op *op, struct store_tx *tx,
                               struct record_view *ret_view, struct error *error);
 
-/* Applies OP, logs its event and adds its note. Errors of the collection's step. */
-MUST_CHECK int record_op_run(const struct record_op *op, struct record_run *run,
-                             struct store_tx *tx, struct error *error);
+/* Applies OP, logs its event and adds its note. For a check, an apply and a restore, CURRENT is the
+ * result of record_op_find(), or NULL if there is no such record. Errors of the collection's step.
+ * ERROR_CONFLICT, with the field "owner": an apply finds another owner. */
+MUST_CHECK int record_op_run(const struct record_op *op, const struct record_view *current,
+                             struct record_run *run, struct store_tx *tx, struct error *error);
+
+/* Adds the note of an OP that changes nothing. CURRENT is its record, or NULL. */
+void record_op_skip(const struct record_op *op, const struct record_view *current,
+                    struct record_run *run);
 
 /* Reads the note of OP at *NOTES, and moves past it. ERROR_KEY_REUSED: there is none, so the stored
  * result is that of another request. */

@@ -2,13 +2,14 @@
 #include "api/handlers.h"
 
 #include "api/query.h"
+#include "api/records/explanation.h"
 #include "api/records/transaction_body.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
+#include "rules/text.h"
 #include "store/tx_steps.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 _Static_assert(TRANSACTION_OPS_MAX <= STORE_RESULT_SIZE_MAX / RECORD_OP_NOTE_SIZE_MAX,
                "a replayed transaction needs all its notes");
@@ -17,18 +18,29 @@ struct transaction {
     struct store_request base; /* Its result is the notes of the operations. */
     struct transaction_body body;
     struct lifecycle_origin origin;
+    struct explanation
+        *explanations; /* One for each operation if the body explains; in base.arena. */
+};
+
+/* One run of a transaction. */
+struct run {
+    const struct transaction *transaction;
+    struct store_tx *tx;
+    struct record_run records;
+    struct store_steps steps;
+    struct explainer explainer;
 };
 
 /* -- On the store's thread ------------------------------------------------- */
 
-/* A step names the fields of the record, and the project and network that it doesn't find. Makes the
- * field of its ERROR one of the operation. */
+/* A step names the fields of the record, and the project, network and owner that don't fit. Makes
+ * the field of its ERROR one of the operation. */
 static int locate_error(struct error *error)
 {
     if (error->field[0] == '\0') {
         return error->code == ERROR_NOT_FOUND ? error_in_field(error, "name") : (int)error->code;
     }
-    return strcmp(error->field, "project") == 0 || strcmp(error->field, "network") == 0
+    return text_in_words(error->field, "project network owner")
                ? (int)error->code
                : transaction_error_in(error, "record");
 }
@@ -38,8 +50,12 @@ static int check_precondition(const struct transaction_op *t, const struct recor
                               struct error *error)
 {
     if (view == NULL) {
-        /* The step of a change reports the missing record. */
-        if (t->op.type != RECORD_OP_CHECK || t->if_revision == IF_REVISION_ABSENT) {
+        /* The step of another change reports the missing record. */
+        bool must_exist = t->op.type == RECORD_OP_CHECK
+                              ? t->if_revision != IF_REVISION_ABSENT
+                              : record_op_is_for_files(&t->op) && t->if_revision > 0;
+
+        if (!must_exist) {
             return ERROR_NONE;
         }
         error_set(error, ERROR_PRECONDITION, "The record doesn't exist");
@@ -53,20 +69,22 @@ static int check_precondition(const struct transaction_op *t, const struct recor
     return error_in_field(error, "if_revision");
 }
 
-/* Reads the record as it is before the operation, for the precondition and the limits. */
-static int inspect(const struct transaction_op *t, struct store_steps *steps, struct store_tx *tx,
+/* Reads the record as it is before the operation, if the operation, its precondition, the limits or
+ * the explanation need it. The object of VIEW stays NULL otherwise, and if there is none. */
+static int inspect(struct run *run, const struct transaction_op *t, struct record_view *view,
                    struct error *error)
 {
     const struct record_op *op = &t->op;
     const bool is_check = op->type == RECORD_OP_CHECK;
-    struct record_view view;
+    const bool is_needed = is_check || record_op_is_for_files(op) ||
+                           t->if_revision != IF_REVISION_NONE || !op->collection->v2.is_frontend ||
+                           run->transaction->body.explains;
     int rv;
 
-    if (op->type == RECORD_OP_CREATE ||
-        (op->collection->v2.is_frontend && !is_check && t->if_revision == IF_REVISION_NONE)) {
+    if (op->type == RECORD_OP_CREATE || !is_needed) {
         return ERROR_NONE;
     }
-    rv = record_op_find(op, tx, &view, error);
+    rv = record_op_find(op, run->tx, view, error);
     if (rv == ERROR_NOT_FOUND) {
         error_clear(error);
         return check_precondition(t, NULL, error);
@@ -74,52 +92,128 @@ static int inspect(const struct transaction_op *t, struct store_steps *steps, st
     if (rv != ERROR_NONE) {
         return locate_error(error);
     }
-    steps->n_config_keys += is_check ? 0 : view.n_config_rows;
-    return check_precondition(t, &view, error);
+    run->steps.n_config_keys += is_check ? 0 : view->n_config_rows;
+    return check_precondition(t, view, error);
+}
+
+static const struct record_view *if_found(const struct record_view *view)
+{
+    return view->object != NULL ? view : NULL;
+}
+
+/* Sets BEFORE, which is zeroed, as inspect() does. */
+static int run_op(struct run *run, const struct transaction_op *t, struct record_view *before,
+                  struct error *error)
+{
+    int rv = inspect(run, t, before, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    rv = record_op_run(&t->op, if_found(before), &run->records, run->tx, error);
+    return rv != ERROR_NONE ? locate_error(error) : db_tx_flush(run->tx->db, error);
+}
+
+/* False for an error of the server, of which no operation is the cause. */
+static bool is_refusal(int rv)
+{
+    return rv != ERROR_NONE && error_http_status((enum error_code)rv) < 499;
+}
+
+/* Runs the operation with INDEX, and undoes it if it is refused. */
+static int explain_op(struct run *run, size_t index, struct warnings *warnings, struct error *error)
+{
+    const struct transaction_op *t = &run->transaction->body.ops[index];
+    struct explanation *explanation = &run->transaction->explanations[index];
+    struct store_tx *tx = run->tx;
+    const size_t n_logged = store_tx_changes(tx).size;
+    const size_t notes_size = run->records.notes.size;
+    struct record_view before = {0};
+    struct store_step step;
+    struct error refusal;
+    int rv = store_step_begin(tx, &step, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (t->refusal != NULL) {
+        *error = *t->refusal;
+    }
+    rv = t->refusal != NULL ? (int)error->code : run_op(run, t, &before, error);
+    explanation->revision = before.revision;
+    if (rv == ERROR_NONE) {
+        rv =
+            explain_success(&run->explainer, &t->op, if_found(&before),
+                            store_tx_changes_since(tx, n_logged), warnings, tx, explanation, error);
+        return rv != ERROR_NONE ? rv : store_step_keep(tx, error);
+    }
+    if (!is_refusal(rv)) {
+        return rv;
+    }
+    refusal = *error;
+    error_clear(error);
+    transaction_error_in_op(&refusal, index);
+    run->records.notes.size = notes_size;
+    record_op_skip(&t->op, if_found(&before), &run->records);
+    if (t->op.type == RECORD_OP_CREATE) {
+        address_cache_close(&run->records.addresses); /* It may have the address as used. */
+    }
+    rv = store_step_undo(&step, tx, error);
+    return rv != ERROR_NONE ? rv : explain_refusal(&run->explainer, &refusal, explanation, error);
 }
 
 /* What an operation reads is freed at its end, so that memory doesn't grow with their number. */
-static int run_op(const struct transaction_op *t, struct record_run *run, struct store_steps *steps,
-                  struct store_tx *tx, struct error *error)
+static int run_in_scratch(struct run *run, size_t index, struct error *error)
 {
-    struct arena *arena = tx->arena;
+    const struct transaction_body *body = &run->transaction->body;
+    struct arena *arena = run->tx->arena;
+    struct record_view before = {0};
+    struct warnings warnings = {0};
     struct arena scratch = {0};
     int rv;
 
-    tx->arena = &scratch;
-    rv = inspect(t, steps, tx, error);
-    if (rv == ERROR_NONE && record_op_run(&t->op, run, tx, error) != ERROR_NONE) {
-        rv = locate_error(error);
-    }
-    tx->arena = arena;
+    run->tx->arena = &scratch;
+    run->records.warnings = body->explains ? &warnings : NULL;
+    rv = body->explains ? explain_op(run, index, &warnings, error)
+                        : run_op(run, &body->ops[index], &before, error);
+    run->records.warnings = NULL;
+    run->tx->arena = arena;
+    buffer_close(&warnings.texts);
     arena_close(&scratch);
-    return rv != ERROR_NONE ? rv : store_steps_check(steps, tx, error);
+    return rv != ERROR_NONE ? rv : store_steps_check(&run->steps, run->tx, error);
 }
 
 static int run_transaction(struct store_request *request, struct store_tx *tx, struct error *error)
 {
-    const struct transaction *t = (const struct transaction *)request;
-    struct store_steps steps = store_steps_begin(tx);
-    struct record_run run = {.origin = &t->origin};
+    struct transaction *t = (struct transaction *)request;
+    struct run run = {.transaction = t,
+                      .tx = tx,
+                      .records = {.origin = &t->origin},
+                      .steps = store_steps_begin(tx),
+                      .explainer = {.arena = tx->arena}};
     int rv = ERROR_NONE;
 
+    if (t->body.explains) {
+        t->explanations = arena_calloc(tx->arena, t->body.n_ops, sizeof *t->explanations);
+        rv = t->explanations == NULL ? error_no_memory(error) : ERROR_NONE;
+    }
     for (size_t i = 0; rv == ERROR_NONE && i < t->body.n_ops; i++) {
-        rv = run_op(&t->body.ops[i], &run, &steps, tx, error);
-        /* No operation is the cause of an error of the server. */
-        if (rv != ERROR_NONE && error_http_status(error->code) < 499) {
+        rv = run_in_scratch(&run, i, error);
+        if (is_refusal(rv)) {
             transaction_error_in_op(error, i);
         }
     }
     if (rv == ERROR_NONE && t->body.is_dry_run) {
-        rv = store_steps_undo(&steps, tx, error);
+        rv = store_steps_undo(&run.steps, tx, error);
     }
-    return record_run_end(&run, request, tx, rv, error);
+    return record_run_end(&run.records, request, tx, rv, error);
 }
 
 /* -- On the loop ----------------------------------------------------------- */
 
+/* EXPLANATION may be NULL. */
 static void write_result(struct json_writer *w, const struct record_op *op,
-                         const struct record_result *result)
+                         const struct record_result *result, const struct explanation *explanation)
 {
     enum record_kind kind = op->collection->v2.kind;
 
@@ -130,14 +224,20 @@ static void write_result(struct json_writer *w, const struct record_op *op,
     json_write_member(w, "name", result->name);
     json_write_key(w, "changed");
     json_write_bool(w, result->is_changed);
+    if (explanation != NULL) {
+        explanation_write(w, explanation);
+    }
     json_write_object_end(w);
 }
 
 static void finish(struct api_call *call, struct store_request *done)
 {
-    const struct transaction_body *body = &((const struct transaction *)done)->body;
+    const struct transaction *t = (const struct transaction *)done;
+    const struct transaction_body *body = &t->body;
     struct json_writer *w = &call->response.json;
-    const char *notes = done->result;
+    /* A dry run is never stored, so a stored result is that of another request. */
+    const char *notes = body->is_dry_run && done->replayed ? NULL : done->result;
+    bool changed_cluster = false;
 
     response_begin_call(call);
     json_write_object_begin(w);
@@ -156,7 +256,12 @@ static void finish(struct api_call *call, struct store_request *done)
             response_error(call, &error);
             return;
         }
-        write_result(w, &body->ops[i].op, &result);
+        write_result(w, &body->ops[i].op, &result, body->explains ? &t->explanations[i] : NULL);
+        changed_cluster |=
+            result.is_changed && !record_kind_is_watched(body->ops[i].op.collection->v2.kind);
+    }
+    if (changed_cluster && !body->is_dry_run && call->api->cluster != NULL) {
+        cluster_refresh(call->api->cluster);
     }
     json_write_array_end(w);
     json_write_object_end(w);

@@ -1,14 +1,16 @@
 #include "api/records/transaction_body.h"
 
 #include "rules/body.h"
+#include "rules/name.h"
 #include "rules/text.h"
 
 #include <stdio.h>
 #include <string.h>
 
 static const char *const op_names[RECORD_OP_N_TYPES] = {
-    [RECORD_OP_CREATE] = "create", [RECORD_OP_UPDATE] = "update", [RECORD_OP_PATCH] = "patch",
-    [RECORD_OP_DELETE] = "delete", [RECORD_OP_CHECK] = "check",
+    [RECORD_OP_CREATE] = "create",   [RECORD_OP_UPDATE] = "update", [RECORD_OP_PATCH] = "patch",
+    [RECORD_OP_DELETE] = "delete",   [RECORD_OP_CHECK] = "check",   [RECORD_OP_APPLY] = "apply",
+    [RECORD_OP_RESTORE] = "restore",
 };
 
 int transaction_error_in(struct error *error, const char *path)
@@ -77,6 +79,12 @@ static bool field_is(json_t *object, const char *field, const char *text)
     return json_string_length(value) == strlen(text) && strcmp(json_string_value(value), text) == 0;
 }
 
+static bool has_op(const struct collection *collection, const struct record_op *op)
+{
+    return collection->v2.new_request != NULL &&
+           (record_kind_is_watched(collection->v2.kind) || record_op_is_for_files(op));
+}
+
 static int read_type_and_kind(json_t *object, struct record_op *op, struct error *error)
 {
     size_t type = 0;
@@ -85,17 +93,21 @@ static int read_type_and_kind(json_t *object, struct record_op *op, struct error
         type++;
     }
     if (type == RECORD_OP_N_TYPES) {
-        return refuse("op", "expected create, update, patch, delete or check", error);
+        return refuse("op", "expected create, update, patch, delete, check, apply or restore",
+                      error);
     }
     op->type = (enum record_op_type)type;
     for (const struct collection *const *c = api_collections; *c != NULL; c++) {
-        if ((*c)->v2.new_request != NULL &&
-            field_is(object, "kind", record_kind_name((*c)->v2.kind))) {
+        if (has_op(*c, op) && field_is(object, "kind", record_kind_name((*c)->v2.kind))) {
             op->collection = *c;
             return ERROR_NONE;
         }
     }
-    return refuse("kind", "expected project, network, load-balancer or forward", error);
+    return refuse("kind",
+                  record_op_is_for_files(op)
+                      ? "expected server, cluster-group, project, network, load-balancer or forward"
+                      : "expected project, network, load-balancer or forward",
+                  error);
 }
 
 static int read_ref(json_t *object, struct arena *arena, struct record_op *op, struct error *error)
@@ -109,7 +121,8 @@ static int read_ref(json_t *object, struct arena *arena, struct record_op *op, s
     if (rv == ERROR_NONE) {
         rv = read_text(object, "name", arena, &ref->name, error);
     }
-    if (rv == ERROR_NONE && ref->name == NULL && op->type != RECORD_OP_CREATE) {
+    if (rv == ERROR_NONE && ref->name == NULL && op->type != RECORD_OP_CREATE &&
+        !record_op_is_for_files(op)) {
         return refuse("name", "missing", error);
     }
     if (rv == ERROR_NONE && ref->network == NULL && op->collection->v2.is_frontend) {
@@ -124,12 +137,14 @@ static int check_parents(const struct record_op *op, bool names_project, struct 
     const struct record_ref *ref = &op->ref;
     enum record_kind kind = op->collection->v2.kind;
 
+    if (!record_kind_is_watched(kind) && names_project) {
+        return refuse("project", "a record of this kind is in no project", error);
+    }
     if (kind == RECORD_PROJECT && names_project && !text_equal(ref->project, ref->name)) {
         return refuse("project", "a project is in no other project", error);
     }
-    if (ref->network != NULL &&
-        (kind == RECORD_PROJECT ||
-         (kind == RECORD_NETWORK && !text_equal(ref->network, ref->name)))) {
+    if (ref->network != NULL && !op->collection->v2.is_frontend &&
+        !(kind == RECORD_NETWORK && text_equal(ref->network, ref->name))) {
         return refuse("network", "only load balancers and forwards are in a network", error);
     }
     return ERROR_NONE;
@@ -155,6 +170,40 @@ static int read_if_revision(json_t *object, struct transaction_op *t, struct err
     return ERROR_NONE;
 }
 
+/* OBJECT is an apply, or the record of a restore. */
+static int read_owner(json_t *object, struct arena *arena, struct record_op *op,
+                      struct error *error)
+{
+    int rv = read_text(object, "owner", arena, &op->ref.owner, error);
+
+    return rv != ERROR_NONE || op->ref.owner == NULL ? rv
+                                                     : name_validate_owner(op->ref.owner, error);
+}
+
+/* Completes the reference of an apply or a restore from its RECORD. */
+static int read_ref_in_record(json_t *record, struct arena *arena, struct record_op *op,
+                              struct error *error)
+{
+    const char *field = op->collection->v2.name_field;
+    const char *name = "";
+    int rv;
+
+    if (!json_is_object(record)) {
+        return error_set(error, ERROR_INVALID, "expected an object");
+    }
+    rv = field == NULL ? ERROR_NONE : read_text(record, field, arena, &name, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (name == NULL) {
+        return refuse(field, "missing", error);
+    }
+    if (op->ref.name == NULL || field == NULL) {
+        op->ref.name = name;
+    }
+    return op->type == RECORD_OP_RESTORE ? read_owner(record, arena, op, error) : ERROR_NONE;
+}
+
 static int read_record(json_t *object, struct arena *arena, struct record_op *op,
                        struct error *error)
 {
@@ -164,52 +213,91 @@ static int read_record(json_t *object, struct arena *arena, struct record_op *op
         return refuse("record", "missing", error);
     }
     if (record != NULL && !record_op_has_body(op)) {
-        return refuse("record", "only a create, an update and a patch have one", error);
+        return refuse("record", "a delete and a check have none", error);
+    }
+    if (record_op_is_for_files(op) && read_ref_in_record(record, arena, op, error) != ERROR_NONE) {
+        return transaction_error_in(error, "record");
     }
     return record_op_prepare(op, record, arena, error) == ERROR_NONE
                ? ERROR_NONE
                : transaction_error_in(error, "record");
 }
 
-static int read_op(json_t *object, const char *project, struct arena *arena,
-                   struct transaction_op *t, struct error *error)
+/* Reads all but the type and the kind. */
+static int read_arguments(json_t *object, const char *project, struct arena *arena,
+                          struct transaction_op *t, struct error *error)
 {
     struct record_op *op = &t->op;
-    bool names_project;
-    int rv = check_object(object, "op kind project network name if_revision record", error);
+    int rv = read_ref(object, arena, op, error);
+    bool names_project = op->ref.project != NULL;
 
-    if (rv == ERROR_NONE) {
-        rv = read_type_and_kind(object, op, error);
-    }
-    if (rv == ERROR_NONE) {
-        rv = read_ref(object, arena, op, error);
-    }
+    op->ref.project = names_project ? op->ref.project : project;
     if (rv == ERROR_NONE) {
         rv = read_if_revision(object, t, error);
+    }
+    if (rv == ERROR_NONE && json_object_get(object, "owner") != NULL) {
+        rv = op->type == RECORD_OP_APPLY ? read_owner(object, arena, op, error)
+                                         : refuse("owner", "only an apply has one", error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = read_record(object, arena, op, error);
+    }
+    return rv != ERROR_NONE ? rv : check_parents(op, names_project, error);
+}
+
+/* Moves ERROR into T. */
+static int keep_refusal(struct transaction_op *t, struct arena *arena, struct error *error)
+{
+    struct error *refusal = arena_calloc(arena, 1, sizeof *refusal);
+
+    if (refusal == NULL) {
+        return error_no_memory(error);
+    }
+    *refusal = *error;
+    error_clear(error);
+    t->refusal = refusal;
+    t->op.ref.name = t->op.ref.name == NULL ? "" : t->op.ref.name;
+    return ERROR_NONE;
+}
+
+static int read_op(json_t *object, const char *project, bool explains, struct arena *arena,
+                   struct transaction_op *t, struct error *error)
+{
+    int rv = check_object(object, "op kind project network name if_revision owner record", error);
+
+    if (rv == ERROR_NONE) {
+        rv = read_type_and_kind(object, &t->op, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
     }
-    names_project = op->ref.project != NULL;
-    op->ref.project = names_project ? op->ref.project : project;
-    rv = read_record(object, arena, op, error);
-    return rv != ERROR_NONE ? rv : check_parents(op, names_project, error);
+    rv = read_arguments(object, project, arena, t, error);
+    return explains && rv != ERROR_NONE && rv != ERROR_NO_MEMORY ? keep_refusal(t, arena, error)
+                                                                 : rv;
 }
 
 static int read_body(json_t *json, const char *project, struct arena *arena,
                      struct transaction_body *ret_body, struct error *error)
 {
     json_t *dry_run = json_object_get(json, "dry_run");
+    json_t *explain = json_object_get(json, "explain");
     json_t *operations = json_object_get(json, "operations");
     struct transaction_body body = {.is_dry_run = json_is_true(dry_run),
+                                    .explains = json_is_true(explain),
                                     .n_ops = json_array_size(operations)};
-    int rv = check_object(json, "dry_run operations", error);
+    int rv = check_object(json, "dry_run explain operations", error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
     if (dry_run != NULL && !json_is_boolean(dry_run)) {
         return refuse("dry_run", "expected true or false", error);
+    }
+    if (explain != NULL && !json_is_boolean(explain)) {
+        return refuse("explain", "expected true or false", error);
+    }
+    if (body.explains && !body.is_dry_run) {
+        return refuse("explain", "only a dry run can explain", error);
     }
     if (!json_is_array(operations)) {
         return refuse("operations", "expected an array", error);
@@ -224,8 +312,8 @@ static int read_body(json_t *json, const char *project, struct arena *arena,
         return error_no_memory(error);
     }
     for (size_t i = 0; i < body.n_ops; i++) {
-        if (read_op(json_array_get(operations, i), project, arena, &body.ops[i], error) !=
-            ERROR_NONE) {
+        if (read_op(json_array_get(operations, i), project, body.explains, arena, &body.ops[i],
+                    error) != ERROR_NONE) {
             return transaction_error_in_op(error, i);
         }
     }

@@ -14,10 +14,14 @@
 struct transaction_op {
     struct record_op op;
     int64_t if_revision;
+    /* Why OP couldn't be prepared, in a transaction that explains; else NULL. Such an OP has only its
+     * type, collection and REF. */
+    const struct error *refusal;
 };
 
 struct transaction_body {
     bool is_dry_run;
+    bool explains;
     struct transaction_op *ops; /* Prepared. */
     size_t n_ops;
 };
