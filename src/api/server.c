@@ -9,6 +9,8 @@
 #include "rules/body.h"
 #include "rules/etag.h"
 #include "rules/project.h"
+#include "rules/server_config.h"
+#include "store/schema.h"
 #include "store/server.h"
 
 #include <jansson.h>
@@ -34,6 +36,7 @@ static const char *const extensions[] = {
     "projects",
     "project_usage",
     "projects_networks",
+    "projects_force_delete",
     "api_filtering",
     "clustering",
     "clustering_config",
@@ -50,6 +53,8 @@ static const char *const extensions[] = {
     "event_lifecycle_requestor_address",
     "event_location",
     "event_project",
+    "metrics",
+    "operations_get_query_all_projects",
     "warnings",
 };
 
@@ -245,6 +250,12 @@ static void change(struct api_call *call, bool patch)
                     &has_config, &error) != ERROR_NONE) {
         response_error(call, &error);
         return;
+    }
+    for (size_t i = 0; i < config->n_pairs; i++) {
+        /* With such a setting stored, a leader of the previous release would refuse each PUT. */
+        if (server_config_is_new(config->pairs[i].key, config->pairs[i].value)) {
+            call->min_schema = SCHEMA_WITH_CHANGES;
+        }
     }
     r->changes = config;
     r->patch = patch;

@@ -29,7 +29,7 @@ const struct option_info option_table[OPTION_MAX] = {
     [OPTION_TYPE] = {"type", 't', "TYPE", "lan, ovn, physical or bridge (default: the daemon's)"},
     [OPTION_PROPERTY] = {"property", 'p', NULL,
                          "A property, such as description, not a config key"},
-    [OPTION_FORCE] = {"force", 'f', NULL, "Remove all matching ports, or an unreachable member"},
+    [OPTION_FORCE] = {"force", 'f', NULL, "Remove all matching ports, an unreachable member, a project in use"},
     [OPTION_UPDATE] = {"update", '\0', NULL, "Replace records that exist and differ"},
     [OPTION_CONNECTIONS] = {"connections", '\0', "NUMBER",
                             "Requests in flight at once, 1 to 256 (default: 24)"},

@@ -10,6 +10,7 @@
 #include <time.h>
 
 #define HOST_NAME_MAX_BYTES 253
+#define VALUE_SHOWN_MAX     80     /* Bytes of a value in a message. */
 #define SPAN_NUMBER_MAX     100000 /* Maximum number of each unit, which prevents overflows. */
 
 static int check_offline_threshold(const struct config_rule *rule, const char *value,
@@ -87,6 +88,21 @@ static bool is_port(const char *text)
     return config_parse_uint(text, 65535, &port) && port > 0;
 }
 
+static bool is_wildcard(const char *address)
+{
+    static const char *const hosts[] = {"", "0.0.0.0", "[::]"};
+
+    for (size_t i = 0; i < sizeof hosts / sizeof hosts[0]; i++) {
+        const size_t size = strlen(hosts[i]);
+
+        if (strncmp(address, hosts[i], size) == 0 &&
+            (address[size] == ':' ? is_port(address + size + 1) : address[size] == '\0')) {
+            return address[0] != '\0';
+        }
+    }
+    return strcmp(address, "::") == 0;
+}
+
 /* Accepts "host", "host:port", "ip", "[ip6]:port", "[ip6]" and "ip6". Doesn't resolve names,
  * because the result would depend on the current state of the network. */
 static int check_address(const struct config_rule *rule, const char *value, struct error *error)
@@ -118,12 +134,20 @@ static int check_address(const struct config_rule *rule, const char *value, stru
     memcpy(text, host, size);
     text[size] = '\0';
     if (text[0] == '\0' || strcmp(text, "::") == 0 || strcmp(text, "0.0.0.0") == 0) {
-        return error_set(error, ERROR_INVALID, "Wildcard addresses aren't allowed");
+        return error_set(error, ERROR_INVALID, 
+                         "Wildcard addresses aren't allowed: name an address at which the other "
+                         "members can reach this one");
     }
     if (!ip_parse(text, &ip) && (value[0] == '[' || !is_host_name(text, size))) {
         return error_set(error, ERROR_INVALID, "Invalid address \"%s\"", value);
     }
     return ERROR_NONE;
+}
+
+static int check_listen_address(const struct config_rule *rule, const char *value,
+                                struct error *error)
+{
+    return is_wildcard(value) ? ERROR_NONE : check_address(rule, value, error);
 }
 
 static const struct config_rule rules[] = {
@@ -132,9 +156,59 @@ static const struct config_rule rules[] = {
     {.key = "cluster.max_standby", .check = check_max_standby, .low = 0, .high = 5},
     {.key = SERVER_CONFIG_JOIN_TOKEN_EXPIRY, .check = check_expiry},
     {.key = SERVER_CONFIG_CLUSTER_ADDRESS, .check = check_address},
-    {.key = SERVER_CONFIG_CORE_ADDRESS, .check = check_address},
+    {.key = SERVER_CONFIG_CORE_ADDRESS, .check = check_listen_address},
+    /* Only stored, for programs that apply the records to OVN. */
+    {.key = "network.ovn.ca_cert"},
+    {.key = "network.ovn.client_cert"},
+    {.key = "network.ovn.integration_bridge"},
+    {.key = "network.ovn.northbound_connection"},
+    {.key = "network.ovs.connection"},
     {0},
 };
+
+/* Why lbstate lacks keys of Incus. The first row whose prefix matches is used. */
+static const struct {
+    const char *prefix;
+    const char *why;
+} lacks[] = {
+    {"core.metrics_address", "Set metrics-address in lbstated.conf instead"},
+    {"core.bgp_", "lbstate doesn't speak BGP"},
+    {"core.", "lbstate serves its API only on Unix sockets, and has its settings in lbstated.conf"},
+    {"backups.", "lbstate has no instances"},
+    {"images.", "lbstate has no images"},
+    {"instances.", "lbstate has no instances"},
+    {"storage.", "lbstate has no storage pools"},
+};
+
+/* Puts Incus' prefix before the message. A long value is cut, so that the cause has room. */
+static int refuse_value(const char *key, const char *value, struct error *error)
+{
+    size_t size = strnlen(value, VALUE_SHOWN_MAX);
+
+    while (size > 0 && ((unsigned char)value[size] & 0xc0) == 0x80) {
+        size--; /* Within a character. */
+    }
+    return error_prefix(error, "cannot set '%s' to '%.*s%s': ", key, (int)size, value,
+                        value[size] == '\0' ? "" : "...");
+}
+
+static int refuse_key(const char *key, const char *value, struct error *error)
+{
+    if (strcmp(key, "network.ovn.client_key") == 0) {
+        return error_set(error, ERROR_INVALID,
+                         "cannot set '%s': lbstate doesn't connect to OVN, and stores no private "
+                         "keys, because its clients and backups would show them",
+                         key);
+    }
+    error_set(error, ERROR_INVALID, "unknown key");
+    for (size_t i = 0; i < sizeof lacks / sizeof lacks[0]; i++) {
+        if (strncmp(key, lacks[i].prefix, strlen(lacks[i].prefix)) == 0) {
+            error_set(error, ERROR_INVALID, "unknown key. %s", lacks[i].why);
+            break;
+        }
+    }
+    return refuse_value(key, value, error);
+}
 
 int server_config_check(const char *key, const char *value, struct error *error)
 {
@@ -145,13 +219,18 @@ int server_config_check(const char *key, const char *value, struct error *error)
         return ERROR_NONE;
     }
     if (rule == NULL) {
-        return error_set(error, ERROR_INVALID, "cannot set '%s' to '': unknown key", key);
+        return refuse_key(key, value, error);
     }
     rv = config_rule_check(rule, value, error);
-    if (rv == ERROR_INVALID) {
-        error_prefix(error, "cannot set '%s' to '%s': ", key, value);
-    }
-    return rv;
+    return rv == ERROR_INVALID ? refuse_value(key, value, error) : rv;
+}
+
+bool server_config_is_new(const char *key, const char *value)
+{
+    return strcmp(key, SERVER_CONFIG_CORE_ADDRESS) == 0
+               ? is_wildcard(value)
+               : strncmp(key, "network.", strlen("network.")) == 0 &&
+                     config_rule_find(rules, key) != NULL;
 }
 
 /* -- Time spans ------------------------------------------------------------ */

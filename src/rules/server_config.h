@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #define SERVER_CONFIG_CLUSTER_ADDRESS   "cluster.https_address"
@@ -11,8 +12,11 @@
 #define SERVER_CONFIG_JOIN_TOKEN_EXPIRY "cluster.join_token_expiry"
 
 /* Checks a key of the server's configuration and its value. An empty value unsets any known key.
- * ERROR_INVALID in Incus' words: `cannot set 'foo' to '': unknown key`. */
+ * ERROR_INVALID in Incus' words: `cannot set 'foo' to 'bar': unknown key`. */
 MUST_CHECK int server_config_check(const char *key, const char *value, struct error *error);
+
+/* True: server_config_check() accepts this setting, and the previous release doesn't. */
+bool server_config_is_new(const char *key, const char *value);
 
 /* Returns the end of the time SPAN ("3H", "1d 12H": Incus' letters S M H d w m y, each once) that
  * begins at NOW_S. ERROR_INVALID. */

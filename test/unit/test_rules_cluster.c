@@ -16,8 +16,8 @@ static void keys_hold_what_they_may(void **state)
 {
     static const struct value_case cases[] = {
         {"user.a", "anything", NULL},
-        {"user.", "x", "cannot set 'user.' to '': unknown key"},
-        {"foo", "bar", "cannot set 'foo' to '': unknown key"},
+        {"user.", "x", "cannot set 'user.' to 'x': unknown key"},
+        {"foo", "bar", "cannot set 'foo' to 'bar': unknown key"},
         {"cluster.offline_threshold", "2", NULL},
         {"cluster.offline_threshold", "3600", NULL},
         {"cluster.offline_threshold", "", NULL},
@@ -52,12 +52,18 @@ static void keys_hold_what_they_may(void **state)
         {"cluster.https_address", "fd00::1", NULL},
         {"cluster.https_address", "host-1.example:8443", NULL},
         {"core.https_address", "host-1", NULL},
-        {"core.https_address", "[::]:8443",
-         "cannot set 'core.https_address' to '[::]:8443': Wildcard addresses aren't allowed"},
+        {"core.https_address", "[::]:8443", NULL},
+        {"core.https_address", ":8443", NULL},
+        {"core.https_address", "0.0.0.0", NULL},
+        {"core.https_address", "::", NULL},
+        {"core.https_address", ":0",
+         "cannot set 'core.https_address' to ':0': Invalid address \":0\""},
         {"cluster.https_address", "0.0.0.0",
-         "cannot set 'cluster.https_address' to '0.0.0.0': Wildcard addresses aren't allowed"},
+         "cannot set 'cluster.https_address' to '0.0.0.0': Wildcard addresses aren't allowed: name "
+         "an address at which the other members can reach this one"},
         {"cluster.https_address", ":8443",
-         "cannot set 'cluster.https_address' to ':8443': Wildcard addresses aren't allowed"},
+         "cannot set 'cluster.https_address' to ':8443': Wildcard addresses aren't allowed: name "
+         "an address at which the other members can reach this one"},
         {"cluster.https_address", "10.0.0.1:0",
          "cannot set 'cluster.https_address' to '10.0.0.1:0': Invalid address \"10.0.0.1:0\""},
         {"cluster.https_address", "10.0.0.1:65536",

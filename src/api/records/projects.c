@@ -6,20 +6,25 @@
 #include "api/response.h"
 #include "api/url.h"
 #include "api/records/used_by.h"
+#include "api/watch/lifecycle.h"
 #include "base/clock.h"
 #include "entity/project.mapper.h"
 #include "rules/body.h"
+#include "rules/config_key.h"
 #include "rules/etag.h"
 #include "rules/project.h"
 #include "rules/project_state.h"
 #include "rules/record_json.h"
 #include "store/owners.h"
+#include "store/project_clear.h"
 #include "store/projects.h"
 #include "store/restore.h"
+#include "store/schema.h"
 
 struct project_call {
     struct store_project_request request;
     struct project_body body;
+    struct lifecycle_origin *forced_by; /* NULL unless a deletion includes the project's records. */
 };
 
 static struct store_request *begin(struct api_call *call)
@@ -137,6 +142,67 @@ static int prepare_rename(struct api_call *call, struct store_request *request, 
     return read_named_body(call, request, error);
 }
 
+static int prepare_delete(struct api_call *call, struct store_request *request, struct error *error)
+{
+    struct project_call *p = (struct project_call *)request;
+
+    if (!config_is_true(http_query_get(call->http, "force"))) {
+        return ERROR_NONE;
+    }
+    p->forced_by = arena_calloc(&call->http->arena, 1, sizeof *p->forced_by);
+    if (p->forced_by == NULL) {
+        return error_no_memory(error);
+    }
+    lifecycle_get_origin(call, p->forced_by);
+    call->min_schema = SCHEMA_WITH_CHANGES; /* An older database has one event for a request. */
+    return ERROR_NONE;
+}
+
+/* Logs an event for each record that TX has deleted so far. */
+static int log_deletions(const struct lifecycle_origin *origin, struct store_tx *tx,
+                         struct error *error)
+{
+    static const char *const actions[RECORD_N_KINDS] = {
+        [RECORD_NETWORK] = "network-deleted",
+        [RECORD_LOAD_BALANCER] = "network-load-balancer-deleted",
+        [RECORD_FORWARD] = "network-forward-deleted",
+    };
+    struct changes changes = store_tx_changes(tx);
+    struct change change;
+    int rv = ERROR_NONE;
+
+    while (rv == ERROR_NONE && change_next(&changes, &change)) {
+        struct lifecycle_change event = {.action = actions[change.kind], .project = change.project};
+
+        if (event.action != NULL) {
+            url_append_record(&event.source, "/1.0", change.kind, change.project, change.network,
+                              change.name);
+            rv = lifecycle_log(origin, &event, tx, error);
+            buffer_close(&event.source);
+        }
+    }
+    return rv;
+}
+
+static int run_delete(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    const struct project_call *p = (const struct project_call *)request;
+    int rv = ERROR_NONE;
+
+    if (p->forced_by != NULL) {
+        rv = store_project_clear(tx, p->request.name, error);
+        if (rv == ERROR_NONE) {
+            rv = log_deletions(p->forced_by, tx, error);
+        }
+    }
+    if (rv == ERROR_TOO_LARGE) {
+        return error_set(error, ERROR_TOO_LARGE,
+                         "The project is too large to be deleted at once: first delete some of its "
+                         "load balancers, forwards or networks");
+    }
+    return rv != ERROR_NONE ? rv : store_project_delete(request, tx, error);
+}
+
 static struct store_request *new_request_v2(const struct record_ref *ref, bool is_patch,
                                             struct arena *arena)
 {
@@ -203,7 +269,10 @@ const struct collection api_projects = {
                .run = store_project_update,
                .event = "project-updated",
                .prepare = read_body},
-    .delete = {.name = "project_delete", .run = store_project_delete, .event = "project-deleted"},
+    .delete = {.name = "project_delete", 
+               .run = run_delete,
+               .event = "project-deleted",
+               .prepare = prepare_delete},
     .begin = begin,
     .count = count,
     .format = {fields, write_record, append_record_url},

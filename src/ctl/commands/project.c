@@ -160,8 +160,18 @@ int verb_project_rename(struct ctl *ctl, struct lbstate_error *error)
 
 static int path_of(struct ctl *ctl, const char *name, char **ret_path, struct lbstate_error *error)
 {
-    (void)ctl;
-    return lbstate_path(ret_path, error, "1.0", "projects", name, NULL);
+    char *path;
+    int rv = lbstate_path(&path, error, "1.0", "projects", name, NULL);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    rv = asprintf(ret_path, "%s%s", path,
+                  ctl->arguments->values[OPTION_FORCE] != NULL ? "?force=1" : "") < 0
+             ? ctl_no_memory(error)
+             : LBSTATE_OK;
+    free(path);
+    return rv;
 }
 
 int verb_project_delete(struct ctl *ctl, struct lbstate_error *error)
