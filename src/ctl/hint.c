@@ -53,6 +53,9 @@ static const struct {
      HINT_OF_ROUTES ". A network with private addresses needs ipv4.nat=true"},
     {400, NULL, "currently in use",
      "To see what uses it, run `lbctl network show #%` and look at used_by"},
+    {400, NULL, "Only empty projects can be removed",
+     "To see what the project contains, run `lbctl project show #` and look at used_by. --force "
+     "deletes that, too"},
     {400, NULL, "Only empty projects",
      "To see what the project contains, run `lbctl project show #` and look at used_by"},
     {400, "remove", "Invalid target backend name",

@@ -134,7 +134,7 @@ static int check_address(const struct config_rule *rule, const char *value, stru
     memcpy(text, host, size);
     text[size] = '\0';
     if (text[0] == '\0' || strcmp(text, "::") == 0 || strcmp(text, "0.0.0.0") == 0) {
-        return error_set(error, ERROR_INVALID, 
+        return error_set(error, ERROR_INVALID,
                          "Wildcard addresses aren't allowed: name an address at which the other "
                          "members can reach this one");
     }

@@ -32,8 +32,9 @@ static int delete_frontend(struct store_tx *tx, const struct network *network,
         rv = frontend_record_delete(tx, &record, error);
     }
     if (rv == ERROR_NONE) {
-        rv = log_deletion(tx, user->kind == FRONTEND_FORWARD ? RECORD_FORWARD : RECORD_LOAD_BALANCER,
-                          network, user->listen_address, error);
+        rv =
+            log_deletion(tx, user->kind == FRONTEND_FORWARD ? RECORD_FORWARD : RECORD_LOAD_BALANCER,
+                         network, user->listen_address, error);
     }
     return rv != ERROR_NONE ? rv : traffic_records_delete(tx, network, user->listen_address, error);
 }

@@ -30,6 +30,8 @@ dist_check_SCRIPTS += $(integration_scripts) $(integration_source_scripts) \
 CODE_TESTS += $(integration_tests) $(integration_scripts)
 integration_python = \
 	test/integration/addresses.py \
+	test/integration/deployment.py \
+	test/integration/lists.py \
 	test/integration/openapi.py \
 	test/integration/read_socket.py \
 	test/integration/restore_history.py \

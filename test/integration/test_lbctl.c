@@ -351,7 +351,7 @@ static void listeners_of_all_networks_are_listed(void **state)
                 "\"network\":\"ovn1\"}]\n");
     assert_holds(LBCTL(2, "lb", "list", "ovn0", "--all-projects"),
                  "--all-projects can't be combined with");
-    assert_holds(LBCTL(2, "lb", "list", "ovn0", "-c", "n"), "letters ldpL");
+    assert_holds(LBCTL(2, "lb", "list", "ovn0", "-c", "n"), "letters ldpPbL");
 }
 
 static void settings_are_changed(void **state)

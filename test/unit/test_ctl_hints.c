@@ -69,6 +69,9 @@ static void refusals_have_hints(void **state)
         {400, "The network is currently in use",
          ". To see what uses it, run `lbctl network show ovn0 --project web` and look at used_by"},
         {400, "Only empty projects can be removed",
+         ". To see what the project contains, run `lbctl project show ovn0` and look at used_by. "
+         "--force deletes that, too"},
+        {400, "Only empty projects can be renamed",
          ". To see what the project contains, run `lbctl project show ovn0` and look at used_by"},
         {400, "Invalid target backend name \"b\" in port specification 0",
          ". To add a backend, run `lbctl load-balancer backend add ovn0 --project web ...`; to "

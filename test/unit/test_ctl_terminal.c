@@ -181,7 +181,8 @@ static void lists_fit_the_terminal(void **state)
     } cases[] = {
         {0, "| NAME | TYPE | MANAGED |     IPV4      |"},
         {90, "| NAME | TYPE | MANAGED |     IPV4      |"},
-        {60, "| NAME | TYPE |    IPV4     |"},
+        {60, "| NAME | TYPE |     IPV4      | IPV6 | DESCRIPTION |"},
+        {50, "| NAME | TYPE |     IPV4      | IPV6 | USED BY |"},
     };
     struct fake_incus incus = {0};
     struct terminal terminal;

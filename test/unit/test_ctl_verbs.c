@@ -29,11 +29,13 @@ static void lists_and_records_are_shown(void **state)
     assert_body(&incus, 1, "GET /1.0/networks?recursion=1&all-projects=true ");
     assert_non_null(strstr(ctl_printed.out, "| default | ovn0 | ovn "));
     assert_int_equal(lbctl(socket, "lb", "list", "ovn0"), 0);
-    assert_string_equal(ctl_printed.out, "+----------------+-------------+-------+\n"
-                                         "| LISTEN ADDRESS | DESCRIPTION | PORTS |\n"
-                                         "+----------------+-------------+-------+\n"
-                                         "| 192.0.2.1      | d           | 2     |\n"
-                                         "+----------------+-------------+-------+\n");
+    assert_string_equal(
+        ctl_printed.out,
+        "+----------------+-------------+-------+---------------+----------------+\n"
+        "| LISTEN ADDRESS | DESCRIPTION | PORTS | LISTEN PORTS  |    BACKENDS    |\n"
+        "+----------------+-------------+-------+---------------+----------------+\n"
+        "| 192.0.2.1      | d           | 2     | tcp:80 udp:53 | 10.10.10.10:80 |\n"
+        "+----------------+-------------+-------+---------------+----------------+\n");
     assert_int_equal(lbctl(socket, "lb", "list", "ovn0", "-f", "json"), 0);
     assert_int_equal(ctl_printed.out[0], '[');
     assert_memory_equal(ctl_printed.out + 1, ctl_record_text, strlen(ctl_record_text));
@@ -260,11 +262,17 @@ static void forwards_have_the_same_verbs(void **state)
     socket = fake_daemon_socket(incus.daemon);
     assert_int_equal(lbctl(socket, "network", "forward", "list", "ovn0"), 0);
     assert_string_equal(ctl_printed.out,
-                        "+----------------+-------------+------------------------+-------+\n"
-                        "| LISTEN ADDRESS | DESCRIPTION | DEFAULT TARGET ADDRESS | PORTS |\n"
-                        "+----------------+-------------+------------------------+-------+\n"
-                        "| 192.0.2.9      | f           | 10.10.10.5             | 1     |\n"
-                        "+----------------+-------------+------------------------+-------+\n");
+
+                        "+----------------+-------------+------------------------+-------+---------"
+                        "-----+------------+\n"
+                        "| LISTEN ADDRESS | DESCRIPTION | DEFAULT TARGET ADDRESS | PORTS | LISTEN "
+                        "PORTS |  TARGETS   |\n"
+                        "+----------------+-------------+------------------------+-------+---------"
+                        "-----+------------+\n"
+                        "| 192.0.2.9      | f           | 10.10.10.5             | 1     | udp:53  "
+                        "     | 10.10.10.6 |\n"
+                        "+----------------+-------------+------------------------+-------+---------"
+                        "-----+------------+\n");
     assert_int_equal(lbctl(socket, "net", "fwd", "show", "ovn0", "192.0.2.9"), 0);
     assert_non_null(strstr(ctl_printed.out, "  target_address: 10.10.10.5\n"));
     assert_int_equal(

@@ -224,8 +224,7 @@ static void configs_are_validated(void **state)
         {NETWORK_BRIDGE, "x1", "tunnel.a.remote=192.0.2.1,192.0.2.2",
          "Invalid value for network \"x1\" option \"tunnel.a.remote\": Not an IP address "
          "\"192.0.2.1,192.0.2.2\""},
-        {NETWORK_BRIDGE, "x1", "tunnel.a.interface=",
-         "Option \"tunnel.a.interface\" is required"},
+        {NETWORK_BRIDGE, "x1", "tunnel.a.interface=", "Option \"tunnel.a.interface\" is required"},
         {NETWORK_BRIDGE, "x1", "bridge.driver=linux",
          "Invalid value for network \"x1\" option \"bridge.driver\": Invalid value \"linux\" (not "
          "one of [native openvswitch])"},

@@ -269,7 +269,7 @@ const struct collection api_projects = {
                .run = store_project_update,
                .event = "project-updated",
                .prepare = read_body},
-    .delete = {.name = "project_delete", 
+    .delete = {.name = "project_delete",
                .run = run_delete,
                .event = "project-deleted",
                .prepare = prepare_delete},

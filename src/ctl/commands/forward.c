@@ -62,13 +62,16 @@ static const struct list_column columns[] = {
     {'d', "DESCRIPTION", list_write_description},
     {'D', "DEFAULT TARGET ADDRESS", write_target},
     {'p', "PORTS", write_ports},
+    {'P', "LISTEN PORTS", list_write_listen_ports},
+    {'t', "TARGETS", list_write_port_targets},
     {'L', "LOCATION", write_location},
     {'\0', NULL, NULL},
 };
 
 int verb_forward_list(struct ctl *ctl, struct lbstate_error *error)
 {
-    return list_of_networks(ctl, "forwards", columns, "ldDp", error);
+    return list_of_networks(ctl, "forwards", columns, list_is_grid(ctl) ? "l(d)D((p))Pt" : "ldDp",
+                            error);
 }
 
 int verb_forward_show(struct ctl *ctl, struct lbstate_error *error)

@@ -8,6 +8,9 @@
 /* In --columns, which may repeat a column. */
 #define COLUMNS_MAX 64
 
+/* Of parentheses in default columns. */
+#define DEPTH_MAX 2
+
 struct selection {
     const struct list_column *columns[COLUMNS_MAX];
     const char *headers[COLUMNS_MAX];
@@ -93,6 +96,11 @@ static int fill(const struct ctl *ctl, const json_t *records, const struct selec
     return LBSTATE_OK;
 }
 
+bool list_is_grid(const struct ctl *ctl)
+{
+    return ctl->arguments->format == FORMAT_DEFAULT || ctl->arguments->format == FORMAT_TABLE;
+}
+
 int list_check(struct ctl *ctl, const struct list_column *columns, struct lbstate_error *error)
 {
     const char *letters = ctl->arguments->values[OPTION_COLUMNS];
@@ -101,16 +109,17 @@ int list_check(struct ctl *ctl, const struct list_column *columns, struct lbstat
     return letters != NULL ? select_columns(columns, letters, &selection, error) : LBSTATE_OK;
 }
 
-/* Returns DEFAULTS without parentheses. If NARROW, their content is omitted, too. */
-static const char *choose_letters(const char *defaults, bool narrow, char letters[COLUMNS_MAX + 1])
+/* Returns the letters of DEFAULTS, except those in more than DEPTH_MAX parentheses. */
+static const char *choose_letters(const char *defaults, int depth_max,
+                                  char letters[COLUMNS_MAX + 1])
 {
-    bool within = false;
+    int depth = 0;
     size_t n = 0;
 
     for (const char *p = defaults; *p != '\0' && n < COLUMNS_MAX; p++) {
         if (*p == '(' || *p == ')') {
-            within = *p == '(';
-        } else if (!within || !narrow) {
+            depth += *p == '(' ? 1 : -1;
+        } else if (depth <= depth_max) {
             letters[n++] = *p;
         }
     }
@@ -125,9 +134,9 @@ int list_print(struct ctl *ctl, const json_t *records, const struct list_column 
     char letters[COLUMNS_MAX + 1];
     struct selection selection;
     struct table table;
-    int rv =
-        select_columns(columns, wanted != NULL ? wanted : choose_letters(defaults, false, letters),
-                       &selection, error);
+    int rv = select_columns(columns,
+                            wanted != NULL ? wanted : choose_letters(defaults, DEPTH_MAX, letters),
+                            &selection, error);
 
     if (rv == LBSTATE_OK && ctl->arguments->format == FORMAT_JSON) {
         return format_json(ctl->out, records, error);
@@ -138,9 +147,10 @@ int list_print(struct ctl *ctl, const json_t *records, const struct list_column 
     if (rv == LBSTATE_OK) {
         rv = fill(ctl, records, &selection, &table, error);
     }
-    if (rv == LBSTATE_OK && wanted == NULL && !table_fits(&table)) {
+    for (int depth = DEPTH_MAX - 1;
+         depth >= 0 && rv == LBSTATE_OK && wanted == NULL && !table_fits(&table); depth--) {
         table_close(&table);
-        rv = select_columns(columns, choose_letters(defaults, true, letters), &selection, error);
+        rv = select_columns(columns, choose_letters(defaults, depth, letters), &selection, error);
         if (rv == LBSTATE_OK) {
             rv = fill(ctl, records, &selection, &table, error);
         }

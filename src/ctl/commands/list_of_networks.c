@@ -13,7 +13,6 @@
 static int get(struct ctl *ctl, const char *kind, const char *project, const char *network,
                json_t **ret_records, struct lbstate_error *error)
 {
-    struct lbstate_request request = {.method = "GET", .project = project};
     struct lbstate_response response;
     struct buffer path = {0};
     char *base;
@@ -24,9 +23,8 @@ static int get(struct ctl *ctl, const char *kind, const char *project, const cha
     }
     buffer_printf(&path, "%s?recursion=1", base);
     free(base);
-    request.path = buffer_string(&path);
-    rv = request.path != NULL ? lbstate_call(ctl->client, &request, &response, error)
-                              : ctl_no_memory(error);
+    rv = buffer_string(&path) != NULL ? record_read(ctl, project, path.data, &response, error)
+                                      : ctl_no_memory(error);
     buffer_close(&path);
     if (rv == LBSTATE_OK) {
         rv = record_decode_list(&response, ret_records, error);

@@ -61,13 +61,16 @@ static const struct list_column columns[] = {
     {'l', "LISTEN ADDRESS", write_address},
     {'d', "DESCRIPTION", list_write_description},
     {'p', "PORTS", write_ports},
+    {'P', "LISTEN PORTS", list_write_listen_ports},
+    {'b', "BACKENDS", list_write_backends},
     {'L', "LOCATION", write_location},
     {'\0', NULL, NULL},
 };
 
 int verb_load_balancer_list(struct ctl *ctl, struct lbstate_error *error)
 {
-    return list_of_networks(ctl, "load-balancers", columns, "ldp", error);
+    return list_of_networks(ctl, "load-balancers", columns,
+                            list_is_grid(ctl) ? "l(d)((p))Pb" : "ldp", error);
 }
 
 int verb_load_balancer_show(struct ctl *ctl, struct lbstate_error *error)

@@ -75,7 +75,8 @@ int verb_network_list(struct ctl *ctl, struct lbstate_error *error)
         ctl, all ? "/1.0/networks?recursion=1&all-projects=true" : "/1.0/networks?recursion=1",
         kind->fields, &path, error);
     if (rv == LBSTATE_OK) {
-        rv = list_show(ctl, path.data, columns, all ? "ent(m)46du(s)" : "nt(m)46du(s)", error);
+        rv = list_show(ctl, path.data, columns, all ? "ent((m))46(d)u((s))" : "nt((m))46(d)u((s))",
+                       error);
     }
     buffer_close(&path);
     return rv;

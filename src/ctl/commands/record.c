@@ -49,12 +49,28 @@ int record_decode_list(const struct lbstate_response *response, json_t **ret_rec
     return LBSTATE_OK;
 }
 
+int record_read(struct ctl *ctl, const char *project, const char *path,
+                struct lbstate_response *ret_response, struct lbstate_error *error)
+{
+    struct lbstate_request request = {.method = "GET", .project = project, .path = path};
+    struct buffer local = {0};
+    int rv;
+
+    if (ctl->arguments->values[OPTION_LOCAL] != NULL) {
+        buffer_printf(&local, "%s%cconsistency=local", path, strchr(path, '?') != NULL ? '&' : '?');
+        request.path = buffer_string(&local);
+    }
+    rv = request.path != NULL ? lbstate_call(ctl->client, &request, ret_response, error)
+                              : ctl_no_memory(error);
+    buffer_close(&local);
+    return rv;
+}
+
 int record_list(struct ctl *ctl, const char *path, json_t **ret_records,
                 struct lbstate_error *error)
 {
-    struct lbstate_request request = {.method = "GET", .path = path};
     struct lbstate_response response;
-    int rv = lbstate_call(ctl->client, &request, &response, error);
+    int rv = record_read(ctl, NULL, path, &response, error);
 
     if (rv == LBSTATE_OK) {
         rv = record_decode_list(&response, ret_records, error);
@@ -66,9 +82,8 @@ int record_list(struct ctl *ctl, const char *path, json_t **ret_records,
 int record_get(struct ctl *ctl, const char *path, json_t **ret_record, char **ret_etag,
                struct lbstate_error *error)
 {
-    struct lbstate_request request = {.method = "GET", .path = path};
     struct lbstate_response response;
-    int rv = lbstate_call(ctl->client, &request, &response, error);
+    int rv = record_read(ctl, NULL, path, &response, error);
 
     if (rv != LBSTATE_OK) {
         return rv;

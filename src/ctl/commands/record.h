@@ -7,6 +7,11 @@
 
 #include <jansson.h>
 
+/* Sends a GET, with --local for the member's own copy. PROJECT is NULL for that of the command line.
+ * The caller closes RET_RESPONSE. */
+int record_read(struct ctl *ctl, const char *project, const char *path,
+                struct lbstate_response *ret_response, struct lbstate_error *error);
+
 /* RET_RECORDS is an array of objects, for json_decref(). */
 int record_list(struct ctl *ctl, const char *path, json_t **ret_records,
                 struct lbstate_error *error);

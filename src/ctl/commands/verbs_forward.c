@@ -63,7 +63,7 @@ const struct verb verbs_forward[] = {
      .words = "NETWORK LISTEN_ADDRESS KEY",
      .n_words_min = 3,
      .n_words_max = 3,
-     .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET),
+     .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET) | OPTION_BIT(OPTION_LOCAL),
      .example = "lbctl forward get ovn0 198.51.100.20 target_address"},
     {.name = "list",
      .alias = "ls",
@@ -71,10 +71,13 @@ const struct verb verbs_forward[] = {
      .run = verb_forward_list,
      .words = "[NETWORK]",
      .n_words_max = 1,
-     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_COLUMNS),
+     .options =
+         OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_COLUMNS) | OPTION_BIT(OPTION_LOCAL),
      .notes =
          "Columns: l listen address, d description, D default target address, p number of\n"
-         "ports, L location. The default is ldDp. Without NETWORK also e project and n network.",
+         "ports, P listen ports, t their targets, L location; without NETWORK also e project and\n"
+         "n network. The default is ldDp, and in a table ldDpPt; a terminal that is too narrow\n"
+         "loses p, then d.",
      .example = "lbctl forward list ovn0"},
     {.name = "port", .summary = "Manage the ports of a forward", .verbs = port_verbs},
     {.name = "set",
@@ -94,7 +97,7 @@ const struct verb verbs_forward[] = {
      .words = "NETWORK LISTEN_ADDRESS",
      .n_words_min = 2,
      .n_words_max = 2,
-     .options = OPTION_BIT(OPTION_TARGET),
+     .options = OPTION_BIT(OPTION_TARGET) | OPTION_BIT(OPTION_LOCAL),
      .example = "lbctl forward show ovn0 198.51.100.20"},
     {.name = "unset",
      .summary = "Remove config keys of a forward",

@@ -147,7 +147,7 @@ const struct verb verbs_load_balancer[] = {
      .words = "NETWORK LISTEN_ADDRESS KEY",
      .n_words_min = 3,
      .n_words_max = 3,
-     .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET),
+     .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET) | OPTION_BIT(OPTION_LOCAL),
      .example = "lbctl lb get ovn0 198.51.100.10 healthcheck"},
     {.name = "info",
      .summary = "Show the holder of a load balancer and its backends' health",
@@ -163,9 +163,11 @@ const struct verb verbs_load_balancer[] = {
      .run = verb_load_balancer_list,
      .words = "[NETWORK]",
      .n_words_max = 1,
-     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_COLUMNS),
-     .notes = "Columns: l listen address, d description, p number of ports, L location.\n"
-              "The default is ldp. Without NETWORK also e project and n network.",
+     .options =
+         OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_COLUMNS) | OPTION_BIT(OPTION_LOCAL),
+     .notes = "Columns: l listen address, d description, p number of ports, P listen ports,\n"
+              "b backends, L location; without NETWORK also e project and n network. The default\n"
+              "is ldp, and in a table ldpPb; a terminal that is too narrow loses p, then d.",
      .example = "lbctl lb list --all-projects"},
     {.name = "port", .summary = "Manage the ports of a load balancer", .verbs = port_verbs},
     {.name = "set",
@@ -185,7 +187,7 @@ const struct verb verbs_load_balancer[] = {
      .words = "NETWORK LISTEN_ADDRESS",
      .n_words_min = 2,
      .n_words_max = 2,
-     .options = OPTION_BIT(OPTION_TARGET),
+     .options = OPTION_BIT(OPTION_TARGET) | OPTION_BIT(OPTION_LOCAL),
      .example = "lbctl lb show ovn0 198.51.100.10"},
     {.name = "unset",
      .summary = "Remove config keys of a load balancer",

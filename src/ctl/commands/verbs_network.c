@@ -44,7 +44,7 @@ const struct verb verbs_network[] = {
      .words = "NAME KEY",
      .n_words_min = 2,
      .n_words_max = 2,
-     .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET),
+     .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET) | OPTION_BIT(OPTION_LOCAL),
      .example = "lbctl network get ovn0 ipv4.address"},
     {.name = "forward", .alias = "fwd", .summary = "Manage forwards", .verbs = verbs_forward},
     {.name = "info",
@@ -61,10 +61,12 @@ const struct verb verbs_network[] = {
      .run = verb_network_list,
      .words = "[FILTER...]",
      .n_words_max = SIZE_MAX,
-     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_COLUMNS),
-     .notes = "Columns: n name, t type, m managed, 4 IPv4 address, 6 IPv6 address,\n"
-              "d description, u used by, s state, e project. The default is ntm46dus;\n"
-              "on a terminal that is too narrow without m and s.\n" NOTES_OF_LIST,
+     .options =
+         OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_COLUMNS) | OPTION_BIT(OPTION_LOCAL),
+     .notes =
+         "Columns: n name, t type, m managed, 4 IPv4 address, 6 IPv6 address,\n"
+         "d description, u used by, s state, e project. The default is ntm46dus;\n"
+         "on a terminal that is too narrow without m and s, and then without d.\n" NOTES_OF_LIST,
      .example = "lbctl network list type=ovn --all-projects"},
     {.name = "list-leases",
      .summary = "List the DHCP leases of a network",
@@ -105,7 +107,7 @@ const struct verb verbs_network[] = {
      .words = "NAME",
      .n_words_min = 1,
      .n_words_max = 1,
-     .options = OPTION_BIT(OPTION_TARGET),
+     .options = OPTION_BIT(OPTION_TARGET) | OPTION_BIT(OPTION_LOCAL),
      .example = "lbctl network show ovn0"},
     {.name = "unset",
      .summary = "Remove config keys of a network",

@@ -39,7 +39,7 @@ const struct verb verbs_project[] = {
      .words = "NAME KEY",
      .n_words_min = 2,
      .n_words_max = 2,
-     .options = OPTION_BIT(OPTION_PROPERTY),
+     .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_LOCAL),
      .example = "lbctl project get web features.networks"},
     {.name = "get-current",
      .summary = "Print the current project",
@@ -59,7 +59,7 @@ const struct verb verbs_project[] = {
      .run = verb_project_list,
      .words = "[FILTER...]",
      .n_words_max = SIZE_MAX,
-     .options = OPTION_BIT(OPTION_COLUMNS),
+     .options = OPTION_BIT(OPTION_COLUMNS) | OPTION_BIT(OPTION_LOCAL),
      .notes = "Columns: n name, w networks, d description, u used by (the default), and other\n"
               "features: i images, p profiles, v storage volumes, b storage buckets,\n"
               "z network zones.\n" NOTES_OF_LIST,
@@ -89,6 +89,7 @@ const struct verb verbs_project[] = {
      .words = "NAME",
      .n_words_min = 1,
      .n_words_max = 1,
+     .options = OPTION_BIT(OPTION_LOCAL),
      .example = "lbctl project show web"},
     {.name = "switch",
      .summary = "Choose the current project",

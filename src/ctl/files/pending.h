@@ -21,9 +21,9 @@ struct pending {
     struct hash_table changes;
     struct pending_change *uplinks[PENDING_UPLINKS_MAX];
     size_t n_uplinks;
-    bool updates_uplink;   /* A stored network's uplink may be pending. */
+    bool updates_uplink;    /* A stored network's uplink may be pending. */
     json_t *stored_uplinks; /* The uplinks of stored networks, by the keys of the networks. */
-    uint64_t batch;        /* The number of the dry run that is being written. */
+    uint64_t batch;         /* The number of the dry run that is being written. */
     struct buffer key;
 };
 

@@ -76,11 +76,11 @@ static void draw_repeated(struct buffer *out, char c, size_t n)
     }
 }
 
-static void draw_line(struct buffer *out, const size_t *widths, size_t n_columns)
+static void draw_line(struct buffer *out, const struct table_widths *widths, size_t n_columns)
 {
     for (size_t i = 0; i < n_columns; i++) {
         buffer_append_char(out, '+');
-        draw_repeated(out, '-', widths[i] + 2);
+        draw_repeated(out, '-', widths[i].drawn + 2);
     }
     buffer_append_string(out, "+\n");
 }
@@ -94,14 +94,15 @@ static bool draw_line_of_row(const struct table *table, struct buffer *out, stru
     bool more = false;
 
     for (size_t i = 0; i < table->n_columns; i++) {
-        struct table_cell line = fold_line(&row->cells[i], table->widths[i]);
-        size_t left = centred ? (table->widths[i] - line.width) / 2 : 0;
+        const size_t width = table->widths[i].drawn;
+        struct table_cell line = fold_line(&row->cells[i], width);
+        size_t left = centred ? (width - line.width) / 2 : 0;
 
         buffer_append_string(out, i == 0 ? outer : between);
         buffer_append_char(out, ' ');
         draw_repeated(out, ' ', left);
         buffer_append(out, line.text, line.size);
-        draw_repeated(out, ' ', table->widths[i] - line.width - left + 1);
+        draw_repeated(out, ' ', width - line.width - left + 1);
         more = more || row->cells[i].size > 0;
     }
     buffer_append_string(out, outer);
@@ -232,12 +233,14 @@ static void draw_csv(const struct table *table, struct buffer *out)
 static void measure_row(struct table *table, const struct table_row *row)
 {
     for (size_t i = 0; i < table->n_columns; i++) {
-        size_t width = row->cells[i].width;
-        size_t word_width = table->width_max > 0 ? fold_widest_word(&row->cells[i]) : 0;
+        struct table_widths *widths = &table->widths[i];
 
-        table->widths[i] = width > table->widths[i] ? width : table->widths[i];
-        table->word_widths[i] =
-            word_width > table->word_widths[i] ? word_width : table->word_widths[i];
+        if (row->cells[i].width > widths->drawn) {
+            widths->drawn = row->cells[i].width;
+        }
+        if (table->width_max > 0) {
+            fold_measure(&row->cells[i], widths);
+        }
     }
 }
 
@@ -245,10 +248,7 @@ static void measure_row(struct table *table, const struct table_row *row)
 static bool measure(struct table *table)
 {
     table->widths = arena_calloc(&table->arena, table->n_columns + 1, sizeof *table->widths);
-    table->word_widths =
-        arena_calloc(&table->arena, table->n_columns + 1, sizeof *table->word_widths);
-    if (table->widths == NULL || table->word_widths == NULL ||
-        !make_row(table, table->headers, &table->header_row)) {
+    if (table->widths == NULL || !make_row(table, table->headers, &table->header_row)) {
         return false;
     }
     if (table->with_headers) {
@@ -263,7 +263,7 @@ static bool measure(struct table *table)
 bool table_fits(struct table *table)
 {
     return table->width_max == 0 || !measure(table) ||
-           fold_total(table->word_widths, table->n_columns) <= table->width_max;
+           fold_fits(table->widths, table->n_columns, table->width_max);
 }
 
 bool table_draw(struct table *table, struct buffer *out)
@@ -274,7 +274,7 @@ bool table_draw(struct table *table, struct buffer *out)
     switch (table->style) {
     case TABLE_GRID:
         if (table->width_max > 0) {
-            fold_columns(table->widths, table->word_widths, table->n_columns, table->width_max);
+            fold_columns(table->widths, table->n_columns, table->width_max);
         }
         draw_grid(table, out);
         break;

@@ -28,6 +28,13 @@ struct table_row {
     struct table_cell cells[]; /* One for each column. */
 };
 
+/* The widths of a column, in columns of the terminal. */
+struct table_widths {
+    size_t drawn;
+    size_t word; /* The widest word. */
+    size_t unit; /* The widest address or character. */
+};
+
 struct table {
     enum table_style style;
     bool with_headers;
@@ -43,8 +50,7 @@ struct table {
     /* Private. */
     struct table_row **last;
     struct table_row *header_row;
-    size_t *widths;      /* Of each column, as drawn. */
-    size_t *word_widths; /* Of the widest word in each column. */
+    struct table_widths *widths; /* One for each column. */
 };
 
 /* Makes a grid with headers, whose texts are escaped by text_escape(). */

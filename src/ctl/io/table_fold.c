@@ -3,44 +3,83 @@
 #include "base/utf8.h"
 #include "ctl/io/text.h"
 
+#include <ctype.h>
 #include <string.h>
 
 /* Wide enough for any character. */
 #define WIDTH_MIN 2
 
-/* Returns the bytes of the character at the start of TEXT, which is valid UTF-8. */
-static size_t next_character(const char *text, size_t size, size_t *ret_columns)
+/* Bytes of an IPv6 address with brackets and a port. */
+#define ADDRESS_SIZE_MAX 53
+
+/* Returns the bytes of what looks like an address at the start of TEXT, with its port or prefix
+ * length; 0 if there is none. */
+static size_t address_size(const char *text, size_t size)
+{
+    size_t n_colons = 0;
+    size_t n_dots = 0;
+    size_t n = 0;
+
+    size = size < ADDRESS_SIZE_MAX ? size : ADDRESS_SIZE_MAX;
+    while (n < size && (isxdigit((unsigned char)text[n]) || strchr(".:[]", text[n]) != NULL)) {
+        n_colons += text[n] == ':' ? 1 : 0;
+        n_dots += text[n] == '.' ? 1 : 0;
+        n++;
+    }
+    if (n_colons < 2 && n_dots < 3) {
+        return 0;
+    }
+    if (n < size && text[n] == '/') {
+        do {
+            n++;
+        } while (n < size && isdigit((unsigned char)text[n]));
+    }
+    return n;
+}
+
+/* Returns the bytes at the start of TEXT, which is valid UTF-8, that stay on one line: an address,
+ * or a character. */
+static size_t next_unit(const char *text, size_t size, size_t *ret_columns)
 {
     uint32_t character;
-    size_t n = utf8_decode(text, size, &character);
+    size_t n = address_size(text, size);
 
+    if (n > 0) {
+        *ret_columns = n;
+        return n;
+    }
+    n = utf8_decode(text, size, &character);
     *ret_columns = text_columns(character);
     return n;
 }
 
-/* A line may also end after these characters, so that addresses and URLs can be folded. Blanks at
+/* A line may also end after these characters, so that lists and URLs can be folded. Blanks at
  * the ends of lines are removed. */
 static bool ends_word(char last)
 {
     return strchr(",/:-_", last) != NULL;
 }
 
-size_t fold_widest_word(const struct table_cell *cell)
+static size_t larger(size_t a, size_t b)
 {
-    size_t widest = 0;
+    return a > b ? a : b;
+}
+
+void fold_measure(const struct table_cell *cell, struct table_widths *widths)
+{
     size_t width = 0;
 
     for (size_t i = 0; i < cell->size;) {
         size_t columns;
 
-        i += next_character(cell->text + i, cell->size - i, &columns);
+        i += next_unit(cell->text + i, cell->size - i, &columns);
         width = cell->text[i - 1] == ' ' ? 0 : width + columns;
-        widest = width > widest ? width : widest;
+        widths->word = larger(widths->word, width);
+        widths->unit = larger(widths->unit, columns);
         if (ends_word(cell->text[i - 1])) {
             width = 0;
         }
     }
-    return widest;
 }
 
 static void take(struct table_cell *cell, size_t size, size_t width)
@@ -60,7 +99,7 @@ struct table_cell fold_line(struct table_cell *cell, size_t width)
     }
     while (line.size < cell->size) {
         size_t columns;
-        size_t size = next_character(cell->text + line.size, cell->size - line.size, &columns);
+        size_t size = next_unit(cell->text + line.size, cell->size - line.size, &columns);
 
         if (cell->text[line.size] == ' ') {
             words = line;
@@ -82,44 +121,51 @@ struct table_cell fold_line(struct table_cell *cell, size_t width)
     return line;
 }
 
-size_t fold_total(const size_t *widths, size_t n_columns)
+/* A blank on both sides of a column, and a line. */
+#define MARGIN 3
+
+bool fold_fits(const struct table_widths *widths, size_t n_columns, size_t total_max)
 {
     size_t total = 1;
 
     for (size_t i = 0; i < n_columns; i++) {
-        total += widths[i] + 3; /* A blank on both sides, and a line. */
+        total += widths[i].word + MARGIN;
     }
-    return total;
+    return total <= total_max;
 }
 
-/* Returns the widest column that can be reduced; N_COLUMNS if there is none. */
-static size_t find_widest(const size_t *widths, const size_t *word_widths, size_t n_columns)
+/* Returns the widest column that can be reduced; NULL if there is none. */
+static struct table_widths *find_widest(struct table_widths *widths, size_t n_columns,
+                                        bool splits_words)
 {
-    size_t widest = n_columns;
+    struct table_widths *widest = NULL;
 
-    for (size_t i = 0; i < n_columns; i++) {
-        if (widths[i] > WIDTH_MIN && (word_widths == NULL || widths[i] > word_widths[i]) &&
-            (widest == n_columns || widths[i] > widths[widest])) {
-            widest = i;
+    for (struct table_widths *w = widths; w < widths + n_columns; w++) {
+        if (w->drawn > larger(WIDTH_MIN, splits_words ? w->unit : w->word) &&
+            (widest == NULL || w->drawn > widest->drawn)) {
+            widest = w;
         }
     }
     return widest;
 }
 
-void fold_columns(size_t *widths, const size_t *word_widths, size_t n_columns, size_t total_max)
+void fold_columns(struct table_widths *widths, size_t n_columns, size_t total_max)
 {
-    for (size_t i = 0; i < n_columns; i++) {
-        widths[i] = widths[i] < total_max ? widths[i] : total_max;
-    }
-    for (size_t total = fold_total(widths, n_columns); total > total_max; total--) {
-        size_t widest = find_widest(widths, word_widths, n_columns);
+    size_t total = 1;
 
-        if (widest == n_columns) {
-            widest = find_widest(widths, NULL, n_columns);
+    for (struct table_widths *w = widths; w < widths + n_columns; w++) {
+        w->drawn = larger(w->drawn < total_max ? w->drawn : total_max, w->unit);
+        total += w->drawn + MARGIN;
+    }
+    for (; total > total_max; total--) {
+        struct table_widths *widest = find_widest(widths, n_columns, false);
+
+        if (widest == NULL) {
+            widest = find_widest(widths, n_columns, true);
         }
-        if (widest == n_columns) {
+        if (widest == NULL) {
             return;
         }
-        widths[widest]--;
+        widest->drawn--;
     }
 }

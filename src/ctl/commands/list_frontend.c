@@ -1,0 +1,55 @@
+/* Columns for the ports and targets of load balancers and forwards. */
+#include "ctl/commands/list.h"
+
+#include "ctl/commands/record.h"
+
+#include <string.h>
+
+/* Items in a cell. A record can have a thousand. */
+#define ITEMS_MAX 8
+
+static void write_items(struct buffer *out, const json_t *items,
+                        void (*write_item)(struct buffer *out, const json_t *item))
+{
+    const size_t n_items = json_array_size(items);
+
+    for (size_t i = 0; i < n_items && i < ITEMS_MAX; i++) {
+        buffer_append_string(out, i > 0 ? " " : "");
+        write_item(out, json_array_get(items, i));
+    }
+    if (n_items > ITEMS_MAX) {
+        buffer_printf(out, " and %zu more", n_items - ITEMS_MAX);
+    }
+}
+
+static void write_port(struct buffer *out, const json_t *port)
+{
+    buffer_printf(out, "%s:%s", member_text(port, "protocol"), member_text(port, "listen_port"));
+}
+
+static void write_target(struct buffer *out, const json_t *target)
+{
+    const char *address = member_text(target, "target_address");
+    const char *ports = member_text(target, "target_port");
+
+    if (*ports == '\0') {
+        buffer_append_string(out, address);
+    } else {
+        buffer_printf(out, strchr(address, ':') != NULL ? "[%s]:%s" : "%s:%s", address, ports);
+    }
+}
+
+void list_write_listen_ports(struct buffer *out, const json_t *record)
+{
+    write_items(out, json_object_get(record, "ports"), write_port);
+}
+
+void list_write_backends(struct buffer *out, const json_t *lb)
+{
+    write_items(out, json_object_get(lb, "backends"), write_target);
+}
+
+void list_write_port_targets(struct buffer *out, const json_t *forward)
+{
+    write_items(out, json_object_get(forward, "ports"), write_target);
+}
