@@ -110,7 +110,7 @@ static int read_kind(enum record_kind kind, json_t *json, enum body_version vers
     if (kind == RECORD_NETWORK) {
         return read_network(json, version, arena, ret_body, error);
     }
-    if (kind == RECORD_CLUSTER_GROUP || kind == RECORD_SERVER) {
+    if (!record_kind_is_watched(kind)) {
         return read_json(record_v2_type(kind), json, version, arena, ret_body, NULL, error);
     }
     return read_frontend(kind == RECORD_FORWARD ? FRONTEND_FORWARD : FRONTEND_LOAD_BALANCER, json,

@@ -1,12 +1,23 @@
 #!/usr/bin/env -S python3 -B
 """The operations for files, their plans, and owners: through a member that doesn't lead."""
+import itertools
 import json
+import pathlib
+import re
 
 from api_v2_common import (CURRENT, LBS, equal, expect, get, lb_op, load_balancer, make_networks,
                            op, ovn, pages, refused, revision, running_cluster, step, transact)
 
 TRANSACTIONS = "/2.0/transactions"
 FORWARDS = "/2.0/networks/ovn0/forwards"
+# For each kind: the URL of a record, the record, and where it is.
+KINDS = {
+    "server": ("/1.0", {}, {}),
+    "cluster-group": ("/1.0/cluster/groups/every", {"name": "every"}, {}),
+    "project": ("/2.0/projects/every", {"name": "every"}, {}),
+    "network": ("/2.0/networks/every", ovn("every"), {}),
+    "load-balancer": (f"{LBS}/198.18.6.1", load_balancer("198.18.6.1"), {"network": "ovn0"}),
+    "forward": (f"{FORWARDS}/198.18.6.2", {"listen_address": "198.18.6.2"}, {"network": "ovn0"})}
 
 
 def explain(member, operations):
@@ -175,12 +186,15 @@ def owned(member, owner, limit=1000):
             for page in pages(member, f"/2.0/owners/{owner}?limit={limit}") for item in page]
 
 
-def watched_owners(member, since, n):
-    """Returns the owners in the first N records of a watch."""
+def watch(member, since, n):
+    """Returns the first N lines of a watch that have a record."""
     with member.send("GET", f"/2.0/watch?since={since}") as response:
         lines = (json.loads(line) for line in response)
-        records = (line for line in lines if "record" in line)
-        return {line["name"]: line["record"].get("owner") for _, line in zip(range(n), records)}
+        return list(itertools.islice((line for line in lines if "record" in line), n))
+
+
+def watched_owners(member, since, n):
+    return {line["name"]: line["record"].get("owner") for line in watch(member, since, n)}
 
 
 def owners_are_kept(member):
@@ -257,13 +271,27 @@ def owners_have_a_syntax(member):
     equal(len(owned(member, longest)), 1)
 
 
+def every_kind_works(member):
+    table = (pathlib.Path(__file__).parent / "../../src/api/handlers.h").read_text()
+    equal(len(KINDS), len(re.findall(r"X\(api_\w+, ROUTES_", table)))
+    for kind, (path, record, where) in KINDS.items():
+        for verb in "apply", "restore":
+            mark = {"user.mark": f"{verb} of {kind}"}
+            since = revision(member)
+            marked = {**record, "config": {**record.get("config", {}), **mark}}
+            [result] = converge(member, [op(verb, kind, record=marked, **where)])
+            stored = get(member, path)
+            equal(stored.get("metadata", stored)["config"], result["after"]["config"])
+            assert mark.items() <= result["after"]["config"].items(), result
+            equal(member.lbctl("export").count(mark["user.mark"]), 1)
+            if path.startswith("/2.0"):
+                equal([line["record"] for line in watch(member, since, 1)], [stored])
+
+
 def owners_are_restored(member):
-    for path, kind, record, where in [
-            ("/2.0/projects/r", "project", {"name": "r"}, {}),
-            ("/2.0/networks/r", "network", ovn("r"), {}),
-            (f"{LBS}/198.18.6.1", "load-balancer", load_balancer("198.18.6.1"), {"network": "ovn0"}),
-            (f"{FORWARDS}/198.18.6.2", "forward", {"listen_address": "198.18.6.2"},
-             {"network": "ovn0"})]:
+    for kind, (path, record, where) in KINDS.items():
+        if not path.startswith("/2.0"):
+            continue
         for owner in {"owner": "one"}, {"owner": "two"}, {}, {"owner": "one"}:
             [result] = converge(member, [op("restore", kind, record={**record, **owner}, **where)])
             equal((result["after"], result["after"].get("owner")),
@@ -310,6 +338,7 @@ with running_cluster(CURRENT, CURRENT) as cluster:
     make_networks(follower)
     for test in (load_balancers_converge, filled_keys_stay, plans_go_on_after_errors,
                  plans_have_a_limit, owners_are_kept, owners_go_with_their_records,
-                 owners_have_a_syntax, owners_are_restored, settings_and_groups_have_preconditions):
+                 owners_have_a_syntax, every_kind_works, owners_are_restored,
+                 settings_and_groups_have_preconditions):
         step(test.__name__.replace("_", " "))
         test(follower)

@@ -93,7 +93,8 @@ static bool is_for_readers(const char *pattern)
 
     assert_int_equal(regcomp(&regex,
                              "^/internal/traffic/networks/[{][}]/load-balancers/[{][}]$|"
-                             "^/$|^/internal/ready$|^/2\\.0/(watch|openapi\\.json)$|^/[12]\\.0("
+                             "^/$|^/internal/ready$|^/2\\.0/(watch|openapi\\.json|owners/[{][}])$|"
+                             "^/[12]\\.0("
                              "|/projects(/[{][}](/state)?)?"
                              "|/networks(/[{][}](/state|/leases)?)?"
                              "|/networks/[{][}]/(load-balancers|forwards)(/[{][}](/state)?)?)$",

@@ -117,9 +117,9 @@ struct collection {
     /* Answers a rename. NULL: a rename is answered like a creation. */
     void (*answer_rename)(struct api_call *call, int64_t revision);
 
-    const struct export_section *export; /* Every kind is in backups. */
-
-    struct collection_v2 v2; /* Zeroed if /2.0 doesn't have the kind. */
+    /* Every kind has both, so that it is in backups. */
+    const struct export_section *export;
+    struct collection_v2 v2;
 };
 
 /* All collections, in the order of API_COLLECTIONS; NULL follows the last. */

@@ -79,12 +79,6 @@ static bool field_is(json_t *object, const char *field, const char *text)
     return json_string_length(value) == strlen(text) && strcmp(json_string_value(value), text) == 0;
 }
 
-static bool has_op(const struct collection *collection, const struct record_op *op)
-{
-    return collection->v2.new_request != NULL &&
-           (record_kind_is_watched(collection->v2.kind) || record_op_is_for_files(op));
-}
-
 static int read_type_and_kind(json_t *object, struct record_op *op, struct error *error)
 {
     size_t type = 0;
@@ -98,7 +92,10 @@ static int read_type_and_kind(json_t *object, struct record_op *op, struct error
     }
     op->type = (enum record_op_type)type;
     for (const struct collection *const *c = api_collections; *c != NULL; c++) {
-        if (has_op(*c, op) && field_is(object, "kind", record_kind_name((*c)->v2.kind))) {
+        const enum record_kind kind = (*c)->v2.kind;
+
+        if (field_is(object, "kind", record_kind_name(kind)) &&
+            (record_kind_is_watched(kind) || record_op_is_for_files(op))) {
             op->collection = *c;
             return ERROR_NONE;
         }
