@@ -46,8 +46,8 @@ extern "C" {
 
 #define LBSTATE_SOCKET_DEFAULT "/run/lbstate/unix.socket"
 
-/* The daemon refuses larger bodies. A longer one fails with LBSTATE_TOO_LARGE before a request is
- * sent. */
+/* The daemon refuses larger bodies; a transaction may have 64 KiB more. A longer one fails with
+ * LBSTATE_TOO_LARGE before a request is sent. */
 #define LBSTATE_BODY_SIZE_MAX (1024 * 1024)
 
 /* Bytes of a path with its query. The daemon takes 16 KiB. */

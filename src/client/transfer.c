@@ -20,6 +20,9 @@
 
 #define ETAG_SIZE_MAX 256
 
+/* A transaction may exceed LBSTATE_BODY_SIZE_MAX by so much, so that the largest record fits. */
+#define TRANSACTION_EXTRA_SIZE ((size_t)64 * 1024)
+
 /* Whether TEXT may be part of a header field, or of a request target. */
 static bool printable(const char *text, bool allow_blank)
 {
@@ -37,6 +40,7 @@ static int check_request(const struct lbstate_request *request, struct lbstate_e
 {
     static const char *const methods[] = {"GET", "POST", "PUT", "PATCH", "DELETE"};
     bool known = false;
+    size_t body_size_max = (size_t)LBSTATE_BODY_SIZE_MAX;
 
     for (size_t i = 0; request->method != NULL && i < sizeof methods / sizeof methods[0]; i++) {
         known = known || strcmp(methods[i], request->method) == 0;
@@ -67,10 +71,12 @@ static int check_request(const struct lbstate_request *request, struct lbstate_e
     if (request->timeout_ms > LBSTATE_TIMEOUT_MAX_MS) {
         return client_fail(error, LBSTATE_INVALID, "The timeout is longer than a day");
     }
-    if (request->body != NULL && strlen(request->body) > LBSTATE_BODY_SIZE_MAX) {
+    if (strcmp(request->path, "/2.0/transactions") == 0) {
+        body_size_max += TRANSACTION_EXTRA_SIZE;
+    }
+    if (request->body != NULL && strlen(request->body) > body_size_max) {
         return client_fail(error, LBSTATE_TOO_LARGE,
-                           "The request is larger than the limit of %d bytes",
-                           LBSTATE_BODY_SIZE_MAX);
+                           "The request is larger than the limit of %zu bytes", body_size_max);
     }
     return LBSTATE_OK;
 }

@@ -429,6 +429,9 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
     };
     int rv;
 
+    /* A record of the largest size needs room for the operation around it. */
+    http_options.limits.large_body_path = "/2.0/transactions";
+    http_options.limits.large_body_size = http_options.limits.body_size + (size_t)64 * 1024;
     d->api = (struct api){
         .observer = d->observer,
         .requests = d->requests,

@@ -39,6 +39,9 @@ struct http_limits {
     unsigned idle_timeout_ms;   /* Between requests, and while the client doesn't read an answer. */
     /* A client that neither sends nor reads for this time may be closed to make room for others. */
     unsigned stall_ms;
+    /* One path whose bodies may have LARGE_BODY_SIZE bytes; may be NULL. */
+    const char *large_body_path;
+    size_t large_body_size;
 };
 
 #define HTTP_LIMITS_DEFAULT                                                                        \

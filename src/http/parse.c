@@ -34,7 +34,7 @@ static int on_body(llhttp_t *llhttp, const char *data, size_t size)
 {
     struct http_parser *parser = llhttp->data;
 
-    if (size > parser->limits->body_size - parser->body.size) {
+    if (size > parser->body_size_max - parser->body.size) {
         fail(parser, 413, "Request body too large");
         return -1;
     }
@@ -259,6 +259,13 @@ static enum http_parse_result check_fields(struct http_parser *parser,
     return HTTP_PARSE_HEADER;
 }
 
+static size_t body_size_max(const struct http_limits *limits, const char *path)
+{
+    return limits->large_body_path != NULL && strcmp(path, limits->large_body_path) == 0
+               ? limits->large_body_size
+               : limits->body_size;
+}
+
 /* Fills the fields of REQUEST that come from the head. */
 static enum http_parse_result take_head(struct http_parser *parser, struct http_request *request)
 {
@@ -301,6 +308,7 @@ static enum http_parse_result take_head(struct http_parser *parser, struct http_
     request->n_headers = head->n_fields;
     request->body = "";
     request->body_size = 0;
+    parser->body_size_max = body_size_max(parser->limits, request->path);
     return check_fields(parser, request);
 }
 
@@ -323,7 +331,7 @@ static enum http_parse_result judge_fields(struct http_parser *parser)
     if (parser->status != 0) {
         return HTTP_PARSE_FAILED;
     }
-    if (!parser->complete && parser->llhttp.content_length > parser->limits->body_size) {
+    if (!parser->complete && parser->llhttp.content_length > parser->body_size_max) {
         return fail(parser, 413, "Request body too large");
     }
     return parser->complete ? HTTP_PARSE_DONE : HTTP_PARSE_HEADER;

@@ -22,6 +22,7 @@ struct http_parser {
     struct http_head head;
     struct buffer text; /* The head as it was sent. */
     struct buffer body;
+    size_t body_size_max; /* Of this request. */
     bool in_body;
     bool complete;
     size_t size; /* Bytes of the message until now. */
