@@ -7,6 +7,7 @@ EXTRA_DIST += \
 	doc/cluster.md \
 	doc/dependencies.md \
 	doc/engine.md \
+	doc/files.md \
 	doc/generate-database.md \
 	doc/glossary.md \
 	doc/incus-compatibility.md \

@@ -216,5 +216,5 @@ enum ctl_exit ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err)
         }
     }
     lbstate_close(ctl.client);
-    return ctl_exit_of((enum lbstate_code)rv);
+    return rv == LBSTATE_OK && ctl.differs ? CTL_EXIT_DIFFERS : ctl_exit_of((enum lbstate_code)rv);
 }

@@ -22,7 +22,8 @@ enum ctl_exit {
     CTL_EXIT_USAGE = 2,       /* No request was sent. */
     CTL_EXIT_UNREACHABLE = 3, /* No change was made, or only some of several. */
     /* There was no answer in time, or it is unknown whether a change was made. */
-    CTL_EXIT_TIMEOUT = 4
+    CTL_EXIT_TIMEOUT = 4,
+    CTL_EXIT_DIFFERS = 5 /* No error: lbctl diff has found differences. */
 };
 
 struct ctl {
@@ -32,6 +33,7 @@ struct ctl {
     const struct arguments *arguments;
     struct lbstate_client *client;
     bool error_printed; /* The verb has printed the error that it returns. */
+    bool differs;       /* If the verb succeeds, the exit code is CTL_EXIT_DIFFERS. */
 };
 
 /* Runs lbctl; the caller has set the locale. The order of ARGV changes. */

@@ -1,6 +1,7 @@
 #include "ctl/verbs.h"
 
 #include "ctl/args.h"
+#include "ctl/files/apply_notes.h"
 #include "ctl/files/transfer_notes.h"
 
 #include <stdbool.h>
@@ -59,9 +60,21 @@ const struct option_info option_table[OPTION_MAX] = {
     [OPTION_DATA_FILE] = {"data-file", '\0', "FILE", "Read the body from FILE (-: standard input)"},
     [OPTION_LOCAL] = {"local", '\0', NULL, "Use this member's own copy; needs no majority"},
     [OPTION_DRY_RUN] = {"dry-run", '\0', NULL, "Only show what would change"},
+    [OPTION_SET] = {"set", '\0', "NAME", "The set that owns the records that are created"},
+    [OPTION_PRUNE] = {"prune", '\0', NULL, "Delete the set's records that the files lack"},
 };
 
 static const struct verb root_verbs[] = {
+    {.name = "apply",
+     .summary = "Make the records match files",
+     .run = verb_apply_files,
+     .words = "FILE|DIRECTORY|-...",
+     .n_words_min = 1,
+     .n_words_max = SIZE_MAX,
+     .options = OPTION_BIT(OPTION_DRY_RUN) | OPTION_BIT(OPTION_SET) | OPTION_BIT(OPTION_PRUNE),
+     .notes = NOTES_OF_APPLY,
+     .example = "lbctl export --format yaml web.yaml\n"
+                "lbctl apply web.yaml"},
     {.name = "cluster",
      .summary = "Manage the members of the cluster",
      .verbs = verbs_cluster,
@@ -70,6 +83,16 @@ static const struct verb root_verbs[] = {
      .summary = "Manage the settings of the server",
      .verbs = verbs_config,
      .no_project = true},
+    {.name = "diff",
+     .summary = "Show what apply would change, field by field",
+     .run = verb_diff_files,
+     .words = "FILE|DIRECTORY|-...",
+     .n_words_min = 1,
+     .n_words_max = SIZE_MAX,
+     .options = OPTION_BIT(OPTION_SET) | OPTION_BIT(OPTION_PRUNE),
+     .notes = NOTES_OF_DIFF,
+     .example = "lbctl export --format yaml web.yaml\n"
+                "lbctl diff web.yaml"},
     {.name = "export",
      .summary = "Save all records to a file",
      .run = verb_export_records,
@@ -163,12 +186,13 @@ const struct verb verb_root = {
     .options = OPTION_BIT(OPTION_VERSION),
     .notes = "Exit codes:\n"
              "  0  success\n"
-             "  1  the daemon refused the request, or a file or record of an import is invalid\n"
+             "  1  the daemon refused the request, or a file or a record in it is invalid\n"
              "  2  wrong usage; nothing was sent\n"
              "  3  the daemon can't be reached; this request, and any that would have\n"
              "     followed, wasn't carried out\n"
              "  4  no answer in time, or the outcome is unknown; check the records before you\n"
-             "     repeat the command",
+             "     repeat the command\n"
+             "  5  only diff: the records differ from the files",
     .example = "lbctl help load-balancer create",
 };
 

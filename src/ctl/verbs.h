@@ -31,6 +31,8 @@ enum option_id {
     OPTION_DATA_FILE,
     OPTION_LOCAL,
     OPTION_DRY_RUN,
+    OPTION_SET,
+    OPTION_PRUNE,
     OPTION_KIND,
     OPTION_NETWORK,
     OPTION_SINCE,
@@ -109,6 +111,10 @@ void verb_path(const struct verb *const *verbs, size_t n_verbs, char *out, size_
 
 /* Prints the text of --help for the last one of VERBS. */
 void verb_help(FILE *out, const struct verb *const *verbs, size_t n_verbs);
+
+/* apply.c */
+int verb_apply_files(struct ctl *ctl, struct lbstate_error *error);
+int verb_diff_files(struct ctl *ctl, struct lbstate_error *error);
 
 /* cluster.c */
 int verb_cluster_show(struct ctl *ctl, struct lbstate_error *error);

@@ -47,9 +47,8 @@ static void an_export_is_printed(void **state)
     fake_incus_add(&incus, "default", "/internal/export", no_date);
     assert_int_equal(lbctl(socket, "export", "--local"), 0);
     assert_non_null(strstr(ctl_printed.err, "is from an unknown time; later"));
-    assert_int_equal(lbctl(socket, "export", "--format", "yaml"), 2);
-    assert_string_equal(ctl_printed.err,
-                        "Error: --format must be json: an export is always JSON\n");
+    assert_int_equal(lbctl(socket, "export", "--format", "csv"), 2);
+    assert_string_equal(ctl_printed.err, "Error: --format must be json or yaml\n");
     stop(&incus);
 }
 

@@ -8,6 +8,7 @@
 #include "ctl/commands/record.h"
 #include "ctl/files/export_file.h"
 #include "ctl/files/export_scan.h"
+#include "ctl/files/export_yaml.h"
 #include "ctl/io/format.h"
 
 #include <errno.h>
@@ -96,6 +97,36 @@ static int download(struct ctl *ctl, struct download *d, struct lbstate_error *e
     return rv;
 }
 
+/* Writes to d->out, through a temporary file with the export. */
+static int download_as_yaml(struct ctl *ctl, struct download *d, struct lbstate_error *error)
+{
+    FILE *out = d->out;
+    FILE *export = tmpfile();
+    int rv = LBSTATE_OK;
+
+    if (export != NULL) {
+        d->out = export;
+        rv = download(ctl, d, error);
+        d->out = out;
+    }
+    if (export == NULL || d->write_errno != 0 ||
+        (rv == LBSTATE_OK && fseek(export, 0, SEEK_SET) != 0)) {
+        rv = ctl_fail(error, LBSTATE_REFUSED, "Can't write a temporary file: %s",
+                      strerror(d->write_errno != 0 ? d->write_errno : errno));
+        d->write_errno = 0;
+    }
+    if (rv == LBSTATE_OK) {
+        rv = export_yaml_write(ctl, export, out, error);
+    }
+    if (rv == LBSTATE_OK && ferror(out)) {
+        d->write_errno = errno != 0 ? errno : EIO;
+    }
+    if (export != NULL) {
+        fclose(export);
+    }
+    return rv;
+}
+
 static int save(struct ctl *ctl, const char *path, struct download *d, struct lbstate_error *error)
 {
     struct export_file file;
@@ -103,7 +134,7 @@ static int save(struct ctl *ctl, const char *path, struct download *d, struct lb
 
     if (rv == LBSTATE_OK) {
         d->out = file.out;
-        rv = download(ctl, d, error);
+        rv = (ctl->arguments->format == FORMAT_YAML ? download_as_yaml : download)(ctl, d, error);
     }
     if (d->write_errno != 0) {
         errno = d->write_errno;
@@ -120,11 +151,12 @@ static int save(struct ctl *ctl, const char *path, struct download *d, struct lb
 static int print(struct ctl *ctl, struct download *d, struct lbstate_error *error)
 {
     struct lbstate_response response = {0};
+    const bool is_yaml = ctl->arguments->format == FORMAT_YAML; /* It always has them. */
     json_t *records;
     int rv;
 
-    d->out = ctl_is_terminal(ctl->out) ? NULL : ctl->out;
-    rv = download(ctl, d, error);
+    d->out = !is_yaml && ctl_is_terminal(ctl->out) ? NULL : ctl->out;
+    rv = is_yaml ? download_as_yaml(ctl, d, error) : download(ctl, d, error);
     if (d->write_errno != 0) {
         return ctl_fail(error, LBSTATE_PROTOCOL, "Can't write the output: %s",
                         strerror(d->write_errno));
@@ -164,8 +196,9 @@ int verb_export_records(struct ctl *ctl, struct lbstate_error *error)
     struct download d = {0};
     int rv;
 
-    if (ctl->arguments->format != FORMAT_DEFAULT && ctl->arguments->format != FORMAT_JSON) {
-        return ctl_fail(error, LBSTATE_INVALID, "--format must be json: an export is always JSON");
+    if (ctl->arguments->format != FORMAT_DEFAULT && ctl->arguments->format != FORMAT_JSON &&
+        ctl->arguments->format != FORMAT_YAML) {
+        return ctl_fail(error, LBSTATE_INVALID, "--format must be json or yaml");
     }
     rv =
         path == NULL || strcmp(path, "-") == 0 ? print(ctl, &d, error) : save(ctl, path, &d, error);

@@ -39,10 +39,11 @@ struct step {
 
     /* Set by plan_check(). */
     enum step_action action;
-    json_t *before;   /* The stored record; NULL if there is none, or if it stays. */
-    json_t *after;    /* The record as it would be stored; NULL if it stays or is deleted. */
-    json_t *warnings; /* An array of strings; NULL if there is none. */
-    char *problem;    /* STEP_REFUSED: the daemon's reason, after "FILE:LINE: FIELD: ". */
+    json_t *before;     /* The stored record; NULL if there is none, or if it stays. */
+    json_t *after;      /* The record as it would be stored; NULL if it stays or is deleted. */
+    json_t *warnings;   /* An array of strings; NULL if there is none. */
+    char *problem;      /* STEP_REFUSED: the daemon's reason, after "FILE:LINE: FIELD: ". */
+    bool blames_parent; /* STEP_REFUSED: the cause is the name of a project, network or uplink. */
     /* Of the stored record; 0 if there is none. For a delete the caller sets it. */
     int64_t revision;
     bool is_in_default; /* PROJECT has no such network of its own, and uses that of "default". */

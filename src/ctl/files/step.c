@@ -151,11 +151,14 @@ int step_refuse(struct step *step, const char *detail, const char *field,
     const char *reason = skip(detail, field);
     struct buffer text = {0};
 
+    field = field_in_file(step, field);
+    step->blames_parent = strcmp(field, "project") == 0 || strcmp(field, "network") == 0 ||
+                          strcmp(field, "config.network") == 0;
     reason = skip(reason, ": ") != reason ? skip(reason, ": ") : detail;
     if (step->input.file != NULL) {
         struct lbstate_error located;
 
-        (void)input_fail(&step->input, field_in_file(step, field), &located, "%s", reason);
+        (void)input_fail(&step->input, field, &located, "%s", reason);
         buffer_append_string(&text, located.message);
     } else {
         step_describe(step, &text);

@@ -1,0 +1,197 @@
+/* lbctl apply and lbctl diff: read the files, plan, commit, report. */
+#include "ctl/files/apply.h"
+
+#include "ctl/args.h"
+#include "ctl/commands/project_current.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static int check_options(const struct apply *apply, struct lbstate_error *error)
+{
+    const enum format format = apply->ctl->arguments->format;
+
+    if (format != FORMAT_DEFAULT && format != FORMAT_JSON && format != FORMAT_YAML) {
+        return ctl_fail(error, LBSTATE_INVALID, "--format must be json or yaml");
+    }
+    if (apply->set != NULL && apply->set[0] == '\0') {
+        return ctl_fail(error, LBSTATE_INVALID, "The name after --set is empty");
+    }
+    if (apply->prunes && apply->set == NULL) {
+        return ctl_fail(error, LBSTATE_INVALID,
+                        "--prune needs --set NAME: it deletes only records of that set");
+    }
+    return LBSTATE_OK;
+}
+
+static int read_files(struct apply *apply, struct lbstate_error *error)
+{
+    const struct arguments *arguments = apply->ctl->arguments;
+    int rv = LBSTATE_OK;
+
+    for (size_t i = 0; rv == LBSTATE_OK && i < arguments->n_words; i++) {
+        rv = apply_find_files(apply, arguments->words[i], error);
+    }
+    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(apply->files); i++) {
+        rv = apply_read(apply, json_string_value(json_array_get(apply->files, i)), error);
+    }
+    if (rv == LBSTATE_OK && apply->n_steps == 0 && json_array_size(apply->faults) == 0) {
+        rv = apply_fault(apply, error, "The input has no records");
+    }
+    return rv;
+}
+
+static int make_plan(struct apply *apply, struct lbstate_error *error)
+{
+    int rv = read_files(apply, error);
+    size_t n_faults;
+
+    /* The daemon checks the valid records beside invalid ones, too, so that all faults show. */
+    if (rv == LBSTATE_OK && apply->n_steps > 0 && !apply->may_lack_parents) {
+        rv = apply->set != NULL ? apply_check_set(apply, error) : LBSTATE_OK;
+        if (rv == LBSTATE_OK) {
+            rv = apply_plan(apply, error);
+        }
+    }
+    n_faults = json_array_size(apply->faults);
+    if (n_faults > 0) {
+        if (rv != LBSTATE_OK) {
+            ctl_print_error(apply->ctl, NULL, error);
+        }
+        return ctl_fail(error, LBSTATE_REFUSED, "%zu %s found. Nothing was changed", n_faults,
+                        n_faults == 1 ? "error was" : "errors were");
+    }
+    for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
+        rv = apply_warn(apply, &apply->steps[i], error);
+    }
+    return rv;
+}
+
+static void announce_split(const struct apply *apply)
+{
+    fprintf(apply->ctl->err,
+            "Note: %zu changes exceed the limits of one transaction, so they need several. If one "
+            "fails, the earlier ones stay\n",
+            apply->n_steps);
+    fflush(apply->ctl->err);
+}
+
+/* Appends to the message of a failed commit what was done. */
+static void explain_failure(const struct apply *apply, struct lbstate_error *error)
+{
+    const struct lbstate_error cause = *error;
+    const char *repeat = cause.http_status == 412 ? ". To see what differs now, run `lbctl diff`"
+                                                  : ". Repeating the command is safe";
+    size_t n_done = 0;
+
+    for (size_t i = 0; i < apply->n_steps; i++) {
+        n_done += apply->steps[i].is_done;
+    }
+    if (n_done > 0) {
+        ctl_fail(error, cause.code, "%.800s. The first %zu of %zu changes were made%s",
+                 cause.message, n_done, apply->n_steps, repeat);
+    } else if (cause.code == LBSTATE_UNKNOWN_OUTCOME) {
+        ctl_fail(error, cause.code, "%.800s%s", cause.message, repeat);
+    } else if (cause.http_status != 503) { /* Its hint says the same. */
+        ctl_fail(error, cause.code, "%.800s. Nothing was changed%s", cause.message,
+                 cause.http_status == 412 ? repeat : "");
+    }
+}
+
+static int commit(struct apply *apply, struct lbstate_error *error)
+{
+    struct plan *plan;
+    int rv = plan_new(apply->ctl, apply->set, &plan, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    rv = apply->is_split ? LBSTATE_TOO_LARGE
+                         : plan_commit_at_once(plan, apply->steps, apply->n_steps, error);
+    if (rv == LBSTATE_TOO_LARGE) {
+        announce_split(apply);
+        rv = plan_commit(plan, apply->steps, apply->n_steps, error);
+    }
+    plan_free(plan);
+    if (rv != LBSTATE_OK) {
+        explain_failure(apply, error);
+    }
+    return rv;
+}
+
+static int run(struct apply *apply, struct lbstate_error *error)
+{
+    struct lbstate_error unreported;
+    int rv = make_plan(apply, error);
+
+    if (rv == LBSTATE_OK && !apply->is_dry_run) {
+        rv = commit(apply, error);
+    } else if (rv == LBSTATE_OK && apply->is_split) {
+        announce_split(apply);
+    }
+    if (rv == LBSTATE_OK) {
+        return apply_report(apply, error);
+    }
+    /* ERROR matters more than a failure to report it. */
+    if (json_array_size(apply->faults) == 0) {
+        (void)json_array_append_new(apply->faults, json_string(error->message));
+    }
+    (void)apply_report(apply, &unreported);
+    return rv;
+}
+
+/* *RET_DIFFERS: the records differed from the files. */
+static int run_verb(struct ctl *ctl, bool is_dry_run, bool *ret_differs,
+                    struct lbstate_error *error)
+{
+    const char *const *options = ctl->arguments->values;
+    struct apply apply = {
+        .ctl = ctl,
+        .project = options[OPTION_PROJECT],
+        .is_one_project = options[OPTION_PROJECT] != NULL,
+        .set = options[OPTION_SET],
+        .prunes = options[OPTION_PRUNE] != NULL,
+        .is_dry_run = is_dry_run,
+        .files = json_array(),
+        .places = json_object(),
+        .faults = json_array(),
+        .warnings = json_array(),
+    };
+    char *current = NULL;
+    int rv = check_options(&apply, error);
+
+    if (rv == LBSTATE_OK && (apply.files == NULL || apply.places == NULL || apply.faults == NULL ||
+                             apply.warnings == NULL)) {
+        rv = ctl_no_memory(error);
+    }
+    if (rv == LBSTATE_OK && apply.project == NULL) {
+        rv = project_current(&current, error);
+        apply.project = current != NULL ? current : "default";
+    }
+    if (rv == LBSTATE_OK) {
+        rv = run(&apply, error);
+    }
+    *ret_differs = apply.n_steps > 0;
+    for (size_t i = 0; i < apply.n_steps; i++) {
+        step_close(&apply.steps[i]);
+    }
+    free(apply.steps);
+    json_decref(apply.files);
+    json_decref(apply.places);
+    json_decref(apply.faults);
+    json_decref(apply.warnings);
+    free(current);
+    return rv;
+}
+
+int verb_apply_files(struct ctl *ctl, struct lbstate_error *error)
+{
+    bool differs;
+
+    return run_verb(ctl, ctl->arguments->values[OPTION_DRY_RUN] != NULL, &differs, error);
+}
+
+int verb_diff_files(struct ctl *ctl, struct lbstate_error *error)
+{
+    return run_verb(ctl, true, &ctl->differs, error);
+}

@@ -1,0 +1,92 @@
+/* apply.h - lbctl apply and lbctl diff: what their parts share. doc/files.md is the manual.
+ *
+ * A fault of a file or of a record is no error of a function: it is printed and counted, so that
+ * one run lists all of them. Functions return an enum lbstate_code. */
+#ifndef LBSTATE_CTL_APPLY_H
+#define LBSTATE_CTL_APPLY_H
+
+#include "ctl/files/plan.h"
+
+#define APPLY_RECORDS_MAX 1000000 /* Of all files together, with those to prune. */
+#define APPLY_DEPTH_MAX   16      /* Directories below one that was named. */
+
+struct apply {
+    struct ctl *ctl;
+    const char *project; /* Of the records that name none. */
+    bool is_one_project; /* --project: no record may name another one. */
+    const char *set;     /* --set; may be NULL. */
+    bool prunes;
+    bool is_dry_run;
+
+    json_t *files; /* An array of names, which the steps borrow. */
+    /* An object with a key for each record (apply_key()). The value is its place, "FILE:LINE", or
+     * null if it is to be pruned. */
+    json_t *places;
+    struct step *steps; /* After apply_plan() only the changes, in the order of the commit. */
+    size_t n_steps;
+    size_t capacity;
+    size_t n_unchanged;
+
+    json_t *faults; /* An array of the messages, as is the next. */
+    json_t *warnings;
+    bool may_lack_parents; /* A project or network may be missing from STEPS because of a fault. */
+    bool is_split;         /* The changes need several transactions. */
+};
+
+/* apply_files.c: appends the name of WORD, a file or "-", or those of the files in the directory
+ * WORD, to apply->files. */
+int apply_find_files(struct apply *apply, const char *word, struct lbstate_error *error);
+
+/* apply_read.c: adds a step for each record in FILE, which must outlive the steps. */
+int apply_read(struct apply *apply, const char *file, struct lbstate_error *error);
+
+/* apply_plan.c: lets the daemon check the steps, adds those that prune, and finds an order in which
+ * it accepts them. */
+int apply_plan(struct apply *apply, struct lbstate_error *error);
+
+/* Takes STEP, also if it fails. */
+int apply_add_step(struct apply *apply, struct step *step, struct lbstate_error *error);
+
+/* Returns the key of a record in apply->places, which KEY owns. NULL: no memory. */
+const char *apply_key(struct buffer *key, enum file_kind_id kind, const char *project,
+                      const char *network, const char *name);
+
+/* Adds the record of STEP to apply->places. If it is there already, that is a fault, and
+ * *RET_IS_NEW is false. */
+int apply_claim(struct apply *apply, const struct step *step, bool *ret_is_new,
+                struct lbstate_error *error);
+
+/* apply_prune.c: LBSTATE_INVALID if the daemon refuses the name of the set. */
+int apply_check_set(struct apply *apply, struct lbstate_error *error);
+
+/* Adds a delete for each record of the set that apply->places lacks. */
+int apply_add_deletes(struct apply *apply, struct lbstate_error *error);
+
+/* A dry run can't repeat thousands of deletes, so it finds their networks and projects in use.
+ * Accepts each such refused delete if the steps before it delete all its users. */
+int apply_accept_emptied(struct apply *apply, struct lbstate_error *error);
+
+/* apply_diff.c: returns an array with an object for each field that STEP changes: "field", and
+ * "before" and "after" if it has these values. "set_by_daemon": true stands in place of an "after"
+ * that the commit may choose anew. For json_decref(); NULL: no memory. */
+json_t *apply_diff(const struct step *step);
+
+/* True: a file needn't have FIELD of a record, a backend or a port, if it has this VALUE. */
+bool apply_is_default(const char *field, const json_t *value);
+
+/* apply_report.c: prints and counts a fault. */
+int apply_fault(struct apply *apply, struct lbstate_error *error, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* The same for a FIELD of INPUT. */
+int apply_fault_in(struct apply *apply, const struct input *input, const char *field,
+                   struct lbstate_error *error, const char *format, ...)
+    __attribute__((format(printf, 5, 6)));
+
+/* Prints the daemon's warnings about STEP. */
+int apply_warn(struct apply *apply, const struct step *step, struct lbstate_error *error);
+
+/* Prints the plan of a dry run, or else what was done. */
+int apply_report(const struct apply *apply, struct lbstate_error *error);
+
+#endif

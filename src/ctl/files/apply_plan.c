@@ -1,0 +1,337 @@
+/* Finds the changes of lbctl apply, and an order in which the daemon accepts them.
+ *
+ * The first order suits most cases: deletes free addresses, and a record comes before those in it.
+ * But a route can only shrink after its users have left it, for example. So the steps that the
+ * daemon refuses move to the end, and all are checked again while that helps. */
+#include "ctl/files/apply.h"
+
+#include "ctl/io/format.h"
+#include "lbstate/transaction.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define ROUNDS_MAX 16
+
+enum rank {
+    RANK_DELETE_FRONTEND,
+    RANK_DELETE_NETWORK,
+    RANK_DELETE_PROJECT,
+    RANK_SETTINGS,
+    RANK_UPLINK, /* Of the default project. The restrictions of other projects name them. */
+    RANK_PROJECT,
+    RANK_NETWORK,
+    RANK_OVN_WITH_ADDRESS, /* It names its address on the uplink, so none may get that first. */
+    RANK_OVN,
+    RANK_FRONTEND,
+    N_RANKS
+};
+
+int apply_add_step(struct apply *apply, struct step *step, struct lbstate_error *error)
+{
+    if (apply->n_steps == APPLY_RECORDS_MAX) {
+        step_close(step);
+        return ctl_fail(error, LBSTATE_REFUSED, "There are more than %d records",
+                        APPLY_RECORDS_MAX);
+    }
+    if (apply->n_steps == apply->capacity) {
+        size_t capacity = 2 * apply->capacity + 16;
+        struct step *steps = reallocarray(apply->steps, capacity, sizeof *steps);
+
+        if (steps == NULL) {
+            step_close(step);
+            return ctl_no_memory(error);
+        }
+        apply->steps = steps;
+        apply->capacity = capacity;
+    }
+    apply->steps[apply->n_steps++] = *step;
+    return LBSTATE_OK;
+}
+
+const char *apply_key(struct buffer *key, enum file_kind_id kind, const char *project,
+                      const char *network, const char *name)
+{
+    const struct step step = {
+        .kind = kind, .project = (char *)project, .network = (char *)network, .name = (char *)name};
+
+    buffer_reset(key);
+    step_describe(&step, key);
+    return buffer_string(key);
+}
+
+int apply_claim(struct apply *apply, const struct step *step, bool *ret_is_new,
+                struct lbstate_error *error)
+{
+    struct buffer place = {0};
+    struct buffer key = {0};
+    const json_t *other = NULL;
+    int rv = LBSTATE_OK;
+
+    buffer_printf(&place, "%s:%zu", step->input.file, step->input.line);
+    if (apply_key(&key, step->kind, step_project(step), step->network, step->name) == NULL ||
+        buffer_string(&place) == NULL) {
+        rv = ctl_no_memory(error);
+    } else if ((other = json_object_get(apply->places, key.data)) != NULL) {
+        rv = apply_fault_in(apply, &step->input, "", error, "%s is also %s%s", key.data,
+                            json_is_string(other) ? "at " : "to be pruned",
+                            json_is_string(other) ? json_string_value(other) : "");
+    } else if (json_object_set_new_nocheck(apply->places, key.data,
+                                           json_string_nocheck(place.data)) != 0) {
+        rv = ctl_no_memory(error);
+    }
+    *ret_is_new = other == NULL;
+    buffer_close(&place);
+    buffer_close(&key);
+    return rv;
+}
+
+static enum rank rank_network(const struct step *step)
+{
+    const json_t *config = json_object_get(step->input.json, "config");
+
+    if (json_object_get(config, "volatile.network.ipv4.address") != NULL ||
+        json_object_get(config, "volatile.network.ipv6.address") != NULL) {
+        return RANK_OVN_WITH_ADDRESS;
+    }
+    if (strcmp(member_text(step->input.json, "type"), "ovn") == 0 ||
+        json_object_get(config, "network") != NULL) {
+        return RANK_OVN;
+    }
+    return strcmp(step->project, "default") == 0 ? RANK_UPLINK : RANK_NETWORK;
+}
+
+static size_t rank_by_kind(const struct step *step)
+{
+    const bool deletes = step->op == STEP_DELETE;
+
+    if (file_kinds[step->kind].is_in_network) {
+        return deletes ? RANK_DELETE_FRONTEND : RANK_FRONTEND;
+    }
+    if (step->kind == FILE_KIND_NETWORK) {
+        return deletes ? RANK_DELETE_NETWORK : rank_network(step);
+    }
+    if (step->kind == FILE_KIND_PROJECT && (deletes || strcmp(step->name, "default") != 0)) {
+        return deletes ? RANK_DELETE_PROJECT : RANK_PROJECT;
+    }
+    return RANK_SETTINGS;
+}
+
+static size_t rank_by_refusal(const struct step *step)
+{
+    return step->action == STEP_REFUSED;
+}
+
+/* Steps of equal RANK, which is below N_RANKS, keep their order. */
+static int sort(struct apply *apply, size_t (*rank)(const struct step *),
+                struct lbstate_error *error)
+{
+    struct step *sorted = calloc(apply->n_steps + 1, sizeof *sorted);
+    size_t next[N_RANKS + 1] = {0};
+
+    if (sorted == NULL) {
+        return ctl_no_memory(error);
+    }
+    for (size_t i = 0; i < apply->n_steps; i++) {
+        next[rank(&apply->steps[i]) + 1]++;
+    }
+    for (size_t i = 1; i < N_RANKS; i++) {
+        next[i] += next[i - 1];
+    }
+    for (size_t i = 0; i < apply->n_steps; i++) {
+        sorted[next[rank(&apply->steps[i])]++] = apply->steps[i];
+    }
+    free(apply->steps);
+    apply->steps = sorted;
+    apply->capacity = apply->n_steps + 1;
+    return LBSTATE_OK;
+}
+
+/* Also reverses the refused steps, so that one more round solves a chain in which each waits for
+ * the next. */
+static int postpone_refused(struct apply *apply, size_t n_refused, struct lbstate_error *error)
+{
+    int rv = sort(apply, rank_by_refusal, error);
+
+    for (size_t i = 0; rv == LBSTATE_OK && i < n_refused / 2; i++) {
+        struct step *a = &apply->steps[apply->n_steps - n_refused + i];
+        struct step *b = &apply->steps[apply->n_steps - 1 - i];
+        struct step swap = *a;
+
+        *a = *b;
+        *b = swap;
+    }
+    return rv;
+}
+
+/* Only the daemon knows which records belong to the default project, although they name another. */
+static int claim_in_default(struct apply *apply, struct step *step, struct lbstate_error *error)
+{
+    struct buffer key = {0};
+    bool is_new = true;
+    int rv = LBSTATE_OK;
+
+    if (apply_key(&key, step->kind, step->project, step->network, step->name) == NULL) {
+        rv = ctl_no_memory(error);
+    } else if (json_object_del(apply->places, key.data) == 0) {
+        rv = apply_claim(apply, step, &is_new, error);
+    }
+    buffer_close(&key);
+    step->is_skipped |= !is_new;
+    return rv;
+}
+
+/* *RET_IS_EXACT: see plan_is_exact(). */
+static int check(struct apply *apply, bool *ret_is_exact, struct lbstate_error *error)
+{
+    struct plan *plan;
+    int rv = plan_new(apply->ctl, apply->set, &plan, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    rv = plan_check(plan, apply->steps, apply->n_steps, error);
+    *ret_is_exact = plan_is_exact(plan);
+    plan_free(plan);
+    for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
+        if (apply->steps[i].is_in_default) {
+            rv = claim_in_default(apply, &apply->steps[i], error);
+        }
+    }
+    return rv == LBSTATE_OK && !*ret_is_exact ? apply_accept_emptied(apply, error) : rv;
+}
+
+/* Removes the steps that change nothing, and the repeated ones. Returns how many were refused. */
+static size_t drop_idle(struct apply *apply)
+{
+    size_t n_refused = 0;
+    size_t n = 0;
+
+    for (size_t i = 0; i < apply->n_steps; i++) {
+        struct step *step = &apply->steps[i];
+
+        if (step->action == STEP_KEEPS || step->is_skipped) {
+            apply->n_unchanged++;
+            step_close(step);
+        } else {
+            n_refused += step->action == STEP_REFUSED;
+            apply->steps[n++] = *step;
+        }
+    }
+    apply->n_steps = n;
+    return n_refused;
+}
+
+/* Checks all steps once, and adds the deletes. *RET_IS_FINAL: another check would see no more. */
+static int find_changes(struct apply *apply, bool *ret_is_exact, bool *ret_is_final,
+                        struct lbstate_error *error)
+{
+    const size_t n_records = apply->n_steps;
+    bool has_deletes;
+    int rv = sort(apply, rank_by_kind, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = check(apply, ret_is_exact, error);
+    }
+    if (rv == LBSTATE_OK && apply->prunes) {
+        rv = apply_add_deletes(apply, error);
+    }
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    has_deletes = apply->n_steps > n_records;
+    drop_idle(apply);
+    *ret_is_final = !has_deletes && (*ret_is_exact || apply->n_unchanged == 0 ||
+                                     apply->n_steps > LBSTATE_OPERATIONS_MAX);
+    return has_deletes ? sort(apply, rank_by_kind, error) : LBSTATE_OK;
+}
+
+static int compare_places(const void *a, const void *b)
+{
+    const struct input *x = &((const struct step *)a)->input;
+    const struct input *y = &((const struct step *)b)->input;
+    int order = strcmp(x->file != NULL ? x->file : "", y->file != NULL ? y->file : "");
+
+    return order != 0 ? order : (x->line > y->line) - (x->line < y->line);
+}
+
+/* True: STEP is in a project or network that is in MISSING. */
+static bool lacks_parent(const struct step *step, const json_t *missing, struct buffer *key)
+{
+    const char *uplink = member_text(json_object_get(step->input.json, "config"), "network");
+    const char *network = step->kind == FILE_KIND_NETWORK ? uplink : step->network;
+    const char *project = step->kind == FILE_KIND_NETWORK ? "default" : step_project(step);
+
+    return step->blames_parent && step->project != NULL &&
+           (json_object_get(missing,
+                            apply_key(key, FILE_KIND_PROJECT, NULL, NULL, step->project)) != NULL ||
+            json_object_get(missing, apply_key(key, FILE_KIND_NETWORK, project, NULL, network)) !=
+                NULL);
+}
+
+/* Reports the refused steps in the order of the files. Omits those that only lack a project or
+ * network that was refused. */
+static int report_refused(struct apply *apply, struct lbstate_error *error)
+{
+    const size_t n_faults = json_array_size(apply->faults);
+    json_t *missing = json_object();
+    struct buffer key = {0};
+    int rv = missing != NULL ? LBSTATE_OK : ctl_no_memory(error);
+
+    qsort(apply->steps, apply->n_steps, sizeof *apply->steps, compare_places);
+    for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
+        const struct step *step = &apply->steps[i];
+
+        if (step->action == STEP_REFUSED && step->revision == 0 && step->network == NULL &&
+            json_object_set_new_nocheck(
+                missing, apply_key(&key, step->kind, step_project(step), NULL, step->name),
+                json_null()) != 0) {
+            rv = ctl_no_memory(error);
+        }
+    }
+    /* If networks name each other as uplinks, the first pass omits all of them. */
+    for (int pass = 0; pass < 2 && json_array_size(apply->faults) == n_faults; pass++) {
+        for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
+            const struct step *step = &apply->steps[i];
+
+            if (step->action == STEP_REFUSED && (pass == 1 || !lacks_parent(step, missing, &key))) {
+                rv = apply_fault(apply, error, "%s", step->problem);
+            }
+        }
+    }
+    json_decref(missing);
+    buffer_close(&key);
+    return rv;
+}
+
+int apply_plan(struct apply *apply, struct lbstate_error *error)
+{
+    size_t n_refused_before = SIZE_MAX;
+    size_t n_refused;
+    bool is_exact;
+    bool is_final;
+    int rv = find_changes(apply, &is_exact, &is_final, error);
+
+    if (rv == LBSTATE_OK && !is_final) {
+        rv = check(apply, &is_exact, error);
+    }
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    n_refused = drop_idle(apply);
+    for (int round = 0; round < ROUNDS_MAX && n_refused > 0 && n_refused < n_refused_before &&
+                        n_refused < apply->n_steps;
+         round++) {
+        n_refused_before = n_refused;
+        rv = postpone_refused(apply, n_refused, error);
+        if (rv == LBSTATE_OK) {
+            rv = check(apply, &is_exact, error);
+        }
+        if (rv != LBSTATE_OK) {
+            return rv;
+        }
+        n_refused = drop_idle(apply);
+    }
+    apply->is_split = apply->n_steps > LBSTATE_OPERATIONS_MAX;
+    return n_refused > 0 ? report_refused(apply, error) : LBSTATE_OK;
+}

@@ -1,0 +1,267 @@
+/* lbctl apply --prune: deletes the records of a set that its files lack. The daemon refuses to delete
+ * a network or project that has records, so those of others are safe. */
+#include "ctl/files/apply.h"
+
+#include "client/call.h"
+#include "client/path.h"
+#include "ctl/io/format.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+/* GETs /VERSION/COLLECTION/NAME. PROJECT and CURSOR may be NULL. */
+static int fetch(struct apply *apply, const char *version, const char *collection, const char *name,
+                 const char *project, const char *cursor, json_t **ret_json,
+                 struct lbstate_error *error)
+{
+    struct lbstate_request request = {.method = "GET", .project = project};
+    struct lbstate_response response;
+    struct lbstate_problem problem;
+    struct buffer target = {0};
+    char *path;
+    int rv = lbstate_path(&path, error, version, collection, name, NULL);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    buffer_append_string(&target, path);
+    free(path);
+    path_add_query(&target, "cursor", cursor);
+    request.path = buffer_string(&target);
+    rv = request.path != NULL
+             ? client_call(apply->ctl->client, &request, false, &response, &problem)
+             : ctl_no_memory(&problem.error);
+    buffer_close(&target);
+    if (rv != LBSTATE_OK) {
+        *error = problem.error;
+        return rv;
+    }
+    rv = client_parse(response.metadata, response.metadata_size, ret_json, error);
+    lbstate_response_close(&response);
+    return rv;
+}
+
+int apply_check_set(struct apply *apply, struct lbstate_error *error)
+{
+    json_t *page = NULL;
+    int rv = fetch(apply, "2.0", "owners", apply->set, NULL, NULL, &page, error);
+
+    json_decref(page);
+    if (rv == LBSTATE_REFUSED && error->http_status == 400) {
+        const struct lbstate_error cause = *error;
+        const char *colon = strstr(cause.message, ": ");
+
+        return ctl_fail(error, LBSTATE_INVALID, "--set: %s",
+                        colon != NULL ? colon + 2 : cause.message);
+    }
+    return rv;
+}
+
+static bool is_true(const char *text)
+{
+    return strcasecmp(text, "true") == 0 || strcasecmp(text, "yes") == 0 ||
+           strcasecmp(text, "on") == 0 || strcmp(text, "1") == 0;
+}
+
+/* Returns the project that has the networks of --project; NULL without that option. */
+static int find_scope(struct apply *apply, const char **ret_scope, struct lbstate_error *error)
+{
+    json_t *project;
+    int rv;
+
+    *ret_scope = apply->is_one_project ? apply->project : NULL;
+    if (!apply->is_one_project) {
+        return LBSTATE_OK;
+    }
+    rv = fetch(apply, "2.0", "projects", apply->project, NULL, NULL, &project, error);
+    if (rv != LBSTATE_OK) {
+        return rv == LBSTATE_REFUSED && error->http_status == 404 ? LBSTATE_OK : rv;
+    }
+    if (!is_true(member_text(json_object_get(project, "config"), "features.networks"))) {
+        *ret_scope = "default";
+    }
+    json_decref(project);
+    return LBSTATE_OK;
+}
+
+static bool copy_if(bool is_wanted, const json_t *item, const char *field, char **ret_text)
+{
+    *ret_text = is_wanted ? strdup(member_text(item, field)) : NULL;
+    return !is_wanted || *ret_text != NULL;
+}
+
+/* ITEM is a record in the list of the set. */
+static int add_delete(struct apply *apply, const json_t *item, const char *scope,
+                      struct buffer *key, struct lbstate_error *error)
+{
+    struct step step = {.op = STEP_DELETE,
+                        .revision = json_integer_value(json_object_get(item, "revision"))};
+    const struct file_kind *kind;
+
+    while (step.kind < N_FILE_KINDS &&
+           strcmp(file_kinds[step.kind].name, member_text(item, "kind")) != 0) {
+        step.kind++;
+    }
+    /* This version can't have a later version's kinds in its files, so it leaves them alone. */
+    if (step.kind == N_FILE_KINDS) {
+        return LBSTATE_OK;
+    }
+    kind = &file_kinds[step.kind];
+    if (scope != NULL &&
+        (!kind->is_in_project || strcmp(member_text(item, "project"), scope) != 0)) {
+        return LBSTATE_OK;
+    }
+    if (!copy_if(kind->is_in_project, item, "project", &step.project) ||
+        !copy_if(kind->is_in_network, item, "network", &step.network) ||
+        !copy_if(true, item, "name", &step.name) ||
+        apply_key(key, step.kind, step.project, step.network, step.name) == NULL) {
+        step_close(&step);
+        return ctl_no_memory(error);
+    }
+    if (json_object_get(apply->places, key->data) != NULL) {
+        step_close(&step);
+        return LBSTATE_OK;
+    }
+    if (json_object_set_new_nocheck(apply->places, key->data, json_null()) != 0) {
+        step_close(&step);
+        return ctl_no_memory(error);
+    }
+    return apply_add_step(apply, &step, error);
+}
+
+/* Reports it if STEP needs a record that is to be pruned. Its FIELD names that record. */
+static int check_parent(struct apply *apply, const struct step *step, const char *field,
+                        const char *key, struct lbstate_error *error)
+{
+    if (key == NULL) {
+        return ctl_no_memory(error);
+    }
+    if (!json_is_null(json_object_get(apply->places, key))) {
+        return LBSTATE_OK;
+    }
+    apply->may_lack_parents = true;
+    if (json_object_set_new_nocheck(apply->places, key, json_false()) != 0) { /* Once is enough. */
+        return ctl_no_memory(error);
+    }
+    return apply_fault_in(apply, &step->input, field, error,
+                          "--prune would delete %s, because the files lack it", key);
+}
+
+static int check_parents(struct apply *apply, const struct step *step, struct buffer *key,
+                         struct lbstate_error *error)
+{
+    const char *uplink = member_text(json_object_get(step->input.json, "config"), "network");
+    int rv = check_parent(apply, step, "project",
+                          apply_key(key, FILE_KIND_PROJECT, NULL, NULL, step->project), error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    if (step->network == NULL) {
+        return check_parent(apply, step, "config.network",
+                            apply_key(key, FILE_KIND_NETWORK, "default", NULL, uplink), error);
+    }
+    return check_parent(apply, step, "network",
+                        apply_key(key, FILE_KIND_NETWORK, step_project(step), NULL, step->network),
+                        error);
+}
+
+int apply_add_deletes(struct apply *apply, struct lbstate_error *error)
+{
+    const size_t n_records = apply->n_steps;
+    struct buffer key = {0};
+    json_t *page = NULL;
+    const char *scope;
+    int rv = find_scope(apply, &scope, error);
+
+    while (rv == LBSTATE_OK && (page == NULL || member_text(page, "next")[0] != '\0')) {
+        json_t *previous = page;
+        const json_t *items;
+
+        page = NULL;
+        rv = fetch(apply, "2.0", "owners", apply->set, NULL,
+                   json_string_value(json_object_get(previous, "next")), &page, error);
+        json_decref(previous);
+        items = json_object_get(page, "items");
+        for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(items); i++) {
+            rv = add_delete(apply, json_array_get(items, i), scope, &key, error);
+        }
+    }
+    for (size_t i = 0; rv == LBSTATE_OK && apply->n_steps > n_records && i < n_records; i++) {
+        if (apply->steps[i].project != NULL) {
+            rv = check_parents(apply, &apply->steps[i], &key, error);
+        }
+    }
+    json_decref(page);
+    buffer_close(&key);
+    return rv;
+}
+
+/* Adds 1 to the number of KEY in COUNTS. Returns false if there is no memory. */
+static bool count(json_t *counts, const char *key)
+{
+    json_int_t n = json_integer_value(json_object_get(counts, key));
+
+    return json_object_set_new_nocheck(counts, key, json_integer(n + 1)) == 0;
+}
+
+/* Counts the deleted record of STEP for each record that it used. */
+static bool count_user(json_t *n_deleted, const struct step *step, struct buffer *key)
+{
+    const char *uplink = member_text(json_object_get(step->before, "config"), "network");
+
+    if (step->network != NULL) {
+        return count(n_deleted,
+                     apply_key(key, FILE_KIND_NETWORK, step->project, NULL, step->network));
+    }
+    return step->project == NULL ||
+           (count(n_deleted, apply_key(key, FILE_KIND_PROJECT, NULL, NULL, step->project)) &&
+            count(n_deleted, apply_key(key, FILE_KIND_NETWORK, "default", NULL, uplink)));
+}
+
+/* Accepts the delete of STEP if its record has no more than N_DELETED users. */
+static int accept_if_emptied(struct apply *apply, struct step *step, size_t n_deleted,
+                             struct lbstate_error *error)
+{
+    json_t *record;
+    int rv = fetch(apply, "1.0", file_kinds[step->kind].member, step->name, step->project, NULL,
+                   &record, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv == LBSTATE_REFUSED && error->http_status == 404 ? LBSTATE_OK : rv;
+    }
+    if (json_array_size(json_object_get(record, "used_by")) <= n_deleted) {
+        step->action = STEP_DELETES;
+        step->before = json_incref(record);
+    }
+    json_decref(record);
+    return LBSTATE_OK;
+}
+
+int apply_accept_emptied(struct apply *apply, struct lbstate_error *error)
+{
+    json_t *n_deleted = json_object(); /* Of the users of each record, by its key. */
+    struct buffer key = {0};
+    int rv = n_deleted != NULL ? LBSTATE_OK : ctl_no_memory(error);
+
+    for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
+        struct step *step = &apply->steps[i];
+
+        if (step->op == STEP_DELETE && step->action == STEP_REFUSED) {
+            const json_t *n = json_object_get(
+                n_deleted, apply_key(&key, step->kind, step->project, step->network, step->name));
+
+            if (n != NULL) {
+                rv = accept_if_emptied(apply, step, (size_t)json_integer_value(n), error);
+            }
+        }
+        if (buffer_failed(&key) ||
+            (step->action == STEP_DELETES && !count_user(n_deleted, step, &key))) {
+            rv = ctl_no_memory(error);
+        }
+    }
+    json_decref(n_deleted);
+    buffer_close(&key);
+    return rv;
+}

@@ -1,0 +1,313 @@
+/* Makes steps from the documents in the files of lbctl apply. */
+#include "ctl/files/apply.h"
+
+#include "ctl/guess.h"
+#include "ctl/io/format.h"
+
+#include <arpa/inet.h>
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define FIELDS_MAX 32 /* Of a document, and the end of their list. */
+
+#define USE_IMPORT "For an export, a preseed or the output of Incus, use `lbctl import`"
+
+/* Reports a missing or unknown kind. */
+static int refuse_kind(struct apply *apply, const struct input *input, struct lbstate_error *error)
+{
+    const char *name = member_text(input->json, "kind");
+    struct guess guess = {.word = name, .size = strlen(name)};
+    struct buffer kinds = {0};
+    int rv;
+
+    for (size_t i = 0; i < N_FILE_KINDS; i++) {
+        guess_try(&guess, file_kinds[i].name, strlen(file_kinds[i].name));
+        buffer_append_string(&kinds, i == 0 ? "" : i + 1 < N_FILE_KINDS ? ", " : " or ");
+        buffer_append_string(&kinds, file_kinds[i].name);
+    }
+    if (buffer_string(&kinds) == NULL) {
+        rv = ctl_no_memory(error);
+    } else if (name[0] == '\0') {
+        rv = apply_fault_in(apply, input, "kind", error, "Missing; expected %s. " USE_IMPORT,
+                            kinds.data);
+    } else if (guess.best[0] != '\0') {
+        rv = apply_fault_in(apply, input, "kind", error,
+                            "Unknown kind \"%s\". Did you mean \"%s\"?", name, guess.best);
+    } else {
+        rv = apply_fault_in(apply, input, "kind", error, "Expected %s, found \"%s\"", kinds.data,
+                            name);
+    }
+    buffer_close(&kinds);
+    return rv;
+}
+
+/* Lists the fields of a document: those that say where the record is, and the record's own. */
+static void list_fields(const struct file_kind *kind, struct field fields[FIELDS_MAX])
+{
+    size_t n = 0;
+
+    fields[n++] = (struct field){.name = "kind", .type = FIELD_IGNORED};
+    fields[n++] = (struct field){.name = "owner", .type = FIELD_IGNORED};
+    if (kind->is_in_project) {
+        fields[n++] = (struct field){.name = "project", .type = FIELD_TEXT};
+    }
+    if (kind->is_in_network) {
+        fields[n++] = (struct field){.name = "network", .type = FIELD_TEXT};
+    }
+    for (const struct field *field = kind->fields; field->name != NULL; field++) {
+        if (strcmp(field->name, "owner") != 0 && strcmp(field->name, "project") != 0) {
+            assert(n + 1 < FIELDS_MAX);
+            fields[n++] = *field;
+        }
+    }
+    fields[n] = (struct field){.name = NULL};
+}
+
+static int check_fields(struct apply *apply, struct step *step, struct lbstate_error *error)
+{
+    struct field fields[FIELDS_MAX];
+    struct lbstate_error fault;
+    json_t *unknown = json_array();
+    int rv = LBSTATE_OK;
+    int verdict;
+
+    if (unknown == NULL) {
+        return ctl_no_memory(error);
+    }
+    list_fields(&file_kinds[step->kind], fields);
+    verdict = fields_check(&step->input, fields, unknown, &fault);
+    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(unknown); i++) {
+        rv = apply_fault(apply, error, "%s", json_string_value(json_array_get(unknown, i)));
+    }
+    json_decref(unknown);
+    if (rv != LBSTATE_OK || verdict == LBSTATE_OK) {
+        return rv;
+    }
+    return verdict == LBSTATE_NO_MEMORY ? ctl_no_memory(error)
+                                        : apply_fault(apply, error, "%s", fault.message);
+}
+
+/* Copies the text of FIELD, or else FALLBACK, which may be NULL. */
+static int read_name(struct apply *apply, const struct step *step, const char *field,
+                     const char *fallback, char **ret_name, struct lbstate_error *error)
+{
+    const char *name = json_string_value(json_object_get(step->input.json, field));
+
+    name = name != NULL ? name : fallback;
+    if (name == NULL || name[0] == '\0') {
+        return apply_fault_in(apply, &step->input, field, error, "%s",
+                              name == NULL ? "Missing" : "Empty");
+    }
+    *ret_name = strdup(name);
+    return *ret_name != NULL ? LBSTATE_OK : ctl_no_memory(error);
+}
+
+/* Gives STEP the spelling of its listen address that the daemon uses. The daemon refuses text that
+ * is no address. */
+static int respell_address(struct apply *apply, struct step *step, struct lbstate_error *error)
+{
+    int family = strchr(step->name, ':') != NULL ? AF_INET6 : AF_INET;
+    char text[INET6_ADDRSTRLEN];
+    struct in6_addr address;
+    const void *bytes = &address;
+
+    if (inet_pton(family, step->name, &address) != 1) {
+        return LBSTATE_OK;
+    }
+    if (family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(&address)) {
+        family = AF_INET;
+        bytes = &address.s6_addr[12];
+    }
+    if (inet_ntop(family, bytes, text, sizeof text) == NULL) {
+        return LBSTATE_OK;
+    }
+    if (strcmp(text, "0.0.0.0") == 0 || strcmp(text, "::") == 0) {
+        return apply_fault_in(apply, &step->input, file_kinds[step->kind].name_field, error,
+                              "A file must name its address: with %s each run would take another",
+                              text);
+    }
+    free(step->name);
+    step->name = strdup(text);
+    return step->name != NULL ? LBSTATE_OK : ctl_no_memory(error);
+}
+
+/* The uplinks of all projects are in the default project. */
+static bool is_shared_uplink(const struct step *step)
+{
+    const char *type = member_text(step->input.json, "type");
+
+    return strcmp(step->project, "default") == 0 &&
+           (strcmp(type, "physical") == 0 || strcmp(type, "bridge") == 0);
+}
+
+static int read_names(struct apply *apply, struct step *step, struct lbstate_error *error)
+{
+    const struct file_kind *kind = &file_kinds[step->kind];
+    int rv = LBSTATE_OK;
+
+    if (kind->is_in_project) {
+        rv = read_name(apply, step, "project", apply->project, &step->project, error);
+    }
+    if (rv == LBSTATE_OK && step->project != NULL && apply->is_one_project &&
+        strcmp(step->project, apply->project) != 0 && !is_shared_uplink(step)) {
+        rv = apply_fault_in(apply, &step->input, "project", error,
+                            "Expected \"%s\", the value of --project, found \"%s\"", apply->project,
+                            step->project);
+    }
+    if (rv == LBSTATE_OK && kind->is_in_network) {
+        rv = read_name(apply, step, "network", NULL, &step->network, error);
+    }
+    if (rv == LBSTATE_OK && kind->name_field != NULL) {
+        rv = read_name(apply, step, kind->name_field, NULL, &step->name, error);
+    }
+    if (rv == LBSTATE_OK && kind->is_in_network && step->name != NULL) {
+        rv = respell_address(apply, step, error);
+    }
+    json_object_del(step->input.json, "project");
+    json_object_del(step->input.json, "network");
+    return rv;
+}
+
+/* Sets all of STEP from its input, unless there is a fault. */
+static int make_step(struct apply *apply, struct step *step, struct lbstate_error *error)
+{
+    const size_t n_faults = json_array_size(apply->faults);
+    const char *kind = member_text(step->input.json, "kind");
+    bool is_new;
+    int rv;
+
+    while (step->kind < N_FILE_KINDS && strcmp(file_kinds[step->kind].name, kind) != 0) {
+        step->kind++;
+    }
+    if (step->kind == N_FILE_KINDS) {
+        apply->may_lack_parents = true;
+        return json_is_object(step->input.json)
+                   ? refuse_kind(apply, &step->input, error)
+                   : apply_fault_in(apply, &step->input, "", error,
+                                    "Expected a mapping with a `kind`, or a list of them");
+    }
+    rv = check_fields(apply, step, error);
+    if (rv == LBSTATE_OK && json_array_size(apply->faults) == n_faults) {
+        rv = read_names(apply, step, error);
+    }
+    if (rv != LBSTATE_OK || json_array_size(apply->faults) > n_faults) {
+        apply->may_lack_parents |=
+            step->kind == FILE_KIND_PROJECT || step->kind == FILE_KIND_NETWORK;
+        return rv;
+    }
+    return apply_claim(apply, step, &is_new, error);
+}
+
+struct source {
+    struct apply *apply;
+    struct reader *reader;
+    size_t n_records;
+    int rv; /* Of the reader. An error ends the file. */
+    struct lbstate_error fault;
+};
+
+static bool read_next(struct source *source, struct reader_item *ret_item)
+{
+    if (source->rv == LBSTATE_OK) {
+        source->rv = reader_next(source->reader, ret_item, &source->fault);
+    }
+    return source->rv == LBSTATE_OK && ret_item->type != READER_END;
+}
+
+static int take_record(struct source *source, struct lbstate_error *error)
+{
+    struct apply *apply = source->apply;
+    const size_t n_faults = json_array_size(apply->faults);
+    struct step step = {.op = STEP_APPLY};
+    int rv;
+
+    source->rv = reader_take(source->reader, &step.input, &source->fault);
+    if (source->rv != LBSTATE_OK) {
+        return LBSTATE_OK;
+    }
+    source->n_records++;
+    rv = make_step(apply, &step, error);
+    if (rv != LBSTATE_OK || json_array_size(apply->faults) > n_faults) {
+        step_close(&step);
+        return rv;
+    }
+    return apply_add_step(apply, &step, error);
+}
+
+static bool is_member_of_export(const char *key)
+{
+    for (size_t i = 0; i < N_FILE_KINDS; i++) {
+        if (strcmp(key, file_kinds[i].member) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Looks at the first keys only, because an export can be too large to be read whole. */
+static void refuse_export(struct source *source, const char *file)
+{
+    struct reader_item item;
+    size_t line = 0;
+
+    if (read_next(source, &item) && item.type == READER_MAPPING) {
+        source->rv = reader_enter(source->reader, &source->fault);
+        while (line == 0 && read_next(source, &item) && strcmp(item.key, "kind") != 0) {
+            line = is_member_of_export(item.key) ? item.line : 0;
+        }
+    }
+    if (line != 0) {
+        source->rv = ctl_fail(&source->fault, LBSTATE_INVALID,
+                              "%s:%zu: `lbctl apply` needs documents with a `kind`. " USE_IMPORT,
+                              file, line);
+    } else if (source->rv == LBSTATE_OK) {
+        source->rv = reader_rewind(source->reader, &source->fault);
+    }
+}
+
+static int read_documents(struct source *source, struct lbstate_error *error)
+{
+    struct reader_item item;
+    int rv = LBSTATE_OK;
+
+    while (rv == LBSTATE_OK && read_next(source, &item)) {
+        if (item.type != READER_LIST) {
+            rv = take_record(source, error);
+        } else {
+            source->rv = reader_enter(source->reader, &source->fault);
+            while (rv == LBSTATE_OK && read_next(source, &item)) {
+                rv = take_record(source, error);
+            }
+        }
+    }
+    return rv;
+}
+
+int apply_read(struct apply *apply, const char *file, struct lbstate_error *error)
+{
+    const char *name = strcmp(file, "-") == 0 ? "standard input" : file;
+    struct source source = {.apply = apply};
+    int rv;
+
+    source.rv = reader_new(apply->ctl, file, &source.reader, &source.fault);
+    refuse_export(&source, name);
+    rv = read_documents(&source, error);
+    reader_free(source.reader);
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    if (source.rv == LBSTATE_NO_MEMORY) {
+        return ctl_no_memory(error);
+    }
+    if (source.rv != LBSTATE_OK) {
+        apply->may_lack_parents = true;
+        return apply_fault(apply, error, "%s", source.fault.message);
+    }
+    /* A program that failed may have left the file empty. */
+    if (source.n_records == 0 && apply->prunes) {
+        apply->may_lack_parents = true;
+        return apply_fault(apply, error, "%s has no records, which --prune doesn't accept", name);
+    }
+    return LBSTATE_OK;
+}

@@ -1,0 +1,260 @@
+/* Prints the faults, the plan and the result of lbctl apply. */
+#include "ctl/files/apply.h"
+
+#include "ctl/io/format.h"
+#include "ctl/io/json_text.h"
+#include "ctl/io/text.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+static const struct {
+    char sign;
+    const char *verb;
+    const char *done;
+} actions[] = {
+    [STEP_CREATES] = {'+', "create", "created"},
+    [STEP_UPDATES] = {'~', "update", "updated"},
+    [STEP_DELETES] = {'-', "delete", "deleted"},
+};
+
+/* Returns TEXT with escapes, which make it valid UTF-8, too. NULL: no memory. */
+static json_t *new_escaped(const char *text)
+{
+    struct buffer escaped = {0};
+    json_t *string;
+
+    text_escape(&escaped, text, strlen(text));
+    string = json_string(buffer_string(&escaped));
+    buffer_close(&escaped);
+    return string;
+}
+
+/* Prints TEXT, which is closed, after PREFIX, and appends it to LIST. */
+static int tell(const struct apply *apply, const char *prefix, struct buffer *text, json_t *list,
+                struct lbstate_error *error)
+{
+    json_t *line = buffer_string(text) != NULL ? new_escaped(text->data) : NULL;
+
+    buffer_close(text);
+    if (json_array_append_new(list, line) != 0) {
+        return ctl_no_memory(error);
+    }
+    fprintf(apply->ctl->err, "%s: %s\n", prefix, json_string_value(line));
+    return LBSTATE_OK;
+}
+
+int apply_fault(struct apply *apply, struct lbstate_error *error, const char *format, ...)
+{
+    struct buffer text = {0};
+    va_list args;
+
+    va_start(args, format);
+    buffer_vprintf(&text, format, args);
+    va_end(args);
+    return tell(apply, "Error", &text, apply->faults, error);
+}
+
+int apply_fault_in(struct apply *apply, const struct input *input, const char *field,
+                   struct lbstate_error *error, const char *format, ...)
+{
+    struct lbstate_error fault;
+    struct buffer text = {0};
+    va_list args;
+    int rv;
+
+    va_start(args, format);
+    buffer_vprintf(&text, format, args);
+    va_end(args);
+    if (buffer_string(&text) == NULL) {
+        rv = ctl_no_memory(error);
+    } else {
+        (void)input_fail(input, field, &fault, "%s", text.data);
+        rv = apply_fault(apply, error, "%s", fault.message);
+    }
+    buffer_close(&text);
+    return rv;
+}
+
+int apply_warn(struct apply *apply, const struct step *step, struct lbstate_error *error)
+{
+    int rv = LBSTATE_OK;
+
+    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(step->warnings); i++) {
+        const char *warning = json_string_value(json_array_get(step->warnings, i));
+        struct buffer text = {0};
+
+        step_describe(step, &text);
+        buffer_printf(&text, ": %s", warning != NULL ? warning : "");
+        rv = tell(apply, "Warning", &text, apply->warnings, error);
+    }
+    return rv;
+}
+
+/* A failed run reports only what was done. */
+static bool is_reported(const struct apply *apply, const struct step *step)
+{
+    return step->is_done ||
+           (apply->is_dry_run && step_changes(step) && json_array_size(apply->faults) == 0);
+}
+
+static size_t count(const struct apply *apply, enum step_action action)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < apply->n_steps; i++) {
+        n += apply->steps[i].action == action && is_reported(apply, &apply->steps[i]);
+    }
+    return n;
+}
+
+/* Appends VALUE as JSON. Returns false if there is no memory. */
+static bool append_value(struct buffer *out, const json_t *value)
+{
+    char *text = json_text(value, JSON_ENCODE_ANY);
+
+    if (text == NULL) {
+        return false;
+    }
+    text_escape(out, text, strlen(text));
+    free(text);
+    return true;
+}
+
+static bool append_field(struct buffer *out, const json_t *change)
+{
+    const char *field = member_text(change, "field");
+    const json_t *before = json_object_get(change, "before");
+    const json_t *after = json_object_get(change, "after");
+    const bool is_by_daemon = json_object_get(change, "set_by_daemon") != NULL;
+    const bool stays = after != NULL || is_by_daemon;
+    bool ok;
+
+    buffer_append_string(out, before == NULL ? "    + " : stays ? "    ~ " : "    - ");
+    text_escape(out, field, strlen(field));
+    buffer_append_string(out, ": ");
+    ok = before == NULL || append_value(out, before);
+    buffer_append_string(out, before != NULL && stays ? " -> " : "");
+    ok = ok && (after == NULL || append_value(out, after));
+    buffer_append_string(out, is_by_daemon ? "(set by the daemon)\n" : "\n");
+    return ok;
+}
+
+/* NAME is for this function's use. Returns false if there is no memory. */
+static bool append_step(const struct apply *apply, const struct step *step, struct buffer *name,
+                        struct buffer *out)
+{
+    json_t *changes;
+    bool ok;
+
+    buffer_reset(name);
+    step_describe(step, name);
+    if (!apply->is_dry_run) {
+        text_escape(out, name->data, name->size);
+        buffer_printf(out, " %s\n", actions[step->action].done);
+        return !buffer_failed(name);
+    }
+    buffer_printf(out, "%c ", actions[step->action].sign);
+    text_escape(out, name->data, name->size);
+    buffer_append_char(out, '\n');
+    changes = apply_diff(step);
+    ok = changes != NULL && !buffer_failed(name);
+    for (size_t i = 0; ok && i < json_array_size(changes); i++) {
+        ok = append_field(out, json_array_get(changes, i));
+    }
+    json_decref(changes);
+    return ok;
+}
+
+static void print_counts(const struct apply *apply)
+{
+    const size_t n_created = count(apply, STEP_CREATES);
+    const size_t n_updated = count(apply, STEP_UPDATES);
+    const size_t n_deleted = count(apply, STEP_DELETES);
+    const size_t n_changed = n_created + n_updated + n_deleted;
+
+    if (json_array_size(apply->faults) > 0 || (n_changed == 0 && apply->n_steps > 0)) {
+        return;
+    }
+    if (apply->is_dry_run) {
+        /* As with diff(1), no output means no difference. */
+        fprintf(n_changed > 0 ? apply->ctl->out : apply->ctl->err,
+                "%zu to create, %zu to update, %zu to delete, %zu unchanged\n", n_created,
+                n_updated, n_deleted, apply->n_unchanged);
+    } else {
+        fprintf(apply->ctl->out, "%zu created, %zu updated, %zu deleted, %zu unchanged\n",
+                n_created, n_updated, n_deleted, apply->n_unchanged);
+    }
+}
+
+static int print_text(const struct apply *apply, struct lbstate_error *error)
+{
+    struct buffer name = {0};
+    struct buffer text = {0};
+    bool ok = true;
+
+    for (size_t i = 0; ok && i < apply->n_steps; i++) {
+        if (is_reported(apply, &apply->steps[i])) {
+            buffer_reset(&text);
+            ok = append_step(apply, &apply->steps[i], &name, &text) && buffer_string(&text) != NULL;
+            fputs(ok ? text.data : "", apply->ctl->out);
+        }
+    }
+    buffer_close(&name);
+    buffer_close(&text);
+    if (!ok) {
+        return ctl_no_memory(error);
+    }
+    print_counts(apply);
+    return LBSTATE_OK;
+}
+
+/* NULL: no memory. */
+static json_t *new_change(const struct step *step)
+{
+    json_t *change = json_pack("{s:s, s:s, s:s*, s:s*, s:s*}", "action", actions[step->action].verb,
+                               "kind", file_kinds[step->kind].name, "project", step_project(step),
+                               "network", step->network, "name", step->name);
+
+    if (json_object_set_new(change, "fields", apply_diff(step)) != 0) {
+        json_decref(change);
+        return NULL;
+    }
+    return change;
+}
+
+static int print_record(const struct apply *apply, struct lbstate_error *error)
+{
+    json_t *changes = json_array();
+    json_t *report = NULL;
+    bool ok = changes != NULL;
+    int rv;
+
+    for (size_t i = 0; ok && i < apply->n_steps; i++) {
+        ok = !is_reported(apply, &apply->steps[i]) ||
+             json_array_append_new(changes, new_change(&apply->steps[i])) == 0;
+    }
+    if (ok) {
+        report = json_pack("{s:b, s:I, s:I, s:I, s:I, s:O, s:O, s:O}", "dry_run", apply->is_dry_run,
+                           "created", (json_int_t)count(apply, STEP_CREATES), "updated",
+                           (json_int_t)count(apply, STEP_UPDATES), "deleted",
+                           (json_int_t)count(apply, STEP_DELETES), "unchanged",
+                           (json_int_t)apply->n_unchanged, "changes", changes, "warnings",
+                           apply->warnings, "errors", apply->faults);
+    }
+    rv = report != NULL ? format_record(apply->ctl, report, error) : ctl_no_memory(error);
+    json_decref(report);
+    json_decref(changes);
+    return rv;
+}
+
+int apply_report(const struct apply *apply, struct lbstate_error *error)
+{
+    const struct arguments *arguments = apply->ctl->arguments;
+
+    if (arguments->format != FORMAT_DEFAULT) {
+        return print_record(apply, error);
+    }
+    return arguments->values[OPTION_QUIET] == NULL ? print_text(apply, error) : LBSTATE_OK;
+}

@@ -1,0 +1,235 @@
+#include "ctl/files/export_yaml.h"
+
+#include "ctl/commands/project_current.h"
+#include "ctl/files/apply.h"
+#include "ctl/io/format.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct writer {
+    struct reader *reader;
+    FILE *out;
+    bool names_default; /* Without `project: default`, an apply could choose another project. */
+    bool has_written;
+};
+
+/* True: the daemon gives a new RECORD this config key with the same value. */
+static bool is_filled(enum file_kind_id kind, const json_t *record, const char *key)
+{
+    const char *value = member_text(json_object_get(record, "config"), key);
+
+    if (kind == FILE_KIND_NETWORK) {
+        return strcmp(member_text(record, "type"), "ovn") == 0 && strcmp(key, "bridge.mtu") == 0 &&
+               strcmp(value, "1500") == 0;
+    }
+    if (kind != FILE_KIND_PROJECT || strcmp(value, "true") != 0) {
+        return false;
+    }
+    if (strcmp(key, "features.networks") == 0 || strcmp(key, "features.networks.zones") == 0) {
+        return strcmp(member_text(record, "name"), "default") == 0;
+    }
+    return strcmp(key, "features.images") == 0 || strcmp(key, "features.profiles") == 0 ||
+           strcmp(key, "features.storage.buckets") == 0 ||
+           strcmp(key, "features.storage.volumes") == 0;
+}
+
+static void drop_filled(enum file_kind_id kind, json_t *record)
+{
+    json_t *config = json_object_get(record, "config");
+    const char *key;
+    json_t *value;
+    void *next;
+
+    json_object_foreach_safe(config, next, key, value)
+    {
+        if (is_filled(kind, record, key)) {
+            json_object_del(config, key);
+        }
+    }
+}
+
+/* True: a new server has RECORD, which has no filled keys, as it is. */
+static bool is_initial(enum file_kind_id kind, const json_t *record)
+{
+    const char *description = member_text(record, "description");
+
+    if (json_object_size(json_object_get(record, "config")) > 0) {
+        return false;
+    }
+    return kind == FILE_KIND_SERVER ||
+           (strcmp(member_text(record, "name"), "default") == 0 &&
+            ((kind == FILE_KIND_PROJECT && strcmp(description, "Default Incus project") == 0) ||
+             (kind == FILE_KIND_CLUSTER_GROUP &&
+              strcmp(description, "Default cluster group") == 0)));
+}
+
+/* Copies the FIELDS of RECORD that a file needs to OUT. Returns false if there is no memory. */
+static bool copy_fields(const json_t *record, const struct field *fields, json_t *out)
+{
+    bool ok = out != NULL;
+
+    for (const struct field *field = fields; ok && field->name != NULL; field++) {
+        json_t *value = json_object_get(record, field->name);
+        json_t *list;
+
+        if (field->type == FIELD_IGNORED || strcmp(field->name, "owner") == 0 ||
+            apply_is_default(field->name, value)) {
+            continue;
+        }
+        if (field->type != FIELD_RECORD_LIST) {
+            ok = json_object_set(out, field->name, value) == 0;
+            continue;
+        }
+        list = json_array();
+        ok = json_object_set_new(out, field->name, list) == 0;
+        for (size_t i = 0; ok && i < json_array_size(value); i++) {
+            ok = json_array_append_new(list, json_object()) == 0 &&
+                 copy_fields(json_array_get(value, i), field->fields, json_array_get(list, i));
+        }
+    }
+    return ok;
+}
+
+/* PROJECT and NETWORK are NULL if the kind is in none. */
+static int write_record(struct writer *w, enum file_kind_id kind, const char *project,
+                        const char *network, json_t *record, struct lbstate_error *error)
+{
+    json_t *document;
+    int rv;
+
+    drop_filled(kind, record);
+    if (is_initial(kind, record)) {
+        return LBSTATE_OK;
+    }
+    if (project != NULL && !w->names_default && strcmp(project, "default") == 0) {
+        project = NULL;
+    }
+    document = json_pack("{s:s, s:s*, s:s*}", "kind", file_kinds[kind].name, "project", project,
+                         "network", network);
+    fputs(w->has_written ? "---\n" : "", w->out);
+    w->has_written = true;
+    rv = copy_fields(record, file_kinds[kind].fields, document)
+             ? format_yaml(w->out, document, error)
+             : ctl_no_memory(error);
+    json_decref(document);
+    return rv;
+}
+
+/* An export has the settings and the groups within the default project. */
+static int write_server(struct writer *w, json_t *server, struct lbstate_error *error)
+{
+    const json_t *groups = json_object_get(server, file_kinds[FILE_KIND_CLUSTER_GROUP].member);
+    int rv = write_record(w, FILE_KIND_SERVER, NULL, NULL, server, error);
+
+    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(groups); i++) {
+        rv = write_record(w, FILE_KIND_CLUSTER_GROUP, NULL, NULL, json_array_get(groups, i), error);
+    }
+    return rv;
+}
+
+/* False at the end of the list or mapping, and after an error. */
+static bool next_item(struct writer *w, int *rv, struct reader_item *ret_item,
+                      struct lbstate_error *error)
+{
+    if (*rv == LBSTATE_OK) {
+        *rv = reader_next(w->reader, ret_item, error);
+    }
+    return *rv == LBSTATE_OK && ret_item->type != READER_END;
+}
+
+/* The reader is at a list of records. Without PROJECT, each names its own, if it is in one. */
+static int write_list(struct writer *w, enum file_kind_id kind, const char *project,
+                      const char *network, struct lbstate_error *error)
+{
+    struct reader_item item;
+    int rv = reader_enter(w->reader, error);
+
+    while (next_item(w, &rv, &item, error)) {
+        struct input input = {0};
+        const char *own_project;
+
+        rv = reader_take(w->reader, &input, error);
+        own_project = json_string_value(json_object_get(input.json, "project"));
+        if (rv == LBSTATE_OK && kind == FILE_KIND_PROJECT) {
+            rv = write_server(w, json_object_get(input.json, file_kinds[FILE_KIND_SERVER].member),
+                              error);
+        }
+        if (rv == LBSTATE_OK) {
+            rv = write_record(w, kind, project != NULL ? project : own_project, network, input.json,
+                              error);
+        }
+        input_close(&input);
+    }
+    return rv;
+}
+
+/* The reader is at a mapping from "PROJECT/NETWORK" to lists of records. */
+static int write_lists(struct writer *w, enum file_kind_id kind, struct lbstate_error *error)
+{
+    struct reader_item item;
+    int rv = reader_enter(w->reader, error);
+
+    while (next_item(w, &rv, &item, error)) {
+        char *project = strdup(item.key);
+        char *slash = project != NULL ? strchr(project, '/') : NULL;
+
+        if (project == NULL) {
+            rv = ctl_no_memory(error);
+        } else if (slash == NULL || item.type != READER_LIST) {
+            rv = ctl_fail(error, LBSTATE_PROTOCOL, "The export has an unknown form");
+        } else {
+            *slash = '\0';
+            rv = write_list(w, kind, project, slash + 1, error);
+        }
+        free(project);
+    }
+    return rv;
+}
+
+static int write_export(struct writer *w, struct lbstate_error *error)
+{
+    struct reader_item item;
+    int rv = LBSTATE_OK;
+
+    if (next_item(w, &rv, &item, error) && item.type == READER_MAPPING) {
+        rv = reader_enter(w->reader, error);
+    }
+    while (next_item(w, &rv, &item, error)) {
+        enum file_kind_id kind = 0;
+
+        while (kind < N_FILE_KINDS && strcmp(item.key, file_kinds[kind].member) != 0) {
+            kind++;
+        }
+        if (kind == N_FILE_KINDS ||
+            item.type != (file_kinds[kind].is_in_network ? READER_MAPPING : READER_LIST)) {
+            return ctl_fail(error, LBSTATE_PROTOCOL,
+                            "This version of lbctl can't write \"%s\" as YAML", item.key);
+        }
+        rv = file_kinds[kind].is_in_network ? write_lists(w, kind, error)
+                                            : write_list(w, kind, NULL, NULL, error);
+    }
+    return rv;
+}
+
+int export_yaml_write(const struct ctl *ctl, FILE *export, FILE *out, struct lbstate_error *error)
+{
+    struct ctl source = *ctl;
+    struct writer w = {.out = out};
+    const char *project = ctl->arguments->values[OPTION_PROJECT];
+    char *current = NULL;
+    int rv = project == NULL ? project_current(&current, error) : LBSTATE_OK;
+
+    project = project != NULL ? project : current;
+    w.names_default = project != NULL && strcmp(project, "default") != 0;
+    free(current);
+    source.in = export;
+    if (rv == LBSTATE_OK) {
+        rv = reader_new(&source, "-", &w.reader, error);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = write_export(&w, error);
+    }
+    reader_free(w.reader);
+    return rv;
+}
