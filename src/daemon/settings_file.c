@@ -167,8 +167,12 @@ int settings_file_read(const char *path, settings_each each, void *data, struct 
     struct history history = {0};
     char *next = text;
     size_t size = 0;
-    int rv = text == NULL ? error_no_memory(error) : load(path, text, &size, error);
+    int rv;
 
+    if (text == NULL) {
+        return error_no_memory(error);
+    }
+    rv = load(path, text, &size, error);
     if (rv != ERROR_NONE) {
         free(text);
         return rv;

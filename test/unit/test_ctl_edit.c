@@ -93,6 +93,22 @@ static void input_for_another_record_gets_a_warning(void **state)
     stop(&incus);
 }
 
+/* As YAML the input is valid, and has the quotes in the description. */
+static void json_with_typographic_quotes_gets_a_warning(void **state)
+{
+    struct fake_incus incus = {0};
+
+    (void)state;
+    start(&incus);
+    assert_int_equal(lbctl_with("{\n\"description\": \xe2\x80\x9cx\xe2\x80\x9d}",
+                                fake_daemon_socket(incus.daemon), "network", "edit", "ovn0"),
+                     0);
+    assert_string_equal(
+        ctl_printed.err,
+        "Warning: standard input:2: The line has typographic quotes. Replace them with \" or '\n");
+    stop(&incus);
+}
+
 /* What `show` prints can be given back to `edit` and `create`. */
 static void standard_input_replaces_and_creates(void **state)
 {
@@ -417,6 +433,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(missing_fields_become_empty),
         cmocka_unit_test(input_for_another_record_gets_a_warning),
+        cmocka_unit_test(json_with_typographic_quotes_gets_a_warning),
         cmocka_unit_test(standard_input_replaces_and_creates),
         cmocka_unit_test(nothing_is_no_record),
         cmocka_unit_test(a_byte_order_mark_is_skipped),

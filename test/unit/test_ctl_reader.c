@@ -205,6 +205,7 @@ static void errors_name_line_and_cause(void **state)
         {"{\"a\": [\n\"b", "2: The JSON ends too early. The file may be cut off"},
         {"{\"a\": 1 // one\n}", "1: JSON can't have comments"},
         {"{\"a\": \"C:\\data\"}", "1: Unknown escape. Write a backslash as \\\\"},
+        {"```yaml\na: 1\n```\n", "1: The line is a fence of Markdown. Remove it"},
         {"\x1f\x8b\x08", "1: The file is compressed. Unpack it first"},
     };
 

@@ -10,16 +10,6 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Prints LEAD and the message of ERROR as a line. */
-static void print_message(struct ctl *ctl, const char *lead, const struct lbstate_error *error)
-{
-    struct buffer line = {0};
-
-    text_escape(&line, error->message, strlen(error->message));
-    fprintf(ctl->err, "%s: %s\n", lead, buffer_string(&line) != NULL ? line.data : "Out of memory");
-    buffer_close(&line);
-}
-
 /* An IPv6 address has many spellings. */
 static bool is_same_name(const char *a, const char *b)
 {
@@ -41,7 +31,7 @@ static void warn_of_other_name(struct ctl *ctl, const struct input *input,
     if (other != NULL && other[0] != '\0' && !is_same_name(name, other)) {
         input_fail(input, kind->name_field, &warning,
                    "The input is for \"%.200s\", but the command changes \"%.200s\"", other, name);
-        print_message(ctl, "Warning", &warning);
+        text_print_line(ctl->err, "Warning", warning.message);
     }
 }
 
@@ -87,7 +77,7 @@ static bool ask(struct ctl *ctl, const struct lbstate_error *error)
 {
     int c;
 
-    print_message(ctl, "Config parsing error", error);
+    text_print_line(ctl->err, "Config parsing error", error->message);
     fputs("Press enter to open the editor again or ctrl+c to abort change\n", ctl->err);
     fflush(ctl->err);
     do {

@@ -3,6 +3,7 @@
 #include "base/lookalike.h"
 #include "ctl/io/reader_lines.h"
 #include "ctl/io/reader_token.h"
+#include "ctl/io/text.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@
 enum syntax { SYNTAX_UNKNOWN, SYNTAX_JSON, SYNTAX_YAML };
 
 struct reader {
+    const struct ctl *ctl;
     struct source source;
     enum syntax syntax;
     struct json_tokens json;
@@ -51,6 +53,7 @@ int reader_new(struct ctl *ctl, const char *file, struct reader **ret_reader,
     if (reader == NULL) {
         return ctl_no_memory(error);
     }
+    reader->ctl = ctl;
     rv = source_open(&reader->source, file, ctl->in, error);
     if (rv != LBSTATE_OK) {
         reader_free(reader);
@@ -141,6 +144,10 @@ static int choose_syntax(struct reader *reader, struct lbstate_error *error)
     if (rv != LBSTATE_OK && n_tokens > 1) { /* A bracket alone is no sign of JSON. */
         reader->json_error = *error;
         reader->json_error_line = reader->json.n_line_feeds + 1;
+        /* YAML takes such a character, and the quotes around it, as a part of the text. */
+        if (reader->json.is_lookalike_value && reader->ctl->err != NULL) {
+            text_print_line(reader->ctl->err, "Warning", error->message);
+        }
     }
     return reader_rewind(reader, error);
 }

@@ -50,7 +50,8 @@ struct reader_item {
     size_t line;
 };
 
-/* Opens FILE; "-" is ctl->in. FILE must outlive the reader and its inputs. */
+/* Opens FILE; "-" is ctl->in. FILE must outlive the reader and its inputs, and CTL the reader.
+ * Warnings go to ctl->err, unless that is NULL. */
 int reader_new(struct ctl *ctl, const char *file, struct reader **ret_reader,
                struct lbstate_error *error);
 /* READER may be NULL. */

@@ -209,6 +209,9 @@ static enum token_type read_word(struct scan *s)
         return TOKEN_BOOLEAN;
     }
     if (!is_number(word)) {
+        s->tokens->is_lookalike_value =
+            word[0] == '\0' &&
+            lookalike_at(s->source->at, (size_t)(s->source->end - s->source->at)) != NULL;
         fail_expecting(s, "a value. Text needs double quotes");
     }
     return TOKEN_NUMBER;

@@ -39,7 +39,9 @@ enum json_expectation {
 /* Zeroed before the first token. */
 struct json_tokens {
     size_t n_line_feeds;
-    bool is_not_yaml; /* After an error: the text can't be YAML either. */
+    bool
+        is_lookalike_value; /* After an error: a value begins with a lookalike (base/lookalike.h). */
+    bool is_not_yaml;       /* After an error: the text can't be YAML either. */
 
     /* Private. */
     enum json_expectation expectation;

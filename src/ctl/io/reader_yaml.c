@@ -77,6 +77,9 @@ static int fail_on_syntax(struct yaml_tokens *tokens, struct lbstate_error *erro
         return source_fail(source, line, error,
                            "The line is indented with a tab. YAML allows only spaces");
     }
+    if (strncmp(text, "```", 3) == 0) {
+        return source_fail(source, line, error, "The line is a fence of Markdown. Remove it");
+    }
     if (strstr(parser->problem, "Unicode character escape") != NULL) {
         return source_fail(source, line, error,
                            "YAML has no surrogate pairs. Write the character itself, or \\U and "

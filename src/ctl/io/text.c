@@ -20,6 +20,15 @@ size_t text_columns(uint32_t character)
     return columns >= 0 ? (size_t)columns : 1;
 }
 
+void text_print_line(FILE *file, const char *lead, const char *text)
+{
+    struct buffer line = {0};
+
+    text_escape(&line, text, strlen(text));
+    fprintf(file, "%s: %s\n", lead, buffer_string(&line) != NULL ? line.data : "Out of memory");
+    buffer_close(&line);
+}
+
 const char *text_full_stop(const char *sentence)
 {
     return sentence[0] != '\0' && sentence[strlen(sentence) - 1] == '?' ? "" : ".";

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 /* Whether CHARACTER moves the cursor, changes colours or direction, or breaks the line: control
  * characters (C0, DEL, C1), U+2028, U+2029, bidirectional controls, the byte order mark and
@@ -19,6 +20,9 @@ size_t text_columns(uint32_t character);
 /* Appends TEXT, with escapes such as \n, \t, \x1b or \u202e for these characters, and \xff for
  * invalid UTF-8. Returns the columns that it takes. */
 size_t text_escape(struct buffer *out, const char *text, size_t size);
+
+/* Prints "LEAD: TEXT" as a line, with TEXT escaped. */
+void text_print_line(FILE *file, const char *lead, const char *text);
 
 /* Returns what ends SENTENCE before another one: ".", or "" after a question mark. */
 const char *text_full_stop(const char *sentence);
