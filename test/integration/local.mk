@@ -31,6 +31,7 @@ CODE_TESTS += $(integration_tests) $(integration_scripts)
 integration_python = \
 	test/integration/addresses.py \
 	test/integration/deployment.py \
+	test/integration/exact_restore.py \
 	test/integration/lists.py \
 	test/integration/openapi.py \
 	test/integration/read_socket.py \
