@@ -54,7 +54,7 @@ int store_group_list(struct store_request *request, struct store_tx *tx, struct 
 {
     struct store_group_request *r = (struct store_group_request *)request;
     struct cluster_group_list list;
-    struct all_members all;
+    struct all_members all = {0};
     struct store_group *groups;
     int rv = cluster_group_get_many(tx->db, NULL, 0, tx->arena, &list, error);
 
@@ -95,7 +95,7 @@ int store_group_get(struct store_request *request, struct store_tx *tx, struct e
 {
     struct store_group_request *r = (struct store_group_request *)request;
     struct store_group *group = arena_calloc(tx->arena, 1, sizeof *group);
-    struct all_members all;
+    struct all_members all = {0};
     int rv;
 
     if (group == NULL) {
@@ -209,7 +209,7 @@ int store_group_create(struct store_request *request, struct store_tx *tx, struc
 {
     struct store_group_request *r = (struct store_group_request *)request;
     struct cluster_group group = {.name = r->body.name, .description = r->body.description};
-    struct all_members all;
+    struct all_members all = {0};
     int64_t id;
     int rv = merge_config(tx, &r->body.config, &group.config, error);
 
@@ -236,7 +236,7 @@ static int update(const struct store_group_request *r, struct store_tx *tx, bool
     const struct cluster_object_body *body = &r->body;
     struct store_group current;
     struct cluster_group changed;
-    struct all_members all;
+    struct all_members all = {0};
     int rv = load(r, tx, &all, &current, error);
 
     if (rv != ERROR_NONE) {
@@ -283,7 +283,7 @@ int store_group_rename(struct store_request *request, struct store_tx *tx, struc
     struct store_group_request *r = (struct store_group_request *)request;
     struct store_group current;
     struct cluster_group renamed;
-    struct all_members all;
+    struct all_members all = {0};
     int rv;
 
     if (strcmp(r->name, CLUSTER_GROUP_DEFAULT) == 0) {
@@ -315,7 +315,7 @@ int store_group_delete(struct store_request *request, struct store_tx *tx, struc
 {
     struct store_group_request *r = (struct store_group_request *)request;
     struct store_group current;
-    struct all_members all;
+    struct all_members all = {0};
     int rv;
 
     if (strcmp(r->name, CLUSTER_GROUP_DEFAULT) == 0) {
@@ -418,7 +418,7 @@ int store_group_restore(struct store_request *request, struct store_tx *tx,
                         struct warnings *warnings, struct error *error)
 {
     const struct store_group_request *r = (const struct store_group_request *)request;
-    struct all_members all;
+    struct all_members all = {0};
     int rv = restore_record(r, tx, error);
 
     if (rv == ERROR_NONE) {

@@ -221,9 +221,13 @@ void relay_stream(struct api_call *call, uint64_t leader_id, uint64_t deadline_u
     struct stream *s = calloc(1, sizeof *s);
     struct error error;
     int fd;
-    int rv = s == NULL ? error_no_memory(&error)
-                       : peers_connect(call->api->peers, leader_id, &fd, &error);
+    int rv;
 
+    if (s == NULL) {
+        api_fail(call, ERROR_NO_MEMORY, "Out of memory");
+        return;
+    }
+    rv = peers_connect(call->api->peers, leader_id, &fd, &error);
     if (rv != ERROR_NONE) {
         free(s);
         response_error(call, &error);

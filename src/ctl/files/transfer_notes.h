@@ -7,7 +7,7 @@
     "settings, as of one moment, for `lbctl import`. An existing FILE is replaced once the new\n"  \
     "one is complete. Without FILE, or with -, writes to standard output.\n"                       \
     "\n"                                                                                           \
-    "--format yaml writes documents for `lbctl apply` instead. They are no exact backup.\n"       \
+    "--format yaml writes documents for `lbctl apply` instead. They are no exact backup.\n"        \
     "--project saves only that project, its networks with their records, and their uplinks.\n"     \
     "--local saves this member's own copy, which needs no majority of the members, and shows\n"    \
     "the time of its newest change."
