@@ -77,4 +77,9 @@ MUST_CHECK int network_fill_config(struct network *network, bool is_new, uint64_
 MUST_CHECK int network_keep_filled(const struct network *current, struct network *network,
                                    struct arena *arena, struct error *error);
 
+/* Checks that the changed NETWORK has the volatile keys of WANTED. It lacks them if they are its
+ * addresses on a previous uplink; the same change would then have another result the next time. */
+MUST_CHECK int network_check_volatile(const struct string_map *wanted,
+                                      const struct network *network, struct error *error);
+
 #endif

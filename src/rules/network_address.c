@@ -295,6 +295,11 @@ int network_fill_config(struct network *network, bool is_new, uint64_t seed, str
     return ERROR_NONE;
 }
 
+static bool is_volatile(const char *key)
+{
+    return strncmp(key, "volatile.", strlen("volatile.")) == 0;
+}
+
 /* True: network_fill_config() or store/uplink.h may set the key of PAIR, and WANTED leaves it to
  * them. */
 static bool is_left_to_daemon(enum network_type type, const struct string_pair *pair,
@@ -310,9 +315,9 @@ static bool is_left_to_daemon(enum network_type type, const struct string_pair *
             return wanted == NULL;
         }
     }
-    return wanted == NULL && (strncmp(pair->key, "volatile.", strlen("volatile.")) == 0 ||
-                              (type == NETWORK_OVN && (strcmp(pair->key, MTU_KEY) == 0 ||
-                                                       strcmp(pair->key, "network") == 0)));
+    return wanted == NULL &&
+           (is_volatile(pair->key) || (type == NETWORK_OVN && (strcmp(pair->key, MTU_KEY) == 0 ||
+                                                               strcmp(pair->key, "network") == 0)));
 }
 
 int network_keep_filled(const struct network *current, struct network *network, struct arena *arena,
@@ -324,6 +329,22 @@ int network_keep_filled(const struct network *current, struct network *network, 
         if (is_left_to_daemon(current->type, pair, string_map_get(&network->config, pair->key)) &&
             !string_map_set(&network->config, arena, pair->key, pair->value)) {
             return error_no_memory(error);
+        }
+    }
+    return ERROR_NONE;
+}
+
+int network_check_volatile(const struct string_map *wanted, const struct network *network,
+                           struct error *error)
+{
+    for (size_t i = 0; i < wanted->n_pairs; i++) {
+        const struct string_pair *pair = &wanted->pairs[i];
+
+        if (is_volatile(pair->key) && pair->value[0] != '\0' &&
+            strcmp(pair->value, string_map_get_or_empty(&network->config, pair->key)) != 0) {
+            error_set(error, ERROR_INVALID,
+                      "This is the network's address on its previous uplink: remove the key");
+            return error_in_field(error, "config.%s", pair->key);
         }
     }
     return ERROR_NONE;

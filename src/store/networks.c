@@ -486,6 +486,9 @@ static int update(struct store_network_request *r, struct store_tx *tx,
     if (rv == ERROR_NONE) {
         rv = prepare_change(r, tx, &projects->effective, current, &network, error);
     }
+    if (rv == ERROR_NONE && keeps_filled) {
+        rv = network_check_volatile(&r->body->config, &network, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }

@@ -112,12 +112,20 @@ def filled_keys_stay(member):
         converge(member, [apply("network", {"name": name, "type": kind,
                                             "config": {**config, "dns.domain": "a"}})])
         created = get(member, path)["config"]
-        assert created["ipv4.nat"] == "true" and created["ipv6.address"].startswith("fd42:"), created
+        equal((created["ipv4.nat"], created["ipv6.address"][:5]), ("true", "fd42:"))
         converge(member, [apply("network", {"name": name, "config": config})])
         del created["dns.domain"]
         equal(get(member, path)["config"], created)
     # With three uplinks the daemon couldn't choose this one again.
     equal(changes(member, [apply("network", {"name": "o1"})]), [False])
+    key = "volatile.network.ipv4.address"
+    moved = {"network": "up2", key: get(member, "/2.0/networks/o1")["config"][key]}
+    converge(member, [apply("network", {"name": "up2", "type": "physical", "config": {
+        "parent": "eth1", "ipv4.gateway": "100.64.0.1/24",
+        "ipv4.ovn.ranges": "100.64.0.9-100.64.0.20"}})])
+    refuse(member, 400, f"record.config.{key}", apply("network", {"name": "o1", "config": moved}))
+    [result] = converge(member, [apply("network", {"name": "o1", "config": {"network": "up2"}})])
+    equal(result["after"]["config"][key], "100.64.0.9")
     for wanted, found in ("none", "none"), ("auto", "fd42"):
         converge(member, [apply("network", {"name": "br1", "config": {"ipv6.address": wanted}})])
         equal(get(member, "/2.0/networks/br1")["config"]["ipv6.address"][:4], found)
@@ -167,9 +175,14 @@ def plans_go_on_after_errors(member):
 def plans_have_a_limit(member):
     large = {"listen_address": "198.18.2.1", "description": "x" * 900000}
     transact(member, [apply_lb(large)])
-    shrink = lb_op("patch", "198.18.2.1", {"config": {"user.n": "1"}})
-    equal(explain(member, [shrink])[0]["before"]["description"], large["description"])
-    transact(member, [lb_op("delete", "198.18.2.1")])
+    patch = lb_op("patch", "198.18.2.1", {"config": {"user.n": "1"}})
+    equal(explain(member, [patch])[0]["before"]["description"], large["description"])
+    # The limits of the real run end a plan, too. A record's own limit refuses only its operation.
+    patches = [lb_op("patch", "198.18.2.1", {"config": {"user.n": str(i)}}) for i in range(9)]
+    expect(413, member, "POST", TRANSACTIONS,
+           {"dry_run": True, "explain": True, "operations": patches})
+    [result] = explain(member, [lb_op("patch", "198.18.2.1", {"config": {"user.n": "x" * 200000}})])
+    equal(result["error"]["status"], 413)
     # A deletion logs no record, so only the plan is large.
     addresses = [f"198.18.2.{i}" for i in range(1, 20)]
     for address in addresses:
@@ -238,7 +251,8 @@ def owners_are_kept(member):
     assert "owner" not in expect(201, member, "POST", LBS, copy).body
     [result] = converge(member, [apply_lb({**copy, "description": "new"}, owner="web")])
     assert result["changed"] and "owner" not in result["after"], result
-    equal([name for *_, name in owned(member, "web")], ["mine2", "net2", "198.18.3.1", "198.18.3.2"])
+    equal([name for *_, name in owned(member, "web")],
+          ["mine2", "net2", "198.18.3.1", "198.18.3.2"])
 
     sql(member, "UPDATE networks_load_balancers_owners SET owner = 'sql'")
     equal([item.get("owner") for item in get(member, LBS)["items"]], ["sql", None])
@@ -249,8 +263,8 @@ def owners_go_with_their_records(member):
     expect(204, member, "DELETE", "/2.0/projects/mine2")
     sql(member, "DELETE FROM networks WHERE name = 'net2'")
     sql(member, "DELETE FROM networks_load_balancers")
-    sql(member, "INSERT OR REPLACE INTO networks_forwards SELECT id + 1, network_id, listen_address,"
-                " description, config, ports, revision FROM networks_forwards")
+    sql(member, "INSERT OR REPLACE INTO networks_forwards SELECT id + 1, network_id,"
+                " listen_address, description, config, ports, revision FROM networks_forwards")
     sql(member, "DELETE FROM networks_forwards")
     for path, address in (LBS, "198.18.4.1"), (FORWARDS, "198.18.4.2"):
         expect(201, member, "POST", path, {"listen_address": address})

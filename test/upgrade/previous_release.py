@@ -10,7 +10,7 @@ PREVIOUS = build_release()
 
 
 def await_refusal_of_v2(member, awaited):
-    for target in "/2.0/projects", "/2.0/watch":
+    for target in "/2.0/projects", "/2.0/watch", "/2.0/owners/web":
         await_refusal(member, awaited, "GET", target)
 
 

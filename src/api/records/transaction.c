@@ -195,7 +195,9 @@ static int run_transaction(struct store_request *request, struct store_tx *tx, s
 
     if (t->body.explains) {
         t->explanations = arena_calloc(tx->arena, t->body.n_ops, sizeof *t->explanations);
-        rv = t->explanations == NULL ? error_no_memory(error) : ERROR_NONE;
+        if (t->explanations == NULL) {
+            return error_no_memory(error);
+        }
     }
     for (size_t i = 0; rv == ERROR_NONE && i < t->body.n_ops; i++) {
         rv = run_in_scratch(&run, i, error);
