@@ -34,7 +34,7 @@ const struct option_info option_table[OPTION_MAX] = {
                       "Remove all matching ports, an unreachable member, a project in use"},
     [OPTION_UPDATE] = {"update", '\0', NULL, "Replace records that exist and differ"},
     [OPTION_CONNECTIONS] = {"connections", '\0', "NUMBER",
-                            "Requests in flight at once, 1 to 256 (default: 24)"},
+                            "1 to 256; has no effect, because records are sent in batches"},
     [OPTION_ALL_PROJECTS] = {"all-projects", '\0', NULL, "List the records of all projects"},
     [OPTION_INCUS_DUMP] = {"incus-dump", '\0', NULL, "The files are dumps of Incus' database"},
     [OPTION_QUIET] = {"quiet", 'q', NULL, "Print neither results of changes nor progress"},

@@ -51,6 +51,16 @@ dist_check_SCRIPTS += $(api_v2_tests)
 EXTRA_DIST += test/integration/api_v2_common.py
 $(api_v2_tests:%=%.log): lbctl$(EXEEXT) lbstated$(EXEEXT)
 
+# Not for sanitizers: one measures memory, and one runs the programs of a release.
+backup_source_tests = test/integration/import_large.py test/integration/import_releases.py
+backup_code_tests = test/integration/backup_property.py test/integration/import_files.py
+SOURCE_TESTS += $(backup_source_tests)
+CODE_TESTS += $(backup_code_tests)
+dist_check_SCRIPTS += $(backup_source_tests) $(backup_code_tests)
+EXTRA_DIST += test/integration/backup_common.py test/integration/backup_keys.py \
+	test/data/schema-1-dump.sql test/data/schema-1-records.json
+$(backup_source_tests:%=%.log) $(backup_code_tests:%=%.log): lbctl$(EXEEXT) lbstated$(EXEEXT)
+
 test_integration_test_backup_CPPFLAGS = $(AM_CPPFLAGS) -DTEST_DATA_DIR=\"$(abs_top_srcdir)/test/data\" \
 	-DTEST_OPERATIONS=\"$(abs_top_srcdir)/doc/operations.md\"
 test_integration_test_events_CPPFLAGS = $(AM_CPPFLAGS) -DTEST_DATA_DIR=\"$(abs_top_srcdir)/test/data\"

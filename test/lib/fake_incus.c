@@ -48,17 +48,6 @@ static void store(struct fake_incus *incus, const char *key, json_t *record)
     json_object_set_new(incus->records, key, record);
 }
 
-static void fill_in(const struct fake_incus *incus, json_t *record)
-{
-    json_t *config = json_object_get(record, "config");
-    json_t *more = incus->fills_in != NULL ? json_loads(incus->fills_in, 0, NULL) : NULL;
-
-    if (more != NULL && json_object_get(record, "type") != NULL) {
-        json_object_update_missing(config, more);
-    }
-    json_decref(more);
-}
-
 static void post(struct fake_incus *incus, const struct target *target, const char *body,
                  struct fake_answer *answer)
 {
@@ -90,7 +79,6 @@ static void post(struct fake_incus *incus, const struct target *target, const ch
     } else if (json_object_get(incus->records, key) != NULL) {
         fake_error(answer, 409, "It already exists");
     } else {
-        fill_in(incus, record);
         store(incus, key, json_incref(record));
         answer->status = 201;
         answer->body = fake_sync("null");

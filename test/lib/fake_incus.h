@@ -18,7 +18,6 @@ struct fake_incus {
     /* What goes wrong; set before the first request. */
     unsigned n_interferences; /* So many PUTs find that somebody else was faster. */
     const char *refused_name; /* A name or listen address whose POST is a 400. */
-    const char *fills_in;     /* A JSON object: keys that the config of a new network gets. */
     size_t vanish_after;      /* Not 0: the socket is unlinked at that request. */
     unsigned hold;            /* POSTs of load balancers are held until there are so many. */
 };

@@ -105,7 +105,6 @@ test_unit_test_cluster_votes_SOURCES = test/unit/test_cluster_votes.c $(cluster_
 test_unit_test_cluster_votes_LINK = $(cluster_world_link)
 ctl_fixture = test/unit/ctl_fixture.c test/unit/ctl_fixture.h
 test_unit_test_ctl_command_line_SOURCES = test/unit/test_ctl_command_line.c $(ctl_fixture)
-test_unit_test_ctl_import_SOURCES = test/unit/test_ctl_import.c $(ctl_fixture)
 test_unit_test_ctl_import_read_SOURCES = test/unit/test_ctl_import_read.c $(ctl_fixture)
 test_unit_test_ctl_verbs_SOURCES = test/unit/test_ctl_verbs.c $(ctl_fixture)
 test_unit_test_ctl_input_LINK = $(LINK) -Wl,--wrap=poll

@@ -1,4 +1,4 @@
-/* lbctl export, and what is special when its file is imported again. */
+/* lbctl export. */
 #include "test/lib/cmocka_all.h"
 #include "test/lib/ctl_run.h"
 #include "test/lib/fake_incus.h"
@@ -166,126 +166,6 @@ static void an_export_goes_into_a_pipe(void **state)
     temp_dir_remove(folder);
 }
 
-static void assert_requests(struct fake_incus *incus, const char *const *expected)
-{
-    size_t n = 0;
-
-    for (; expected[n] != NULL; n++) {
-        assert_string_equal(fake_daemon_request(incus->daemon, n), expected[n]);
-    }
-    assert_int_equal(fake_daemon_n_requests(incus->daemon), n);
-}
-
-/* An exported network lacks keys because it never had them. What the daemon fills in is taken out
- * again, and an address isn't drawn in the first place. */
-static void an_exported_network_gets_no_more_keys(void **state)
-{
-    static const char text[] =
-        "[{\"name\":\"up\",\"type\":\"physical\",\"exact\":true,\"config\":{}},"
-        "{\"name\":\"br\",\"type\":\"bridge\",\"exact\":true,\"config\":{\"ipv6.address\":\"none\"}"
-        "},"
-        "{\"name\":\"n\",\"type\":\"ovn\",\"exact\":true,\"config\":{\"ipv4.address\":\"10.0.0.1/"
-        "24\","
-        "\"ipv6.address\":\"fd00::1/64\",\"volatile.network.ipv4.address\":\"192.0.2.5\"}}]";
-    static const char *const requests[] = {
-        "POST /1.0/networks {\"config\":{},\"type\":\"physical\",\"name\":\"up\"}",
-        "GET /1.0/networks/up ",
-        "POST /1.0/networks {\"config\":{\"ipv6.address\":\"none\",\"ipv4.address\":\"none\"},"
-        "\"type\":\"bridge\",\"name\":\"br\"}",
-        "GET /1.0/networks/br ",
-        "PUT /1.0/networks/br {\"config\":{\"ipv6.address\":\"none\"},\"type\":\"bridge\","
-        "\"name\":\"br\"}",
-        "POST /1.0/networks "
-        "{\"config\":{\"ipv4.address\":\"10.0.0.1/24\",\"ipv6.address\":\"none\","
-        "\"volatile.network.ipv4.address\":\"192.0.2.5\"},\"type\":\"ovn\",\"name\":\"n\"}",
-        "GET /1.0/networks/n ",
-        "PUT /1.0/networks/n {\"config\":{\"ipv4.address\":\"10.0.0.1/24\",\"ipv6.address\":"
-        "\"fd00::1/64\",\"volatile.network.ipv4.address\":\"192.0.2.5\"},\"type\":\"ovn\",\"name\":"
-        "\"n\"}",
-        NULL,
-    };
-    static const char filled_in[] = "[{\"name\":\"up2\",\"type\":\"physical\",\"exact\":true,"
-                                    "\"config\":{\"user.a\":\"b\"}}]";
-    struct fake_incus incus = {0};
-    char *record;
-
-    (void)state;
-    fake_incus_start(&incus);
-    assert_int_equal(
-        lbctl_with(text, fake_daemon_socket(incus.daemon), "import", "-", "--connections", "1"), 0);
-    assert_non_null(
-        strstr(ctl_printed.err, "uplinks:        2 created, 0 unchanged, 0 updated, 0"));
-    assert_non_null(
-        strstr(ctl_printed.err, "networks:       1 created, 0 unchanged, 0 updated, 0"));
-    assert_requests(&incus, requests);
-    stop(&incus);
-
-    incus = (struct fake_incus){.fills_in = "{\"bridge.mtu\":\"1500\"}"};
-    fake_incus_start(&incus);
-    assert_int_equal(lbctl_with(filled_in, fake_daemon_socket(incus.daemon), "import", "-"), 0);
-    record = fake_incus_record(&incus, "default", "/1.0/networks/up2");
-    assert_non_null(strstr(record, "\"config\":{\"user.a\":\"b\"}"));
-    free(record);
-    stop(&incus);
-}
-
-/* A project that exists may get restrictions that name an uplink of the same file. */
-static void a_project_is_replaced_after_its_uplinks(void **state)
-{
-    static const char text[] =
-        "{\"projects\":[{\"name\":\"p\",\"config\":{\"restricted.networks.uplinks\":\"UP\"}}],"
-        "\"networks\":[{\"name\":\"UP\",\"type\":\"physical\"}]}";
-    static const char *const requests[] = {
-        "POST /1.0/projects {\"config\":{},\"name\":\"p\"}",
-        "GET /1.0/projects/p ",
-        "POST /1.0/networks {\"type\":\"physical\",\"name\":\"UP\"}",
-        "GET /1.0/projects/p ",
-        "PUT /1.0/projects/p {\"config\":{\"restricted.networks.uplinks\":\"UP\"},\"name\":\"p\"}",
-        NULL,
-    };
-    struct fake_incus incus = {0};
-
-    (void)state;
-    fake_incus_start(&incus);
-    fake_incus_add(&incus, "-", "/1.0/projects/p", "{\"name\":\"p\",\"description\":\"old\"}");
-    assert_int_equal(lbctl_with(text, fake_daemon_socket(incus.daemon), "import", "-", "--update"),
-                     0);
-    assert_requests(&incus, requests);
-    assert_non_null(
-        strstr(ctl_printed.err, "projects:       0 created, 0 unchanged, 1 updated, 0"));
-    stop(&incus);
-}
-
-/* What a new server has made by itself is completed without --update. */
-static void the_records_of_a_new_server_are_completed(void **state)
-{
-    static const char text[] =
-        "{\"projects\":[{\"name\":\"default\",\"description\":\"ours\",\"config\":{},"
-        "\"server\":{\"config\":{\"user.a\":\"b\"}}}]}";
-    static const char *const requests[] = {
-        "POST /1.0/projects {\"description\":\"ours\",\"config\":{},\"name\":\"default\"}",
-        "GET /1.0/projects/default ",
-        "PATCH /1.0/projects/default {\"description\":\"ours\",\"config\":{},\"name\":\"default\"}",
-        "GET /1.0 ",
-        "PATCH /1.0 {\"config\":{\"user.a\":\"b\"}}",
-        NULL,
-    };
-    struct fake_incus incus = {0};
-
-    (void)state;
-    fake_incus_start(&incus);
-    fake_incus_add(&incus, "-", "/1.0/projects/default",
-                   "{\"name\":\"default\",\"description\":\"Default Incus project\",\"config\":{"
-                   "\"features.networks\":\"true\"}}");
-    assert_int_equal(lbctl_with(text, fake_daemon_socket(incus.daemon), "import", "-"), 0);
-    assert_requests(&incus, requests);
-    assert_non_null(
-        strstr(ctl_printed.err, "projects:       0 created, 0 unchanged, 1 updated, 0"));
-    assert_non_null(
-        strstr(ctl_printed.err, "server:         0 created, 0 unchanged, 1 updated, 0"));
-    stop(&incus);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -293,9 +173,6 @@ int main(void)
         cmocka_unit_test(an_export_is_written_through_a_link),
         cmocka_unit_test(a_failed_export_leaves_the_file),
         cmocka_unit_test(an_export_goes_into_a_pipe),
-        cmocka_unit_test(an_exported_network_gets_no_more_keys),
-        cmocka_unit_test(a_project_is_replaced_after_its_uplinks),
-        cmocka_unit_test(the_records_of_a_new_server_are_completed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

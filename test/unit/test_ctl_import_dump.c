@@ -1,6 +1,8 @@
 /* Dumps of Incus' database: what is read of them, what is in doubt, and that a
  * dump can do nothing but be one. */
-#include "ctl/files/import_dump.h"
+#include "ctl/args.h"
+#include "ctl/files/import_survey.h"
+#include "ctl/files/import_report.h"
 #include "test/lib/cmocka_all.h"
 
 #include <stdio.h>
@@ -40,25 +42,66 @@
 #define END                                                                                        \
     "DELETE FROM sqlite_sequence;\nINSERT INTO sqlite_sequence VALUES('projects',1);\nCOMMIT;\n"
 
+/* What the first walk over a dump finds. */
+struct dump_data {
+    struct import_record records[8];
+    size_t n_records;
+    json_t *inexact;
+    size_t records_max; /* Not 0: a survey with this limit walks instead, and keeps no records. */
+};
+
+static void dump_data_close(struct dump_data *data)
+{
+    for (size_t i = 0; i < data->n_records; i++) {
+        import_record_close(&data->records[i]);
+    }
+    json_decref(data->inexact);
+    *data = (struct dump_data){.n_records = 0};
+}
+
+static int keep(void *argument, struct import_record *record, struct lbstate_error *error)
+{
+    struct dump_data *data = argument;
+
+    (void)error;
+    assert_true(data->n_records < sizeof data->records / sizeof data->records[0]);
+    data->records[data->n_records++] = *record;
+    *record = (struct import_record){0};
+    return LBSTATE_OK;
+}
+
 /* Reads a dump from memory. */
-static int read_dump_n(struct import_data *data, const char *text, size_t size,
+static int read_dump_n(struct dump_data *data, const char *text, size_t size,
                        struct lbstate_error *error)
 {
-    FILE *in = fmemopen((char *)text, size, "r");
+    const struct arguments arguments = {.values[OPTION_INCUS_DUMP] = "", .format = FORMAT_JSON};
+    struct ctl ctl = {
+        .in = fmemopen((char *)text, size, "r"), .err = stderr, .arguments = &arguments};
+    struct import_file file = {.path = "-", .name = "standard input"};
+    struct import_survey survey = {.records_max = data->records_max};
+    struct import_report report;
+    struct import_walk walk = {
+        .ctl = &ctl, .project = "default", .visit = keep, .data = data, .report = &report};
     int rv;
 
-    assert_non_null(in);
-    rv = import_read_dump(data, "-", in, error);
-    fclose(in);
+    assert_non_null(ctl.in);
+    assert_int_equal(import_report_init(&report, &ctl, error), LBSTATE_OK);
+    rv = data->records_max != 0 ? import_survey(&survey, walk, &file, 1, error)
+                                : import_walk(&walk, &file, 1, error);
+    data->inexact = json_incref(report.notes[NOTE_INEXACT]);
+    import_survey_close(&survey);
+    import_report_close(&report);
+    import_file_close(&file);
+    fclose(ctl.in);
     return rv;
 }
 
-static int read_dump(struct import_data *data, const char *text, struct lbstate_error *error)
+static int read_dump(struct dump_data *data, const char *text, struct lbstate_error *error)
 {
     return read_dump_n(data, text, strlen(text), error);
 }
 
-static void assert_read(struct import_data *data, const char *text)
+static void assert_read(struct dump_data *data, const char *text)
 {
     struct lbstate_error error = {.message = ""};
 
@@ -73,8 +116,8 @@ static void assert_record(const struct import_record *record, const char *expect
     json_t *value = json_loads(expected, 0, NULL);
 
     assert_non_null(value);
-    if (!json_equal(record->record, value)) {
-        char *received = json_dumps(record->record, 0);
+    if (!json_equal(record->step.input.json, value)) {
+        char *received = json_dumps(record->step.input.json, 0);
 
         fail_msg("expected %s, got %s", expected, received);
     }
@@ -83,44 +126,46 @@ static void assert_record(const struct import_record *record, const char *expect
 
 static void rows_become_records(void **state)
 {
-    struct import_data data = {.n_records = 0};
+    struct dump_data data = {.n_records = 0};
 
     (void)state;
     assert_read(&data, SCHEMA ROWS END);
     assert_int_equal(data.n_records, 5);
-    assert_null(data.inexact);
+    assert_int_equal(json_array_size(data.inexact), 0);
 
-    assert_int_equal(data.records[0].kind, IMPORT_PROJECT);
-    assert_string_equal(data.records[0].name, "default");
-    assert_string_equal(data.records[0].place, "standard input: projects, id 1");
-    assert_record(&data.records[0],
-                  "{\"description\":\"it's\",\"config\":{\"features.networks\":\"true\"}}");
+    assert_int_equal(data.records[0].label.kind, IMPORT_PROJECT);
+    assert_string_equal(data.records[0].step.name, "default");
+    assert_string_equal(data.records[0].label.place, "standard input: projects, id 1");
+    assert_record(&data.records[0], "{\"name\":\"default\",\"description\":\"it's\",\"config\":{"
+                                    "\"features.networks\":\"true\"}}");
 
-    assert_int_equal(data.records[1].kind, IMPORT_UPLINK);
-    assert_string_equal(data.records[1].project, "default");
-    assert_record(&data.records[1], "{\"description\":\"\",\"type\":\"physical\",\"config\":{"
-                                    "\"ipv4.gateway\":\"192.0.2.1/24\",\"parent\":\"br-ext\"}}");
-    assert_int_equal(data.records[2].kind, IMPORT_NETWORK);
+    assert_int_equal(data.records[1].label.kind, IMPORT_UPLINK);
+    assert_string_equal(data.records[1].step.project, "default");
+    assert_record(&data.records[1],
+                  "{\"name\":\"UPLINK\",\"description\":\"\",\"type\":\"physical\",\"config\":{"
+                  "\"ipv4.gateway\":\"192.0.2.1/24\",\"parent\":\"br-ext\"}}");
+    assert_int_equal(data.records[2].label.kind, IMPORT_NETWORK);
 
-    assert_int_equal(data.records[3].kind, IMPORT_LOAD_BALANCER);
-    assert_string_equal(data.records[3].name, "192.0.2.9");
-    assert_string_equal(data.records[3].network, "ovn0");
-    assert_string_equal(data.records[3].project, "default");
-    assert_string_equal(data.records[3].place, "standard input: networks_load_balancers, id 7");
+    assert_int_equal(data.records[3].label.kind, IMPORT_LOAD_BALANCER);
+    assert_string_equal(data.records[3].step.name, "192.0.2.9");
+    assert_string_equal(data.records[3].step.network, "ovn0");
+    assert_string_equal(data.records[3].step.project, "default");
+    assert_string_equal(data.records[3].label.place,
+                        "standard input: networks_load_balancers, id 7");
     assert_record(&data.records[3],
                   "{\"listen_address\":\"192.0.2.9\",\"description\":\"x\",\"config\":{},"
-                  "\"backends\":[{\"name\":\"<b>\"}],\"ports\":null}");
+                  "\"backends\":[{\"name\":\"<b>\"}]}");
 
-    assert_int_equal(data.records[4].kind, IMPORT_FORWARD);
-    assert_string_equal(data.records[4].name, "192.0.2.8");
-    assert_string_equal(data.records[4].network, "ovn0");
-    assert_string_equal(data.records[4].project, "default");
-    assert_string_equal(data.records[4].place, "standard input: networks_forwards, id 5");
+    assert_int_equal(data.records[4].label.kind, IMPORT_FORWARD);
+    assert_string_equal(data.records[4].step.name, "192.0.2.8");
+    assert_string_equal(data.records[4].step.network, "ovn0");
+    assert_string_equal(data.records[4].step.project, "default");
+    assert_string_equal(data.records[4].label.place, "standard input: networks_forwards, id 5");
     assert_record(&data.records[4],
                   "{\"listen_address\":\"192.0.2.8\",\"description\":\"y\",\"config\":{"
                   "\"target_address\":\"10.0.0.1\"},\"ports\":[{\"listen_port\":\"80\",\"snat\":"
                   "false}]}");
-    import_data_close(&data);
+    dump_data_close(&data);
 }
 
 static void only_what_is_ambiguous_is_in_doubt(void **state)
@@ -152,7 +197,7 @@ static void only_what_is_ambiguous_is_in_doubt(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct import_data data = {.n_records = 0};
+        struct dump_data data = {.n_records = 0};
         char text[4096];
         const json_t *record;
         const char *read;
@@ -162,7 +207,7 @@ static void only_what_is_ambiguous_is_in_doubt(void **state)
                         "INSERT INTO projects_config VALUES(1,3,'user.a',%s);\n" END,
                  cases[i].value, cases[i].value);
         assert_read(&data, text);
-        record = data.records[0].record;
+        record = data.records[0].step.input.json;
         read = json_string_value(json_object_get(record, "description"));
         assert_string_equal(read, cases[i].expected);
         read = json_string_value(json_object_get(json_object_get(record, "config"), "user.a"));
@@ -179,7 +224,7 @@ static void only_what_is_ambiguous_is_in_doubt(void **state)
             assert_non_null(
                 strstr(json_string_value(json_object_get(note, "problem")), "user.a may not"));
         }
-        import_data_close(&data);
+        dump_data_close(&data);
     }
 }
 
@@ -188,15 +233,15 @@ static void keys_that_differ_between_members_are_told(void **state)
     static const char rows[] =
         SCHEMA ROWS "INSERT INTO networks_config VALUES(8,1,2,'parent','br-ext');\n"
                     "INSERT INTO networks_config VALUES(9,1,3,'parent','br-other');\n" END;
-    struct import_data data = {.n_records = 0};
+    struct dump_data data = {.n_records = 0};
     const json_t *config;
 
     (void)state;
     assert_read(&data, rows);
-    config = json_object_get(data.records[1].record, "config");
+    config = json_object_get(data.records[1].step.input.json, "config");
     assert_string_equal(json_string_value(json_object_get(config, "parent")), "br-ext");
     assert_int_equal(json_array_size(data.inexact), 1);
-    import_data_close(&data);
+    dump_data_close(&data);
 }
 
 /* Triggers, views and indexes of a dump are passed over. */
@@ -206,12 +251,12 @@ static void nothing_of_a_dump_runs_but_its_inserts(void **state)
         SCHEMA "CREATE TRIGGER t AFTER INSERT ON projects BEGIN DELETE FROM projects; END;\n"
                "CREATE VIEW v (a) AS SELECT load_extension('x');\n"
                "CREATE UNIQUE INDEX i ON networks (abs(id));\n" ROWS END;
-    struct import_data data = {.n_records = 0};
+    struct dump_data data = {.n_records = 0};
 
     (void)state;
     assert_read(&data, text);
     assert_int_equal(data.n_records, 5);
-    import_data_close(&data);
+    dump_data_close(&data);
 }
 
 /* They have their configs in a column, and views in the place of Incus' tables. */
@@ -240,29 +285,29 @@ static void dump_of_lbstate_has_configs(void **state)
         "CREATE TRIGGER t INSTEAD OF INSERT ON networks_forwards_config BEGIN"
         " DELETE FROM networks; END;\n"
         "COMMIT;\n";
-    struct import_data data = {.n_records = 0};
+    struct dump_data data = {.n_records = 0};
     const json_t *config;
 
     (void)state;
     assert_read(&data, text);
     assert_int_equal(data.n_records, 4);
-    config = json_object_get(data.records[2].record, "config");
+    config = json_object_get(data.records[2].step.input.json, "config");
     assert_string_equal(json_string_value(json_object_get(config, "user.\"a")), "b");
-    config = json_object_get(data.records[3].record, "config");
+    config = json_object_get(data.records[3].step.input.json, "config");
     assert_string_equal(json_string_value(json_object_get(config, "target_address")), "10.0.0.1");
-    import_data_close(&data);
+    dump_data_close(&data);
 }
 
 static void assert_refused_n(const char *text, size_t size, const char *words)
 {
-    struct import_data data = {.n_records = 0};
+    struct dump_data data = {.n_records = 0};
     struct lbstate_error error = {.message = ""};
 
     assert_int_equal(read_dump_n(&data, text, size, &error), LBSTATE_REFUSED);
     if (strstr(error.message, words) == NULL) {
         fail_msg("%.2000s: expected %s, got: %s", text, words, error.message);
     }
-    import_data_close(&data);
+    dump_data_close(&data);
 }
 
 static void what_is_no_dump_is_refused(void **state)
@@ -329,29 +374,65 @@ static void what_is_no_dump_is_refused(void **state)
     assert_refused_n(SCHEMA "\0" END, sizeof SCHEMA + sizeof END - 1, "NUL");
 }
 
+/* Pending networks, and types that lbstate lacks. */
+static void some_networks_are_left_out(void **state)
+{
+    struct dump_data data = {.n_records = 0};
+
+    (void)state;
+    assert_read(&data, SCHEMA "INSERT INTO projects VALUES(1,'default','');\n"
+                              "INSERT INTO networks VALUES(1,1,'pending','',0,0);\n"
+                              "INSERT INTO networks VALUES(2,1,'macvlan','',1,1);\n"
+                              "INSERT INTO networks VALUES(3,1,'lan','',1,100);\n" END);
+    assert_int_equal(data.n_records, 4);
+    assert_true(data.records[1].is_left_out);
+    assert_true(data.records[2].is_left_out);
+    assert_false(data.records[3].is_left_out);
+    dump_data_close(&data);
+}
+
+/* The loader looks for the end of a statement at semicolons. */
+static void a_text_may_have_many_semicolons(void **state)
+{
+    struct dump_data data = {.n_records = 0};
+    struct buffer text = {0};
+
+    (void)state;
+    buffer_append_string(&text, SCHEMA "INSERT INTO projects VALUES(2,'p','");
+    for (size_t i = 0; i < 200000; i++) {
+        buffer_append_string(&text, ");\n");
+    }
+    buffer_append_string(&text, "');\n" ROWS END);
+    assert_non_null(buffer_string(&text));
+    assert_read(&data, text.data);
+    assert_int_equal(data.n_records, 6);
+    assert_int_equal(
+        json_string_length(json_object_get(data.records[1].step.input.json, "description")),
+        600000);
+    dump_data_close(&data);
+    buffer_close(&text);
+}
+
 static void sizes_have_limits(void **state)
 {
     static const char before[] = SCHEMA "INSERT INTO projects VALUES(1,'x','";
     static const char after[] = "');\n" END;
     const size_t size = 16 * 1024 * 1024;
-    struct import_data data = {.file_size_max = sizeof(SCHEMA ROWS END) - 1};
+    struct dump_data data = {.records_max = 5};
     struct lbstate_error error = {.message = ""};
     char *text = malloc(sizeof before + size + sizeof after);
 
     (void)state;
     assert_read(&data, SCHEMA ROWS END);
-    import_data_close(&data);
-    data.file_size_max = sizeof(SCHEMA ROWS END) - 2;
+    dump_data_close(&data);
+    data.records_max = 4;
     assert_int_equal(read_dump(&data, SCHEMA ROWS END, &error), LBSTATE_TOO_LARGE);
-    import_data_close(&data);
-    data.records_max = 3;
-    assert_int_equal(read_dump(&data, SCHEMA ROWS END, &error), LBSTATE_TOO_LARGE);
-    import_data_close(&data);
+    dump_data_close(&data);
 
     assert_non_null(text);
     memcpy(text, before, sizeof before - 1);
     memset(text + sizeof before - 1, 'x', size);
-    strcpy(text + sizeof before - 1 + size, after);
+    memcpy(text + sizeof before - 1 + size, after, sizeof after);
     assert_refused_n(text, strlen(text), "too big");
     free(text);
 }
@@ -365,6 +446,8 @@ int main(void)
         cmocka_unit_test(nothing_of_a_dump_runs_but_its_inserts),
         cmocka_unit_test(dump_of_lbstate_has_configs),
         cmocka_unit_test(what_is_no_dump_is_refused),
+        cmocka_unit_test(some_networks_are_left_out),
+        cmocka_unit_test(a_text_may_have_many_semicolons),
         cmocka_unit_test(sizes_have_limits),
     };
 

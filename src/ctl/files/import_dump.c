@@ -4,69 +4,81 @@
 #include "ctl/files/import_dump.h"
 
 #include "base/utf8.h"
+#include "ctl/files/import_report.h"
 
+#include <assert.h>
+#include <errno.h>
 #include <string.h>
 
 /* The state of reading a dump. */
 struct dump_reader {
-    struct import_data *data;
+    struct import_walk *walk;
     const char *file;
-    struct import_dump dump;
-    bool has_members; /* Incus only: keys of networks may have a value for each member. */
-    bool has_configs; /* Load balancers and forwards have their config in a column. */
-    json_t *records;  /* An array that owns the records. */
+    struct import_dump *dump;
+    /* Prepared once for each table: they get the config and the owner of a row's id. */
+    sqlite3_stmt *config;
+    sqlite3_stmt *owner; /* NULL: the dump has no owners. */
     struct lbstate_error *error;
 };
 
-/* A row that is converted to a record. */
+/* A row that is converted to a record. Names are borrowed from its statement. */
 struct dump_row {
     sqlite3_int64 id;
     const char *name; /* The name of the record. */
-    const char *path; /* "TABLE, id N". */
+    char path[64];    /* "TABLE, id N". */
+    struct import_source source;
     json_t *object;
 };
 
 static int wrong(struct dump_reader *reader, const struct dump_row *row, const char *what)
 {
-    return ctl_fail(reader->error, LBSTATE_REFUSED, "%s: %s: %s. Nothing was sent",
-                    import_file_name(reader->file), row->path, what);
+    return ctl_fail(reader->error, LBSTATE_REFUSED, "%s: %s: %s", reader->file, row->path, what);
 }
 
 static int fail_sql(struct dump_reader *reader)
 {
-    if (sqlite3_errcode(reader->dump.db) == SQLITE_NOMEM) {
+    if (sqlite3_errcode(reader->dump->db) == SQLITE_NOMEM) {
         return ctl_no_memory(reader->error);
     }
     return ctl_fail(reader->error, LBSTATE_REFUSED,
-                    "%s isn't a dump of an Incus or lbstate database: %s. Nothing was sent",
-                    import_file_name(reader->file), sqlite3_errmsg(reader->dump.db));
+                    "%s isn't a dump of an Incus or lbstate database: %s", reader->file,
+                    sqlite3_errmsg(reader->dump->db));
 }
 
 static int prepare(struct dump_reader *reader, const char *sql, sqlite3_stmt **ret_stmt)
 {
-    return sqlite3_prepare_v2(reader->dump.db, sql, -1, ret_stmt, NULL) == SQLITE_OK
+    return sqlite3_prepare_v2(reader->dump->db, sql, -1, ret_stmt, NULL) == SQLITE_OK
                ? LBSTATE_OK
                : fail_sql(reader);
+}
+
+/* COLUMN may be NULL, to ask for the table. */
+static bool has_column(const struct dump_reader *reader, const char *table, const char *column)
+{
+    return sqlite3_table_column_metadata(reader->dump->db, NULL, table, column, NULL, NULL, NULL,
+                                         NULL, NULL) == SQLITE_OK;
 }
 
 /* Notes that MEMBER of the record may differ from the original, for the reason WHAT. */
 static int note_inexact(struct dump_reader *reader, const struct dump_row *row, const char *member,
                         const char *what)
 {
-    struct import_data *data = reader->data;
-    const char *place =
-        arena_printf(&data->arena, "%s: %s", import_file_name(reader->file), row->path);
-    const char *problem = arena_printf(&data->arena, "%s may not be exact: %s", member, what);
+    struct buffer place = {0};
+    struct buffer problem = {0};
+    int rv;
 
-    if (data->inexact == NULL) {
-        data->inexact = json_array();
+    if (reader->walk->report == NULL) {
+        return LBSTATE_OK;
     }
-    if (place == NULL || problem == NULL ||
-        json_array_append_new(data->inexact, json_pack("{s:s, s:s, s:s}", "place", place, "name",
-                                                       row->name, "problem", problem)) != 0) {
-        return ctl_no_memory(reader->error);
-    }
-    return LBSTATE_OK;
+    buffer_printf(&place, "%s: %s", reader->file, row->path);
+    buffer_printf(&problem, "%s may not be exact: %s", member, what);
+    rv = buffer_string(&place) != NULL && buffer_string(&problem) != NULL
+             ? import_report_note(reader->walk->report, NOTE_INEXACT, place.data, row->name,
+                                  problem.data, reader->error)
+             : ctl_no_memory(reader->error);
+    buffer_close(&place);
+    buffer_close(&problem);
+    return rv;
 }
 
 /* Reads a column as a JSON string; NULL becomes "". MEMBER is its name in the record. */
@@ -82,7 +94,7 @@ static int read_text(struct dump_reader *reader, const struct dump_row *row, sql
     if (text != NULL && !utf8_valid(text, size)) {
         return wrong(reader, row, "a text in it isn't UTF-8");
     }
-    if (text != NULL && import_dump_is_ambiguous(&reader->dump, text, size) &&
+    if (text != NULL && import_dump_is_ambiguous(reader->dump, text, size) &&
         note_inexact(reader, row, member,
                      "the text has line ends and maybe also the characters \\n"
                      " or \\r, which a dump writes in the same way. All of them were imported as "
@@ -93,7 +105,7 @@ static int read_text(struct dump_reader *reader, const struct dump_row *row, sql
     return *ret_text != NULL ? LBSTATE_OK : ctl_no_memory(reader->error);
 }
 
-/* Reads a column that must have a name. RET_NAME is in the arena. */
+/* Reads a column that must have a name. RET_NAME is borrowed from STMT. */
 static int read_name(struct dump_reader *reader, const struct dump_row *row, sqlite3_stmt *stmt,
                      int column, const char *what, const char **ret_name)
 {
@@ -103,8 +115,8 @@ static int read_name(struct dump_reader *reader, const struct dump_row *row, sql
     if (text == NULL || size == 0 || strlen(text) != size || !utf8_valid(text, size)) {
         return wrong(reader, row, what);
     }
-    *ret_name = arena_strdup(&reader->data->arena, text);
-    return *ret_name != NULL ? LBSTATE_OK : ctl_no_memory(reader->error);
+    *ret_name = text;
+    return LBSTATE_OK;
 }
 
 static int set_text(struct dump_reader *reader, const struct dump_row *row, sqlite3_stmt *stmt,
@@ -119,7 +131,7 @@ static int set_text(struct dump_reader *reader, const struct dump_row *row, sqli
     return rv;
 }
 
-/* Reads a column with JSON: backends or ports. */
+/* Reads a column with JSON: backends, ports or members. */
 static int set_list(struct dump_reader *reader, const struct dump_row *row, sqlite3_stmt *stmt,
                     int column, const char *member)
 {
@@ -141,7 +153,7 @@ static int set_list(struct dump_reader *reader, const struct dump_row *row, sqli
 static int add_config_pair(struct dump_reader *reader, const struct dump_row *row,
                            sqlite3_stmt *stmt, json_t *config)
 {
-    const char *key;
+    const char *key = NULL;
     const json_t *before;
     json_t *value = NULL;
     int rv = read_name(reader, row, stmt, 0, "a config key must have a name", &key);
@@ -165,222 +177,244 @@ static int add_config_pair(struct dump_reader *reader, const struct dump_row *ro
     return rv;
 }
 
-static int set_config(struct dump_reader *reader, const struct dump_row *row, const char *sql)
+static int bind_id(struct dump_reader *reader, const struct dump_row *row, sqlite3_stmt *stmt)
+{
+    return sqlite3_reset(stmt) == SQLITE_OK && sqlite3_bind_int64(stmt, 1, row->id) == SQLITE_OK
+               ? LBSTATE_OK
+               : fail_sql(reader);
+}
+
+static int set_config(struct dump_reader *reader, const struct dump_row *row)
 {
     json_t *config = json_object();
-    sqlite3_stmt *stmt = NULL;
     int step = SQLITE_ROW;
-    int rv = prepare(reader, sql, &stmt);
+    int rv = json_object_set_new(row->object, "config", config) == 0
+                 ? bind_id(reader, row, reader->config)
+                 : ctl_no_memory(reader->error);
 
-    if (config == NULL || json_object_set_new(row->object, "config", config) != 0) {
-        rv = ctl_no_memory(reader->error);
+    while (rv == LBSTATE_OK && (step = sqlite3_step(reader->config)) == SQLITE_ROW) {
+        rv = add_config_pair(reader, row, reader->config, config);
     }
-    if (rv == LBSTATE_OK && sqlite3_bind_int64(stmt, 1, row->id) != SQLITE_OK) {
-        rv = fail_sql(reader);
+    return rv == LBSTATE_OK && step != SQLITE_DONE ? fail_sql(reader) : rv;
+}
+
+static int set_owner(struct dump_reader *reader, const struct dump_row *row)
+{
+    int rv = bind_id(reader, row, reader->owner);
+    int step = rv == LBSTATE_OK ? sqlite3_step(reader->owner) : SQLITE_DONE;
+
+    if (step == SQLITE_ROW) {
+        return set_text(reader, row, reader->owner, 0, "owner");
     }
-    while (rv == LBSTATE_OK && (step = sqlite3_step(stmt)) == SQLITE_ROW) {
-        rv = add_config_pair(reader, row, stmt, config);
-    }
-    if (rv == LBSTATE_OK && step != SQLITE_DONE) {
-        rv = fail_sql(reader);
-    }
-    sqlite3_finalize(stmt);
-    return rv;
+    return step == SQLITE_DONE ? rv : fail_sql(reader);
 }
 
 /* -- The kinds ---------------------------------------------------------------
- * Each sets the object of ROW from columns 1 on, and what the record needs. */
+ * The columns begin with id, name and description. Each function reads the further ones. */
 
-typedef int (*read_row)(struct dump_reader *reader, struct dump_row *row, sqlite3_stmt *stmt,
-                        struct import_record *record);
+typedef int (*read_row)(struct dump_reader *reader, struct dump_row *row, sqlite3_stmt *stmt);
 
-static int read_project(struct dump_reader *reader, struct dump_row *row, sqlite3_stmt *stmt,
-                        struct import_record *record)
+static int read_group(struct dump_reader *reader, struct dump_row *row, sqlite3_stmt *stmt)
 {
-    static const char config[] =
-        "SELECT key, value FROM projects_config WHERE project_id = ? ORDER BY key";
-    int rv = read_name(reader, row, stmt, 1, "a project must have a name", &record->name);
-
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
-    row->name = record->name;
-    record->kind = IMPORT_PROJECT;
-    rv = set_text(reader, row, stmt, 2, "description");
-    return rv == LBSTATE_OK ? set_config(reader, row, config) : rv;
+    return set_list(reader, row, stmt, 3, "members");
 }
 
-static int read_network(struct dump_reader *reader, struct dump_row *row, sqlite3_stmt *stmt,
-                        struct import_record *record)
+static int read_network(struct dump_reader *reader, struct dump_row *row, sqlite3_stmt *stmt)
 {
-    /* In the order of Incus' numbers. */
-    static const char *const types[] = {"bridge", "macvlan", "sriov", "ovn", "physical"};
-    const char *config =
-        reader->has_members
-            ? "SELECT key, value FROM networks_config WHERE network_id = ? ORDER BY key, node_id"
-            : "SELECT key, value FROM networks_config WHERE network_id = ? ORDER BY key";
-    sqlite3_int64 type = sqlite3_column_int64(stmt, 4);
-    int rv = read_name(reader, row, stmt, 1, "a network must have a name", &record->name);
+    int rv = read_name(reader, row, stmt, 3, "its project isn't in the dump", &row->source.project);
 
-    row->name = record->name;
-    if (rv == LBSTATE_OK) {
-        rv = read_name(reader, row, stmt, 2, "its project isn't in the dump", &record->project);
-    }
-    if (rv == LBSTATE_OK && (sqlite3_column_type(stmt, 4) != SQLITE_INTEGER || type < 0 ||
-                             type >= (sqlite3_int64)(sizeof types / sizeof types[0]))) {
+    if (rv == LBSTATE_OK && sqlite3_column_type(stmt, 4) == SQLITE_NULL) {
         rv = wrong(reader, row, "the type of the network is unknown");
     }
     if (rv == LBSTATE_OK) {
-        record->kind = type == 3 ? IMPORT_NETWORK : IMPORT_UPLINK;
-        rv = json_object_set_new(row->object, "type", json_string(types[type])) == 0
-                 ? set_text(reader, row, stmt, 3, "description")
-                 : ctl_no_memory(reader->error);
+        rv = set_text(reader, row, stmt, 4, "type");
     }
-    return rv == LBSTATE_OK ? set_config(reader, row, config) : rv;
+    return rv == LBSTATE_OK ? set_text(reader, row, stmt, 5, "status") : rv;
 }
 
-/* Reads the columns that load balancers and forwards share. */
-static int read_frontend(struct dump_reader *reader, struct dump_row *row, sqlite3_stmt *stmt,
-                         struct import_record *record)
+static int read_forward(struct dump_reader *reader, struct dump_row *row, sqlite3_stmt *stmt)
 {
-    int rv = read_name(reader, row, stmt, 1, "it must have a listen address", &record->name);
+    int rv = read_name(reader, row, stmt, 3, "its network isn't in the dump", &row->source.network);
 
-    row->name = record->name;
     if (rv == LBSTATE_OK) {
-        rv = read_name(reader, row, stmt, 2, "its network isn't in the dump", &record->network);
-    }
-    if (rv == LBSTATE_OK) {
-        rv = read_name(reader, row, stmt, 3, "its project isn't in the dump", &record->project);
-    }
-    if (rv == LBSTATE_OK) {
-        rv = set_text(reader, row, stmt, 1, "listen_address");
-    }
-    if (rv == LBSTATE_OK) {
-        rv = set_text(reader, row, stmt, 4, "description");
+        rv = read_name(reader, row, stmt, 4, "its project isn't in the dump", &row->source.project);
     }
     return rv == LBSTATE_OK ? set_list(reader, row, stmt, 5, "ports") : rv;
 }
 
-static int read_load_balancer(struct dump_reader *reader, struct dump_row *row, sqlite3_stmt *stmt,
-                              struct import_record *record)
+static int read_load_balancer(struct dump_reader *reader, struct dump_row *row, sqlite3_stmt *stmt)
 {
-    const char *config = reader->has_configs
-                             ? "SELECT key, value FROM json_each((SELECT config FROM "
-                               "networks_load_balancers WHERE id = ?))"
-                             : "SELECT key, value FROM networks_load_balancers_config WHERE "
-                               "network_load_balancer_id = ? ORDER BY key";
-    int rv = read_frontend(reader, row, stmt, record);
+    int rv = read_forward(reader, row, stmt);
 
-    record->kind = IMPORT_LOAD_BALANCER;
+    return rv == LBSTATE_OK ? set_list(reader, row, stmt, 6, "backends") : rv;
+}
+
+#define SETTINGS "FROM config WHERE key NOT IN ('cluster.https_address', 'core.https_address')"
+
+/* False if there is only the group that each server has. */
+#define ARE_GROUPS_USED                                                                            \
+    "(EXISTS (SELECT 1 FROM cluster_groups WHERE description != 'Default cluster group')"          \
+    " OR (SELECT count(*) FROM cluster_groups) > 1 OR EXISTS (SELECT 1 FROM "                      \
+    "cluster_groups_config))"
+
+#define NETWORKS(STATUS)                                                                           \
+    "SELECT n.id, n.name, n.description, p.name, CASE n.type WHEN 0 THEN 'bridge'"                 \
+    " WHEN 1 THEN 'macvlan' WHEN 2 THEN 'sriov' WHEN 3 THEN 'ovn' WHEN 4 THEN 'physical'"          \
+    " WHEN 100 THEN 'lan' END, " STATUS " FROM networks AS n"                                      \
+    " LEFT JOIN projects AS p ON p.id = n.project_id ORDER BY n.id"
+
+#define FRONTENDS(TABLE, MORE)                                                                     \
+    "SELECT f.id, f.listen_address, f.description, n.name, p.name, f.ports" MORE " FROM " TABLE    \
+    " AS f LEFT JOIN networks AS n ON n.id = f.network_id"                                         \
+    " LEFT JOIN projects AS p ON p.id = n.project_id ORDER BY f.id"
+
+#define CONFIG_TABLE(TABLE, ID)                                                                    \
+    "SELECT key, value FROM " TABLE "_config WHERE " ID " = ? ORDER BY key"
+
+#define CONFIG_COLUMN(TABLE)                                                                       \
+    "SELECT key, value FROM json_each((SELECT config FROM " TABLE " WHERE id = ?))"
+
+struct table {
+    const char *name;
+    enum file_kind_id kind;
+    const char *rows;
+    const char *config;
+    const char *nameless; /* The message for a row without a name. */
+    read_row read;        /* NULL: there are no further columns. */
+};
+
+static int add_row(struct dump_reader *reader, const struct table *table, sqlite3_stmt *stmt)
+{
+    const char *name_field = file_kinds[table->kind].name_field;
+    struct dump_row row = {.id = sqlite3_column_int64(stmt, 0), .name = "server"};
+    struct input input = {.json = json_object(), .file = reader->file};
+    int rv = input.json != NULL ? LBSTATE_OK : ctl_no_memory(reader->error);
+
+    snprintf(row.path, sizeof row.path, "%s, id %lld", table->name, (long long)row.id);
+    row.source = (struct import_source){.kind = table->kind, .path = row.path};
+    row.object = input.json;
+    if (rv == LBSTATE_OK && name_field != NULL) {
+        rv = read_name(reader, &row, stmt, 1, table->nameless, &row.name);
+        if (rv == LBSTATE_OK) {
+            rv = set_text(reader, &row, stmt, 1, name_field);
+        }
+        if (rv == LBSTATE_OK) {
+            rv = set_text(reader, &row, stmt, 2, "description");
+        }
+    }
+    if (rv == LBSTATE_OK && table->read != NULL) {
+        rv = table->read(reader, &row, stmt);
+    }
     if (rv == LBSTATE_OK) {
-        rv = set_list(reader, row, stmt, 6, "backends");
+        rv = set_config(reader, &row);
     }
-    return rv == LBSTATE_OK ? set_config(reader, row, config) : rv;
-}
-
-static int read_forward(struct dump_reader *reader, struct dump_row *row, sqlite3_stmt *stmt,
-                        struct import_record *record)
-{
-    const char *config = reader->has_configs ? "SELECT key, value FROM json_each((SELECT config "
-                                               "FROM networks_forwards WHERE id = ?))"
-                                             : "SELECT key, value FROM networks_forwards_config "
-                                               "WHERE network_forward_id = ? ORDER BY key";
-    int rv = read_frontend(reader, row, stmt, record);
-
-    record->kind = IMPORT_FORWARD;
-    return rv == LBSTATE_OK ? set_config(reader, row, config) : rv;
-}
-
-static int add_row(struct dump_reader *reader, const char *table, sqlite3_stmt *stmt, read_row read)
-{
-    struct import_record record = {.record = NULL};
-    struct dump_row row = {.id = sqlite3_column_int64(stmt, 0)};
-    int rv;
-
-    row.path = arena_printf(&reader->data->arena, "%s, id %lld", table, (long long)row.id);
-    row.object = json_object();
-    if (json_array_append_new(reader->records, row.object) != 0 || row.path == NULL) {
-        return ctl_no_memory(reader->error);
+    if (rv == LBSTATE_OK && reader->owner != NULL) {
+        rv = set_owner(reader, &row);
     }
-    record.record = row.object;
-    rv = read(reader, &row, stmt, &record);
-    return rv == LBSTATE_OK
-               ? import_add(reader->data, reader->file, &record, row.path, reader->error)
-               : rv;
+    if (rv == LBSTATE_OK) {
+        rv = import_offer(reader->walk, &row.source, &input, reader->error);
+    }
+    input_close(&input);
+    return rv;
 }
 
-static int add_table(struct dump_reader *reader, const char *table, const char *sql, read_row read)
+static int add_table(struct dump_reader *reader, const struct table *table)
 {
+    char owners[64];
+    char sql[128];
     sqlite3_stmt *stmt = NULL;
-    int step = SQLITE_ROW;
-    int rv = prepare(reader, sql, &stmt);
+    int step = SQLITE_DONE;
+    int rv = prepare(reader, table->rows, &stmt);
 
+    if (rv == LBSTATE_OK) {
+        rv = prepare(reader, table->config, &reader->config);
+    }
+    snprintf(owners, sizeof owners, "%s_owners", table->name);
+    snprintf(sql, sizeof sql, "SELECT owner FROM %s WHERE id = ?", owners);
+    if (rv == LBSTATE_OK && has_column(reader, owners, NULL)) {
+        rv = prepare(reader, sql, &reader->owner);
+    }
     while (rv == LBSTATE_OK && (step = sqlite3_step(stmt)) == SQLITE_ROW) {
-        rv = add_row(reader, table, stmt, read);
+        rv = add_row(reader, table, stmt);
     }
     if (rv == LBSTATE_OK && step != SQLITE_DONE) {
         rv = fail_sql(reader);
     }
     sqlite3_finalize(stmt);
+    sqlite3_finalize(reader->config);
+    sqlite3_finalize(reader->owner);
+    reader->config = reader->owner = NULL;
     return rv;
 }
 
 static int add_tables(struct dump_reader *reader)
 {
-    static const struct {
-        const char *name;
-        const char *sql;
-        read_row read;
-    } tables[] = {
-        {"projects", "SELECT id, name, description FROM projects ORDER BY id", read_project},
-        {"networks",
-         "SELECT n.id, n.name, p.name, n.description, n.type FROM networks AS n"
-         " LEFT JOIN projects AS p ON p.id = n.project_id ORDER BY n.id",
-         read_network},
-        {"networks_load_balancers",
-         "SELECT l.id, l.listen_address, n.name, p.name, l.description, l.ports, l.backends"
-         " FROM networks_load_balancers AS l LEFT JOIN networks AS n ON n.id = l.network_id"
-         " LEFT JOIN projects AS p ON p.id = n.project_id ORDER BY l.id",
-         read_load_balancer},
-        {"networks_forwards",
-         "SELECT f.id, f.listen_address, n.name, p.name, f.description, f.ports"
-         " FROM networks_forwards AS f LEFT JOIN networks AS n ON n.id = f.network_id"
-         " LEFT JOIN projects AS p ON p.id = n.project_id ORDER BY f.id",
-         read_forward},
+    const bool has_members = has_column(reader, "networks_config", "node_id");
+    const bool has_configs = has_column(reader, "networks_load_balancers", "config");
+    /* The settings and groups of Incus are about its instances and hosts. */
+    const bool is_of_lbstate = has_column(reader, "cluster_members", "groups");
+    const struct table tables[] = {
+        {"projects", FILE_KIND_PROJECT, "SELECT id, name, description FROM projects ORDER BY id",
+         CONFIG_TABLE("projects", "project_id"), "a project must have a name", NULL},
+        {"networks", FILE_KIND_NETWORK,
+         has_column(reader, "networks", "state")
+             ? NETWORKS("CASE n.state WHEN 0 THEN 'Pending' WHEN 2 THEN 'Errored' END")
+             : NETWORKS("NULL"),
+         has_members ? CONFIG_TABLE("networks", "network_id") ", node_id"
+                     : CONFIG_TABLE("networks", "network_id"),
+         "a network must have a name", read_network},
+        {"networks_load_balancers", FILE_KIND_LOAD_BALANCER,
+         FRONTENDS("networks_load_balancers", ", f.backends"),
+         has_configs ? CONFIG_COLUMN("networks_load_balancers")
+                     : CONFIG_TABLE("networks_load_balancers", "network_load_balancer_id"),
+         "it must have a listen address", read_load_balancer},
+        {"networks_forwards", FILE_KIND_FORWARD, FRONTENDS("networks_forwards", ""),
+         has_configs ? CONFIG_COLUMN("networks_forwards")
+                     : CONFIG_TABLE("networks_forwards", "network_forward_id"),
+         "it must have a listen address", read_forward},
+        {"cluster_groups", FILE_KIND_CLUSTER_GROUP,
+         "SELECT id, name, description, (SELECT json_group_array(name) FROM cluster_members"
+         " WHERE g.name IN (SELECT value FROM json_each(\"groups\")))"
+         " FROM cluster_groups AS g WHERE " ARE_GROUPS_USED " ORDER BY id",
+         CONFIG_TABLE("cluster_groups", "cluster_group_id"), "a group must have a name",
+         read_group},
+        {"config", FILE_KIND_SERVER, "SELECT id " SETTINGS " ORDER BY id LIMIT 1",
+         "SELECT key, value " SETTINGS " AND id >= ? ORDER BY key", NULL, NULL},
     };
     int rv = LBSTATE_OK;
 
+    reader->walk->file->is_backup = is_of_lbstate;
     for (size_t i = 0; rv == LBSTATE_OK && i < sizeof tables / sizeof tables[0]; i++) {
-        rv = add_table(reader, tables[i].name, tables[i].sql, tables[i].read);
+        if (import_wants(reader->walk, tables[i].kind) &&
+            (is_of_lbstate || tables[i].kind >= FILE_KIND_PROJECT)) {
+            rv = add_table(reader, &tables[i]);
+        }
     }
     return rv;
 }
 
-int import_read_dump(struct import_data *data, const char *file, FILE *in,
-                     struct lbstate_error *error)
+static int load(struct ctl *ctl, struct import_file *file, struct lbstate_error *error)
 {
-    struct dump_reader reader = {.data = data, .file = file, .error = error};
-    struct buffer text = {0};
-    int rv = import_read_text(data, file, in, &text, error);
+    FILE *in = strcmp(file->path, "-") == 0 ? ctl->in : fopen(file->path, "re");
+    int rv;
 
-    if (rv == LBSTATE_OK) {
-        rv = import_dump_open(import_file_name(file), &text, &reader.dump, error);
+    if (in == NULL) {
+        return ctl_fail(error, LBSTATE_REFUSED, "%s: %s", file->name, strerror(errno));
     }
-    buffer_close(&text);
-    if (rv != LBSTATE_OK) {
-        return rv;
+    rv = import_dump_new(file->name, in, &file->dump, error);
+    if (in != ctl->in) {
+        fclose(in);
     }
-    reader.records = json_array();
-    rv = import_keep(data, reader.records, error);
-    if (rv == LBSTATE_OK) {
-        reader.has_members =
-            sqlite3_table_column_metadata(reader.dump.db, NULL, "networks_config", "node_id", NULL,
-                                          NULL, NULL, NULL, NULL) == SQLITE_OK;
-        reader.has_configs =
-            sqlite3_table_column_metadata(reader.dump.db, NULL, "networks_load_balancers", "config",
-                                          NULL, NULL, NULL, NULL, NULL) == SQLITE_OK;
-        rv = add_tables(&reader);
-    }
-    import_dump_close(&reader.dump);
     return rv;
+}
+
+int import_read_dump(struct import_walk *walk, struct lbstate_error *error)
+{
+    struct import_file *file = walk->file;
+    int rv = file->dump == NULL ? load(walk->ctl, file, error) : LBSTATE_OK;
+    struct dump_reader reader = {
+        .walk = walk, .file = file->name, .dump = file->dump, .error = error};
+
+    assert((rv == LBSTATE_OK) == (file->dump != NULL));
+    return rv == LBSTATE_OK ? add_tables(&reader) : rv;
 }

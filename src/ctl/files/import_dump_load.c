@@ -1,15 +1,23 @@
 /* Loads a dump into SQLite, with limits on what it may do. */
 #include "ctl/files/import_dump.h"
 
+#include "base/buffer.h"
 #include "base/utf8.h"
+#include "ctl/io/text.h"
 
+#include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 /* Larger than any value or statement of Incus, and than any body that lbstated accepts. */
 #define VALUE_SIZE_MAX     (16 * 1024 * 1024)
 #define STATEMENT_SIZE_MAX (32 * 1024 * 1024)
+#define SCANS_MAX          16 /* Of one statement; see load(). */
 #define DEPTH_MAX          10 /* For replace(replace('...', ...), ...). */
+
+/* The temporary file is created only when the dump exceeds a cache of 8 MiB. */
+#define SETTINGS "PRAGMA cache_size = -8192; PRAGMA journal_mode = OFF"
 
 static bool is_one_of(const char *name, const char *const *names)
 {
@@ -131,8 +139,7 @@ static int fail_sql(const char *file, const struct import_dump *dump, struct lbs
     if (sqlite3_errcode(dump->db) == SQLITE_NOMEM) {
         return ctl_no_memory(error);
     }
-    return ctl_fail(error, LBSTATE_REFUSED, "%s: %s. Nothing was sent", file,
-                    sqlite3_errmsg(dump->db));
+    return ctl_fail(error, LBSTATE_REFUSED, "%s: %s", file, sqlite3_errmsg(dump->db));
 }
 
 static int harden(const char *file, struct import_dump *dump, struct lbstate_error *error)
@@ -147,7 +154,8 @@ static int harden(const char *file, struct import_dump *dump, struct lbstate_err
             return fail_sql(file, dump, error);
         }
     }
-    if (sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL) != SQLITE_OK ||
+    if (sqlite3_exec(db, SETTINGS, NULL, NULL, NULL) != SQLITE_OK ||
+        sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL) != SQLITE_OK ||
         sqlite3_create_function(db, "replace", 3, SQLITE_UTF8, dump->ambiguous, sql_replace, NULL,
                                 NULL) != SQLITE_OK ||
         sqlite3_set_authorizer(db, authorize, NULL) != SQLITE_OK) {
@@ -161,14 +169,14 @@ static int harden(const char *file, struct import_dump *dump, struct lbstate_err
     return LBSTATE_OK;
 }
 
-static size_t line_of(const char *text, const char *place)
+static size_t count_lines(const char *text, const char *end)
 {
-    size_t line = 1;
+    size_t n = 0;
 
-    for (; text < place; text++) {
-        line += *text == '\n';
+    for (; text < end; text++) {
+        n += *text == '\n';
     }
-    return line;
+    return n;
 }
 
 /* Runs a statement, and sets *RET_REST to the text after it. */
@@ -189,14 +197,16 @@ static int run_one(sqlite3 *db, const char *sql, const char **ret_rest)
     return rv;
 }
 
-static int load(const char *file, const char *text, size_t size, struct import_dump *dump,
-                struct lbstate_error *error)
+/* Runs the statements of TEXT, which begins in line *LINE, and moves *LINE to its end. */
+static int run_all(const char *file, struct buffer *text, size_t *line, struct import_dump *dump,
+                   struct lbstate_error *error)
 {
-    const char *rest = text;
+    const char *rest = buffer_string(text);
 
-    if (memchr(text, '\0', size) != NULL) {
-        return ctl_fail(error, LBSTATE_REFUSED, "%s contains a NUL byte, so it isn't a dump", file);
+    if (rest == NULL) {
+        return ctl_no_memory(error);
     }
+    rest += text_mark_size(text->data, text->size);
     while (*rest != '\0') {
         const char *sql = rest + strspn(rest, " \t\r\n");
 
@@ -204,48 +214,119 @@ static int load(const char *file, const char *text, size_t size, struct import_d
             if (sqlite3_errcode(dump->db) == SQLITE_NOMEM) {
                 return ctl_no_memory(error);
             }
-            return ctl_fail(error, LBSTATE_REFUSED, "%s: line %zu: %s. Nothing was sent", file,
-                            line_of(text, sql), sqlite3_errmsg(dump->db));
+            return ctl_fail(error, LBSTATE_REFUSED, "%s: line %zu: %s", file,
+                            *line + count_lines(text->data, sql), sqlite3_errmsg(dump->db));
         }
     }
-    if (sqlite3_get_autocommit(dump->db) == 0) {
-        return ctl_fail(error, LBSTATE_REFUSED,
-                        "%s is incomplete: it ends before COMMIT. Nothing was sent", file);
-    }
+    *line += count_lines(text->data, rest);
     return LBSTATE_OK;
 }
 
-int import_dump_open(const char *file, struct buffer *text, struct import_dump *ret_dump,
+/* Appends the bytes of IN up to the next semicolon. Returns false at the end of IN, at a NUL, or if
+ * TEXT is too long. */
+static bool read_part(FILE *in, struct buffer *text)
+{
+    char bytes[4096];
+    size_t size = 0;
+    int c = 0;
+
+    while (c != ';' && text->size <= 2 * STATEMENT_SIZE_MAX && !buffer_failed(text) &&
+           (c = getc_unlocked(in)) != EOF && c != '\0') {
+        bytes[size++] = (char)c;
+        if (size == sizeof bytes) {
+            buffer_append(text, bytes, size);
+            size = 0;
+        }
+    }
+    buffer_append(text, bytes, size);
+    return c == ';';
+}
+
+static int check_end(const char *file, FILE *in, const struct buffer *text, size_t line,
                      struct lbstate_error *error)
 {
-    struct import_dump dump = {.db = NULL, .ambiguous = json_object()};
+    if (ferror(in)) {
+        return ctl_fail(error, LBSTATE_REFUSED, "%s: %s", file, strerror(errno));
+    }
+    if (feof(in) || buffer_failed(text)) {
+        return LBSTATE_OK;
+    }
+    return text->size > 2 * STATEMENT_SIZE_MAX
+               ? ctl_fail(error, LBSTATE_REFUSED, "%s: line %zu: the statement is too long", file,
+                          line)
+               : ctl_fail(error, LBSTATE_REFUSED,
+                          "%s contains a NUL byte, so it isn't a dump in UTF-8", file);
+}
+
+static int load(const char *file, FILE *in, struct import_dump *dump, struct lbstate_error *error)
+{
+    struct buffer text = {0};
+    size_t n_scans = 0;
+    size_t scanned_size = 0;
+    size_t line = 1;
     int rv = LBSTATE_OK;
 
-    if (dump.ambiguous == NULL || buffer_string(text) == NULL ||
-        sqlite3_open(":memory:", &dump.db) != SQLITE_OK) {
-        rv = ctl_no_memory(error);
+    while (rv == LBSTATE_OK && read_part(in, &text) && buffer_string(&text) != NULL) {
+        /* Scanning the text at each semicolon within a string would take quadratic time. After
+         * many scans, wait until it has grown by an eighth and seems to end with a row. */
+        if (n_scans >= SCANS_MAX &&
+            (text.size < scanned_size + scanned_size / 8 || text.data[text.size - 2] != ')')) {
+            continue;
+        }
+        n_scans++;
+        scanned_size = text.size;
+        if (sqlite3_complete(text.data)) {
+            rv = run_all(file, &text, &line, dump, error);
+            buffer_reset(&text);
+            n_scans = 0;
+        }
     }
     if (rv == LBSTATE_OK) {
-        rv = harden(file, &dump, error);
+        rv = check_end(file, in, &text, line, error);
     }
     if (rv == LBSTATE_OK) {
-        rv = load(file, text->data, text->size, &dump, error);
+        rv = run_all(file, &text, &line, dump, error);
+    }
+    buffer_close(&text);
+    if (rv == LBSTATE_OK && sqlite3_get_autocommit(dump->db) == 0) {
+        return ctl_fail(error, LBSTATE_REFUSED, "%s is incomplete: it ends before COMMIT", file);
+    }
+    return rv;
+}
+
+int import_dump_new(const char *file, FILE *in, struct import_dump **ret_dump,
+                    struct lbstate_error *error)
+{
+    struct import_dump *dump = calloc(1, sizeof *dump);
+    int rv;
+
+    if (dump == NULL) {
+        return ctl_no_memory(error);
+    }
+    dump->ambiguous = json_object();
+    rv = dump->ambiguous != NULL && sqlite3_open("", &dump->db) == SQLITE_OK
+             ? harden(file, dump, error)
+             : ctl_no_memory(error);
+    if (rv == LBSTATE_OK) {
+        rv = load(file, in, dump, error);
     }
     if (rv != LBSTATE_OK) {
-        import_dump_close(&dump);
+        import_dump_free(dump);
         return rv;
     }
     /* From now on only lbctl's own queries run. */
-    sqlite3_set_authorizer(dump.db, NULL, NULL);
+    sqlite3_set_authorizer(dump->db, NULL, NULL);
     *ret_dump = dump;
     return LBSTATE_OK;
 }
 
-void import_dump_close(struct import_dump *dump)
+void import_dump_free(struct import_dump *dump)
 {
-    sqlite3_close(dump->db);
-    json_decref(dump->ambiguous);
-    *dump = (struct import_dump){.db = NULL};
+    if (dump != NULL) {
+        sqlite3_close(dump->db);
+        json_decref(dump->ambiguous);
+        free(dump);
+    }
 }
 
 bool import_dump_is_ambiguous(const struct import_dump *dump, const char *text, size_t size)

@@ -1,209 +1,314 @@
+#include "ctl/files/import_report.h"
+
 #include "base/clock.h"
+#include "ctl/args.h"
 #include "ctl/io/format.h"
-#include "ctl/files/import.h"
 #include "ctl/io/text.h"
 
 #include <string.h>
-
-/* The names in JSON, and the titles in text. */
-static const char *const kind_names[IMPORT_KIND_MAX] = {
-    [IMPORT_PROJECT] = "projects", [IMPORT_UPLINK] = "uplinks",
-    [IMPORT_NETWORK] = "networks", [IMPORT_LOAD_BALANCER] = "load_balancers",
-    [IMPORT_FORWARD] = "forwards", [IMPORT_SERVER] = "server",
-};
-
-static const char *const kind_titles[IMPORT_KIND_MAX] = {
-    [IMPORT_PROJECT] = "projects:", [IMPORT_UPLINK] = "uplinks:",
-    [IMPORT_NETWORK] = "networks:", [IMPORT_LOAD_BALANCER] = "load balancers:",
-    [IMPORT_FORWARD] = "forwards:", [IMPORT_SERVER] = "server:",
-};
-
-/* Precede the name of a record. */
-static const char *const kind_words[IMPORT_KIND_MAX] = {
-    [IMPORT_PROJECT] = "project", [IMPORT_UPLINK] = "uplink",
-    [IMPORT_NETWORK] = "network", [IMPORT_LOAD_BALANCER] = "load balancer",
-    [IMPORT_FORWARD] = "forward", [IMPORT_SERVER] = "settings of the",
-};
 
 /* The interval between updates of the progress line. */
 #define PROGRESS_US (200 * 1000)
 
 #define CLEAR_LINE "\r\033[K"
 
+/* So many different unknown fields are remembered. Further ones are reported each time. */
+#define UNKNOWN_FIELDS_MAX 1000
+
+static const struct {
+    const char *member; /* In JSON. */
+    const char *title;
+    const char *word; /* Precedes the name of a record. */
+} kinds[N_IMPORT_KINDS] = {
+    [IMPORT_PROJECT] = {"projects", "projects:", "project"},
+    [IMPORT_UPLINK] = {"uplinks", "uplinks:", "uplink"},
+    [IMPORT_NETWORK] = {"networks", "networks:", "network"},
+    [IMPORT_LOAD_BALANCER] = {"load_balancers", "load balancers:", "load balancer"},
+    [IMPORT_FORWARD] = {"forwards", "forwards:", "forward"},
+    [IMPORT_SERVER] = {"server", "server:", "settings of the"},
+    [IMPORT_CLUSTER_GROUP] = {"cluster_groups", "cluster groups:", "cluster group"},
+};
+
+static const struct {
+    const char *member; /* Of the report in JSON. */
+    const char *text;   /* The member of a note that has its message. */
+    const char *word;   /* Begins the line. */
+} notes[N_IMPORT_NOTES] = {
+    [NOTE_FAILURE] = {"failures", "error", "Error"},
+    [NOTE_INEXACT] = {"inexact", "problem", "Warning"},
+    [NOTE_WARNING] = {"warnings", "warning", "Warning"},
+    [NOTE_SKIPPED] = {"left_out", "reason", "Skipped"},
+};
+
+int import_report_init(struct import_report *report, struct ctl *ctl, struct lbstate_error *error)
+{
+    const struct arguments *arguments = ctl->arguments;
+    bool ok;
+
+    *report = (struct import_report){
+        .ctl = ctl,
+        .dry_run = arguments->values[OPTION_DRY_RUN] != NULL,
+        .unknown_fields = json_object(),
+        .shows_progress = ctl_is_terminal(ctl->err) && arguments->values[OPTION_QUIET] == NULL,
+    };
+    ok = report->unknown_fields != NULL;
+    for (size_t i = 0; ok && arguments->format == FORMAT_JSON && i < N_IMPORT_NOTES; i++) {
+        report->notes[i] = json_array();
+        ok = report->notes[i] != NULL;
+    }
+    if (ok && arguments->format == FORMAT_JSON && report->dry_run) {
+        report->changes = json_array();
+        ok = report->changes != NULL;
+    }
+    return ok ? LBSTATE_OK : ctl_no_memory(error);
+}
+
+void import_report_close(struct import_report *report)
+{
+    for (size_t i = 0; i < N_IMPORT_NOTES; i++) {
+        json_decref(report->notes[i]);
+    }
+    json_decref(report->changes);
+    json_decref(report->unknown_fields);
+}
+
+static size_t count_unsent(const struct import_counts *counts)
+{
+    const size_t n_done =
+        counts->n_created + counts->n_unchanged + counts->n_updated + counts->n_failed;
+
+    /* A file that changes during the import may have other records than were counted. */
+    return counts->n_total > n_done ? counts->n_total - n_done : 0;
+}
+
 void import_report_progress(struct import_report *report)
 {
-    uint64_t now_us = clock_monotonic_us();
-    size_t n_done = 0;
+    const uint64_t now_us = report->shows_progress ? clock_monotonic_us() : 0;
+    size_t n_total = 0;
+    size_t n_unsent = 0;
 
-    if (!report->show_progress || now_us < report->progress_next_us) {
+    if (!report->shows_progress || now_us < report->progress_next_us) {
         return;
     }
     report->progress_next_us = now_us + PROGRESS_US;
-    for (size_t i = 0; i < IMPORT_KIND_MAX; i++) {
-        const struct import_counts *counts = &report->counts[i];
-
-        n_done += counts->n_created + counts->n_unchanged + counts->n_updated + counts->n_failed;
+    for (size_t i = 0; i < N_IMPORT_KINDS; i++) {
+        n_total += report->counts[i].n_total;
+        n_unsent += count_unsent(&report->counts[i]);
     }
-    fprintf(report->err, CLEAR_LINE "%zu of %zu records", n_done, report->n_records);
-    fflush(report->err);
+    fprintf(report->ctl->err, CLEAR_LINE "%zu of %zu records", n_total - n_unsent, n_total);
+    fflush(report->ctl->err);
 }
 
 /* Removes the progress line, so that other output takes its place. */
 static void clear_progress(struct import_report *report)
 {
     if (report->progress_next_us != 0) {
-        fputs(CLEAR_LINE, report->err);
+        fputs(CLEAR_LINE, report->ctl->err);
         report->progress_next_us = 0;
     }
 }
 
-/* Prints a line about a record: "WORD: PLACE (NAME): MESSAGE". */
-static bool print_line(struct import_report *report, const char *word, const char *place,
-                       const char *name, const char *message)
+static void append_escaped(struct buffer *line, const char *before, const char *text)
 {
-    struct buffer line = {0};
-    bool ok;
+    buffer_append_string(line, before);
+    text_escape(line, text, strlen(text));
+}
 
-    text_escape(&line, place, strlen(place));
-    buffer_append_string(&line, " (");
-    text_escape(&line, name, strlen(name));
-    buffer_append_string(&line, "): ");
-    text_escape(&line, message, strlen(message));
-    ok = buffer_string(&line) != NULL;
+/* Closes LINE. */
+static int print_line(struct import_report *report, FILE *out, struct buffer *line,
+                      struct lbstate_error *error)
+{
+    const bool ok = buffer_string(line) != NULL;
+
     if (ok) {
         clear_progress(report);
-        fprintf(report->err, "%s: %s\n", word, line.data);
+        fprintf(out, "%s\n", line->data);
     }
-    buffer_close(&line);
-    return ok;
+    buffer_close(line);
+    return ok ? LBSTATE_OK : ctl_no_memory(error);
 }
 
-bool import_report_failure(struct import_report *report, const struct import_record *record,
-                           const char *message)
+/* A file's name or a truncated message may not be UTF-8. */
+static json_t *new_text(const char *text)
 {
-    if (report->failures != NULL) {
-        return json_array_append_new(report->failures,
-                                     json_pack("{s:s, s:s, s:s}", "place", record->place, "name",
-                                               record->name, "error", message)) == 0;
+    json_t *string = json_string(text);
+    struct buffer escaped = {0};
+
+    if (string == NULL) {
+        append_escaped(&escaped, "", text);
+        string = json_string(buffer_string(&escaped));
+        buffer_close(&escaped);
     }
-    return print_line(report, "Error", record->place, record->name, message);
+    return string;
 }
 
-static int set_text(json_t *object, const char *key, const char *text)
-{
-    return text == NULL ? 0 : json_object_set_new(object, key, json_string(text));
-}
-
-static bool note_change(json_t *changes, const struct import_record *record, const char *action)
-{
-    json_t *change = json_pack("{s:s, s:s, s:s}", "action", action, "kind",
-                               kind_names[record->kind], "name", record->name);
-
-    if (set_text(change, "project", record->project) != 0 ||
-        set_text(change, "network", record->network) != 0) {
-        json_decref(change);
-        return false;
-    }
-    return json_array_append_new(changes, change) == 0;
-}
-
-bool import_report_change(struct import_report *report, const struct import_record *record,
-                          const char *action)
+int import_report_note(struct import_report *report, enum import_note note, const char *place,
+                       const char *name, const char *message, struct lbstate_error *error)
 {
     struct buffer line = {0};
-    bool ok;
+
+    if (report->notes[note] != NULL) {
+        json_t *item = json_pack("{s:o, s:o, s:o}", "place", new_text(place), "name",
+                                 new_text(name), notes[note].text, new_text(message));
+
+        return json_array_append_new(report->notes[note], item) == 0 ? LBSTATE_OK
+                                                                     : ctl_no_memory(error);
+    }
+    buffer_append_string(&line, notes[note].word);
+    append_escaped(&line, ": ", place);
+    append_escaped(&line, " (", name);
+    append_escaped(&line, "): ", message);
+    return print_line(report, report->ctl->err, &line, error);
+}
+
+static const char *name_of(const struct step *step)
+{
+    return step->name != NULL ? step->name : "server";
+}
+
+int import_report_record(struct import_report *report, enum import_note note,
+                         const struct step *step, const struct import_label *label,
+                         const char *message, struct lbstate_error *error)
+{
+    char located[LBSTATE_ERROR_MESSAGE_SIZE + 32];
+    size_t line;
+
+    message = import_split_message(message, step->input.file, &line);
+    if (line > 0) {
+        snprintf(located, sizeof located, "line %zu: %s", line, message);
+        message = located;
+    }
+    report->counts[label->kind].n_failed += note == NOTE_FAILURE;
+    return import_report_note(report, note, label->place, name_of(step), message, error);
+}
+
+int import_report_unknown_field(struct import_report *report, const struct step *step,
+                                const struct import_label *label, const char *message,
+                                struct lbstate_error *error)
+{
+    const char *key = import_split_message(message, step->input.file, &(size_t){0});
+
+    if (json_object_get(report->unknown_fields, key) != NULL) {
+        return LBSTATE_OK;
+    }
+    if (json_object_size(report->unknown_fields) < UNKNOWN_FIELDS_MAX &&
+        json_object_set_new_nocheck(report->unknown_fields, key, json_true()) != 0) {
+        return ctl_no_memory(error);
+    }
+    return import_report_record(report, NOTE_WARNING, step, label, message, error);
+}
+
+static int list_change(struct import_report *report, const struct step *step,
+                       const struct import_label *label, struct lbstate_error *error)
+{
+    const char *action = step->action == STEP_CREATES ? "create" : "update";
+    const char *project = label->names_project ? step->project : NULL;
+    struct buffer line = {0};
 
     if (report->changes != NULL) {
-        return note_change(report->changes, record, action);
+        json_t *change = json_pack("{s:s, s:s, s:s, s:s*, s:s*}", "action", action, "kind",
+                                   kinds[label->kind].member, "name", name_of(step), "project",
+                                   project, "network", step->network);
+
+        return json_array_append_new(report->changes, change) == 0 ? LBSTATE_OK
+                                                                   : ctl_no_memory(error);
     }
-    buffer_printf(&line, "%s %s ", action, kind_words[record->kind]);
-    text_escape(&line, record->name, strlen(record->name));
-    if (record->project != NULL) {
-        buffer_append_string(&line, " in ");
-        text_escape(&line, record->project, strlen(record->project));
+    buffer_printf(&line, "%s %s", action, kinds[label->kind].word);
+    append_escaped(&line, " ", name_of(step));
+    if (project != NULL) {
+        append_escaped(&line, " in ", project);
     }
-    if (record->network != NULL) {
-        buffer_append_char(&line, '/');
-        text_escape(&line, record->network, strlen(record->network));
+    if (step->network != NULL) {
+        append_escaped(&line, "/", step->network);
     }
-    ok = buffer_string(&line) != NULL;
-    if (ok) {
-        fprintf(report->out, "%s\n", line.data);
-    }
-    buffer_close(&line);
-    return ok;
+    return print_line(report, report->ctl->out, &line, error);
 }
 
-bool import_report_inexact(struct import_report *report, json_t *inexact)
+int import_report_success(struct import_report *report, const struct step *step,
+                          const struct import_label *label, struct lbstate_error *error)
 {
-    bool ok = true;
+    struct import_counts *counts = &report->counts[label->kind];
 
-    report->inexact = inexact;
-    for (size_t i = 0; ok && report->failures == NULL && i < json_array_size(inexact); i++) {
-        const json_t *note = json_array_get(inexact, i);
-
-        ok = print_line(report, "Warning", member_text(note, "place"), member_text(note, "name"),
-                        member_text(note, "problem"));
+    if (step->action == STEP_KEEPS) {
+        counts->n_unchanged++;
+        return LBSTATE_OK;
     }
-    return ok;
+    counts->n_created += step->action == STEP_CREATES;
+    counts->n_updated += step->action == STEP_UPDATES;
+    return report->dry_run ? list_change(report, step, label, error) : LBSTATE_OK;
 }
 
-static int print_json(const struct import_report *report, size_t n_skipped,
-                      struct lbstate_error *error)
+static int print_json(const struct import_report *report, struct lbstate_error *error)
 {
     json_t *root = json_object();
     int failed = root == NULL;
     int rv;
 
-    for (size_t i = 0; !failed && i < IMPORT_KIND_MAX; i++) {
+    for (size_t i = 0; !failed && i < N_IMPORT_KINDS; i++) {
         const struct import_counts *counts = &report->counts[i];
 
-        failed = json_object_set_new(
-            root, kind_names[i],
-            json_pack("{s:I, s:I, s:I, s:I, s:I}", "created", (json_int_t)counts->n_created,
-                      "unchanged", (json_int_t)counts->n_unchanged, "updated",
-                      (json_int_t)counts->n_updated, "failed", (json_int_t)counts->n_failed,
-                      "unsent", (json_int_t)counts->n_unsent));
+        failed =
+            (i != IMPORT_CLUSTER_GROUP || counts->n_total > 0) &&
+            json_object_set_new(
+                root, kinds[i].member,
+                json_pack("{s:I, s:I, s:I, s:I, s:I}", "created", (json_int_t)counts->n_created,
+                          "unchanged", (json_int_t)counts->n_unchanged, "updated",
+                          (json_int_t)counts->n_updated, "failed", (json_int_t)counts->n_failed,
+                          "unsent", (json_int_t)count_unsent(counts)));
     }
-    failed = failed || json_object_set_new(root, "skipped", json_integer((json_int_t)n_skipped)) ||
-             json_object_set(root, "failures", report->failures) ||
-             (report->inexact != NULL && json_object_set(root, "inexact", report->inexact)) ||
-             (report->changes != NULL && json_object_set(root, "changes", report->changes));
-    rv = failed ? ctl_no_memory(error) : format_json(report->out, root, error);
+    failed = failed ||
+             json_object_set_new(root, "skipped", json_integer((json_int_t)report->n_unmanaged));
+    for (size_t i = 0; !failed && i < N_IMPORT_NOTES; i++) {
+        failed = (i == NOTE_FAILURE || json_array_size(report->notes[i]) > 0) &&
+                 json_object_set(root, notes[i].member, report->notes[i]);
+    }
+    failed = failed || (report->dry_run && json_object_set(root, "changes", report->changes));
+    rv = failed ? ctl_no_memory(error) : format_json(report->ctl->out, root, error);
     json_decref(root);
     return rv;
 }
 
-static void print_counts(const struct import_report *report, enum import_kind kind)
+static void print_text(const struct import_report *report)
 {
-    const struct import_counts *counts = &report->counts[kind];
+    FILE *err = report->ctl->err;
 
-    if (kind == IMPORT_SERVER && memcmp(counts, &(struct import_counts){0}, sizeof *counts) == 0) {
-        return; /* Only files of `lbctl export` have settings. */
+    for (size_t i = 0; i < N_IMPORT_KINDS; i++) {
+        const struct import_counts *counts = &report->counts[i];
+
+        if (i >= IMPORT_SERVER && counts->n_total == 0) {
+            continue; /* Only backups have these kinds. */
+        }
+        fprintf(err,
+                report->dry_run ? "%-15s %zu to create, %zu unchanged, %zu to update, %zu different"
+                                : "%-15s %zu created, %zu unchanged, %zu updated, %zu failed",
+                kinds[i].title, counts->n_created, counts->n_unchanged, counts->n_updated,
+                counts->n_failed);
+        if (count_unsent(counts) > 0) {
+            fprintf(err, ", %zu not sent", count_unsent(counts));
+        }
+        fputc('\n', err);
     }
-    fprintf(report->err,
-            report->dry_run ? "%-15s %zu to create, %zu unchanged, %zu to update, %zu "
-                              "different"
-                            : "%-15s %zu created, %zu unchanged, %zu updated, %zu failed",
-            kind_titles[kind], counts->n_created, counts->n_unchanged, counts->n_updated,
-            counts->n_failed);
-    if (counts->n_unsent > 0) {
-        fprintf(report->err, ", %zu not sent", counts->n_unsent);
+    if (report->n_unmanaged > 0) {
+        fprintf(err, "unmanaged networks skipped: %zu\n", report->n_unmanaged);
     }
-    fputc('\n', report->err);
 }
 
-int import_report_print(struct import_report *report, size_t n_skipped, struct lbstate_error *error)
+int import_report_conclude(struct import_report *report, struct lbstate_error *error)
 {
+    size_t n_failed = 0;
+    size_t n_total = 0;
+
     clear_progress(report);
-    if (report->failures != NULL) {
-        return print_json(report, n_skipped, error);
+    if (report->notes[NOTE_FAILURE] == NULL) {
+        print_text(report);
+    } else if (print_json(report, error) != LBSTATE_OK) {
+        return (int)error->code;
     }
-    for (size_t i = 0; i < IMPORT_KIND_MAX; i++) {
-        print_counts(report, (enum import_kind)i);
+    for (size_t i = 0; i < N_IMPORT_KINDS; i++) {
+        n_failed += report->counts[i].n_failed;
+        n_total += report->counts[i].n_total;
     }
-    if (n_skipped > 0) {
-        fprintf(report->err, "unmanaged networks skipped: %zu\n", n_skipped);
-    }
-    return LBSTATE_OK;
+    return n_failed == 0
+               ? LBSTATE_OK
+               : ctl_fail(error, LBSTATE_REFUSED, "%zu of %zu records failed", n_failed, n_total);
 }

@@ -13,19 +13,23 @@
     "the time of its newest change."
 
 #define NOTES_OF_IMPORT                                                                            \
-    "A FILE (-: standard input) is an export of `lbctl export`, or JSON as Incus' API returns\n"   \
-    "it: an array of projects, an array of networks (unmanaged ones are skipped), an\n"            \
+    "A FILE (-: standard input) is JSON or YAML: an export of `lbctl export`, a preseed of\n"      \
+    "Incus, or what Incus' API returns: an array of projects, an array of networks, an\n"          \
     "object whose keys are PROJECT/NETWORK and whose values are arrays of load balancers,\n"       \
     "or one object with any of these as \"projects\", \"networks\" and \"load_balancers\",\n"      \
     "and forwards in the form of load balancers as \"forwards\".\n"                                \
     "\n"                                                                                           \
     "With --incus-dump, a FILE is the output of `incus admin sql global .dump` or of `lbctl\n"     \
     "sql .dump`. A dump of Incus may not be exact for text with several line ends; the\n"          \
-    "import names each such record. JSON of the API and dumps of lbctl are always exact.\n"        \
+    "import names each such record.\n"                                                             \
+    "\n"                                                                                           \
+    "Records of exports, dumps and Incus' API are stored as they are. Other records are\n"         \
+    "checked and completed like new ones. Unmanaged, pending, macvlan and sriov networks\n"        \
+    "are skipped. --dry-run makes the same checks and changes nothing.\n"                          \
     "\n"                                                                                           \
     "Nothing is sent unless all files are well-formed and, with --project, contain no other\n"     \
     "project. An error with one record doesn't stop the others. An existing record is kept:\n"     \
-    "if it differs, that is an error, unless --update replaces it. Restrictions and limits\n"      \
-    "of projects are set last. An import can be repeated."
+    "if it differs, that is an error, unless --update replaces it. An interrupted import\n"        \
+    "can be repeated."
 
 #endif

@@ -1,0 +1,421 @@
+/* Makes steps from what the readers find: decides whether a record is restored or applied, and
+ * when. */
+#include "ctl/files/import_record.h"
+
+#include "ctl/args.h"
+#include "ctl/commands/port_list.h"
+#include "ctl/files/import_dump.h"
+#include "ctl/files/import_report.h"
+#include "ctl/io/format.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+/* So many files stay open between walks, so that replacing one doesn't affect the import. */
+#define OPEN_FILES_MAX 64
+
+/* Who wrote a record. */
+enum origin {
+    ORIGIN_USER,  /* The daemon completes and checks it like a new one. */
+    ORIGIN_INCUS, /* The API of Incus or a dump, which may have fields that lbstate lacks. */
+    ORIGIN_BACKUP
+};
+
+/* Members that show that an API wrote a record. */
+static const char *const api_members[] = {"used_by", "managed", "status", "locations", "location"};
+
+static bool has(const json_t *object, const char *key)
+{
+    return json_object_get(object, key) != NULL;
+}
+
+static bool is(const json_t *object, const char *key, const char *text)
+{
+    return strcmp(member_text(object, key), text) == 0;
+}
+
+static enum origin origin_of(struct import_file *file, enum file_kind_id kind, const json_t *json)
+{
+    if (json_is_true(json_object_get(json, "exact")) || is(json, "exact", "true")) {
+        file->is_backup = true;
+        return ORIGIN_BACKUP;
+    }
+    /* An export marks only its projects and networks. */
+    if (file->is_backup && kind != FILE_KIND_PROJECT && kind != FILE_KIND_NETWORK) {
+        return ORIGIN_BACKUP;
+    }
+    for (size_t i = 0; i < sizeof api_members / sizeof api_members[0]; i++) {
+        if (has(json, api_members[i])) {
+            return ORIGIN_INCUS;
+        }
+    }
+    return file->dump != NULL ? ORIGIN_INCUS : ORIGIN_USER;
+}
+
+/* True: NETWORK looks like the output of Incus, but lacks what Incus gives to each network. */
+static bool is_incomplete(const json_t *network)
+{
+    const json_t *config = json_object_get(network, "config");
+
+    if (is(network, "type", "physical") || is(network, "type", "lan")) {
+        return false;
+    }
+    if (!has(network, "type") || (!has(config, "ipv4.address") && !has(config, "ipv6.address"))) {
+        return true;
+    }
+    return is(network, "type", "ovn") &&
+           (!has(config, "network") ||
+            (!has(network, "status") && !has(config, "volatile.network.ipv4.address") &&
+             !has(config, "volatile.network.ipv6.address")));
+}
+
+static enum step_op op_of(const struct import_file *file, enum file_kind_id kind,
+                          enum origin origin, const json_t *json)
+{
+    const json_t *config = json_object_get(json, "config");
+
+    if (kind == FILE_KIND_NETWORK &&
+        (is(config, "ipv4.address", "auto") || is(config, "ipv6.address", "auto") ||
+         (origin == ORIGIN_INCUS && file->dump == NULL && is_incomplete(json)))) {
+        return STEP_APPLY;
+    }
+    return origin == ORIGIN_USER ? STEP_APPLY : STEP_RESTORE;
+}
+
+static void classify(struct import_record *record)
+{
+    static const struct {
+        enum import_kind kind;
+        enum import_stage stage;
+    } classes[N_FILE_KINDS] = {
+        [FILE_KIND_SERVER] = {IMPORT_SERVER, STAGE_SERVER},
+        [FILE_KIND_CLUSTER_GROUP] = {IMPORT_CLUSTER_GROUP, STAGE_CLUSTER_GROUPS},
+        [FILE_KIND_PROJECT] = {IMPORT_PROJECT, STAGE_PROJECTS},
+        [FILE_KIND_NETWORK] = {IMPORT_NETWORK, STAGE_NETWORKS},
+        [FILE_KIND_LOAD_BALANCER] = {IMPORT_LOAD_BALANCER, STAGE_LOAD_BALANCERS},
+        [FILE_KIND_FORWARD] = {IMPORT_FORWARD, STAGE_FORWARDS},
+    };
+    const struct step *step = &record->step;
+    const json_t *config = json_object_get(step->input.json, "config");
+
+    record->label.kind = classes[step->kind].kind;
+    record->stage = classes[step->kind].stage;
+    if (step->kind == FILE_KIND_PROJECT && has(config, "restricted.networks.subnets")) {
+        record->stage = STAGE_RESTRICTED_PROJECTS;
+    } else if (step->kind == FILE_KIND_NETWORK && !is(step->input.json, "type", "ovn")) {
+        record->label.kind = IMPORT_UPLINK;
+        if (strcmp(step->project, "default") == 0) {
+            record->stage = STAGE_UPLINKS;
+        }
+    }
+}
+
+bool import_wants(const struct import_walk *walk, enum file_kind_id kind)
+{
+    static const enum file_kind_id kinds[N_STAGES] = {
+        [STAGE_CLUSTER_GROUPS] = FILE_KIND_CLUSTER_GROUP,
+        [STAGE_PROJECTS] = FILE_KIND_PROJECT,
+        [STAGE_UPLINKS] = FILE_KIND_NETWORK,
+        [STAGE_RESTRICTED_PROJECTS] = FILE_KIND_PROJECT,
+        [STAGE_NETWORKS] = FILE_KIND_NETWORK,
+        [STAGE_LOAD_BALANCERS] = FILE_KIND_LOAD_BALANCER,
+        [STAGE_FORWARDS] = FILE_KIND_FORWARD,
+        [STAGE_SERVER] = FILE_KIND_SERVER,
+    };
+
+    return walk->n_left > 0 && (walk->report != NULL || kinds[walk->stage] == kind);
+}
+
+/* Returns the text of a member; NULL if it is absent or empty. */
+static const char *name_of(const json_t *object, const char *member)
+{
+    const char *name = member_text(object, member);
+
+    return name[0] != '\0' ? name : NULL;
+}
+
+static bool copy(const char *text, char **ret_copy)
+{
+    *ret_copy = text != NULL ? strdup(text) : NULL;
+    return text == NULL || *ret_copy != NULL;
+}
+
+static int set_project(const struct import_walk *walk, const struct import_source *source,
+                       struct import_record *record, struct lbstate_error *error)
+{
+    const char *only = walk->ctl->arguments->values[OPTION_PROJECT];
+    const struct input *input = &record->step.input;
+    const json_t *member = json_object_get(input->json, "project");
+    const char *project = source->project;
+
+    if (source->kind == FILE_KIND_NETWORK && member != NULL && !json_is_null(member)) {
+        project = name_of(input->json, "project");
+        if (project == NULL && (!json_is_string(member) || json_string_length(member) > 0)) {
+            return input_fail(input, "project", error, "expected the name of a project");
+        }
+    }
+    if (only != NULL && project != NULL && strcmp(only, project) != 0) {
+        return ctl_fail(error, LBSTATE_REFUSED,
+                        "%s: the record belongs to project \"%s\", but --project is \"%s\"",
+                        record->label.place, project, only);
+    }
+    record->label.names_project = project != NULL;
+    if (!copy(project != NULL ? project : walk->project, &record->step.project) ||
+        !copy(source->network, &record->step.network)) {
+        return ctl_no_memory(error);
+    }
+    return LBSTATE_OK;
+}
+
+static int set_name(struct step *step, struct lbstate_error *error)
+{
+    const struct file_kind *kind = &file_kinds[step->kind];
+    const char *name = name_of(step->input.json, kind->name_field);
+
+    if (name == NULL) {
+        return input_fail(&step->input, "", error, "a %s must have a %s", kind->name,
+                          kind->name_field);
+    }
+    return copy(name, &step->name) ? LBSTATE_OK : ctl_no_memory(error);
+}
+
+/* Returns why NETWORK can't be imported; NULL if it can. */
+static const char *reason_to_leave_out(const json_t *network)
+{
+    if (is(network, "type", "macvlan") || is(network, "type", "sriov")) {
+        return "lbstate has no macvlan and sriov networks";
+    }
+    if (is(network, "status", "Pending") || is(network, "status", "Errored")) {
+        return "Incus hasn't completed the network, so it and its records aren't imported";
+    }
+    return NULL;
+}
+
+static int leave_out(struct import_walk *walk, struct import_record *record, const char *reason,
+                     struct lbstate_error *error)
+{
+    int rv = set_name(&record->step, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = import_report_note(walk->report, NOTE_SKIPPED, record->label.place, record->step.name,
+                                reason, error);
+    }
+    record->is_left_out = true;
+    return rv == LBSTATE_OK ? walk->visit(walk->data, record, error) : rv;
+}
+
+/* The operation `apply` would keep the stored state of a backend that names none. */
+static bool add_states(json_t *backends)
+{
+    for (size_t i = 0; i < json_array_size(backends); i++) {
+        json_t *backend = json_array_get(backends, i);
+
+        if (!has(backend, "state") &&
+            json_object_set_new(backend, "state", json_string("active")) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Incus stores ports as they were typed. An import gives them the spelling of lbstate's new
+ * records, and a restore wouldn't. */
+static bool respell_ports(json_t *items)
+{
+    static const char *const keys[] = {"listen_port", "target_port"};
+    struct buffer ports = {0};
+    bool ok = true;
+
+    for (size_t i = 0; ok && i < json_array_size(items); i++) {
+        json_t *item = json_array_get(items, i);
+
+        for (size_t j = 0; ok && j < sizeof keys / sizeof keys[0]; j++) {
+            buffer_reset(&ports);
+            port_list_append(&ports, member_text(item, keys[j]));
+            ok = buffer_string(&ports) != NULL &&
+                 (is(item, keys[j], ports.data) ||
+                  json_object_set_new(item, keys[j], json_string(ports.data)) == 0);
+        }
+    }
+    buffer_close(&ports);
+    return ok;
+}
+
+/* Makes the record of STEP mean to the daemon what it means in its file. False: no memory. */
+static bool adapt(struct step *step, enum origin origin)
+{
+    json_t *backends = json_object_get(step->input.json, "backends");
+
+    if (origin == ORIGIN_INCUS) {
+        return respell_ports(backends) && respell_ports(json_object_get(step->input.json, "ports"));
+    }
+    return step->op != STEP_APPLY || add_states(backends);
+}
+
+static int check_fields(const struct import_walk *walk, struct import_record *record,
+                        enum origin origin, struct lbstate_error *error)
+{
+    struct step *step = &record->step;
+    json_t *unknown = origin == ORIGIN_INCUS ? json_array() : NULL;
+    int rv;
+
+    if (origin == ORIGIN_INCUS && unknown == NULL) {
+        return ctl_no_memory(error);
+    }
+    rv = fields_check(&step->input, file_kinds[step->kind].fields, unknown, error);
+    if (rv == LBSTATE_OK && step->kind != FILE_KIND_SERVER) {
+        rv = set_name(step, error);
+    }
+    for (size_t i = 0; rv == LBSTATE_OK && walk->report != NULL && i < json_array_size(unknown);
+         i++) {
+        rv = import_report_unknown_field(walk->report, step, &record->label,
+                                         json_string_value(json_array_get(unknown, i)), error);
+    }
+    json_decref(unknown);
+    return rv != LBSTATE_OK || adapt(step, origin) ? rv : ctl_no_memory(error);
+}
+
+static int offer(struct import_walk *walk, const struct import_source *source,
+                 struct import_record *record, struct lbstate_error *error)
+{
+    const json_t *json = record->step.input.json;
+    const bool is_network = source->kind == FILE_KIND_NETWORK;
+    const char *reason = is_network ? reason_to_leave_out(json) : NULL;
+    const enum origin origin = origin_of(walk->file, source->kind, json);
+    int rv;
+
+    if (is_network &&
+        (json_is_false(json_object_get(json, "managed")) || is(json, "managed", "false"))) {
+        if (walk->report != NULL) {
+            walk->report->n_unmanaged++;
+        }
+        return LBSTATE_OK;
+    }
+    if (file_kinds[source->kind].is_in_project &&
+        set_project(walk, source, record, error) != LBSTATE_OK) {
+        return (int)error->code;
+    }
+    if (reason != NULL) {
+        return walk->report != NULL ? leave_out(walk, record, reason, error) : LBSTATE_OK;
+    }
+    record->step.op = op_of(walk->file, source->kind, origin, json);
+    rv = check_fields(walk, record, origin, error);
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    classify(record);
+    if (walk->report != NULL) {
+        walk->file->n_records[record->stage]++;
+    } else if (record->stage == walk->stage) {
+        walk->n_left--;
+    } else {
+        return LBSTATE_OK;
+    }
+    return walk->visit(walk->data, record, error);
+}
+
+int import_offer(struct import_walk *walk, const struct import_source *source, struct input *input,
+                 struct lbstate_error *error)
+{
+    struct import_record record = {.step = {.kind = source->kind, .input = *input}};
+    struct buffer place = {0};
+    int rv = LBSTATE_OK;
+
+    *input = (struct input){0};
+    buffer_printf(&place, "%s: %s", walk->file->name, source->path);
+    record.label.place = buffer_detach(&place, &(size_t){0});
+    if (record.label.place == NULL) {
+        rv = ctl_no_memory(error);
+    } else if (import_wants(walk, source->kind)) {
+        rv = offer(walk, source, &record, error);
+    }
+    /* A row of a dump has no line. */
+    if (rv == LBSTATE_INVALID && walk->file->dump != NULL) {
+        const struct lbstate_error cause = *error;
+
+        rv = ctl_fail(error, LBSTATE_REFUSED, "%s: %s: %s", walk->file->name, source->path,
+                      import_split_message(cause.message, walk->file->name, &(size_t){0}));
+    }
+    buffer_close(&place);
+    import_record_close(&record);
+    return rv;
+}
+
+static bool is_regular(const char *path)
+{
+    struct stat status;
+
+    return strcmp(path, "-") != 0 && stat(path, &status) == 0 && S_ISREG(status.st_mode);
+}
+
+static int walk_file(struct import_walk *walk, struct import_file *file,
+                     struct lbstate_error *error)
+{
+    int rv;
+
+    walk->file = file;
+    walk->n_left = walk->report != NULL ? SIZE_MAX : file->n_records[walk->stage];
+    if (walk->n_left == 0) {
+        return LBSTATE_OK;
+    }
+    rv = walk->ctl->arguments->values[OPTION_INCUS_DUMP] != NULL ? import_read_dump(walk, error)
+                                                                 : import_read(walk, error);
+    if (rv == LBSTATE_OK && walk->report == NULL && walk->n_left > 0) {
+        return ctl_fail(error, LBSTATE_REFUSED, "%s has changed during the import", file->name);
+    }
+    if (rv == LBSTATE_INVALID) {
+        error->code = LBSTATE_REFUSED; /* The command line isn't at fault. */
+        return LBSTATE_REFUSED;
+    }
+    return rv;
+}
+
+int import_walk(struct import_walk *walk, struct import_file *files, size_t n_files,
+                struct lbstate_error *error)
+{
+    int rv = LBSTATE_OK;
+
+    for (size_t i = 0; rv == LBSTATE_OK && i < n_files; i++) {
+        rv = walk_file(walk, &files[i], error);
+        if (i >= OPEN_FILES_MAX && is_regular(files[i].path)) {
+            import_file_close(&files[i]);
+        }
+    }
+    return rv;
+}
+
+void import_file_close(struct import_file *file)
+{
+    reader_free(file->reader);
+    import_dump_free(file->dump);
+    file->reader = NULL;
+    file->dump = NULL;
+}
+
+void import_record_close(struct import_record *record)
+{
+    step_close(&record->step);
+    free(record->label.place);
+    record->label.place = NULL;
+}
+
+bool import_is_true(const char *text)
+{
+    return strcasecmp(text, "true") == 0 || strcasecmp(text, "yes") == 0 ||
+           strcasecmp(text, "on") == 0 || strcmp(text, "1") == 0;
+}
+
+const char *import_split_message(const char *message, const char *file, size_t *ret_line)
+{
+    const size_t size = strlen(file);
+    char *end;
+
+    *ret_line = 0;
+    if (strncmp(message, file, size) != 0 || message[size] != ':') {
+        return message;
+    }
+    *ret_line = strtoul(message + size + 1, &end, 10);
+    return end + strspn(end, ": ");
+}

@@ -1,0 +1,109 @@
+#!/usr/bin/env -S python3 -B
+"""Backups of earlier releases are restored, and the previous release takes imports.
+
+    import_releases.py [--record]
+
+--record builds release 6851fe7, and writes its backup into test/data."""
+import json
+import sys
+
+from api_v2_common import CURRENT, equal, load_balancer, ovn, running_cluster, send, step, wait_for
+from backup_common import DATA, REAL, api_content, contains, differences, export_of, lbctl
+from backup_keys import KEYS
+from cluster import build_release
+
+FIRST_DUMP = DATA / "schema-1-dump.sql"
+FIRST_RECORDS = DATA / "schema-1-records.json"
+BUT_GROUPS = tuple(kind for kind in KEYS if kind != "cluster-group")
+
+
+def enable(member):
+    member.lbctl("cluster", "enable", member.name, member.address)
+    return member
+
+
+def write_history(member):
+    """Leaves records that can't be created in one step, or not by today's rules."""
+    def write(method, path, body):
+        return send(member, method, f"/1.0{path}", body).status
+
+    frontend = load_balancer("198.18.5.1") | {"description": 'two\nlines\n"é" \\n'}
+    statuses = [write(*request) for request in (
+        ("PATCH", "", {"config": {"user.site": "a", "cluster.max_standby": "1"}}),
+        ("POST", "/cluster/groups", {"name": "g", "members": ["n1"], "config": {"user.a": "b"}}),
+        ("POST", "/networks", {"name": "late", "type": "physical", "config": {
+            "parent": "eth9", "ipv4.routes": "198.18.5.0/24"}}),
+        ("POST", "/projects", {"name": "p", "config": {"features.networks": "true"}}),
+        ("POST", "/networks?project=p", ovn("early", "late")),
+        ("POST", "/networks/early/load-balancers?project=p", frontend),
+        ("POST", "/networks/early/forwards?project=p", {
+            "listen_address": "198.18.5.2", "config": {"target_address": "10.10.10.9"}}),
+        ("PATCH", "/networks/late", {"config": {"ipv4.gateway": "192.0.9.1/24",
+                                                "ipv6.gateway": "2001:db8:9::1/64"}}))]
+    assert max(statuses) < 300, statuses
+    # Only the first release accepts a broadcast address.
+    write("POST", "/networks/early/load-balancers?project=p", load_balancer("198.18.5.255"))
+
+
+def check_restore(expected, kinds, *arguments):
+    with running_cluster(CURRENT) as cluster:
+        server = enable(cluster.members[0])
+        lbctl(server, "import", *arguments)
+        equal(differences(expected, api_content(server, kinds, with_weights=False)), [])
+        assert "created, 0 unchanged" not in lbctl(server, "import", *arguments).stderr
+
+
+def backups_of_the_previous_release(old):
+    with running_cluster(old) as cluster:
+        server = enable(cluster.members[0])
+        server.lbctl("import", *REAL)
+        write_history(server)
+        export, dump = cluster.folder / "export.json", cluster.folder / "dump.sql"
+        server.lbctl("export", export)
+        dump.write_text(server.lbctl("sql", ".dump"))
+        check_restore(api_content(server, BUT_GROUPS, with_weights=False), BUT_GROUPS, export)
+        check_restore(api_content(server, with_weights=False), KEYS, "--incus-dump", dump)
+
+
+def imports_without_version_2(old):
+    with running_cluster(CURRENT) as cluster:
+        source = cluster.members[0]
+        lbctl(source, "import", *REAL)
+        source.lbctl("config", "set", "user.site=a")
+        export = export_of(source)
+        expected = api_content(source, BUT_GROUPS, with_weights=False)
+    with running_cluster(old, CURRENT) as cluster:
+        older, newer = cluster.members
+        wait_for("a response of /2.0", lambda: send(newer, "GET", "/2.0").status == 503)
+        contains(lbctl(older, "import", "-", "--dry-run", text=export).stderr, "267 to create")
+        contains(lbctl(newer, "import", "-", text=export).stderr, "isn't exact", "267 created")
+        equal(differences(expected, api_content(older, BUT_GROUPS, with_weights=False)), [])
+        contains(lbctl(older, "import", *REAL).stderr, "isn't exact", "0 created, 267 unchanged")
+        lbctl(older, "import", "-", text=export)
+
+        first, second = export["load_balancers"]["default/ovn0"][:2]
+        changed = {"default/ovn0": [first | {"description": "changed"}, second]}
+        contains(lbctl(older, "import", "-", text=changed, code=1).stderr, "exists and differs")
+        contains(lbctl(older, "import", "-", "--update", text=changed).stderr,
+                 "load balancers: 0 created, 1 unchanged, 1 updated, 0 failed")
+        weighted = load_balancer("198.51.100.251")
+        weighted["backends"][0]["weight"] = 2
+        contains(lbctl(newer, "import", "-", text={"default/ovn0": [weighted]}, code=1).stderr,
+                 "need /2.0")
+
+
+def record_the_first_release():
+    with running_cluster(build_release("6851fe7")) as cluster:
+        server = enable(cluster.members[0])
+        write_history(server)
+        FIRST_DUMP.write_text(server.lbctl("sql", ".dump"))
+        FIRST_RECORDS.write_text(json.dumps(api_content(server, with_weights=False), indent=1) + "\n")
+
+
+if sys.argv[1:] == ["--record"]:
+    record_the_first_release()
+step("The first release has no export, so its backup is a dump")
+check_restore(json.loads(FIRST_RECORDS.read_text()), KEYS, "--incus-dump", FIRST_DUMP)
+for test in backups_of_the_previous_release, imports_without_version_2:
+    step(test.__name__)
+    test(build_release())
