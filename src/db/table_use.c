@@ -1,6 +1,7 @@
 #include "db/table_use.h"
 
 #include <stddef.h>
+#include <string.h>
 
 /* FNV-1a. It ignores case, because SQLite reports some names as the statement spells them. */
 static uint32_t hash_of(const char *name)
@@ -46,7 +47,11 @@ static int note_action(void *data, int action, const char *table, const char *co
     case SQLITE_INSERT:
     case SQLITE_UPDATE:
     case SQLITE_DELETE:
-        watch->use->writes |= bit_of(watch, table);
+        /* The first statement that names a virtual table, such as json_each(), seems to write the
+         * schema. A real change of the schema has an action of its own, too. */
+        if (strcmp(table, "sqlite_master") != 0) {
+            watch->use->writes |= bit_of(watch, table);
+        }
         break;
     case SQLITE_SELECT:
     case SQLITE_FUNCTION:

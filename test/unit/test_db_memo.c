@@ -148,6 +148,21 @@ static void tables_can_be_more_than_bits(void **state)
     sqlite3_close(db);
 }
 
+static void first_use_of_a_virtual_table_writes_nothing(void **state)
+{
+    struct table_use use = {.reads = 0};
+    struct table_watch watch = {.use = &use};
+    sqlite3 *db;
+
+    (void)state;
+    assert_int_equal(sqlite3_open(":memory:", &db), SQLITE_OK);
+    table_watch_start(&watch, db);
+    assert_int_equal(sqlite3_exec(db, "SELECT value FROM json_each('[1]')", NULL, NULL, NULL),
+                     SQLITE_OK);
+    assert_int_equal(use.writes, 0);
+    sqlite3_close(db);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -155,6 +170,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(writes_and_their_rollback_are_seen, set_up, tear_down),
         cmocka_unit_test_setup_teardown(writes_of_a_new_trigger_are_seen, set_up, tear_down),
         cmocka_unit_test(tables_can_be_more_than_bits),
+        cmocka_unit_test(first_use_of_a_virtual_table_writes_nothing),
     };
 
     return cmocka_run_group_tests_name("db memo", tests, NULL, NULL);
