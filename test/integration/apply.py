@@ -1,0 +1,411 @@
+#!/usr/bin/env -S python3 -B
+"""lbctl apply, diff and export --format yaml, with a single server and with a cluster."""
+import contextlib
+import http.server
+import json
+import os
+import pathlib
+import re
+import socketserver
+import subprocess
+import tempfile
+import threading
+
+from api_v2_common import (CURRENT, equal, expect, get, names, ovn, revision, running_cluster, send,
+                           step)
+
+TOP = pathlib.Path(__file__).resolve().parent.parent.parent
+LBCTL = os.path.abspath(CURRENT.lbctl)
+DIFFERS = 5
+LBS = "/2.0/networks/lan/load-balancers"
+WEB = f"{LBS}/192.0.2.80"
+
+
+def lbctl(status, member, *words, text="", socket=None):
+    """Returns what lbctl prints: its output, and then its errors."""
+    result = subprocess.run([LBCTL, "--socket", socket or member.socket, *words], input=text,
+                            capture_output=True, text=True, cwd=member.state.parent)
+    assert result.returncode == status, f"{words}: {result!r:.2000}"
+    return result.stdout + result.stderr
+
+
+def apply(member, records, *words, status=0, verb="apply", **options):
+    """Each record is on its own line, so record I is at line I + 1."""
+    text = "[" + ",\n".join(map(json.dumps, records)) + "]"
+    return lbctl(status, member, verb, "-", *words, text=text, **options)
+
+
+def converges(member, records, *words):
+    """Applies RECORDS, and checks that a second run is idle. Returns the first one's output."""
+    output = apply(member, records, *words)
+    before = revision(member)
+    equal(apply(member, records, *words),
+          f"0 created, 0 updated, 0 deleted, {len(records)} unchanged\n")
+    equal(revision(member), before)
+    return output
+
+
+@contextlib.contextmanager
+def unchanged(member):
+    before = revision(member)
+    yield
+    equal(revision(member), before)
+
+
+def has(output, *parts):
+    for part in parts:
+        assert part in output, f"{part!r} isn't in {output!r:.2000}"
+
+
+def write(member, name, text):
+    path = member.state.parent / name
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text if isinstance(text, str) else json.dumps(text))
+    return path
+
+
+def lan(name, routes, **fields):
+    return {"kind": "network", "name": name, "type": "lan", "config": {"ipv4.routes": routes},
+            **fields}
+
+
+def uplink(name, routes):
+    return {"kind": "network", "name": name, "type": "physical", "config": {
+        "parent": name, "ipv4.gateway": "192.0.2.1/24", "ipv4.ovn.ranges": "192.0.2.100-192.0.2.200",
+        "ipv4.routes": routes, "ipv6.routes": "2001:db8:5::/48"}}
+
+
+def ovn_network(name, up, **fields):
+    return {"kind": "network", **ovn(name, up), **fields}
+
+
+def lb(network, address, **fields):
+    return {"kind": "load-balancer", "network": network, "listen_address": address, **fields}
+
+
+def many(network, prefix, n, **fields):
+    return [lb(network, f"{prefix}.{i // 250}.{i % 250 + 1}", **fields) for i in range(n)]
+
+
+@contextlib.contextmanager
+def proxy(member, before_commit=lambda: None, loses=lambda: False):
+    """Yields a socket that leads to MEMBER, and a list of the transactions that pass it. If LOSES
+    returns true, the response to a commit is dropped."""
+    transactions = []
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "null")
+            key = self.headers.get("Idempotency-Key")
+            if body:
+                transactions.append(body)
+                equal(key is None, body.get("dry_run", False))
+            if key:
+                before_commit()
+            response = send(member, self.command, self.path, body,
+                            **({"Idempotency_Key": key} if key else {}))
+            if not (key and loses()):
+                self.send_response_only(response.status)
+                self.end_headers()
+                self.wfile.write(json.dumps(response.body).encode())
+
+        do_POST = do_GET
+
+    with tempfile.TemporaryDirectory(dir="/tmp") as folder:
+        with socketserver.UnixStreamServer(f"{folder}/socket", Handler) as server:
+            thread = threading.Thread(target=server.serve_forever, args=(0.01,))
+            thread.start()
+            try:
+                yield server.server_address, transactions
+            finally:
+                server.shutdown()
+                thread.join()
+
+
+def the_manual_is_true(server):
+    blocks = [re.sub("(?m)^    ", "", block) for block in
+              re.findall("(?m)(?:^    .*\n)+", (TOP / "doc/files.md").read_text())]
+    write(server, "web.yaml", blocks[0])
+    with unchanged(server):
+        plan = lbctl(DIFFERS, server, "diff", "web.yaml")
+        equal(lbctl(0, server, "apply", "--dry-run", "web.yaml"), plan)
+        equal(lbctl(DIFFERS, server, "diff", "--quiet", "web.yaml"), "")
+    has(plan, "+ network default/lan\n", '    + ports[tcp:80].target_backend: ["a", "b"]\n')
+    assert "weight" not in plan, plan
+    equal(lbctl(0, server, "apply", "web.yaml"),
+          "network default/lan created\nload-balancer default/lan/192.0.2.80 created\n"
+          "2 created, 0 updated, 0 deleted, 0 unchanged\n")
+    equal(revision(server), 1)
+    lbctl(0, server, "diff", "web.yaml")
+
+    write(server, "web.yaml", blocks[0].replace("name: b,", "name: b, weight: 3,"))
+    lbctl(0, server, "lb", "backend", "drain", "lan", "192.0.2.80", "a")
+    equal(lbctl(DIFFERS, server, "diff", "web.yaml"), blocks[1].split("\n", 1)[1])
+    equal(json.loads(lbctl(0, server, "apply", "--format", "json", "web.yaml")), {
+        "dry_run": False, "created": 0, "updated": 1, "deleted": 0, "unchanged": 1, "warnings": [],
+        "errors": [], "changes": [{
+            "action": "update", "kind": "load-balancer", "project": "default", "network": "lan",
+            "name": "192.0.2.80",
+            "fields": [{"field": "backends[b].weight", "before": 1, "after": 3}]}]})
+    equal([(b["state"], b["weight"]) for b in get(server, WEB)["backends"]],
+          [("drain", 1), ("active", 3)])
+
+
+def plans_show_order_and_escape_text(server):
+    stored = get(server, WEB)
+    record = {**stored, **lb("lan", "192.0.2.80"), "backends": stored["backends"][::-1],
+              "ports": [], "description": "a\x1b[2J\u202e\nb", "config": {"user.\x9b": "1"}}
+    equal(apply(server, [record], verb="diff", status=DIFFERS).splitlines()[1:-1], [
+        r'    + description: "a\u001B[2J\u202e\nb"', r'    + config.user.\x9b: "1"',
+        '    ~ backends: ["a", "b"] -> ["b", "a"]', '    - ports[tcp:80].target_backend: ["a", "b"]'])
+
+
+def filled_values_stay(server):
+    records = [{"kind": "network", "name": "auto", "type": "ovn", "config": {"ipv4.address": "auto"}},
+               uplink("up", "198.18.0.0/15")]
+    has(apply(server, records, "--dry-run"), "+ config.ipv4.address: (set by the daemon)\n")
+    converges(server, records)
+    config = get(server, "/2.0/networks/auto")["config"]
+    converges(server, [{**records[0], "description": "new"}])
+    equal(get(server, "/2.0/networks/auto")["config"], config)
+
+
+def all_errors_are_listed(server):
+    write(server, "bad/a.yaml", "kind: load-balancer\nnetwrok: lan\nlisten_address: 192.0.2.81\n"
+          "port: []\n---\nkind: forward\nnetwork: lan\nlisten_address: '::'\n")
+    write(server, "bad/b.yml", "kind: load-balancer\nnetwork: lan\nlisten_address: 192.0.2.82\n"
+          "backends:\n- name: a\n  target_address: 10.10.10.311\n")
+    write(server, "bad/c/d.json", lb("lan", "192.0.2.83"))
+    write(server, "bad/e.json", lb("lan", "::ffff:192.0.2.83"))
+    with unchanged(server):
+        has(lbctl(1, server, "apply", "bad"), "bad/a.yaml:2: netwrok: ", 'mean "network"?',
+            "bad/a.yaml:4: port: ", "bad/a.yaml:8: listen_address: A file must name",
+            "bad/b.yml:6: backends[0].target_address: ",
+            "bad/e.json:1: load-balancer default/lan/192.0.2.83 is also at bad/c/d.json:1",
+            "5 errors were found. Nothing was changed")
+        for record, message in [
+                ({"kind": "loadbalancer"}, ":1: kind: Unknown kind \"loadbalancer\". Did you mean"),
+                ({"name": "x"}, ":1: kind: Missing"), ("text", ":1: Expected a mapping"),
+                ({"kind": "forward", "listen_address": "::1"}, ":1: network: Missing"),
+                (lb("no", "192.0.2.81"), ":1: network: "), (lb("lan", "x"), ":1: listen_address: "),
+                ({"kind": "project", "name": "p", "project": "q"}, ":1: project: ")]:
+            has(apply(server, [record], status=1), message)
+        has(apply(server, [lan("l", "x"), lb("l", "10.0.0.1")], status=1),
+            ":1: config.ipv4.routes: ", "1 error was")
+        has(apply(server, [lb("lan", "192.0.2.81", project="q")], "--project", "default", status=1),
+            "the value of --project")
+        has(apply(server, [lb("auto", "2001:db8:5::1"), lb("auto", "2001:DB8:5:0::01")], status=1),
+            "is also at standard input:1")
+        has(apply(server, [lb("lan", "192.0.2.81"), lb("lan", "192.0.2.82")], "--set", "a b",
+                  status=2), "--set")
+        for text in lbctl(0, server, "export"), "config: {}\nnetworks:\n- name: n\n":
+            has(lbctl(1, server, "apply", "-", text=text), "use `lbctl import`")
+        has(lbctl(1, server, "import", "web.yaml"), "lbctl apply")
+    lbctl(3, server, "diff", "web.yaml", socket=f"{server.socket}.none")
+
+
+def changes_find_their_order(server):
+    def records(routes, network, address, kind="load-balancer"):
+        return [{**lb(network, address, project="t"), "kind": kind},
+                ovn_network(network, "up2", project="t"),
+                {"kind": "project", "name": "t", "config": {
+                    "features.networks": "true", "restricted": "true",
+                    "restricted.networks.uplinks": "up2",
+                    "restricted.networks.subnets": f"up2:{routes}"}},
+                uplink("up2", routes)]
+
+    options = "--set", "order", "--prune"
+    converges(server, records("100.64.0.0/16", "a", "100.64.9.1"), *options)
+    has(converges(server, records("100.64.0.0/24", "a", "100.64.0.1"), *options), "2 updated")
+    has(converges(server, records("100.64.0.0/24", "b", "100.64.0.1"), *options), "2 deleted")
+    converges(server, records("100.64.0.0/24", "b", "100.64.0.1", "forward"), *options)
+    has(converges(server, [{"kind": "project", "name": "last"}], *options), "4 deleted")
+
+
+def prune_deletes_only_its_own(server):
+    options = "--set", "mine", "--prune"
+    records = [{"kind": "project", "name": "plain"}, lan("own", "10.1.0.0/24", project="plain"),
+               lb("own", "10.1.0.1", project="plain"), lb("auto", "2001:DB8:5:0::7"),
+               lb("lan", "192.0.2.84")]
+    has(converges(server, records, *options), "load-balancer default/own/10.1.0.1 created")
+    converges(server, [lb("own", "10.1.0.2")], "--set", "other")
+    (server.state.parent / "empty").mkdir()
+    write(server, "set/all.json", records[:-1])
+    for name in ".hidden.yaml", "a.yaml~", "#a.yaml#", "a.yaml.bak", "README", ".git/a.json":
+        write(server, f"set/{name}", "[")
+    with unchanged(server):
+        has(apply(server, records, "--prune", status=2), "--prune needs --set")
+        has(apply(server, records + [lb("own", "10.1.0.1")], status=1), "is also at")
+        has(apply(server, [lb("own", "10.1.0.2")], "--set", "mine", status=1), '"other"')
+        has(apply(server, records[:1], *options, status=1), "network default/own: ", "in use")
+        has(apply(server, records[2:], *options, status=1),
+            "--prune would delete project plain", "--prune would delete network default/own")
+        for words in ["-"], ["empty"], ["set", "empty"], ["set", "missing"]:
+            lbctl(1, server, "apply", *words, *options)
+        apply(server, [], *options, status=1)
+        extra = server.state.parent / "set/extra.yaml"
+        for make in (extra.touch, lambda: extra.symlink_to("gone"), lambda: extra.symlink_to("."),
+                     lambda: os.mkfifo(extra)):
+            make()
+            has(lbctl(1, server, "apply", "set", *options), "set/extra.yaml")
+            extra.unlink()
+        has(lbctl(DIFFERS, server, "diff", "set", *options), "- load-balancer default/lan/192.0.2.84")
+    has(lbctl(0, server, "apply", "set", *options), "1 deleted, 4 unchanged")
+    equal(names(server, f"{LBS}?limit=9", "listen_address"), ["192.0.2.80"])
+
+    converges(server, [{"kind": "project", "name": "q", "config": {"features.networks": "true"}}])
+    for name, summary in ("q1", "0 deleted"), ("q2", "1 deleted"):
+        has(converges(server, [lan(name, "10.2.0.0/24")], "--project", "q", *options), summary)
+    equal(names(server, "/2.0/networks?project=q"), ["q2"])
+
+
+def large_plans_are_split(server):
+    options = "--set", "large", "--prune", "--quiet"
+    parents = [uplink("up3", "100.80.0.0/16"), ovn_network("big", "up3"), ovn_network("to", "up3")]
+    records = parents + many("big", "100.80", 1100)
+    with unchanged(server):
+        has(apply(server, records + [lb("to", "100.80.0.1")], *options, status=1),
+            ":1104: listen_address: ", "1 error was")
+    has(apply(server, records, *options), "Note: 1103 changes exceed")
+
+    before = revision(server)
+    records[3]["description"] = records[-1]["description"] = "changed"
+    equal(apply(server, records, *options), "")
+    equal(revision(server), before + 1)
+
+    # The addresses move, the emptied network goes, and a stored network needs a new route.
+    records = ([uplink("up3", "100.80.0.0/15"), parents[2]] + many("to", "100.80", 1100) +
+               [lb("to", "100.81.0.1")])
+    apply(server, records, *options)
+    expect(404, server, "GET", "/2.0/networks/big")
+    apply(server, records, *options, verb="diff")
+
+
+def dry_runs_repeat_only_what_they_need(server):
+    records = [lan(f"n{i}", f"10.{100 + i // 250}.{i % 250}.0/24") for i in range(1100)]
+    records += [lb(f"n{i}", f"10.{100 + i // 250}.{i % 250}.1") for i in range(1100)]
+    with proxy(server) as (socket, transactions):
+        apply(server, records, "--dry-run", "--quiet", socket=socket)
+    sizes = [len(transaction["operations"]) for transaction in transactions]
+    assert max(sizes) <= 1000 and sum(sizes) <= 3300, sizes
+
+
+def large_records_pass(server):
+    # A request can't have the project and the network whole beside the load balancer.
+    text = "x" * (2**20 - 250)
+    records = [{"kind": "project", "name": "wide", "description": text[:-200],
+                "config": {"features.networks": "true"}},
+               lan("wide", "10.3.0.0/24", project="wide", description=text),
+               lb("wide", "10.3.0.1", project="wide", description=text + "x" * 120)]
+    has(converges(server, records, "--set", "s" * 60), "Note: 3 changes exceed")
+    with unchanged(server):
+        for extra in 200, 100000:
+            has(apply(server, [{**records[2], "description": text + "x" * extra}], status=1),
+                "standard input:1: ", " bytes")
+    # Each deletion is a few bytes, but all together exceed the limit of config keys.
+    config = {f"user.{i}": "1" for i in range(4000)}
+    apply(server, [{"kind": "project", "name": f"k{i}", "config": config} for i in range(13)],
+          "--set", "keys")
+    has(apply(server, [{"kind": "project", "name": "k"}], "--set", "keys", "--prune"),
+        "Note: 14 changes exceed", "13 deleted")
+
+
+def concurrent_changes_stay(first, second):
+    converges(first, [lan("lan", "192.0.0.0/16"), lb("lan", "192.0.2.80"), lb("lan", "192.0.2.81")],
+              "--set", "s")
+    records = [lan("lan", "192.0.0.0/16"), lb("lan", "192.0.2.80", description="mine"),
+               lb("lan", "192.0.2.82"), {"kind": "server", "config": {"user.by": "me"}}]
+    for name, *request in [
+            ("default/lan/192.0.2.80", "PATCH", WEB, {"description": "theirs"}),
+            ("default/lan/192.0.2.81", "PATCH", f"{LBS}/192.0.2.81", {"description": "theirs"}),
+            ("default/lan/192.0.2.82", "POST", LBS, {"listen_address": "192.0.2.82"}),
+            ("default/lan/192.0.2.81", "DELETE", f"{LBS}/192.0.2.81"),
+            ("server", "PATCH", "/1.0", {"config": {"user.by": "them"}})]:
+        before = revision(first)
+        with proxy(first, lambda: send(second, *request)) as (socket, _):
+            has(apply(first, records, "--set", "s", "--prune", status=1, socket=socket),
+                f"{name} since it was checked. Nothing was changed")
+        equal(revision(first), before + 1)
+    equal(get(first, WEB)["description"], "theirs")
+
+    before = revision(first)
+    with proxy(first, loses=iter([True, False]).__next__) as (socket, _):
+        has(apply(first, records, socket=socket), "2 updated")
+    equal(revision(first), before + 1)
+
+    records = many("lan", "192.0", 1001, description="all")[::-1]
+    with proxy(first, lambda: send(second, "POST", LBS, {"listen_address": "192.0.0.1"})) as (
+            socket, _):
+        output = apply(first, records, status=1, socket=socket)
+    has(output, "Note: 1001 changes", "The first 1000 of 1001 changes were made")
+    equal(len(re.findall("(?m) (created|updated)$", output)), 1000)
+    has(apply(first, records), "1 updated, 0 deleted, 1000 unchanged")
+
+
+def every_kind_takes_every_path(server):
+    records = [
+        {"kind": "server", "config": {"user.note": "on: \u00e4\n"}},
+        {"kind": "cluster-group", "name": "rack", "description": "null"},
+        {"kind": "project", "name": "p", "config": {"features.networks": "true"}},
+        ovn_network("net", "up", project="p"),
+        lb("net", "198.18.0.1", project="p", config={"user.n": "010"},
+           backends=[{"name": "a", "target_address": "10.10.10.2", "weight": 2, "state": "off"},
+                     {"name": "b", "target_address": "10.10.10.3"}],
+           ports=[{"protocol": "udp", "listen_port": "53", "target_backend": ["a"]}]),
+        {**lb("net", "198.18.0.2", project="p"), "kind": "forward", "ports": [
+            {"protocol": "tcp", "listen_port": "22", "target_address": "10.10.10.4"}]}]
+    kinds = re.findall(r'\[FILE_KIND_\w+\] = \{\s*\.name = "(.*?)"',
+                       (TOP / "src/ctl/files/kinds.c").read_text())
+    equal([record["kind"] for record in records], kinds)
+    equal(lbctl(0, server, "export", "--format", "yaml"), "")
+    converges(server, [uplink("up", "198.18.0.0/15")])
+    since = revision(server)
+    plan = json.loads(apply(server, records, "--format", "json", verb="diff", status=DIFFERS))
+    equal([change["kind"] for change in plan["changes"]], kinds)
+    converges(server, records, "--set", "all")
+
+    with server.send("GET", f"/2.0/watch?since={since}") as response:
+        lines = (json.loads(line) for line in response)
+        changes = (line["kind"] for line in lines if "kind" in line)
+        equal([next(changes) for _ in kinds[2:]], kinds[2:])
+
+    def export(member):
+        return lbctl(0, member, "export", "--format", "yaml")
+
+    text = export(server)
+    equal(list(dict.fromkeys(re.findall("(?m)^kind: (.*)", text))), kinds)
+    for needless in '""', "{}", "[]", "owner", "revision", "active", "weight: 1", "default", "mtu":
+        assert needless not in text, text
+    equal(lbctl(0, server, "export", "--format", "yaml", "all.yaml"), "")
+    equal((server.state.parent / "all.yaml").read_text(), text)
+    lbctl(0, server, "diff", "all.yaml")
+    part = lbctl(0, server, "export", "--format", "yaml", "--project", "p")
+    assert "kind: server" not in part and "kind: forward" in part, part
+    lbctl(0, server, "diff", "-", "--project", "p", text=part)
+
+    for verb, source in ("apply", text), ("import", lbctl(0, server, "export")):
+        with running_cluster(CURRENT) as empty:
+            lbctl(0, empty.members[0], verb, "-", text=source)
+            equal(export(empty.members[0]), text)
+            apply(empty.members[0], records, verb="diff")
+            equal(get(empty.members[0], "/2.0/networks/net?project=p")["config"],
+                  get(server, "/2.0/networks/net?project=p")["config"])
+
+
+os.environ.pop("LBSTATE_PROJECT", None)
+with running_cluster(CURRENT) as cluster:
+    os.environ["XDG_CONFIG_HOME"] = str(cluster.folder)
+    for test in (the_manual_is_true, plans_show_order_and_escape_text, filled_values_stay,
+                 all_errors_are_listed, changes_find_their_order, prune_deletes_only_its_own,
+                 large_plans_are_split, dry_runs_repeat_only_what_they_need, large_records_pass):
+        step(test.__name__)
+        test(cluster.members[0])
+
+with running_cluster(CURRENT, CURRENT, CURRENT) as cluster:
+    cluster.members[0].take_lead()
+    concurrent_changes_stay(*cluster.members[1:])
+    step("a large record passes the relay")
+    apply(cluster.members[1], [lb("lan", "192.0.2.80", description="x" * (2**20 - 130))])
+
+with running_cluster(CURRENT) as cluster:
+    every_kind_takes_every_path(cluster.members[0])
