@@ -87,9 +87,13 @@ find_build() {
     return 1
 }
 
-# Sets $lbstated and $lbctl.
+# Sets $lbstated and $lbctl, and $programs_build to their build folder; it is empty if they are the
+# installed ones.
 find_programs() {
+    command -v curl >/dev/null || fail "curl was not found: install it"
+    programs_build=
     if find_build lbstated lbctl; then
+        programs_build=$build
         lbstated=$build/lbstated
         lbctl=$build/lbctl
         return

@@ -59,21 +59,24 @@ incus() {
 export -f incus
 ln -s "$top/contrib" "$work/contrib"
 
-start=$(commands README.md "Install, run, test" | sed -n 's|^/usr/sbin/||; /^lbstated /,/^until /p')
+start=$(commands README.md "Install, run, test" | sed -n 's|^/usr/sbin/||; /^lbstated /,/^while /p')
 [[ $(wc -l <<<"$start") -eq 3 ]] || fail "README.md doesn't start a daemon in three lines: $start"
 eval "$start" >"$work/out" 2>&1
 daemon=$!
+! grep Error "$work/out" || fail "the wait for the daemon prints an error"
 
 # With a terminal, edit starts an editor; without one it reads what isn't there.
 commands doc/quick-start.md "An uplink, a network, a load balancer" |
     grep -vx 'lbctl lb edit ovn0 198.51.100.10' | type_in || fail "no load balancer: $(cat "$work/out")"
 says '^Network load balancer 198.51.100.10 created$'
+follow "Records in files"
+says '10.10.10.22.* -> .*10.10.10.23'
 follow "Other clients"
 says '"metadata":\[{.*"listen_address":"198.51.100.10"'
 follow "For scripts"
 says '^198.51.100.10$'
 follow "From an Incus server"
-says '^load balancers: 0 created, 1 unchanged, 0 updated, 0 failed$'
+says '^load balancers: 0 created, 2 unchanged, 0 updated, 0 failed$'
 
 follow_nodes() { # FIRST LAST: the lines from one that has FIRST to one that has LAST
     commands doc/quick-start.md "Three nodes, and killing one" | sed -n "/$1/,/$2/p" | type_in
