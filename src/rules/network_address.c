@@ -161,8 +161,11 @@ static int choose_from_ranges(const char *ranges, const struct ip_subnet *gatewa
         error_clear(error);
         rv = search_ranges(&search, ranges, find_first, &found, error);
     }
-    if (rv != ERROR_NONE) {
+    if (rv == ERROR_INVALID) {
         return error_prefix(error, "Failed to parse uplink IPv%d OVN ranges: ", family);
+    }
+    if (rv != ERROR_NONE) {
+        return rv;
     }
     if (!found) {
         return error_set(error, ERROR_INVALID,

@@ -44,13 +44,13 @@ static void on_done(struct store_request *request)
 
 static void dump(struct store_fixture *f, struct dump_call *call, size_t pieces_max)
 {
-    struct store_request *base = &call->request.base;
+    struct store_request *base = &call->request.document.base;
 
     memset(call, 0, sizeof *call);
     call->pieces_max = pieces_max;
     call->request.kind = STORE_DUMP_ALL;
-    call->request.take = take;
-    call->request.data = call;
+    call->request.document.take = take;
+    call->request.document.data = call;
     store_request_init(base);
     base->data = call;
     base->kind = STORE_READ_LOCAL;
@@ -101,8 +101,8 @@ static void a_dump_comes_in_pieces(void **state)
     task_perform(&task, ERROR_NONE);
     task_close(&task);
     dump(f, &first, 0);
-    if (first.request.base.error.code != ERROR_NONE) {
-        fail_msg("%s", first.request.base.error.message);
+    if (first.request.document.base.error.code != ERROR_NONE) {
+        fail_msg("%s", first.request.document.base.error.message);
     }
     assert_non_null(buffer_string(&first.text));
     assert_int_equal(count(first.text.data, "INSERT INTO \\\"config\\\""), N_ROWS);
@@ -117,7 +117,7 @@ static void a_dump_comes_in_pieces(void **state)
     buffer_close(&first.text);
 
     dump(f, &second, 3);
-    assert_int_equal(second.request.base.error.code, ERROR_IO);
+    assert_int_equal(second.request.document.base.error.code, ERROR_IO);
     assert_int_equal(second.n_pieces, 3);
     buffer_close(&second.text);
     store_fixture_close(f, 1000);
