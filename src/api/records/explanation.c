@@ -82,7 +82,8 @@ int explain_success(struct explainer *explainer, const struct record_op *op,
     if (rv == ERROR_NONE && changes.size > 0 && before != NULL) {
         rv = keep_record(explainer, op, before, &explanation->before, error);
     }
-    if (rv == ERROR_NONE && changes.size > 0 && op->type != RECORD_OP_DELETE) {
+    if (rv == ERROR_NONE && changes.size > 0 && op->type != RECORD_OP_DELETE &&
+        !(explainer->is_brief && op->collection->v2.is_frontend)) {
         rv = keep_after(explainer, op, changes, tx, &explanation->after, error);
     }
     return rv;

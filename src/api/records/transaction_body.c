@@ -278,11 +278,13 @@ static int read_body(json_t *json, const char *project, struct arena *arena,
 {
     json_t *dry_run = json_object_get(json, "dry_run");
     json_t *explain = json_object_get(json, "explain");
+    json_t *brief = json_object_get(json, "brief");
     json_t *operations = json_object_get(json, "operations");
     struct transaction_body body = {.is_dry_run = json_is_true(dry_run),
                                     .explains = json_is_true(explain),
+                                    .is_brief = json_is_true(brief),
                                     .n_ops = json_array_size(operations)};
-    int rv = check_object(json, "dry_run explain operations", error);
+    int rv = check_object(json, "dry_run explain brief operations", error);
 
     if (rv != ERROR_NONE) {
         return rv;
@@ -292,6 +294,9 @@ static int read_body(json_t *json, const char *project, struct arena *arena,
     }
     if (explain != NULL && !json_is_boolean(explain)) {
         return refuse("explain", "expected true or false", error);
+    }
+    if (brief != NULL && !json_is_boolean(brief)) {
+        return refuse("brief", "expected true or false", error);
     }
     if (body.explains && !body.is_dry_run) {
         return refuse("explain", "only a dry run can explain", error);

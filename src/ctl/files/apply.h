@@ -17,6 +17,7 @@ struct apply {
     const char *set;     /* --set; may be NULL. */
     bool prunes;
     bool is_dry_run;
+    bool reports_fields; /* The report needs apply_diff(). */
 
     json_t *files; /* An array of names, which the steps borrow. */
     /* An object with a key for each record (apply_key()). The value is its place, "FILE:LINE", or

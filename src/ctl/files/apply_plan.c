@@ -190,6 +190,9 @@ static int check(struct apply *apply, bool *ret_is_exact, struct lbstate_error *
     if (rv != LBSTATE_OK) {
         return rv;
     }
+    if (!apply->reports_fields) {
+        plan_be_brief(plan);
+    }
     rv = plan_check(plan, apply->steps, apply->n_steps, error);
     *ret_is_exact = plan_is_exact(plan);
     plan_free(plan);

@@ -13,11 +13,12 @@
 #include <sys/random.h>
 
 #define BEGIN_OF_CHECK  "{\"dry_run\":true,\"explain\":true,\"operations\":["
+#define BEGIN_OF_BRIEF  "{\"dry_run\":true,\"explain\":true,\"brief\":true,\"operations\":["
 #define BEGIN_OF_COMMIT "{\"operations\":["
 #define END_OF_BODY     "]}"
 
 /* Bytes of the operations of a request, unless it has only one step. */
-#define OPERATIONS_SIZE_MAX (LBSTATE_BODY_SIZE_MAX - sizeof BEGIN_OF_CHECK - sizeof END_OF_BODY)
+#define OPERATIONS_SIZE_MAX (LBSTATE_BODY_SIZE_MAX - sizeof BEGIN_OF_BRIEF - sizeof END_OF_BODY)
 
 /* How often a commit whose outcome is unknown is sent again. */
 #define REPEATS_MAX 2
@@ -25,6 +26,7 @@
 struct plan {
     struct ctl *ctl;
     const char *owner;
+    const char *begin_of_check;
     struct pending pending;
     size_t n_dry_runs;
     size_t steps_max; /* Of a request; lower after the daemon found one too large. */
@@ -47,6 +49,7 @@ int plan_new(struct ctl *ctl, const char *owner, struct plan **ret_plan,
     }
     plan->ctl = ctl;
     plan->owner = owner;
+    plan->begin_of_check = BEGIN_OF_CHECK;
     plan->pending.ctl = ctl;
     plan->steps_max = LBSTATE_OPERATIONS_MAX;
     *ret_plan = plan;
@@ -62,6 +65,11 @@ void plan_free(struct plan *plan)
         buffer_close(&plan->body);
         free(plan);
     }
+}
+
+void plan_be_brief(struct plan *plan)
+{
+    plan->begin_of_check = BEGIN_OF_BRIEF;
 }
 
 bool plan_is_exact(const struct plan *plan)
@@ -109,7 +117,7 @@ static int fill(struct plan *plan, struct step *steps, size_t n_steps, bool is_c
         plan->steps[plan->n_steps - 1] = &steps[i];
     }
     buffer_reset(body);
-    buffer_append_string(body, is_commit ? BEGIN_OF_COMMIT : BEGIN_OF_CHECK);
+    buffer_append_string(body, is_commit ? BEGIN_OF_COMMIT : plan->begin_of_check);
     buffer_append(body, prelude->text.data, prelude->text.size);
     /* Without the last comma. */
     buffer_append(body, plan->operations.data, plan->operations.size - (plan->operations.size > 0));
