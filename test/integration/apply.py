@@ -71,7 +71,8 @@ def lan(name, routes, **fields):
 
 def uplink(name, routes):
     return {"kind": "network", "name": name, "type": "physical", "config": {
-        "parent": name, "ipv4.gateway": "192.0.2.1/24", "ipv4.ovn.ranges": "192.0.2.100-192.0.2.200",
+        "parent": name, "ipv4.gateway": "192.0.2.1/24",
+        "ipv4.ovn.ranges": "192.0.2.100-192.0.2.200",
         "ipv4.routes": routes, "ipv6.routes": "2001:db8:5::/48"}}
 
 
@@ -157,11 +158,13 @@ def plans_show_order_and_escape_text(server):
               "ports": [], "description": "a\x1b[2J\u202e\nb", "config": {"user.\x9b": "1"}}
     equal(apply(server, [record], verb="diff", status=DIFFERS).splitlines()[1:-1], [
         r'    + description: "a\u001B[2J\u202e\nb"', r'    + config.user.\x9b: "1"',
-        '    ~ backends: ["a", "b"] -> ["b", "a"]', '    - ports[tcp:80].target_backend: ["a", "b"]'])
+        '    ~ backends: ["a", "b"] -> ["b", "a"]',
+        '    - ports[tcp:80].target_backend: ["a", "b"]'])
 
 
 def filled_values_stay(server):
-    records = [{"kind": "network", "name": "auto", "type": "ovn", "config": {"ipv4.address": "auto"}},
+    records = [{"kind": "network", "name": "auto", "type": "ovn",
+                "config": {"ipv4.address": "auto"}},
                uplink("up", "198.18.0.0/15")]
     has(apply(server, records, "--dry-run"), "+ config.ipv4.address: (set by the daemon)\n")
     converges(server, records)
@@ -249,7 +252,8 @@ def prune_deletes_only_its_own(server):
             make()
             has(lbctl(1, server, "apply", "set", *options), "set/extra.yaml")
             extra.unlink()
-        has(lbctl(DIFFERS, server, "diff", "set", *options), "- load-balancer default/lan/192.0.2.84")
+        has(lbctl(DIFFERS, server, "diff", "set", *options),
+            "- load-balancer default/lan/192.0.2.84")
     has(lbctl(0, server, "apply", "set", *options), "1 deleted, 4 unchanged")
     equal(names(server, f"{LBS}?limit=9", "listen_address"), ["192.0.2.80"])
 

@@ -311,8 +311,8 @@ int apply_plan(struct apply *apply, struct lbstate_error *error)
 {
     size_t n_refused_before = SIZE_MAX;
     size_t n_refused;
-    bool is_exact;
-    bool is_final;
+    bool is_exact = false;
+    bool is_final = false;
     int rv = find_changes(apply, &is_exact, &is_final, error);
 
     if (rv == LBSTATE_OK && !is_final) {

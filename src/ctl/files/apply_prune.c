@@ -16,7 +16,7 @@ static int fetch(struct apply *apply, const char *version, const char *collectio
                  struct lbstate_error *error)
 {
     struct lbstate_request request = {.method = "GET", .project = project};
-    struct lbstate_response response;
+    struct lbstate_response response = {0};
     struct lbstate_problem problem;
     struct buffer target = {0};
     char *path;

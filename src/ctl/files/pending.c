@@ -213,7 +213,7 @@ int pending_add(struct pending *pending, const struct step *step, struct lbstate
             pending->uplinks[pending->n_uplinks++] = change;
         }
     }
-    return LBSTATE_OK;
+    return LBSTATE_OK; /* NOLINT(clang-analyzer-unix.Malloc): the table owns CHANGE. */
 }
 
 int pending_remove(struct pending *pending, const struct step *step, struct lbstate_error *error)

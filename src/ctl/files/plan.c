@@ -343,7 +343,7 @@ int plan_commit(struct plan *plan, struct step *steps, size_t n_steps, struct lb
 int plan_commit_at_once(struct plan *plan, struct step *steps, size_t n_steps,
                         struct lbstate_error *error)
 {
-    size_t n_done;
+    size_t n_done = 0;
     int rv;
 
     plan->steps_max = LBSTATE_OPERATIONS_MAX; /* A dry run has limits that a commit lacks. */
