@@ -16,9 +16,22 @@ int client_check_socket(const char *path, struct lbstate_error *error);
 int client_call(struct lbstate_client *client, const struct lbstate_request *request, bool writes,
                 struct lbstate_response *ret_response, struct lbstate_problem *problem);
 
-/* Posts BODY to /2.0/transactions. KEY is its Idempotency-Key; NULL for a dry run. */
-int client_post_transaction(struct lbstate_client *client, const char *body, const char *key,
-                            struct lbstate_response *ret_response, struct lbstate_problem *problem);
+/* A request to /2.0/transactions. Several may be in progress. */
+struct client_post {
+    struct lbstate_response response; /* After LBSTATE_OK; for lbstate_response_close(). */
+    struct lbstate_problem problem;
+
+    /* Private. */
+    struct transfer_settings settings;
+    struct transfer_call call;
+    struct transfer *transfer;
+};
+
+/* Queues a copy of BODY. KEY is its Idempotency-Key; NULL for a dry run. It is sent during the next
+ * blocking call. POST must stay in place until client_post_wait(), which returns any error. */
+void client_post_start(struct lbstate_client *client, const char *body, const char *key,
+                       struct client_post *post);
+int client_post_wait(struct lbstate_client *client, struct client_post *post);
 
 /* As client_call(), but decodes the response as shape_decode() does, and stores the pointer at RET_OBJECT,
  * unless that is NULL. The outcome of a write whose response can't be decoded is unknown. */

@@ -4,6 +4,7 @@
 #include "client/call.h"
 #include "client/fail.h"
 
+#include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -307,12 +308,29 @@ int lbstate_wait(struct lbstate_client *client, struct lbstate_error *error)
     return drive(client, NULL, error);
 }
 
+/* Runs TRANSFER, which is queued for CALL, to its end. */
+static int wait_for(struct lbstate_client *client, struct transfer *transfer,
+                    const struct transfer_call *call)
+{
+    int rv = drive(client, call, call->error);
+
+    if (call->finished) {
+        return call->code;
+    }
+    if (transfer->running && transfer->writes) {
+        rv = client_unknown_outcome(call->error, "curl failed");
+    }
+    /* The transfer points to the caller's memory, so it must not stay queued. */
+    withdraw(client, transfer);
+    transfer_free(transfer);
+    return rv;
+}
+
 /* Runs TRANSFER to its end, and frees it. */
 static int call_and_wait(struct lbstate_client *client, struct transfer *transfer,
                          struct lbstate_response *ret_response, struct lbstate_error *error)
 {
     struct transfer_call call = {.response = ret_response, .error = error};
-    int rv;
 
     if (client->calling_back) {
         transfer_free(transfer);
@@ -320,17 +338,7 @@ static int call_and_wait(struct lbstate_client *client, struct transfer *transfe
     }
     transfer->call = &call;
     queue_push(&client->waiting, &transfer->link);
-    rv = drive(client, &call, error);
-    if (call.finished) {
-        return call.code;
-    }
-    if (transfer->running && transfer->writes) {
-        rv = client_unknown_outcome(error, "curl failed");
-    }
-    /* The transfer points to this function's stack, so it must not stay queued. */
-    withdraw(client, transfer);
-    transfer_free(transfer);
-    return rv;
+    return wait_for(client, transfer, &call);
 }
 
 int lbstate_call(struct lbstate_client *client, const struct lbstate_request *request,
@@ -342,44 +350,60 @@ int lbstate_call(struct lbstate_client *client, const struct lbstate_request *re
     return rv == LBSTATE_OK ? call_and_wait(client, transfer, ret_response, error) : rv;
 }
 
-/* KEY may be NULL. */
-static int call_with_key(struct lbstate_client *client, const struct lbstate_request *request,
-                         bool writes, const char *key, struct lbstate_response *ret_response,
-                         struct lbstate_problem *problem)
+/* Requests of /2.0 have the project in their path or body, and no target. */
+static struct transfer_settings plain_settings(const struct lbstate_client *client)
 {
     struct transfer_settings settings = client->settings;
-    struct transfer *transfer;
-    int rv;
 
     settings.project = NULL;
     settings.target = NULL;
-    rv = transfer_new(&settings, request, &transfer, &problem->error);
+    return settings;
+}
+
+int client_call(struct lbstate_client *client, const struct lbstate_request *request, bool writes,
+                struct lbstate_response *ret_response, struct lbstate_problem *problem)
+{
+    const struct transfer_settings settings = plain_settings(client);
+    struct transfer *transfer;
+    int rv = transfer_new(&settings, request, &transfer, &problem->error);
+
     if (rv != LBSTATE_OK) {
         return rv;
-    }
-    if (key != NULL && !transfer_set_key(transfer, key)) {
-        transfer_free(transfer);
-        return client_no_memory(&problem->error);
     }
     transfer->writes = writes;
     transfer->problem = problem;
     return call_and_wait(client, transfer, ret_response, &problem->error);
 }
 
-int client_call(struct lbstate_client *client, const struct lbstate_request *request, bool writes,
-                struct lbstate_response *ret_response, struct lbstate_problem *problem)
-{
-    return call_with_key(client, request, writes, NULL, ret_response, problem);
-}
-
-int client_post_transaction(struct lbstate_client *client, const char *body, const char *key,
-                            struct lbstate_response *ret_response, struct lbstate_problem *problem)
+void client_post_start(struct lbstate_client *client, const char *body, const char *key,
+                       struct client_post *post)
 {
     const struct lbstate_request request = {
         .method = "POST", .path = "/2.0/transactions", .body = body};
+    struct lbstate_error *error = &post->problem.error;
+    int rv;
 
-    problem_clear(problem);
-    return call_with_key(client, &request, key != NULL, key, ret_response, problem);
+    assert(!client->calling_back);
+    problem_clear(&post->problem);
+    post->settings = plain_settings(client);
+    rv = transfer_new(&post->settings, &request, &post->transfer, error);
+    if (rv == LBSTATE_OK && key != NULL && !transfer_set_key(post->transfer, key)) {
+        transfer_free(post->transfer);
+        rv = client_no_memory(error);
+    }
+    post->call = (struct transfer_call){
+        .finished = rv != LBSTATE_OK, .code = rv, .response = &post->response, .error = error};
+    if (rv == LBSTATE_OK) {
+        post->transfer->writes = key != NULL;
+        post->transfer->problem = &post->problem;
+        post->transfer->call = &post->call;
+        queue_push(&client->waiting, &post->transfer->link);
+    }
+}
+
+int client_post_wait(struct lbstate_client *client, struct client_post *post)
+{
+    return post->call.finished ? post->call.code : wait_for(client, post->transfer, &post->call);
 }
 
 int client_stream(struct lbstate_client *client, const char *path, client_take take, void *data,

@@ -23,12 +23,12 @@ static int overlap_host(const struct frontend_address *address, struct error *er
     return overlap(address->kind, host, error);
 }
 
-static int load_network(struct store_tx *tx, int64_t id, struct network *ret_network,
-                        struct error *error)
+static int load_network(struct store_tx *tx, int64_t id, struct arena *arena,
+                        struct network *ret_network, struct error *error)
 {
     struct network_selector selector = network_by_id(id);
     struct network_list list;
-    int rv = network_get_many(tx->db, &selector, 1, tx->arena, &list, error);
+    int rv = network_get_many(tx->db, &selector, 1, arena, &list, error);
 
     if (rv != ERROR_NONE) {
         return rv;
@@ -47,7 +47,7 @@ static int overlap_network(struct store_tx *tx, enum frontend_kind kind, const c
 {
     struct network holder = {0};
     struct error plain;
-    int rv = load_network(tx, holder_id, &holder, error);
+    int rv = load_network(tx, holder_id, tx->arena, &holder, error);
 
     if (rv != ERROR_NONE) {
         return rv;
@@ -84,14 +84,26 @@ int frontend_address_check_own(struct store_tx *tx, struct frontend_address *add
     return ERROR_NONE;
 }
 
-static int load_uplink(struct store_tx *tx, const struct network *network,
+static int load_uplink(struct store_tx *tx, const struct frontend_address *address,
                        struct network *ret_uplink, struct error *error)
 {
+    const struct network *network = address->network;
+    struct network_cache *cache = address->cache;
+    int rv = ERROR_NONE;
+
     if (network->type == NETWORK_LAN) {
         *ret_uplink = *network;
         return ERROR_NONE;
     }
-    return load_network(tx, network->uplink_id.value, ret_uplink, error);
+    if (cache == NULL) {
+        return load_network(tx, network->uplink_id.value, tx->arena, ret_uplink, error);
+    }
+    if (!cache->has_uplink) {
+        rv = load_network(tx, network->uplink_id.value, &cache->arena, &cache->uplink, error);
+        cache->has_uplink = rv == ERROR_NONE;
+    }
+    *ret_uplink = cache->uplink;
+    return rv;
 }
 
 int frontend_address_check_network(const struct frontend_address *address, struct error *error)
@@ -114,7 +126,7 @@ int frontend_address_find_free(struct store_tx *tx, struct frontend_address *add
             ? &projects->requested
             : &projects->effective;
     struct network uplink;
-    int rv = load_uplink(tx, network, &uplink, error);
+    int rv = load_uplink(tx, address, &uplink, error);
 
     return rv != ERROR_NONE ? rv
                             : free_address_find(cache, tx, network, &uplink, project,
@@ -140,7 +152,7 @@ int frontend_address_check_uplink(struct store_tx *tx, const struct frontend_add
     struct network uplink = {0};
     int rv;
 
-    rv = load_uplink(tx, address->network, &uplink, error);
+    rv = load_uplink(tx, address, &uplink, error);
     if (rv != ERROR_NONE) {
         return rv;
     }

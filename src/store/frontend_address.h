@@ -9,11 +9,13 @@
 #include "store/free_address.h"
 #include "store/lookup.h"
 #include "store/store.h"
+#include "store/network_cache.h"
 
 /* The address of a frontend that is about to be created. */
 struct frontend_address {
     enum frontend_kind kind;
     const struct network *network; /* Has an uplink, or is a lan network. */
+    struct network_cache *cache;   /* Has NETWORK; may be NULL. */
     struct ip ip;
     char text[IP_TEXT_SIZE]; /* Canonical. */
     bool is_networks_own;    /* The network's own address on the uplink, without a frontend. */

@@ -22,9 +22,9 @@ static int fail(const struct store_frontend_request *r, const char *doing, struc
     return error_prefix(error, "Failed %s %s: ", doing, frontend_kind_name(r->kind));
 }
 
-int store_frontend_find_network(const struct store_frontend_request *r, struct store_tx *tx,
-                                struct store_projects *ret_projects, struct network *ret_network,
-                                struct error *error)
+static int read_network(const struct store_frontend_request *r, struct store_tx *tx,
+                        struct store_projects *ret_projects, struct network *ret_network,
+                        struct error *error)
 {
     int rv;
 
@@ -40,6 +40,36 @@ int store_frontend_find_network(const struct store_frontend_request *r, struct s
                        network_type_name(ret_network->type), frontend_kind_name(r->kind));
     }
     return store_blame(rv, "network", error);
+}
+
+int store_frontend_find_network(const struct store_frontend_request *r, struct store_tx *tx,
+                                struct store_projects *ret_projects, struct network *ret_network,
+                                struct error *error)
+{
+    struct network_cache *cache = r->networks;
+
+    if (cache == NULL) {
+        return read_network(r, tx, ret_projects, ret_network, error);
+    }
+    if (!cache->has_network || cache->is_exact != r->is_exact ||
+        strcmp(cache->network.name, r->network) != 0 ||
+        strcmp(cache->projects.requested.name, r->project) != 0) {
+        struct arena *arena = tx->arena;
+        int rv;
+
+        network_cache_close(cache);
+        tx->arena = &cache->arena;
+        rv = read_network(r, tx, &cache->projects, &cache->network, error);
+        tx->arena = arena;
+        if (rv != ERROR_NONE) {
+            return rv;
+        }
+        cache->has_network = true;
+        cache->is_exact = r->is_exact;
+    }
+    *ret_projects = cache->projects;
+    *ret_network = cache->network;
+    return ERROR_NONE;
 }
 
 static int not_found(const struct store_frontend_request *r, struct error *error)
@@ -206,7 +236,7 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
                   const struct store_projects *projects, const struct network *network,
                   struct error *error)
 {
-    struct frontend_address address = {.kind = r->kind, .network = network};
+    struct frontend_address address = {.kind = r->kind, .network = network, .cache = r->networks};
     struct frontend_record record = {.kind = r->kind};
     bool exists;
     int64_t id;

@@ -9,6 +9,7 @@
 #include "store/frontend_record.h"
 #include "store/lookup.h"
 #include "store/store.h"
+#include "store/network_cache.h"
 
 struct store_frontend_request {
     struct store_request base;
@@ -24,6 +25,8 @@ struct store_frontend_request {
     const char *owner; /* Create and restore; NULL: none. */
     /* Create. If it isn't NULL, the address 0.0.0.0 or :: stands for a free one. */
     struct address_cache *addresses;
+    /* May be NULL. Outputs may then point into it, and are valid until its next use. */
+    struct network_cache *networks;
 
     /* Outputs, in base.arena. */
     union {

@@ -123,7 +123,8 @@ int store_frontend_restore(struct store_request *request, struct store_tx *tx,
         return rv;
     }
     request->result = restore.projects.effective.name;
-    *address = (struct frontend_address){.kind = r->kind, .network = &restore.network};
+    *address = (struct frontend_address){
+        .kind = r->kind, .network = &restore.network, .cache = r->networks};
     rv = frontend_address_check_network(address, error);
     if (rv == ERROR_NONE) {
         rv = frontend_parse_listen_address(r->kind, r->listen_address, &address->ip, error);

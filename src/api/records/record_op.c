@@ -25,8 +25,18 @@ int record_run_end(struct record_run *run, struct store_request *request, struct
         rv = request->result == NULL ? error_no_memory(error) : ERROR_NONE;
     }
     address_cache_close(&run->addresses);
+    network_cache_close(&run->networks);
     buffer_close(&run->notes);
     return rv;
+}
+
+void record_run_share_network(struct record_run *run, const struct record_op *op)
+{
+    if (op->collection->v2.is_frontend) {
+        ((struct store_frontend_request *)op->request)->networks = &run->networks;
+    } else {
+        network_cache_close(&run->networks);
+    }
 }
 
 bool record_op_has_body(const struct record_op *op)

@@ -11,6 +11,7 @@
 #include "api/watch/lifecycle.h"
 #include "rules/ip.h"
 #include "store/free_address.h"
+#include "store/network_cache.h"
 
 /* Bytes of a note: a digit, the longest address, and a comma. */
 #define RECORD_OP_NOTE_SIZE_MAX 41
@@ -39,6 +40,7 @@ struct record_op {
 struct record_run {
     const struct lifecycle_origin *origin;
     struct address_cache addresses;
+    struct network_cache networks;
     struct buffer notes;       /* One for each operation so far; records a lack of memory. */
     struct warnings *warnings; /* Gets those of the operation that runs; NULL: nobody reads them. */
 };
@@ -47,6 +49,10 @@ struct record_run {
  * Returns RV, or ERROR_NO_MEMORY. */
 MUST_CHECK int record_run_end(struct record_run *run, struct store_request *request,
                               struct store_tx *tx, int rv, struct error *error);
+
+/* Lets operations that follow each other in one network read it once. To be called before each
+ * operation of RUN, or before none. */
+void record_run_share_network(struct record_run *run, const struct record_op *op);
 
 /* The result of an operation. */
 struct record_result {

@@ -172,6 +172,7 @@ static int run_in_scratch(struct run *run, size_t index, struct error *error)
     struct arena scratch = {0};
     int rv;
 
+    record_run_share_network(&run->records, &body->ops[index].op);
     run->tx->arena = &scratch;
     run->records.warnings = body->explains ? &warnings : NULL;
     rv = body->explains ? explain_op(run, index, &warnings, error)

@@ -188,9 +188,8 @@ static bool is_from_input(const struct input *input, const struct file_kind *kin
 void record_input_locate(struct ctl *ctl, const struct input *input, const struct file_kind *kind,
                          const char *op, json_t *body, struct lbstate_error *error)
 {
-    struct lbstate_problem problem = {0};
-    const char *field = problem.field + strlen(RECORD_PATH);
-    struct lbstate_response response;
+    struct client_post post;
+    const char *field = post.problem.field + strlen(RECORD_PATH);
     struct lbstate_error place;
     char *text;
 
@@ -199,11 +198,14 @@ void record_input_locate(struct ctl *ctl, const struct input *input, const struc
         return;
     }
     text = make_dry_run(ctl, kind, op, body);
-    if (text != NULL &&
-        client_post_transaction(ctl->client, text, NULL, &response, &problem) == LBSTATE_OK) {
-        lbstate_response_close(&response);
-    } else if (problem.error.http_status == 400 &&
-               strncmp(problem.field, RECORD_PATH, strlen(RECORD_PATH)) == 0 &&
+    if (text == NULL) {
+        return;
+    }
+    client_post_start(ctl->client, text, NULL, &post);
+    if (client_post_wait(ctl->client, &post) == LBSTATE_OK) {
+        lbstate_response_close(&post.response);
+    } else if (post.problem.error.http_status == 400 &&
+               strncmp(post.problem.field, RECORD_PATH, strlen(RECORD_PATH)) == 0 &&
                is_from_input(input, kind, body, field)) {
         size_t size = strlen(error->message);
 

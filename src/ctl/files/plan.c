@@ -1,42 +1,18 @@
+/* The next batch is sent while the daemon works on one. So lbctl, the daemon's loop and its executor
+ * work at the same time. */
 #include "ctl/files/plan.h"
 
-#include "client/call.h"
-#include "ctl/files/pending.h"
+#include "ctl/files/plan_batch.h"
 #include "ctl/files/step.h"
-#include "lbstate/transaction.h"
 
 #include <assert.h>
-#include <errno.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
-
-#define BEGIN_OF_CHECK  "{\"dry_run\":true,\"explain\":true,\"operations\":["
-#define BEGIN_OF_BRIEF  "{\"dry_run\":true,\"explain\":true,\"brief\":true,\"operations\":["
-#define BEGIN_OF_COMMIT "{\"operations\":["
-#define END_OF_BODY     "]}"
-
-/* Bytes of the operations of a request, unless it has only one step. */
-#define OPERATIONS_SIZE_MAX (LBSTATE_BODY_SIZE_MAX - sizeof BEGIN_OF_BRIEF - sizeof END_OF_BODY)
-
-/* How often a commit whose outcome is unknown is sent again. */
-#define REPEATS_MAX 2
 
 struct plan {
-    struct ctl *ctl;
-    const char *owner;
-    const char *begin_of_check;
-    struct pending pending;
+    struct plan_context context;
     size_t n_dry_runs;
-    size_t steps_max; /* Of a request; lower after the daemon found one too large. */
-
-    /* The request that is being made. */
-    struct step *steps[LBSTATE_OPERATIONS_MAX];
-    size_t n_steps;
-    struct prelude prelude;
-    struct buffer operations; /* Of STEPS. */
-    struct buffer body;
+    struct plan_batch batches[2];
 };
 
 int plan_new(struct ctl *ctl, const char *owner, struct plan **ret_plan,
@@ -47,11 +23,8 @@ int plan_new(struct ctl *ctl, const char *owner, struct plan **ret_plan,
     if (plan == NULL) {
         return ctl_no_memory(error);
     }
-    plan->ctl = ctl;
-    plan->owner = owner;
-    plan->begin_of_check = BEGIN_OF_CHECK;
-    plan->pending.ctl = ctl;
-    plan->steps_max = LBSTATE_OPERATIONS_MAX;
+    plan->context = (struct plan_context){
+        .ctl = ctl, .owner = owner, .pending = {.ctl = ctl}, .steps_max = LBSTATE_OPERATIONS_MAX};
     *ret_plan = plan;
     return LBSTATE_OK;
 }
@@ -59,17 +32,16 @@ int plan_new(struct ctl *ctl, const char *owner, struct plan **ret_plan,
 void plan_free(struct plan *plan)
 {
     if (plan != NULL) {
-        pending_close(&plan->pending);
-        buffer_close(&plan->prelude.text);
-        buffer_close(&plan->operations);
-        buffer_close(&plan->body);
+        pending_close(&plan->context.pending);
+        plan_batch_close(&plan->batches[0]);
+        plan_batch_close(&plan->batches[1]);
         free(plan);
     }
 }
 
 void plan_be_brief(struct plan *plan)
 {
-    plan->begin_of_check = BEGIN_OF_BRIEF;
+    plan->context.is_brief = true;
 }
 
 bool plan_is_exact(const struct plan *plan)
@@ -77,101 +49,29 @@ bool plan_is_exact(const struct plan *plan)
     return plan->n_dry_runs <= 1;
 }
 
-static bool is_full(const struct plan *plan)
-{
-    return plan->n_steps > plan->steps_max ||
-           plan->n_steps + plan->prelude.n_ops > LBSTATE_OPERATIONS_MAX ||
-           plan->operations.size + plan->prelude.text.size > OPERATIONS_SIZE_MAX;
-}
-
-/* Makes the body of a request from the first of STEPS that fit, and of at least one. A commit omits
- * those that change nothing. *RET_N_USED counts the omitted ones, too. */
-static int fill(struct plan *plan, struct step *steps, size_t n_steps, bool is_commit,
-                size_t *ret_n_used, struct lbstate_error *error)
-{
-    struct prelude *prelude = &plan->prelude;
-    struct buffer *body = &plan->body;
-    size_t i;
-
-    pending_begin(&plan->pending, prelude);
-    buffer_reset(&plan->operations);
-    plan->n_steps = 0;
-    for (i = 0; i < n_steps; i++) {
-        const struct prelude prelude_before = *prelude;
-        const size_t size_before = plan->operations.size;
-
-        if (is_commit && (!step_changes(&steps[i]) || steps[i].is_done)) {
-            continue;
-        }
-        if (!is_commit && pending_write(&plan->pending, &steps[i], prelude, error) != LBSTATE_OK) {
-            return (int)error->code;
-        }
-        step_write(&steps[i], plan->owner, is_commit, &plan->operations);
-        if (++plan->n_steps > 1 && is_full(plan)) {
-            plan->n_steps--;
-            plan->operations.size = size_before;
-            prelude->text.size = prelude_before.text.size;
-            prelude->n_ops = prelude_before.n_ops;
-            break;
-        }
-        plan->steps[plan->n_steps - 1] = &steps[i];
-    }
-    buffer_reset(body);
-    buffer_append_string(body, is_commit ? BEGIN_OF_COMMIT : plan->begin_of_check);
-    buffer_append(body, prelude->text.data, prelude->text.size);
-    /* Without the last comma. */
-    buffer_append(body, plan->operations.data, plan->operations.size - (plan->operations.size > 0));
-    buffer_append_string(body, END_OF_BODY);
-    if (buffer_string(body) == NULL || buffer_failed(&prelude->text) ||
-        buffer_failed(&plan->operations)) {
-        return ctl_no_memory(error);
-    }
-    *ret_n_used = i;
-    return LBSTATE_OK;
-}
-
-static bool is_too_large(const struct lbstate_error *error)
-{
-    return error->code == LBSTATE_TOO_LARGE ||
-           (error->code == LBSTATE_REFUSED && error->http_status == 413);
-}
-
 /* Only the daemon knows some of its limits, such as that of CPU time. Returns false if the request
- * can't be smaller. */
-static bool halve(struct plan *plan)
+ * can't be smaller than BATCH. */
+static bool halve(struct plan *plan, const struct plan_batch *batch)
 {
-    if (plan->n_steps == 1) {
+    if (batch->n_steps == 1) {
         return false;
     }
-    plan->steps_max = plan->n_steps / 2;
+    plan->context.steps_max = batch->n_steps / 2;
     return true;
 }
 
 /* A few large records must not make all later requests small. */
 static void grow(struct plan *plan)
 {
-    plan->steps_max += plan->steps_max / 4 + 1;
-    if (plan->steps_max > LBSTATE_OPERATIONS_MAX) {
-        plan->steps_max = LBSTATE_OPERATIONS_MAX;
-    }
+    size_t n = plan->context.steps_max + plan->context.steps_max / 4 + 1;
+
+    plan->context.steps_max = n < LBSTATE_OPERATIONS_MAX ? n : LBSTATE_OPERATIONS_MAX;
 }
 
-/* NULL: no step of the request is the cause of PROBLEM. */
-static struct step *find_cause(const struct plan *plan, const struct lbstate_problem *problem)
-{
-    const size_t i = (size_t)problem->operation - plan->prelude.n_ops;
-
-    if (is_too_large(&problem->error) && plan->n_steps == 1) {
-        return plan->steps[0];
-    }
-    return problem->error.code == LBSTATE_REFUSED && problem->operation >= 0 && i < plan->n_steps
-               ? plan->steps[i]
-               : NULL;
-}
-
-static int read_results(struct plan *plan, const struct lbstate_response *response,
+static int read_results(struct plan *plan, const struct plan_batch *batch,
                         struct lbstate_error *error)
 {
+    const struct lbstate_response *response = &batch->post.response;
     const json_t *results;
     json_t *json;
     int rv = client_parse(response->metadata, response->metadata_size, &json, error);
@@ -180,100 +80,49 @@ static int read_results(struct plan *plan, const struct lbstate_response *respon
         return rv;
     }
     results = json_object_get(json, "results");
-    if (json_array_size(results) != plan->prelude.n_ops + plan->n_steps) {
+    if (json_array_size(results) != batch->prelude.n_ops + batch->n_steps) {
         rv = ctl_fail(error, LBSTATE_PROTOCOL, "The daemon's plan lacks some records");
     }
-    for (size_t i = 0; rv == LBSTATE_OK && i < plan->n_steps; i++) {
-        rv = step_read_result(plan->steps[i], json_array_get(results, plan->prelude.n_ops + i),
+    for (size_t i = 0; rv == LBSTATE_OK && i < batch->n_steps; i++) {
+        rv = step_read_result(batch->steps[i], json_array_get(results, batch->prelude.n_ops + i),
                               error);
         if (rv == LBSTATE_OK) {
-            rv = pending_add(&plan->pending, plan->steps[i], error);
+            rv = pending_add(&plan->context.pending, batch->steps[i], error);
         }
     }
     json_decref(json);
     return rv;
 }
 
-/* Sends one dry run. *RET_N_CHECKED is 0 if it has to be repeated with fewer steps. */
-static int check_some(struct plan *plan, struct step *steps, size_t n_steps, size_t *ret_n_checked,
-                      struct lbstate_error *error)
+/* Waits for a dry run. Sets *RET_REPEATS if it has to be repeated with fewer steps. */
+static int finish_check(struct plan *plan, struct plan_batch *batch, bool *ret_repeats,
+                        struct lbstate_error *error)
 {
-    struct lbstate_response response;
-    struct lbstate_problem problem;
-    int rv = fill(plan, steps, n_steps, false, ret_n_checked, error);
+    const struct lbstate_problem *problem = &batch->post.problem;
+    int rv = plan_batch_wait(batch, &plan->context);
 
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
     plan->n_dry_runs++;
-    rv = client_post_transaction(plan->ctl->client, plan->body.data, NULL, &response, &problem);
     if (rv == LBSTATE_OK) {
         grow(plan);
-        rv = read_results(plan, &response, error);
-        lbstate_response_close(&response);
+        rv = read_results(plan, batch, error);
+        lbstate_response_close(&batch->post.response);
         return rv;
     }
-    if (!is_too_large(&problem.error) && find_cause(plan, &problem) == NULL) {
-        *error = problem.error;
+    if (!plan_batch_is_too_large(batch) && plan_batch_find_cause(batch) == NULL) {
+        *error = problem->error;
         return rv;
     }
-    if (halve(plan)) {
-        *ret_n_checked = 0;
-        return LBSTATE_OK;
-    }
-    return step_refuse(plan->steps[0], problem.error.message, problem.field, error);
+    *ret_repeats = halve(plan, batch);
+    return *ret_repeats
+               ? LBSTATE_OK
+               : step_refuse(batch->steps[0], problem->error.message, problem->field, error);
 }
 
-int plan_check(struct plan *plan, struct step *steps, size_t n_steps, struct lbstate_error *error)
+/* Makes ERROR from the problem of a commit. */
+static int fail_commit(const struct plan_batch *batch, struct lbstate_error *error)
 {
-    for (size_t i = 0, n = 0; i < n_steps; i += n) {
-        int rv = check_some(plan, steps + i, n_steps - i, &n, error);
-
-        if (rv != LBSTATE_OK) {
-            return rv;
-        }
-    }
-    return LBSTATE_OK;
-}
-
-/* Sends the commit, and again if its outcome is unknown: the key makes that safe. */
-static int send_commit(struct plan *plan, struct lbstate_problem *problem)
-{
-    struct lbstate_response response;
-    char key[sizeof "lbctl-" + 32];
-    uint64_t bits[2];
-    int rv;
-
-    problem->operation = -1;
-    if (getrandom(bits, sizeof bits, 0) != (ssize_t)sizeof bits) {
-        return ctl_fail(&problem->error, LBSTATE_REFUSED, "Can't get random bytes: %s",
-                        strerror(errno));
-    }
-    snprintf(key, sizeof key, "lbctl-%016" PRIx64 "%016" PRIx64, bits[0], bits[1]);
-    rv = client_post_transaction(plan->ctl->client, plan->body.data, key, &response, problem);
-    for (int i = 0; rv == LBSTATE_UNKNOWN_OUTCOME && i < REPEATS_MAX; i++) {
-        struct lbstate_problem again;
-        int rv_again =
-            client_post_transaction(plan->ctl->client, plan->body.data, key, &response, &again);
-
-        /* A refused operation shows that the daemon has no result for the key. Other errors say
-         * nothing about the first attempt. */
-        if (rv_again == LBSTATE_OK || find_cause(plan, &again) != NULL) {
-            *problem = again;
-            rv = rv_again;
-        }
-    }
-    if (rv == LBSTATE_OK) {
-        lbstate_response_close(&response);
-    }
-    return rv;
-}
-
-/* Makes ERROR from the PROBLEM of a commit. */
-static int fail_commit(struct plan *plan, const struct lbstate_problem *problem,
-                       struct lbstate_error *error)
-{
-    struct step *step = find_cause(plan, problem);
+    const struct lbstate_problem *problem = &batch->post.problem;
+    struct step *step = plan_batch_find_cause(batch);
     int status = problem->error.http_status;
 
     if (step == NULL) {
@@ -298,58 +147,146 @@ static int fail_commit(struct plan *plan, const struct lbstate_problem *problem,
     return LBSTATE_REFUSED;
 }
 
-/* Commits one transaction. *RET_N_DONE is 0 if it has to be repeated with fewer steps. */
-static int commit_some(struct plan *plan, struct step *steps, size_t n_steps, bool needs_all,
-                       size_t *ret_n_done, struct lbstate_error *error)
+/* Waits for BATCH, and notes what it has committed. Returns the code of its problem. */
+static int settle(struct plan *plan, struct plan_batch *batch)
 {
-    struct lbstate_problem problem;
-    int rv = fill(plan, steps, n_steps, true, ret_n_done, error);
+    int rv = plan_batch_wait(batch, &plan->context);
 
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
-    if (needs_all && *ret_n_done < n_steps) {
-        *ret_n_done = 0;
-        return LBSTATE_OK;
-    }
-    if (plan->n_steps > 0 && send_commit(plan, &problem) != LBSTATE_OK) {
-        *ret_n_done = 0;
-        return is_too_large(&problem.error) && halve(plan) ? LBSTATE_OK
-                                                           : fail_commit(plan, &problem, error);
-    }
-    grow(plan);
-    for (size_t i = 0; i < plan->n_steps; i++) {
-        plan->steps[i]->is_done = true;
-    }
-    for (size_t i = 0; rv == LBSTATE_OK && i < *ret_n_done; i++) {
-        assert(steps[i].action != STEP_UNCHECKED || steps[i].is_skipped);
-        rv = pending_remove(&plan->pending, &steps[i], error);
+    if (rv == LBSTATE_OK) {
+        lbstate_response_close(&batch->post.response);
+        for (size_t i = 0; batch->is_commit && i < batch->n_steps; i++) {
+            batch->steps[i]->is_done = true;
+        }
     }
     return rv;
 }
 
-int plan_commit(struct plan *plan, struct step *steps, size_t n_steps, struct lbstate_error *error)
+/* As finish_check(), for a commit that was filled from STEPS. */
+static int finish_commit(struct plan *plan, struct plan_batch *batch, const struct step *steps,
+                         bool *ret_repeats, struct lbstate_error *error)
 {
-    for (size_t i = 0, n = 0; i < n_steps; i += n) {
-        int rv = commit_some(plan, steps + i, n_steps - i, false, &n, error);
+    int rv = settle(plan, batch);
 
-        if (rv != LBSTATE_OK) {
-            return rv;
+    if (rv != LBSTATE_OK) {
+        *ret_repeats = plan_batch_is_too_large(batch) && halve(plan, batch);
+        return *ret_repeats ? LBSTATE_OK : fail_commit(batch, error);
+    }
+    grow(plan);
+    for (size_t i = 0; rv == LBSTATE_OK && i < batch->n_used; i++) {
+        assert(steps[i].action != STEP_UNCHECKED || steps[i].is_skipped);
+        rv = pending_remove(&plan->context.pending, &steps[i], error);
+    }
+    return rv;
+}
+
+/* True: a dry run may be sent early, because is_outdated() tells afterwards. Two commits may arrive
+ * in either order, which makes no difference if they only store load balancers and forwards. */
+static bool may_overlap(const struct plan_batch *batch)
+{
+    for (size_t i = 0; batch->is_commit && i < batch->n_steps; i++) {
+        if (!file_kinds[batch->steps[i]->kind].is_in_network ||
+            batch->steps[i]->op == STEP_DELETE) {
+            return false;
         }
     }
-    return LBSTATE_OK;
+    return true;
+}
+
+/* False: AHEAD isn't sent. An error recurs when the steps have their turn. */
+static bool start_ahead(struct plan *plan, const struct plan_batch *current,
+                        struct plan_batch *ahead, struct step *steps, size_t n_steps)
+{
+    struct lbstate_error ignored;
+
+    return n_steps > 0 && may_overlap(current) &&
+           plan_batch_fill(ahead, &plan->context, steps, n_steps, &ignored) == LBSTATE_OK &&
+           may_overlap(ahead) && plan_batch_start(ahead, &plan->context, &ignored) == LBSTATE_OK;
+}
+
+/* True: BATCH is a dry run whose steps may need a change that became pending after it was sent. */
+static bool is_outdated(struct plan *plan, const struct plan_batch *batch)
+{
+    const struct buffer *sent = &batch->prelude.text;
+    struct prelude needed = {0};
+    struct lbstate_error ignored;
+    bool is_same = true;
+
+    if (batch->is_commit) {
+        return false;
+    }
+    pending_begin(&plan->context.pending, &needed);
+    for (size_t i = 0; is_same && i < batch->n_steps; i++) {
+        is_same =
+            pending_write(&plan->context.pending, batch->steps[i], &needed, &ignored) == LBSTATE_OK;
+    }
+    is_same = is_same && !buffer_failed(&needed.text) && needed.text.size == sent->size &&
+              (sent->size == 0 || memcmp(needed.text.data, sent->data, sent->size) == 0);
+    buffer_close(&needed.text);
+    return !is_same;
+}
+
+static int run(struct plan *plan, struct step *steps, size_t n_steps, bool is_commit,
+               struct lbstate_error *error)
+{
+    bool is_sent = false; /* The batch of this turn was sent in the previous one. */
+    int rv = LBSTATE_OK;
+
+    plan->batches[0].is_commit = plan->batches[1].is_commit = is_commit;
+    for (size_t first = 0, turn = 0; rv == LBSTATE_OK && first < n_steps; turn++) {
+        struct plan_batch *current = &plan->batches[turn % 2];
+        struct plan_batch *ahead = &plan->batches[(turn + 1) % 2];
+        bool repeats = false;
+        size_t next;
+
+        if (!is_sent && (plan_batch_fill(current, &plan->context, steps + first, n_steps - first,
+                                         error) != LBSTATE_OK ||
+                         plan_batch_start(current, &plan->context, error) != LBSTATE_OK)) {
+            return (int)error->code;
+        }
+        next = first + current->n_used;
+        is_sent = start_ahead(plan, current, ahead, steps + next, n_steps - next);
+        rv = is_commit ? finish_commit(plan, current, steps + first, &repeats, error)
+                       : finish_check(plan, current, &repeats, error);
+        if (is_sent && (rv != LBSTATE_OK || repeats || is_outdated(plan, ahead))) {
+            is_sent = false;
+            if (settle(plan, ahead) == LBSTATE_UNKNOWN_OUTCOME) {
+                rv = fail_commit(ahead, error);
+            }
+        }
+        first = repeats ? first : next;
+    }
+    return rv;
+}
+
+int plan_check(struct plan *plan, struct step *steps, size_t n_steps, struct lbstate_error *error)
+{
+    return run(plan, steps, n_steps, false, error);
+}
+
+int plan_commit(struct plan *plan, struct step *steps, size_t n_steps, struct lbstate_error *error)
+{
+    return run(plan, steps, n_steps, true, error);
 }
 
 int plan_commit_at_once(struct plan *plan, struct step *steps, size_t n_steps,
                         struct lbstate_error *error)
 {
-    size_t n_done = 0;
+    struct plan_batch *batch = &plan->batches[0];
+    bool is_too_large;
     int rv;
 
-    plan->steps_max = LBSTATE_OPERATIONS_MAX; /* A dry run has limits that a commit lacks. */
-    rv = commit_some(plan, steps, n_steps, true, &n_done, error);
-    if (rv == LBSTATE_OK && n_done < n_steps) {
-        return ctl_fail(error, LBSTATE_TOO_LARGE, "The changes exceed the limits of a transaction");
+    plan->context.steps_max =
+        LBSTATE_OPERATIONS_MAX; /* A dry run has limits that a commit lacks. */
+    batch->is_commit = true;
+    rv = plan_batch_fill(batch, &plan->context, steps, n_steps, error);
+    is_too_large = rv == LBSTATE_OK && batch->n_used < n_steps;
+    if (rv == LBSTATE_OK && !is_too_large) {
+        rv = plan_batch_start(batch, &plan->context, error);
     }
-    return rv;
+    if (rv == LBSTATE_OK && !is_too_large) {
+        rv = finish_commit(plan, batch, steps, &is_too_large, error);
+    }
+    return is_too_large ? ctl_fail(error, LBSTATE_TOO_LARGE,
+                                   "The changes exceed the limits of a transaction")
+                        : rv;
 }

@@ -85,7 +85,8 @@ int plan_check(struct plan *plan, struct step *steps, size_t n_steps, struct lbs
 bool plan_is_exact(const struct plan *plan);
 
 /* Commits the checked STEPS that change something and aren't skipped, in their order and in as few
- * transactions as the daemon's limits allow. Stops at the first transaction that fails.
+ * transactions as the daemon's limits allow. Stops at the first transaction that fails; one more
+ * that only stores load balancers and forwards may have been committed.
  * LBSTATE_REFUSED with http_status 412: a record has changed since the check; the message names it. */
 int plan_commit(struct plan *plan, struct step *steps, size_t n_steps, struct lbstate_error *error);
 
