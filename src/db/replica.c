@@ -2,8 +2,10 @@
 
 #include "base/log.h"
 
+#include <assert.h>
 #include <endian.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,6 +24,7 @@ struct watcher {
 struct db_replica {
     pthread_mutex_t mutex;     /* Guards SHOWN. */
     struct db_snapshot *shown; /* SNAPSHOT, or NULL if it is hidden. */
+    atomic_bool allows_deltas;
     bool is_hidden;
     struct db_snapshot *snapshot; /* Only the engine's thread uses it and IS_HIDDEN. */
     pthread_mutex_t watch_mutex;  /* Guards the watchers, and is held while they are called. */
@@ -111,7 +114,7 @@ static char *copy_of(const char *data, size_t size)
     return copy;
 }
 
-void db_replica_load(struct db_replica *replica, const void *data, size_t size)
+bool db_replica_load(struct db_replica *replica, const void *data, size_t size)
 {
     struct db_snapshot *snapshot = NULL;
     size_t image_size = file_size(data, size);
@@ -134,6 +137,27 @@ void db_replica_load(struct db_replica *replica, const void *data, size_t size)
                   LOG_TEXT("reason", error.message));
     }
     replace(replica, snapshot);
+    return snapshot != NULL;
+}
+
+const void *db_replica_page(struct db_replica *replica, uint64_t number)
+{
+    const struct db_snapshot *snapshot = replica->snapshot;
+
+    assert(snapshot != NULL && number > 0);
+    return number <= db_snapshot_size(snapshot) / db_snapshot_page_size(snapshot)
+               ? db_snapshot_page(snapshot, (size_t)number)
+               : NULL;
+}
+
+void db_replica_allow_deltas(struct db_replica *replica)
+{
+    atomic_store(&replica->allows_deltas, true);
+}
+
+bool db_replica_allows_deltas(struct db_replica *replica)
+{
+    return atomic_load(&replica->allows_deltas);
 }
 
 void db_replica_hide(struct db_replica *replica, bool is_hidden)
@@ -144,6 +168,7 @@ void db_replica_hide(struct db_replica *replica, bool is_hidden)
 
 void db_replica_clear(struct db_replica *replica)
 {
+    atomic_store(&replica->allows_deltas, false);
     replica->is_hidden = false;
     replace(replica, NULL);
 }
@@ -180,13 +205,14 @@ bool db_replica_is(struct db_replica *replica, const struct db_snapshot *snapsho
 
 void db_replica_watch(struct db_replica *replica, void (*changed)(void *data), void *data)
 {
+    size_t i = 0;
+
     pthread_mutex_lock(&replica->watch_mutex);
-    for (size_t i = 0; i < DB_REPLICA_WATCHERS_MAX; i++) {
-        if (replica->watchers[i].changed == NULL) {
-            replica->watchers[i] = (struct watcher){.changed = changed, .data = data};
-            break;
-        }
+    while (i < DB_REPLICA_WATCHERS_MAX && replica->watchers[i].changed != NULL) {
+        i++;
     }
+    assert(i < DB_REPLICA_WATCHERS_MAX);
+    replica->watchers[i] = (struct watcher){.changed = changed, .data = data};
     pthread_mutex_unlock(&replica->watch_mutex);
 }
 

@@ -24,9 +24,13 @@ void db_replica_free(struct db_replica *replica);
 bool db_replica_change(struct db_replica *replica, const unsigned long *numbers, const void *pages,
                        size_t n_pages);
 
-/* Loads the whole database. DATA is its file, followed by its log. On an error, which is logged,
- * the replica is empty. */
-void db_replica_load(struct db_replica *replica, const void *data, size_t size);
+/* Loads the whole database. DATA is its file, followed by its log. False: after an error, which is
+ * logged, the replica is empty. */
+bool db_replica_load(struct db_replica *replica, const void *data, size_t size);
+
+/* Returns page NUMBER, as db_snapshot_page() does, also of a hidden replica. NULL: it has no such
+ * page. REPLICA isn't empty. */
+const void *db_replica_page(struct db_replica *replica, uint64_t number);
 
 /* A hidden replica takes changes, but looks empty to the functions below. */
 void db_replica_hide(struct db_replica *replica, bool is_hidden);
@@ -44,8 +48,12 @@ uint64_t db_replica_number(struct db_replica *replica);
 /* True: SNAPSHOT is still the newest one. NULL: the replica is still empty. */
 bool db_replica_is(struct db_replica *replica, const struct db_snapshot *snapshot);
 
+/* Notes that all members, now and later, can apply changes that are replicated as deltas. */
+void db_replica_allow_deltas(struct db_replica *replica);
+bool db_replica_allows_deltas(struct db_replica *replica);
+
 /* Registers CHANGED, which is called after each change, on the thread that made it: it must be
- * fast. There can be DB_REPLICA_WATCHERS_MAX watchers; further ones are never called. */
+ * fast. There can be DB_REPLICA_WATCHERS_MAX watchers. */
 #define DB_REPLICA_WATCHERS_MAX 16
 void db_replica_watch(struct db_replica *replica, void (*changed)(void *data), void *data);
 

@@ -91,6 +91,7 @@ void engine_control_free(struct engine_control *control)
     if (control != NULL) {
         engine_finish_deletions();
         close(control->committed_fd);
+        free(control->expanded);
         free(control);
     }
 }

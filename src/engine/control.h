@@ -33,8 +33,15 @@ struct engine_follower {
     bool (*changed)(void *data, const unsigned long *numbers, const void *pages, size_t n_pages);
 
     /* DATABASE is the whole database: the content of its file, followed by its write-ahead log.
-     * SIZE counts the bytes of both. */
-    void (*loaded)(void *data, const void *database, size_t size);
+     * SIZE counts the bytes of both. False: the follower couldn't load it. */
+    bool (*loaded)(void *data, const void *database, size_t size);
+
+    /* Returns the follower's page NUMBER, from 2, which is valid until the next change. NULL: it was
+     * never written. May be NULL, together with ALLOWS_DELTAS: the node then can't apply deltas. */
+    const void *(*page)(void *data, uint64_t number);
+
+    /* True: every member can apply entries with deltas (entries.c). */
+    bool (*allows_deltas)(void *data);
 
     /* While IS_HIDDEN, the database is older than before the node's start, and shouldn't be read.
      * May be NULL. */

@@ -6,7 +6,10 @@ engine_libraries = libengine.a $(ENGINE_LIBS) $(UV_LIBS) $(SQLITE_LIBS) $(base_l
 noinst_LIBRARIES += libcorrections.a
 libcorrections_a_SOURCES = \
 	src/engine/control.h \
+	src/engine/delta.c \
+	src/engine/delta.h \
 	src/engine/dqlite_types.h \
+	src/engine/entries.c \
 	src/engine/events.c \
 	src/engine/events.h \
 	src/engine/log_size.h \

@@ -5,28 +5,35 @@
 
 #include <string.h>
 
-static bool is_followed(const struct engine_control *control, const char *filename)
+static bool has_follower(const struct engine_control *control, const char *filename)
 {
     return control != NULL && control->follower.changed != NULL &&
            strcmp(filename, ENGINE_DATABASE) == 0;
 }
 
-void engine_pages_changed(struct engine_control *control, sqlite3_vfs *vfs, const char *filename,
-                          unsigned n_pages, const unsigned long *numbers, const void *pages)
+bool engine_make_followed(struct engine_control *control)
 {
     const struct engine_follower *follower = &control->follower;
     void *data;
     size_t size;
 
-    if (!is_followed(control, filename) ||
-        follower->changed(follower->data, numbers, pages, n_pages)) {
-        return;
-    }
-    /* The follower needs the whole database, because it has none yet or ran out of memory. If the
-     * copy fails, it is tried again after the next entry. */
-    if (VfsSnapshot(vfs, filename, &data, &size) == 0 && data != NULL) {
-        follower->loaded(follower->data, data, size);
+    if (!control->is_followed && control->vfs != NULL &&
+        VfsSnapshot(control->vfs, ENGINE_DATABASE, &data, &size) == 0 && data != NULL) {
+        control->is_followed = follower->loaded(follower->data, data, size);
         raft_free(data);
+    }
+    return control->is_followed;
+}
+
+void engine_pages_changed(struct engine_control *control, sqlite3_vfs *vfs, const char *filename,
+                          unsigned n_pages, const unsigned long *numbers, const void *pages)
+{
+    if (has_follower(control, filename)) {
+        control->vfs = vfs;
+        control->is_followed =
+            control->follower.changed(control->follower.data, numbers, pages, n_pages);
+        /* If the copy fails, it is tried again after the next entry. */
+        (void)engine_make_followed(control);
     }
 }
 
@@ -35,8 +42,9 @@ int __wrap_VfsRestore(sqlite3_vfs *vfs, const char *filename, const void *data, 
     struct engine_control *control = engine_state();
     int rv = __real_VfsRestore(vfs, filename, data, size);
 
-    if (rv == 0 && is_followed(control, filename)) {
-        control->follower.loaded(control->follower.data, data, size);
+    if (rv == 0 && has_follower(control, filename)) {
+        control->vfs = vfs;
+        control->is_followed = control->follower.loaded(control->follower.data, data, size);
     }
     return rv;
 }

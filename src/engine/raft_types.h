@@ -211,6 +211,8 @@ int __wrap_VfsApply(sqlite3_vfs *vfs, const char *filename, unsigned n, unsigned
 unsigned __wrap_byteCrc32(const void *data, size_t size, unsigned before);
 int __real_VfsRestore(sqlite3_vfs *vfs, const char *filename, const void *data, size_t size);
 int __wrap_VfsRestore(sqlite3_vfs *vfs, const char *filename, const void *data, size_t size);
+WRAPPED(int, command__encode, int type, const void *command, struct raft_buffer *ret_entry);
+WRAPPED(int, command__decode, const struct raft_buffer *entry, int *ret_type, void **ret_command);
 int VfsSnapshot(sqlite3_vfs *vfs, const char *filename, void **ret_data, size_t *ret_size);
 int __real_sqlite3_wal_checkpoint_v2(sqlite3 *db, const char *name, int mode, int *ret_log,
                                      int *ret_checkpointed);

@@ -39,6 +39,11 @@ struct engine_control {
     struct engine_leader *leader; /* See engine_control_watch_leader(); NULL: nobody watches. */
     uint64_t leader_id;           /* The leader reported last; 0: none. */
 
+    /* Used by pages.c and entries.c only. */
+    sqlite3_vfs *vfs; /* Has the database; NULL until that exists. */
+    bool is_followed; /* The follower has the database as it is now. */
+    char *expanded;   /* The entry of deltas that was applied last, with whole pages. */
+
     /* Used by committed.c only. */
     uint64_t
         shown_index; /* Applied before the start, but missing in the log; 0: nothing is hidden. */
@@ -83,6 +88,10 @@ struct engine_control *engine_state(void);
 /* pages.c: passes the pages that an entry changed in the database FILENAME to the follower. */
 void engine_pages_changed(struct engine_control *control, sqlite3_vfs *vfs, const char *filename,
                           unsigned n_pages, const unsigned long *numbers, const void *pages);
+
+/* pages.c: gives the whole database to a follower that lacks it. False: there is no database or no
+ * memory. */
+bool engine_make_followed(struct engine_control *control);
 
 /* writes.c: adds the function of db/recording_format.h to DB. Returns SQLite's error code. */
 int engine_add_functions(sqlite3 *db);

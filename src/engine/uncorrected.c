@@ -34,6 +34,9 @@ void engine_control_watch_leader(struct engine_control *control, struct engine_l
 
 void engine_control_free(struct engine_control *control)
 {
+    if (control != NULL) {
+        free(control->expanded);
+    }
     free(control);
 }
 

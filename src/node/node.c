@@ -212,9 +212,19 @@ static bool on_changed(void *data, const unsigned long *numbers, const void *pag
     return db_replica_change(data, numbers, pages, n_pages);
 }
 
-static void on_loaded(void *data, const void *database, size_t size)
+static bool on_loaded(void *data, const void *database, size_t size)
 {
-    db_replica_load(data, database, size);
+    return db_replica_load(data, database, size);
+}
+
+static const void *get_page(void *data, uint64_t number)
+{
+    return db_replica_page(data, number);
+}
+
+static bool allows_deltas(void *data)
+{
+    return db_replica_allows_deltas(data);
 }
 
 static void on_hide(void *data, bool is_hidden)
@@ -232,7 +242,13 @@ static void on_event(enum log_level level, const char *message, const struct log
 static int make_control(struct node *node, struct error *error)
 {
     const struct engine_follower follower = {
-        .data = node->replica, .changed = on_changed, .loaded = on_loaded, .hide = on_hide};
+        .data = node->replica,
+        .changed = on_changed,
+        .loaded = on_loaded,
+        .page = get_page,
+        .allows_deltas = allows_deltas,
+        .hide = on_hide,
+    };
     int folder_fd = openat(node->dir.fd, ENGINE_FOLDER, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int rv = ERROR_NONE;
 

@@ -318,6 +318,9 @@ static int run_batch(struct store_batch *batch, struct error *error)
         db_tx_rollback(&batch->tx);
         return rv;
     }
+    if (batch->schema >= SCHEMA_WITH_DELTAS) {
+        db_replica_allow_deltas(worker->store->replica);
+    }
     batch->disagreed = false;
     while (!batch->is_full && n_left-- > 0 && (request = worker_take(worker)) != NULL) {
         if (batch->on_copy && must_run_on_engine(request)) {

@@ -12,6 +12,7 @@
 #define SCHEMA_WITH_EVENTS  3 /* store_requests.event */
 #define SCHEMA_WITH_CHANGES 4 /* store_changes; is_short_lived and key_note of store_requests */
 #define SCHEMA_WITH_OWNERS  4 /* projects_owners and the like */
+#define SCHEMA_WITH_DELTAS  4 /* No table: all members can apply deltas (src/engine/entries.c). */
 #define SCHEMA_WITH_TRAFFIC 4 /* traffic_holders, traffic_health */
 
 /* Returns the oldest version that a program with schema VERSION serves in full. */

@@ -33,18 +33,34 @@ static void wait_for_leader(void)
     }
 }
 
-void engine_start(void)
+static void start_node(void)
 {
-    struct node_options options = {.latency_ms = NODE_LATENCY_MS_MIN};
+    const struct node_options options = {.state_dir = dir, .latency_ms = NODE_LATENCY_MS_MIN};
     struct error error = ERROR_INIT;
 
-    assert_null(node);
-    dir = temp_dir_new();
-    options.state_dir = dir;
     if (node_start(&options, &node, &error) != ERROR_NONE) {
         fail_msg("%s", error.message);
     }
     wait_for_leader();
+}
+
+void engine_start(void)
+{
+    assert_null(node);
+    dir = temp_dir_new();
+    start_node();
+}
+
+void engine_restart(void)
+{
+    node_stop(node, ENGINE_STOP_MS);
+    node = NULL;
+    start_node();
+}
+
+const char *engine_state_dir(void)
+{
+    return dir;
 }
 
 void engine_stop(void)

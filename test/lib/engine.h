@@ -15,10 +15,14 @@
 /* Returns once the node leads. */
 void engine_start(void);
 
+/* Stops it and starts it on the same directory. Close its connections before. */
+void engine_restart(void);
+
 /* Stops it and removes its directory. Does nothing if it isn't started. */
 void engine_stop(void);
 
 const char *engine_address(void);
+const char *engine_state_dir(void);
 struct db_replica *engine_replica(void);
 
 /* A connection to the newest snapshot of REPLICA; NULL: it has none. */

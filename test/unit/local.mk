@@ -16,13 +16,14 @@ if ENGINE_CORRECTED
 engine_tests = test/unit/test_engine_committed test/unit/test_engine_corrections \
 	test/unit/test_engine_disk test/unit/test_engine_node test/unit/test_engine_statements \
 	test/unit/test_engine_deletion test/unit/test_engine_writes test/unit/test_engine_errors \
-	test/unit/test_engine_raft
+	test/unit/test_engine_raft test/unit/test_engine_delta
 check_PROGRAMS += $(engine_tests)
 CODE_TESTS += $(engine_tests)
 open_engine = $(test_libraries) libengine-open.a $(ENGINE_LIBS) $(UV_LIBS) $(SQLITE_LIBS) \
 	$(base_libraries) $(CMOCKA_LIBS)
 test_unit_test_engine_committed_LDADD = $(open_engine)
 test_unit_test_engine_corrections_LDADD = $(open_engine)
+test_unit_test_engine_delta_LDADD = $(open_engine)
 test_unit_test_engine_deletion_LDADD = $(open_engine)
 test_unit_test_engine_deletion_LINK = $(LINK) -Wl,--wrap=uv_sleep
 test_unit_test_engine_disk_LDADD = $(open_engine)
