@@ -244,18 +244,20 @@ bool ip_subnet_is_broadcast(const struct ip_subnet *subnet, const struct ip *ip)
 const char *ip_host_fault(const struct ip *ip)
 {
     static const struct {
-        const char *subnet;
+        struct ip_subnet subnet;
         const char *fault;
     } reserved[] = {
-        {"0.0.0.0/8", "is an unspecified address"},       {"::/128", "is an unspecified address"},
-        {"127.0.0.0/8", "is a loopback address"},         {"::1/128", "is a loopback address"},
-        {"224.0.0.0/4", "is a multicast address"},        {"ff00::/8", "is a multicast address"},
-        {"255.255.255.255/32", "is a broadcast address"},
+        {{{4, {0}}, 8}, "is an unspecified address"},
+        {{{6, {0}}, 128}, "is an unspecified address"},
+        {{{4, {127}}, 8}, "is a loopback address"},
+        {{{6, {[15] = 1}}, 128}, "is a loopback address"},
+        {{{4, {224}}, 4}, "is a multicast address"},
+        {{{6, {0xff}}, 8}, "is a multicast address"},
+        {{{4, {255, 255, 255, 255}}, 32}, "is a broadcast address"},
     };
-    struct ip_subnet subnet;
 
     for (size_t i = 0; i < sizeof reserved / sizeof reserved[0]; i++) {
-        if (ip_subnet_parse(reserved[i].subnet, &subnet) && ip_subnet_contains(&subnet, ip)) {
+        if (ip_subnet_contains(&reserved[i].subnet, ip)) {
             return reserved[i].fault;
         }
     }

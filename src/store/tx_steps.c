@@ -1,6 +1,7 @@
 #include "store/tx_steps.h"
 
 #include "store/batch.h"
+#include "base/clock.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -18,7 +19,8 @@ struct store_steps store_steps_begin(const struct store_tx *tx)
 {
     assert(tx->batch != NULL && tx->revision == 0);
     return (struct store_steps){.n_recorded = tx->batch->recording.writes.size,
-                                .cpu_us = thread_cpu_us()};
+                                .cpu_us = thread_cpu_us(),
+                                .time_us = clock_monotonic_us()};
 }
 
 int store_steps_check(const struct store_steps *steps, struct store_tx *tx, struct error *error)
@@ -40,7 +42,9 @@ int store_steps_check(const struct store_steps *steps, struct store_tx *tx, stru
                          "keys: change fewer records at a time",
                          STORE_STEPS_CONFIG_KEYS_MAX);
     }
-    if (thread_cpu_us() - steps->cpu_us > STORE_STEPS_CPU_US_MAX) {
+    /* Reading the CPU time is a system call, and it can't exceed the elapsed time. */
+    if (clock_monotonic_us() - steps->time_us > STORE_STEPS_CPU_US_MAX &&
+        thread_cpu_us() - steps->cpu_us > STORE_STEPS_CPU_US_MAX) {
         return error_set(error, ERROR_TOO_LARGE,
                          "The transaction takes more than %" PRIu64
                          " s of CPU time: send fewer operations at a time",

@@ -21,8 +21,9 @@
 struct store_steps {
     /* The caller adds the keys of each project and network before a step changes or deletes it. */
     size_t n_config_keys;
-    size_t n_recorded; /* Private: before the first step, as is the next. */
+    size_t n_recorded; /* Private: before the first step, as are the next. */
     uint64_t cpu_us;
+    uint64_t time_us;
 };
 
 /* To be called before RUN writes anything. */
