@@ -1,11 +1,11 @@
 """What the change log gives and costs: watchers, writes beside an earlier commit, and memory."""
 import os
 import subprocess
-import sys
 import time
 from typing import Any
 
-from report import Key, Results, markdown, number
+from cells import add
+from report import Results, markdown, number
 from systems import NODES, Baseline, BenchError, Cluster, Lbstate
 
 WATCHERS = (1, 100, 1000)
@@ -20,11 +20,6 @@ WRITE_GOAL = 0.9  # Of the baseline's rate.
 
 CHURN_SAMPLES = 12
 CHURN_GOAL = 1.1  # Memory in the last quarter of the run, over that in the quarter before.
-
-
-def add(cluster: Cluster, results: Results, key: Key, value: float) -> None:
-    results.add(cluster.name, key, value)
-    print(f"  {cluster.name}: {Results.text(key)}: {number(value)}", file=sys.stderr)
 
 
 def without_errors(cluster: Cluster, figures: dict[str, Any]) -> dict[str, Any]:

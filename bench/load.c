@@ -22,6 +22,7 @@
 #define CLIENTS_MAX  1000
 #define SECONDS_MAX  86400
 #define PATIENCE_US  (60 * 1000000ULL) /* For answers that are missing when the time is up. */
+#define MIXED_SHARE  10 /* In the mixed load, one of so many requests is an update. */
 #define RECEIVE_SIZE (256 * 1024)
 
 struct client {
@@ -42,11 +43,19 @@ static const char *const operation_names[OPERATION_MAX] = {
 static struct {
     const struct protocol *protocol;
     enum operation operation;
+    bool is_mixed; /* OPERATION is a get, and some requests are updates instead. */
     uint64_t n_clients;
     uint64_t seconds;
     uint64_t first;
+    uint64_t n_records;
     uint64_t count;
-} options = {.n_clients = 1, .seconds = 3, .count = RECORD_MAX};
+} options = {.n_clients = 1, .seconds = 3, .n_records = RECORD_LISTED, .count = RECORD_MAX};
+
+/* The times of good answers. */
+struct latencies {
+    uint32_t *times_us;
+    size_t n_times;
+};
 
 static int epoll;
 static struct client clients[CLIENTS_MAX];
@@ -54,7 +63,12 @@ static uint64_t n_waiting;
 static uint64_t n_asked;
 static uint64_t end_us;
 
-static uint32_t *latencies_us; /* Of the good answers. */
+/* Differs between runs. Otherwise an update could repeat one of an earlier run, and lbstate would
+ * commit nothing. */
+static uint64_t first_version;
+
+static struct latencies latencies;       /* In the mixed load: of the gets. */
+static struct latencies write_latencies; /* Of the updates in the mixed load. */
 static size_t n_good;
 static uint64_t waited_us; /* Together. */
 static size_t n_bad;
@@ -63,13 +77,15 @@ static char first_problem[PROBLEM_SIZE];
 static void usage(FILE *file)
 {
     fprintf(file,
-            "usage: load [OPTION]... lbstate|etcd|ovsdb create|update|get|get-local|list|churn "
-            "SERVER...\n"
+            "usage: load [OPTION]... lbstate|etcd|ovsdb OPERATION SERVER...\n"
+            "OPERATION is create, update, get, get-local, list, mixed or churn.\n"
+            "mixed is nine gets to one update.\n"
             "churn creates and deletes records in turn; it is for lbstate only.\n"
             "SERVER is the path of a socket, or 127.0.0.1:PORT; clients are spread over them.\n"
             "      --clients N   1 to 1000 (default: 1)\n"
             "      --seconds N   how long requests are sent (default: 3)\n"
-            "      --first N     number of the first record that is created (default: 0)\n"
+            "      --first N     number of the first record (default: 0)\n"
+            "      --records N   gets and updates choose among so many (default: 1000)\n"
             "      --count N     end after as many requests\n"
             "Exit codes: 0 if there was no error; 1 if there was one, or no answer; 2 usage.\n");
 }
@@ -77,9 +93,13 @@ static void usage(FILE *file)
 static void read_options(int argc, char **argv)
 {
     static const struct option long_options[] = {
-        {"clients", required_argument, NULL, 'c'}, {"seconds", required_argument, NULL, 's'},
-        {"first", required_argument, NULL, 'f'},   {"count", required_argument, NULL, 'n'},
-        {"help", no_argument, NULL, 'h'},          {NULL, 0, NULL, 0},
+        {"clients", required_argument, NULL, 'c'},
+        {"seconds", required_argument, NULL, 's'},
+        {"first", required_argument, NULL, 'f'},
+        {"count", required_argument, NULL, 'n'},
+        {"records", required_argument, NULL, 'r'},
+        {"help", no_argument, NULL, 'h'},
+        {NULL, 0, NULL, 0},
     };
     int option;
 
@@ -97,6 +117,9 @@ static void read_options(int argc, char **argv)
         case 'n':
             options.count = program_read_number(optarg, 1, RECORD_MAX);
             break;
+        case 'r':
+            options.n_records = program_read_number(optarg, 1, RECORD_MAX);
+            break;
         case 'h':
             usage(stdout);
             exit(0);
@@ -108,8 +131,9 @@ static void read_options(int argc, char **argv)
     options.operation = OPERATION_MAX;
     if (argc - optind >= 3) {
         options.protocol = protocol_find(argv[optind]);
+        options.is_mixed = strcmp(argv[optind + 1], "mixed") == 0;
         for (int i = 0; i < OPERATION_MAX; i++) {
-            if (strcmp(argv[optind + 1], operation_names[i]) == 0) {
+            if (strcmp(options.is_mixed ? "get" : argv[optind + 1], operation_names[i]) == 0) {
                 options.operation = (enum operation)i;
             }
         }
@@ -177,8 +201,9 @@ static void ask(struct client *client, uint64_t now_us)
     if (now_us >= end_us || n_asked >= options.count) {
         return;
     }
-    request->operation = options.operation;
-    request->version = n_asked;
+    request->operation =
+        options.is_mixed && n_asked % MIXED_SHARE == 0 ? OPERATION_UPDATE : options.operation;
+    request->version = n_asked + (request->operation == OPERATION_UPDATE ? first_version : 0);
     if (options.operation == OPERATION_DELETE && client->has_record) {
         client->has_record = false;
     } else if (options.operation == OPERATION_DELETE) {
@@ -190,7 +215,7 @@ static void ask(struct client *client, uint64_t now_us)
     } else if (options.operation == OPERATION_LIST) {
         request->number = 0;
     } else {
-        request->number = (uint64_t)random() % RECORD_LISTED;
+        request->number = options.first + (uint64_t)random() % options.n_records;
     }
     n_asked++;
     n_waiting++;
@@ -199,15 +224,20 @@ static void ask(struct client *client, uint64_t now_us)
     options.protocol->ask(&client->connection, request);
 }
 
-static void count_good(uint64_t latency_us)
+static void count_good(enum operation operation, uint64_t latency_us)
 {
-    if ((n_good & (n_good - 1)) == 0) {
-        latencies_us = realloc(latencies_us, (n_good == 0 ? 1 : 2 * n_good) * sizeof *latencies_us);
-        if (latencies_us == NULL) {
+    struct latencies *l =
+        options.is_mixed && operation == OPERATION_UPDATE ? &write_latencies : &latencies;
+
+    if ((l->n_times & (l->n_times - 1)) == 0) {
+        l->times_us =
+            realloc(l->times_us, (l->n_times == 0 ? 1 : 2 * l->n_times) * sizeof *l->times_us);
+        if (l->times_us == NULL) {
             program_fail("latencies");
         }
     }
-    latencies_us[n_good++] = latency_us > UINT32_MAX ? UINT32_MAX : (uint32_t)latency_us;
+    l->times_us[l->n_times++] = latency_us > UINT32_MAX ? UINT32_MAX : (uint32_t)latency_us;
+    n_good++;
     waited_us += latency_us;
 }
 
@@ -237,7 +267,7 @@ static void receive(struct client *client)
             client->waits = false;
             n_waiting--;
             if (answer == ANSWER_GOOD) {
-                count_good(now_us - client->asked_us);
+                count_good(client->request.operation, now_us - client->asked_us);
             } else {
                 count_bad(problem);
             }
@@ -299,7 +329,13 @@ static void print_figures(void)
         /* Clients do nothing but wait. So this holds also where answers take longer than the run,
          * or a single one does. */
         printf("rate %.1f\n", (double)(options.n_clients * n_good) * 1e6 / (double)waited_us);
-        program_print_times("", latencies_us, n_good);
+    }
+    if (latencies.n_times > 0) {
+        program_print_times(options.is_mixed ? "read_" : "", latencies.times_us, latencies.n_times);
+    }
+    if (write_latencies.n_times > 0) {
+        printf("writes %zu\n", write_latencies.n_times);
+        program_print_times("write_", write_latencies.times_us, write_latencies.n_times);
     }
     if (n_bad > 0) {
         printf("problem %s\n", first_problem);
@@ -309,6 +345,8 @@ static void print_figures(void)
 int main(int argc, char **argv)
 {
     read_options(argc, argv);
+    first_version = clock_monotonic_us() % 1000000000;
+    srandom((unsigned)first_version);
     run(argv + optind + 2, (size_t)(argc - optind - 2));
     print_figures();
     for (size_t i = 0; i < options.n_clients; i++) {
@@ -316,6 +354,7 @@ int main(int argc, char **argv)
         buffer_close(&clients[i].connection.out);
         free(clients[i].connection.state);
     }
-    free(latencies_us);
+    free(latencies.times_us);
+    free(write_latencies.times_us);
     return n_bad == 0 && n_good > 0 ? 0 : 1;
 }

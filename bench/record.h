@@ -1,7 +1,7 @@
 /* record.h - the load balancers that are written and read, the same for every system.
  *
  * Each has a number, from which its address follows. Those below RECORD_LISTED are in the set
- * "base": they are read, updated and listed. The others are in the set "more". A set is a
+ * "base": they are listed, and by default read and updated. The others are in the set "more". A set is a
  * network of lbstate, a prefix of etcd's keys, and a table of ovsdb-server. */
 #ifndef LBSTATE_BENCH_RECORD_H
 #define LBSTATE_BENCH_RECORD_H

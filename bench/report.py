@@ -7,23 +7,27 @@ import statistics
 Key = tuple[str, int]
 
 SYSTEMS = ("lbstate", "etcd", "ovsdb")
+# The rates. More of them is better.
 OPERATIONS = {
-    "create": "create",
-    "update": "update",
-    "get": "get, linearizable",
-    "get-local": "get, local",
-    "get-changing": "get, local, while one client updates",
-    "list": "list of 1,000",
-    "list-changing": "list of 1,000, while one client updates",
+    "create": "create, {} clients",
+    "update": "update, {} clients",
+    "get": "get, linearizable, {} clients",
+    "get-local": "get, local, {} clients",
+    "list": "list of 1,000, {} clients",
+    "get-changing": "get, linearizable, {} clients, while 4 update",
+    "update-beside-get": "update, 4 clients, while {} get",
+    "list-changing": "list of 1,000, {} clients, while 4 update",
+    "update-beside-list": "update, 4 clients, beside lists of {} clients",
+    "mixed": "nine gets to one update, {} clients",
 }
 
 # How the other figures are told: text, unit. Less of them is better.
 COSTS = {
-    "cpu": ("processor time of all nodes for 1,000 creates, {} clients", "s"),
+    "cpu": ("CPU time of all nodes for 1,000 creates, {} clients", "s"),
     "written": ("written by each node for a create, {} clients", "KB"),
     "memory": ("memory of a node, {} records", "MB"),
     "disk": ("disk of a node, {} records", "MB"),
-    "idle": ("processor use of the busiest idle node, {} records", "%"),
+    "idle": ("CPU use of the busiest idle node, {} records", "%"),
     "list-pause": ("longest wait for a get beside lists and metrics, {} records", "ms"),
     "read-pause": ("longest wait for a local read, {} records", "ms"),
     "write-pause": ("longest wait for an update, {} records", "ms"),
@@ -41,23 +45,35 @@ COSTS = {
     "notify-p99": ("acknowledgement to notification, 99th percentile, {} watchers", "ms"),
     "request-notify": ("request to notification, median, {} watchers", "ms"),
     "watcher-memory": ("memory of {} idle watchers", "MB"),
+    "mixed-read-p50": ("get, median, {} clients", "ms"),
+    "mixed-read-p99": ("get, 99th percentile, {} clients", "ms"),
+    "mixed-write-p50": ("update, median, {} clients", "ms"),
+    "mixed-write-p99": ("update, 99th percentile, {} clients", "ms"),
+    "mixed-backlog": ("from the last request until {} watchers have all changes", "ms"),
+    "mixed-memory": ("memory of a node with a full change log and watchers, {} records", "MB"),
 }
 
 # What lbstate is to reach: so many times the figure of etcd or of the best peer, or a figure with its unit.
 GOALS = {
-    ("create", 1): (1, "etcd"),
+    ("create", 1): (1.1, "etcd"),
     ("create", 16): (2, "etcd"),
     ("create", 64): (2, "etcd"),
     ("create", 256): (2.5, "etcd"),
     ("update", 64): (2, "etcd"),
     ("get", 1): (1.5, "etcd"),
-    ("get", 64): (4, "etcd"),
-    ("get-local", 64): (5, "etcd"),
-    ("list", 1): (4, "etcd"),
+    ("get", 64): (4.4, "etcd"),
+    ("get-local", 64): (5.9, "etcd"),
+    ("list", 1): (7.7, "etcd"),
+    ("get-changing", 64): (4, "etcd"),
+    ("update-beside-get", 64): (1, "etcd"),
+    ("list-changing", 1): (4, "etcd"),
+    ("update-beside-list", 1): (1, "etcd"),
     ("cpu", 1): (1, "etcd"),
     ("cpu", 64): (0.5, "etcd"),
     ("written", 1): (20, "KB"),
     ("memory", 100000): (1, "etcd"),
+    ("mixed-memory", 100000): (1, "etcd"),
+    ("restart", 1000): (1, "etcd"),
     ("restart-all", 100000): (2, "s"),
     ("read-pause", 100000): (50, "ms"),
     ("write-pause", 100000): (50, "ms"),
@@ -108,9 +124,8 @@ class Results:
     @staticmethod
     def text(key: Key) -> str:
         what, amount = key
-        if what in OPERATIONS:
-            return f"{OPERATIONS[what]}, {amount} client{'s' if amount > 1 else ''}"
-        return re.sub(r" 1 (client|watcher)s", r" 1 \1", COSTS[what][0].format(f"{amount:,}"))
+        text = OPERATIONS[what] if what in OPERATIONS else COSTS[what][0]
+        return re.sub(r" 1 (client|watcher)s", r" 1 \1", text.format(f"{amount:,}"))
 
     def median(self, system, key):
         """None if no round counts."""
@@ -149,11 +164,13 @@ class Results:
         order = [*OPERATIONS, *COSTS]
         return sorted(self.values, key=lambda key: (order.index(key[0]), key[1]))
 
-    def table(self):
-        rows = [["", *SYSTEMS, "lbstate / etcd", "lbstate / ovsdb", "goal", "reached"]]
+    def table(self) -> str:
+        peers = [peer for peer in SYSTEMS[1:] if any(peer in row for row in self.values.values())]
+        systems = [SYSTEMS[0], *peers]
+        rows = [["", *systems, *(f"lbstate / {peer}" for peer in peers), "goal", "reached"]]
         for key in self.keys():
-            ratios = [self.ratio(key, peer) for peer in SYSTEMS[1:]]
-            rows.append([self.text(key), *(self.cell(system, key) for system in SYSTEMS),
+            ratios = [self.ratio(key, peer) for peer in peers]
+            rows.append([self.text(key), *(self.cell(system, key) for system in systems),
                          *("" if ratio is None else f"{ratio:.2f}" for ratio in ratios),
                          *self.goal(key)])
         problems = [f"- {problem}\n" for problem in self.problems]

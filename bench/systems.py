@@ -128,7 +128,7 @@ class Cluster:
         arguments = [f"--{name}={value}" for name, value in options.items()]
         return subprocess.Popen(
             [os.path.join(self.build, "bench", program), *arguments, self.protocol(), *words],
-            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
     def load(self, operation: str, servers: list[str] | None = None,
              **options: int) -> "subprocess.Popen[str]":
@@ -151,7 +151,7 @@ class Cluster:
         if figures["bad"]:
             raise BenchError(f"{self.name} refuses records: {figures['problem']}")
 
-    def fill_up(self, size):
+    def fill_up(self, size: int) -> None:
         """Creates records until there are SIZE."""
         missing = size - self.next_record
         if missing > 0:
@@ -200,7 +200,7 @@ class Cluster:
                 values.append(next(int(line.split()[1]) for line in lines if line.startswith(field)))
         return values
 
-    def cpu(self):
+    def cpu(self) -> float:
         """Seconds of processor time that the nodes have used, all together."""
         ticks = 0
         for process in self.processes:
@@ -217,7 +217,7 @@ class Cluster:
         time.sleep(seconds)
         return max(end - begin for begin, end in zip(before, used())) / seconds * 100
 
-    def written(self):
+    def written(self) -> float:
         """Bytes that a node has had written to its disk, on the average."""
         return statistics.mean(self._of_processes("io", "write_bytes:"))
 
@@ -225,7 +225,7 @@ class Cluster:
         """MB of each node."""
         return [size / 1024 for size in self._of_processes("status", "VmRSS:")]
 
-    def memory(self):
+    def memory(self) -> float:
         """MB of a node."""
         return statistics.median(self.memories())
 
@@ -361,4 +361,4 @@ class Ovsdb(Cluster):
             "ovs-appctl", "-t", self.path(node, "control"), "cluster/status", "bench")), None)
 
 
-SYSTEMS = {system.name: system for system in (Lbstate, Etcd, Ovsdb)}
+SYSTEMS: dict[str, type[Cluster]] = {system.name: system for system in (Lbstate, Etcd, Ovsdb)}

@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <getopt.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdio.h>
@@ -46,7 +47,7 @@ static struct {
     const char *writer_server;
     const char *watcher_server;
     uint64_t n_watchers;
-    uint64_t n_writes; /* With those of the warm-up; 0: the watchers are idle. */
+    uint64_t n_writes; /* With those of the warm-up; 0: another program writes. */
     uint64_t first;
 } options;
 
@@ -66,7 +67,8 @@ static void usage(FILE *file)
         "A server is the path of a socket, or 127.0.0.1:PORT.\n"
         "      --watchers N  1 to 4000 (default: 1)\n"
         "      --writes N    after 10 that don't count (default: 100); 0: prints a line when\n"
-        "                    all watch, and keeps them idle until a signal ends the program\n"
+        "                    all watch, and counts the changes of others until standard input\n"
+        "                    has a line with their number\n"
         "      --first N     number of the first record, at least 1000 (default: 1000)\n"
         "Exit codes: 0 if each watcher got each change once and in order; 1 if not; 2 usage.\n");
 }
@@ -235,13 +237,17 @@ static void note_changes(struct client *watcher, uint64_t now_us)
     end = at + watcher->text.size;
     while ((at = memmem(at, (size_t)(end - at), mark, sizeof mark - 1)) != NULL) {
         at += sizeof mark - 1;
+        n_received++;
+        if (options.n_writes == 0) {
+            watcher->n_changes++;
+            continue;
+        }
         if (watcher->n_changes == options.n_writes ||
             strtoull(at, NULL, 10) != watcher->n_changes) {
             give_up("a watcher got a change twice, or missed one");
         }
         notified_us[watcher->n_changes++ * options.n_watchers + (size_t)(watcher - watchers)] =
             now_us;
-        n_received++;
     }
 }
 
@@ -352,6 +358,35 @@ static void measure(void)
     free(writes);
 }
 
+/* Counts changes until standard input says how many there are, and waits for the rest. */
+static void follow_others(void)
+{
+    struct pollfd inputs[] = {{.fd = STDIN_FILENO, .events = POLLIN},
+                              {.fd = epoll, .events = POLLIN}};
+    char line[32];
+    uint64_t n_changes;
+
+    while (inputs[0].revents == 0) {
+        if (poll(inputs, 2, -1) == -1) {
+            program_fail("poll");
+        }
+        if (inputs[1].revents != 0) {
+            read_watchers();
+        }
+    }
+    if (fgets(line, sizeof line, stdin) == NULL) {
+        give_up("standard input has no number of changes");
+    }
+    line[strcspn(line, "\n")] = '\0';
+    n_changes = program_read_number(line, 0, RECORD_MAX);
+    wait_for_all(1 + n_changes);
+    for (size_t i = 0; i < options.n_watchers; i++) {
+        if (watchers[i].n_changes != n_changes) {
+            give_up("a watcher got a change twice, or missed one");
+        }
+    }
+}
+
 int main(int argc, char **argv)
 {
     read_options(argc, argv);
@@ -359,11 +394,10 @@ int main(int argc, char **argv)
     printf("watchers %" PRIu64 "\n", options.n_watchers);
     fflush(stdout);
     if (options.n_writes == 0) {
-        for (;;) {
-            read_watchers();
-        }
+        follow_others();
+    } else {
+        measure();
     }
-    measure();
     for (size_t i = 0; i < options.n_watchers; i++) {
         client_close(&watchers[i]);
     }

@@ -50,12 +50,24 @@ says 'bad 1'
 load 0 lbstate create --count 1000 --clients 20 --seconds 600 "$socket"
 says 'good 1000'
 says 'bad 0'
-for operation in update get get-local list; do
+for operation in update get get-local list mixed; do
     load 0 lbstate "$operation" --count 10 --clients 3 --seconds 600 "$socket"
     says 'good 10'
 done
+says 'writes 1'
 
-# Addresses that are taken.
+# Each update changes its record, also in a second run.
+revision() {
+    "$LBCTL" --socket "$socket" sql 'SELECT revision FROM store_revision' | grep -o '[0-9]\+'
+}
+before=$(revision)
+load 0 lbstate update --count 1 --records 1 --seconds 600 "$socket"
+load 0 lbstate update --count 1 --records 1 --seconds 600 "$socket"
+[[ $(revision) -eq $((before + 2)) ]] || fail "an update changed nothing"
+
+# Records that aren't there, and addresses that are taken.
+load 1 lbstate get --first 1000 --count 1 --seconds 600 "$socket"
+says 'problem 404: .*'
 load 1 lbstate create --count 7 --seconds 600 "$socket"
 says 'good 0'
 says 'bad 7'
@@ -64,7 +76,7 @@ says 'problem 409: .*'
 # A server that isn't there, and what is no number, or beyond a limit.
 load 1 lbstate get "$work/gone"
 for wrong in --clients=0 --clients=1001 --seconds=0 --seconds=86401 --first=-1 --first=16777216 \
-    --count=0 --count=x; do
+    --count=0 --count=x --records=0 --records=16777217; do
     load 2 lbstate get "$wrong" "$socket"
 done
 load 2 ovsdb get "$socket" # It has local reads only.
