@@ -29,7 +29,9 @@
 
 #define API_PARAMS_MAX 3 /* Variable segments of a path. */
 
+struct answer;
 struct answer_cache;
+struct answer_item;
 struct assigner;
 struct text_cache;
 struct watchers;
@@ -52,7 +54,7 @@ struct api {
     struct node *node;            /* May be NULL. */
     struct observer *observer;    /* Metrics of SQL statements. */
     struct observer *requests;    /* Metrics of requests to the store, by name. */
-    struct answer_cache *answers; /* NULL: answers aren't kept. */
+    struct answer_cache *answers; /* NULL: responses aren't cached. */
     struct text_cache *texts;     /* NULL: the texts of records aren't kept. */
     struct http_server *http;     /* The server of this API; set once it listens. */
     uv_loop_t *loop;
@@ -133,9 +135,14 @@ struct api_call {
     struct response response;
     char etag[ETAG_SIZE]; /* Set by WRITE; "": none. */
     /* Set by a handler before api_submit(): the answer to this read, which WRITE writes, depends
-     * only on the database and the request's target. It is kept (answer_cache.h), unless WRITE
+     * only on the database and the request's target. It is cached (answer_cache.h), unless WRITE
      * clears this. */
     bool is_kept;
+    unsigned topic; /* Set with IS_KEPT if only some changes outdate the response. */
+    /* For WRITE: an outdated response to the same target that can be refreshed; NULL: none. */
+    const struct answer *outdated;
+    const struct answer_item *items; /* Set by WRITE of a list that can be refreshed. */
+    size_t n_items;
     /* Set by a handler before api_submit() of a write: fills CHANGE, which is zeroed, after the
      * transaction succeeded. Runs on the store's thread. NULL: the write has no event. */
     void (*describe)(const struct api_call *call, const struct store_request *done,

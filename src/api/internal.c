@@ -3,6 +3,7 @@
 
 #include "api/cluster/cluster_health.h"
 #include "api/response.h"
+#include "api/relay/answer_cache.h"
 #include "api/relay/relay.h"
 #include "node/node.h"
 
@@ -48,6 +49,7 @@ void handle_revision_get(struct api_call *call)
         }
         call->write = write_nothing;
         call->is_kept = true;
+        call->topic = ANSWER_TOPIC_NONE;
         api_submit(call, request, STORE_READ, "revision_get", read_nothing, response_send_written);
     }
 }

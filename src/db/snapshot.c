@@ -33,6 +33,7 @@ struct leaf {
 struct db_snapshot {
     atomic_uint n_references;
     uint64_t number;
+    uint64_t lineage;
     size_t page_size;
     size_t n_pages;
     size_t n_leaves;
@@ -156,6 +157,7 @@ static bool set_header(struct db_snapshot *snapshot, const char *first)
     char *header = set_page(snapshot, 1, first);
 
     snapshot->number = atomic_fetch_add(&n_snapshots, 1) + 1;
+    snapshot->lineage = snapshot->number;
     if (header != NULL) {
         header[HEADER_WRITE_VERSION] = VERSION_WITHOUT_LOG;
         header[HEADER_READ_VERSION] = VERSION_WITHOUT_LOG;
@@ -233,6 +235,9 @@ int db_snapshot_change(const struct db_snapshot *snapshot, const unsigned long *
         db_snapshot_unref(next);
         return error_no_memory(error);
     }
+    if (db_snapshot_schema(next) == db_snapshot_schema(snapshot)) {
+        next->lineage = snapshot->lineage;
+    }
     *ret_snapshot = next;
     return ERROR_NONE;
 }
@@ -258,6 +263,11 @@ const void *db_snapshot_page(const struct db_snapshot *snapshot, size_t number)
 uint64_t db_snapshot_number(const struct db_snapshot *snapshot)
 {
     return snapshot->number;
+}
+
+uint64_t db_snapshot_lineage(const struct db_snapshot *snapshot)
+{
+    return snapshot->lineage;
 }
 
 uint32_t db_snapshot_schema(const struct db_snapshot *snapshot)

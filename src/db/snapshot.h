@@ -42,6 +42,10 @@ const void *db_snapshot_page(const struct db_snapshot *snapshot, size_t number);
  * numbers. */
 uint64_t db_snapshot_number(const struct db_snapshot *snapshot);
 
+/* Returns the number of the oldest snapshot from which this one follows by commits that didn't
+ * change the schema. A database that is loaded as a whole begins a new lineage. */
+uint64_t db_snapshot_lineage(const struct db_snapshot *snapshot);
+
 /* Returns SQLite's schema cookie, a number that changes whenever the schema does. */
 uint32_t db_snapshot_schema(const struct db_snapshot *snapshot);
 

@@ -1,6 +1,7 @@
 #include "store/change_log.h"
 
 #include "store/change_packing.h"
+#include "store/schema.h"
 #include "store/store.h"
 
 #include <inttypes.h>
@@ -46,6 +47,14 @@ static const struct db_stmt prune = {
            " (SELECT revision, position FROM store_changes ORDER BY revision LIMIT ?)"
            " WHERE position <= min(" NEWEST_POSITION " - ?, " OLDEST_POSITION " + ?))",
     .n_params = 3,
+};
+
+/* Finds a trigger whose text isn't part of the program's schema. */
+static const struct db_stmt find_trigger = {
+    .name = "store_changes.find_trigger",
+    .sql = "SELECT 1 FROM sqlite_master WHERE type = 'trigger' AND instr(?, sql) = 0 LIMIT 1",
+    .n_params = 1,
+    .n_columns = 1,
 };
 
 size_t change_entry_size(const struct change_entry *entry)
@@ -186,6 +195,20 @@ int change_log_get(struct db_tx *tx, int64_t revision, struct arena *arena,
     if (rv == ERROR_NONE) {
         *ret_changes = entry.changes;
     }
+    return rv;
+}
+
+int change_log_is_complete(struct db_tx *tx, bool *ret_is_complete, struct error *error)
+{
+    const struct db_value param = db_text(schema_of_program.sql);
+    struct arena arena = {0};
+    struct db_rows rows;
+    int rv = db_query(tx, &find_trigger, &param, &arena, &rows, error);
+
+    if (rv == ERROR_NONE) {
+        *ret_is_complete = rows.n_rows == 0;
+    }
+    arena_close(&arena);
     return rv;
 }
 

@@ -50,6 +50,10 @@ MUST_CHECK int change_log_has(struct db_tx *tx, int64_t revision, bool *ret_has,
 MUST_CHECK int change_log_get(struct db_tx *tx, int64_t revision, struct arena *arena,
                               struct changes *ret_changes, struct error *error);
 
+/* Finds out whether the log names every record that a request changes. It doesn't if an
+ * administrator has added a trigger. The result is the same in a whole lineage of snapshots. */
+MUST_CHECK int change_log_is_complete(struct db_tx *tx, bool *ret_is_complete, struct error *error);
+
 /* Deletes some of the oldest entries that aren't needed to keep the newest SIZE bytes. *RET_DONE:
  * there were none. */
 MUST_CHECK int change_log_prune(struct db_tx *tx, size_t size, bool *ret_done, struct error *error);

@@ -33,19 +33,23 @@ static void release(struct change_reader *reader)
     }
 }
 
-static int read_position(struct change_reader *reader, struct db_tx *tx, uint64_t snapshot_number,
-                         struct error *error)
+static int read_position(struct change_reader *reader, struct db_tx *tx,
+                         const struct db_snapshot *snapshot, struct error *error)
 {
     struct change_position position;
     int rv;
 
-    if (snapshot_number == reader->snapshot_number) {
+    if (db_snapshot_number(snapshot) == reader->snapshot_number) {
         return ERROR_NONE;
     }
     rv = journal_get_position(tx, &position.revision, position.history, error);
+    if (rv == ERROR_NONE && db_snapshot_lineage(snapshot) != reader->lineage) {
+        rv = change_log_is_complete(tx, &reader->is_complete, error);
+    }
     if (rv == ERROR_NONE) {
         reader->position = position;
-        reader->snapshot_number = snapshot_number;
+        reader->snapshot_number = db_snapshot_number(snapshot);
+        reader->lineage = db_snapshot_lineage(snapshot);
     }
     return rv;
 }
@@ -67,7 +71,7 @@ static int read_snapshot(struct change_reader *reader, struct db_snapshot *snaps
     }
     rv = db_tx_begin(&tx, reader->conn, DB_READ, &context, error);
     if (rv == ERROR_NONE) {
-        rv = read_position(reader, &tx, db_snapshot_number(snapshot), error);
+        rv = read_position(reader, &tx, snapshot, error);
         if (rv == ERROR_NONE && ret_page != NULL) {
             rv = change_log_read(&tx, after, arena, ret_page, error);
         }

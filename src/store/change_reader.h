@@ -17,9 +17,13 @@ struct change_position {
 /* To create a reader, zero everything except STORE, which is borrowed. */
 struct change_reader {
     struct store *store;
-    struct db_conn *conn;            /* Private. */
-    uint64_t snapshot_number;        /* Private: the snapshot that POSITION is of. */
-    struct change_position position; /* Read-only: that of the last snapshot that was read. */
+    struct db_conn *conn; /* Private. */
+
+    /* Read-only: of the last snapshot that was read. */
+    uint64_t snapshot_number;
+    uint64_t lineage;
+    bool is_complete; /* See change_log_is_complete(). */
+    struct change_position position;
 };
 
 void change_reader_close(struct change_reader *reader);

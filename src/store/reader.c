@@ -124,6 +124,11 @@ static int renew(struct worker *worker, struct reading *reading, struct error *e
     return rv;
 }
 
+uint64_t store_tx_lineage(const struct store_tx *tx)
+{
+    return db_snapshot_lineage(db_copy_snapshot(tx->db->conn));
+}
+
 int store_tx_count(struct store_tx *tx, size_t n_records, struct error *error)
 {
     struct store_request *request = tx->request;

@@ -101,6 +101,9 @@ struct changes store_tx_changes(const struct store_tx *tx);
 /* The same without the first SIZE bytes, which an earlier call returned. */
 struct changes store_tx_changes_since(const struct store_tx *tx, size_t size);
 
+/* For reads only: db_snapshot_lineage() of the snapshot that TX reads. */
+uint64_t store_tx_lineage(const struct store_tx *tx);
+
 /* To be called by a transaction whose work grows with the number of records, for N_RECORDS more of
  * them. ERROR_BUSY, which RUN must return: the request is brief, and would read more than
  * STORE_BRIEF_RECORDS. */

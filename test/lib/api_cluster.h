@@ -66,6 +66,9 @@ uint64_t member_waiting_writes(struct member *member);
 /* Until so many writes wait at member ID. */
 void api_cluster_await_writes(struct api_cluster *cluster, uint64_t id, uint64_t n);
 
+/* Gives the spare member ID the database as it is now. */
+void api_cluster_copy_database(struct api_cluster *cluster, uint64_t id);
+
 /* What SQL gives in the database of all. */
 int64_t api_cluster_integer(struct api_cluster *cluster, const char *sql);
 

@@ -69,6 +69,7 @@ test_unit_test_api_watch_SOURCES = test/unit/test_api_watch.c $(api_cluster_sour
 test_unit_test_api_forward_SOURCES = test/unit/test_api_forward.c $(api_cluster_sources)
 test_unit_test_api_forward_memory_SOURCES = test/unit/test_api_forward_memory.c $(api_cluster_sources)
 test_unit_test_api_forward_memory_LINK = $(LINK) $(wrap_allocations)
+test_unit_test_api_cached_reads_SOURCES = test/unit/test_api_cached_reads.c $(api_cluster_sources)
 test_unit_test_api_long_lists_SOURCES = test/unit/test_api_long_lists.c $(api_cluster_sources)
 test_unit_test_api_read_revision_SOURCES = test/unit/test_api_read_revision.c $(api_cluster_sources)
 test_unit_test_api_sql_SOURCES = test/unit/test_api_sql.c $(api_cluster_sources)

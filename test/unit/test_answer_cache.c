@@ -1,4 +1,4 @@
-/* The answers to reads that are kept. */
+/* What the cache of responses stores and drops. test_api_cached_reads.c tests when they are current. */
 #include "api/relay/answer_cache.h"
 #include "test/lib/cmocka_all.h"
 
@@ -6,136 +6,118 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MIB ((size_t)1024 * 1024)
+static int set_up(void **state)
+{
+    *state = answer_cache_new();
+    return *state == NULL;
+}
+
+static int tear_down(void **state)
+{
+    answer_cache_free(*state);
+    return 0;
+}
 
 static void add(struct answer_cache *cache, const char *target, uint64_t snapshot, const char *text)
 {
-    struct answer answer = {.etag = "e1", .revision = 5};
+    const struct answer draft = {.snapshot = snapshot,
+                                 .lineage = 1,
+                                 .revision = (int64_t)snapshot + 100,
+                                 .body = text,
+                                 .body_size = strlen(text) + 1};
+    const struct answer *answer = answer_new(target, &draft);
 
-    buffer_append_string(&answer.body, text);
-    answer_cache_add(cache, target, snapshot, &answer);
-    buffer_close(&answer.body);
+    assert_non_null(answer);
+    answer_cache_add(cache, answer);
 }
 
-static void assert_kept(struct answer_cache *cache, const char *target, uint64_t snapshot,
-                        const char *expected)
+static void a_response_is_a_copy(void **state)
 {
-    struct answer answer;
+    char body[] = "[1,2]";
+    struct answer_item items[] = {{7, 2}, {9, 4}};
+    const struct answer draft = {
+        .body = body, .body_size = 5, .etag = "tag", .items = items, .n_items = 2};
+    const struct answer *answer;
 
-    assert_int_equal(answer_cache_find(cache, target, snapshot, &answer), expected != NULL);
-    if (expected != NULL) {
-        assert_string_equal(buffer_string(&answer.body), expected);
-        assert_string_equal(answer.etag, "e1");
-        assert_int_equal(answer.revision, 5);
-        buffer_close(&answer.body);
-    }
+    answer_cache_add(*state, answer_new("/a", &draft));
+    memset(body, 0, sizeof body);
+    memset(items, 0, sizeof items);
+    answer = answer_cache_find(*state, "/a");
+    assert_memory_equal(answer->body, "[1,2]", 5);
+    assert_string_equal(answer->etag, "tag");
+    assert_int_equal(answer->items[1].id, 9);
+    assert_int_equal(answer->items[1].end, 4);
+    assert_null(answer_cache_find(*state, "/a?project=p"));
+    assert_null(answer_cache_find(*state, "/"));
 }
 
-static void an_answer_belongs_to_a_target_and_a_snapshot(void **state)
+static void without_a_topic_only_its_snapshot_counts(void **state)
 {
-    struct answer_cache *cache = answer_cache_new();
+    const struct answer *answer;
 
-    (void)state;
-    assert_non_null(cache);
-    add(cache, "/a", 7, "a7");
-    add(cache, "/b", 7, "b7");
-    assert_kept(cache, "/a", 7, "a7");
-    assert_kept(cache, "/b", 7, "b7");
-    assert_kept(cache, "/c", 7, NULL);
-    assert_kept(cache, "/a", 6, NULL);
-    assert_kept(cache, "/a", 8, NULL);
-    add(cache, "/a", 8, "a8");
-    assert_kept(cache, "/a", 8, "a8");
-    assert_kept(cache, "/b", 8, NULL);
-    /* A slow thread read the snapshot before. */
-    add(cache, "/b", 7, "b7");
-    assert_kept(cache, "/b", 7, NULL);
-    assert_kept(cache, "/b", 8, NULL);
-    assert_kept(cache, "/a", 8, "a8");
-    answer_cache_free(cache);
+    add(*state, "/a", 5, "five");
+    answer = answer_cache_find(*state, "/a");
+    assert_int_equal(answer_cache_check(*state, answer, 5, NULL), 105);
+    assert_int_equal(answer_cache_check(*state, answer, 6, NULL), 0);
 }
 
-static void many_answers_are_found(void **state)
+static void the_newer_response_stays(void **state)
 {
-    struct answer_cache *cache = answer_cache_new();
-    char target[32];
+    const struct answer *replaced;
 
-    (void)state;
-    assert_non_null(cache);
-    for (int i = 0; i < 5000; i++) {
-        snprintf(target, sizeof target, "/1.0/projects/p%d", i);
-        add(cache, target, 1, target);
-    }
-    for (int i = 0; i < 5000; i++) {
-        snprintf(target, sizeof target, "/1.0/projects/p%d", i);
-        assert_kept(cache, target, 1, target);
-    }
-    answer_cache_free(cache);
+    add(*state, "/a", 5, "five");
+    add(*state, "/a", 4, "four");
+    replaced = answer_ref(answer_cache_find(*state, "/a"));
+    add(*state, "/a", 6, "six");
+    assert_string_equal(answer_cache_find(*state, "/a")->body, "six");
+    assert_string_equal(replaced->body, "five");
+    answer_unref(replaced);
 }
 
-/* Adds the answer I, of SIZE bytes. */
-static void add_large(struct answer_cache *cache, int i, size_t size)
+static void the_least_recently_used_make_room(void **state)
 {
-    struct answer answer = {.revision = 1};
+    const size_t size = ANSWER_CACHE_SIZE_MAX / 4; /* Three fit, with their targets. */
+    char *text = calloc(1, ANSWER_CACHE_SIZE_MAX);
+
+    assert_non_null(text);
+    memset(text, 'x', size);
+    add(*state, "/a", 1, text);
+    add(*state, "/b", 1, text);
+    add(*state, "/c", 1, text);
+    assert_non_null(answer_cache_find(*state, "/a"));
+    add(*state, "/d", 1, text);
+    assert_null(answer_cache_find(*state, "/b"));
+    assert_non_null(answer_cache_find(*state, "/a"));
+    assert_non_null(answer_cache_find(*state, "/c"));
+    assert_non_null(answer_cache_find(*state, "/d"));
+    assert_null(
+        answer_new("/e", &(struct answer){.body = text, .body_size = ANSWER_CACHE_SIZE_MAX}));
+    free(text);
+}
+
+static void many_targets_are_told_apart(void **state)
+{
+    enum { N = 20000 }; /* More than there are buckets. */
     char target[16];
-    char *place = buffer_reserve(&answer.body, size);
 
-    assert_non_null(place);
-    memset(place, 'x', size);
-    answer.body.size = size;
-    snprintf(target, sizeof target, "/%d", i);
-    answer_cache_add(cache, target, 1, &answer);
-    buffer_close(&answer.body);
-}
-
-static bool has(struct answer_cache *cache, int i)
-{
-    struct answer answer;
-    char target[16];
-    bool found;
-
-    snprintf(target, sizeof target, "/%d", i);
-    found = answer_cache_find(cache, target, 1, &answer);
-    if (found) {
-        buffer_close(&answer.body);
+    for (int i = 0; i < 2 * N; i++) {
+        snprintf(target, sizeof target, "/%d", i % N);
+        add(*state, target, 1, target);
     }
-    return found;
-}
-
-static void the_size_has_a_limit(void **state)
-{
-    struct answer_cache *cache = answer_cache_new();
-
-    (void)state;
-    assert_non_null(cache);
-    add_large(cache, 1, 3 * MIB);
-    add_large(cache, 2, 4 * MIB);
-    assert_true(has(cache, 1) && has(cache, 2));
-    add_large(cache, 3, ANSWER_CACHE_SIZE_MAX);
-    assert_true(has(cache, 1) && has(cache, 2));
-    assert_false(has(cache, 3));
-    add_large(cache, 4, 2 * MIB);
-    assert_true(has(cache, 4));
-    assert_false(has(cache, 1) || has(cache, 2));
-    answer_cache_free(cache);
-}
-
-static void without_a_cache_nothing_is_kept(void **state)
-{
-    (void)state;
-    add(NULL, "/a", 1, "a");
-    assert_kept(NULL, "/a", 1, NULL);
-    answer_cache_free(NULL);
+    for (int i = 0; i < N; i++) {
+        snprintf(target, sizeof target, "/%d", i);
+        assert_string_equal(answer_cache_find(*state, target)->body, target);
+    }
 }
 
 int main(void)
 {
+#define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_answer_belongs_to_a_target_and_a_snapshot),
-        cmocka_unit_test(many_answers_are_found),
-        cmocka_unit_test(the_size_has_a_limit),
-        cmocka_unit_test(without_a_cache_nothing_is_kept),
+        TEST(a_response_is_a_copy),        TEST(without_a_topic_only_its_snapshot_counts),
+        TEST(the_newer_response_stays),    TEST(the_least_recently_used_make_room),
+        TEST(many_targets_are_told_apart),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests_name("answer cache", tests, NULL, NULL);
 }

@@ -295,6 +295,17 @@ static void text_of_a_record_is_made_once_for_each_change(void **state)
     assert_int_equal(get_with(*state, LIST "/10.0.0.9", "10.0.0.9"), 0);
 }
 
+static void run_sql_as_administrator(struct api_cluster *cluster, const char *sql)
+{
+    json_t *root = json_pack("{s:s,s:s}", "database", "global", "query", sql);
+    char *body = json_dumps(root, 0);
+
+    assert_non_null(body);
+    api_cluster_call(cluster, LEADER, "POST", "/internal/sql", body, 200);
+    free(body);
+    json_decref(root);
+}
+
 static void assert_sql_is_seen(struct api_cluster *cluster, const char *table, const char *list,
                                const char *change, const char *text)
 {
@@ -302,7 +313,7 @@ static void assert_sql_is_seen(struct api_cluster *cluster, const char *table, c
 
     api_cluster_call(cluster, LEADER, "GET", list, NULL, 200);
     snprintf(sql, sizeof sql, "UPDATE %s SET %s", table, change);
-    run_sql(cluster, sql);
+    run_sql_as_administrator(cluster, sql);
     get_with(cluster, list, text);
 }
 
@@ -327,7 +338,8 @@ static void change_without_a_new_revision_is_seen(void **state)
     }
     assert_sql_is_seen(*state, "networks_load_balancers", LIST "?recursion=1",
                        "backends = '[{\"name\":\"five\"}]'", "five");
-    run_sql(*state, "UPDATE networks_load_balancers SET ports = CAST(ports AS BLOB)");
+    run_sql_as_administrator(*state,
+                             "UPDATE networks_load_balancers SET ports = CAST(ports AS BLOB)");
     api_cluster_call(*state, LEADER, "GET", LIST "?recursion=1", NULL, 500);
 }
 

@@ -169,27 +169,6 @@ static void a_member_tells_whom_it_follows(void **state)
     client_call_close(&call);
 }
 
-/* Gives the spare member ID the database as it is now. */
-static void copy_database(struct api_cluster *cluster, uint64_t id)
-{
-    struct db_snapshot *snapshot = db_replica_take(node_replica(cluster->node));
-    size_t page_size = db_snapshot_page_size(snapshot);
-    size_t size = db_snapshot_size(snapshot);
-    char *image = calloc(1, size);
-
-    assert_non_null(image);
-    for (size_t i = 0; i < size / page_size; i++) {
-        const void *page = db_snapshot_page(snapshot, i + 1);
-
-        if (page != NULL) {
-            memcpy(image + i * page_size, page, page_size);
-        }
-    }
-    db_replica_load(cluster->members[id].no_replica, image, size);
-    db_snapshot_unref(snapshot);
-    free(image);
-}
-
 /* It keeps its answers, but its database lags behind the leader's. */
 static void a_kept_answer_is_as_fresh_as_the_leader(void **state)
 {
@@ -197,7 +176,7 @@ static void a_kept_answer_is_as_fresh_as_the_leader(void **state)
     struct client_call call;
 
     create(cluster, "p1");
-    copy_database(cluster, 2);
+    api_cluster_copy_database(cluster, 2);
     for (int i = 0; i < 2; i++) {
         api_cluster_call(cluster, 2, "GET", PROJECTS "/p1", NULL, 200);
     }

@@ -4,7 +4,9 @@
 #include "api/records/page.h"
 #include "api/records/record_call.h"
 #include "api/response.h"
+#include "api/relay/answer_cache.h"
 #include "api/relay/relay.h"
+#include "rules/ip.h"
 #include "store/schema.h"
 
 #include <string.h>
@@ -119,10 +121,25 @@ static int write_one(struct api_call *call, struct store_request *done, struct s
     return ERROR_NONE;
 }
 
+/* Projects and networks show their users, so any change may outdate them. */
+static unsigned topic_of_get(const struct api_call *call)
+{
+    const struct collection_v2 *v2 = &call->collection->v2;
+    char address[IP_TEXT_SIZE];
+    struct ip ip;
+
+    if (!v2->is_frontend || !ip_parse(call->params[1], &ip)) {
+        return ANSWER_TOPIC_ALL;
+    }
+    ip_format(&ip, address);
+    return answer_topic(v2->kind, call->params[0], address);
+}
+
 void collection_get(struct api_call *call)
 {
     call->reads_records = true;
     call->is_kept = true;
+    call->topic = topic_of_get(call);
     if (call->is_v2) {
         record_call_get(call);
         return;

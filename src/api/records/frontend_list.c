@@ -2,6 +2,7 @@
 
 #include "api/records/collection.h"
 #include "api/records/frontend_text.h"
+#include "api/records/list_refresh.h"
 #include "api/response.h"
 #include "api/url.h"
 #include "base/log.h"
@@ -225,9 +226,11 @@ static int find_records(struct list_call *l, struct store_tx *tx, const struct f
                                &l->items.records, error);
 }
 
-/* Writes or counts the records that match FILTER, and removes the others from the items. */
+/* Writes or counts the records that match FILTER, and removes the others from the items. PLACES is
+ * NULL, or gets the place of each record in the body. */
 static int write_matches(struct list_call *l, struct json_writer *w, struct store_tx *tx,
-                         const struct filter *filter, struct error *error)
+                         const struct filter *filter, struct answer_item *places,
+                         struct error *error)
 {
     struct frontend_versions *records = &l->items.records;
     struct frontend_reader reader = reader_of(&l->items, tx);
@@ -241,6 +244,9 @@ static int write_matches(struct list_call *l, struct json_writer *w, struct stor
         rv = match(filter, &reader, &records->versions[i], &matches, error);
         if (rv == ERROR_NONE && matches) {
             rv = write_item(w, &l->items, &reader, &records->versions[i], error);
+            if (places != NULL) {
+                places[n_matches] = (struct answer_item){records->versions[i].id, w->buffer->size};
+            }
             records->versions[n_matches++] = records->versions[i];
         }
         if (rv == ERROR_NONE && w->buffer->size > LIST_WHOLE_MAX) {
@@ -256,22 +262,59 @@ static int write_matches(struct list_call *l, struct json_writer *w, struct stor
     return rv == ERROR_NONE && buffer_failed(w->buffer) ? error_no_memory(error) : rv;
 }
 
+static int write_anew(struct api_call *call, struct list_call *l, struct store_tx *tx,
+                      struct error *error)
+{
+    const struct frontend_versions *records = &l->items.records;
+    struct answer_item *places = NULL;
+    struct filter *filter = NULL;
+    int rv = filter_parse(call->filter, call->collection->format.fields, &filter, error);
+
+    if (rv == ERROR_NONE) {
+        rv = find_records(l, tx, filter, error);
+    }
+    /* With a filter, an update may add a record to the list, or remove it. */
+    if (rv == ERROR_NONE && filter == NULL && records->n_versions <= LIST_REFRESH_RECORDS_MAX) {
+        places = arena_calloc(tx->arena, records->n_versions, sizeof *places);
+        rv = places == NULL ? error_no_memory(error) : ERROR_NONE;
+    }
+    if (rv == ERROR_NONE) {
+        rv = write_matches(l, &call->response.json, tx, filter, places, error);
+    }
+    call->items = places;
+    call->n_items = places == NULL ? 0 : records->n_versions;
+    filter_close(filter);
+    return rv;
+}
+
+/* For list_refresh(). */
+static int write_updated(void *data, struct json_writer *w, struct store_tx *tx,
+                         const struct frontend_version *version, struct error *error)
+{
+    const struct items *items = data;
+    struct frontend_reader reader = reader_of(items, tx);
+    int rv = write_item(w, items, &reader, version, error);
+
+    buffer_close(&reader.text);
+    return rv;
+}
+
 static int write_list(struct api_call *call, struct store_request *done, struct store_tx *tx,
                       struct error *error)
 {
     struct list_call *l = (struct list_call *)done;
-    struct filter *filter = NULL;
-    int rv = filter_parse(call->filter, call->collection->format.fields, &filter, error);
+    const struct list_source source = {.kind = l->items.kind,
+                                       .network_id = l->request.network_id,
+                                       .data = &l->items,
+                                       .write = write_updated};
+    bool is_refreshed = false;
+    int rv = list_refresh(call, &source, tx, &is_refreshed, error);
 
     l->n_dropped = 0;
-    if (rv == ERROR_NONE) {
-        rv = find_records(l, tx, filter, error);
-    }
-    if (rv == ERROR_NONE) {
-        rv = write_matches(l, &call->response.json, tx, filter, error);
+    if (rv == ERROR_NONE && !is_refreshed) {
+        rv = write_anew(call, l, tx, error);
     }
     call->is_kept = l->n_dropped == 0;
-    filter_close(filter);
     return rv;
 }
 
@@ -313,6 +356,7 @@ void frontend_list_submit(struct api_call *call, enum frontend_kind kind)
         .recursive = call->recursive,
         .texts = call->api->texts,
     };
+    call->topic = answer_topic(call->collection->v2.kind, call->params[0], "");
     call->write = write_list;
     api_submit(call, &l->request.base, STORE_READ, step->name, step->run, finish_list);
 }

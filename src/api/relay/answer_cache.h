@@ -1,20 +1,76 @@
-/* answer_cache.h - the answers to reads of this node's newest snapshot.
+/* answer_cache.h - responses to reads, cached by the request's target.
  *
- * Clients ask for the same records again and again, and an answer stays the same until the database
- * changes. So it is kept, and sent again as long as its snapshot is the newest one. Answers of
- * earlier snapshots are dropped all at once. */
+ * A cached response is current as long as its snapshot is the newest one. If it has a topic, it
+ * also stays current until the change log names that topic. The cache reads the log when a request
+ * finds a response of an older snapshot, so writes cost nothing while nobody reads.
+ *
+ * All functions run on the loop, unless they say otherwise. */
 #ifndef LBSTATE_API_ANSWER_CACHE_H
 #define LBSTATE_API_ANSWER_CACHE_H
 
-#include "base/buffer.h"
 #include "rules/etag.h"
+#include "store/change_reader.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Bytes of all answers together. An answer for which no room is left replaces all others. Larger ones
- * aren't kept. */
+/* Bytes of all responses together. The least recently used ones make room. */
 #define ANSWER_CACHE_SIZE_MAX ((size_t)8 * 1024 * 1024)
+
+/* Pages of the change log that one request reads to find out what has changed. If there are more,
+ * everything counts as changed. */
+#define ANSWER_LOG_PAGES_MAX 4
+
+/* A topic says which changes outdate a response. A change of a project or network, and a reset,
+ * outdate all responses. Different records may have the same topic. */
+enum {
+    ANSWER_TOPIC_ALL = 0,  /* Any new snapshot. */
+    ANSWER_TOPIC_NONE = 1, /* No others: the response shows no record. */
+};
+
+/* Returns the topic of the load balancer or forward with the canonical ADDRESS. If ADDRESS is "",
+ * returns that of all records of KIND in NETWORK. May be called on any thread. */
+unsigned answer_topic(enum record_kind kind, const char *network, const char *address);
+
+/* The responses with a topic that a change outdates. */
+enum answer_effect {
+    ANSWER_EFFECT_NONE,
+    ANSWER_EFFECT_TOPICS, /* Those of its record and of its list. */
+    ANSWER_EFFECT_ALL,
+};
+
+/* May be called on any thread. */
+enum answer_effect answer_effect_of(const struct change *change);
+
+/* A record in the body of a list. */
+struct answer_item {
+    int64_t id;
+    size_t end; /* The offset of the comma or bracket after its text. */
+};
+
+/* Immutable once answer_new() has returned it. */
+struct answer {
+    unsigned topic;
+
+    /* The state of the database that was read. */
+    uint64_t snapshot; /* db_snapshot_number() */
+    uint64_t lineage;  /* db_snapshot_lineage() */
+    int64_t revision;
+
+    const char *body; /* Without the end of the envelope; see response.h. */
+    size_t body_size;
+    char etag[ETAG_SIZE];
+
+    /* Of a list that can be refreshed (api/records/list_refresh.h). Other responses have none. */
+    const struct answer_item *items;
+    size_t n_items;
+};
+
+/* Returns a deep copy of DRAFT, with one reference. NULL: it is too large for the cache, or there is
+ * no memory. May be called on any thread, as may answer_unref() until the copy is in a cache. */
+const struct answer *answer_new(const char *target, const struct answer *draft);
+const struct answer *answer_ref(const struct answer *answer);
+void answer_unref(const struct answer *answer); /* ANSWER may be NULL. */
 
 struct answer_cache;
 
@@ -22,22 +78,20 @@ struct answer_cache;
 struct answer_cache *answer_cache_new(void);
 void answer_cache_free(struct answer_cache *cache); /* CACHE may be NULL. */
 
-struct answer {
-    struct buffer body; /* Without the end of the envelope; see response.h. */
-    char etag[ETAG_SIZE];
-    int64_t revision;
-};
+/* Takes the caller's reference. ANSWER replaces the response to the same target, unless that is of
+ * a newer snapshot. */
+void answer_cache_add(struct answer_cache *cache, const struct answer *answer);
 
-/* These may be called on any thread. CACHE may be NULL: nothing is kept. TARGET is the HTTP request's,
- * SNAPSHOT the number of a snapshot (store_snapshot_number()). */
+/* Returns the response to TARGET, which may be outdated; NULL: there is none. It is borrowed until
+ * the next answer_cache_add(). */
+const struct answer *answer_cache_find(struct answer_cache *cache, const char *target);
 
-/* Sets ANSWER to a copy, whose body the caller closes. False: the answer isn't kept, or there is no
- * memory for the copy. */
-bool answer_cache_find(struct answer_cache *cache, const char *target, uint64_t snapshot,
-                       struct answer *ret_answer);
+/* Returns a revision at which a new read would have the same result as ANSWER, and which isn't
+ * older than that of snapshot number NEWEST. 0: ANSWER is outdated, or the log can't tell. */
+int64_t answer_cache_check(struct answer_cache *cache, const struct answer *answer, uint64_t newest,
+                           struct change_reader *log);
 
-/* Keeps a copy of ANSWER, unless answers of a newer snapshot are kept, or there is no memory. */
-void answer_cache_add(struct answer_cache *cache, const char *target, uint64_t snapshot,
-                      const struct answer *answer);
+/* To be called after answer_cache_check(). True: ANSWER has items, and the log names their changes. */
+bool answer_can_be_refreshed(const struct answer *answer, const struct change_reader *log);
 
 #endif

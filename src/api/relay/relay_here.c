@@ -3,6 +3,7 @@
 
 #include "api/relay/answer_cache.h"
 #include "api/response.h"
+#include "api/watch/change_feed.h"
 #include "base/clock.h"
 #include "store/schema.h"
 #include "store/upgrade.h"
@@ -66,6 +67,17 @@ static bool can_await_successor(const struct relay *r)
            (r->lacks_schema || store_check_schema(r->call->api->store, &reason) != ERROR_NONE);
 }
 
+/* Releases the references of a read that the store has ended. */
+static void cache_answer(struct relay *r)
+{
+    if (r->answer != NULL) {
+        answer_cache_add(r->call->api->answers, r->answer);
+        r->answer = NULL;
+    }
+    answer_unref(r->call->outdated);
+    r->call->outdated = NULL;
+}
+
 static void handle_result(struct store_request *request)
 {
     struct relay *r = request->data;
@@ -73,6 +85,7 @@ static void handle_result(struct store_request *request)
     enum error_code code = request->error.code;
 
     r->step = STEP_NONE;
+    cache_answer(r);
     if (!call->http->is_routine) {
         observer_report(call->api->requests, r->name, code, 0,
                         clock_monotonic_us() - call->http->received_us);
@@ -129,7 +142,31 @@ static void on_stored(struct store_request *request)
     }
 }
 
-/* Runs the transaction of a read, writes the answer, and keeps a copy of it. */
+static bool uses_cache(const struct api_call *call)
+{
+    return call->is_kept && call->api->answers != NULL && call->api->feed != NULL;
+}
+
+/* Returns a copy of the response for the cache; NULL: there is none. */
+static const struct answer *copy_answer(const struct api_call *call, struct store_request *request,
+                                        struct store_tx *tx)
+{
+    struct answer draft = {
+        .topic = call->topic,
+        .snapshot = request->snapshot_number,
+        .lineage = store_tx_lineage(tx),
+        .revision = request->revision,
+        .body = call->response.body.data,
+        .body_size = call->response.body.size,
+        .items = call->items,
+        .n_items = call->n_items,
+    };
+
+    memcpy(draft.etag, call->etag, sizeof draft.etag);
+    return buffer_failed(&call->response.body) ? NULL : answer_new(call->http->target, &draft);
+}
+
+/* Runs the transaction of a read, and writes the response. */
 static int read_and_write(struct relay *r, struct store_request *request, struct store_tx *tx,
                           struct error *error)
 {
@@ -142,35 +179,42 @@ static int read_and_write(struct relay *r, struct store_request *request, struct
         response_begin_call(call);
         rv = call->write(call, request, tx, error);
     }
-    if (rv == ERROR_NONE && call->is_kept) {
-        struct answer answer = {.body = call->response.body, .revision = request->revision};
-
-        memcpy(answer.etag, call->etag, sizeof answer.etag);
-        answer_cache_add(call->api->answers, call->http->target, request->snapshot_number, &answer);
+    if (rv == ERROR_NONE && call->is_kept && call->api->answers != NULL) {
+        answer_unref(r->answer);
+        r->answer = copy_answer(call, request, tx);
     }
     return rv;
 }
 
-/* Answers with a kept answer, which frees R. False: none is as new as the database. */
-static bool answer_again(struct relay *r, enum store_kind kind)
+/* Sends a cached response, which frees R. False: none is current. */
+static bool answer_from_cache(struct relay *r, enum store_kind kind)
 {
     struct api_call *call = r->call;
-    uint64_t snapshot = store_snapshot_number(call->api->store, kind);
-    struct answer answer;
+    struct api *api = call->api;
+    uint64_t newest = store_snapshot_number(api->store, kind);
+    const struct answer *answer = answer_cache_find(api->answers, call->http->target);
+    struct change_reader *log = change_feed_reader(api->feed);
+    struct buffer body = {0};
+    int64_t revision;
 
-    if (snapshot == 0 ||
-        !answer_cache_find(call->api->answers, call->http->target, snapshot, &answer)) {
+    if (newest == 0 || answer == NULL) {
         return false;
     }
-    if (r->reads_copy && answer.revision < r->revision.revision) {
-        buffer_close(&answer.body); /* This node's database lacks the latest changes. */
+    revision = answer_cache_check(api->answers, answer, newest, log);
+    if (revision == 0 || (r->reads_copy && revision < r->revision.revision)) {
+        call->outdated = answer_can_be_refreshed(answer, log) ? answer_ref(answer) : NULL;
         return false;
     }
-    observer_report(call->api->requests, r->name, ERROR_NONE, 0,
+    buffer_append(&body, answer->body, answer->body_size);
+    if (buffer_failed(&body)) {
+        buffer_close(&body);
+        return false;
+    }
+    observer_report(api->requests, r->name, ERROR_NONE, 0,
                     clock_monotonic_us() - call->http->received_us);
-    call->response.body = answer.body;
-    memcpy(call->etag, answer.etag, sizeof call->etag);
-    r->request->revision = answer.revision;
+    call->response.body = body;
+    memcpy(call->etag, answer->etag, sizeof call->etag);
+    r->request->revision = revision;
     relay_detach(r);
     call->finish(call, r->request);
     return true;
@@ -265,7 +309,7 @@ void relay_run_here(struct relay *r)
 {
     enum store_kind kind = r->reads_copy ? STORE_READ_LOCAL : r->kind;
 
-    if (!r->call->is_kept || !answer_again(r, kind)) {
+    if (!uses_cache(r->call) || !answer_from_cache(r, kind)) {
         submit(r, kind, NULL);
     }
 }

@@ -42,6 +42,7 @@ struct relay {
     bool reads_copy;                /* This node reads its own database, once that has REVISION. */
     bool copy_lags;                 /* This node's database lags: the leader reads. */
     struct lifecycle_origin origin; /* Of the event of a write. */
+    const struct answer *answer;    /* Of a read, for the cache; a reference. */
     struct read_revision_waiter revision;
     struct leadership_view view;
     struct leadership_waiter waiter;
