@@ -172,6 +172,14 @@ def plans_go_on_after_errors(member):
     refused(400, "explain", member, "POST", TRANSACTIONS, {"explain": True, "operations": []})
 
 
+def operations_see_a_changed_uplink(member):
+    routes = {"config": {"ipv4.routes": "198.18.0.0/15,203.0.113.0/24"}}
+    beyond = apply_lb(load_balancer("203.0.113.1"))
+    plan = explain(member, [beyond, op("patch", "network", "up", routes), beyond,
+                            {**beyond, "network": "missing"}, {**beyond, "project": "missing"}])
+    equal([result.get("error", {}).get("status") for result in plan], [400, None, None, 404, 404])
+
+
 def plans_have_a_limit(member):
     large = {"listen_address": "198.18.2.1", "description": "x" * 900000}
     transact(member, [apply_lb(large)])
@@ -351,6 +359,7 @@ with running_cluster(CURRENT, CURRENT) as cluster:
     leader.take_lead()
     make_networks(follower)
     for test in (load_balancers_converge, filled_keys_stay, plans_go_on_after_errors,
+                 operations_see_a_changed_uplink,
                  plans_have_a_limit, owners_are_kept, owners_go_with_their_records,
                  owners_have_a_syntax, every_kind_works, owners_are_restored,
                  settings_and_groups_have_preconditions):

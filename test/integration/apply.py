@@ -346,9 +346,16 @@ def concurrent_changes_stay(first, second):
     with proxy(first, lambda: send(second, "POST", LBS, {"listen_address": "192.0.0.1"})) as (
             socket, _):
         output = apply(first, records, status=1, socket=socket)
-    has(output, "Note: 1001 changes", "The first 1000 of 1001 changes were made")
+    has(output, "Note: 1001 changes", ". 1000 of 1001 changes were made")
     equal(len(re.findall("(?m) (created|updated)$", output)), 1000)
     has(apply(first, records), "1 updated, 0 deleted, 1000 unchanged")
+
+    # The second transaction is already sent when the first fails.
+    records = many("lan", "192.0", 1001, description="again")
+    with proxy(first, lambda: send(second, "PATCH", f"{LBS}/192.0.0.1", {"description": "x"})) as (
+            socket, _):
+        has(apply(first, records, status=1, socket=socket), "192.0.4.1 updated", ". 1 of 1001")
+    has(apply(first, records), "1000 updated, 0 deleted, 1 unchanged")
 
 
 def every_kind_takes_every_path(server):

@@ -32,7 +32,7 @@ int record_run_end(struct record_run *run, struct store_request *request, struct
 
 void record_run_share_network(struct record_run *run, const struct record_op *op)
 {
-    if (op->collection->v2.is_frontend) {
+    if (op->request != NULL && op->collection->v2.is_frontend) { /* NULL: it couldn't be read. */
         ((struct store_frontend_request *)op->request)->networks = &run->networks;
     } else {
         network_cache_close(&run->networks);

@@ -88,8 +88,8 @@ static void explain_failure(const struct apply *apply, struct lbstate_error *err
         n_done += apply->steps[i].is_done;
     }
     if (n_done > 0) {
-        ctl_fail(error, cause.code, "%.800s. The first %zu of %zu changes were made%s",
-                 cause.message, n_done, apply->n_steps, repeat);
+        ctl_fail(error, cause.code, "%.800s. %zu of %zu changes were made%s", cause.message, n_done,
+                 apply->n_steps, repeat);
     } else if (cause.code == LBSTATE_UNKNOWN_OUTCOME) {
         ctl_fail(error, cause.code, "%.800s%s", cause.message, repeat);
     } else if (cause.http_status != 503) { /* Its hint says the same. */

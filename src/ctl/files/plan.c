@@ -179,11 +179,11 @@ static int finish_commit(struct plan *plan, struct plan_batch *batch, const stru
     return rv;
 }
 
-/* True: a dry run may be sent early, because is_outdated() tells afterwards. Two commits may arrive
- * in either order, which makes no difference if they only store load balancers and forwards. */
+/* Two requests may arrive in either order. That makes no difference if they only store load
+ * balancers and forwards, unless two of those have one address: see is_outdated(). */
 static bool may_overlap(const struct plan_batch *batch)
 {
-    for (size_t i = 0; batch->is_commit && i < batch->n_steps; i++) {
+    for (size_t i = 0; i < batch->n_steps; i++) {
         if (!file_kinds[batch->steps[i]->kind].is_in_network ||
             batch->steps[i]->op == STEP_DELETE) {
             return false;
