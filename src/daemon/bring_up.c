@@ -142,6 +142,11 @@ static int choose_identity(struct bring_up *parts, const struct daemon_settings 
 
 /* -- Start and stop ------------------------------------------------------------- */
 
+static void on_member_gone(uint64_t member_id, void *node)
+{
+    node_note_gone(node, member_id);
+}
+
 static int start_tunnel(struct bring_up *parts, struct endpoint *endpoint, struct error *error)
 {
     const struct directory *directory = directory_get(parts->directory);
@@ -152,6 +157,8 @@ static int start_tunnel(struct bring_up *parts, struct endpoint *endpoint, struc
         .on_accept = endpoint_accept,
         .on_revoked = endpoint_revoked,
         .data = endpoint,
+        .on_gone = on_member_gone,
+        .gone_data = parts->node,
     };
     struct error damage;
 
@@ -204,7 +211,11 @@ static int choose_latency(struct bring_up *parts, const struct daemon_settings *
     }
     rv = latency_measure_disk(node_state_dir(parts->node), &parts->disk_us, error);
     if (rv == ERROR_NONE) {
-        rtt_us = latency_measure_network(parts->tunnel, parts->directory, id);
+        /* A corrected engine is adapted to the network a second later (cluster/timing.c), so its
+         * start doesn't wait for handshakes, or for a silent member. */
+        rtt_us = node_leader(parts->node) != NULL
+                     ? 0
+                     : latency_measure_network(parts->tunnel, parts->directory, id);
         parts->latency_ms = latency_choose(parts->disk_us, rtt_us);
         log_event(LOG_LEVEL_INFO, "daemon", "Chose the latency for the timing of elections",
                   LOG_INTEGER("disk_us", parts->disk_us), LOG_INTEGER("rtt_us", rtt_us),

@@ -60,7 +60,7 @@ const char daemon_help[] =
     "                             another log is longer or this one is damaged. With\n"
     "                             --undo-recovery: also if members have joined since\n"
     "      --latency=MS           expected latency of the network (default: measured); a\n"
-    "                             leader is replaced after 15 to 30 times that\n"
+    "                             silent leader is replaced after 17 times that\n"
     "      --config=FILE          reads settings from FILE: state-dir = DIR, and so on.\n"
     "                             Options override them\n"
     "      --check                checks and shows the settings without starting anything\n"

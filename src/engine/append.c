@@ -112,8 +112,13 @@ static int receive(struct raft *raft, raft_id id, const char *address,
 int __wrap_recvAppendEntries(struct raft *raft, raft_id id, const char *address,
                              const struct raft_append_entries *message)
 {
-    int rv = receive(raft, id, address, *message);
+    struct engine_control *control = engine_state();
+    int rv;
 
+    if (control != NULL && message->term >= raft->current_term) {
+        failover_note_leader(&control->failover, raft, id);
+    }
+    rv = receive(raft, id, address, *message);
     raft->last_stored += n_uncompared;
     n_uncompared = 0;
     /* Without the engine's I/O, the caller of raft_step() gets the error. */

@@ -4,7 +4,7 @@
  * The engine never changes the interval. It must be short, because a follower learns only from the
  * leader's next message that an entry is committed. But these ticks are nearly all the work of an
  * idle node. So this file makes the interval short while entries are applied and during an
- * election, and long otherwise. */
+ * election, and long otherwise. It also ticks whenever failover.h needs it. */
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
@@ -14,6 +14,64 @@ static void on_tick(uv_timer_t *timer)
 
     engine_progress_update(control);
     control->tick(timer);
+}
+
+void engine_control_note_gone(struct engine_leader *leader, uint64_t id)
+{
+    pthread_mutex_lock(&leader->mutex);
+    if (leader->wake != NULL && id == leader->followed_id) {
+        leader->gone_id = id;
+        uv_async_send(leader->wake);
+    }
+    pthread_mutex_unlock(&leader->mutex);
+}
+
+static void on_wake(uv_async_t *wake)
+{
+    struct engine_control *control = wake->data;
+    uint64_t gone_id;
+
+    pthread_mutex_lock(&control->leader->mutex);
+    gone_id = control->leader->gone_id;
+    control->leader->gone_id = 0;
+    pthread_mutex_unlock(&control->leader->mutex);
+    failover_note_gone(&control->failover, control->raft, gone_id);
+    on_tick(control->clock);
+}
+
+static void set_wake(struct engine_leader *leader, uv_async_t *wake)
+{
+    pthread_mutex_lock(&leader->mutex);
+    leader->wake = wake;
+    pthread_mutex_unlock(&leader->mutex);
+}
+
+/* After a failure the node notices a dead leader only by its silence. */
+static void open_wake(struct engine_control *control)
+{
+    if (control->leader != NULL && uv_async_init(control->loop, &control->wake, on_wake) == 0) {
+        control->wake.data = control;
+        set_wake(control->leader, &control->wake);
+    }
+}
+
+void engine_clock_detach(struct engine_control *control)
+{
+    if (control->leader != NULL) {
+        set_wake(control->leader, NULL);
+    }
+}
+
+/* The engine's loop ends only when all its handles are closed. */
+void __wrap_uv_close(uv_handle_t *handle, uv_close_cb closed)
+{
+    struct engine_control *control = engine_state();
+
+    if (control != NULL && handle == (uv_handle_t *)control->clock && control->wake.data != NULL) {
+        engine_clock_detach(control);
+        __real_uv_close((uv_handle_t *)&control->wake, NULL);
+    }
+    __real_uv_close(handle, closed);
 }
 
 /* Stores the timer of Raft's clock, which is the only repeating timer that raft_start() starts. */
@@ -28,6 +86,7 @@ int __wrap_uv_timer_start(uv_timer_t *timer, uv_timer_cb tick, uint64_t timeout,
         control->quick_ms = (unsigned)repeat;
         control->pace_ms = (unsigned)repeat;
         tick = on_tick;
+        open_wake(control);
     }
     return __real_uv_timer_start(timer, tick, timeout, repeat);
 }
@@ -53,11 +112,13 @@ void engine_clock_ticked(struct engine_control *control)
         ms = control->quick_ms;
     }
     control->has_applied = false;
-    set_pace(control, ms);
+    set_pace(control, failover_next_tick_ms(&control->failover, control->raft, ms));
 }
 
 void engine_clock_hurry(struct engine_control *control)
 {
     control->has_applied = true;
-    set_pace(control, control->quick_ms);
+    if (control->pace_ms > control->quick_ms) {
+        set_pace(control, control->quick_ms);
+    }
 }

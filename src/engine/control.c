@@ -41,6 +41,9 @@ struct engine_control *engine_control_new(int folder_fd, const struct engine_fol
 void engine_control_watch_leader(struct engine_control *control, struct engine_leader *leader)
 {
     control->leader = leader;
+    pthread_mutex_lock(&leader->mutex);
+    leader->followed_id = 0;
+    pthread_mutex_unlock(&leader->mutex);
 }
 
 /* The messages of a step of cowsql's Raft are sent after the step, and so after this call. dqlite
@@ -77,8 +80,11 @@ static void report_leader(struct engine_control *control)
     raft_id leader_id = leader_of(control->raft);
     raft_term term = control->raft->current_term;
 
-    if (leader != NULL && (leader_id != control->leader_id || term != atomic_load(&leader->term))) {
-        control->leader_id = leader_id;
+    if (leader != NULL &&
+        (leader_id != leader->followed_id || term != atomic_load(&leader->term))) {
+        pthread_mutex_lock(&leader->mutex);
+        leader->followed_id = leader_id;
+        pthread_mutex_unlock(&leader->mutex);
         atomic_store(&leader->term, term);
         set_leader(leader, leader_id);
         /* Fails only if the counter is full. The descriptor is readable then, too. */
@@ -89,6 +95,7 @@ static void report_leader(struct engine_control *control)
 void engine_control_free(struct engine_control *control)
 {
     if (control != NULL) {
+        engine_clock_detach(control); /* An engine that fails to start doesn't close its clock. */
         engine_finish_deletions();
         close(control->committed_fd);
         free(control->expanded);
@@ -141,6 +148,9 @@ int __wrap_raft_step(struct raft *raft, struct raft_event *event, struct raft_up
     }
     if (own != NULL) {
         apply_latency(own);
+    }
+    if (own != NULL && event->type == RAFT_TIMEOUT) {
+        failover_tick(&own->failover, raft);
     }
     rv = __real_raft_step(raft, event, update);
     if (rv != 0 && own != NULL && event->type == RAFT_SUBMIT) {
@@ -216,6 +226,7 @@ void __wrap_tickCb(struct raft_io *io)
 {
     if (own != NULL) {
         apply_latency(own);
+        failover_tick(&own->failover, own->raft);
     }
     __real_tickCb(io);
     engine_retry_snapshot();

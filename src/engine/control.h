@@ -67,14 +67,24 @@ struct engine_leader {
     atomic_uint_least64_t term;
 
     atomic_uint_least64_t n_probes_requested; /* Raised by any thread (progress.h). */
-    pthread_mutex_t mutex;                    /* Protects PROGRESS. */
+    pthread_mutex_t mutex;                    /* Protects the members below. */
     struct engine_progress progress;
+
+    /* Private, and zero at first. */
+    uint64_t followed_id;    /* As ID, but for both engines. Only the engine's thread writes it. */
+    uint64_t gone_id;        /* See engine_control_note_gone(); 0: the engine has taken it. */
+    struct uv_async_s *wake; /* NULL: the engine doesn't run. */
 };
 #define ENGINE_LEADER_UNKNOWN UINT64_MAX
 
 /* Keeps LEADER up to date while the engine runs. To be called before the engine starts. LEADER must
  * outlive CONTROL. */
 void engine_control_watch_leader(struct engine_control *control, struct engine_leader *leader);
+
+/* Tells the engine that the process of member ID has ended. If that is its leader, it stands for
+ * election at once (failover.h). A wrong report is harmless. Thread-safe. May be called while no
+ * engine runs. */
+void engine_control_note_gone(struct engine_leader *leader, uint64_t id);
 
 /* To be called after the engine has stopped. CONTROL may be NULL. */
 void engine_control_free(struct engine_control *control);

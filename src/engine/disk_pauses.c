@@ -5,12 +5,14 @@
  * to the disk piece by piece.
  *
  * When a segment of the log is full, the engine destroys its context for asynchronous writes on
- * Raft's thread. The kernel takes 30 ms for that. This file does it in libuv's thread pool. */
+ * Raft's thread. The kernel takes 30 ms for that. This file does it in libuv's thread pool. The
+ * start would wait as long for the context with which the engine has tested the disk. */
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdlib.h>
 
 #define PIECE_SIZE    ((size_t)1024 * 1024)
@@ -126,16 +128,35 @@ static void on_destroyed(uv_work_t *work, int status)
     free(work->data);
 }
 
+static void *destroy_alone(void *context)
+{
+    (void)__real_UvOsIoDestroy((aio_context_t)context); /* As in destroy(). */
+    return NULL;
+}
+
+/* For the time before the engine has a loop. */
+static int destroy_on_own_thread(aio_context_t context)
+{
+    pthread_t thread;
+
+    if (pthread_create(&thread, NULL, destroy_alone, (void *)context) != 0) {
+        return __real_UvOsIoDestroy(context);
+    }
+    pthread_detach(thread);
+    return 0;
+}
+
 /* The engine closes a segment only after its last write has ended, so nothing needs to wait for the
  * context. The engine's loop doesn't end while it has work in the pool. */
 int __wrap_UvOsIoDestroy(aio_context_t context)
 {
     struct engine_control *control = engine_state();
-    struct destruction *destruction = NULL;
+    struct destruction *destruction;
 
-    if (control != NULL && control->loop != NULL) {
-        destruction = malloc(sizeof *destruction);
+    if (control == NULL || control->loop == NULL) {
+        return destroy_on_own_thread(context);
     }
+    destruction = malloc(sizeof *destruction);
     if (destruction == NULL) {
         return __real_UvOsIoDestroy(context);
     }

@@ -1,5 +1,6 @@
 /* Corrects faults of elections. */
 #include "engine/raft_types.h"
+#include "engine/state.h"
 
 static int begin_term(struct raft *raft)
 {
@@ -60,6 +61,7 @@ static bool is_remaining_voter(const struct raft *raft, const struct raft_reques
 static int vote(struct raft *raft, raft_id id, const char *address,
                 struct raft_request_vote request)
 {
+    struct engine_control *control = engine_state();
     bool is_behind = request.pre_vote && request.term < raft->current_term;
     bool is_second = !request.pre_vote && request.term == raft->current_term &&
                      raft->voted_for != 0 && raft->voted_for != request.candidate_id;
@@ -68,17 +70,11 @@ static int vote(struct raft *raft, raft_id id, const char *address,
         request.term = raft->current_term;
         request.last_log_index = 0;
         request.last_log_term = 0;
+    } else if (control != NULL && !failover_admit(&control->failover, raft, &request)) {
+        request.last_log_index = 0;
+        request.last_log_term = 0;
     }
     return __real_recvRequestVote(raft, id, address, &request);
-}
-
-static bool has_older_log(struct raft *raft, const struct raft_request_vote *request)
-{
-    raft_index last_index = raft_last_index(raft);
-    raft_term last_term = engine_term_of(raft, last_index);
-
-    return request->last_log_term < last_term ||
-           (request->last_log_term == last_term && request->last_log_index < last_index);
 }
 
 /* A member that missed the entry with its promotion refuses to vote, and never gives up its last
@@ -101,7 +97,7 @@ int __wrap_recvRequestVote(struct raft *raft, raft_id id, const char *address,
     if (is_remaining_voter(raft, message)) {
         request.last_log_term = raft->current_term + 1;
     }
-    request.disrupt_leader = !has_older_log(raft, &request);
+    request.disrupt_leader = engine_compare_log(raft, &request) >= 0;
     role = raft->configuration.servers[i].role;
     raft->configuration.servers[i].role = RAFT_VOTER;
     rv = vote(raft, id, address, request);
@@ -110,6 +106,17 @@ int __wrap_recvRequestVote(struct raft *raft, raft_id id, const char *address,
 }
 
 #if defined(LBSTATE_ENGINE_COWSQL)
+
+/* The answer to a pre-vote names a term that hasn't begun. A follower that gets a late one may adopt
+ * that term, and its next response deposes the leader. */
+int __wrap_recvRequestVoteResult(struct raft *raft, raft_id id, const char *address,
+                                 const struct raft_request_vote_result *message)
+{
+    if (message->version > 1 && message->pre_vote && raft->state != RAFT_CANDIDATE) {
+        return 0;
+    }
+    return __real_recvRequestVoteResult(raft, id, address, message);
+}
 
 /* A new leader with uncommitted entries appends an empty one. If that is refused because disks are
  * nearly full, the engine abandons the step, and the node leads without being set up for it. The

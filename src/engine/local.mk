@@ -12,6 +12,7 @@ libcorrections_a_SOURCES = \
 	src/engine/entries.c \
 	src/engine/events.c \
 	src/engine/events.h \
+	src/engine/failover.h \
 	src/engine/log_size.h \
 	src/engine/pages.c \
 	src/engine/progress.h \
@@ -33,6 +34,7 @@ libcorrections_a_SOURCES += \
 	src/engine/deletion.c \
 	src/engine/disk_pauses.c \
 	src/engine/election.c \
+	src/engine/failover.c \
 	src/engine/failure.c \
 	src/engine/first_segment.c \
 	src/engine/flushed.c \

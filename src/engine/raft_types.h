@@ -74,6 +74,8 @@ WRAPPED(int, UvWriterSubmit, struct UvWriter *writer, struct UvWriterReq *reques
         void (*done)(struct UvWriterReq *, int));
 WRAPPED(int, membershipUncommittedChange, struct raft *raft, raft_index index,
         const struct raft_entry *entry);
+WRAPPED(int, recvRequestVoteResult, struct raft *raft, raft_id id, const char *address,
+        const struct raft_request_vote_result *message);
 int LegacyForwardToRaftIo(struct raft *raft, struct raft_event *event);
 WRAPPED(void, LegacyFireCompletedRequests, struct raft *raft);
 int MessageEnqueue(struct raft *raft, struct raft_message *message);
@@ -163,6 +165,18 @@ static inline raft_term engine_term_of(const struct raft *raft, raft_index index
 #endif
 }
 
+/* Compares a candidate's log with this node's. Less than 0: it is older; 0: both end alike. */
+static inline int engine_compare_log(struct raft *raft, const struct raft_request_vote *request)
+{
+    raft_index last_index = raft_last_index(raft);
+    raft_term last_term = engine_term_of(raft, last_index);
+
+    if (request->last_log_term != last_term) {
+        return request->last_log_term < last_term ? -1 : 1;
+    }
+    return request->last_log_index < last_index ? -1 : request->last_log_index > last_index;
+}
+
 WRAPPED(void *, RaftHeapMalloc, size_t size);
 WRAPPED(void *, RaftHeapCalloc, size_t n, size_t size);
 WRAPPED(void *, raft_malloc, size_t size);
@@ -222,6 +236,7 @@ int __real_sqlite3_open_v2(const char *filename, sqlite3 **ret_db, int flags, co
 int __wrap_sqlite3_open_v2(const char *filename, sqlite3 **ret_db, int flags, const char *vfs);
 int __real_uv_timer_start(uv_timer_t *timer, uv_timer_cb tick, uint64_t timeout, uint64_t repeat);
 int __wrap_uv_timer_start(uv_timer_t *timer, uv_timer_cb tick, uint64_t timeout, uint64_t repeat);
+WRAPPED(void, uv_close, uv_handle_t *handle, uv_close_cb closed);
 int __real_UvOsWrite(uv_file fd, const uv_buf_t buffers[], unsigned n_buffers, int64_t offset);
 int __wrap_UvOsWrite(uv_file fd, const uv_buf_t buffers[], unsigned n_buffers, int64_t offset);
 int __real_UvOsUnlink(const char *path);

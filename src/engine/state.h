@@ -6,12 +6,14 @@
 #define LBSTATE_ENGINE_STATE_H
 
 #include "engine/control.h"
+#include "engine/failover.h"
 #include "engine/log_size.h"
 
 #include <sqlite3.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <uv.h>
 
 struct raft;
 struct raft_entry;
@@ -37,7 +39,7 @@ struct engine_control {
     bool has_started;             /* cowsql only: the engine can write snapshots. */
     int committed_fd;             /* The file of committed.c. */
     struct engine_leader *leader; /* See engine_control_watch_leader(); NULL: nobody watches. */
-    uint64_t leader_id;           /* The leader reported last; 0: none. */
+    struct failover failover;
 
     /* Used by pages.c and entries.c only. */
     sqlite3_vfs *vfs; /* Has the database; NULL until that exists. */
@@ -55,6 +57,7 @@ struct engine_control {
     /* Used by clock.c only. */
     struct uv_timer_s *clock; /* The timer of Raft's clock; NULL until the engine starts. */
     void (*tick)(struct uv_timer_s *clock);
+    uv_async_t wake;   /* Open while the clock is, if LEADER is set. */
     unsigned quick_ms; /* The short interval, which the engine chose. */
     unsigned pace_ms;  /* The current interval. */
     bool has_applied;  /* An entry was applied since the last tick. */
@@ -181,6 +184,9 @@ void engine_clock_ticked(struct engine_control *control);
 
 /* To be called after an entry was applied. Switches to the short interval. */
 void engine_clock_hurry(struct engine_control *control);
+
+/* Keeps other threads from waking the engine. May be called on any thread, and again. */
+void engine_clock_detach(struct engine_control *control);
 
 /* -- log_memory.c -- */
 

@@ -32,6 +32,12 @@ void engine_control_watch_leader(struct engine_control *control, struct engine_l
     (void)leader;
 }
 
+void engine_control_note_gone(struct engine_leader *leader, uint64_t id)
+{
+    (void)leader;
+    (void)id;
+}
+
 void engine_control_free(struct engine_control *control)
 {
     if (control != NULL) {

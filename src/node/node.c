@@ -427,6 +427,11 @@ void node_set_heartbeat(struct node *node, unsigned ms)
     engine_control_set_heartbeat(node->control, ms);
 }
 
+void node_note_gone(struct node *node, uint64_t member_id)
+{
+    engine_control_note_gone(&node->leader, member_id);
+}
+
 void node_announce_commits(struct node *node)
 {
     engine_control_announce_commits(node->control);

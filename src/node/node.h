@@ -21,7 +21,7 @@ struct node;
 
 struct node_options {
     const char *state_dir; /* Created with mode 0700 if missing. Must belong to this user. */
-    /* An election timeout is 15 to 30 times this (cluster/latency.h); 0: 50. */
+    /* The election timeout is 15 times this (cluster/latency.h); 0: 50. */
     unsigned latency_ms;
 
     /* The node's identity if the state directory has none yet. To join a cluster: the id and the
@@ -102,6 +102,10 @@ void node_stop(struct node *node, unsigned timeout_ms);
 /* The address of the engine's socket, for db_conn_options.address. It changes with each start, so
  * that no other process can take it first. Valid until node_close(). */
 const char *node_address(const struct node *node);
+
+/* Reports that the process of a member has ended, so that a dead leader is replaced at once. Doesn't
+ * block. May be called on any thread until node_close(). */
+void node_note_gone(struct node *node, uint64_t member_id);
 
 /* The leader that the engine knows (engine/control.h). Valid until node_close(). NULL: the engine
  * doesn't report it. */

@@ -74,6 +74,7 @@ static void try_next(struct link *link, int reason)
         watch_set(link->tcp, UV_WRITABLE);
         return;
     }
+    link->connect_errno = reason;
     link_fail(link, ERROR_UNAVAILABLE, "%s: %s", link->target, strerror(reason));
 }
 
@@ -131,6 +132,7 @@ void connect_begin(struct link *link)
 
     link->state = LINK_RESOLVING;
     link->restart = false;
+    link->connect_errno = 0;
     link_set_deadline(link, link->timeout_ms);
     if (!address_split(link->target, host, port)) {
         link_fail(link, ERROR_INVALID, "%s: not host:port", link->target);

@@ -131,7 +131,10 @@ struct link {
     struct certificate *certificate;     /* The certificate to show; NULL: the tunnel's. */
     struct link_answer *answer;          /* NULL: no thread waits, or the result was set. */
     unsigned timeout_ms;
-    int plain_fd; /* -1 once PLAIN watches it. */
+    /* Not 0: the link only checks whether the member's process lives, with so many more attempts. */
+    unsigned n_checks;
+    int connect_errno; /* Why TCP couldn't connect; 0: it could, or hasn't failed yet. */
+    int plain_fd;      /* -1 once PLAIN watches it. */
     uv_getaddrinfo_t resolver;
     bool resolving;
     bool restart; /* TARGET has changed: resolve again. */
@@ -227,11 +230,13 @@ struct remote {
     char addresses[2][MEMBER_ADDRESS_MAX + 1];
     unsigned current; /* Index of the address in use. */
     uv_timer_t retry;
-    unsigned n_reached;   /* Successful connections. */
-    bool failing;         /* The last connection failed: one link tries again, the others wait. */
-    unsigned retry_ms;    /* The last back-off. */
-    struct link *probe;   /* The link that tries again while FAILING. */
-    struct queue waiting; /* Links. */
+    unsigned n_reached;    /* Successful connections. */
+    unsigned n_raft_links; /* Open ones, incoming and outgoing. */
+    bool needs_check;      /* The last of them has ended. */
+    bool failing;          /* The last connection failed: one link tries again, the others wait. */
+    unsigned retry_ms;     /* The last back-off. */
+    struct link *probe;    /* The link that tries again while FAILING. */
+    struct queue waiting;  /* Links. */
     uint64_t next_clone_warning_ms; /* The loop's time. */
 
     /* Written under tunnel->lock; so is member_id. */
@@ -255,6 +260,8 @@ void remote_opened(struct remote *remote, const struct link *link);
 void remote_failed(struct remote *remote, const struct link *link, const char *why, bool refused);
 /* To be called before LINK is closed. */
 void remote_forget(struct remote *remote, const struct link *link);
+/* Connects to each member whose last raft link has ended, to find out whether its process lives. */
+void remote_check_all(struct tunnel *tunnel);
 /* Reads the round trip of the TCP socket FD from the kernel. */
 void remote_measure(struct remote *remote, int fd);
 
@@ -299,6 +306,8 @@ struct tunnel {
     char *engine_address;
     void (*on_accept)(int fd, const struct tunnel_peer *peer, void *data);
     void (*on_revoked)(uint64_t member_id, void *data);
+    void (*on_gone)(uint64_t member_id, void *gone_data);
+    void *gone_data;
     const uint8_t *revoked_pins;
     size_t n_revoked_pins;
     void *data;

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "node/connect.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -141,6 +142,13 @@ void link_fail(struct link *link, enum error_code code, const char *format, ...)
     char text[256];
     va_list args;
 
+    if (link->n_checks > 1 && link->connect_errno != ECONNREFUSED && code == ERROR_UNAVAILABLE) {
+        /* A process that ends closes its sockets one by one. The listener may have been open. */
+        link->n_checks--;
+        queue_remove(&link->waiting);
+        connect_restart(link);
+        return;
+    }
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
@@ -237,7 +245,10 @@ static void open_outgoing(struct link *link)
     int plain_fd = link->plain_fd;
 
     link->plain_fd = -1;
-    if (watch_plain(link, plain_fd)) {
+    if (link->n_checks > 0) {
+        (void)tls_close(link); /* The member only sees another kind of end if this fails. */
+        link_close(link);
+    } else if (watch_plain(link, plain_fd)) {
         open_link(link);
     }
 }
@@ -347,8 +358,8 @@ static void on_turn(uv_idle_t *idle)
     }
 }
 
-/* A step of a handshake computes for about a millisecond. After an election each waiting request
- * opens a link to the new leader. If Raft's messages waited for all these steps, the leader would
+/* A step of a handshake computes for about a millisecond. After an election many waiting requests
+ * may open a link to the new leader. If Raft's messages waited for all these steps, the leader would
  * hear no majority and step down. So the loop takes one step in each iteration. */
 static void await_turn(struct link *link)
 {

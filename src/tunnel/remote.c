@@ -4,11 +4,15 @@
 #include "base/log.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <netinet/in.h>
 #include <openssl/rand.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+
+/* Connections with which the tunnel checks whether a member's process lives. */
+#define CHECKS_MAX 2
 
 static void begin(struct remote *remote, struct link *link)
 {
@@ -98,6 +102,7 @@ void remote_opened(struct remote *remote, const struct link *link)
     pthread_mutex_lock(&remote->tunnel->lock);
     remote->status.n_links++;
     pthread_mutex_unlock(&remote->tunnel->lock);
+    remote->n_raft_links += link->protocol == TUNNEL_RAFT;
     remote_measure(remote, link->tcp->fd);
     if (link->outgoing) {
         if (remote->failing) {
@@ -116,12 +121,17 @@ void remote_opened(struct remote *remote, const struct link *link)
 
 void remote_failed(struct remote *remote, const struct link *link, const char *why, bool refused)
 {
+    const struct tunnel *tunnel = remote->tunnel;
     struct queue *entry;
     unsigned wait_ms;
 
     if (link->n_reached != remote->n_reached) {
         /* Another link has reached the member since this one began. */
         return;
+    }
+    if (link->connect_errno == ECONNREFUSED && remote->n_raft_links == 0 &&
+        tunnel->on_gone != NULL) {
+        tunnel->on_gone(remote->member_id, tunnel->gone_data);
     }
     pthread_mutex_lock(&remote->tunnel->lock);
     snprintf(remote->status.failure, sizeof remote->status.failure, "%s", why);
@@ -162,8 +172,42 @@ void remote_forget(struct remote *remote, const struct link *link)
         }
         pthread_mutex_unlock(&remote->tunnel->lock);
     }
+    if (link->state == LINK_OPEN && link->protocol == TUNNEL_RAFT && --remote->n_raft_links == 0 &&
+        remote->tunnel->on_gone != NULL) {
+        /* Not from here: the tunnel may be closing all links, or those of a removed member. */
+        remote->needs_check = true;
+        uv_async_send(&remote->tunnel->wake);
+    }
     if (remote->probe == link) {
         remote->probe = NULL;
+    }
+}
+
+/* The link doesn't wait for a back-off. Without it, the member's end is noticed only later. */
+static void check(struct remote *remote)
+{
+    struct link *link;
+
+    if (link_new(remote->tunnel, true, &link, &(struct error){0}) == ERROR_NONE) {
+        link->protocol = TUNNEL_HTTP;
+        link->member_id = remote->member_id;
+        link->remote = remote;
+        link->n_checks = CHECKS_MAX;
+        snprintf(link->target, sizeof link->target, "%s", address_of(remote));
+        link_start(link);
+        begin(remote, link);
+    }
+}
+
+void remote_check_all(struct tunnel *tunnel)
+{
+    for (size_t i = 0; i < MEMBERS_MAX; i++) {
+        struct remote *remote = &tunnel->remotes[i];
+
+        if (remote->needs_check && remote->member_id != 0 && remote->n_raft_links == 0) {
+            check(remote);
+        }
+        remote->needs_check = false;
     }
 }
 

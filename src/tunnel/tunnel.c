@@ -119,6 +119,8 @@ static void on_wake(uv_async_t *wake)
     }
     if (stopping) {
         stop(tunnel);
+    } else {
+        remote_check_all(tunnel);
     }
 }
 
@@ -161,6 +163,8 @@ static void init(struct tunnel *tunnel, const struct tunnel_options *options)
     tunnel->certificate = certificate_ref(options->certificate);
     tunnel->on_accept = options->on_accept;
     tunnel->on_revoked = options->on_revoked;
+    tunnel->on_gone = options->on_gone;
+    tunnel->gone_data = options->gone_data;
     tunnel->revoked_pins = options->revoked_pins;
     tunnel->n_revoked_pins = options->n_revoked_pins;
     tunnel->data = options->data;

@@ -59,6 +59,11 @@ struct tunnel_options {
      * revoked our key. May be NULL. */
     void (*on_revoked)(uint64_t member_id, void *data);
     void *data;
+    /* Called on the tunnel's thread, maybe repeatedly, when the process of member MEMBER_ID seems to
+     * have ended: it has no raft link any more, and its address refuses a connection. The tunnel
+     * tries one whenever a member's last raft link ends. May be NULL. */
+    void (*on_gone)(uint64_t member_id, void *gone_data);
+    void *gone_data;
     /* Unknown keys that get the TLS alert certificate_revoked: PIN_SIZE bytes for each. Must outlive
      * the tunnel. */
     const uint8_t *revoked_pins;

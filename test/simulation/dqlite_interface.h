@@ -38,7 +38,6 @@ struct raft_transfer {
 
 void raft_heap_set(struct raft_heap *);
 int raft_start(struct raft *);
-void raft_set_pre_vote(struct raft *, bool);
 void raft_set_max_catch_up_rounds(struct raft *, unsigned);
 void raft_set_max_catch_up_round_duration(struct raft *, unsigned);
 int raft_apply(struct raft *, struct raft_apply *, const struct raft_buffer *, unsigned,

@@ -11,6 +11,8 @@ enum fault {
     FAULT_ISOLATION,
     FAULT_ONE_WAY,
     FAULT_CRASH,
+    FAULT_KILL,
+    FAULT_WRONG_REPORT,
     FAULT_POWER,
     FAULT_STALL,
     N_FAULTS
@@ -43,6 +45,29 @@ static void crash(struct node *node)
     world.counts[COUNT_CRASHES] += node->process != NULL;
     process_crash(node);
     world_schedule(random_below(mix.duration_ms_max), NULL, on_start, node);
+}
+
+/* Tells some of the others that the process of GONE has ended. A report can overtake messages. */
+static void report_gone(struct node *gone, unsigned percent, enum count count)
+{
+    for (unsigned i = 0; i < world.n_nodes; i++) {
+        struct node *node = &world.nodes[i];
+
+        if (node != gone && node->process != NULL && random_percent(percent)) {
+            world.counts[count]++;
+            process_report_gone(node, gone, random_below(5));
+        }
+    }
+}
+
+/* Unlike a machine that fails, a killed process is noticed by the nodes that reach it. */
+static void kill_process(struct node *node)
+{
+    if (node->process != NULL && node->process->raft.state == RAFT_LEADER) {
+        world.leader_gone_ms = world.now_ms;
+    }
+    crash(node);
+    report_gone(node, 90, COUNT_GONE);
 }
 
 static void on_reconnect(struct node *none, void *data)
@@ -99,6 +124,12 @@ static void strike(struct node *node)
     case FAULT_CRASH:
         crash(node);
         break;
+    case FAULT_KILL:
+        kill_process(node);
+        break;
+    case FAULT_WRONG_REPORT:
+        report_gone(node, 50, COUNT_WRONGLY_GONE);
+        break;
     case FAULT_POWER:
         for (unsigned i = 0; i < world.n_nodes; i++) {
             crash(&world.nodes[i]);
@@ -133,7 +164,9 @@ void faults_reset(void)
     mix.weights[FAULT_PARTITION] = RANDOM_OF(1, 8, 8);
     mix.weights[FAULT_ISOLATION] = RANDOM_OF(0, 4, 8);
     mix.weights[FAULT_ONE_WAY] = RANDOM_OF(0, 0, 4);
-    mix.weights[FAULT_CRASH] = RANDOM_OF(0, 2, 8, 8);
+    mix.weights[FAULT_CRASH] = RANDOM_OF(0, 1, 4, 4);
+    mix.weights[FAULT_KILL] = RANDOM_OF(0, 1, 4, 4);
+    mix.weights[FAULT_WRONG_REPORT] = RANDOM_OF(0, 0, 4);
     mix.weights[FAULT_POWER] = RANDOM_OF(0, 0, 0, 1);
     mix.weights[FAULT_STALL] = RANDOM_OF(0, 0, 4);
     mix.total_weight = 0;

@@ -105,10 +105,45 @@ static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buffer)
     return 0;
 }
 
+static void on_tick(struct node *node, void *data);
+
+static void schedule_tick(struct node *node, unsigned ms)
+{
+    node->process->tick_at_ms = world.now_ms + ms;
+    world_schedule(ms, node, on_tick, NULL);
+}
+
+/* As src/engine/clock.c does. */
+static void tick_now(struct node *node)
+{
+    struct process *process = node->process;
+    unsigned ms;
+
+    process->tick(&process->io);
+    ms = failover_next_tick_ms(&process->control->failover, &process->raft, settings.tick_ms);
+    schedule_tick(node, ms + random_below(2));
+}
+
 static void on_tick(struct node *node, void *data)
 {
-    world_schedule(settings.tick_ms + random_below(2), node, on_tick, data);
-    node->process->tick(&node->process->io);
+    (void)data;
+    if (world.now_ms == node->process->tick_at_ms) {
+        tick_now(node);
+    }
+}
+
+static void on_gone(struct node *node, void *data)
+{
+    const struct node *gone = data;
+
+    TRACE(node, "is told that the process of %llu has ended", (raft_id)gone->id);
+    failover_note_gone(&node->process->control->failover, &node->process->raft, gone->id);
+    tick_now(node);
+}
+
+void process_report_gone(struct node *node, struct node *gone, uint64_t delay_ms)
+{
+    world_schedule(delay_ms, node, on_gone, gone);
 }
 
 static int io_init(struct raft_io *io, raft_id id, const char *address)
@@ -125,7 +160,7 @@ static int io_start(struct raft_io *io, unsigned ms, raft_io_tick_cb tick, raft_
 
     node->process->tick = tick;
     node->process->receive = receive;
-    world_schedule(random_below(ms), node, on_tick, NULL);
+    schedule_tick(node, random_below(ms));
     return 0;
 }
 

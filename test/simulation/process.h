@@ -16,7 +16,8 @@ struct process {
     struct engine_control *control;
     raft_io_tick_cb tick;
     raft_io_recv_cb receive;
-    uint64_t state; /* See entry_apply(). */
+    uint64_t tick_at_ms; /* Of the next tick. Other ticks that are scheduled are void. */
+    uint64_t state;      /* See entry_apply(). */
 
     /* Used by rules.c only: the node after its previous step. */
     raft_index checked_index;
@@ -39,6 +40,9 @@ void process_crash(struct node *node);
 
 /* Ends NODE, and gives it an empty disk and a new id. */
 void process_replace(struct node *node);
+
+/* Tells NODE after DELAY_MS that the process of GONE has ended, as the tunnel does. */
+void process_report_gone(struct node *node, struct node *gone, uint64_t delay_ms);
 
 /* Runs EVENT in the process of its node. */
 void process_step(const struct event *event);

@@ -162,6 +162,8 @@ bool rules_check(const struct node *node)
     if (led_term != process->led_term) {
         TRACE(node, "%s in term %llu", led_term != 0 ? "leads" : "steps down", raft->current_term);
         world.counts[COUNT_ELECTIONS] += led_term != 0;
+        world.counts[COUNT_QUICK_ELECTIONS] +=
+            led_term != 0 && world.now_ms < world.leader_gone_ms + ELECTION_MS / 2;
     }
     while (process->checked_index < raft->commit_index && !world.has_failed) {
         check_commit(node, ++process->checked_index);

@@ -22,6 +22,7 @@ void world_reset(uint64_t seed)
     n_events = 0;
     world.seed = seed;
     world.now_ms = 1000;
+    world.leader_gone_ms = 0;
     world.is_healed = false;
     world.has_failed = false;
     world.n_nodes = RANDOM_OF(2, 3, 4, 4, 4, 5, 5, NODES_MAX, NODES_MAX);

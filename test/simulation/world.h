@@ -27,6 +27,9 @@ enum count {
     COUNT_PARTITIONS,
     COUNT_STALLS,
     COUNT_CRASHES,
+    COUNT_GONE,
+    COUNT_WRONGLY_GONE,
+    COUNT_QUICK_ELECTIONS,
     COUNT_UNFLUSHED,
     COUNT_TRUNCATIONS,
     COUNT_SNAPSHOTS,
@@ -54,7 +57,8 @@ struct world {
     uint64_t now_ms;
     struct node nodes[NODES_MAX];
     unsigned n_nodes;
-    bool is_healed; /* There are no more faults. */
+    uint64_t leader_gone_ms; /* When a leader last crashed with a report; 0: none did. */
+    bool is_healed;          /* There are no more faults. */
     bool has_failed;
 
     /* Of all runs. */

@@ -73,6 +73,8 @@ static int on_send(struct raft_io *io, struct raft_io_send *request,
     } else if (message->type == RAFT_APPEND_ENTRIES_RESULT) {
         sent->n_successes += message->append_entries_result.rejected == 0;
         sent->acknowledged = message->append_entries_result.last_log_index;
+    } else if (message->type == RAFT_REQUEST_VOTE) {
+        sent->n_vote_requests++;
     } else if (message->type == RAFT_REQUEST_VOTE_RESULT) {
         sent->vote_term = message->request_vote_result.term;
         sent->vote_granted = message->request_vote_result.vote_granted;
@@ -375,7 +377,34 @@ static void grant_vote(void)
 void rig_elect(void)
 {
     rig_tick(3 * RIG_ELECTION_MS);
+    if (rig.raft->state == RAFT_FOLLOWER) {
+        rig_tick(RIG_ELECTION_MS / 10); /* It has waited once more for its leader. */
+    }
     grant_vote();
+}
+
+void rig_use_pre_votes(void)
+{
+    raft_set_pre_vote(rig.raft, true);
+}
+
+void rig_report_gone(raft_id id)
+{
+    failover_note_gone(&node.control->failover, rig.raft, id);
+    rig_tick(0);
+}
+
+void rig_answer_pre_vote(raft_id from, bool is_granted)
+{
+    struct raft_message message = {
+        .type = RAFT_REQUEST_VOTE_RESULT,
+        .request_vote_result = {.version = 2,
+                                .term = rig.raft->current_term + 1,
+                                .vote_granted = is_granted,
+                                .pre_vote = true},
+    };
+
+    deliver(from, &message);
 }
 
 void rig_hand_over(void)

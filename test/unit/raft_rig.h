@@ -13,11 +13,12 @@
 
 /* What the node sent last to one member. */
 struct rig_sent {
-    raft_index previous;     /* The entry before those that it sent. */
-    raft_index commit;       /* The commit index that it sent with them. */
-    raft_index applied;      /* The last entry that it had applied by then. */
-    raft_index acknowledged; /* The last entry that it confirmed. */
-    unsigned n_successes;    /* Responses that reject nothing. */
+    raft_index previous;      /* The entry before those that it sent. */
+    raft_index commit;        /* The commit index that it sent with them. */
+    raft_index applied;       /* The last entry that it had applied by then. */
+    raft_index acknowledged;  /* The last entry that it confirmed. */
+    unsigned n_successes;     /* Responses that reject nothing. */
+    unsigned n_vote_requests; /* Also those for a pre-vote. */
     bool vote_granted;
     raft_term vote_term;
     raft_index snapshot_index;
@@ -90,6 +91,15 @@ void rig_hand_over(void);
 
 /* Makes the node the leader of the next term, with the vote of member 2. */
 void rig_elect(void);
+
+/* Makes the node ask for pre-votes, as in the daemon. */
+void rig_use_pre_votes(void);
+
+/* Reports that the process of member ID has ended. */
+void rig_report_gone(raft_id id);
+
+/* Answers the node's request for a pre-vote. */
+void rig_answer_pre_vote(raft_id from, bool is_granted);
 
 /* These return Raft's error code. */
 int rig_add(raft_id id);

@@ -81,6 +81,7 @@ int raft_init(struct raft *raft, struct raft_io *io, struct raft_fsm *fsm, raft_
               const char *address);
 int raft_bootstrap(struct raft *raft, const struct raft_configuration *configuration);
 void raft_set_heartbeat_timeout(struct raft *raft, unsigned ms);
+void raft_set_pre_vote(struct raft *raft, bool is_enabled);
 int raft_configuration_add(struct raft_configuration *configuration, raft_id id,
                            const char *address, int role);
 int raft_configuration_encode(const struct raft_configuration *configuration,

@@ -317,6 +317,117 @@ static void term_has_a_second_leader(void)
     RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1);
 }
 
+/* -- Failover ------------------------------------------------------------------- */
+
+#define HEARTBEAT() RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1)
+
+static void follow_member_2(const char *voters)
+{
+    rig_start(voters);
+    rig_use_pre_votes();
+    HEARTBEAT();
+    rig.asks_pre_votes = true;
+}
+
+static void voter_stands_at_once_when_its_leader_is_gone(void)
+{
+    follow_member_2("123");
+    rig_report_gone(3);
+    assert_int_equal(rig.sent[3].n_vote_requests, 0);
+    rig_report_gone(2);
+    assert_int_equal(rig.sent[3].n_vote_requests, 1);
+    rig_answer_pre_vote(3, false);
+    rig_tick(1);
+    assert_int_equal(rig.sent[3].n_vote_requests, 2);
+    assert_int_equal(rig.raft->current_term, 2);
+    rig_answer_pre_vote(3, true);
+    assert_int_equal(rig.raft->current_term, 3);
+    rig_tick(RIG_ELECTION_MS - 1); /* The vote itself isn't hurried. */
+    assert_int_equal(rig.sent[3].n_vote_requests, 3);
+}
+
+static void stand_by_doesnt_stand_when_its_leader_is_gone(void)
+{
+    follow_member_2("23");
+    rig_report_gone(2);
+    rig_tick(3 * RIG_ELECTION_MS);
+    assert_int_equal(rig.sent[3].n_vote_requests, 0);
+}
+
+static void last_messages_of_a_dead_leader_dont_end_the_failover(void)
+{
+    follow_member_2("123");
+    rig_request_vote(3, 3, 2, 2);
+    assert_false(rig.sent[3].vote_granted);
+    rig_report_gone(2);
+    HEARTBEAT();
+    rig_request_vote(3, 3, 2, 2);
+    assert_true(rig.sent[3].vote_granted);
+    rig_tick(RIG_ELECTION_MS / 10); /* Member 3 has its turn. */
+    assert_int_equal(rig.sent[3].n_vote_requests, 0);
+    rig_tick(RIG_ELECTION_MS / 10);
+    assert_int_equal(rig.sent[3].n_vote_requests, 1);
+}
+
+static void wrong_report_raises_no_term(void)
+{
+    follow_member_2("123");
+    rig_report_gone(2);
+    rig_tick(RIG_ELECTION_MS / 10);
+    HEARTBEAT();
+    rig_answer_pre_vote(3, false);
+    rig_request_vote(3, 3, 1, 1);
+    assert_false(rig.sent[3].vote_granted);
+    rig_tick(RIG_ELECTION_MS / 2);
+    assert_int_equal(rig.raft->state, RAFT_FOLLOWER);
+    assert_int_equal(rig.raft->current_term, 2);
+}
+
+static void late_answer_to_a_pre_vote_raises_no_term(void)
+{
+    rig_start("123");
+    rig_answer_pre_vote(3, false);
+    assert_int_equal(rig.raft->current_term, 1);
+}
+
+static void lower_id_wins_when_requests_cross(void)
+{
+    follow_member_2("123");
+    rig_report_gone(2);
+    rig_request_vote(3, 3, 1, 1);
+    assert_false(rig.sent[3].vote_granted);
+    rig_request_vote(3, 3, 2, 2); /* A longer log counts more. */
+    assert_true(rig.sent[3].vote_granted);
+}
+
+static void silent_leader_is_given_up_after_the_shortest_timeout(void)
+{
+    follow_member_2("123");
+    rig_tick(RIG_ELECTION_MS);
+    rig_tick(RIG_ELECTION_MS / 10 - 1);
+    assert_int_equal(rig.sent[3].n_vote_requests, 0);
+    rig_tick(1);
+    assert_int_equal(rig.sent[3].n_vote_requests, 1);
+}
+
+static void voter_that_has_stalled_reads_the_heartbeat_first(void)
+{
+    follow_member_2("123");
+    rig_tick(10 * RIG_ELECTION_MS);
+    HEARTBEAT();
+    rig_tick(RIG_ELECTION_MS / 2);
+    assert_int_equal(rig.sent[3].n_vote_requests, 0);
+}
+
+static void failover_without_a_majority_slows_down(void)
+{
+    follow_member_2("123");
+    rig_report_gone(2);
+    rig_tick(RIG_ELECTION_MS - 1);
+    rig_tick(RIG_ELECTION_MS - 1);
+    assert_int_equal(rig.sent[3].n_vote_requests, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -347,6 +458,15 @@ int main(void)
         RIG_TEST(leader_has_an_older_entry_for_a_committed_one, 1, DIVERGED),
         RIG_TEST(leader_contradicts_the_snapshot, 1, DIVERGED),
         RIG_TEST(term_has_a_second_leader, 1, DIVERGED),
+        RIG_TEST(voter_stands_at_once_when_its_leader_is_gone, 0, ""),
+        RIG_TEST(stand_by_doesnt_stand_when_its_leader_is_gone, 0, ""),
+        RIG_TEST(last_messages_of_a_dead_leader_dont_end_the_failover, 0, ""),
+        RIG_TEST(wrong_report_raises_no_term, 0, ""),
+        RIG_TEST(late_answer_to_a_pre_vote_raises_no_term, 0, ""),
+        RIG_TEST(lower_id_wins_when_requests_cross, 0, ""),
+        RIG_TEST(silent_leader_is_given_up_after_the_shortest_timeout, 0, ""),
+        RIG_TEST(voter_that_has_stalled_reads_the_heartbeat_first, 0, ""),
+        RIG_TEST(failover_without_a_majority_slows_down, 0, ""),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -73,6 +73,8 @@ static void start_node(struct fixture *f, size_t i, const struct tunnel_options 
         .engine_address = node->engine_address,
         .on_accept = on_accept,
         .data = node,
+        .on_gone = limits->on_gone,
+        .gone_data = node,
         .handshake_timeout_ms = limits->handshake_timeout_ms,
         .links_max = limits->links_max,
     };

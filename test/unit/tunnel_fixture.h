@@ -48,7 +48,8 @@ struct fixture {
     size_t n_tokens;
 };
 
-/* Nodes that know each other and listen on 127.0.0.1. OPTIONS: only the limits are read. */
+/* Nodes that know each other and listen on 127.0.0.1. OPTIONS: only the limits and on_gone are
+ * read. That gets the node as its data. */
 struct fixture *fixture_new(const struct tunnel_options *options);
 void fixture_free(struct fixture *f);
 
