@@ -2,6 +2,7 @@
 #include "base/log.h"
 #include "http/body.h"
 #include "http/capacity.h"
+#include "http/channel.h"
 #include "http/connection_state.h"
 #include "http/response.h"
 
@@ -76,16 +77,7 @@ static void on_written(uv_write_t *write, int status)
 
 static void count_answer(struct http_connection *connection, unsigned status)
 {
-    struct http_metrics *metrics = &connection->server->metrics;
-
-    if (connection->request.is_routine) {
-        connection->request.is_routine = false;
-        return;
-    }
-    metrics->requests++;
-    if (status / 100 < 6) {
-        metrics->responses[status / 100]++;
-    }
+    http_server_count_answer(connection->server, &connection->request, status);
 }
 
 /* Writes the head and the body. One of them may be empty. */
@@ -175,7 +167,7 @@ static bool begin_answer(struct http_request *request, unsigned *status,
 {
     struct http_connection *connection = request->connection;
 
-    assert(connection->working);
+    assert(connection != NULL && connection->working);
     http_connection_request_done(connection);
     if (connection->phase == PHASE_CLOSED) {
         arena_close(&request->arena);
@@ -218,7 +210,9 @@ static void end_answer(struct http_request *request, unsigned status)
 void http_respond(struct http_request *request, unsigned status, const struct http_header *headers,
                   size_t n_headers, const char *body, size_t body_size)
 {
-    if (body_size >= HTTP_BODY_LARGE && has_body(request, status)) {
+    if (request->channel != NULL) {
+        http_channel_respond(request, status, headers, n_headers, body, body_size);
+    } else if (body_size >= HTTP_BODY_LARGE && has_body(request, status)) {
         struct buffer copy = {0};
 
         buffer_append(&copy, body, body_size);
@@ -237,7 +231,11 @@ void http_respond_take(struct http_request *request, unsigned status,
     struct buffer own = *body; /* BODY may lie in the request's arena. */
 
     buffer_init(body);
-    if (begin_answer(request, &status, headers, n_headers, own.size)) {
+    if (request->channel != NULL) {
+        /* Without its body, the member must not take the answer for a success or a refusal. */
+        http_channel_respond(request, buffer_failed(&own) ? 500 : status, headers, n_headers,
+                             own.data, buffer_failed(&own) ? 0 : own.size);
+    } else if (begin_answer(request, &status, headers, n_headers, own.size)) {
         if (has_body(request, status) || buffer_failed(&own)) {
             http_body_take(request->connection, &own);
         }
@@ -298,6 +296,9 @@ int http_take_socket(struct http_request *request, int *ret_fd, struct buffer *r
     struct http_connection *connection = request->connection;
     uv_os_fd_t fd;
 
+    if (request->channel != NULL) {
+        return error_set(error, ERROR_INVALID, "A stream needs a connection of its own");
+    }
     assert(connection->working);
     if (connection->phase == PHASE_CLOSED ||
         uv_fileno((const uv_handle_t *)&connection->pipe, &fd) != 0) {

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "http/body.h"
 #include "http/capacity.h"
+#include "http/channel.h"
 #include "http/connection_state.h"
 
 #include <assert.h>
@@ -221,6 +222,10 @@ static void hand_over(struct http_connection *connection)
     request->connection = connection;
     request->data = NULL;
     request->on_gone = NULL;
+    if (http_channel_is_requested(request)) {
+        http_channel_open(server, request);
+        return;
+    }
     server->options.handler(request, server->options.data);
     if (connection->working) {
         http_capacity_count_memory(connection); /* The handler may have allocated memory. */

@@ -4,7 +4,8 @@
  * Strict, so that no other server reads a request differently (RFC 9112: one framing, one Host, no
  * bare LF, no folding, no NUL), and bounded everywhere. A connection has one request in progress;
  * pipelined requests wait. If a client goes away, the server tells the handler, which cancels its
- * work.
+ * work. A member can turn its connection into a channel, which carries many requests at a time
+ * (frames.h).
  *
  * All functions are called on the loop's thread. The process must ignore SIGPIPE. */
 #ifndef LBSTATE_HTTP_HTTP_H
@@ -95,7 +96,10 @@ struct http_request {
     void (*on_gone)(struct http_request *request);
     /* Set by the handler for a request that a program sends all the time. The metrics leave it out. */
     bool is_routine;
-    struct http_connection *connection; /* Private. */
+
+    /* Private. One of them is NULL. */
+    struct http_connection *connection;
+    struct http_channel *channel;
 };
 
 typedef void (*http_handler)(struct http_request *request, void *data);
@@ -144,8 +148,8 @@ struct http_source {
     struct http_connection *connection; /* Private. */
 };
 
-/* As http_respond(), but the body comes from SOURCE. Its on_end() may be called before this
- * function returns. */
+/* As http_respond() for a GET, but the body comes from SOURCE. Its on_end() may be called before
+ * this function returns. */
 void http_respond_from(struct http_request *request, unsigned status,
                        const struct http_header *headers, size_t n_headers,
                        struct http_source *source);
@@ -163,7 +167,7 @@ void http_source_fail(struct http_source *source);
  * socket RET_FD, and RET_INPUT, the bytes that the client sent after its request. The server no
  * longer counts or stops the client. After an error the request must still be answered.
  * ERROR_CANCELED: the client is gone. ERROR_UNAVAILABLE: too few descriptors would be left.
- * ERROR_IO. */
+ * ERROR_INVALID: the request came through a channel. ERROR_IO. */
 MUST_CHECK int http_take_socket(struct http_request *request, int *ret_fd, struct buffer *ret_input,
                                 struct error *error);
 

@@ -143,25 +143,38 @@ static bool is_one_line(const char *text)
     return text[strcspn(text, "\r\n")] == '\0';
 }
 
-static int write_head(const struct peer_request *request, struct buffer *head, struct error *error)
+int peer_request_check(const struct peer_request *request, struct error *error)
 {
     bool sound = is_one_line(request->method) && is_one_line(request->target);
 
-    buffer_reset(head);
-    buffer_printf(head, "%s %s HTTP/1.1\r\nHost: lbstate\r\n", request->method, request->target);
-    for (size_t i = 0; i < request->n_headers; i++) {
-        const struct peer_header *header = &request->headers[i];
+    for (size_t i = 0; i < request->n_headers && sound; i++) {
+        sound = is_one_line(request->headers[i].name) && is_one_line(request->headers[i].value);
+    }
+    return sound ? ERROR_NONE
+                 : error_set(error, ERROR_INVALID, "A header field must not have a line break");
+}
 
-        sound = sound && is_one_line(header->name) && is_one_line(header->value);
-        buffer_printf(head, "%s: %s\r\n", header->name, header->value);
+void peer_request_write_head(const struct peer_request *request, struct buffer *out)
+{
+    buffer_printf(out, "%s %s HTTP/1.1\r\nHost: lbstate\r\n", request->method, request->target);
+    for (size_t i = 0; i < request->n_headers; i++) {
+        buffer_printf(out, "%s: %s\r\n", request->headers[i].name, request->headers[i].value);
     }
     if (request->body_size > 0) {
-        buffer_printf(head, "Content-Length: %zu\r\n", request->body_size);
+        buffer_printf(out, "Content-Length: %zu\r\n", request->body_size);
     }
-    buffer_append_string(head, "\r\n");
-    if (!sound) {
-        return error_set(error, ERROR_INVALID, "A header field must not have a line break");
+    buffer_append_string(out, "\r\n");
+}
+
+static int write_head(const struct peer_request *request, struct buffer *head, struct error *error)
+{
+    int rv = peer_request_check(request, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
     }
+    buffer_reset(head);
+    peer_request_write_head(request, head);
     return buffer_failed(head) ? error_no_memory(error) : ERROR_NONE;
 }
 

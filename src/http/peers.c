@@ -27,7 +27,7 @@ static void set_timer(struct peers *peers, uint64_t due_us)
  * answer. */
 static void end(struct peers *peers, struct peer_request *request, const struct error *error)
 {
-    assert(!request->ended && request->connection == NULL);
+    assert(!request->ended && request->connection == NULL && request->channel == NULL);
     if (error != NULL) {
         request->error = *error;
     }
@@ -38,7 +38,7 @@ static void end(struct peers *peers, struct peer_request *request, const struct 
     }
 }
 
-/* Ends a request that waits or has a connection. The connection is closed. */
+/* Ends a request that waits or was sent. A connection of its own is closed. */
 static void withdraw(struct peer_member *member, struct peer_request *request, enum error_code code,
                      const char *message)
 {
@@ -47,6 +47,9 @@ static void withdraw(struct peer_member *member, struct peer_request *request, e
     error_set(&error, code, "%s", message);
     if (request->connection != NULL) {
         peer_connection_close(request->connection);
+    } else if (request->channel != NULL) {
+        peer_channel_cancel(request);
+        queue_remove(&request->queue);
     } else {
         queue_remove(&request->queue);
         member->n_waiting--;
@@ -76,6 +79,37 @@ static int take_connection(struct peer_member *member, struct peer_connection **
     return peer_connection_open(member, ret_connection, error);
 }
 
+static void end_unconnected(struct peer_member *member, struct peer_request *request,
+                            struct error *error)
+{
+    error->code = error->code == ERROR_NO_MEMORY ? ERROR_NO_MEMORY : ERROR_UNAVAILABLE;
+    end(member->peers, request, error);
+}
+
+/* Opens the channel if requests wait for it, and sends as many as it has room for. */
+static void dispatch_shared(struct peer_member *member)
+{
+    struct error error;
+
+    while (!queue_empty(&member->waiting_shared)) {
+        int rv = member->channel == NULL ? peer_channel_open(member, &error) : ERROR_NONE;
+        struct peer_request *request;
+
+        if (rv == ERROR_NONE && !peer_channel_has_room(member->channel)) {
+            break;
+        }
+        request = queue_object(queue_pop(&member->waiting_shared), struct peer_request, queue);
+        member->n_waiting--;
+        if (rv != ERROR_NONE) {
+            end_unconnected(member, request, &error);
+        } else if (peer_channel_send(member->channel, request, &error) != ERROR_NONE) {
+            end(member->peers, request, &error);
+        } else {
+            queue_push(&member->shared, &request->queue);
+        }
+    }
+}
+
 /* Gives connections to waiting requests. If a connection breaks at once, peers_broken() calls this
  * function again; then the loop that is running here continues with that request. */
 static void dispatch(struct peer_member *member)
@@ -87,6 +121,7 @@ static void dispatch(struct peer_member *member)
         return;
     }
     member->dispatching = true;
+    dispatch_shared(member);
     while (!queue_empty(&member->waiting)) {
         struct peer_request *request =
             queue_object(member->waiting.next, struct peer_request, queue);
@@ -98,8 +133,7 @@ static void dispatch(struct peer_member *member)
         queue_remove(&request->queue);
         member->n_waiting--;
         if (rv != ERROR_NONE) {
-            error.code = rv == ERROR_NO_MEMORY ? ERROR_NO_MEMORY : ERROR_UNAVAILABLE;
-            end(member->peers, request, &error);
+            end_unconnected(member, request, &error);
             continue;
         }
         queue_remove(&connection->link);
@@ -154,6 +188,41 @@ void peers_broken(struct peer_connection *connection, const struct error *error)
     dispatch(member);
 }
 
+void peers_channel_ready(struct peer_member *member, struct peer_request *answered,
+                         const struct error *error)
+{
+    if (answered != NULL) {
+        queue_remove(&answered->queue);
+        end(member->peers, answered, error);
+    }
+    dispatch(member);
+}
+
+/* Closes the channel, and ends its requests and those that wait for it. */
+static void end_channel(struct peer_member *member, const struct error *error)
+{
+    struct queue *link;
+
+    peer_channel_close(member->channel);
+    while ((link = queue_pop(&member->shared)) != NULL) {
+        end(member->peers, queue_object(link, struct peer_request, queue), error);
+    }
+    while ((link = queue_pop(&member->waiting_shared)) != NULL) {
+        member->n_waiting--;
+        end(member->peers, queue_object(link, struct peer_request, queue), error);
+    }
+}
+
+void peers_channel_broken(struct peer_member *member, const struct error *error, bool is_refused)
+{
+    if (is_refused) {
+        member->no_channel_until_us = clock_monotonic_us() + PEER_CHANNEL_RETRY_MS * UINT64_C(1000);
+        queue_move(&member->waiting, &member->waiting_shared);
+    }
+    end_channel(member, error);
+    dispatch(member);
+}
+
 /* -- Deadlines ------------------------------------------------------------- */
 
 static uint64_t earlier(uint64_t a, uint64_t b)
@@ -163,18 +232,19 @@ static uint64_t earlier(uint64_t a, uint64_t b)
 
 /* Each of these functions ends what is overdue, and returns the next deadline. */
 
-static uint64_t end_late_waiting(struct peer_member *member, uint64_t now_us)
+static uint64_t end_late(struct peer_member *member, struct queue *requests, uint64_t now_us)
 {
     uint64_t next_us = CLOCK_NEVER_US;
-    struct queue *link = member->waiting.next;
+    struct queue *link = requests->next;
 
-    while (link != &member->waiting) {
+    while (link != requests) {
         struct peer_request *request = queue_object(link, struct peer_request, queue);
 
         link = link->next;
         if (request->deadline_us <= now_us) {
             withdraw(member, request, ERROR_TIMEOUT,
-                     "No connection to the member was free in time");
+                     requests == &member->shared ? "The member didn't answer in time"
+                                                 : "No connection to the member was free in time");
         } else {
             next_us = earlier(next_us, request->deadline_us);
         }
@@ -228,7 +298,9 @@ static void on_timer(uv_timer_t *timer)
     for (struct queue *link = peers->members.next; link != &peers->members; link = link->next) {
         struct peer_member *member = queue_object(link, struct peer_member, link);
 
-        next_us = earlier(next_us, end_late_waiting(member, now_us));
+        next_us = earlier(next_us, end_late(member, &member->waiting, now_us));
+        next_us = earlier(next_us, end_late(member, &member->waiting_shared, now_us));
+        next_us = earlier(next_us, end_late(member, &member->shared, now_us));
         next_us = earlier(next_us, end_late_busy(member, now_us));
         next_us = earlier(next_us, close_late_idle(member, now_us));
         dispatch(member);
@@ -313,8 +385,10 @@ int peers_open(const struct peers_options *options, struct peers **ret_peers, st
 void peers_close(struct peers *peers, void (*closed)(void *data), void *data)
 {
     static const char why[] = "The daemon is stopping";
+    struct error canceled;
 
     assert(!peers->closing);
+    error_set(&canceled, ERROR_CANCELED, "%s", why);
     peers->closing = true;
     peers->closed = closed;
     peers->closed_data = data;
@@ -330,6 +404,9 @@ void peers_close(struct peers *peers, void (*closed)(void *data), void *data)
                      ERROR_CANCELED, why);
         }
         close_all(&member->idle);
+        if (member->channel != NULL) {
+            end_channel(member, &canceled);
+        }
     }
     uv_close((uv_handle_t *)&peers->async, on_handle_closed);
     uv_close((uv_handle_t *)&peers->timer, on_handle_closed);
@@ -360,6 +437,8 @@ static struct peer_member *add_member(struct peers *peers, uint64_t id)
         queue_init(&member->idle);
         queue_init(&member->busy);
         queue_init(&member->waiting);
+        queue_init(&member->waiting_shared);
+        queue_init(&member->shared);
         queue_push(&peers->members, &member->link);
     }
     return member;
@@ -369,6 +448,7 @@ static int enqueue(struct peers *peers, struct peer_request *request,
                    struct peer_member **ret_member, struct error *error)
 {
     struct peer_member *member;
+    bool is_shared;
 
     if (peers->closing) {
         return error_set(error, ERROR_CANCELED, "The daemon is stopping");
@@ -384,7 +464,9 @@ static int enqueue(struct peers *peers, struct peer_request *request,
         return error_set(error, ERROR_UNAVAILABLE,
                          "Too many requests are waiting for the member (%d)", PEER_WAITING_MAX);
     }
-    queue_push(&member->waiting, &request->queue);
+    is_shared = request->is_shared && peer_channel_can_carry(request) &&
+                clock_monotonic_us() >= member->no_channel_until_us;
+    queue_push(is_shared ? &member->waiting_shared : &member->waiting, &request->queue);
     member->n_waiting++;
     *ret_member = member;
     return ERROR_NONE;

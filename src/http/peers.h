@@ -2,7 +2,7 @@
  *
  * Connections are kept and reused, each by one request at a time, up to a limit per member; more
  * requests wait in order. If a request is canceled or times out, its connection is closed, so that
- * the other member notices.
+ * the other member notices. Requests with is_shared go through one channel instead (frames.h).
  *
  * The other member may have closed a kept connection in the meantime. A request that fails for this
  * reason, before a byte of its answer arrived, is sent again on a new connection, unless send_once
@@ -22,6 +22,7 @@
 #define PEER_CONNECTIONS_MAX   64   /* To one member. */
 #define PEER_WAITING_MAX       4096 /* Requests to one member that wait for a connection. */
 #define PEER_IDLE_MS           60000
+#define PEER_CHANNEL_RETRY_MS  10000
 #define PEER_RESPONSE_SIZE_MAX (64 * 1024 * 1024)
 
 /* Responses of more bytes are received from a member only a few at a time, to bound their memory. */
@@ -49,6 +50,10 @@ struct peer_request {
     uint64_t deadline_us; /* Monotonic. */
     /* Set if the headers say that this is the first try, because a second try must not say that. */
     bool send_once;
+    /* The request may share a channel with others, because its response is small. It is then sent
+     * only once. Large requests, GET and HEAD still get a connection of their own, as do all
+     * requests to a member that has refused a channel within PEER_CHANNEL_RETRY_MS. */
+    bool is_shared;
     void (*done)(struct peer_request *request);
 
     /* Read-only in DONE. ERROR_UNAVAILABLE: no connection could be made, or too many requests wait
@@ -66,9 +71,11 @@ struct peer_request {
     size_t response_size;
 
     /* Private. */
-    struct queue queue;                 /* Of waiting requests, or of ended ones. */
+    struct queue queue;                 /* Of waiting, shared or ended requests. */
     struct peer_connection *connection; /* The connection that sends the request. */
-    bool ended;                         /* DONE will be called. */
+    struct peer_channel *channel;       /* Or the channel, with SLOT. */
+    unsigned slot;
+    bool ended; /* DONE will be called. */
     bool retried;
 };
 

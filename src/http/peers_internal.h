@@ -1,4 +1,5 @@
-/* peers_internal.h - data of the pool (peers.c) and its connections (peer_connection.c). */
+/* peers_internal.h - data of the pool (peers.c), its connections (peer_connection.c) and its
+ * channels (peer_channel.c). */
 #ifndef LBSTATE_HTTP_PEERS_INTERNAL_H
 #define LBSTATE_HTTP_PEERS_INTERNAL_H
 
@@ -18,10 +19,14 @@ struct peer_member {
     struct queue idle; /* Connections, the last used one last. */
     struct queue busy; /* Connections, each with a request. */
     unsigned n_connections;
-    unsigned n_large;     /* Connections that are READING_LARGE. */
-    struct queue waiting; /* Requests. */
-    size_t n_waiting;
+    unsigned n_large;            /* Connections that are READING_LARGE. */
+    struct queue waiting;        /* Requests. */
+    struct queue waiting_shared; /* Requests that wait for the channel. */
+    size_t n_waiting;            /* In both queues. */
     bool dispatching;
+    struct peer_channel *channel; /* NULL: none. */
+    struct queue shared;          /* Requests that the channel has sent. */
+    uint64_t no_channel_until_us; /* The member has refused one. */
 };
 
 struct peers {
@@ -70,7 +75,41 @@ void peer_connection_end_response(struct peer_connection *connection);
  * when its handle is closed. */
 void peer_connection_close(struct peer_connection *connection);
 
+/* ERROR_INVALID: a part of the head has a line break. */
+MUST_CHECK int peer_request_check(const struct peer_request *request, struct error *error);
+
+/* Appends the head of a checked request to OUT. */
+void peer_request_write_head(const struct peer_request *request, struct buffer *out);
+
+/* peer_channel.c. These functions leave the queues of requests to peers.c. */
+
+bool peer_channel_can_carry(const struct peer_request *request);
+
+/* Sets the channel of MEMBER, which has no room until peers_channel_ready() is called. Errors are
+ * those of options.connect, and ERROR_NO_MEMORY. */
+MUST_CHECK int peer_channel_open(struct peer_member *member, struct error *error);
+
+bool peer_channel_has_room(const struct peer_channel *channel);
+
+/* Sends REQUEST in the loop's next turn. Errors are those of peer_request_check(). */
+MUST_CHECK int peer_channel_send(struct peer_channel *channel, struct peer_request *request,
+                                 struct error *error);
+
+/* Removes REQUEST from its channel, and tells the member. */
+void peer_channel_cancel(struct peer_request *request);
+
+/* Removes the channel from its member, and its requests from the channel. Frees it later. */
+void peer_channel_close(struct peer_channel *channel);
+
 /* peers.c */
+
+/* The channel has room. ANSWERED, which may be NULL, has its answer, or has failed with ERROR if
+ * that isn't NULL. */
+void peers_channel_ready(struct peer_member *member, struct peer_request *answered,
+                         const struct error *error);
+
+/* The channel failed. IS_REFUSED: the member answered its opening with something else. */
+void peers_channel_broken(struct peer_member *member, const struct error *error, bool is_refused);
 
 /* The request of CONNECTION has its answer. REUSABLE: the connection can send another request. */
 void peers_answered(struct peer_connection *connection, bool reusable);

@@ -1,6 +1,7 @@
 #include "http/server.h"
 
 #include "base/log.h"
+#include "http/channel.h"
 #include "http/connection.h"
 
 #include <assert.h>
@@ -86,6 +87,7 @@ int http_server_listen(const struct http_server_options *options, int fd,
     server->options.path = NULL;
     server->options.group = NULL;
     queue_init(&server->connections);
+    queue_init(&server->channels);
     queue_init(&server->shared_bodies);
     uv_pipe_init(options->loop, &server->listener, 0);
     uv_timer_init(options->loop, &server->drain_timer);
@@ -156,7 +158,7 @@ int http_server_adopt(struct http_server *server, int fd, const struct http_peer
  * handle delays STOPPED. */
 static void close_if_drained(struct http_server *server)
 {
-    if (server->stopping && queue_empty(&server->connections)) {
+    if (server->stopping && queue_empty(&server->connections) && queue_empty(&server->channels)) {
         uv_close((uv_handle_t *)&server->drain_timer, on_closed);
     }
 }
@@ -183,6 +185,7 @@ static void for_each_connection(struct http_server *server, void (*act)(struct h
 static void on_drain_timeout(uv_timer_t *timer)
 {
     for_each_connection(timer->data, http_connection_cut);
+    http_channels_cut(timer->data);
 }
 
 void http_server_stop(struct http_server *server, unsigned drain_ms, void (*stopped)(void *data),
@@ -198,7 +201,21 @@ void http_server_stop(struct http_server *server, unsigned drain_ms, void (*stop
     uv_close((uv_handle_t *)&server->listener, on_closed);
     uv_timer_start(&server->drain_timer, on_drain_timeout, drain_ms, 0);
     for_each_connection(server, http_connection_stop);
+    http_channels_stop(server);
     close_if_drained(server);
+}
+
+void http_server_count_answer(struct http_server *server, struct http_request *request,
+                              unsigned status)
+{
+    if (request->is_routine) {
+        request->is_routine = false;
+        return;
+    }
+    server->metrics.requests++;
+    if (status / 100 < 6) {
+        server->metrics.responses[status / 100]++;
+    }
 }
 
 void http_server_metrics(const struct http_server *server, struct http_metrics *ret_metrics)

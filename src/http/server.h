@@ -36,13 +36,18 @@ struct http_server {
     void (*stopped)(void *data);
     void *stopped_data;
     struct queue connections;   /* Idle ones are in the order in which they became idle. */
+    struct queue channels;      /* Of channel.c. */
     struct queue shared_bodies; /* Of body.c; the newest is last. */
     struct http_capacity capacity;
     struct http_metrics metrics;
     char read_buffer[HTTP_READ_SIZE]; /* Each read is processed before the next one. */
 };
 
-/* Must be called after a connection was freed. */
+/* Counts a response in the metrics, unless REQUEST is routine. */
+void http_server_count_answer(struct http_server *server, struct http_request *request,
+                              unsigned status);
+
+/* Must be called after a connection or channel was freed. */
 void http_server_connection_gone(struct http_server *server);
 
 #endif

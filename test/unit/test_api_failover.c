@@ -141,7 +141,7 @@ static void second_try_at_the_same_leader_is_not_the_first(void **state)
     struct api_cluster *cluster = *state;
     struct client_call call;
 
-    api_cluster_call(cluster, 2, "GET", P1, NULL, 404);
+    api_cluster_call(cluster, 2, "DELETE", P1, NULL, 404);
     begin_in_doubt(cluster, &call, "30000");
     assert_int_equal(cluster->members[1].n_accepted, 1);
     member_cut(&cluster->members[1]);

@@ -148,12 +148,18 @@ static void await_leader(struct relay *r, uint64_t tried)
 
 void relay_look_elsewhere(struct relay *r)
 {
+    struct leadership_view view;
+
     if (r->terms.is_relayed) {
         end_as_refused(r);
-    } else {
-        leadership_suspect(r->call->api->leadership);
-        await_leader(r, r->view.epoch);
+        return;
     }
+    /* The failure says nothing about a leader that has become known meanwhile. */
+    leadership_get(r->call->api->leadership, &view);
+    if (view.epoch == r->view.epoch) {
+        leadership_suspect(r->call->api->leadership);
+    }
+    await_leader(r, r->view.epoch);
 }
 
 uint64_t relay_other_leader(const struct api *api)

@@ -20,13 +20,15 @@ static void watch_leader(struct relay *r);
 static void on_other_epoch(struct leadership_waiter *watch)
 {
     struct relay *r = watch->data;
+    struct leadership_view view;
 
     r->watching = false;
     if (watch->error.code != ERROR_NONE) {
         return; /* The daemon stops, and cancels the request, too. */
     }
-    leadership_get(r->call->api->leadership, &r->view);
-    if (r->view.member_id == r->peer.member_id) {
+    leadership_get(r->call->api->leadership, &view);
+    if (view.member_id == r->peer.member_id) {
+        r->view = view;
         watch_leader(r);
     } else {
         r->deposed = true;
@@ -144,6 +146,8 @@ void relay_send_to_leader(struct relay *r)
     peer->body_size = http->body_size;
     peer->headers = r->headers;
     peer->deadline_us = r->terms.deadline_us;
+    /* An administrator's SQL can have a large response. */
+    peer->is_shared = r->kind == STORE_WRITE && !r->call->runs_once;
     peer->done = on_answered;
     snprintf(r->timeout_text, sizeof r->timeout_text, "%" PRIu64, (left_us - margin_us) / 1000);
     add_header(r, "Content-Type", http_header_get(http, "Content-Type"));
