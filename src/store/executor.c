@@ -237,8 +237,8 @@ static size_t get_batch_size(struct worker *worker, bool *ret_on_engine)
     return n;
 }
 
-/* Begins a transaction on the newest snapshot. ERROR_UNAVAILABLE: there is no snapshot. */
-static int begin_on_copy(struct store_batch *batch, struct error *error)
+/* Moves the copy to the newest snapshot. ERROR_UNAVAILABLE: there is none. */
+static int renew_copy(struct store_batch *batch, struct error *error)
 {
     struct worker *worker = batch->worker;
     struct db_snapshot *snapshot = db_replica_take(worker->store->replica);
@@ -256,6 +256,15 @@ static int begin_on_copy(struct store_batch *batch, struct error *error)
         db_copy_move(batch->copy, snapshot);
     }
     db_snapshot_unref(snapshot);
+    return rv;
+}
+
+/* Begins a transaction on the newest snapshot. ERROR_UNAVAILABLE: there is no snapshot. */
+static int begin_on_copy(struct store_batch *batch, struct error *error)
+{
+    struct worker *worker = batch->worker;
+    int rv = renew_copy(batch, error);
+
     if (rv == ERROR_NONE) {
         rv = db_tx_begin(&batch->tx, batch->copy, DB_WRITE, &worker->context, error);
     }
@@ -395,6 +404,45 @@ static int work(struct worker *worker, struct store_batch *batch, struct error *
     return rv;
 }
 
+static int follow_on_copy(struct store_batch *batch, struct error *error)
+{
+    int64_t schema = 0;
+    int rv = db_tx_begin(&batch->tx, batch->copy, DB_READ, &batch->worker->context, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    batch->revision_known = false;
+    rv = load_revision(batch, error);
+    if (rv == ERROR_NONE && batch->revision - batch->ids.known > IDS_BEHIND_MAX) {
+        rv = schema_read_version(&batch->tx, &schema, error);
+        if (rv == ERROR_NONE) {
+            rv = request_ids_follow_leader(&batch->ids, &batch->tx, schema, error);
+        }
+    }
+    db_tx_rollback(&batch->tx);
+    return rv;
+}
+
+/* Reads the ids that the leader has stored. The first writes after an election are repetitions, and
+ * would otherwise wait until this node has read all ids. After a failure they only wait longer. */
+static void follow_leader(struct store_batch *batch)
+{
+    uint64_t number = db_replica_number(batch->worker->store->replica);
+    struct error error;
+
+    if (number == 0 || number == batch->followed_number) {
+        return;
+    }
+    batch->followed_number = number;
+    worker_renew(batch->worker);
+    if (renew_copy(batch, &error) != ERROR_NONE || follow_on_copy(batch, &error) != ERROR_NONE) {
+        log_event(LOG_LEVEL_DEBUG, "store", "Failed reading the ids of requests in advance",
+                  LOG_TEXT("reason", error.message));
+    }
+    end_on_copy(batch);
+}
+
 void *executor_main(void *arg)
 {
     struct worker *worker = arg;
@@ -402,9 +450,14 @@ void *executor_main(void *arg)
                                 .ids = {.seed = worker->store->id_prefix},
                                 .retention = {.log_size = worker->store->log_size}};
     struct error error = ERROR_INIT;
+    bool leads;
     int rv;
 
-    while (worker_await_work(worker)) {
+    while (worker_await_work(worker, &leads)) {
+        if (!leads) {
+            follow_leader(&batch);
+            continue;
+        }
         rv = worker_connect(worker, &error);
         if (rv == ERROR_NONE) {
             rv = work(worker, &batch, &error);

@@ -153,8 +153,10 @@ MUST_CHECK int worker_start(struct worker *worker, void *(*main)(void *worker),
 
 /* For the executor: waits until there are requests to serve, a schema to apply or old tables to
  * remove. While this node doesn't lead, waiting STORE_READ and STORE_WRITE requests end with
- * ERROR_NOT_LEADER. False: the thread must end. */
-bool worker_await_work(struct worker *worker);
+ * ERROR_NOT_LEADER, and the function returns every STORE_FOLLOW_US with *RET_LEADS false. False: the
+ * thread must end. */
+#define STORE_FOLLOW_US UINT64_C(250000)
+bool worker_await_work(struct worker *worker, bool *ret_leads);
 
 /* Reports the end of the thread, which must not use the store afterwards. */
 void worker_end(struct worker *worker);

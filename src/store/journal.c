@@ -82,6 +82,14 @@ static const struct db_stmt get_oldest_request = {
     .n_columns = 1,
 };
 
+static const struct db_stmt find_short_lived = {
+    .name = "store_requests.find_short_lived",
+    .sql = "SELECT revision FROM store_requests WHERE revision >= ? AND is_short_lived"
+           " ORDER BY revision LIMIT 1",
+    .n_params = 1,
+    .n_columns = 1,
+};
+
 static const struct db_stmt add_request_2 = {
     .name = "store_requests.create",
     .sql = "INSERT INTO store_requests (id, revision, result, committed_at) VALUES (?, ?, ?, ?)",
@@ -259,6 +267,21 @@ int journal_get_oldest_request(struct db_tx *tx, int64_t *ret_revision, struct e
 
     if (rv == ERROR_NONE) {
         *ret_revision = rows.values[0].integer;
+    }
+    arena_close(&arena);
+    return rv;
+}
+
+int journal_find_short_lived(struct db_tx *tx, int64_t from, int64_t *ret_revision,
+                             struct error *error)
+{
+    const struct db_value param = db_integer(from);
+    struct arena arena = {0};
+    struct db_rows rows;
+    int rv = db_query(tx, &find_short_lived, &param, &arena, &rows, error);
+
+    if (rv == ERROR_NONE) {
+        *ret_revision = rows.n_rows == 0 ? 0 : rows.values[0].integer;
     }
     arena_close(&arena);
     return rv;

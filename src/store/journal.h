@@ -65,6 +65,11 @@ MUST_CHECK int journal_get_requests(struct db_tx *tx, int64_t schema, int64_t af
 MUST_CHECK int journal_get_oldest_request(struct db_tx *tx, int64_t *ret_revision,
                                           struct error *error);
 
+/* Gets the lowest revision from FROM on that has a short-lived id; 0: there is none. Needs
+ * SCHEMA_WITH_CHANGES. */
+MUST_CHECK int journal_find_short_lived(struct db_tx *tx, int64_t from, int64_t *ret_revision,
+                                        struct error *error);
+
 MUST_CHECK int journal_add_request(struct db_tx *tx, int64_t schema,
                                    const struct journal_request *request, struct error *error);
 

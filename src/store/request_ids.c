@@ -1,5 +1,7 @@
 #include "store/request_ids.h"
 
+#include "store/schema.h"
+
 #include <stdlib.h>
 
 #define SLOTS_MIN 1024
@@ -24,6 +26,7 @@ void request_ids_begin(struct request_ids *ids, int64_t revision)
     }
     if (ids->known > revision) {
         ids->known = 0; /* The database has another history. */
+        ids->short_lived_pruned = 0;
     }
     ids->committed = revision;
 }
@@ -113,6 +116,21 @@ int request_ids_follow(struct request_ids *ids, struct db_tx *tx, int64_t schema
         ids->known = ids->committed; /* The ids of the last changes were pruned. */
     }
     return rv;
+}
+
+int request_ids_follow_leader(struct request_ids *ids, struct db_tx *tx, int64_t schema,
+                              struct error *error)
+{
+    if (schema >= SCHEMA_WITH_CHANGES) {
+        int64_t oldest = 0;
+        int rv = journal_find_short_lived(tx, ids->short_lived_pruned, &oldest, error);
+
+        if (rv != ERROR_NONE) {
+            return rv;
+        }
+        ids->short_lived_pruned = oldest != 0 ? oldest : ids->committed;
+    }
+    return request_ids_follow(ids, tx, schema, error);
 }
 
 int request_ids_find(struct request_ids *ids, struct db_tx *tx, int64_t schema, struct arena *arena,

@@ -2,7 +2,7 @@
  * which has no index on ids.
  *
  * Used by the executor's thread only. The index reads new rows of the table by itself, so it also
- * has the ids that other members wrote. Each hit is compared with the table, so the index may hold
+ * has the ids that other members wrote, and a follower keeps it up to date. Each hit is compared with the table, so the index may hold
  * ids that were deleted from the table. */
 #ifndef LBSTATE_STORE_REQUEST_IDS_H
 #define LBSTATE_STORE_REQUEST_IDS_H
@@ -40,6 +40,11 @@ void request_ids_begin(struct request_ids *ids, int64_t revision);
  * more often keeps that short. ERROR_NO_MEMORY, and the errors of db_query(). */
 MUST_CHECK int request_ids_follow(struct request_ids *ids, struct db_tx *tx, int64_t schema,
                                   struct error *error);
+
+/* request_ids_follow() for a node that doesn't lead. It also finds out which ids the leader has
+ * pruned. */
+MUST_CHECK int request_ids_follow_leader(struct request_ids *ids, struct db_tx *tx, int64_t schema,
+                                         struct error *error);
 
 /* Looks for the id of REQUEST. If it is found, sets REQUEST's revision, and the fields that
  * journal_find_request() sets. Errors as above. */

@@ -52,9 +52,10 @@ static bool has_work_locked(const struct worker *worker)
     return worker->prepares && store->failure.code == ERROR_NONE;
 }
 
-bool worker_await_work(struct worker *worker)
+bool worker_await_work(struct worker *worker, bool *ret_leads)
 {
     struct store *store = worker->store;
+    uint64_t follow_us = clock_monotonic_us() + STORE_FOLLOW_US;
     bool work;
 
     pthread_mutex_lock(&store->mutex);
@@ -63,11 +64,15 @@ bool worker_await_work(struct worker *worker)
             /* Requests that the thread put back into the queue after leadership was lost. */
             store_refuse_waiting_locked(store);
             worker->chore_us = CLOCK_NEVER_US;
+            if (clock_monotonic_us() >= follow_us) {
+                break;
+            }
         } else if (has_work_locked(worker) || clock_monotonic_us() >= worker->chore_us) {
             break;
         }
-        thread_wait(&worker->wake_up, &store->mutex, worker->chore_us);
+        thread_wait(&worker->wake_up, &store->mutex, store->leads ? worker->chore_us : follow_us);
     }
+    *ret_leads = store->leads;
     work = !atomic_load(&store->stopping);
     pthread_mutex_unlock(&store->mutex);
     return work;

@@ -100,6 +100,65 @@ static void ids_are_those_of_the_database(void **state)
     db_conn_close(conn);
 }
 
+static void add_id(struct db_tx *tx, int64_t revision, bool is_short_lived)
+{
+    struct error error = ERROR_INIT;
+    char id[24];
+    const struct journal_request added = {
+        .revision = revision, .id = id, .result = "", .is_short_lived = is_short_lived};
+
+    snprintf(id, sizeof id, "%d", (int)revision);
+    assert_int_equal(journal_add_request(tx, SCHEMA_WITH_CHANGES, &added, &error), ERROR_NONE);
+}
+
+/* The leader keeps the first id for long, and the last 100 of the others. */
+static void follower_forgets_the_ids_that_the_leader_has_pruned(void **state)
+{
+    static const struct db_stmt prune = {
+        .name = "prune",
+        .sql = "DELETE FROM store_requests WHERE is_short_lived"
+               " AND revision <= (SELECT max(revision) - 100 FROM store_requests)"};
+    struct store_fixture *f = *state;
+    const struct db_conn_options options = {.address = node_address(f->node)};
+    const struct db_context context = {.deadline_us =
+                                           clock_monotonic_us() + TIMEOUT_MS * UINT64_C(1000)};
+    struct request_ids ids = {.seed = 7};
+    struct error error = ERROR_INIT;
+    struct arena arena = {0};
+    struct db_conn *conn;
+    struct db_tx tx;
+
+    store_fixture_open(f);
+    assert_int_equal(db_conn_open(&options, &context, &conn, &error), ERROR_NONE);
+    assert_int_equal(db_tx_begin(&tx, conn, DB_WRITE, &context, &error), ERROR_NONE);
+    for (int64_t revision = 1; revision <= 2000; revision++) {
+        add_id(&tx, revision, revision > 1);
+        if (revision % 50 == 0) {
+            assert_int_equal(db_exec(&tx, &prune, NULL, NULL, &error), ERROR_NONE);
+            request_ids_begin(&ids, revision);
+            assert_int_equal(request_ids_follow_leader(&ids, &tx, SCHEMA_WITH_CHANGES, &error),
+                             ERROR_NONE);
+        }
+    }
+    assert_int_equal(ids.known, 2000);
+    assert_in_range(ids.n_used, 101, 1000);
+    for (int revision = 1; revision <= 2000; revision++) {
+        char id[24];
+        struct journal_request wanted = {.id = id};
+        bool found;
+
+        snprintf(id, sizeof id, "%d", revision);
+        assert_int_equal(
+            request_ids_find(&ids, &tx, SCHEMA_WITH_CHANGES, &arena, &wanted, &found, &error),
+            ERROR_NONE);
+        assert_int_equal(found, revision == 1 || revision > 1900);
+    }
+    db_tx_rollback(&tx);
+    arena_close(&arena);
+    request_ids_close(&ids);
+    db_conn_close(conn);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -107,6 +166,8 @@ int main(void)
                                         store_fixture_tear_down),
         cmocka_unit_test_setup_teardown(ids_are_those_of_the_database, store_fixture_set_up,
                                         store_fixture_tear_down),
+        cmocka_unit_test_setup_teardown(follower_forgets_the_ids_that_the_leader_has_pruned,
+                                        store_fixture_set_up, store_fixture_tear_down),
     };
 
     return cmocka_run_group_tests_name("ids of requests", tests, NULL, NULL);
