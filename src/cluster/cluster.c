@@ -193,6 +193,11 @@ static void update_leader(struct cluster *c)
                                                                      : leader->heartbeat_leader;
     struct leadership_view view;
 
+    if (leader_id != 0) {
+        leader->first_leader = 0;
+    } else {
+        leader_id = leader->first_leader;
+    }
     if (c->suspended != NULL && leader_id == c->options.own_id) {
         leader_id = 0;
     }
@@ -230,6 +235,14 @@ void cluster_set_heartbeat_leader(struct cluster *c, uint64_t leader_id, bool vo
     update_leader(c);
 }
 
+void cluster_set_first_leader(struct cluster *c, uint64_t leader_id)
+{
+    if (c->leader.none_since_us != 0) {
+        c->leader.first_leader = leader_id;
+        update_leader(c);
+    }
+}
+
 uint64_t cluster_heartbeat_us(const struct cluster *c)
 {
     return c->leader.heartbeat_us;
@@ -242,8 +255,9 @@ void cluster_expire_leader(struct cluster *c)
     if (leader->heartbeat_leader != 0 &&
         clock_monotonic_us() - leader->heartbeat_us > 3 * CLUSTER_HEARTBEAT_MS * UINT64_C(1000)) {
         leader->heartbeat_leader = 0;
-        update_leader(c);
     }
+    leader->first_leader = 0;
+    update_leader(c);
 }
 
 static void on_suspect(void *data)
@@ -251,6 +265,7 @@ static void on_suspect(void *data)
     struct cluster *c = data;
 
     c->leader.heartbeat_leader = 0;
+    c->leader.first_leader = 0;
     update_leader(c);
 }
 
@@ -440,6 +455,9 @@ int cluster_open(const struct cluster_options *options, struct cluster **ret_clu
         rv = tunnel_listen(options->tunnel, c->address, NULL, error);
         if (rv == ERROR_NONE) {
             rv = cluster_take_part(c, error);
+        }
+        if (rv == ERROR_NONE) {
+            own_view_update(c); /* Finds the leader before its next heartbeat. */
         }
     }
     directory_free((struct directory *)directory);

@@ -125,6 +125,7 @@ struct leader_sources {
     uint64_t engine_leader;    /* 0: none. */
     uint64_t heartbeat_leader; /* Sender of the last heartbeat; 0: none arrived lately. */
     uint64_t heartbeat_us;     /* Monotonic time of the last heartbeat. */
+    uint64_t first_leader;     /* See cluster_set_first_leader(); 0: none. */
     bool votes; /* This node votes: the last heartbeat said so, or the engine knows a leader. */
 };
 
@@ -273,7 +274,12 @@ MUST_CHECK int cluster_take_part(struct cluster *cluster, struct error *error);
  * votes. */
 void cluster_set_heartbeat_leader(struct cluster *cluster, uint64_t leader_id, bool votes);
 
-/* Forgets the leader that heartbeats named if no heartbeat has arrived for three intervals. */
+/* To be called when a member says, just after this node's start, that it leads. That counts until
+ * the engine or a heartbeat names a leader, and for one interval of heartbeats at most. */
+void cluster_set_first_leader(struct cluster *cluster, uint64_t leader_id);
+
+/* To be called once an interval of heartbeats. Forgets the leader that heartbeats named if none has
+ * arrived for three intervals. */
 void cluster_expire_leader(struct cluster *cluster);
 
 /* Closes the parts if the cluster is closing and no work is left. */

@@ -10,6 +10,11 @@
 
 #define PROBE_FILE "probe.tmp"
 
+/* If the first flushes take less than this together, the disk is far too fast to raise the latency
+ * above LATENCY_MIN_MS. More of them would only delay the start. */
+#define FIRST_PROBES    5
+#define FIRST_PROBES_US 20000
+
 static int compare_times(const void *a, const void *b)
 {
     uint64_t left = *(const uint64_t *)a;
@@ -47,6 +52,7 @@ static int probe(int fd, uint64_t *ret_us)
 int latency_measure_disk(const struct state_dir *dir, uint64_t *ret_us, struct error *error)
 {
     uint64_t end_us = clock_monotonic_us() + LATENCY_PROBE_US;
+    uint64_t total_us = 0;
     uint64_t times_us[LATENCY_PROBES];
     unsigned n = 0;
     int reason = 0;
@@ -58,7 +64,12 @@ int latency_measure_disk(const struct state_dir *dir, uint64_t *ret_us, struct e
     }
     while (n < LATENCY_PROBES && reason == 0 && (n == 0 || clock_monotonic_us() < end_us)) {
         reason = probe(fd, &times_us[n]);
-        n += reason == 0;
+        if (reason == 0) {
+            total_us += times_us[n++];
+        }
+        if (n == FIRST_PROBES && total_us < FIRST_PROBES_US) {
+            break;
+        }
     }
     close(fd);
     unlinkat(dir->fd, PROBE_FILE, 0); /* If this fails, the next probe overwrites the file. */

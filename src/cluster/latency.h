@@ -1,8 +1,8 @@
 /* latency.h - measures the network and the disk, and chooses Raft's timeouts from them.
  *
  * The engine has one parameter, the network's latency L. An idle leader sends a heartbeat every 4
- * L. A voter that hears nothing for 15 L to 30 L (random each time) starts an election. A small L
- * replaces a dead leader sooner, but each heartbeat wakes all members, and a delayed one must not
+ * L. A voter that hears nothing for 16.5 L starts an election (engine/failover.h). A small L
+ * replaces a silent leader sooner, but each heartbeat wakes all members, and a delayed one must not
  * start an election. Heartbeats are delayed by:
  *
  *   the network  Half a round trip for each heartbeat. A leader steps down if no majority answers
@@ -13,8 +13,8 @@
  *
  * L is chosen so that 15 L = 10 * (round trip + 2 flushes): the shortest timeout allows ten usual
  * rounds. L is at least 30: an idle member then uses less than half a percent of a processor, a
- * dead leader is replaced after 450 to 900 ms, and a heartbeat may be 330 ms late. L is at most
- * 200, a timeout of 3 to 6 s: a disk or network that needs more is broken.
+ * silent leader is replaced after 500 ms, and a heartbeat may be 375 ms late. L is at most
+ * 200, a timeout of 3.3 s: a disk or network that needs more is broken.
  *
  * Each member has its own L, from its own disk and its own round trips. The leader's heartbeats
  * follow the smallest L of all members. L is adapted to the network while the node runs
@@ -32,7 +32,7 @@
 #define LATENCY_MIN_MS 30
 #define LATENCY_MAX_MS 200
 
-#define LATENCY_PROBES     20     /* Timed flushes; fewer on a slow disk. */
+#define LATENCY_PROBES     20     /* Timed flushes; fewer on a slow disk, and on a fast one. */
 #define LATENCY_PROBE_US   200000 /* No probe begins later than this after the first one. */
 #define LATENCY_PROBE_SIZE 4096   /* Bytes: a page, the smallest write of the engine. */
 

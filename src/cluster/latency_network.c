@@ -1,5 +1,5 @@
-/* Measures the round trips to the other members before the engine starts, so that it starts with
- * the right latency. */
+/* Measures the round trips to the other members before the engine starts. An engine without
+ * corrections can't change its latency later. */
 #include "base/clock.h"
 #include "cluster/latency.h"
 

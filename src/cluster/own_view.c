@@ -63,6 +63,9 @@ static void on_answer(struct peer_request *request)
     if (member != NULL) {
         member->followed_id = 0;
         member->missed_survey = !leadership_read_answer(request, &member->followed_id);
+        if (c->survey.n_done == 0 && member->followed_id == member->id) {
+            cluster_set_first_leader(c, member->id);
+        }
     }
     arena_close(&request->arena);
     if (--c->survey.n_out == 0) {

@@ -199,16 +199,33 @@ struct rest {
     bool entries; /* Includes an intact batch. */
 };
 
+/* Returns an offset from which the file reads as zeros, because nothing was written there. Reading
+ * the three preallocated segments to their ends would take a quarter of a start's CPU time. */
+static uint64_t find_end_of_data(const struct reader *reader, uint64_t offset)
+{
+    off_t end = (off_t)offset;
+    off_t data;
+
+    while ((data = lseek(reader->fd, end, SEEK_DATA)) >= 0) {
+        end = lseek(reader->fd, data, SEEK_HOLE);
+        if (end <= data) {
+            return reader->size;
+        }
+    }
+    return errno == ENXIO ? (uint64_t)end : reader->size;
+}
+
 /* Examines the file from OFFSET, a multiple of a word, to its end. */
 static int scan_rest(struct reader *reader, uint64_t offset, struct rest *ret_rest,
                      struct error *error)
 {
     const size_t overlap = 3 * WORD; /* Finds a batch that begins at the end of a chunk. */
+    const uint64_t end = find_end_of_data(reader, offset);
     uint8_t *chunk = malloc(CHUNK_SIZE);
     struct rest rest = {.zeros = true};
     int rv = chunk == NULL ? error_no_memory(error) : ERROR_NONE;
 
-    while (rv == ERROR_NONE && !rest.entries && offset + overlap <= reader->size) {
+    while (rv == ERROR_NONE && !rest.entries && offset < end && offset + overlap <= reader->size) {
         uint64_t left = reader->size - offset;
         size_t part = left < CHUNK_SIZE ? (size_t)left : CHUNK_SIZE;
 

@@ -32,9 +32,10 @@ static void members_are_heard_every_second(void **state)
     assert_int_equal(status_of(&w, 2).schema_version, 1);
     assert_int_equal(status_of(&w, 2).role, RAFT_VOTER);
     n = w.peers[2].n_heartbeats;
+    assert_int_equal(w.peers[2].n_questions, 1); /* At the start: who leads? */
     world_pass(&w, 10000);
     assert_int_equal(w.peers[2].n_heartbeats, n + 10);
-    assert_int_equal(w.peers[2].n_questions, 0); /* No vote changes. */
+    assert_int_equal(w.peers[2].n_questions, 1); /* No vote changes. */
     assert_string_equal(w.orders, "");
     world_close(&w);
 }
