@@ -104,7 +104,7 @@ class Cluster:
         for node in nodes:
             self.processes[node] = None
 
-    def check(self):
+    def check(self) -> None:
         for node in NODES:
             process = self.processes[node]
             if process and process.poll() is not None:
@@ -245,7 +245,7 @@ class Lbstate(Cluster):
     def lbctl(self, *words):
         return command(os.path.join(self.programs, "lbctl"), "--socket", self.servers()[0], *words)
 
-    def status(self):
+    def status(self) -> Any:
         return json.loads(self.lbctl("query", "/internal/cluster/status"))
 
     def command_of(self, node):
