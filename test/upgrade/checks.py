@@ -196,8 +196,9 @@ def await_listed(member, text):
 
 def await_program_schema(member):
     """Waits until the database has the schema of MEMBER's program."""
-    wait_for("the update of the schema",
-             lambda: member.schema() == member.statuses()[member.name]["schema_version"])
+    # The leader may still know the member's previous program, so the member itself is asked.
+    wanted = member.request("GET", "/internal/cluster/version")[1]["schema"]
+    wait_for("the update of the schema", lambda: member.schema() == wanted)
 
 
 def use_next_feature(member):
