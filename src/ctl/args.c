@@ -66,7 +66,7 @@ static int usage(const struct arguments *arguments, struct lbstate_error *error,
     char path[128];
 
     verb_path(arguments->verbs, arguments->n_verbs, path, sizeof path);
-    return ctl_fail(error, LBSTATE_INVALID, "%s%s. See `%s --help`", what, which, path);
+    return client_fail(error, LBSTATE_INVALID, "%s%s. See `%s --help`", what, which, path);
 }
 
 /* The same as usage(), but with the guessed word if there is one. */
@@ -79,8 +79,8 @@ static int unknown(const struct arguments *arguments, struct lbstate_error *erro
         return usage(arguments, error, what, guess->word);
     }
     verb_path(arguments->verbs, arguments->n_verbs, path, sizeof path);
-    return ctl_fail(error, LBSTATE_INVALID, "%s%s. Did you mean %s? See `%s --help`", what,
-                    guess->word, guess->best, path);
+    return client_fail(error, LBSTATE_INVALID, "%s%s. Did you mean %s? See `%s --help`", what,
+                       guess->word, guess->best, path);
 }
 
 static int unknown_option(const struct arguments *arguments, const char *word,
@@ -124,8 +124,8 @@ int arguments_number(const char *name, const char *text, unsigned max, unsigned 
         number = strtoul(text, NULL, 10);
     }
     if (number < 1 || number > max) {
-        return ctl_fail(error, LBSTATE_INVALID,
-                        "%s must be a whole number from 1 to %u, not \"%s\"", name, max, text);
+        return client_fail(error, LBSTATE_INVALID,
+                           "%s must be a whole number from 1 to %u, not \"%s\"", name, max, text);
     }
     *ret_number = (unsigned)number;
     return LBSTATE_OK;
@@ -175,7 +175,7 @@ static int parse_format(struct arguments *arguments, const char *text, struct lb
         }
     }
     if (arguments->format == FORMAT_DEFAULT || !parse_format_options(arguments, text + size)) {
-        return ctl_fail(
+        return client_fail(
             error, LBSTATE_INVALID,
             "--format must be table, compact, csv, markdown, json or yaml, optionally "
             "followed by \",header\" or \",noheader\" (csv also by \",raw\"), not \"%s\"",
@@ -268,8 +268,8 @@ static int parse_options(int argc, char **argv, struct arguments *arguments,
         repeated = find_repeated(arguments, id);
         if (repeated != NULL) {
             if (repeated->n_values == ARGS_PAIRS_MAX) {
-                return ctl_fail(error, LBSTATE_INVALID, "--%s is given more than %d times",
-                                option_table[id].name, ARGS_PAIRS_MAX);
+                return client_fail(error, LBSTATE_INVALID, "--%s is given more than %d times",
+                                   option_table[id].name, ARGS_PAIRS_MAX);
             }
             repeated->values[repeated->n_values++] = optarg;
         }
@@ -286,7 +286,7 @@ int arguments_parse(int argc, char **argv, struct arguments *ret_arguments,
 
     for (int i = 1; i < argc; i++) {
         if (!utf8_valid(argv[i], strlen(argv[i]))) {
-            return ctl_fail(error, LBSTATE_INVALID, "Argument %d isn't valid UTF-8", i);
+            return client_fail(error, LBSTATE_INVALID, "Argument %d isn't valid UTF-8", i);
         }
     }
     for (;;) {
@@ -337,7 +337,7 @@ static int apply_pair(const char *key, size_t key_size, const char *value, json_
     int failed = 0;
 
     if (name == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     if (value[0] == '\0') {
         json_object_del(config, name); /* Fails if the key is absent, which is fine. */
@@ -345,7 +345,7 @@ static int apply_pair(const char *key, size_t key_size, const char *value, json_
         failed = json_object_set_new(config, name, json_string(value));
     }
     free(name);
-    return failed == 0 ? LBSTATE_OK : ctl_no_memory(error);
+    return failed == 0 ? LBSTATE_OK : client_no_memory(error);
 }
 
 static int apply_word(const char *word, json_t *config, struct lbstate_error *error)
@@ -353,7 +353,7 @@ static int apply_word(const char *word, json_t *config, struct lbstate_error *er
     const char *equals = strchr(word, '=');
 
     if (equals == NULL || equals == word) {
-        return ctl_fail(error, LBSTATE_INVALID, "\"%s\" isn't of the form key=value", word);
+        return client_fail(error, LBSTATE_INVALID, "\"%s\" isn't of the form key=value", word);
     }
     return apply_pair(word, (size_t)(equals - word), equals + 1, config, error);
 }
@@ -366,7 +366,7 @@ int arguments_apply_pairs(const struct arguments *arguments, size_t first, bool 
     int rv = LBSTATE_OK;
 
     if (n_words > ARGS_PAIRS_MAX) {
-        return ctl_fail(error, LBSTATE_INVALID, "More than %d key=value pairs", ARGS_PAIRS_MAX);
+        return client_fail(error, LBSTATE_INVALID, "More than %d key=value pairs", ARGS_PAIRS_MAX);
     }
     for (size_t i = 0; rv == LBSTATE_OK && i < arguments->configs.n_values; i++) {
         rv = apply_word(arguments->configs.values[i], config, error);

@@ -11,32 +11,12 @@
 
 #include <errno.h>
 #include <poll.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #define INPUT_CHUNK_SIZE  65536
 #define INPUT_PATIENCE_MS 2000
-
-int ctl_fail(struct lbstate_error *error, enum lbstate_code code, const char *format, ...)
-{
-    va_list args;
-
-    va_start(args, format);
-    if (vsnprintf(error->message, sizeof error->message, format, args) < 0) {
-        error->message[0] = '\0';
-    }
-    va_end(args);
-    error->code = code;
-    error->http_status = 0;
-    return (int)code;
-}
-
-int ctl_no_memory(struct lbstate_error *error)
-{
-    return ctl_fail(error, LBSTATE_NO_MEMORY, "Out of memory");
-}
 
 bool ctl_is_terminal(FILE *file)
 {
@@ -70,22 +50,24 @@ int ctl_read_input(struct ctl *ctl, size_t size_max, char **ret_text, size_t *re
 
         if (to == NULL) {
             buffer_close(&text);
-            return ctl_no_memory(error);
+            return client_no_memory(error);
         }
         n = fread(to, 1, INPUT_CHUNK_SIZE, ctl->in);
         text.size += n;
     } while (n == INPUT_CHUNK_SIZE && text.size <= size_max);
     if (ferror(ctl->in)) {
         buffer_close(&text);
-        return ctl_fail(error, LBSTATE_INVALID, "Can't read standard input: %s", strerror(errno));
+        return client_fail(error, LBSTATE_INVALID, "Can't read standard input: %s",
+                           strerror(errno));
     }
     if (text.size > size_max) {
         buffer_close(&text);
-        return ctl_fail(error, LBSTATE_INVALID, "Standard input has more than %zu bytes", size_max);
+        return client_fail(error, LBSTATE_INVALID, "Standard input has more than %zu bytes",
+                           size_max);
     }
     if (buffer_string(&text) == NULL) {
         buffer_close(&text);
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     *ret_text = buffer_detach(&text, ret_size);
     return LBSTATE_OK;
@@ -129,7 +111,7 @@ void ctl_print_error(const struct ctl *ctl, const char *name, const struct lbsta
 int ctl_check_output(const struct ctl *ctl, struct lbstate_error *error)
 {
     if (fflush(ctl->out) != 0 || ferror(ctl->out)) {
-        return ctl_fail(error, LBSTATE_PROTOCOL, "Can't write the output: %s", strerror(errno));
+        return client_fail(error, LBSTATE_PROTOCOL, "Can't write the output: %s", strerror(errno));
     }
     return LBSTATE_OK;
 }
@@ -185,7 +167,7 @@ static int run(struct ctl *ctl, struct arguments *arguments, struct lbstate_erro
     }
     if (arguments->verb->verbs != NULL) {
         verb_help(ctl->err, arguments->verbs, arguments->n_verbs);
-        return ctl_fail(error, LBSTATE_INVALID, "A command is missing");
+        return client_fail(error, LBSTATE_INVALID, "A command is missing");
     }
     if (project == NULL && works_in_project(arguments)) {
         rv = project_current(&current, error);

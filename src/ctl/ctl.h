@@ -6,6 +6,7 @@
 #define LBSTATE_CTL_CTL_H
 
 #include "lbstate/lbstate.h"
+#include "client/fail.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -59,10 +60,5 @@ void ctl_print_error(const struct ctl *ctl, const char *name, const struct lbsta
 int ctl_check_output(const struct ctl *ctl, struct lbstate_error *error);
 
 enum ctl_exit ctl_exit_of(enum lbstate_code code);
-
-/* Sets code and message of ERROR, and returns CODE. */
-int ctl_fail(struct lbstate_error *error, enum lbstate_code code, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-int ctl_no_memory(struct lbstate_error *error);
 
 #endif

@@ -97,7 +97,7 @@ static int send_pair(struct ctl *ctl, const char *method, record_path make_path,
     int rv;
 
     if (body == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     rv = make_path(ctl, &path, error);
     if (rv == LBSTATE_OK) {
@@ -129,7 +129,7 @@ int verb_cluster_remove(struct ctl *ctl, struct lbstate_error *error)
                   ctl->arguments->values[OPTION_FORCE] == NULL ? "" : "?force=1");
     free(path);
     rv = buffer_string(&target) == NULL
-             ? ctl_no_memory(error)
+             ? client_no_memory(error)
              : record_send(ctl, "DELETE", target.data, NULL, NULL, error);
     buffer_close(&target);
     return rv == LBSTATE_OK
@@ -177,8 +177,8 @@ static int change_roles(struct ctl *ctl, json_t *member, bool add, struct lbstat
     json_t *roles = json_object_get(member, "roles");
 
     if (!json_is_array(roles)) {
-        return ctl_fail(error, LBSTATE_PROTOCOL,
-                        "The daemon's answer has no list of the member's roles");
+        return client_fail(error, LBSTATE_PROTOCOL,
+                           "The daemon's answer has no list of the member's roles");
     }
     while (*list != '\0') {
         size_t size = strcspn(list, ",");
@@ -186,13 +186,13 @@ static int change_roles(struct ctl *ctl, json_t *member, bool add, struct lbstat
         bool has = has_role(roles, list, size, &index);
 
         if (has == add) {
-            return ctl_fail(error, LBSTATE_INVALID, "Member %s %s role %.*s",
-                            ctl->arguments->words[0], add ? "already has the" : "doesn't have the",
-                            (int)size, list);
+            return client_fail(error, LBSTATE_INVALID, "Member %s %s role %.*s",
+                               ctl->arguments->words[0],
+                               add ? "already has the" : "doesn't have the", (int)size, list);
         }
         if (add ? json_array_append_new(roles, json_stringn(list, size)) != 0
                 : json_array_remove(roles, index) != 0) {
-            return ctl_no_memory(error);
+            return client_no_memory(error);
         }
         list += size + (list[size] == ',');
     }
@@ -229,7 +229,7 @@ int verb_cluster_enable(struct ctl *ctl, struct lbstate_error *error)
     int rv;
 
     if (body == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     rv = record_send(ctl, "PUT", "/1.0/cluster", body, NULL, error);
     json_decref(body);

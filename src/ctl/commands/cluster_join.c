@@ -30,9 +30,9 @@ static int read_file(const char *path, char **ret_text, struct lbstate_error *er
         free(text);
         if (file != NULL) {
             fclose(file);
-            return ctl_no_memory(error);
+            return client_no_memory(error);
         }
-        return ctl_fail(error, LBSTATE_INVALID, "Can't read %s: %s", path, strerror(reason));
+        return client_fail(error, LBSTATE_INVALID, "Can't read %s: %s", path, strerror(reason));
     }
     size = fread(text, 1, TOKEN_SIZE_MAX + 1, file);
     text[size] = '\0';
@@ -57,7 +57,7 @@ static int read_token(struct ctl *ctl, const char *word, char **ret_token,
         rv = read_file(word + 1, &text, error);
     } else {
         text = strdup(word);
-        rv = text == NULL ? ctl_no_memory(error) : LBSTATE_OK;
+        rv = text == NULL ? client_no_memory(error) : LBSTATE_OK;
     }
     if (rv != LBSTATE_OK) {
         return rv;
@@ -72,9 +72,9 @@ static int read_token(struct ctl *ctl, const char *word, char **ret_token,
     if (size == 0 ||
         strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=") != size) {
         free(text);
-        return ctl_fail(error, LBSTATE_INVALID,
-                        "This isn't a join token. To get one, run `lbctl cluster add NAME` on a "
-                        "member of the cluster. A token is one line of letters and digits");
+        return client_fail(error, LBSTATE_INVALID,
+                           "This isn't a join token. To get one, run `lbctl cluster add NAME` on a "
+                           "member of the cluster. A token is one line of letters and digits");
     }
     *ret_token = text;
     return LBSTATE_OK;
@@ -123,7 +123,7 @@ static int await_member(struct ctl *ctl, char **ret_name, struct lbstate_error *
         nanosleep(&pause, NULL);
         clock_gettime(CLOCK_MONOTONIC, &now);
     } while (now.tv_sec - start.tv_sec < (time_t)timeout_s);
-    return ctl_fail(
+    return client_fail(
         error, LBSTATE_TIMEOUT,
         "This server was admitted to the cluster, but isn't an active member yet. See its "
         "log, or `lbctl cluster list` on another member");
@@ -144,7 +144,7 @@ int verb_cluster_join(struct ctl *ctl, struct lbstate_error *error)
                      address == NULL ? "" : address);
     free(token);
     if (body == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     rv = record_send(ctl, "PUT", "/1.0/cluster", body, NULL, error);
     json_decref(body);
@@ -170,7 +170,7 @@ int verb_cluster_meet(struct ctl *ctl, struct lbstate_error *error)
     int rv;
 
     if (body == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     rv = record_send(ctl, "POST", "/internal/cluster/move", body, NULL, error);
     json_decref(body);

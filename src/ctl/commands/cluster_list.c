@@ -175,7 +175,7 @@ static int add_details(json_t *members, const json_t *status, struct lbstate_err
             if (strcmp(member_text(member, "server_name"), member_text(details, "server_name")) ==
                     0 &&
                 json_object_set(member, DETAILS, details) != 0) {
-                return ctl_no_memory(error);
+                return client_no_memory(error);
             }
         }
     }
@@ -216,8 +216,8 @@ static int fail_if_cut_off(struct ctl *ctl, unsigned timeout_ms, struct lbstate_
     if (rv == LBSTATE_OK && member_text(view, "cut_off")[0] != '\0') {
         rv = list_print(ctl, json_object_get(view, "members"), columns, DEFAULT_COLUMNS, error);
         if (rv == LBSTATE_OK) {
-            rv = ctl_fail(error, LBSTATE_REFUSED, "The list is only this member's own view. %s",
-                          member_text(view, "cut_off"));
+            rv = client_fail(error, LBSTATE_REFUSED, "The list is only this member's own view. %s",
+                             member_text(view, "cut_off"));
         }
     }
     json_decref(view);

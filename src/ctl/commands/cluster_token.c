@@ -41,13 +41,13 @@ static int make_token(const json_t *operation, char **ret_token, struct lbstate_
 
     json_decref(token);
     if (text == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     append_base64(&out, text, strlen(text));
     free(text);
     if (buffer_string(&out) == NULL) {
         buffer_close(&out);
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     *ret_token = buffer_detach(&out, &size);
     return LBSTATE_OK;
@@ -64,7 +64,7 @@ static int create(struct ctl *ctl, const char *name, json_t **ret_operation,
 
     json_decref(body);
     if (text == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     request.body = text;
     rv = lbstate_call(ctl->client, &request, &response, error);
@@ -124,7 +124,7 @@ static int load(struct ctl *ctl, json_t **ret_tokens, struct lbstate_error *erro
     }
     json_decref(operations);
     if (tokens == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     *ret_tokens = tokens;
     return LBSTATE_OK;
@@ -186,7 +186,7 @@ int verb_cluster_token_revoke(struct ctl *ctl, struct lbstate_error *error)
     }
     operation = find(tokens, name);
     if (operation == NULL) {
-        rv = ctl_fail(error, LBSTATE_REFUSED, "No active join token for member %s found", name);
+        rv = client_fail(error, LBSTATE_REFUSED, "No active join token for member %s found", name);
     } else {
         rv = lbstate_path(&path, error, "1.0", "operations", member_text(operation, "id"), NULL);
     }

@@ -13,9 +13,9 @@ static int read_input(struct ctl *ctl, const struct file_kind *kind, struct inpu
     if (rv == LBSTATE_INVALID) {
         const struct lbstate_error why = *error;
 
-        ctl_fail(error, LBSTATE_INVALID,
-                 "%.900s%s If this command needs no input, run it with </dev/null", why.message,
-                 text_full_stop(why.message));
+        client_fail(error, LBSTATE_INVALID,
+                    "%.900s%s If this command needs no input, run it with </dev/null", why.message,
+                    text_full_stop(why.message));
     }
     return rv;
 }
@@ -29,14 +29,14 @@ static int add_arguments(struct ctl *ctl, const struct file_kind *kind, json_t *
 
     if (description != NULL &&
         json_object_set_new(record, "description", json_string(description)) != 0) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     rv = arguments_apply_pairs(ctl->arguments, name_word + 1, false,
                                json_object_get(record, "config"), error);
     if (rv == LBSTATE_OK &&
         json_object_set_new(record, kind->name_field,
                             json_string(ctl->arguments->words[name_word])) != 0) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     return rv;
 }

@@ -47,7 +47,7 @@ static int put(struct ctl *ctl, const char *path, const struct file_kind *kind, 
         return rv;
     }
     if (input.json == NULL) {
-        return ctl_fail(error, LBSTATE_INVALID, RECORD_INPUT_EMPTY);
+        return client_fail(error, LBSTATE_INVALID, RECORD_INPUT_EMPTY);
     }
     rv = record_input_body(&input, kind, &record, error);
     if (rv == LBSTATE_OK) {
@@ -145,7 +145,7 @@ static int edit_on_terminal(struct ctl *ctl, const char *path, const struct file
     buffer_append_char(&text, '\n');
     yaml_write(&text, record);
     rv = buffer_string(&text) != NULL ? editor_file(text.data, text.size, file, error)
-                                      : ctl_no_memory(error);
+                                      : client_no_memory(error);
     if (rv == LBSTATE_OK) {
         rv = edit_file(ctl, path, kind, file, text.data, etag, error);
         rv = end_file(file, rv, error);

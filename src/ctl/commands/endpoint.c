@@ -78,10 +78,10 @@ int endpoint_new_backend(const char *text, json_t **ret_backend, struct lbstate_
     json_t *backend = NULL;
 
     if (!parse(text, &endpoint)) {
-        return ctl_fail(error, LBSTATE_INVALID,
-                        "\"%s\" isn't an IP address with optional ports, such as 192.0.2.4, "
-                        "192.0.2.4:8080 or [2001:db8::4]:8080",
-                        text);
+        return client_fail(error, LBSTATE_INVALID,
+                           "\"%s\" isn't an IP address with optional ports, such as 192.0.2.4, "
+                           "192.0.2.4:8080 or [2001:db8::4]:8080",
+                           text);
     }
     append_name(&name, &endpoint);
     if (buffer_string(&name) != NULL) {
@@ -90,7 +90,7 @@ int endpoint_new_backend(const char *text, json_t **ret_backend, struct lbstate_
     }
     buffer_close(&name);
     if (backend == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     *ret_backend = backend;
     return LBSTATE_OK;
@@ -113,15 +113,15 @@ int endpoint_new_port(const char *text, json_t **ret_port, struct lbstate_error 
     json_t *port;
 
     if (ports == NULL) {
-        return ctl_fail(error, LBSTATE_INVALID,
-                        "--port must be tcp or udp with ports, such as tcp:80 or "
-                        "udp:53,8000-8010, not \"%s\"",
-                        text);
+        return client_fail(error, LBSTATE_INVALID,
+                           "--port must be tcp or udp with ports, such as tcp:80 or "
+                           "udp:53,8000-8010, not \"%s\"",
+                           text);
     }
     port = json_pack("{s:s%, s:s, s:[]}", "protocol", text, PROTOCOL_SIZE, "listen_port", ports,
                      "target_backend");
     if (port == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     *ret_port = port;
     return LBSTATE_OK;

@@ -147,7 +147,7 @@ static int add_port(struct ctl *ctl, json_t *forward, struct lbstate_error *erro
                                                "listen_port", words[3], "target_port",
                                                target_port != NULL ? target_port : "",
                                                "target_address", words[4])) != 0) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     return LBSTATE_OK;
 }

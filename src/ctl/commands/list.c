@@ -57,9 +57,9 @@ static int select_columns(const struct list_column *columns, const char *letters
             n++;
         }
         known[n] = '\0';
-        return ctl_fail(error, LBSTATE_INVALID,
-                        "--columns must be 1 to %d of the letters %s, not \"%s\"", COLUMNS_MAX,
-                        known, letters);
+        return client_fail(error, LBSTATE_INVALID,
+                           "--columns must be 1 to %d of the letters %s, not \"%s\"", COLUMNS_MAX,
+                           known, letters);
     }
     return LBSTATE_OK;
 }
@@ -90,7 +90,7 @@ static int fill(const struct ctl *ctl, const json_t *records, const struct selec
     for (size_t i = 0; i < json_array_size(records); i++) {
         if (!add_row(table, selection, json_array_get(records, i))) {
             table_close(table);
-            return ctl_no_memory(error);
+            return client_no_memory(error);
         }
     }
     return LBSTATE_OK;

@@ -37,8 +37,8 @@ static int append_clause(struct buffer *out, const struct field *fields, const c
 
     if (word[0] == '\0' || equals == word || strchr(word, '"') != NULL ||
         strcspn(word, " \t\n") < key_size) {
-        return ctl_fail(error, LBSTATE_INVALID, "\"%s\" isn't a filter. Use NAME or key=value",
-                        word);
+        return client_fail(error, LBSTATE_INVALID, "\"%s\" isn't a filter. Use NAME or key=value",
+                           word);
     }
     if (equals == NULL) {
         append_prefix(out, word);
@@ -70,7 +70,7 @@ int list_filter(struct ctl *ctl, const char *path, const struct field *fields,
     if (rv == LBSTATE_OK && arguments->n_words > 0) {
         /* The encoding for a path segment is valid in a query, too. */
         rv = buffer_string(&filter) != NULL ? lbstate_path(&encoded, error, filter.data, NULL)
-                                            : ctl_no_memory(error);
+                                            : client_no_memory(error);
         if (rv == LBSTATE_OK) {
             buffer_printf(ret_path, "&filter=%s", encoded + 1);
             free(encoded);
@@ -78,7 +78,7 @@ int list_filter(struct ctl *ctl, const char *path, const struct field *fields,
     }
     buffer_close(&filter);
     if (rv == LBSTATE_OK && buffer_string(ret_path) == NULL) {
-        rv = ctl_no_memory(error);
+        rv = client_no_memory(error);
     }
     return rv;
 }

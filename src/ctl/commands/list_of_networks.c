@@ -24,7 +24,7 @@ static int get(struct ctl *ctl, const char *kind, const char *project, const cha
     buffer_printf(&path, "%s?recursion=1", base);
     free(base);
     rv = buffer_string(&path) != NULL ? record_read(ctl, project, path.data, &response, error)
-                                      : ctl_no_memory(error);
+                                      : client_no_memory(error);
     buffer_close(&path);
     if (rv == LBSTATE_OK) {
         rv = record_decode_list(&response, ret_records, error);
@@ -56,11 +56,11 @@ static int append(struct ctl *ctl, const char *kind, const json_t *network, json
     {
         if (json_object_set(record, "project", project) != 0 ||
             json_object_set(record, "network", name) != 0) {
-            rv = ctl_no_memory(error);
+            rv = client_no_memory(error);
         }
     }
     if (rv == LBSTATE_OK && json_array_extend(all, records) != 0) {
-        rv = ctl_no_memory(error);
+        rv = client_no_memory(error);
     }
     json_decref(records);
     return rv;
@@ -75,7 +75,7 @@ static int get_all(struct ctl *ctl, const char *kind, json_t **ret_records,
     json_t *network;
     size_t i;
     int rv = records == NULL
-                 ? ctl_no_memory(error)
+                 ? client_no_memory(error)
                  : record_list(ctl,
                                all_projects ? "/1.0/networks?recursion=1&all-projects=true"
                                             : "/1.0/networks?recursion=1",
@@ -107,8 +107,8 @@ int list_of_networks(struct ctl *ctl, const char *kind, const struct list_column
     int rv;
 
     if (all_projects && (network != NULL || ctl->arguments->values[OPTION_PROJECT] != NULL)) {
-        return ctl_fail(error, LBSTATE_INVALID,
-                        "--all-projects can't be combined with a network or --project");
+        return client_fail(error, LBSTATE_INVALID,
+                           "--all-projects can't be combined with a network or --project");
     }
     columns += network != NULL ? N_PLACES : 0;
     rv = list_check(ctl, columns, error);
@@ -122,7 +122,7 @@ int list_of_networks(struct ctl *ctl, const char *kind, const struct list_column
     buffer_append_string(&letters, network != NULL ? "" : all_projects ? "en" : "n");
     buffer_append_string(&letters, defaults);
     rv = buffer_string(&letters) != NULL ? list_print(ctl, records, columns, letters.data, error)
-                                         : ctl_no_memory(error);
+                                         : client_no_memory(error);
     buffer_close(&letters);
     json_decref(records);
     return rv;

@@ -13,15 +13,16 @@ static int add_to_port(json_t *port, const json_t *backend, struct lbstate_error
 {
     json_t *names = record_part_list(port, "target_backend");
 
-    return json_array_append(names, json_object_get(backend, "name")) == 0 ? LBSTATE_OK
-                                                                           : ctl_no_memory(error);
+    return json_array_append(names, json_object_get(backend, "name")) == 0
+               ? LBSTATE_OK
+               : client_no_memory(error);
 }
 
 /* Appends PART, whose ownership it takes, to the list MEMBER of LB. */
 static int add_part(json_t *lb, const char *member, json_t *part, struct lbstate_error *error)
 {
     return json_array_append_new(record_part_list(lb, member), part) == 0 ? LBSTATE_OK
-                                                                          : ctl_no_memory(error);
+                                                                          : client_no_memory(error);
 }
 
 int load_balancer_add_options(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
@@ -87,7 +88,7 @@ static int new_backend(struct ctl *ctl, json_t **ret_backend, struct lbstate_err
             0 ||
         (weight != 0 && json_object_set_new(backend, "weight", json_integer(weight)) != 0)) {
         json_decref(backend);
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     *ret_backend = backend;
     return LBSTATE_OK;
@@ -119,10 +120,10 @@ static int check_port_exists(const json_t *ports, const char *text, struct lbsta
                       member_text(port, "listen_port"));
     }
     if (buffer_string(&known) == NULL) {
-        ctl_no_memory(error);
+        client_no_memory(error);
     } else {
-        ctl_fail(error, LBSTATE_REFUSED, "The load balancer has no port %s. Its ports:%s", text,
-                 known.size > 0 ? known.data : " none");
+        client_fail(error, LBSTATE_REFUSED, "The load balancer has no port %s. Its ports:%s", text,
+                    known.size > 0 ? known.data : " none");
     }
     buffer_close(&known);
     return (int)error->code;
@@ -200,8 +201,8 @@ int load_balancer_find_backends(struct ctl *ctl, const json_t *lb, json_t **ret_
     }
     if (!ok || json_array_size(found) == 0) {
         json_decref(found);
-        return ok ? ctl_fail(error, LBSTATE_REFUSED, "No matching backend found")
-                  : ctl_no_memory(error);
+        return ok ? client_fail(error, LBSTATE_REFUSED, "No matching backend found")
+                  : client_no_memory(error);
     }
     *ret_backends = found;
     return LBSTATE_OK;
@@ -254,7 +255,7 @@ static int set_member(struct ctl *ctl, json_t *lb, const char *key, json_t *valu
 
     for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(found); i++) {
         if (json_object_set(json_array_get(found, i), key, value) != 0) {
-            rv = ctl_no_memory(error);
+            rv = client_no_memory(error);
         }
     }
     json_decref(found);

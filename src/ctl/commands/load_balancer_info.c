@@ -115,9 +115,10 @@ static int print_text(struct ctl *ctl, const json_t *state, const json_t *traffi
     if (traffic != NULL) {
         append_holder(&text, json_object_get(traffic, "holder"));
     } else if (!json_is_object(health)) {
-        return ctl_fail(error, LBSTATE_REFUSED,
-                        "No load-balancer health information available. To enable it, run `lbctl "
-                        "load-balancer set ... healthcheck=true`");
+        return client_fail(
+            error, LBSTATE_REFUSED,
+            "No load-balancer health information available. To enable it, run `lbctl "
+            "load-balancer set ... healthcheck=true`");
     }
     buffer_append_string(&text, json_is_object(health)
                                     ? "Backend health:\n"
@@ -137,7 +138,7 @@ static int print_info(struct ctl *ctl, json_t *state, json_t *traffic, struct lb
         return print_text(ctl, state, is_served ? traffic : NULL, error);
     }
     if (is_served && json_object_update(state, traffic) != 0) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     return format_record(ctl, state, error);
 }

@@ -39,7 +39,7 @@ static int add_port(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
                                                record_part_description(ctl), "protocol", words[2],
                                                "listen_port", words[3], "target_backend",
                                                split_names(words[4]))) != 0) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     return LBSTATE_OK;
 }

@@ -56,14 +56,14 @@ static int check_draining(const struct lbstate_load_balancer *lb, const char *na
             continue;
         }
         if (lb->backends[i].state == LBSTATE_BACKEND_STATE_ACTIVE) {
-            return ctl_fail(error, LBSTATE_REFUSED,
-                            "Backend \"%s\" is active. To drain it, run `lbctl load-balancer "
-                            "backend drain`",
-                            name);
+            return client_fail(error, LBSTATE_REFUSED,
+                               "Backend \"%s\" is active. To drain it, run `lbctl load-balancer "
+                               "backend drain`",
+                               name);
         }
         return LBSTATE_OK;
     }
-    return ctl_fail(error, LBSTATE_REFUSED, "Backend \"%s\" was removed", name);
+    return client_fail(error, LBSTATE_REFUSED, "Backend \"%s\" was removed", name);
 }
 
 static int take_load_balancer(struct waiter *waiter, const struct lbstate_load_balancer *lb,
@@ -72,7 +72,7 @@ static int take_load_balancer(struct waiter *waiter, const struct lbstate_load_b
     int rv = LBSTATE_OK;
 
     if (lb == NULL) {
-        return ctl_fail(error, LBSTATE_REFUSED, "The load balancer was deleted");
+        return client_fail(error, LBSTATE_REFUSED, "The load balancer was deleted");
     }
     for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(waiter->backends); i++) {
         rv = check_draining(lb, name_at(waiter, i), error);
@@ -166,8 +166,8 @@ static int time_out(const struct waiter *waiter, unsigned timeout_ms, struct lbs
     } else if (!waiter->is_held) {
         why = NO_HOLDER;
     }
-    return ctl_fail(error, LBSTATE_TIMEOUT, "Not drained after %u s. %.800s", timeout_ms / 1000,
-                    why);
+    return client_fail(error, LBSTATE_TIMEOUT, "Not drained after %u s. %.800s", timeout_ms / 1000,
+                       why);
 }
 
 static int follow(struct waiter *waiter, struct lbstate_watch *watch, struct lbstate_error *error)

@@ -69,7 +69,7 @@ int verb_network_list(struct ctl *ctl, struct lbstate_error *error)
     int rv;
 
     if (all && ctl->arguments->values[OPTION_PROJECT] != NULL) {
-        return ctl_fail(error, LBSTATE_INVALID, "Give either --project or --all-projects");
+        return client_fail(error, LBSTATE_INVALID, "Give either --project or --all-projects");
     }
     rv = list_filter(
         ctl, all ? "/1.0/networks?recursion=1&all-projects=true" : "/1.0/networks?recursion=1",
@@ -98,7 +98,7 @@ static int add_type(struct ctl *ctl, json_t *network, struct lbstate_error *erro
 
     return json_object_set_new(network, "type", json_string(type != NULL ? type : "")) == 0
                ? LBSTATE_OK
-               : ctl_no_memory(error);
+               : client_no_memory(error);
 }
 
 int verb_network_create(struct ctl *ctl, struct lbstate_error *error)
@@ -112,7 +112,7 @@ int verb_network_create(struct ctl *ctl, struct lbstate_error *error)
 static int check_managed(const json_t *network, struct lbstate_error *error)
 {
     if (json_is_false(json_object_get(network, "managed"))) {
-        return ctl_fail(error, LBSTATE_REFUSED, "Only managed networks can be modified");
+        return client_fail(error, LBSTATE_REFUSED, "Only managed networks can be modified");
     }
     return LBSTATE_OK;
 }

@@ -82,7 +82,7 @@ static int print_state(struct ctl *ctl, const json_t *state, struct lbstate_erro
     if (buffer_string(&text) != NULL) {
         (void)fputs(text.data, ctl->out);
     } else {
-        rv = ctl_no_memory(error);
+        rv = client_no_memory(error);
     }
     buffer_close(&text);
     return rv;

@@ -82,7 +82,7 @@ static int mark_current(json_t *projects, struct lbstate_error *error)
         }
     }
     free(current);
-    return ok ? LBSTATE_OK : ctl_no_memory(error);
+    return ok ? LBSTATE_OK : client_no_memory(error);
 }
 
 /* lbstate serves networks only; columns for the other features are only shown on request. */
@@ -168,7 +168,7 @@ static int path_of(struct ctl *ctl, const char *name, char **ret_path, struct lb
     }
     rv = asprintf(ret_path, "%s%s", path,
                   ctl->arguments->values[OPTION_FORCE] != NULL ? "?force=1" : "") < 0
-             ? ctl_no_memory(error)
+             ? client_no_memory(error)
              : LBSTATE_OK;
     free(path);
     return rv;

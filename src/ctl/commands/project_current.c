@@ -43,12 +43,12 @@ static int read_name(FILE *file, const char *path, char **ret_name, struct lbsta
     }
     if (ferror(file) || size == 0 || size > NAME_SIZE_MAX || memchr(text, '\0', size) != NULL ||
         memchr(text, '\n', size) != NULL || !utf8_valid(text, size)) {
-        return ctl_fail(
+        return client_fail(
             error, LBSTATE_INVALID,
             "The file %s doesn't contain the name of a project. Remove it, or use --project", path);
     }
     *ret_name = strndup(text, size);
-    return *ret_name != NULL ? LBSTATE_OK : ctl_no_memory(error);
+    return *ret_name != NULL ? LBSTATE_OK : client_no_memory(error);
 }
 
 static int read_file(const char *path, char **ret_name, struct lbstate_error *error)
@@ -61,8 +61,8 @@ static int read_file(const char *path, char **ret_name, struct lbstate_error *er
         return LBSTATE_OK;
     }
     if (file == NULL) {
-        return ctl_fail(error, errno == ENOMEM ? LBSTATE_NO_MEMORY : LBSTATE_INVALID,
-                        "%s: %s. Give --project", path, strerror(errno));
+        return client_fail(error, errno == ENOMEM ? LBSTATE_NO_MEMORY : LBSTATE_INVALID,
+                           "%s: %s. Give --project", path, strerror(errno));
     }
     rv = read_name(file, path, ret_name, error);
     fclose(file);
@@ -78,12 +78,12 @@ int project_current(char **ret_name, struct lbstate_error *error)
     *ret_name = NULL;
     if (name != NULL && name[0] != '\0') {
         *ret_name = strdup(name);
-        return *ret_name != NULL ? LBSTATE_OK : ctl_no_memory(error);
+        return *ret_name != NULL ? LBSTATE_OK : client_no_memory(error);
     }
     if (append_config_home(&path)) {
         buffer_append_string(&path, "/lbctl/project");
         rv = buffer_string(&path) != NULL ? read_file(path.data, ret_name, error)
-                                          : ctl_no_memory(error);
+                                          : client_no_memory(error);
     }
     buffer_close(&path);
     return rv;
@@ -134,10 +134,10 @@ static int write_file(char *path, const char *name, struct lbstate_error *error)
 
     buffer_printf(&new_path, "%s.%ld", path, (long)getpid());
     if (buffer_string(&new_path) == NULL) {
-        rv = ctl_no_memory(error);
+        rv = client_no_memory(error);
     } else if (!make_folders(path) || !put_line(new_path.data, name) ||
                rename(new_path.data, path) != 0) {
-        rv = ctl_fail(error, LBSTATE_REFUSED, "%s: %s", path, strerror(errno));
+        rv = client_fail(error, LBSTATE_REFUSED, "%s: %s", path, strerror(errno));
         unlink(new_path.data);
     }
     buffer_close(&new_path);
@@ -165,12 +165,14 @@ int verb_project_switch(struct ctl *ctl, struct lbstate_error *error)
     free(etag);
     if (!append_config_home(&file)) {
         buffer_close(&file);
-        return ctl_fail(error, LBSTATE_INVALID,
-                        "The choice can't be saved, because neither $XDG_CONFIG_HOME nor $HOME is "
-                        "set. Set $LBSTATE_PROJECT instead");
+        return client_fail(
+            error, LBSTATE_INVALID,
+            "The choice can't be saved, because neither $XDG_CONFIG_HOME nor $HOME is "
+            "set. Set $LBSTATE_PROJECT instead");
     }
     buffer_append_string(&file, "/lbctl/project");
-    rv = buffer_string(&file) != NULL ? write_file(file.data, name, error) : ctl_no_memory(error);
+    rv =
+        buffer_string(&file) != NULL ? write_file(file.data, name, error) : client_no_memory(error);
     buffer_close(&file);
     return rv;
 }

@@ -95,7 +95,7 @@ static int print_resources(struct ctl *ctl, const json_t *state, struct lbstate_
     {
         if (!add_resource(&table, resource, usage)) {
             table_close(&table);
-            return ctl_no_memory(error);
+            return client_no_memory(error);
         }
     }
     return format_table(ctl, &table, error);

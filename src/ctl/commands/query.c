@@ -21,18 +21,18 @@ static bool is_method(const char *method)
 static int check(const struct arguments *arguments, const char *method, struct lbstate_error *error)
 {
     if (!is_method(method)) {
-        return ctl_fail(error, LBSTATE_INVALID,
-                        "--request must be GET, POST, PUT, PATCH or DELETE, not \"%s\"", method);
+        return client_fail(error, LBSTATE_INVALID,
+                           "--request must be GET, POST, PUT, PATCH or DELETE, not \"%s\"", method);
     }
     if (arguments->words[0][0] != '/') {
-        return ctl_fail(error, LBSTATE_INVALID, "The path must start with /");
+        return client_fail(error, LBSTATE_INVALID, "The path must start with /");
     }
     if (arguments->values[OPTION_PROJECT] != NULL) {
-        return ctl_fail(error, LBSTATE_INVALID,
-                        "Add ?project=NAME to the path instead of --project");
+        return client_fail(error, LBSTATE_INVALID,
+                           "Add ?project=NAME to the path instead of --project");
     }
     if (arguments->values[OPTION_DATA] != NULL && arguments->values[OPTION_DATA_FILE] != NULL) {
-        return ctl_fail(error, LBSTATE_INVALID, "Give either --data or --data-file");
+        return client_fail(error, LBSTATE_INVALID, "Give either --data or --data-file");
     }
     return LBSTATE_OK;
 }
@@ -48,12 +48,12 @@ static int read_data(struct ctl *ctl, char **ret_data, struct lbstate_error *err
 
     if (path == NULL) {
         *ret_data = data != NULL ? strdup(data) : NULL;
-        return data != NULL && *ret_data == NULL ? ctl_no_memory(error) : LBSTATE_OK;
+        return data != NULL && *ret_data == NULL ? client_no_memory(error) : LBSTATE_OK;
     }
     if (strcmp(path, "-") != 0) {
         file.in = fopen(path, "re");
         if (file.in == NULL) {
-            return ctl_fail(error, LBSTATE_INVALID, "Can't read %s: %s", path, strerror(errno));
+            return client_fail(error, LBSTATE_INVALID, "Can't read %s: %s", path, strerror(errno));
         }
     }
     rv = ctl_read_input(&file, LBSTATE_BODY_SIZE_MAX, ret_data, &size, error);
@@ -69,8 +69,8 @@ static int check_data(const char *data, struct lbstate_error *error)
     json_t *value = json_loads(data, JSON_DECODE_ANY, &json_error);
 
     if (value == NULL) {
-        return ctl_fail(error, LBSTATE_INVALID, "The data isn't JSON: line %d: %s", json_error.line,
-                        json_error.text);
+        return client_fail(error, LBSTATE_INVALID, "The data isn't JSON: line %d: %s",
+                           json_error.line, json_error.text);
     }
     json_decref(value);
     return LBSTATE_OK;
@@ -89,7 +89,7 @@ static int print_answer(struct ctl *ctl, const struct lbstate_response *response
         return format_lines(ctl, response->metadata, error);
     }
     if (value == NULL) {
-        return ctl_fail(error, LBSTATE_PROTOCOL, "The answer isn't JSON: %s", json_error.text);
+        return client_fail(error, LBSTATE_PROTOCOL, "The answer isn't JSON: %s", json_error.text);
     }
     if (ctl->arguments->format == FORMAT_JSON) {
         rv = format_json(ctl->out, value, error);

@@ -13,18 +13,18 @@ int record_decode(const struct lbstate_response *response, json_type type, json_
                                JSON_DECODE_ANY | JSON_ALLOW_NUL, &json_error);
 
     if (value == NULL) {
-        return ctl_fail(error, LBSTATE_PROTOCOL, "The answer isn't JSON: %s", json_error.text);
+        return client_fail(error, LBSTATE_PROTOCOL, "The answer isn't JSON: %s", json_error.text);
     }
     if (type == JSON_ARRAY && json_is_null(value)) {
         value = json_array();
         if (value == NULL) {
-            return ctl_no_memory(error);
+            return client_no_memory(error);
         }
     }
     if (json_typeof(value) != type) {
         json_decref(value);
-        return ctl_fail(error, LBSTATE_PROTOCOL, "The answer isn't a JSON %s",
-                        type == JSON_ARRAY ? "list" : "record");
+        return client_fail(error, LBSTATE_PROTOCOL, "The answer isn't a JSON %s",
+                           type == JSON_ARRAY ? "list" : "record");
     }
     *ret_value = value;
     return LBSTATE_OK;
@@ -42,7 +42,7 @@ int record_decode_list(const struct lbstate_response *response, json_t **ret_rec
     for (size_t i = 0; i < json_array_size(records); i++) {
         if (!json_is_object(json_array_get(records, i))) {
             json_decref(records);
-            return ctl_fail(error, LBSTATE_PROTOCOL, "The answer isn't a list of records");
+            return client_fail(error, LBSTATE_PROTOCOL, "The answer isn't a list of records");
         }
     }
     *ret_records = records;
@@ -61,7 +61,7 @@ int record_read(struct ctl *ctl, const char *project, const char *path,
         request.path = buffer_string(&local);
     }
     rv = request.path != NULL ? lbstate_call(ctl->client, &request, ret_response, error)
-                              : ctl_no_memory(error);
+                              : client_no_memory(error);
     buffer_close(&local);
     return rv;
 }
@@ -171,7 +171,7 @@ int record_send(struct ctl *ctl, const char *method, const char *path, const jso
     if (record != NULL) {
         body = record_text(record);
         if (body == NULL) {
-            return ctl_no_memory(error);
+            return client_no_memory(error);
         }
     }
     request.body = body;
@@ -212,7 +212,7 @@ int record_delete_each(struct ctl *ctl, size_t first, record_path_of make_path, 
 
     for (size_t i = first; i < arguments->n_words; i++) {
         if (arguments->words[i][0] == '\0') {
-            return ctl_fail(error, LBSTATE_INVALID, "A name is empty");
+            return client_fail(error, LBSTATE_INVALID, "A name is empty");
         }
     }
     if (arguments->n_words == first + 1) {
@@ -221,7 +221,7 @@ int record_delete_each(struct ctl *ctl, size_t first, record_path_of make_path, 
     for (size_t i = first; i < arguments->n_words; i++) {
         const char *name = arguments->words[i];
 
-        rv = is_hopeless(rv) ? ctl_fail(error, (enum lbstate_code)rv, "Not attempted")
+        rv = is_hopeless(rv) ? client_fail(error, (enum lbstate_code)rv, "Not attempted")
                              : delete_one(ctl, make_path, kind, name, error);
         if (rv != LBSTATE_OK) {
             fflush(ctl->out);
@@ -247,7 +247,7 @@ int record_rename(struct ctl *ctl, record_path make_path, const char *kind,
         return rv;
     }
     body = json_pack("{s:s}", "name", ctl->arguments->words[1]);
-    rv = body != NULL ? record_send(ctl, "POST", path, body, NULL, error) : ctl_no_memory(error);
+    rv = body != NULL ? record_send(ctl, "POST", path, body, NULL, error) : client_no_memory(error);
     json_decref(body);
     free(path);
     if (rv != LBSTATE_OK) {
@@ -256,7 +256,7 @@ int record_rename(struct ctl *ctl, record_path make_path, const char *kind,
     buffer_printf(&message, "%s%s renamed to ", kind, ctl->arguments->words[0]);
     rv = buffer_string(&message) != NULL
              ? format_done(ctl, message.data, ctl->arguments->words[1], "", error)
-             : ctl_no_memory(error);
+             : client_no_memory(error);
     buffer_close(&message);
     return rv;
 }
@@ -269,7 +269,7 @@ static int show_key(struct ctl *ctl, const json_t *record, const char *key,
         json_object_get(is_property ? record : json_object_get(record, "config"), key);
 
     if (value == NULL && is_property) {
-        return ctl_fail(error, LBSTATE_REFUSED, "The property \"%s\" does not exist", key);
+        return client_fail(error, LBSTATE_REFUSED, "The property \"%s\" does not exist", key);
     }
     if (value == NULL) {
         return LBSTATE_OK;

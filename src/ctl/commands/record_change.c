@@ -50,7 +50,7 @@ static int modify_once(struct ctl *ctl, const char *path, record_change change,
     if (rv == LBSTATE_OK) {
         writable = record_writable(record);
         rv = writable != NULL ? record_send(ctl, "PUT", path, writable, etag, error)
-                              : ctl_no_memory(error);
+                              : client_no_memory(error);
         json_decref(writable);
     }
     json_decref(record);
@@ -89,9 +89,10 @@ int record_modify(struct ctl *ctl, record_path make_path, record_change change,
     }
     free(path);
     if (is_changed_by_others(rv, error)) {
-        return ctl_fail(error, LBSTATE_REFUSED,
-                        "Nothing was changed, because other clients keep changing this record. Try "
-                        "again, or allow more time with --timeout");
+        return client_fail(
+            error, LBSTATE_REFUSED,
+            "Nothing was changed, because other clients keep changing this record. Try "
+            "again, or allow more time with --timeout");
     }
     return rv;
 }
@@ -113,13 +114,13 @@ static int set_property(json_t *record, const char *name, size_t size, const cha
         if (strlen(member) == size && memcmp(member, name, size) == 0) {
             return json_object_set_new(record, member, json_string(value)) == 0
                        ? LBSTATE_OK
-                       : ctl_no_memory(error);
+                       : client_no_memory(error);
         }
         snprintf(names + used, sizeof names - used, "%s%s", used == 0 ? "" : ", ", member);
     }
-    return ctl_fail(error, LBSTATE_INVALID,
-                    "The property \"%.*s\" can't be changed. These can be: %s", (int)size, name,
-                    names);
+    return client_fail(error, LBSTATE_INVALID,
+                       "The property \"%.*s\" can't be changed. These can be: %s", (int)size, name,
+                       names);
 }
 
 /* Sets members of the record itself. */
@@ -136,8 +137,8 @@ static int set_properties(struct ctl *ctl, json_t *record, size_t first,
     for (size_t i = first; i < a->n_words && rv == LBSTATE_OK; i++) {
         const char *equals = strchr(a->words[i], '=');
 
-        rv = equals == NULL ? ctl_fail(error, LBSTATE_INVALID, "\"%s\" isn't of the form key=value",
-                                       a->words[i])
+        rv = equals == NULL ? client_fail(error, LBSTATE_INVALID,
+                                          "\"%s\" isn't of the form key=value", a->words[i])
                             : set_property(record, a->words[i], (size_t)(equals - a->words[i]),
                                            equals + 1, error);
     }
@@ -154,7 +155,7 @@ int record_set(struct ctl *ctl, json_t *record, size_t first, struct lbstate_err
     if (!json_is_object(config)) {
         config = json_object();
         if (json_object_set_new(record, "config", config) != 0) {
-            return ctl_no_memory(error);
+            return client_no_memory(error);
         }
     }
     return arguments_apply_pairs(ctl->arguments, first, true, config, error);

@@ -51,7 +51,7 @@ int record_input_read(struct ctl *ctl, const char *file, const struct file_kind 
     /* Null is rather a missing key (yq prints null then) than the wish to empty the record, which is
      * what Incus would do. */
     if (rv == LBSTATE_OK && json_is_null(input.json)) {
-        rv = ctl_fail(error, LBSTATE_INVALID, RECORD_INPUT_EMPTY);
+        rv = client_fail(error, LBSTATE_INVALID, RECORD_INPUT_EMPTY);
     }
     if (rv == LBSTATE_OK && input.json != NULL) {
         rv = fields_check(&input, kind->fields, NULL, error);
@@ -89,7 +89,7 @@ static int add_field(const struct input *input, const char *path, json_t *value,
     if (json_object_set_new(body, field->name, copy) != 0 ||
         (value != NULL && field->type == FIELD_TEXT_MAP && json_object_update(copy, value) != 0) ||
         (value != NULL && field->type == FIELD_TEXT_LIST && json_array_extend(copy, value) != 0)) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     for (size_t i = 0;
          field->type == FIELD_RECORD_LIST && rv == LBSTATE_OK && i < json_array_size(value); i++) {
@@ -99,7 +99,7 @@ static int add_field(const struct input *input, const char *path, json_t *value,
         rv = json_array_append_new(copy, json_object()) == 0
                  ? fill(input, inner, json_array_get(value, i), field->fields,
                         json_array_get(copy, i), error)
-                 : ctl_no_memory(error);
+                 : client_no_memory(error);
     }
     return rv;
 }
@@ -132,7 +132,7 @@ int record_input_body(const struct input *input, const struct file_kind *kind, j
 {
     json_t *body = json_object();
     int rv = body != NULL ? fill(input, "", input->json, kind->fields, body, error)
-                          : ctl_no_memory(error);
+                          : client_no_memory(error);
 
     if (rv != LBSTATE_OK) {
         json_decref(body);

@@ -46,11 +46,11 @@ int record_ports_remove(struct ctl *ctl, json_t *record, struct lbstate_error *e
         }
     }
     if (n_removed == 0) {
-        return ctl_fail(error, LBSTATE_REFUSED, "No matching port(s) found");
+        return client_fail(error, LBSTATE_REFUSED, "No matching port(s) found");
     }
     if (n_removed > 1 && ctl->arguments->values[OPTION_FORCE] == NULL) {
-        return ctl_fail(error, LBSTATE_REFUSED,
-                        "Multiple ports match. Use --force to remove them all");
+        return client_fail(error, LBSTATE_REFUSED,
+                           "Multiple ports match. Use --force to remove them all");
     }
     return LBSTATE_OK;
 }

@@ -30,10 +30,10 @@ static int make_body(struct ctl *ctl, json_t **ret_body, struct lbstate_error *e
     query = json_stringn(text != NULL ? text : word, size);
     free(text);
     if (query == NULL) {
-        return ctl_fail(error, LBSTATE_INVALID, "The SQL isn't valid UTF-8");
+        return client_fail(error, LBSTATE_INVALID, "The SQL isn't valid UTF-8");
     }
     *ret_body = json_pack("{s:s, s:o}", "database", "global", "query", query);
-    return *ret_body != NULL ? LBSTATE_OK : ctl_no_memory(error);
+    return *ret_body != NULL ? LBSTATE_OK : client_no_memory(error);
 }
 
 /* CSV has an empty text for NULL; the formats for people have the word NULL. */
@@ -118,10 +118,10 @@ static int print_rows(struct ctl *ctl, const json_t *result, struct lbstate_erro
             rv = format_table(ctl, &table, error);
         } else {
             table_close(&table);
-            rv = ctl_no_memory(error);
+            rv = client_no_memory(error);
         }
     } else {
-        rv = ctl_no_memory(error);
+        rv = client_no_memory(error);
     }
     for (size_t i = 0; cells != NULL && i < n_columns; i++) {
         buffer_close(&cells[i]);
@@ -140,7 +140,7 @@ static int print_result(struct ctl *ctl, const json_t *result, struct lbstate_er
         return LBSTATE_OK;
     }
     if (!is_select(result)) {
-        return ctl_fail(error, LBSTATE_PROTOCOL, "The answer isn't the result of a query");
+        return client_fail(error, LBSTATE_PROTOCOL, "The answer isn't the result of a query");
     }
     return print_rows(ctl, result, error);
 }
@@ -183,13 +183,13 @@ static int run_query(struct ctl *ctl, struct lbstate_error *error)
     text = record_text(body);
     json_decref(body);
     if (text == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     request.body = text;
     rv = lbstate_call(ctl->client, &request, &response, error);
     free(text);
     if (rv == LBSTATE_UNKNOWN_OUTCOME && error->http_status == 0) {
-        return ctl_fail(
+        return client_fail(
             error, LBSTATE_UNKNOWN_OUTCOME,
             "No answer in time, or the connection broke. A query was stopped and changed nothing; "
             "to wait longer, use --timeout. Other statements may have been applied");
@@ -250,7 +250,7 @@ static int print_text(struct dump *dump, size_t size)
     }
     if (text == NULL) {
         buffer_close(&buffer);
-        return ctl_fail(&dump->error, LBSTATE_PROTOCOL, "The answer isn't a dump");
+        return client_fail(&dump->error, LBSTATE_PROTOCOL, "The answer isn't a dump");
     }
     buffer_reset(&buffer);
     if (ctl_is_terminal(out)) {
@@ -267,10 +267,10 @@ static int print_text(struct dump *dump, size_t size)
     dump->n_lines -= size;
     dump->n_printable = 0;
     if (ferror(out)) {
-        return ctl_fail(&dump->error, LBSTATE_PROTOCOL, "Can't write the output: %s",
-                        strerror(errno));
+        return client_fail(&dump->error, LBSTATE_PROTOCOL, "Can't write the output: %s",
+                           strerror(errno));
     }
-    return ok ? LBSTATE_OK : ctl_no_memory(&dump->error);
+    return ok ? LBSTATE_OK : client_no_memory(&dump->error);
 }
 
 /* Finds the ends of lines, and the end of the string. */
@@ -305,7 +305,7 @@ static bool take_dump(void *data, const char *bytes, size_t size)
 
     buffer_append(text, bytes, size);
     if (buffer_failed(text)) {
-        ctl_no_memory(&dump->error);
+        client_no_memory(&dump->error);
         return false;
     }
     if (dump->place == BEFORE_TEXT) {
@@ -327,7 +327,7 @@ static int print_dump(struct ctl *ctl, const char *path, struct lbstate_error *e
     int rv = client_stream(ctl->client, path, take_dump, &dump, error);
 
     if (rv == LBSTATE_OK && dump.place != BEHIND_TEXT) {
-        rv = ctl_fail(error, LBSTATE_PROTOCOL, "The answer isn't a dump");
+        rv = client_fail(error, LBSTATE_PROTOCOL, "The answer isn't a dump");
     } else if (rv == LBSTATE_OK) {
         (void)print_text(&dump, dump.n_scanned);
     }

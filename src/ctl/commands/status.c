@@ -60,7 +60,7 @@ static int add_own_view(struct ctl *ctl, json_t *members, struct lbstate_error *
 
             if (strcmp(member_text(member, "name"), member_text(other, "server_name")) == 0 &&
                 json_object_set_new(member, "online", json_boolean(answers)) != 0) {
-                rv = ctl_no_memory(error);
+                rv = client_no_memory(error);
             }
         }
     }
@@ -124,7 +124,7 @@ static int print_members(struct ctl *ctl, const json_t *members, struct lbstate_
         snprintf(held, sizeof held, "%" JSON_INTEGER_FORMAT, integer_of(member, "held_addresses"));
         if (!table_add(&table, (const char *const[]){name_of(member), state, lease, held})) {
             table_close(&table);
-            return ctl_no_memory(error);
+            return client_no_memory(error);
         }
     }
     return format_table(ctl, &table, error);
@@ -242,7 +242,7 @@ static int print_traffic(struct ctl *ctl, const json_t *status, struct lbstate_e
     }
     if (has_failed) {
         buffer_close(&text);
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     return traffic_text_print(ctl, &text, error);
 }

@@ -55,7 +55,7 @@ int traffic_text_print(struct ctl *ctl, struct buffer *text, struct lbstate_erro
     if (buffer_string(text) != NULL) {
         fputs(text->data, ctl->out);
     } else {
-        rv = ctl_no_memory(error);
+        rv = client_no_memory(error);
     }
     buffer_close(text);
     return rv;

@@ -24,7 +24,7 @@ int verb_version_show(struct ctl *ctl, struct lbstate_error *error)
     json_decref(server);
     free(etag);
     if (versions == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     rv = format_record(ctl, versions, error);
     json_decref(versions);

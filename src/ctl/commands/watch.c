@@ -32,8 +32,8 @@ static int parse_since(const char *text, int64_t *ret_since, struct lbstate_erro
     size_t n_digits = strspn(text, "0123456789");
 
     if (n_digits == 0 || n_digits > 18 || text[n_digits] != '\0') {
-        return ctl_fail(error, LBSTATE_INVALID, "--since must be a revision, or 0, not \"%s\"",
-                        text);
+        return client_fail(error, LBSTATE_INVALID, "--since must be a revision, or 0, not \"%s\"",
+                           text);
     }
     *ret_since = strtoll(text, NULL, 10);
     return LBSTATE_OK;
@@ -53,10 +53,10 @@ static int parse_kinds(const char *text, unsigned *ret_kinds, struct lbstate_err
             name = lbstate_kind_name((enum lbstate_kind)++ kind);
         } while (name != NULL && (strlen(name) != size || memcmp(name, word, size) != 0));
         if (name == NULL) {
-            return ctl_fail(error, LBSTATE_INVALID,
-                            "--kind must be project, network, load-balancer, forward, holder or "
-                            "health, or several with commas, not \"%s\"",
-                            text);
+            return client_fail(error, LBSTATE_INVALID,
+                               "--kind must be project, network, load-balancer, forward, holder or "
+                               "health, or several with commas, not \"%s\"",
+                               text);
         }
         kinds |= 1U << kind;
         word += size;
@@ -74,13 +74,13 @@ static int read_options(const struct ctl *ctl, struct lbstate_watch_options *opt
     int rv = LBSTATE_OK;
 
     if (arguments->format != FORMAT_DEFAULT && arguments->format != FORMAT_JSON) {
-        return ctl_fail(error, LBSTATE_INVALID, "The only --format of watch is json");
+        return client_fail(error, LBSTATE_INVALID, "The only --format of watch is json");
     }
     if (values[OPTION_HISTORY] != NULL && values[OPTION_SINCE] == NULL) {
-        return ctl_fail(error, LBSTATE_INVALID, "--history needs --since");
+        return client_fail(error, LBSTATE_INVALID, "--history needs --since");
     }
     if (values[OPTION_ALL_PROJECTS] != NULL && values[OPTION_PROJECT] != NULL) {
-        return ctl_fail(error, LBSTATE_INVALID, "Give either --project or --all-projects");
+        return client_fail(error, LBSTATE_INVALID, "Give either --project or --all-projects");
     }
     *options = (struct lbstate_watch_options){
         .since = LBSTATE_WATCH_NOW,
@@ -165,7 +165,7 @@ static int print_text(FILE *out, int64_t revision, const struct lbstate_change *
         append_health(&line, change->record.health);
     }
     if (buffer_string(&line) == NULL) {
-        rv = ctl_no_memory(error);
+        rv = client_no_memory(error);
     } else {
         fprintf(out, "%s\n", line.data);
     }

@@ -12,14 +12,14 @@ static int check_options(const struct apply *apply, struct lbstate_error *error)
     const enum format format = apply->ctl->arguments->format;
 
     if (format != FORMAT_DEFAULT && format != FORMAT_JSON && format != FORMAT_YAML) {
-        return ctl_fail(error, LBSTATE_INVALID, "--format must be json or yaml");
+        return client_fail(error, LBSTATE_INVALID, "--format must be json or yaml");
     }
     if (apply->set != NULL && apply->set[0] == '\0') {
-        return ctl_fail(error, LBSTATE_INVALID, "The name after --set is empty");
+        return client_fail(error, LBSTATE_INVALID, "The name after --set is empty");
     }
     if (apply->prunes && apply->set == NULL) {
-        return ctl_fail(error, LBSTATE_INVALID,
-                        "--prune needs --set NAME: it deletes only records of that set");
+        return client_fail(error, LBSTATE_INVALID,
+                           "--prune needs --set NAME: it deletes only records of that set");
     }
     return LBSTATE_OK;
 }
@@ -58,8 +58,8 @@ static int make_plan(struct apply *apply, struct lbstate_error *error)
         if (rv != LBSTATE_OK) {
             ctl_print_error(apply->ctl, NULL, error);
         }
-        return ctl_fail(error, LBSTATE_REFUSED, "%zu %s found. Nothing was changed", n_faults,
-                        n_faults == 1 ? "error was" : "errors were");
+        return client_fail(error, LBSTATE_REFUSED, "%zu %s found. Nothing was changed", n_faults,
+                           n_faults == 1 ? "error was" : "errors were");
     }
     for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
         rv = apply_warn(apply, &apply->steps[i], error);
@@ -88,13 +88,13 @@ static void explain_failure(const struct apply *apply, struct lbstate_error *err
         n_done += apply->steps[i].is_done;
     }
     if (n_done > 0) {
-        ctl_fail(error, cause.code, "%.800s. %zu of %zu changes were made%s", cause.message, n_done,
-                 apply->n_steps, repeat);
+        client_fail(error, cause.code, "%.800s. %zu of %zu changes were made%s", cause.message,
+                    n_done, apply->n_steps, repeat);
     } else if (cause.code == LBSTATE_UNKNOWN_OUTCOME) {
-        ctl_fail(error, cause.code, "%.800s%s", cause.message, repeat);
+        client_fail(error, cause.code, "%.800s%s", cause.message, repeat);
     } else if (cause.http_status != 503) { /* Its hint says the same. */
-        ctl_fail(error, cause.code, "%.800s. Nothing was changed%s", cause.message,
-                 cause.http_status == 412 ? repeat : "");
+        client_fail(error, cause.code, "%.800s. Nothing was changed%s", cause.message,
+                    cause.http_status == 412 ? repeat : "");
     }
 }
 
@@ -163,7 +163,7 @@ static int run_verb(struct ctl *ctl, bool is_dry_run, bool *ret_differs,
 
     if (rv == LBSTATE_OK && (apply.files == NULL || apply.places == NULL || apply.faults == NULL ||
                              apply.warnings == NULL)) {
-        rv = ctl_no_memory(error);
+        rv = client_no_memory(error);
     }
     if (rv == LBSTATE_OK && apply.project == NULL) {
         rv = project_current(&current, error);

@@ -41,7 +41,7 @@ static int add_file(struct apply *apply, const char *path, struct lbstate_error 
 {
     return json_array_append_new(apply->files, json_string_nocheck(path)) == 0
                ? LBSTATE_OK
-               : ctl_no_memory(error);
+               : client_no_memory(error);
 }
 
 static int add_directory(struct apply *apply, const char *path, size_t depth,
@@ -76,9 +76,10 @@ static int add_directory(struct apply *apply, const char *path, size_t depth,
     int n;
 
     if (depth > APPLY_DEPTH_MAX) {
-        return ctl_fail(error, LBSTATE_REFUSED,
-                        "%s is more than %d directories deep. Does a link lead back to a parent?",
-                        path, APPLY_DEPTH_MAX);
+        return client_fail(
+            error, LBSTATE_REFUSED,
+            "%s is more than %d directories deep. Does a link lead back to a parent?", path,
+            APPLY_DEPTH_MAX);
     }
     n = scandir(path, &entries, is_visible, compare_names);
     if (n < 0) {
@@ -89,7 +90,7 @@ static int add_directory(struct apply *apply, const char *path, size_t depth,
             buffer_reset(&inner);
             buffer_printf(&inner, "%s%s%s", path, slash, entries[i]->d_name);
             rv = buffer_string(&inner) != NULL ? add_entry(apply, inner.data, depth, error)
-                                               : ctl_no_memory(error);
+                                               : client_no_memory(error);
         }
         free(entries[i]);
     }

@@ -31,8 +31,8 @@ int apply_add_step(struct apply *apply, struct step *step, struct lbstate_error 
 {
     if (apply->n_steps == APPLY_RECORDS_MAX) {
         step_close(step);
-        return ctl_fail(error, LBSTATE_REFUSED, "There are more than %d records",
-                        APPLY_RECORDS_MAX);
+        return client_fail(error, LBSTATE_REFUSED, "There are more than %d records",
+                           APPLY_RECORDS_MAX);
     }
     if (apply->n_steps == apply->capacity) {
         size_t capacity = 2 * apply->capacity + 16;
@@ -40,7 +40,7 @@ int apply_add_step(struct apply *apply, struct step *step, struct lbstate_error 
 
         if (steps == NULL) {
             step_close(step);
-            return ctl_no_memory(error);
+            return client_no_memory(error);
         }
         apply->steps = steps;
         apply->capacity = capacity;
@@ -71,14 +71,14 @@ int apply_claim(struct apply *apply, const struct step *step, bool *ret_is_new,
     buffer_printf(&place, "%s:%zu", step->input.file, step->input.line);
     if (apply_key(&key, step->kind, step_project(step), step->network, step->name) == NULL ||
         buffer_string(&place) == NULL) {
-        rv = ctl_no_memory(error);
+        rv = client_no_memory(error);
     } else if ((other = json_object_get(apply->places, key.data)) != NULL) {
         rv = apply_fault_in(apply, &step->input, "", error, "%s is also %s%s", key.data,
                             json_is_string(other) ? "at " : "to be pruned",
                             json_is_string(other) ? json_string_value(other) : "");
     } else if (json_object_set_new_nocheck(apply->places, key.data,
                                            json_string_nocheck(place.data)) != 0) {
-        rv = ctl_no_memory(error);
+        rv = client_no_memory(error);
     }
     *ret_is_new = other == NULL;
     buffer_close(&place);
@@ -130,7 +130,7 @@ static int sort(struct apply *apply, size_t (*rank)(const struct step *),
     size_t next[N_RANKS + 1] = {0};
 
     if (sorted == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     for (size_t i = 0; i < apply->n_steps; i++) {
         next[rank(&apply->steps[i]) + 1]++;
@@ -172,7 +172,7 @@ static int claim_in_default(struct apply *apply, struct step *step, struct lbsta
     int rv = LBSTATE_OK;
 
     if (apply_key(&key, step->kind, step->project, step->network, step->name) == NULL) {
-        rv = ctl_no_memory(error);
+        rv = client_no_memory(error);
     } else if (json_object_del(apply->places, key.data) == 0) {
         rv = apply_claim(apply, step, &is_new, error);
     }
@@ -279,7 +279,7 @@ static int report_refused(struct apply *apply, struct lbstate_error *error)
     const size_t n_faults = json_array_size(apply->faults);
     json_t *missing = json_object();
     struct buffer key = {0};
-    int rv = missing != NULL ? LBSTATE_OK : ctl_no_memory(error);
+    int rv = missing != NULL ? LBSTATE_OK : client_no_memory(error);
 
     qsort(apply->steps, apply->n_steps, sizeof *apply->steps, compare_places);
     for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
@@ -289,7 +289,7 @@ static int report_refused(struct apply *apply, struct lbstate_error *error)
             json_object_set_new_nocheck(
                 missing, apply_key(&key, step->kind, step_project(step), NULL, step->name),
                 json_null()) != 0) {
-            rv = ctl_no_memory(error);
+            rv = client_no_memory(error);
         }
     }
     /* If networks name each other as uplinks, the first pass omits all of them. */

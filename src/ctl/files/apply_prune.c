@@ -31,7 +31,7 @@ static int fetch(struct apply *apply, const char *version, const char *collectio
     request.path = buffer_string(&target);
     rv = request.path != NULL
              ? client_call(apply->ctl->client, &request, false, &response, &problem)
-             : ctl_no_memory(&problem.error);
+             : client_no_memory(&problem.error);
     buffer_close(&target);
     if (rv != LBSTATE_OK) {
         *error = problem.error;
@@ -52,8 +52,8 @@ int apply_check_set(struct apply *apply, struct lbstate_error *error)
         const struct lbstate_error cause = *error;
         const char *colon = strstr(cause.message, ": ");
 
-        return ctl_fail(error, LBSTATE_INVALID, "--set: %s",
-                        colon != NULL ? colon + 2 : cause.message);
+        return client_fail(error, LBSTATE_INVALID, "--set: %s",
+                           colon != NULL ? colon + 2 : cause.message);
     }
     return rv;
 }
@@ -117,7 +117,7 @@ static int add_delete(struct apply *apply, const json_t *item, const char *scope
         !copy_if(true, item, "name", &step.name) ||
         apply_key(key, step.kind, step.project, step.network, step.name) == NULL) {
         step_close(&step);
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     if (json_object_get(apply->places, key->data) != NULL) {
         step_close(&step);
@@ -125,7 +125,7 @@ static int add_delete(struct apply *apply, const json_t *item, const char *scope
     }
     if (json_object_set_new_nocheck(apply->places, key->data, json_null()) != 0) {
         step_close(&step);
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     return apply_add_step(apply, &step, error);
 }
@@ -135,14 +135,14 @@ static int check_parent(struct apply *apply, const struct step *step, const char
                         const char *key, struct lbstate_error *error)
 {
     if (key == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     if (!json_is_null(json_object_get(apply->places, key))) {
         return LBSTATE_OK;
     }
     apply->may_lack_parents = true;
     if (json_object_set_new_nocheck(apply->places, key, json_false()) != 0) { /* Once is enough. */
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     return apply_fault_in(apply, &step->input, field, error,
                           "--prune would delete %s, because the files lack it", key);
@@ -243,7 +243,7 @@ int apply_accept_emptied(struct apply *apply, struct lbstate_error *error)
 {
     json_t *n_deleted = json_object(); /* Of the users of each record, by its key. */
     struct buffer key = {0};
-    int rv = n_deleted != NULL ? LBSTATE_OK : ctl_no_memory(error);
+    int rv = n_deleted != NULL ? LBSTATE_OK : client_no_memory(error);
 
     for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
         struct step *step = &apply->steps[i];
@@ -258,7 +258,7 @@ int apply_accept_emptied(struct apply *apply, struct lbstate_error *error)
         }
         if (buffer_failed(&key) ||
             (step->action == STEP_DELETES && !count_user(n_deleted, step, &key))) {
-            rv = ctl_no_memory(error);
+            rv = client_no_memory(error);
         }
     }
     json_decref(n_deleted);

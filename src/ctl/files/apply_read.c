@@ -27,7 +27,7 @@ static int refuse_kind(struct apply *apply, const struct input *input, struct lb
         buffer_append_string(&kinds, file_kinds[i].name);
     }
     if (buffer_string(&kinds) == NULL) {
-        rv = ctl_no_memory(error);
+        rv = client_no_memory(error);
     } else if (name[0] == '\0') {
         rv = apply_fault_in(apply, input, "kind", error, "Missing; expected %s. " USE_IMPORT,
                             kinds.data);
@@ -73,7 +73,7 @@ static int check_fields(struct apply *apply, struct step *step, struct lbstate_e
     int verdict;
 
     if (unknown == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     list_fields(&file_kinds[step->kind], fields);
     verdict = fields_check(&step->input, fields, unknown, &fault);
@@ -84,7 +84,7 @@ static int check_fields(struct apply *apply, struct step *step, struct lbstate_e
     if (rv != LBSTATE_OK || verdict == LBSTATE_OK) {
         return rv;
     }
-    return verdict == LBSTATE_NO_MEMORY ? ctl_no_memory(error)
+    return verdict == LBSTATE_NO_MEMORY ? client_no_memory(error)
                                         : apply_fault(apply, error, "%s", fault.message);
 }
 
@@ -100,7 +100,7 @@ static int read_name(struct apply *apply, const struct step *step, const char *f
                               name == NULL ? "Missing" : "Empty");
     }
     *ret_name = strdup(name);
-    return *ret_name != NULL ? LBSTATE_OK : ctl_no_memory(error);
+    return *ret_name != NULL ? LBSTATE_OK : client_no_memory(error);
 }
 
 /* Gives STEP the spelling of its listen address that the daemon uses. The daemon refuses text that
@@ -129,7 +129,7 @@ static int respell_address(struct apply *apply, struct step *step, struct lbstat
     }
     free(step->name);
     step->name = strdup(text);
-    return step->name != NULL ? LBSTATE_OK : ctl_no_memory(error);
+    return step->name != NULL ? LBSTATE_OK : client_no_memory(error);
 }
 
 /* The uplinks of all projects are in the default project. */
@@ -258,9 +258,9 @@ static void refuse_export(struct source *source, const char *file)
         }
     }
     if (line != 0) {
-        source->rv = ctl_fail(&source->fault, LBSTATE_INVALID,
-                              "%s:%zu: `lbctl apply` needs documents with a `kind`. " USE_IMPORT,
-                              file, line);
+        source->rv = client_fail(&source->fault, LBSTATE_INVALID,
+                                 "%s:%zu: `lbctl apply` needs documents with a `kind`. " USE_IMPORT,
+                                 file, line);
     } else if (source->rv == LBSTATE_OK) {
         source->rv = reader_rewind(source->reader, &source->fault);
     }
@@ -298,7 +298,7 @@ int apply_read(struct apply *apply, const char *file, struct lbstate_error *erro
         return rv;
     }
     if (source.rv == LBSTATE_NO_MEMORY) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     if (source.rv != LBSTATE_OK) {
         apply->may_lack_parents = true;

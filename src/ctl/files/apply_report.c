@@ -39,7 +39,7 @@ static int tell(const struct apply *apply, const char *prefix, struct buffer *te
 
     buffer_close(text);
     if (json_array_append_new(list, line) != 0) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     fprintf(apply->ctl->err, "%s: %s\n", prefix, json_string_value(line));
     return LBSTATE_OK;
@@ -68,7 +68,7 @@ int apply_fault_in(struct apply *apply, const struct input *input, const char *f
     buffer_vprintf(&text, format, args);
     va_end(args);
     if (buffer_string(&text) == NULL) {
-        rv = ctl_no_memory(error);
+        rv = client_no_memory(error);
     } else {
         (void)input_fail(input, field, &fault, "%s", text.data);
         rv = apply_fault(apply, error, "%s", fault.message);
@@ -204,7 +204,7 @@ static int print_text(const struct apply *apply, struct lbstate_error *error)
     buffer_close(&name);
     buffer_close(&text);
     if (!ok) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     print_counts(apply);
     return LBSTATE_OK;
@@ -243,7 +243,7 @@ static int print_record(const struct apply *apply, struct lbstate_error *error)
                            (json_int_t)apply->n_unchanged, "changes", changes, "warnings",
                            apply->warnings, "errors", apply->faults);
     }
-    rv = report != NULL ? format_record(apply->ctl, report, error) : ctl_no_memory(error);
+    rv = report != NULL ? format_record(apply->ctl, report, error) : client_no_memory(error);
     json_decref(report);
     json_decref(changes);
     return rv;

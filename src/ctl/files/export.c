@@ -31,8 +31,8 @@ int export_get(struct ctl *ctl, bool local, struct lbstate_response *ret_respons
     int rv = lbstate_call(ctl->client, &request, ret_response, error);
 
     if (rv == LBSTATE_REFUSED && error->http_status == 404) {
-        return ctl_fail(error, LBSTATE_REFUSED,
-                        "This version of lbstated doesn't support exports. Upgrade it");
+        return client_fail(error, LBSTATE_REFUSED,
+                           "This version of lbstated doesn't support exports. Upgrade it");
     }
     return rv;
 }
@@ -77,19 +77,19 @@ static int download(struct ctl *ctl, struct download *d, struct lbstate_error *e
     buffer_append_string(&path, "/internal/export");
     path_add_query(&path, "consistency", local ? "local" : NULL);
     path_add_query(&path, "only-project", ctl->arguments->values[OPTION_PROJECT]);
-    rv = buffer_string(&path) == NULL ? ctl_no_memory(error)
+    rv = buffer_string(&path) == NULL ? client_no_memory(error)
                                       : client_stream(ctl->client, path.data, take, d, error);
     buffer_close(&path);
     if (rv == LBSTATE_REFUSED && error->http_status == 404 &&
         strstr(error->message, "Project not found") == NULL) {
-        return ctl_fail(error, LBSTATE_REFUSED,
-                        "This version of lbstated doesn't support exports. Upgrade it");
+        return client_fail(error, LBSTATE_REFUSED,
+                           "This version of lbstated doesn't support exports. Upgrade it");
     }
     if (rv != LBSTATE_OK && !local) {
         suggest_local(error);
     }
     if (rv == LBSTATE_OK && !d->scan.is_complete) {
-        return ctl_fail(error, LBSTATE_PROTOCOL, "The answer isn't a complete export");
+        return client_fail(error, LBSTATE_PROTOCOL, "The answer isn't a complete export");
     }
     if (rv == LBSTATE_OK && d->out != NULL && fputc('\n', d->out) == EOF) {
         d->write_errno = errno;
@@ -111,8 +111,8 @@ static int download_as_yaml(struct ctl *ctl, struct download *d, struct lbstate_
     }
     if (export == NULL || d->write_errno != 0 ||
         (rv == LBSTATE_OK && fseek(export, 0, SEEK_SET) != 0)) {
-        rv = ctl_fail(error, LBSTATE_REFUSED, "Can't write a temporary file: %s",
-                      strerror(d->write_errno != 0 ? d->write_errno : errno));
+        rv = client_fail(error, LBSTATE_REFUSED, "Can't write a temporary file: %s",
+                         strerror(d->write_errno != 0 ? d->write_errno : errno));
         d->write_errno = 0;
     }
     if (rv == LBSTATE_OK) {
@@ -158,8 +158,8 @@ static int print(struct ctl *ctl, struct download *d, struct lbstate_error *erro
     d->out = !is_yaml && ctl_is_terminal(ctl->out) ? NULL : ctl->out;
     rv = is_yaml ? download_as_yaml(ctl, d, error) : download(ctl, d, error);
     if (d->write_errno != 0) {
-        return ctl_fail(error, LBSTATE_PROTOCOL, "Can't write the output: %s",
-                        strerror(d->write_errno));
+        return client_fail(error, LBSTATE_PROTOCOL, "Can't write the output: %s",
+                           strerror(d->write_errno));
     }
     if (rv != LBSTATE_OK || d->out != NULL) {
         return rv;
@@ -198,7 +198,7 @@ int verb_export_records(struct ctl *ctl, struct lbstate_error *error)
 
     if (ctl->arguments->format != FORMAT_DEFAULT && ctl->arguments->format != FORMAT_JSON &&
         ctl->arguments->format != FORMAT_YAML) {
-        return ctl_fail(error, LBSTATE_INVALID, "--format must be json or yaml");
+        return client_fail(error, LBSTATE_INVALID, "--format must be json or yaml");
     }
     rv =
         path == NULL || strcmp(path, "-") == 0 ? print(ctl, &d, error) : save(ctl, path, &d, error);

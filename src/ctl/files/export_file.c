@@ -10,7 +10,7 @@
 
 static int fail(const char *path, struct lbstate_error *error)
 {
-    return ctl_fail(error, LBSTATE_REFUSED, "Can't write %s: %s", path, strerror(errno));
+    return client_fail(error, LBSTATE_REFUSED, "Can't write %s: %s", path, strerror(errno));
 }
 
 int export_file_fail(const struct export_file *file, struct lbstate_error *error)
@@ -46,7 +46,7 @@ int export_file_open(struct export_file *file, const char *path, struct lbstate_
         return fail(path, error); /* A dangling link, for example to a disk that isn't mounted. */
     }
     if (file->path == NULL && (file->path = strdup(path)) == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     fd = stat(file->path, &status) == 0 && !S_ISREG(status.st_mode)
              ? open(file->path, O_WRONLY | O_CLOEXEC)
@@ -57,7 +57,7 @@ int export_file_open(struct export_file *file, const char *path, struct lbstate_
     file->out = fdopen(fd, "w");
     if (file->out == NULL) {
         close(fd);
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     return LBSTATE_OK;
 }

@@ -111,7 +111,7 @@ static int write_record(struct writer *w, enum file_kind_id kind, const char *pr
     w->has_written = true;
     rv = copy_fields(record, file_kinds[kind].fields, document)
              ? format_yaml(w->out, document, error)
-             : ctl_no_memory(error);
+             : client_no_memory(error);
     json_decref(document);
     return rv;
 }
@@ -175,9 +175,9 @@ static int write_lists(struct writer *w, enum file_kind_id kind, struct lbstate_
         char *slash = project != NULL ? strchr(project, '/') : NULL;
 
         if (project == NULL) {
-            rv = ctl_no_memory(error);
+            rv = client_no_memory(error);
         } else if (slash == NULL || item.type != READER_LIST) {
-            rv = ctl_fail(error, LBSTATE_PROTOCOL, "The export has an unknown form");
+            rv = client_fail(error, LBSTATE_PROTOCOL, "The export has an unknown form");
         } else {
             *slash = '\0';
             rv = write_list(w, kind, project, slash + 1, error);
@@ -203,8 +203,8 @@ static int write_export(struct writer *w, struct lbstate_error *error)
         }
         if (kind == N_FILE_KINDS ||
             item.type != (file_kinds[kind].is_in_network ? READER_MAPPING : READER_LIST)) {
-            return ctl_fail(error, LBSTATE_PROTOCOL,
-                            "This version of lbctl can't write \"%s\" as YAML", item.key);
+            return client_fail(error, LBSTATE_PROTOCOL,
+                               "This version of lbctl can't write \"%s\" as YAML", item.key);
         }
         rv = file_kinds[kind].is_in_network ? write_lists(w, kind, error)
                                             : write_list(w, kind, NULL, NULL, error);

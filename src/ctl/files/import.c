@@ -43,7 +43,7 @@ static int import_files(struct import_walk walk, struct lbstate_error *error)
     int rv;
 
     if (files == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     for (size_t i = 0; i < arguments->n_words; i++) {
         files[i].path = arguments->words[i];

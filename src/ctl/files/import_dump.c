@@ -32,17 +32,17 @@ struct dump_row {
 
 static int wrong(struct dump_reader *reader, const struct dump_row *row, const char *what)
 {
-    return ctl_fail(reader->error, LBSTATE_REFUSED, "%s: %s: %s", reader->file, row->path, what);
+    return client_fail(reader->error, LBSTATE_REFUSED, "%s: %s: %s", reader->file, row->path, what);
 }
 
 static int fail_sql(struct dump_reader *reader)
 {
     if (sqlite3_errcode(reader->dump->db) == SQLITE_NOMEM) {
-        return ctl_no_memory(reader->error);
+        return client_no_memory(reader->error);
     }
-    return ctl_fail(reader->error, LBSTATE_REFUSED,
-                    "%s isn't a dump of an Incus or lbstate database: %s", reader->file,
-                    sqlite3_errmsg(reader->dump->db));
+    return client_fail(reader->error, LBSTATE_REFUSED,
+                       "%s isn't a dump of an Incus or lbstate database: %s", reader->file,
+                       sqlite3_errmsg(reader->dump->db));
 }
 
 static int prepare(struct dump_reader *reader, const char *sql, sqlite3_stmt **ret_stmt)
@@ -75,7 +75,7 @@ static int note_inexact(struct dump_reader *reader, const struct dump_row *row, 
     rv = buffer_string(&place) != NULL && buffer_string(&problem) != NULL
              ? import_report_note(reader->walk->report, NOTE_INEXACT, place.data, row->name,
                                   problem.data, reader->error)
-             : ctl_no_memory(reader->error);
+             : client_no_memory(reader->error);
     buffer_close(&place);
     buffer_close(&problem);
     return rv;
@@ -89,7 +89,7 @@ static int read_text(struct dump_reader *reader, const struct dump_row *row, sql
     size_t size = (size_t)sqlite3_column_bytes(stmt, column);
 
     if (text == NULL && sqlite3_column_type(stmt, column) != SQLITE_NULL) {
-        return ctl_no_memory(reader->error);
+        return client_no_memory(reader->error);
     }
     if (text != NULL && !utf8_valid(text, size)) {
         return wrong(reader, row, "a text in it isn't UTF-8");
@@ -102,7 +102,7 @@ static int read_text(struct dump_reader *reader, const struct dump_row *row, sql
         return (int)reader->error->code;
     }
     *ret_text = json_stringn(text != NULL ? text : "", size);
-    return *ret_text != NULL ? LBSTATE_OK : ctl_no_memory(reader->error);
+    return *ret_text != NULL ? LBSTATE_OK : client_no_memory(reader->error);
 }
 
 /* Reads a column that must have a name. RET_NAME is borrowed from STMT. */
@@ -126,7 +126,7 @@ static int set_text(struct dump_reader *reader, const struct dump_row *row, sqli
     int rv = read_text(reader, row, stmt, column, member, &text);
 
     if (rv == LBSTATE_OK && json_object_set_new(row->object, member, text) != 0) {
-        rv = ctl_no_memory(reader->error);
+        rv = client_no_memory(reader->error);
     }
     return rv;
 }
@@ -145,7 +145,7 @@ static int set_list(struct dump_reader *reader, const struct dump_row *row, sqli
         return wrong(reader, row, "backends or ports aren't a JSON list");
     }
     return json_object_set_new(row->object, member, list) == 0 ? LBSTATE_OK
-                                                               : ctl_no_memory(reader->error);
+                                                               : client_no_memory(reader->error);
 }
 
 /* Adds a key of the row's config. A key with a value for each member has several rows; the API of a
@@ -167,7 +167,7 @@ static int add_config_pair(struct dump_reader *reader, const struct dump_row *ro
     before = json_object_get(config, key);
     if (before == NULL) {
         return json_object_set_new(config, key, value) == 0 ? LBSTATE_OK
-                                                            : ctl_no_memory(reader->error);
+                                                            : client_no_memory(reader->error);
     }
     if (!json_equal(before, value)) {
         rv = note_inexact(reader, row, key,
@@ -190,7 +190,7 @@ static int set_config(struct dump_reader *reader, const struct dump_row *row)
     int step = SQLITE_ROW;
     int rv = json_object_set_new(row->object, "config", config) == 0
                  ? bind_id(reader, row, reader->config)
-                 : ctl_no_memory(reader->error);
+                 : client_no_memory(reader->error);
 
     while (rv == LBSTATE_OK && (step = sqlite3_step(reader->config)) == SQLITE_ROW) {
         rv = add_config_pair(reader, row, reader->config, config);
@@ -288,7 +288,7 @@ static int add_row(struct dump_reader *reader, const struct table *table, sqlite
     const char *name_field = file_kinds[table->kind].name_field;
     struct dump_row row = {.id = sqlite3_column_int64(stmt, 0), .name = "server"};
     struct input input = {.json = json_object(), .file = reader->file};
-    int rv = input.json != NULL ? LBSTATE_OK : ctl_no_memory(reader->error);
+    int rv = input.json != NULL ? LBSTATE_OK : client_no_memory(reader->error);
 
     snprintf(row.path, sizeof row.path, "%s, id %lld", table->name, (long long)row.id);
     row.source = (struct import_source){.kind = table->kind, .path = row.path};
@@ -399,7 +399,7 @@ static int load(struct ctl *ctl, struct import_file *file, struct lbstate_error 
     int rv;
 
     if (in == NULL) {
-        return ctl_fail(error, LBSTATE_REFUSED, "%s: %s", file->name, strerror(errno));
+        return client_fail(error, LBSTATE_REFUSED, "%s: %s", file->name, strerror(errno));
     }
     rv = import_dump_new(file->name, in, &file->dump, error);
     if (in != ctl->in) {

@@ -137,9 +137,9 @@ static void sql_replace(sqlite3_context *context, int n_values, sqlite3_value **
 static int fail_sql(const char *file, const struct import_dump *dump, struct lbstate_error *error)
 {
     if (sqlite3_errcode(dump->db) == SQLITE_NOMEM) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
-    return ctl_fail(error, LBSTATE_REFUSED, "%s: %s", file, sqlite3_errmsg(dump->db));
+    return client_fail(error, LBSTATE_REFUSED, "%s: %s", file, sqlite3_errmsg(dump->db));
 }
 
 static int harden(const char *file, struct import_dump *dump, struct lbstate_error *error)
@@ -204,7 +204,7 @@ static int run_all(const char *file, struct buffer *text, size_t *line, struct i
     const char *rest = buffer_string(text);
 
     if (rest == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     rest += text_mark_size(text->data, text->size);
     while (*rest != '\0') {
@@ -212,10 +212,10 @@ static int run_all(const char *file, struct buffer *text, size_t *line, struct i
 
         if (run_one(dump->db, sql, &rest) != SQLITE_OK) {
             if (sqlite3_errcode(dump->db) == SQLITE_NOMEM) {
-                return ctl_no_memory(error);
+                return client_no_memory(error);
             }
-            return ctl_fail(error, LBSTATE_REFUSED, "%s: line %zu: %s", file,
-                            *line + count_lines(text->data, sql), sqlite3_errmsg(dump->db));
+            return client_fail(error, LBSTATE_REFUSED, "%s: line %zu: %s", file,
+                               *line + count_lines(text->data, sql), sqlite3_errmsg(dump->db));
         }
     }
     *line += count_lines(text->data, rest);
@@ -246,16 +246,16 @@ static int check_end(const char *file, FILE *in, const struct buffer *text, size
                      struct lbstate_error *error)
 {
     if (ferror(in)) {
-        return ctl_fail(error, LBSTATE_REFUSED, "%s: %s", file, strerror(errno));
+        return client_fail(error, LBSTATE_REFUSED, "%s: %s", file, strerror(errno));
     }
     if (feof(in) || buffer_failed(text)) {
         return LBSTATE_OK;
     }
     return text->size > 2 * STATEMENT_SIZE_MAX
-               ? ctl_fail(error, LBSTATE_REFUSED, "%s: line %zu: the statement is too long", file,
-                          line)
-               : ctl_fail(error, LBSTATE_REFUSED,
-                          "%s contains a NUL byte, so it isn't a dump in UTF-8", file);
+               ? client_fail(error, LBSTATE_REFUSED, "%s: line %zu: the statement is too long",
+                             file, line)
+               : client_fail(error, LBSTATE_REFUSED,
+                             "%s contains a NUL byte, so it isn't a dump in UTF-8", file);
 }
 
 static int load(const char *file, FILE *in, struct import_dump *dump, struct lbstate_error *error)
@@ -289,7 +289,7 @@ static int load(const char *file, FILE *in, struct import_dump *dump, struct lbs
     }
     buffer_close(&text);
     if (rv == LBSTATE_OK && sqlite3_get_autocommit(dump->db) == 0) {
-        return ctl_fail(error, LBSTATE_REFUSED, "%s is incomplete: it ends before COMMIT", file);
+        return client_fail(error, LBSTATE_REFUSED, "%s is incomplete: it ends before COMMIT", file);
     }
     return rv;
 }
@@ -301,12 +301,12 @@ int import_dump_new(const char *file, FILE *in, struct import_dump **ret_dump,
     int rv;
 
     if (dump == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     dump->ambiguous = json_object();
     rv = dump->ambiguous != NULL && sqlite3_open("", &dump->db) == SQLITE_OK
              ? harden(file, dump, error)
-             : ctl_no_memory(error);
+             : client_no_memory(error);
     if (rv == LBSTATE_OK) {
         rv = load(file, in, dump, error);
     }

@@ -18,7 +18,8 @@ static const char *const preseed_members[] = {"certificates",   "cluster",  "clu
 static int wrong(const struct import_walk *walk, size_t line, const char *path, const char *what,
                  struct lbstate_error *error)
 {
-    return ctl_fail(error, LBSTATE_REFUSED, "%s:%zu: %s: %s", walk->file->name, line, path, what);
+    return client_fail(error, LBSTATE_REFUSED, "%s:%zu: %s: %s", walk->file->name, line, path,
+                       what);
 }
 
 /* Enters ITEM if it has TYPE. *RET_IS_IN is false if ITEM is null. */
@@ -168,7 +169,7 @@ static int read_frontends(struct import_walk *walk, enum file_kind_id kind, cons
     }
     names = strdup(item->key);
     if (names == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     names[slash - item->key] = '\0';
     source.project = names;
@@ -212,7 +213,7 @@ static int skip_preseed_member(struct import_walk *walk, const char *key,
     if (rv == LBSTATE_OK && json_array_size(input.json) + json_object_size(input.json) > 0) {
         buffer_printf(&place, "%s: $.%s", walk->file->name, key);
         rv = buffer_string(&place) == NULL
-                 ? ctl_no_memory(error)
+                 ? client_no_memory(error)
                  : import_report_note(walk->report, NOTE_SKIPPED, place.data, key,
                                       "Only the networks and projects of a preseed are imported",
                                       error);
@@ -300,7 +301,7 @@ int import_read(struct import_walk *walk, struct lbstate_error *error)
         rv = read_document(walk, &document, error);
     }
     if (rv == LBSTATE_OK && is_empty) {
-        return ctl_fail(error, LBSTATE_REFUSED, "%s is empty", file->name);
+        return client_fail(error, LBSTATE_REFUSED, "%s is empty", file->name);
     }
     return rv;
 }

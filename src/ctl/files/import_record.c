@@ -157,14 +157,14 @@ static int set_project(const struct import_walk *walk, const struct import_sourc
         }
     }
     if (only != NULL && project != NULL && strcmp(only, project) != 0) {
-        return ctl_fail(error, LBSTATE_REFUSED,
-                        "%s: the record belongs to project \"%s\", but --project is \"%s\"",
-                        record->label.place, project, only);
+        return client_fail(error, LBSTATE_REFUSED,
+                           "%s: the record belongs to project \"%s\", but --project is \"%s\"",
+                           record->label.place, project, only);
     }
     record->label.names_project = project != NULL;
     if (!copy(project != NULL ? project : walk->project, &record->step.project) ||
         !copy(source->network, &record->step.network)) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     return LBSTATE_OK;
 }
@@ -178,7 +178,7 @@ static int set_name(struct step *step, struct lbstate_error *error)
         return input_fail(&step->input, "", error, "a %s must have a %s", kind->name,
                           kind->name_field);
     }
-    return copy(name, &step->name) ? LBSTATE_OK : ctl_no_memory(error);
+    return copy(name, &step->name) ? LBSTATE_OK : client_no_memory(error);
 }
 
 /* Returns why NETWORK can't be imported; NULL if it can. */
@@ -262,7 +262,7 @@ static int check_fields(const struct import_walk *walk, struct import_record *re
     int rv;
 
     if (origin == ORIGIN_INCUS && unknown == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     rv = fields_check(&step->input, file_kinds[step->kind].fields, unknown, error);
     if (rv == LBSTATE_OK && step->kind != FILE_KIND_SERVER) {
@@ -274,7 +274,7 @@ static int check_fields(const struct import_walk *walk, struct import_record *re
                                          json_string_value(json_array_get(unknown, i)), error);
     }
     json_decref(unknown);
-    return rv != LBSTATE_OK || adapt(step, origin) ? rv : ctl_no_memory(error);
+    return rv != LBSTATE_OK || adapt(step, origin) ? rv : client_no_memory(error);
 }
 
 static int offer(struct import_walk *walk, const struct import_source *source,
@@ -327,7 +327,7 @@ int import_offer(struct import_walk *walk, const struct import_source *source, s
     buffer_printf(&place, "%s: %s", walk->file->name, source->path);
     record.label.place = buffer_detach(&place, &(size_t){0});
     if (record.label.place == NULL) {
-        rv = ctl_no_memory(error);
+        rv = client_no_memory(error);
     } else if (import_wants(walk, source->kind)) {
         rv = offer(walk, source, &record, error);
     }
@@ -335,8 +335,8 @@ int import_offer(struct import_walk *walk, const struct import_source *source, s
     if (rv == LBSTATE_INVALID && walk->file->dump != NULL) {
         const struct lbstate_error cause = *error;
 
-        rv = ctl_fail(error, LBSTATE_REFUSED, "%s: %s: %s", walk->file->name, source->path,
-                      import_split_message(cause.message, walk->file->name, &(size_t){0}));
+        rv = client_fail(error, LBSTATE_REFUSED, "%s: %s: %s", walk->file->name, source->path,
+                         import_split_message(cause.message, walk->file->name, &(size_t){0}));
     }
     buffer_close(&place);
     import_record_close(&record);
@@ -363,7 +363,7 @@ static int walk_file(struct import_walk *walk, struct import_file *file,
     rv = walk->ctl->arguments->values[OPTION_INCUS_DUMP] != NULL ? import_read_dump(walk, error)
                                                                  : import_read(walk, error);
     if (rv == LBSTATE_OK && walk->report == NULL && walk->n_left > 0) {
-        return ctl_fail(error, LBSTATE_REFUSED, "%s has changed during the import", file->name);
+        return client_fail(error, LBSTATE_REFUSED, "%s has changed during the import", file->name);
     }
     if (rv == LBSTATE_INVALID) {
         error->code = LBSTATE_REFUSED; /* The command line isn't at fault. */

@@ -60,7 +60,7 @@ int import_report_init(struct import_report *report, struct ctl *ctl, struct lbs
         report->changes = json_array();
         ok = report->changes != NULL;
     }
-    return ok ? LBSTATE_OK : ctl_no_memory(error);
+    return ok ? LBSTATE_OK : client_no_memory(error);
 }
 
 void import_report_close(struct import_report *report)
@@ -125,7 +125,7 @@ static int print_line(struct import_report *report, FILE *out, struct buffer *li
         fprintf(out, "%s\n", line->data);
     }
     buffer_close(line);
-    return ok ? LBSTATE_OK : ctl_no_memory(error);
+    return ok ? LBSTATE_OK : client_no_memory(error);
 }
 
 /* A file's name or a truncated message may not be UTF-8. */
@@ -152,7 +152,7 @@ int import_report_note(struct import_report *report, enum import_note note, cons
                                  new_text(name), notes[note].text, new_text(message));
 
         return json_array_append_new(report->notes[note], item) == 0 ? LBSTATE_OK
-                                                                     : ctl_no_memory(error);
+                                                                     : client_no_memory(error);
     }
     buffer_append_string(&line, notes[note].word);
     append_escaped(&line, ": ", place);
@@ -193,7 +193,7 @@ int import_report_unknown_field(struct import_report *report, const struct step 
     }
     if (json_object_size(report->unknown_fields) < UNKNOWN_FIELDS_MAX &&
         json_object_set_new_nocheck(report->unknown_fields, key, json_true()) != 0) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     return import_report_record(report, NOTE_WARNING, step, label, message, error);
 }
@@ -211,7 +211,7 @@ static int list_change(struct import_report *report, const struct step *step,
                                    project, "network", step->network);
 
         return json_array_append_new(report->changes, change) == 0 ? LBSTATE_OK
-                                                                   : ctl_no_memory(error);
+                                                                   : client_no_memory(error);
     }
     buffer_printf(&line, "%s %s", action, kinds[label->kind].word);
     append_escaped(&line, " ", name_of(step));
@@ -263,7 +263,7 @@ static int print_json(const struct import_report *report, struct lbstate_error *
                  json_object_set(root, notes[i].member, report->notes[i]);
     }
     failed = failed || (report->dry_run && json_object_set(root, "changes", report->changes));
-    rv = failed ? ctl_no_memory(error) : format_json(report->ctl->out, root, error);
+    rv = failed ? client_no_memory(error) : format_json(report->ctl->out, root, error);
     json_decref(root);
     return rv;
 }
@@ -308,7 +308,7 @@ int import_report_conclude(struct import_report *report, struct lbstate_error *e
         n_failed += report->counts[i].n_failed;
         n_total += report->counts[i].n_total;
     }
-    return n_failed == 0
-               ? LBSTATE_OK
-               : ctl_fail(error, LBSTATE_REFUSED, "%zu of %zu records failed", n_failed, n_total);
+    return n_failed == 0 ? LBSTATE_OK
+                         : client_fail(error, LBSTATE_REFUSED, "%zu of %zu records failed",
+                                       n_failed, n_total);
 }

@@ -63,7 +63,7 @@ static int note_if_served(struct sender *sender, const struct step *step,
     if (rv == LBSTATE_OK && is_served(stored) &&
         (!add_served(sender->served, step->project, step->name) ||
          !add_served(sender->served, member_text(stored, "project"), step->name))) {
-        rv = ctl_no_memory(error);
+        rv = client_no_memory(error);
     }
     json_decref(stored);
     /* There is no such network. */
@@ -386,7 +386,7 @@ static int add_to_batch(void *data, struct import_record *record, struct lbstate
     }
     if (json_dump_callback(record->step.input.json, count_bytes, &sender->size, JSON_COMPACT) !=
         0) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     sender->steps[sender->n_steps] = record->step;
     sender->labels[sender->n_steps++] = record->label;
@@ -403,14 +403,14 @@ int import_send(const struct import_survey *survey, struct import_walk walk,
     int rv;
 
     if (sender == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     sender->ctl = walk.ctl;
     sender->survey = survey;
     sender->report = walk.report;
     sender->served = json_object();
     rv = sender->served != NULL ? plan_new(walk.ctl, NULL, &sender->plan, error)
-                                : ctl_no_memory(error);
+                                : client_no_memory(error);
     walk.report = NULL;
     walk.visit = add_to_batch;
     walk.data = sender;

@@ -82,16 +82,16 @@ static int reserve(struct import_survey *survey, struct lbstate_error *error)
     struct fingerprint *prints;
 
     if (survey->n_prints == survey->records_max) {
-        return ctl_fail(error, LBSTATE_TOO_LARGE,
-                        "The files have more than %zu records; import them in parts",
-                        survey->records_max);
+        return client_fail(error, LBSTATE_TOO_LARGE,
+                           "The files have more than %zu records; import them in parts",
+                           survey->records_max);
     }
     if (survey->n_prints < survey->capacity) {
         return LBSTATE_OK;
     }
     prints = reallocarray(survey->prints, capacity, sizeof *prints);
     if (prints == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     survey->prints = prints;
     survey->capacity = capacity;
@@ -106,13 +106,13 @@ static int take_print(void *data, struct import_record *record, struct lbstate_e
     struct fingerprint print = {.stage = record->stage & 7U, .kind = record->label.kind & 7U};
 
     if (!note_parent(survey, record)) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     if (record->is_left_out) {
         return LBSTATE_OK;
     }
     if (kind->is_in_project && !find_scope(survey, step, &print.scope)) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     if (reserve(survey, error) != LBSTATE_OK) {
         return (int)error->code;
@@ -212,8 +212,8 @@ static int refuse_rivals(const struct fingerprint pair[2], struct import_walk wa
             return (int)error->code;
         }
     }
-    return ctl_fail(error, LBSTATE_REFUSED, "%s and %s are different records for %s",
-                    found[0].place, found[1].place, found[0].name);
+    return client_fail(error, LBSTATE_REFUSED, "%s and %s are different records for %s",
+                       found[0].place, found[1].place, found[0].name);
 }
 
 /* Counts the records, and keeps the prints of those that aren't sent. */
@@ -245,7 +245,7 @@ int import_survey(struct import_survey *survey, struct import_walk walk, struct 
     survey->scope_names = json_array();
     if (survey->networks == NULL || survey->sharers == NULL || survey->scopes == NULL ||
         survey->scope_names == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     walk.visit = take_print;
     walk.data = survey;
@@ -258,7 +258,7 @@ int import_survey(struct import_survey *survey, struct import_walk walk, struct 
 
         if ((is_frontend(print) || print->kind == IMPORT_UPLINK || print->kind == IMPORT_NETWORK) &&
             !complete(survey, print)) {
-            return ctl_no_memory(error);
+            return client_no_memory(error);
         }
     }
     qsort(survey->prints, survey->n_prints, sizeof *survey->prints, compare_keys);

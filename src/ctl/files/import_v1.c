@@ -30,7 +30,7 @@ static int call(struct ctl *ctl, const struct step *step, const char *method, co
     char *body = has_body ? record_text(step->input.json) : NULL;
     char *path = NULL;
     int rv = has_body && body == NULL
-                 ? ctl_no_memory(error)
+                 ? client_no_memory(error)
                  : make_path(step, strcmp(method, "POST") != 0 ? step->name : NULL, &path, error);
 
     if (rv == LBSTATE_OK) {
@@ -60,7 +60,7 @@ int import_v1_get(struct ctl *ctl, const struct step *step, json_t **ret_record,
     if (rv == LBSTATE_OK && response.etag != NULL &&
         json_object_set_new(record, "etag", json_string(response.etag)) != 0) {
         json_decref(record);
-        rv = ctl_no_memory(error);
+        rv = client_no_memory(error);
     }
     if (rv == LBSTATE_OK) {
         *ret_record = record;
@@ -136,8 +136,8 @@ int import_v1_check(struct ctl *ctl, struct step *step, struct lbstate_error *er
     int rv;
 
     if (needs_v2(json_object_get(step->input.json, "backends"))) {
-        return ctl_fail(error, LBSTATE_REFUSED,
-                        "Weights and states of backends need /2.0. Complete the upgrade first");
+        return client_fail(error, LBSTATE_REFUSED,
+                           "Weights and states of backends need /2.0. Complete the upgrade first");
     }
     rv = import_v1_get(ctl, step, &step->before, error);
     if (rv == LBSTATE_REFUSED && error->http_status == 404) {

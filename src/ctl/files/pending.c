@@ -70,7 +70,7 @@ static struct pending_change *find(struct pending *pending, enum file_kind_id ki
 
 static int check_memory(const struct pending *pending, struct lbstate_error *error)
 {
-    return buffer_failed(&pending->key) ? ctl_no_memory(error) : LBSTATE_OK;
+    return buffer_failed(&pending->key) ? client_no_memory(error) : LBSTATE_OK;
 }
 
 static const char *config_text(const json_t *record, const char *key)
@@ -196,7 +196,7 @@ int pending_add(struct pending *pending, const struct step *step, struct lbstate
     older = find(pending, step->kind, step_project(step), step->name);
     change = buffer_failed(&pending->key) ? NULL : new_change(step, &pending->key);
     if (change == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     if (older != NULL) {
         unlink_change(pending, older);
@@ -325,7 +325,7 @@ static int fetch_uplink(struct ctl *ctl, const char *project, const char *networ
     if (rv == LBSTATE_OK || rv == LBSTATE_INVALID ||
         (rv == LBSTATE_REFUSED && error->http_status < 500)) {
         *ret_uplink = json_string(config_text(record, "network"));
-        rv = *ret_uplink != NULL ? LBSTATE_OK : ctl_no_memory(error);
+        rv = *ret_uplink != NULL ? LBSTATE_OK : client_no_memory(error);
     }
     json_decref(record);
     lbstate_response_close(&response);
@@ -347,7 +347,7 @@ static int write_stored_uplink(struct pending *pending, const char *project, con
         pending->stored_uplinks = json_object();
     }
     if (pending->stored_uplinks == NULL || buffer_failed(&pending->key)) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     uplink = json_object_get(pending->stored_uplinks, pending->key.data);
     if (uplink == NULL) {
@@ -356,7 +356,7 @@ static int write_stored_uplink(struct pending *pending, const char *project, con
             return rv;
         }
         if (json_object_set_new(pending->stored_uplinks, pending->key.data, uplink) != 0) {
-            return ctl_no_memory(error);
+            return client_no_memory(error);
         }
     }
     write_network(pending, "default", json_string_value(uplink), prelude);

@@ -21,7 +21,7 @@ int plan_new(struct ctl *ctl, const char *owner, struct plan **ret_plan,
     struct plan *plan = calloc(1, sizeof *plan);
 
     if (plan == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     plan->context = (struct plan_context){
         .ctl = ctl, .owner = owner, .pending = {.ctl = ctl}, .steps_max = LBSTATE_OPERATIONS_MAX};
@@ -81,7 +81,7 @@ static int read_results(struct plan *plan, const struct plan_batch *batch,
     }
     results = json_object_get(json, "results");
     if (json_array_size(results) != batch->prelude.n_ops + batch->n_steps) {
-        rv = ctl_fail(error, LBSTATE_PROTOCOL, "The daemon's plan lacks some records");
+        rv = client_fail(error, LBSTATE_PROTOCOL, "The daemon's plan lacks some records");
     }
     for (size_t i = 0; rv == LBSTATE_OK && i < batch->n_steps; i++) {
         rv = step_read_result(batch->steps[i], json_array_get(results, batch->prelude.n_ops + i),
@@ -134,12 +134,12 @@ static int fail_commit(const struct plan_batch *batch, struct lbstate_error *err
 
         status = 412;
         step_describe(step, &name);
-        ctl_fail(error, LBSTATE_REFUSED, "Another client has %s %s since it was checked",
-                 step->action == STEP_CREATES ? "created" : "changed or deleted",
-                 buffer_string(&name) != NULL ? name.data : "a record");
+        client_fail(error, LBSTATE_REFUSED, "Another client has %s %s since it was checked",
+                    step->action == STEP_CREATES ? "created" : "changed or deleted",
+                    buffer_string(&name) != NULL ? name.data : "a record");
         buffer_close(&name);
     } else if (step_refuse(step, problem->error.message, problem->field, error) == LBSTATE_OK) {
-        ctl_fail(error, LBSTATE_REFUSED, "%s", step->problem);
+        client_fail(error, LBSTATE_REFUSED, "%s", step->problem);
     } else {
         return (int)error->code;
     }
@@ -286,7 +286,7 @@ int plan_commit_at_once(struct plan *plan, struct step *steps, size_t n_steps,
     if (rv == LBSTATE_OK && !is_too_large) {
         rv = finish_commit(plan, batch, steps, &is_too_large, error);
     }
-    return is_too_large ? ctl_fail(error, LBSTATE_TOO_LARGE,
-                                   "The changes exceed the limits of a transaction")
+    return is_too_large ? client_fail(error, LBSTATE_TOO_LARGE,
+                                      "The changes exceed the limits of a transaction")
                         : rv;
 }

@@ -48,7 +48,7 @@ static int write_body(struct plan_batch *batch, const struct plan_context *conte
     buffer_append_string(body, END_OF_BODY);
     if (buffer_string(body) == NULL || buffer_failed(&batch->prelude.text) ||
         buffer_failed(operations)) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     return LBSTATE_OK;
 }
@@ -99,7 +99,8 @@ int plan_batch_start(struct plan_batch *batch, const struct plan_context *contex
 
     if (batch->is_commit) {
         if (getrandom(bits, sizeof bits, 0) != (ssize_t)sizeof bits) {
-            return ctl_fail(error, LBSTATE_REFUSED, "Can't get random bytes: %s", strerror(errno));
+            return client_fail(error, LBSTATE_REFUSED, "Can't get random bytes: %s",
+                               strerror(errno));
         }
         snprintf(batch->key, sizeof batch->key, "lbctl-%016" PRIx64 "%016" PRIx64, bits[0],
                  bits[1]);

@@ -166,7 +166,7 @@ int step_refuse(struct step *step, const char *detail, const char *field,
     }
     if (buffer_string(&text) == NULL) {
         buffer_close(&text);
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     forget_result(step);
     step->problem = buffer_detach(&text, &(size_t){0});

@@ -28,20 +28,20 @@ int editor_file(const char *text, size_t size, char path[EDITOR_PATH_SIZE],
     int fd;
 
     if (n < 0 || n >= EDITOR_PATH_SIZE) {
-        return ctl_fail(error, LBSTATE_INVALID, "The path in $TMPDIR is too long");
+        return client_fail(error, LBSTATE_INVALID, "The path in $TMPDIR is too long");
     }
     fd = mkostemps(path, (int)strlen(".yaml"), O_CLOEXEC);
     if (fd < 0) {
-        return ctl_fail(error, LBSTATE_INVALID, "Can't make %s: %s", path, strerror(errno));
+        return client_fail(error, LBSTATE_INVALID, "Can't make %s: %s", path, strerror(errno));
     }
     file = fdopen(fd, "w");
     if (file == NULL) {
         close(fd);
         unlink(path);
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     if (fwrite(text, 1, size, file) != size || fflush(file) != 0) {
-        ctl_fail(error, LBSTATE_INVALID, "Can't write %s: %s", path, strerror(errno));
+        client_fail(error, LBSTATE_INVALID, "Can't write %s: %s", path, strerror(errno));
         fclose(file);
         unlink(path);
         return (int)error->code;
@@ -84,13 +84,14 @@ static int run(const char *editor, const char *path, struct lbstate_error *error
     }
     buffer_close(&script);
     if (rv != 0) {
-        return ctl_fail(error, LBSTATE_INVALID, "Can't start the editor: %s", strerror(rv));
+        return client_fail(error, LBSTATE_INVALID, "Can't start the editor: %s", strerror(rv));
     }
     if (wait_for(pid, &status) != 0 || !WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-        return ctl_fail(error, LBSTATE_INVALID,
-                        "The editor (%s) failed, and nothing was changed. To use another editor, "
-                        "set $VISUAL or $EDITOR",
-                        editor);
+        return client_fail(
+            error, LBSTATE_INVALID,
+            "The editor (%s) failed, and nothing was changed. To use another editor, "
+            "set $VISUAL or $EDITOR",
+            editor);
     }
     return LBSTATE_OK;
 }

@@ -131,7 +131,7 @@ static int warn(const struct check *check, const struct lbstate_error *warning)
 {
     return json_array_append_new(check->warnings, json_string_nocheck(warning->message)) == 0
                ? LBSTATE_OK
-               : ctl_no_memory(check->error);
+               : client_no_memory(check->error);
 }
 
 static int report_unknown(struct check *check, const struct place *place,
@@ -172,7 +172,7 @@ static int check_text(const struct check *check, const struct place *place, cons
                            : json_is_true(value)  ? "true"
                            : json_is_false(value) ? "false"
                                                   : number);
-    return *ret_new != NULL ? LBSTATE_OK : ctl_no_memory(check->error);
+    return *ret_new != NULL ? LBSTATE_OK : client_no_memory(check->error);
 }
 
 static int check_flag(const struct check *check, const struct place *place, const json_t *value,
@@ -209,7 +209,7 @@ static int check_integer(const struct check *check, const struct place *place, c
         return fail_on_type(check, place, value, "a whole number");
     }
     *ret_new = json_integer(number);
-    return *ret_new != NULL ? LBSTATE_OK : ctl_no_memory(check->error);
+    return *ret_new != NULL ? LBSTATE_OK : client_no_memory(check->error);
 }
 
 static int check_map(const struct check *check, const struct place *place, json_t *map)

@@ -14,7 +14,7 @@ static int print(FILE *out, struct buffer *text, struct lbstate_error *error)
     int rv = LBSTATE_OK;
 
     if (buffer_failed(text)) {
-        rv = ctl_no_memory(error);
+        rv = client_no_memory(error);
     } else if (text->size > 0) {
         /* ctl_check_output() checks the result at the end, by ferror(). */
         (void)fwrite(text->data, 1, text->size, out);
@@ -55,7 +55,7 @@ static int print_json(FILE *out, const json_t *value, size_t flags, struct lbsta
     struct buffer text = {0};
 
     if (json == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     append_harmless(&text, json);
     buffer_append_char(&text, '\n');
@@ -85,8 +85,8 @@ int format_record_check(const struct arguments *arguments, struct lbstate_error 
 {
     if (arguments->format != FORMAT_DEFAULT && arguments->format != FORMAT_JSON &&
         arguments->format != FORMAT_YAML) {
-        return ctl_fail(error, LBSTATE_INVALID,
-                        "--format must be yaml or json for a single record");
+        return client_fail(error, LBSTATE_INVALID,
+                           "--format must be yaml or json for a single record");
     }
     return LBSTATE_OK;
 }
@@ -142,7 +142,7 @@ int format_table(struct ctl *ctl, struct table *table, struct lbstate_error *err
     table_close(table);
     if (!ok) {
         buffer_close(&text);
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     return print(ctl->out, &text, error);
 }

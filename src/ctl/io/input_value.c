@@ -44,7 +44,7 @@ static int find(const struct arguments *arguments, size_t *ret_word, size_t *ret
         }
     }
     return n_found <= 1 ? LBSTATE_OK
-                        : ctl_fail(error, LBSTATE_INVALID, "Cannot read the stdin twice");
+                        : client_fail(error, LBSTATE_INVALID, "Cannot read the stdin twice");
 }
 
 /* Returns the first BEFORE bytes of WORD and VALUE as a new string. */
@@ -85,10 +85,10 @@ int input_value_take(struct ctl *ctl, struct arguments *arguments, char **ret_wo
         return rv;
     }
     if (strlen(value) != size || !utf8_valid(value, size)) {
-        rv = ctl_fail(error, LBSTATE_INVALID, "Standard input isn't UTF-8 text");
+        rv = client_fail(error, LBSTATE_INVALID, "Standard input isn't UTF-8 text");
     } else {
         *ret_word = join(arguments->words[word], before, value, size);
-        rv = *ret_word != NULL ? LBSTATE_OK : ctl_no_memory(error);
+        rv = *ret_word != NULL ? LBSTATE_OK : client_no_memory(error);
     }
     free(value);
     if (rv == LBSTATE_OK) {

@@ -51,7 +51,7 @@ int reader_new(struct ctl *ctl, const char *file, struct reader **ret_reader,
     int rv;
 
     if (reader == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     reader->ctl = ctl;
     rv = source_open(&reader->source, file, ctl->in, error);
@@ -176,7 +176,7 @@ static int add_member(const struct reader *reader, json_t *object, const char *k
     size_t n_members = json_object_size(object);
 
     if (json_object_set_new_nocheck(object, key, value) != 0) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     if (json_object_size(object) == n_members) {
         return source_fail(&reader->source, line, error, "The key \"%s\" is there twice", key);
@@ -198,7 +198,7 @@ static int pass_key(struct reader *reader, json_t *keys, struct lbstate_error *e
     }
     buffer_reset(&reader->key);
     buffer_append(&reader->key, token->text, token->size);
-    return buffer_string(&reader->key) != NULL ? pull(reader, error) : ctl_no_memory(error);
+    return buffer_string(&reader->key) != NULL ? pull(reader, error) : client_no_memory(error);
 }
 
 int reader_next(struct reader *reader, struct reader_item *ret_item, struct lbstate_error *error)
@@ -243,7 +243,7 @@ int reader_enter(struct reader *reader, struct lbstate_error *error)
     if (reader->token.type == TOKEN_MAPPING) {
         keys = json_object();
         if (keys == NULL) {
-            return ctl_no_memory(error);
+            return client_no_memory(error);
         }
     }
     reader->entered[reader->n_entered++] = keys;
@@ -271,7 +271,7 @@ static int add_part(struct reader *reader, struct input_part part, struct lbstat
     }
     buffer_append(&reader->parts, &part, sizeof part);
     if (buffer_failed(&reader->parts) || buffer_failed(&reader->keys)) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     reader->needs_lines |= part.line != parts_of(reader)->line || part.lookalike != NULL;
     reader->value_size += token->size;
@@ -344,7 +344,7 @@ static int take_item(struct reader *reader, json_t *collection, struct lbstate_e
         return add_member(reader, collection, reader->keys.data + part.key, part.line, value,
                           error);
     }
-    return json_array_append_new(collection, value) == 0 ? LBSTATE_OK : ctl_no_memory(error);
+    return json_array_append_new(collection, value) == 0 ? LBSTATE_OK : client_no_memory(error);
 }
 
 /* Reads the value that the last token begins. pull() limits the recursion. */
@@ -361,7 +361,7 @@ static int take_value(struct reader *reader, struct input_part part, json_t **re
     }
     value = make_value(&reader->token);
     if (value == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     while (has_items && rv == LBSTATE_OK) {
         rv = pull(reader, error);
@@ -415,7 +415,7 @@ int reader_take(struct reader *reader, struct input *ret_input, struct lbstate_e
         input.lines = copy_lines(reader);
         if (input.lines == NULL) {
             input_close(&input);
-            return ctl_no_memory(error);
+            return client_no_memory(error);
         }
     }
     *ret_input = input;

@@ -323,7 +323,7 @@ int json_tokens_next(struct json_tokens *tokens, struct source *source, struct t
     token.text = buffer_string(&tokens->text);
     token.size = tokens->text.size;
     if (token.text == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     *ret_token = token;
     return LBSTATE_OK;

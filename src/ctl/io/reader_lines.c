@@ -103,6 +103,7 @@ int input_fail(const struct input *input, const char *field, struct lbstate_erro
         snprintf(message + size, sizeof message - size, "%s The line has %s",
                  text_full_stop(message), part.lookalike);
     }
-    return ctl_fail(error, LBSTATE_INVALID, "%s%s%s%s%s%s", input->file != NULL ? input->file : "",
-                    place, input->file != NULL ? ": " : "", field, colon, message);
+    return client_fail(error, LBSTATE_INVALID, "%s%s%s%s%s%s",
+                       input->file != NULL ? input->file : "", place,
+                       input->file != NULL ? ": " : "", field, colon, message);
 }

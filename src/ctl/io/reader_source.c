@@ -29,15 +29,15 @@ int source_fail(const struct source *source, size_t line, struct lbstate_error *
         message[0] = '\0';
     }
     va_end(args);
-    return ctl_fail(error, LBSTATE_INVALID, "%s:%zu: %s", source->name, line, message);
+    return client_fail(error, LBSTATE_INVALID, "%s:%zu: %s", source->name, line, message);
 }
 
 static int fail_to_read(const struct source *source, struct lbstate_error *error)
 {
     if (errno == ENOMEM) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
-    return ctl_fail(error, LBSTATE_REFUSED, "%s: %s", source->name, strerror(errno));
+    return client_fail(error, LBSTATE_REFUSED, "%s: %s", source->name, strerror(errno));
 }
 
 static void reset(struct source *source)
@@ -116,7 +116,7 @@ static int copy(struct source *source, const void *data, size_t size, struct lbs
     source->copy_size += size;
     if (source->copy_size <= HEAD_SIZE_MAX) {
         buffer_append(&source->head, data, size);
-        return buffer_failed(&source->head) ? ctl_no_memory(error) : LBSTATE_OK;
+        return buffer_failed(&source->head) ? client_no_memory(error) : LBSTATE_OK;
     }
     if (source->spill_errno != 0) {
         return LBSTATE_OK;
@@ -162,10 +162,10 @@ static int read_raw(struct source *source, size_t *ret_size, struct lbstate_erro
 int source_rewind(struct source *source, struct lbstate_error *error)
 {
     if (source->spill_errno != 0) {
-        return ctl_fail(error, LBSTATE_REFUSED,
-                        "Can't copy %s to a temporary file in %s: %s. Set $TMPDIR to another "
-                        "directory, or name a file",
-                        source->name, temporary_folder(), strerror(source->spill_errno));
+        return client_fail(error, LBSTATE_REFUSED,
+                           "Can't copy %s to a temporary file in %s: %s. Set $TMPDIR to another "
+                           "directory, or name a file",
+                           source->name, temporary_folder(), strerror(source->spill_errno));
     }
     if ((source->start >= 0 && fseeko(source->file, source->start, SEEK_SET) != 0) ||
         (source->spill != NULL && fseeko(source->spill, 0, SEEK_SET) != 0)) {

@@ -110,7 +110,7 @@ static int fail(struct yaml_tokens *tokens, struct lbstate_error *error)
         return tokens->read_rv;
     }
     if (parser->error == YAML_MEMORY_ERROR || parser->problem == NULL) {
-        return ctl_no_memory(error);
+        return client_no_memory(error);
     }
     if (parser->error != YAML_READER_ERROR) {
         return fail_on_syntax(tokens, error);
@@ -187,7 +187,7 @@ int yaml_tokens_next(struct yaml_tokens *tokens, struct source *source, struct t
 
     if (!tokens->is_started) {
         if (yaml_parser_initialize(&tokens->parser) != 1) {
-            return ctl_no_memory(error);
+            return client_no_memory(error);
         }
         yaml_parser_set_input(&tokens->parser, read_text, tokens);
         yaml_parser_set_encoding(&tokens->parser, YAML_UTF8_ENCODING);
