@@ -297,8 +297,8 @@ static void copy_reads_what_the_leader_reads(void **state)
     CLOSE_BOTH(&projects, &own_projects);
 
     BOTH_WAYS(store_server_get, &server, &own_server);
-    assert_true(string_map_equal(&server.config, &own_server.config));
-    assert_string_equal(string_map_get(&own_server.config, "user.a"), "b");
+    assert_true(string_map_equal(&server.stored.config, &own_server.stored.config));
+    assert_string_equal(string_map_get(&own_server.stored.config, "user.a"), "b");
     CLOSE_BOTH(&server, &own_server);
 }
 
