@@ -6,6 +6,7 @@ import socket
 import statistics
 import sys
 import time
+from typing import Any
 
 from report import markdown, number
 from systems import NODES, SYSTEMS, Cluster, Lbstate, wait_until
@@ -28,8 +29,8 @@ def has_caught_up(cluster: Lbstate) -> bool:
     return bool(health["voters_online"] == len(NODES))
 
 
-def fail_leader(cluster: Lbstate, fault: signal.Signals, clients: int) -> tuple[float, int]:
-    """The longest wait in ms of any client of the followers, and the number of failed requests."""
+def fail_leader(cluster: Lbstate, fault: signal.Signals, clients: int) -> dict[str, Any]:
+    """The figures of bench/load for clients of the followers."""
     leader = cluster.wait_leader()
     followers = [server for node, server in enumerate(cluster.servers()) if node != leader]
     random.shuffle(followers)  # A single client uses the first.
@@ -48,26 +49,27 @@ def fail_leader(cluster: Lbstate, fault: signal.Signals, clients: int) -> tuple[
     cluster.start(leader)
     cluster.first_write(leader)
     wait_until("the former leader has caught up", lambda: has_caught_up(cluster))
-    return figures["max_ms"], int(figures["bad"])
+    return figures
 
 
 def measure_pauses(directory: str, folder: str) -> str:
-    rows = [["the leader", "clients", "trials", "median", "99th percentile", "client errors",
-             "goal", "reached"]]
+    rows = [["the leader", "clients", "trials", "median", "99th percentile",
+             "longest wait of a client, median", "client errors", "goal", "reached"]]
     for clients in CLIENTS:
         with Lbstate(directory, folder) as cluster:
             assert isinstance(cluster, Lbstate)
             for name, fault, trials, median_goal, worst_goal in FAULTS:
                 results = [fail_leader(cluster, fault, clients) for _ in range(trials)]
-                pauses = [pause for pause, _ in results]
-                errors = sum(failed for _, failed in results)
+                pauses = [figures["pause_ms"] for figures in results]
+                wait = statistics.median(figures["max_ms"] for figures in results)
+                errors = sum(int(figures["bad"]) for figures in results)
                 print(f"  the leader {name}, {clients} clients: {' '.join(map(number, pauses))} ms",
                       file=sys.stderr)
                 median, worst = statistics.median(pauses), percentile_99(pauses)
                 is_reached = (median <= median_goal and worst <= (worst_goal or worst)
                               and errors == 0)
                 rows.append([name, str(clients), str(trials), f"{number(median)} ms",
-                             f"{number(worst)} ms", str(errors),
+                             f"{number(worst)} ms", f"{number(wait)} ms", str(errors),
                              f"≤ {median_goal} ms" + (f", ≤ {worst_goal} ms" if worst_goal else ""),
                              "yes" if is_reached else "no"])
     return markdown(rows)

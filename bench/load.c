@@ -71,6 +71,8 @@ static struct latencies latencies;       /* In the mixed load: of the gets. */
 static struct latencies write_latencies; /* Of the updates in the mixed load. */
 static size_t n_good;
 static uint64_t waited_us; /* Together. */
+static uint64_t last_good_us;
+static uint64_t pause_us; /* The longest time between two good answers. */
 static size_t n_bad;
 static char first_problem[PROBLEM_SIZE];
 
@@ -224,6 +226,14 @@ static void ask(struct client *client, uint64_t now_us)
     options.protocol->ask(&client->connection, request);
 }
 
+static void count_pause(uint64_t now_us)
+{
+    if (last_good_us != 0 && now_us - last_good_us > pause_us) {
+        pause_us = now_us - last_good_us;
+    }
+    last_good_us = now_us;
+}
+
 static void count_good(enum operation operation, uint64_t latency_us)
 {
     struct latencies *l =
@@ -268,6 +278,7 @@ static void receive(struct client *client)
             n_waiting--;
             if (answer == ANSWER_GOOD) {
                 count_good(client->request.operation, now_us - client->asked_us);
+                count_pause(now_us);
             } else {
                 count_bad(problem);
             }
@@ -329,6 +340,7 @@ static void print_figures(void)
         /* Clients do nothing but wait. So this holds also where answers take longer than the run,
          * or a single one does. */
         printf("rate %.1f\n", (double)(options.n_clients * n_good) * 1e6 / (double)waited_us);
+        printf("pause_ms %.3f\n", (double)pause_us / 1000);
     }
     if (latencies.n_times > 0) {
         program_print_times(options.is_mixed ? "read_" : "", latencies.times_us, latencies.n_times);
