@@ -1,19 +1,13 @@
-/* Keeps the engine's care for its files from delaying commits.
+/* Keeps the writing of a snapshot from delaying commits.
  *
  * The engine writes a snapshot in one go and then flushes it. The disk gets all of it at once, and
  * the log's next write waits behind it: 200 ms for 100,000 records. This file passes a large write
- * to the disk piece by piece.
- *
- * When a segment of the log is full, the engine destroys its context for asynchronous writes on
- * Raft's thread. The kernel takes 30 ms for that. This file does it in libuv's thread pool. The
- * start would wait as long for the context with which the engine has tested the disk. */
+ * to the disk piece by piece. */
 #include "engine/raft_types.h"
-#include "engine/state.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
-#include <stdlib.h>
 
 #define PIECE_SIZE    ((size_t)1024 * 1024)
 #define PIECE_BUFFERS 256 /* A snapshot has a buffer for each page. */
@@ -107,59 +101,4 @@ int __wrap_UvOsWrite(uv_file fd, const uv_buf_t buffers[], unsigned n_buffers, i
         end += (int64_t)piece.size;
         uv_sleep(pause_ms);
     }
-}
-
-struct destruction {
-    uv_work_t work;
-    aio_context_t context;
-};
-
-static void destroy(uv_work_t *work)
-{
-    const struct destruction *destruction = work->data;
-
-    /* Fails only for an invalid context. The engine ignores the result, too. */
-    (void)__real_UvOsIoDestroy(destruction->context);
-}
-
-static void on_destroyed(uv_work_t *work, int status)
-{
-    (void)status;
-    free(work->data);
-}
-
-static void *destroy_alone(void *context)
-{
-    (void)__real_UvOsIoDestroy((aio_context_t)context); /* As in destroy(). */
-    return NULL;
-}
-
-/* For the time before the engine has a loop. */
-static int destroy_on_own_thread(aio_context_t context)
-{
-    pthread_t thread;
-
-    if (pthread_create(&thread, NULL, destroy_alone, (void *)context) != 0) {
-        return __real_UvOsIoDestroy(context);
-    }
-    pthread_detach(thread);
-    return 0;
-}
-
-/* The engine closes a segment only after its last write has ended, so nothing needs to wait for the
- * context. The engine's loop doesn't end while it has work in the pool. */
-int __wrap_UvOsIoDestroy(aio_context_t context)
-{
-    struct engine_control *control = engine_state();
-    struct destruction *destruction;
-
-    if (control == NULL || control->loop == NULL) {
-        return destroy_on_own_thread(context);
-    }
-    destruction = malloc(sizeof *destruction);
-    if (destruction == NULL) {
-        return __real_UvOsIoDestroy(context);
-    }
-    *destruction = (struct destruction){.work = {.data = destruction}, .context = context};
-    return uv_queue_work(control->loop, &destruction->work, destroy, on_destroyed);
 }

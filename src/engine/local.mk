@@ -41,6 +41,7 @@ libcorrections_a_SOURCES += \
 	src/engine/flushed.h \
 	src/engine/log_memory.c \
 	src/engine/log_size.c \
+	src/engine/log_writes.c \
 	src/engine/memory.c \
 	src/engine/new_leader.c \
 	src/engine/progress.c \

@@ -241,7 +241,10 @@ int __real_UvOsWrite(uv_file fd, const uv_buf_t buffers[], unsigned n_buffers, i
 int __wrap_UvOsWrite(uv_file fd, const uv_buf_t buffers[], unsigned n_buffers, int64_t offset);
 int __real_UvOsUnlink(const char *path);
 int __wrap_UvOsUnlink(const char *path);
-int __real_UvOsIoDestroy(aio_context_t context);
+int __wrap_UvOsIoSetup(unsigned n_events, aio_context_t *ret_context);
+int __wrap_UvOsIoSubmit(aio_context_t context, long n_requests, struct iocb **requests);
+int __wrap_UvOsIoGetevents(aio_context_t context, long n_min, long n_max,
+                           struct io_event *ret_events, struct timespec *timeout);
 int __wrap_UvOsIoDestroy(aio_context_t context);
 int __real_sqlite3_step(sqlite3_stmt *statement);
 int __wrap_sqlite3_step(sqlite3_stmt *statement);

@@ -200,29 +200,24 @@ static void large_database_is_written_seldom(void **state)
     nodes_close(&nodes);
 }
 
-static atomic_uint n_destroyed;
-static atomic_uint n_destroyed_by_raft;
-static _Thread_local bool runs_raft; /* Set when the thread starts Raft's clock. */
+static atomic_uint n_contexts;
 
 long __real_syscall(long number, long a, long b, long c, long d, long e);
 long __wrap_syscall(long number, long a, long b, long c, long d, long e);
 long __wrap_syscall(long number, long a, long b, long c, long d, long e)
 {
-    if (number == SYS_io_destroy) {
-        atomic_fetch_add(&n_destroyed, 1);
-        atomic_fetch_add(&n_destroyed_by_raft, runs_raft);
-    }
+    atomic_fetch_add(&n_contexts, number == SYS_io_setup);
     return __real_syscall(number, a, b, c, d, e);
 }
 
-/* 18 MB fill two segments and begin a third. Each has a context for asynchronous writes. */
-static void raft_doesnt_wait_for_the_end_of_a_segment(void **state)
+/* 18 MB fill two segments and begin a third. The engine would make a context for asynchronous writes
+ * for each, and one at its start. */
+static void log_is_written_without_asynchronous_io(void **state)
 {
     struct db_conn *conn;
 
     (void)state;
     engine_start();
-    atomic_store(&n_destroyed, 0);
     conn = engine_connect(NULL);
     engine_exec(conn, "CREATE TABLE t (a BLOB)", NULL);
     for (unsigned i = 0; i < 20; i++) {
@@ -230,8 +225,7 @@ static void raft_doesnt_wait_for_the_end_of_a_segment(void **state)
     }
     db_conn_close(conn);
     engine_stop();
-    assert_true(atomic_load(&n_destroyed) >= 3);
-    assert_int_equal(atomic_load(&n_destroyed_by_raft), 0);
+    assert_int_equal(atomic_load(&n_contexts), 0);
 }
 
 /* -- Timing ------------------------------------------------------------------------------ */
@@ -245,7 +239,6 @@ int __wrap_uv_timer_start(uv_timer_t *timer, uv_timer_cb tick, uint64_t timeout,
 int __wrap_uv_timer_start(uv_timer_t *timer, uv_timer_cb tick, uint64_t timeout, uint64_t repeat)
 {
     if (repeat > 0) {
-        runs_raft = true;
         atomic_fetch_add(&n_hurries, repeat < 50);
         atomic_store(&interval_ms, (unsigned)repeat);
     }
@@ -487,7 +480,7 @@ int main(void)
         cmocka_unit_test(few_connections_are_opened),
         cmocka_unit_test(log_is_cut_by_its_size),
         cmocka_unit_test(large_database_is_written_seldom),
-        cmocka_unit_test(raft_doesnt_wait_for_the_end_of_a_segment),
+        cmocka_unit_test(log_is_written_without_asynchronous_io),
         cmocka_unit_test(an_idle_node_hurries_when_there_is_work),
         cmocka_unit_test(node_without_a_leader_has_its_records),
         cmocka_unit_test(node_never_shows_less_than_before),

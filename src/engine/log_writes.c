@@ -1,0 +1,59 @@
+/* Makes the engine write its log without the kernel's asynchronous I/O.
+ *
+ * The kernel takes 30 to 40 ms to destroy a context for such I/O. The engine waits for that at its
+ * start, and on Raft's thread at the end of each segment. A killed process waits for it before its
+ * sockets are closed, so the followers of a killed leader notice its end that much later.
+ *
+ * The engine tests at its start whether writes can be submitted without blocking. If not, a thread
+ * of libuv's pool submits each write and waits for it. This file lets that test fail, and carries
+ * out the thread's write directly, with the same flags. */
+#include "engine/raft_types.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <sys/uio.h>
+
+/* Of this thread's last write: the number of bytes, or a negative errno value. */
+static __thread ssize_t result;
+
+int __wrap_UvOsIoSetup(unsigned n_events, aio_context_t *ret_context)
+{
+    (void)n_events;
+    *ret_context = 1; /* The engine only asserts that it isn't 0. */
+    return 0;
+}
+
+int __wrap_UvOsIoDestroy(aio_context_t context)
+{
+    (void)context;
+    return 0;
+}
+
+int __wrap_UvOsIoSubmit(aio_context_t context, long n_requests, struct iocb **requests)
+{
+    const struct iocb *request = requests[0];
+
+    (void)context;
+    if ((request->aio_rw_flags & RWF_NOWAIT) != 0) {
+        errno = EOPNOTSUPP;
+        return -EOPNOTSUPP;
+    }
+    assert(n_requests == 1 && request->aio_lio_opcode == IOCB_CMD_PWRITEV);
+    do {
+        result =
+            pwritev2((int)request->aio_fildes, (const struct iovec *)(uintptr_t)request->aio_buf,
+                     (int)request->aio_nbytes, request->aio_offset, request->aio_rw_flags);
+    } while (result < 0 && errno == EINTR);
+    result = result < 0 ? -errno : result;
+    return 0;
+}
+
+int __wrap_UvOsIoGetevents(aio_context_t context, long n_min, long n_max,
+                           struct io_event *ret_events, struct timespec *timeout)
+{
+    (void)context;
+    (void)timeout;
+    assert(n_min == 1 && n_max == 1);
+    *ret_events = (struct io_event){.res = result};
+    return 1;
+}
