@@ -15,10 +15,10 @@ static void a_dead_voter_is_replaced_once_others_have_answered(void **state)
     w.peers[3].answer = ANSWER_REFUSED;
     world_pass(&w, 4000);
     assert_string_equal(w.orders, "");
-    assert_int_equal(w.peers[2].n_questions, 0);
+    assert_int_equal(w.peers[2].n_questions, 1); /* At the start. */
     world_pass(&w, 2000);
     assert_string_equal(w.orders, "n4=V n3=S");
-    assert_int_equal(w.peers[2].n_questions, 2);
+    assert_int_equal(w.peers[2].n_questions, 3);
     w.peers[3].answer = ANSWER_GOOD;
     world_pass(&w, 2000);
     assert_string_equal(world_roles(&w), "VVBV");
@@ -109,7 +109,7 @@ static void answers_to_earlier_questions_do_not_count(void **state)
     w.records[3].client_only = true;
     w.peers[3].answer = ANSWER_HELD;
     world_change_records(&w);
-    assert_int_equal(w.peers[2].n_questions, 1); /* n2 has answered, n3 not yet. */
+    assert_int_equal(w.peers[2].n_questions, 2); /* n2 has answered, n3 not yet. */
     assert_string_equal(w.orders, "");
     w.peers[2].answer = ANSWER_NONE; /* It dies. */
     world_change_records(&w);
@@ -181,7 +181,7 @@ static void a_member_is_spared_while_the_others_answer(void **state)
     world_begin(&w, &task, cluster_spare, "n2");
     assert_int_equal(task.n_done, 1);
     assert_int_equal(task.task.error.code, ERROR_NONE);
-    assert_int_equal(w.peers[3].n_questions, 1);
+    assert_int_equal(w.peers[3].n_questions, 2);
     evacuate(&w, 2);
     world_begin(&w, &task, cluster_settle, "n2");
     assert_int_equal(task.n_done, 1);

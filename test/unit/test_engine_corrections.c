@@ -491,9 +491,18 @@ static void on_tick(uv_timer_t *clock)
     (void)clock;
 }
 
+static raft_time get_time(struct raft_io *io)
+{
+    (void)io;
+    return 1001;
+}
+
+/* Each tick asks for the time. */
+static struct raft_io io_with_time = {.time = get_time};
+
 static void idle_node_ticks_seldom(void **state)
 {
-    struct raft raft = {.state = RAFT_FOLLOWER};
+    struct raft raft = {.state = RAFT_FOLLOWER, .io = &io_with_time};
     uv_loop_t loop;
     uv_timer_t clock;
     struct engine_control control = {
@@ -610,6 +619,7 @@ static void elections_follow_the_latency(void **state)
     (void)state;
     init_follower(&raft);
     become(&raft, &control);
+    raft.io = &io_with_time;
     for (size_t i = 0; i < sizeof latencies_ms / sizeof latencies_ms[0]; i++) {
         struct raft_event event = {.type = RAFT_TIMEOUT, .time = 1001};
         struct raft_update update;
@@ -640,6 +650,7 @@ static void clock_is_found_at_the_start(void **state)
     message.append_entries.term = 1;
     init_follower(&raft);
     become(&raft, &control);
+    raft.io = &io_with_time;
     uv_loop_init(&loop);
     uv_timer_init(&loop, &clock);
     assert_int_equal(__wrap_uv_timer_start(&clock, on_tick, 16, 16), 0);
