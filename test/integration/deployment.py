@@ -122,7 +122,8 @@ def a_preseed_ends_as_documented_and_lbctl_joins():
     other = Member("n2", cluster.folder, f"{cluster.prefix}.2:{cluster.port}")
     cluster.members.append(other)
     other.start(CURRENT)
-    preseed = {"cluster": {"enabled": True, "server_address": other.address, "cluster_token": token}}
+    preseed = {"cluster": {"enabled": True, "server_address": other.address,
+                           "cluster_token": token}}
     refused("Unable to connect to any of the cluster members", "admin init --preseed",
             stdin=json.dumps(preseed), server=other)
     other.lbctl("cluster", "join", token, other.address)

@@ -25,7 +25,7 @@ def restore_lb(record, **fields):
 
 
 def put(server, operation, *warnings):
-    """Restores a record, which has a warning with each of WARNINGS; a second time changes nothing."""
+    """Restores a record, with a warning for each of WARNINGS. A second time changes nothing."""
     (plan,) = transact(server, [operation], dry_run=True, explain=True)["results"]
     assert "error" not in plan, plan
     found = plan.get("warnings", [])
@@ -46,7 +46,8 @@ def addresses(server):
     query = ("SELECT name || '/' || address || '/' || (network_load_balancer_id IS NOT NULL)"
              " FROM networks_external_addresses AS held JOIN networks ON id = held.uplink_id"
              " ORDER BY 1")
-    (result,) = server.call("POST", "/internal/sql", {"database": "global", "query": query})["Results"]
+    body = {"database": "global", "query": query}
+    (result,) = server.call("POST", "/internal/sql", body)["Results"]
     return [text for (text,) in result["rows"]]
 
 
@@ -63,7 +64,8 @@ def nothing_is_filled_in(server):
     spelled = load_balancer("198.18.0.1")
     spelled["ports"][0]["listen_port"] = "0443"
     put(server, restore_lb(spelled))
-    equal(server.get("/1.0/networks/ovn0/load-balancers/198.18.0.1")["ports"][0]["listen_port"], "0443")
+    stored = server.get("/1.0/networks/ovn0/load-balancers/198.18.0.1")
+    equal(stored["ports"][0]["listen_port"], "0443")
     equal(addresses(server), ["up/198.18.0.1/1"])
 
 
@@ -150,7 +152,8 @@ def a_project_may_name_its_own_networks(server):
         "restricted.networks.access": "own"}})
     for name in "own", "second":
         server.call("POST", "/1.0/networks?project=q", ovn(name, "b"))
-    server.call("PATCH", "/1.0/projects/q", {"config": {"restricted.networks.access": "own,second"}})
+    server.call("PATCH", "/1.0/projects/q",
+                {"config": {"restricted.networks.access": "own,second"}})
     equal(server.get("/1.0/networks/own?project=q")["project"], "q")
     server.call("PATCH", "/1.0/projects/q", {"config": {"restricted.devices.nic": "block"}})
 
@@ -192,11 +195,13 @@ def gaps_in_a_large_pool_are_used_last(server):
              [op("create", "network", record=ovn(f"n{i}", "pool")) for i in range(200)])
 
     def replace(old, new):
-        transact(server, [op("delete", "network", old), op("create", "network", record=ovn(new, "pool"))])
+        transact(server, [op("delete", "network", old),
+                          op("create", "network", record=ovn(new, "pool"))])
         return get(server, f"/2.0/networks/{new}")["config"][OWN]
 
     equal(replace("n100", "first"), "100.64.1.100")
-    transact(server, [op("create", "network", record=ovn(f"n{i}", "pool")) for i in range(200, 299)])
+    transact(server, [op("create", "network", record=ovn(f"n{i}", "pool"))
+                      for i in range(200, 299)])
     equal(replace("n101", "last"), "100.64.2.43")
     equal(replace("n102", "gap"), "100.64.1.101")
     equal(len(export(server)["networks"]), server.count("SELECT count(*) FROM networks"))
@@ -211,7 +216,8 @@ def groups_get_their_members(cluster):
     put(first, restore("cluster-group", {"name": "edge", "members": ["n1", "n2"]}))
     put(first, restore("cluster-group", {"name": "default", "members": []}), '"n3" is in the group')
     equal((members("edge"), members("default")), (["n1", "n2"], ["n3"]))
-    put(first, restore("cluster-group", {"name": "edge", "members": ["n1"]}), '"n2" is in the group')
+    put(first, restore("cluster-group", {"name": "edge", "members": ["n1"]}),
+        '"n2" is in the group')
     equal((members("edge"), members("default")), (["n1"], ["n2", "n3"]))
 
 
@@ -244,7 +250,8 @@ def export_from_mock(folder, body, missing, *options):
         with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as process:
             with listener.accept()[0] as peer:
                 peer.recv(65536)
-                peer.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n" % (len(body) + missing))
+                size = len(body) + missing
+                peer.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n" % size)
                 for byte in body:
                     peer.sendall(bytes([byte]))
             errors = process.communicate()[1]

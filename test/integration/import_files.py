@@ -297,7 +297,8 @@ def a_concurrent_change_is_planned_again(server):
 
     def change_again(text):
         if "198.18.0.7" in text:
-            expect(200, server, "PATCH", f"{LBS}/198.18.0.7", {"description": str(revision(server))})
+            expect(200, server, "PATCH", f"{LBS}/198.18.0.7",
+                   {"description": str(revision(server))})
 
     for record in records["default/ovn0"]:
         record["description"] = "new"

@@ -97,7 +97,8 @@ def record_the_first_release():
         server = enable(cluster.members[0])
         write_history(server)
         FIRST_DUMP.write_text(server.lbctl("sql", ".dump"))
-        FIRST_RECORDS.write_text(json.dumps(api_content(server, with_weights=False), indent=1) + "\n")
+        content = api_content(server, with_weights=False)
+        FIRST_RECORDS.write_text(json.dumps(content, indent=1) + "\n")
 
 
 if sys.argv[1:] == ["--record"]:

@@ -99,8 +99,8 @@ def local_reads_need_no_majority():
              == member.request("GET", "/1.0/networks/ovn0")[1])
     cluster.members[1].stop(signal.SIGKILL)
     for line, output in zip(lines, before):
-        result = subprocess.run([CURRENT.lbctl, "--socket", member.socket, *line.split(), "--local"],
-                                capture_output=True, text=True)
+        words = [CURRENT.lbctl, "--socket", member.socket, *line.split(), "--local"]
+        result = subprocess.run(words, capture_output=True, text=True)
         expect(result.stdout, output, f"{line}: {result.stderr}")
     member.stop(signal.SIGKILL)
 
