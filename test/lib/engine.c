@@ -26,8 +26,9 @@ static void wait_for_leader(void)
     const uint64_t end_us = engine_deadline(PATIENCE_MS).deadline_us;
     const struct engine_leader *leader = node_leader(node);
 
-    /* An uncorrected engine doesn't tell, but elects a lone node before its start returns. */
-    while (leader != NULL && atomic_load(&leader->id) != node_id(node)) {
+    /* dqlite and uncorrected engines don't tell, but elect a lone node before the start returns. */
+    while (leader != NULL && atomic_load(&leader->id) != ENGINE_LEADER_UNKNOWN &&
+           atomic_load(&leader->id) != node_id(node)) {
         assert_true(clock_monotonic_us() < end_us);
         sched_yield();
     }
