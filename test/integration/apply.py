@@ -292,11 +292,11 @@ def dry_runs_repeat_only_what_they_need(server):
         apply(server, records, "--dry-run", "--quiet", socket=socket)
     sizes = [len(transaction["operations"]) for transaction in transactions]
     assert max(sizes) <= 1000 and sum(sizes) <= 3300, sizes
-    for brief in False, True:
-        body = {**transactions[-1], "brief": brief}
+    for omit_after in False, True:
+        body = {**transactions[-1], "omit_after": omit_after}
         results = expect(200, server, "POST", "/2.0/transactions", body).body["results"]
         equal({(result["kind"], "after" in result) for result in results},
-              {("network", True), ("load-balancer", not brief)})
+              {("network", True), ("load-balancer", not omit_after)})
 
 
 def large_records_pass(server):

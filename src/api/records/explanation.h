@@ -20,7 +20,7 @@ struct explanation {
 /* Collects the explanations of one run of a transaction, on the store's thread. */
 struct explainer {
     struct arena *arena; /* Gets their texts. */
-    bool is_brief;       /* Omits "after" for frontends. */
+    bool omits_after;    /* Omits "after" for frontends. */
     size_t size;         /* Private: bytes so far; 0 at first. */
 };
 

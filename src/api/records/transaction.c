@@ -191,7 +191,7 @@ static int run_transaction(struct store_request *request, struct store_tx *tx, s
                       .tx = tx,
                       .records = {.origin = &t->origin},
                       .steps = store_steps_begin(tx),
-                      .explainer = {.arena = tx->arena, .is_brief = t->body.is_brief}};
+                      .explainer = {.arena = tx->arena, .omits_after = t->body.omits_after}};
     int rv = ERROR_NONE;
 
     if (t->body.explains) {

@@ -278,13 +278,13 @@ static int read_body(json_t *json, const char *project, struct arena *arena,
 {
     json_t *dry_run = json_object_get(json, "dry_run");
     json_t *explain = json_object_get(json, "explain");
-    json_t *brief = json_object_get(json, "brief");
+    json_t *omit_after = json_object_get(json, "omit_after");
     json_t *operations = json_object_get(json, "operations");
     struct transaction_body body = {.is_dry_run = json_is_true(dry_run),
                                     .explains = json_is_true(explain),
-                                    .is_brief = json_is_true(brief),
+                                    .omits_after = json_is_true(omit_after),
                                     .n_ops = json_array_size(operations)};
-    int rv = check_object(json, "dry_run explain brief operations", error);
+    int rv = check_object(json, "dry_run explain omit_after operations", error);
 
     if (rv != ERROR_NONE) {
         return rv;
@@ -295,8 +295,8 @@ static int read_body(json_t *json, const char *project, struct arena *arena,
     if (explain != NULL && !json_is_boolean(explain)) {
         return refuse("explain", "expected true or false", error);
     }
-    if (brief != NULL && !json_is_boolean(brief)) {
-        return refuse("brief", "expected true or false", error);
+    if (omit_after != NULL && !json_is_boolean(omit_after)) {
+        return refuse("omit_after", "expected true or false", error);
     }
     if (body.explains && !body.is_dry_run) {
         return refuse("explain", "only a dry run can explain", error);

@@ -22,7 +22,7 @@ struct transaction_op {
 struct transaction_body {
     bool is_dry_run;
     bool explains;
-    bool is_brief;              /* The explanations of frontends lack "after". */
+    bool omits_after;           /* The explanations of frontends lack "after". */
     struct transaction_op *ops; /* Prepared. */
     size_t n_ops;
 };

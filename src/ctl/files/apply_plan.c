@@ -191,7 +191,7 @@ static int check(struct apply *apply, bool *ret_is_exact, struct lbstate_error *
         return rv;
     }
     if (!apply->reports_fields) {
-        plan_be_brief(plan);
+        plan_omit_after(plan);
     }
     rv = plan_check(plan, apply->steps, apply->n_steps, error);
     *ret_is_exact = plan_is_exact(plan);

@@ -39,9 +39,9 @@ void plan_free(struct plan *plan)
     }
 }
 
-void plan_be_brief(struct plan *plan)
+void plan_omit_after(struct plan *plan)
 {
-    plan->context.is_brief = true;
+    plan->context.omits_after = true;
 }
 
 bool plan_is_exact(const struct plan *plan)

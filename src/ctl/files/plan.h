@@ -73,7 +73,7 @@ int plan_new(struct ctl *ctl, const char *owner, struct plan **ret_plan,
 void plan_free(struct plan *plan);
 
 /* From now on, the steps of load balancers and forwards get no AFTER, which saves time. */
-void plan_be_brief(struct plan *plan);
+void plan_omit_after(struct plan *plan);
 
 /* Checks any number of STEPS, in their order, and changes nothing. A step sees the projects and
  * networks that earlier steps would create or change, also those of earlier calls that weren't

@@ -7,13 +7,15 @@
 #include <string.h>
 #include <sys/random.h>
 
-#define BEGIN_OF_CHECK  "{\"dry_run\":true,\"explain\":true,\"operations\":["
-#define BEGIN_OF_BRIEF  "{\"dry_run\":true,\"explain\":true,\"brief\":true,\"operations\":["
+#define BEGIN_OF_CHECK "{\"dry_run\":true,\"explain\":true,\"operations\":["
+#define BEGIN_OF_SHORT_CHECK                                                                       \
+    "{\"dry_run\":true,\"explain\":true,\"omit_after\":true,\"operations\":["
 #define BEGIN_OF_COMMIT "{\"operations\":["
 #define END_OF_BODY     "]}"
 
 /* Bytes of the operations of a request, unless it has only one step. */
-#define OPERATIONS_SIZE_MAX (LBSTATE_BODY_SIZE_MAX - sizeof BEGIN_OF_BRIEF - sizeof END_OF_BODY)
+#define OPERATIONS_SIZE_MAX                                                                        \
+    (LBSTATE_BODY_SIZE_MAX - sizeof BEGIN_OF_SHORT_CHECK - sizeof END_OF_BODY)
 
 /* How often a commit whose outcome is unknown is sent again. */
 #define REPEATS_MAX 2
@@ -39,9 +41,9 @@ static int write_body(struct plan_batch *batch, const struct plan_context *conte
     struct buffer *body = &batch->body;
 
     buffer_reset(body);
-    buffer_append_string(body, batch->is_commit    ? BEGIN_OF_COMMIT
-                               : context->is_brief ? BEGIN_OF_BRIEF
-                                                   : BEGIN_OF_CHECK);
+    buffer_append_string(body, batch->is_commit       ? BEGIN_OF_COMMIT
+                               : context->omits_after ? BEGIN_OF_SHORT_CHECK
+                                                      : BEGIN_OF_CHECK);
     buffer_append(body, batch->prelude.text.data, batch->prelude.text.size);
     /* Without the last comma. */
     buffer_append(body, operations->data, operations->size - (operations->size > 0));

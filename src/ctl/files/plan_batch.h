@@ -10,7 +10,7 @@
 struct plan_context {
     struct ctl *ctl;
     const char *owner;
-    bool is_brief;
+    bool omits_after;
     struct pending pending;
     size_t steps_max; /* Of a batch; lower after the daemon found one too large. */
 };
