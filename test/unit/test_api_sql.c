@@ -21,17 +21,19 @@
 
 static void count_run(const struct observer_metrics *metrics, void *data)
 {
-    if (strcmp(metrics->name, "store_revision.get") == 0) {
+    if (strcmp(metrics->name, "sql") == 0 || strcmp(metrics->name, "sql_rehearsal") == 0 ||
+        strcmp(metrics->name, "sql_dump") == 0) {
         *(uint64_t *)data += metrics->errors[ERROR_NONE];
     }
 }
 
-/* How often member ID has looked at its own database. */
+/* How often member ID has run an administrator's SQL on its own database. Its statements don't tell,
+ * because a follower also reads the ids of requests there. */
 static uint64_t reads_of(struct api_cluster *cluster, uint64_t id)
 {
     uint64_t n = 0;
 
-    observer_each(cluster->members[id].api.observer, count_run, &n);
+    observer_each(cluster->members[id].api.requests, count_run, &n);
     return n;
 }
 
