@@ -3,7 +3,6 @@
 #include "ctl/commands/record.h"
 
 #include <string.h>
-#include <strings.h>
 
 /* In --columns, which may repeat a column. */
 #define COLUMNS_MAX 64
@@ -176,14 +175,8 @@ int list_show(struct ctl *ctl, const char *path, const struct list_column *colum
 
 void list_write_feature(struct buffer *out, const json_t *record, const char *key)
 {
-    static const char *const truths[] = {"true", "1", "yes", "on"};
-    const char *value = member_text(json_object_get(record, "config"), key);
-    bool is_true = false;
-
-    for (size_t i = 0; i < sizeof truths / sizeof truths[0]; i++) {
-        is_true = is_true || strcasecmp(value, truths[i]) == 0;
-    }
-    buffer_append_string(out, is_true ? "YES" : "NO");
+    buffer_append_string(out,
+                         member_is_true(json_object_get(record, "config"), key) ? "YES" : "NO");
 }
 
 void list_write_count(struct buffer *out, const json_t *record, const char *member)

@@ -8,7 +8,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 /* GETs /VERSION/COLLECTION/NAME. PROJECT and CURSOR may be NULL. */
 static int fetch(struct apply *apply, const char *version, const char *collection, const char *name,
@@ -58,12 +57,6 @@ int apply_check_set(struct apply *apply, struct lbstate_error *error)
     return rv;
 }
 
-static bool is_true(const char *text)
-{
-    return strcasecmp(text, "true") == 0 || strcasecmp(text, "yes") == 0 ||
-           strcasecmp(text, "on") == 0 || strcmp(text, "1") == 0;
-}
-
 /* Returns the project that has the networks of --project; NULL without that option. */
 static int find_scope(struct apply *apply, const char **ret_scope, struct lbstate_error *error)
 {
@@ -78,7 +71,7 @@ static int find_scope(struct apply *apply, const char **ret_scope, struct lbstat
     if (rv != LBSTATE_OK) {
         return rv == LBSTATE_REFUSED && error->http_status == 404 ? LBSTATE_OK : rv;
     }
-    if (!is_true(member_text(json_object_get(project, "config"), "features.networks"))) {
+    if (!member_is_true(json_object_get(project, "config"), "features.networks")) {
         *ret_scope = "default";
     }
     json_decref(project);

@@ -10,7 +10,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/stat.h>
 
 /* So many files stay open between walks, so that replacing one doesn't affect the import. */
@@ -399,12 +398,6 @@ void import_record_close(struct import_record *record)
     step_close(&record->step);
     free(record->label.place);
     record->label.place = NULL;
-}
-
-bool import_is_true(const char *text)
-{
-    return strcasecmp(text, "true") == 0 || strcasecmp(text, "yes") == 0 ||
-           strcasecmp(text, "on") == 0 || strcmp(text, "1") == 0;
 }
 
 const char *import_split_message(const char *message, const char *file, size_t *ret_line)

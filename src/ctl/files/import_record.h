@@ -87,9 +87,6 @@ int import_walk(struct import_walk *walk, struct import_file *files, size_t n_fi
 void import_file_close(struct import_file *file);
 void import_record_close(struct import_record *record);
 
-/* Parses a boolean of a config as the daemon does. */
-bool import_is_true(const char *text);
-
 /* Returns MESSAGE without its beginning "FILE:LINE: ", and sets *RET_LINE; 0 if it has none. */
 const char *import_split_message(const char *message, const char *file, size_t *ret_line);
 

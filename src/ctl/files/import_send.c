@@ -43,7 +43,7 @@ struct sender {
 static bool is_served(const json_t *network)
 {
     return strcmp(member_text(network, "type"), "lan") == 0 ||
-           import_is_true(member_text(json_object_get(network, "config"), "traffic.serve"));
+           member_is_true(json_object_get(network, "config"), "traffic.serve");
 }
 
 static bool add_served(json_t *served, const char *project, const char *name)

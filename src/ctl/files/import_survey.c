@@ -55,8 +55,7 @@ static bool note_parent(struct import_survey *survey, const struct import_record
         return json_object_set_new(survey->networks, join(survey, step->project, step->name),
                                    describe_network(record)) == 0;
     }
-    return step->kind != FILE_KIND_PROJECT ||
-           import_is_true(member_text(config, "features.networks")) ||
+    return step->kind != FILE_KIND_PROJECT || member_is_true(config, "features.networks") ||
            json_object_set_new(survey->sharers, step->name, json_true()) == 0;
 }
 

@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/ioctl.h>
 
 static int print(FILE *out, struct buffer *text, struct lbstate_error *error)
@@ -192,4 +193,12 @@ const char *member_text(const json_t *object, const char *key)
     const char *text = json_string_value(json_object_get(object, key));
 
     return text != NULL ? text : "";
+}
+
+bool member_is_true(const json_t *config, const char *key)
+{
+    const char *text = member_text(config, key);
+
+    return strcasecmp(text, "true") == 0 || strcasecmp(text, "yes") == 0 ||
+           strcasecmp(text, "on") == 0 || strcmp(text, "1") == 0;
 }

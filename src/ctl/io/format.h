@@ -42,4 +42,7 @@ int format_done(struct ctl *ctl, const char *before, const char *name, const cha
 /* Returns the text of a member; "" if it is absent, or not a string. Borrowed. */
 const char *member_text(const json_t *object, const char *key);
 
+/* Parses the member of a config as the daemon parses a boolean; false if it is absent. */
+bool member_is_true(const json_t *config, const char *key);
+
 #endif
