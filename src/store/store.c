@@ -614,6 +614,9 @@ void store_cancel(struct store_request *request)
         finish_waiting_locked(store, request, ERROR_CANCELED);
     } else if (request->state == REQUEST_RUNNING) {
         cancel_running_locked(store, request);
+    } else if (request->state != REQUEST_FINISHED) {
+        /* Its COMMIT goes on. But if that turns out to have failed, it doesn't run again. */
+        atomic_store(&request->canceled, true);
     }
     pthread_mutex_unlock(&store->mutex);
 }

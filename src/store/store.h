@@ -256,8 +256,8 @@ MUST_CHECK int store_take_snapshot(struct store_request *request, struct store_t
 void store_set_leads(struct store *store, bool leads);
 
 /* Cancels REQUEST. DONE is still called, soon but never before this function returns, with
- * ERROR_CANCELED if nothing was done. A write whose COMMIT is under way or got no answer ends as it
- * would have without this call. May be called until DONE was called. */
+ * ERROR_CANCELED if nothing was done. A COMMIT that is under way or got no answer isn't
+ * stopped, but a write that it didn't apply isn't tried again. May be called until DONE was called. */
 void store_cancel(struct store_request *request);
 
 /* Rejects new requests with ERROR_UNAVAILABLE. Waiting and running requests get DRAIN_MS to finish;

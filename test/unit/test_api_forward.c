@@ -349,6 +349,20 @@ static void member_is_told_who_it_is(void **state)
 
 /* Time and cancel. */
 
+static void add_canceled(const struct observer_metrics *metrics, void *data)
+{
+    *(uint64_t *)data += metrics->errors[ERROR_CANCELED];
+}
+
+/* An empty queue wouldn't tell: the executor takes the write out for each attempt to get the lock. */
+static void await_canceled(struct api_cluster *cluster, uint64_t id)
+{
+    for (uint64_t n = 0; n == 0;
+         observer_each(cluster->members[id].api.requests, add_canceled, &n)) {
+        uv_run(&cluster->loop, UV_RUN_NOWAIT);
+    }
+}
+
 static void cancel_reaches_the_leader(void **state)
 {
     struct api_cluster *cluster = *state;
@@ -362,7 +376,7 @@ static void cancel_reaches_the_leader(void **state)
     peer_cancel(cluster->clients, &call.request);
     client_call_await(&call);
     /* Nobody can have run it: the lock is still held here. */
-    api_cluster_await_writes(cluster, 1, 0);
+    await_canceled(cluster, 1);
     lock_release(&lock);
     client_call_close(&call);
     api_cluster_call(cluster, 2, "GET", P1, NULL, 404);

@@ -63,6 +63,42 @@ static void running_request_is_canceled(void **state)
     store_fixture_assert_value(f, "a", NULL);
 }
 
+/* The first run waits at the gate, and then makes the whole batch run again. */
+static int gate_and_be_busy(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    if (atomic_load(&((struct task *)request)->n_runs) > 0) {
+        return task_insert(request, tx, error);
+    }
+    assert_int_equal(task_gate(request, tx, error), ERROR_NONE);
+    return error_set(error, ERROR_BUSY, "The database is locked");
+}
+
+static void canceled_request_does_not_run_again_with_its_batch(void **state)
+{
+    struct store_fixture *f = *state;
+    struct task *task = task_new_insert(f, "a", "1");
+    struct task *neighbour = task_new_insert(f, "b", "2");
+    struct task gate;
+
+    store_fixture_open(f);
+    task_hold(&gate, f, STORE_WRITE);
+    neighbour->request.run = gate_and_be_busy;
+    task_submit(task, TIMEOUT_MS);
+    task_submit(neighbour, TIMEOUT_MS);
+    task_let_go(&gate);
+    sem_wait(&neighbour->entered);
+    assert_int_equal(task->n_runs, 1);
+    store_cancel(&task->request);
+    sem_post(&neighbour->leave);
+    task_await(task);
+    task_await(neighbour);
+    assert_int_equal(task->request.error.code, ERROR_CANCELED);
+    assert_int_equal(neighbour->request.error.code, ERROR_NONE);
+    task_free(task);
+    task_free(neighbour);
+    store_fixture_assert_value(f, "a", NULL);
+}
+
 static void deadline_ends_a_waiting_request(void **state)
 {
     struct store_fixture *f = *state;
@@ -242,6 +278,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         store_test(waiting_request_is_canceled),
         store_test(running_request_is_canceled),
+        store_test(canceled_request_does_not_run_again_with_its_batch),
         store_test(deadline_ends_a_waiting_request),
         store_test(deadline_ends_a_running_request),
         store_test(queue_has_a_limit),
