@@ -425,7 +425,7 @@ static void expect_pipe_to_break(int fd)
     ssize_t n;
 
     do {
-        n = send(fd, data, sizeof data, MSG_NOSIGNAL);
+        n = TEMP_FAILURE_RETRY(send(fd, data, sizeof data, MSG_NOSIGNAL));
     } while (n > 0);
     assert_true(errno == EPIPE || errno == ECONNRESET);
 }
