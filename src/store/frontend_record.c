@@ -155,10 +155,3 @@ bool frontend_record_equal(const struct frontend_record *a, const struct fronten
     return a->kind == FRONTEND_FORWARD ? forward_equal(&a->forward, &b->forward)
                                        : load_balancer_equal(&a->lb, &b->lb);
 }
-
-int frontend_record_etag(const struct frontend_record *record, char out[ETAG_SIZE],
-                         struct error *error)
-{
-    return record->kind == FRONTEND_FORWARD ? etag_forward(&record->forward, out, error)
-                                            : etag_load_balancer(&record->lb, out, error);
-}

@@ -5,7 +5,6 @@
 
 #include "entity/network_frontend.h"
 #include "rules/body.h"
-#include "rules/etag.h"
 #include "rules/frontend.h"
 #include "store/store.h"
 
@@ -60,8 +59,5 @@ MUST_CHECK int frontend_record_validate(const struct frontend_record *current,
                                         struct error *error);
 
 bool frontend_record_equal(const struct frontend_record *a, const struct frontend_record *b);
-
-MUST_CHECK int frontend_record_etag(const struct frontend_record *record, char out[ETAG_SIZE],
-                                    struct error *error);
 
 #endif

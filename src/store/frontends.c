@@ -153,26 +153,6 @@ int store_frontend_get(struct store_request *request, struct store_tx *tx, struc
     return ERROR_NONE;
 }
 
-int store_frontend_find(struct store_request *request, struct store_tx *tx, struct error *error)
-{
-    struct store_frontend_request *r = from_base(request);
-    struct frontend_versions found = {0};
-    struct ip ip;
-    int rv = store_frontend_list(request, tx, error);
-
-    if (rv == ERROR_NONE && ip_parse(r->listen_address, &ip)) {
-        rv = frontend_index_find(tx, r->kind, r->network_id, &ip, &found, error);
-    }
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    if (found.n_versions == 0) {
-        return not_found(r, error);
-    }
-    r->version = found.versions[0];
-    return ERROR_NONE;
-}
-
 int store_frontend_log(struct store_tx *tx, enum change_type type, const struct network *network,
                        const struct frontend_record *record, struct error *error)
 {

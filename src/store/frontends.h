@@ -5,7 +5,6 @@
 #include "rules/body.h"
 #include "rules/frontend.h"
 #include "store/free_address.h"
-#include "store/frontend_index.h"
 #include "store/frontend_record.h"
 #include "store/lookup.h"
 #include "store/store.h"
@@ -33,8 +32,7 @@ struct store_frontend_request {
         struct network_load_balancer *load_balancer; /* Get. */
         struct network_forward *forward;
     };
-    const char *own_project;         /* Get: the project that owns the network. */
-    struct frontend_version version; /* Find. */
+    const char *own_project; /* Get: the project that owns the network. */
     int64_t network_id; /* List: for frontend_index.h. The caller reads the records one by one. */
     /* Changes: base.result is the project that owns the network. */
 };
@@ -43,7 +41,6 @@ struct store_frontend_request {
  * those of the store:
  *   list    ERROR_NOT_FOUND (project, network), ERROR_INVALID (the network's type has no frontends)
  *   get     as list, and ERROR_NOT_FOUND (frontend)
- *   find    as get; for reads only; it doesn't decode the record
  *   create  as list, ERROR_INVALID (the record, or an address that the uplink doesn't have),
  *           ERROR_CONFLICT (the address is taken by any network of the uplink, or none is free)
  *   update  as get, ERROR_INVALID; without a difference it changes nothing
@@ -52,8 +49,6 @@ MUST_CHECK int store_frontend_list(struct store_request *request, struct store_t
                                    struct error *error);
 MUST_CHECK int store_frontend_get(struct store_request *request, struct store_tx *tx,
                                   struct error *error);
-MUST_CHECK int store_frontend_find(struct store_request *request, struct store_tx *tx,
-                                   struct error *error);
 MUST_CHECK int store_frontend_create(struct store_request *request, struct store_tx *tx,
                                      struct error *error);
 MUST_CHECK int store_frontend_update(struct store_request *request, struct store_tx *tx,

@@ -144,10 +144,6 @@ void collection_get(struct api_call *call)
         record_call_get(call);
         return;
     }
-    if (call->collection->submit_get != NULL) {
-        call->collection->submit_get(call);
-        return;
-    }
     call->write = write_one;
     submit(call, STORE_READ, &call->collection->get, response_send_written);
 }

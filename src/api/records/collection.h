@@ -94,15 +94,11 @@ struct collection {
      * COUNT and the functions of FORMAT are then unused. Else NULL. */
     void (*submit_list)(struct api_call *call);
 
-    /* For records whose texts are kept: submits a get. GET's transaction and ETAG then serve only
-     * the conditions of writes. Else NULL. */
-    void (*submit_get)(struct api_call *call);
-
     /* DONE is a finished list or get, here and in the next functions. Returns the number of
      * records. */
     size_t (*count)(const struct store_request *done);
     struct list format; /* Writes the records. A get writes record 0. */
-    /* Writes the record of a get if that has more fields than in lists; else NULL. */
+    /* Writes the record of a get if FORMAT can't, or writes fewer fields; else NULL. */
     void (*write_whole)(struct json_writer *w, const struct store_request *done);
     int (*etag)(const struct store_request *done, char out[ETAG_SIZE], struct error *error);
 

@@ -24,23 +24,16 @@ static void append_json_v2(struct buffer *text, const struct frontend_record *re
     record_v2_write(&w, frontend_record_kind(record), &record->frontend);
 }
 
-static int append_text(struct buffer *text, const struct frontend_record *record,
-                       enum frontend_form form, struct error *error)
+static void append_text(struct buffer *text, const struct frontend_record *record,
+                        enum frontend_form form)
 {
-    char etag[ETAG_SIZE] = "";
-    int rv = ERROR_NONE;
-
     if (form == FRONTEND_FORM_JSON) {
         append_json(text, record);
     } else if (form == FRONTEND_FORM_JSON_V2) {
         append_json_v2(text, record);
-    } else if (form == FRONTEND_FORM_ETAG) {
-        rv = frontend_record_etag(record, etag, error);
-        buffer_append_string(text, etag);
     } else {
         buffer_append_string(text, record->frontend.listen_address);
     }
-    return rv;
 }
 
 static int make_text(struct frontend_reader *reader, int64_t id, enum frontend_form form,
@@ -54,7 +47,7 @@ static int make_text(struct frontend_reader *reader, int64_t id, enum frontend_f
         rv = frontend_record_find_owner(reader->tx, &arena, &record, error);
     }
     if (rv == ERROR_NONE) {
-        rv = append_text(&reader->text, &record, form, error);
+        append_text(&reader->text, &record, form);
     }
     arena_close(&arena);
     return rv;

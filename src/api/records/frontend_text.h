@@ -1,7 +1,7 @@
-/* frontend_text.h - the texts of load balancers and forwards in answers.
+/* frontend_text.h - the texts of load balancers and forwards in lists.
  *
- * The first read after a change of a record decodes it and makes the text. Later gets and lists
- * copy that text. Runs on a thread of the store. */
+ * The first list after a change of a record decodes it and makes the text. Later lists copy that
+ * text. Runs on a thread of the store. */
 #ifndef LBSTATE_API_FRONTEND_TEXT_H
 #define LBSTATE_API_FRONTEND_TEXT_H
 
@@ -11,7 +11,6 @@
 enum frontend_form {
     FRONTEND_FORM_JSON,
     FRONTEND_FORM_JSON_V2,
-    FRONTEND_FORM_ETAG,
     FRONTEND_FORM_ADDRESS,
     FRONTEND_N_FORMS,
 };

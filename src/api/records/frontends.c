@@ -15,8 +15,6 @@
 #include "store/traffic_health.h"
 #include "api/relay/relay.h"
 
-#include <string.h>
-
 /* -- Both kinds ------------------------------------------------------------ */
 
 struct frontend_call {
@@ -75,32 +73,14 @@ static void append_url(struct buffer *url, const struct store_request *done, con
     url_append_frontend(url, r->kind, done->result, r->network, name);
 }
 
-static int write_one(struct api_call *call, struct store_request *done, struct store_tx *tx,
-                     struct error *error)
+static void write_record(struct json_writer *w, const struct store_request *done)
 {
     const struct store_frontend_request *r = (const struct store_frontend_request *)done;
-    struct frontend_reader reader = {.tx = tx, .cache = call->api->texts, .kind = r->kind};
-    int rv = frontend_text_read(&reader, &r->version, FRONTEND_FORM_ETAG, error);
 
-    if (rv == ERROR_NONE) {
-        memcpy(call->etag, reader.text.data, ETAG_SIZE);
-        rv = frontend_text_read(&reader, &r->version, FRONTEND_FORM_JSON, error);
-    }
-    if (rv == ERROR_NONE) {
-        json_write_raw(&call->response.json, reader.text.data, reader.text.size);
-    }
-    buffer_close(&reader.text);
-    return rv;
-}
-
-static void submit_get(struct api_call *call)
-{
-    struct store_request *request = call->collection->begin(call);
-
-    if (request != NULL) {
-        call->write = write_one;
-        api_submit(call, request, STORE_READ, call->collection->get.name, store_frontend_find,
-                   response_send_written);
+    if (r->kind == FRONTEND_FORWARD) {
+        network_forward_v1_0_to_json(w, r->forward);
+    } else {
+        network_load_balancer_v1_0_to_json(w, r->load_balancer);
     }
 }
 
@@ -207,7 +187,7 @@ const struct collection api_load_balancers = {
     .begin = begin_load_balancer,
     .submit_list = list_load_balancers,
     .format = {.fields = load_balancer_fields},
-    .submit_get = submit_get,
+    .write_whole = write_record,
     .etag = etag,
     .new_name = new_name,
     .append_url = append_url,
@@ -300,7 +280,7 @@ const struct collection api_forwards = {
     .begin = begin_forward,
     .submit_list = list_forwards,
     .format = {.fields = forward_fields},
-    .submit_get = submit_get,
+    .write_whole = write_record,
     .etag = etag,
     .new_name = new_name,
     .append_url = append_url,
