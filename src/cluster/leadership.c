@@ -195,6 +195,9 @@ static void count_answer(struct question *question, bool yes)
                   question->n_yes, question->n_voters, majority);
         end_waiters(&question->waiters, &error);
     }
+    if (question->settled && !queue_empty(&question->leadership->confirming)) {
+        advance_soon(question->leadership);
+    }
 }
 
 /* To be called when a request of QUESTION has ended. The last one frees QUESTION. */
@@ -341,6 +344,19 @@ static void end_confirmed(struct leadership *l)
     end_waiters(&confirmed, &none);
 }
 
+/* True: the last question of this epoch has no result yet. The next one waits for it, so that it
+ * serves more reads. */
+static bool awaits_answers(const struct leadership *l)
+{
+    const struct question *last;
+
+    if (queue_empty(&l->questions)) {
+        return false;
+    }
+    last = queue_object(l->questions.previous, struct question, queue);
+    return !last->settled && last->epoch == l->view.epoch;
+}
+
 /* Sends a question if one is needed and possible. Else ends all waiters at once. */
 static void advance_confirming(struct leadership *l)
 {
@@ -359,7 +375,7 @@ static void advance_confirming(struct leadership *l)
     } else if (check_term(l, l->view.epoch, &error) == ERROR_NONE && l->options.raft != NULL &&
                (l->n_voters > 1 || l->voters[0] != l->options.own_id)) {
         end_confirmed(l);
-        if (queue_empty(&l->confirming) || ask_voters(l) == ERROR_NONE) {
+        if (queue_empty(&l->confirming) || awaits_answers(l) || ask_voters(l) == ERROR_NONE) {
             return;
         }
         error_no_memory(&error);

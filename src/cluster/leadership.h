@@ -71,8 +71,8 @@ void leadership_watch(struct leadership *leadership, struct leadership_waiter *w
 
 /* Calls DONE when a majority of the voters has confirmed, since this call, that this node leads.
  * ERROR_NOT_LEADER: it doesn't lead, or too few voters answered within LEADERSHIP_QUESTION_MS.
- * ERROR_NO_MEMORY. DONE is never called before this function returns. With a single voter it is
- * called in the loop's next turn. */
+ * ERROR_NO_MEMORY. The voters are asked once the previous question has its result. DONE is never
+ * called before this function returns. With a single voter it is called in the loop's next turn. */
 void leadership_confirm(struct leadership *leadership, struct leadership_waiter *waiter);
 
 /* Returns the leader that this node's engine follows at this moment. 0: there is none, or only the

@@ -340,7 +340,8 @@ static void test_majority_confirms(void **state)
     assert_int_equal(a.n_done, 1);
 }
 
-/* An answer to a question that was sent before the read began says nothing about it. */
+/* An answer to a question that was sent before the read began says nothing about it. The next
+ * question waits for the result, but not for the last answer. */
 static void test_later_reads_ask_anew(void **state)
 {
     struct waiting a;
@@ -351,14 +352,16 @@ static void test_later_reads_ask_anew(void **state)
     confirm(&a);
     turn();
     confirm(&b);
+    turn();
+    assert_int_equal(world->n_others, 2);
     answer_own(0, OWN);
     answer_other(0, OWN);
-    answer_other(1, OWN);
     assert_int_equal(a.n_done, 1);
-    assert_int_equal(b.n_done, 0);
     turn();
     assert_int_equal(world->n_own, 2);
     assert_int_equal(world->n_others, 4);
+    answer_other(1, OWN);
+    assert_int_equal(b.n_done, 0);
     answer_own(1, OWN);
     answer_other(2, OWN);
     assert_int_equal(b.n_done, 1);

@@ -316,9 +316,9 @@ void relay_run_here(struct relay *r)
 
 /* -- Answers as fresh as the leader's ---------------------------------------- */
 
-/* The voters and the leader have one second to answer. A request with less time than GUARDED_US is
- * guarded: it ends at its own deadline. */
-#define GUARDED_US UINT64_C(1500000)
+/* The voters and the leader have one second to answer, and a question may wait for the one before.
+ * A request with less time than GUARDED_US is guarded: it ends at its own deadline. */
+#define GUARDED_US UINT64_C(2500000)
 
 static void guard(struct relay *r);
 
