@@ -1,5 +1,8 @@
 """Measurements that several parts share."""
+import random
+import socket
 import sys
+import time
 from typing import Any
 
 from report import Key, Results, number
@@ -10,6 +13,7 @@ CHANGING = {"get-changing": ("get", "update-beside-get"),
             "list-changing": ("list", "update-beside-list")}
 WRITERS = 4
 WARM_UP_CLIENTS = 256
+DOWN_SECONDS = (0.3, 0.5)  # So a follower returns at any phase of the heartbeats.
 
 
 def add(cluster: Cluster, results: Results, key: Key, value: float) -> None:
@@ -59,9 +63,21 @@ def measure_cell(cluster: Cluster, results: Results, operation: str, clients: in
                  cluster.figures(cluster.load(operation, clients=clients, seconds=seconds)))
 
 
+def accepts(server: str) -> bool:
+    host, _, port = server.rpartition(":")
+    with socket.socket(socket.AF_INET if host else socket.AF_UNIX) as client:
+        return client.connect_ex((host, int(port)) if host else server) == 0
+
+
 def restart_time(cluster: Cluster) -> float:
     """Seconds from the start of a killed follower to its first write."""
     follower = (cluster.wait_leader() + 1) % len(NODES)
     cluster.kill([follower])
+    time.sleep(random.uniform(*DOWN_SECONDS))
+    begin = time.monotonic()
     cluster.start(follower)
-    return cluster.first_write(follower)
+    while not accepts(cluster.servers()[follower]):  # first_write() would try only every 50 ms.
+        cluster.check()
+        time.sleep(0.001)
+    cluster.first_write(follower)
+    return time.monotonic() - begin

@@ -2,12 +2,12 @@
 import math
 import random
 import signal
-import socket
 import statistics
 import sys
 import time
 from typing import Any
 
+from cells import restart_time
 from report import markdown, number
 from systems import NODES, SYSTEMS, Cluster, Lbstate, wait_until
 
@@ -75,31 +75,11 @@ def measure_pauses(directory: str, folder: str) -> str:
     return markdown(rows)
 
 
-def accepts(server: str) -> bool:
-    host, _, port = server.rpartition(":")
-    with socket.socket(socket.AF_INET if host else socket.AF_UNIX) as client:
-        return client.connect_ex((host, int(port)) if host else server) == 0
-
-
-def restart_follower(cluster: Cluster) -> float:
-    """Milliseconds from the start of the process to its first acknowledged write."""
-    follower = (cluster.wait_leader() + 1) % len(NODES)
-    cluster.kill([follower])
-    time.sleep(random.uniform(*FAULT_SECONDS))
-    begin = time.monotonic()
-    cluster.start(follower)
-    while not accepts(cluster.servers()[follower]):
-        cluster.check()
-        time.sleep(0.001)
-    cluster.first_write(follower)
-    return (time.monotonic() - begin) * 1000
-
-
 def measure_restarts(directory: str, folder: str, systems: list[str]) -> str:
     medians = {}
     for system in systems:
         with SYSTEMS[system](directory, folder) as cluster:
-            times = [restart_follower(cluster) for _ in range(RESTARTS)]
+            times = [restart_time(cluster) * 1000 for _ in range(RESTARTS)]
         print(f"  {system}: restarts: {' '.join(map(number, times))} ms", file=sys.stderr)
         medians[system] = statistics.median(times)
     rows = [["", *systems],

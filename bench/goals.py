@@ -8,9 +8,9 @@ import subprocess
 import time
 from collections.abc import Iterator
 
-from cells import add, measure_cell, restart_time, warm_up
+from cells import add, measure_cell, warm_up
 from report import Results
-from systems import MORE, NODES, PATIENCE, SYSTEMS, BenchError, Cluster
+from systems import NODES, PATIENCE, SYSTEMS, BenchError, Cluster
 
 # Creates come last: they leave more records in the faster cluster.
 CELLS = [("get", 64), ("get-local", 64), ("list", 1), ("get-changing", 64), ("list-changing", 1),
@@ -36,8 +36,6 @@ def in_turns(clusters: list[Cluster], turns: int) -> Iterator[Cluster]:
 def measure_goals(systems: list[str], directory: str, build: str, turns: int) -> Results:
     results = Results()
     with start(systems, directory, build) as clusters:
-        for cluster in in_turns(clusters, turns):
-            add(cluster, results, ("restart", MORE), restart_time(cluster))
         for cluster in clusters:
             warm_up(cluster)
         for operation, clients in CELLS:
