@@ -9,7 +9,7 @@ from typing import Any
 
 from cells import restart_time
 from report import markdown, number
-from systems import NODES, SYSTEMS, Cluster, Lbstate, wait_until
+from systems import NODES, SYSTEMS, Lbstate, wait_until
 
 # The fault, its signal, its number of trials, and the goals in ms for median and 99th percentile.
 FAULTS = (("is killed", signal.SIGKILL, 30, 100, 300),

@@ -23,7 +23,7 @@ class BenchError(Exception):
     """Something that bench/run can't go on after, with a message for its user."""
 
 
-def command(*words):
+def command(*words: str) -> str:
     """Runs a command and returns what it prints."""
     done = subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     if done.returncode != 0:
@@ -79,7 +79,7 @@ class Cluster:
         self.kill(NODES)
         shutil.rmtree(self.directory)
 
-    def path(self, node, *names):
+    def path(self, node: int, *names: str) -> str:
         return os.path.join(self.directory, str(node), *names)
 
     def servers(self) -> list[str]:

@@ -82,7 +82,8 @@ static void metrics_tell_what_happened(void **state)
 /* The number of statements that read load balancers. */
 static double n_reads(void)
 {
-    static const char *const statements[] = {READ("version"), READ("versions")};
+    static const char *const statements[] = {READ("version"), READ("versions"),
+                                             READ("objects_by_network_id_and_listen_address")};
     char *text = scrape();
     double sum = 0;
 

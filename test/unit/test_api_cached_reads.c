@@ -207,14 +207,21 @@ static uint64_t n_statements(struct api_cluster *cluster, const char *name)
     return count.n;
 }
 
+/* Those of a get, and those with which a list is refreshed. */
+static uint64_t n_single_reads(struct api_cluster *cluster)
+{
+    return n_statements(cluster, "network_load_balancer.objects_by_network_id_and_listen_address") +
+           n_statements(cluster, "network_load_balancer.version");
+}
+
 /* Gets TARGET. It must look up so many single load balancers, and so many whole lists. */
 static void assert_cost(struct api_cluster *cluster, const char *target, uint64_t n_records,
                         uint64_t n_lists)
 {
-    n_records += n_statements(cluster, "network_load_balancer.version");
+    n_records += n_single_reads(cluster);
     n_lists += n_statements(cluster, "network_load_balancer.versions");
     free(get(cluster, LEADER, target));
-    assert_int_equal(n_statements(cluster, "network_load_balancer.version"), n_records);
+    assert_int_equal(n_single_reads(cluster), n_records);
     assert_int_equal(n_statements(cluster, "network_load_balancer.versions"), n_lists);
 }
 

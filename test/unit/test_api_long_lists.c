@@ -285,14 +285,13 @@ static uint64_t get_with(struct api_cluster *cluster, const char *target, const 
 static void text_of_a_record_is_made_once_for_each_change(void **state)
 {
     fill(*state, N_MANY, 0);
+    get_with(*state, LIST "/10.0.0.9", "10.0.0.9"); /* A get keeps no text. */
     assert_int_equal(get_with(*state, LIST "?recursion=1", "10.0.0.9"), N_MANY);
-    assert_int_equal(get_with(*state, LIST "/10.0.0.9", "10.0.0.9"), 1); /* For the ETag. */
     api_cluster_call(*state, LEADER, "PATCH", LIST "/10.0.0.7", "{\"description\":\"changed\"}",
                      200);
     assert_int_equal(get_with(*state, LIST "?recursion=1", "changed"), 1);
     assert_int_equal(
         get_with(*state, LIST "?recursion=1&filter=description+eq+changed", "10.0.0.7"), 0);
-    assert_int_equal(get_with(*state, LIST "/10.0.0.9", "10.0.0.9"), 0);
 }
 
 static void run_sql_as_administrator(struct api_cluster *cluster, const char *sql)
