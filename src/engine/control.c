@@ -46,34 +46,21 @@ void engine_control_watch_leader(struct engine_control *control, struct engine_l
     pthread_mutex_unlock(&leader->mutex);
 }
 
-/* The messages of a step of cowsql's Raft are sent after the step, and so after this call. dqlite
- * sends them at once, and this is called afterwards. */
-static void set_leader(struct engine_leader *leader, raft_id leader_id)
-{
-#if defined(LBSTATE_ENGINE_COWSQL)
-    atomic_store(&leader->id, leader_id);
-#else
-    (void)leader;
-    (void)leader_id;
-#endif
-}
-
 /* Returns what the engine answers to a client. 0: it knows no leader. */
 static raft_id leader_of(struct raft *raft)
 {
+    unsigned i = configurationIndexOf(&raft->configuration, raft->id);
     const char *address;
-    raft_id leader_id;
+    raft_id leader_id = 0;
 
-    raft_leader(raft, &leader_id, &address);
-#if defined(LBSTATE_ENGINE_COWSQL)
-    if (raft_role(raft) != RAFT_VOTER) {
-        leader_id = 0;
+    if (i < raft->configuration.n && raft->configuration.servers[i].role == RAFT_VOTER) {
+        raft_leader(raft, &leader_id, &address);
     }
-#endif
     return leader_id;
 }
 
-/* Reports the leader and the term if one of them has changed since the last call. */
+/* Reports the leader and the term if one of them has changed since the last call. To be called
+ * before a message leaves. cowsql sends the messages of a step after that step. */
 static void report_leader(struct engine_control *control)
 {
     struct engine_leader *leader = control->leader;
@@ -86,7 +73,7 @@ static void report_leader(struct engine_control *control)
         leader->followed_id = leader_id;
         pthread_mutex_unlock(&leader->mutex);
         atomic_store(&leader->term, term);
-        set_leader(leader, leader_id);
+        atomic_store(&leader->id, leader_id);
         /* Fails only if the counter is full. The descriptor is readable then, too. */
         (void)eventfd_write(leader->changed_fd, 1);
     }
@@ -213,6 +200,19 @@ bool engine_layout_is_known(struct raft *raft)
     return known;
 }
 
+static __thread int (*real_send)(struct raft_io *io, struct raft_io_send *request,
+                                 const struct raft_message *message, raft_io_send_cb done);
+
+/* dqlite sends a message in the middle of the work that has changed its leader. */
+static int report_and_send(struct raft_io *io, struct raft_io_send *request,
+                           const struct raft_message *message, raft_io_send_cb done)
+{
+    if (own != NULL) {
+        report_leader(own);
+    }
+    return real_send(io, request, message, done);
+}
+
 void __wrap_recvCb(struct raft_io *io, struct raft_message *message)
 {
     __real_recvCb(io, message);
@@ -245,6 +245,8 @@ int __wrap_raft_start(struct raft *raft)
         own->raft = raft;
         engine_guard_term(raft);
         engine_guard_database(raft);
+        real_send = raft->io->send;
+        raft->io->send = report_and_send;
     }
     log_memory_load_begin();
     rv = __real_raft_start(raft);

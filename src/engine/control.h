@@ -60,8 +60,8 @@ struct engine_leader {
     int changed_fd;
     /* 0: it knows none. The engine sets it before it sends a message that follows from the change,
      * such as its vote or the acknowledgement of a new leader's entry. So a majority whose engines
-     * name one leader has acknowledged no entry of a later one. ENGINE_LEADER_UNKNOWN: this engine
-     * doesn't set it, or doesn't run; ask it. */
+     * name one leader has acknowledged no entry of a later one. ENGINE_LEADER_UNKNOWN: the engine
+     * hasn't set it yet, or doesn't run; ask it. */
     atomic_uint_least64_t id;
     /* Raft's term. The engine sets it before it counts another server's vote in that term. */
     atomic_uint_least64_t term;
@@ -71,7 +71,7 @@ struct engine_leader {
     struct engine_progress progress;
 
     /* Private, and zero at first. */
-    uint64_t followed_id;    /* As ID, but for both engines. Only the engine's thread writes it. */
+    uint64_t followed_id;    /* As ID, but never unknown. Only the engine's thread writes it. */
     uint64_t gone_id;        /* See engine_control_note_gone(); 0: the engine has taken it. */
     struct uv_async_s *wake; /* NULL: the engine doesn't run. */
 };

@@ -26,7 +26,7 @@ static void wait_for_leader(void)
     const uint64_t end_us = engine_deadline(PATIENCE_MS).deadline_us;
     const struct engine_leader *leader = node_leader(node);
 
-    /* dqlite and uncorrected engines don't tell, but elect a lone node before the start returns. */
+    /* dqlite elects a lone node before the start returns, and tells it later or never. */
     while (leader != NULL && atomic_load(&leader->id) != ENGINE_LEADER_UNKNOWN &&
            atomic_load(&leader->id) != node_id(node)) {
         assert_true(clock_monotonic_us() < end_us);

@@ -31,6 +31,7 @@ static struct {
     struct raft_io io;
     struct raft_fsm fsm;
     struct engine_control *control;
+    struct engine_leader leader;
     void *request; /* For one change or transfer at a time. */
     raft_io_tick_cb tick;
     raft_io_recv_cb receive;
@@ -66,6 +67,7 @@ static int on_send(struct raft_io *io, struct raft_io_send *request,
 
     (void)io;
     assert_string_equal(message->server_address, addresses[message->server_id]);
+    sent->named_leader = atomic_load(&node.leader.id);
     if (message->type == RAFT_APPEND_ENTRIES) {
         sent->previous = message->append_entries.prev_log_index;
         sent->commit = message->append_entries.leader_commit;
@@ -179,6 +181,9 @@ void rig_start(const char *voters)
     node.control = engine_control_new(folder_fd, &(struct engine_follower){0});
     assert_non_null(node.control);
     close(folder_fd);
+    node.leader = (struct engine_leader){
+        .changed_fd = -1, .id = ENGINE_LEADER_UNKNOWN, .mutex = PTHREAD_MUTEX_INITIALIZER};
+    engine_control_watch_leader(node.control, &node.leader);
     init_io();
     node.fsm = (struct raft_fsm){
         .version = 1, .apply = on_apply, .snapshot = on_snapshot, .restore = on_restore};

@@ -19,6 +19,7 @@ struct rig_sent {
     raft_index acknowledged;  /* The last entry that it confirmed. */
     unsigned n_successes;     /* Responses that reject nothing. */
     unsigned n_vote_requests; /* Also those for a pre-vote. */
+    raft_id named_leader;     /* What the daemon could read as the leader by then. */
     bool vote_granted;
     raft_term vote_term;
     raft_index snapshot_index;

@@ -41,6 +41,25 @@ static void idle_leader_elected_on_full_disks_changes_members_later(void)
     assert_int_equal(rig_remove(3), 0);
 }
 
+/* Linearizable reads rely on this, without asking the engine. */
+static void daemon_knows_the_leader_before_a_message_leaves(void)
+{
+    rig_start("123");
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1);
+    assert_int_equal(rig.sent[2].n_successes, 1);
+    assert_int_equal(rig.sent[2].named_leader, 2);
+    rig_hand_over();
+    assert_int_equal(rig.sent[3].named_leader, 1);
+}
+
+static void stand_by_names_no_leader(void)
+{
+    rig_start("234");
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1);
+    assert_int_equal(rig.sent[2].n_successes, 1);
+    assert_int_equal(rig.sent[2].named_leader, 0);
+}
+
 static void sole_voter_begins_a_term_at_each_start(void)
 {
     rig_start("1");
@@ -434,6 +453,8 @@ int main(void)
         RIG_TEST(new_leader_commits_an_entry_before_any_change, 0, ""),
         RIG_TEST(leader_elected_on_full_disks_commits_old_entries, 0, ""),
         RIG_TEST(idle_leader_elected_on_full_disks_changes_members_later, 0, ""),
+        RIG_TEST(daemon_knows_the_leader_before_a_message_leaves, 0, ""),
+        RIG_TEST(stand_by_names_no_leader, 0, ""),
         RIG_TEST(sole_voter_begins_a_term_at_each_start, 0, ""),
         RIG_TEST(refused_pre_vote_names_the_higher_term, 0, ""),
         RIG_TEST(leader_returns_during_its_transfer_to_another, 0, ""),
