@@ -45,11 +45,13 @@ static void idle_leader_elected_on_full_disks_changes_members_later(void)
 static void daemon_knows_the_leader_before_a_message_leaves(void)
 {
     rig_start("123");
+    rig_use_pre_votes();
     RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1);
     assert_int_equal(rig.sent[2].n_successes, 1);
     assert_int_equal(rig.sent[2].named_leader, 2);
-    rig_hand_over();
-    assert_int_equal(rig.sent[3].named_leader, 1);
+    rig_report_gone(2);
+    assert_int_equal(rig.sent[3].n_vote_requests, 1);
+    assert_int_equal(rig.sent[3].named_leader, 0);
 }
 
 static void stand_by_names_no_leader(void)
