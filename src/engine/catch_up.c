@@ -2,7 +2,12 @@
  *
  * The leader never lowers the index that a member has acknowledged. If the member was restored from
  * a copy, the leader takes its rejections for stale, and counts it for entries that it lacks. If a
- * snapshot is lost or ignored, the leader waits for 30 s. The other faults are cowsql's only.
+ * snapshot is lost or ignored, the leader waits for 30 s.
+ *
+ * dqlite probes a member with all entries that it may lack, and repeats that at each heartbeat until
+ * it gets an answer. The copies come faster than a link carries them, and whatever the member needs
+ * next waits behind them for minutes. If a probe of a new leader can't be sent, the leader also
+ * forgets where it was, and sends a snapshot. The other faults are cowsql's only.
  *
  * The leader takes a member for unreachable if it hasn't answered since the last tick, 15 ms ago.
  * It then repeats the same entries at each tick. The copies delay the member's answers, so that
@@ -122,6 +127,25 @@ bool __wrap_progressMaybeDecrement(struct raft *raft, unsigned i, raft_index rej
         return true;
     }
     return handle_rejection(raft, i, rejected, last_index);
+}
+
+/* Called after a failed send, and when a snapshot has arrived. */
+void __wrap_progressToProbe(struct raft *raft, unsigned i)
+{
+    if (progressState(raft, i) != PROGRESS_PROBE) {
+        __real_progressToProbe(raft, i);
+    }
+}
+
+/* Without any entry, the answer might tell the leader nothing new, and it would go on probing. */
+void engine_shorten_probe(struct raft *raft, uint64_t id, struct raft_append_entries *message)
+{
+    unsigned i = configurationIndexOf(&raft->configuration, id);
+
+    assert(raft->state == RAFT_LEADER && i < raft->configuration.n);
+    if (progressState(raft, i) == PROGRESS_PROBE && message->n_entries > 1) {
+        message->n_entries = 1;
+    }
 }
 
 uint64_t engine_entries_lacking(struct raft *raft)

@@ -203,14 +203,22 @@ bool engine_layout_is_known(struct raft *raft)
 static __thread int (*real_send)(struct raft_io *io, struct raft_io_send *request,
                                  const struct raft_message *message, raft_io_send_cb done);
 
-/* dqlite sends a message in the middle of the work that has changed its leader. */
-static int report_and_send(struct raft_io *io, struct raft_io_send *request,
-                           const struct raft_message *message, raft_io_send_cb done)
+static int send_message(struct raft_io *io, struct raft_io_send *request,
+                        const struct raft_message *message, raft_io_send_cb done)
 {
+    struct raft_message copy = {.type = message->type,
+                                .server_id = message->server_id,
+                                .server_address = message->server_address};
+
     if (own != NULL) {
-        report_leader(own);
+        report_leader(own); /* dqlite sends in the middle of the work that changes its leader. */
     }
-    return real_send(io, request, message, done);
+    if (message->type != RAFT_APPEND_ENTRIES) {
+        return real_send(io, request, message, done);
+    }
+    copy.append_entries = message->append_entries;
+    engine_shorten_probe(io->data, copy.server_id, &copy.append_entries);
+    return real_send(io, request, &copy, done);
 }
 
 void __wrap_recvCb(struct raft_io *io, struct raft_message *message)
@@ -246,7 +254,7 @@ int __wrap_raft_start(struct raft *raft)
         engine_guard_term(raft);
         engine_guard_database(raft);
         real_send = raft->io->send;
-        raft->io->send = report_and_send;
+        raft->io->send = send_message;
     }
     log_memory_load_begin();
     rv = __real_raft_start(raft);

@@ -80,6 +80,53 @@ struct raft_append_entries {
     unsigned n_entries;
 };
 
+enum {
+    RAFT_APPEND_ENTRIES = 1,
+    RAFT_APPEND_ENTRIES_RESULT,
+    RAFT_REQUEST_VOTE,
+    RAFT_REQUEST_VOTE_RESULT,
+    RAFT_INSTALL_SNAPSHOT,
+    RAFT_TIMEOUT_NOW,
+};
+
+struct raft_message {
+    unsigned short type;
+    raft_id server_id;
+    const char *server_address;
+    union {
+        struct raft_request_vote request_vote;
+        struct raft_append_entries append_entries;
+        struct {
+            int version;
+            raft_term term;
+            bool vote_granted;
+            bool pre_vote;
+        } request_vote_result;
+        struct {
+            int version;
+            raft_term term;
+            raft_index rejected;
+            raft_index last_log_index;
+            uint64_t features;
+        } append_entries_result;
+        struct {
+            int version;
+            raft_term term;
+            raft_index last_index;
+            raft_term last_term;
+            struct raft_configuration conf;
+            raft_index conf_index;
+            struct raft_buffer data;
+        } install_snapshot;
+        struct {
+            int version;
+            raft_term term;
+            raft_index last_log_index;
+            raft_term last_log_term;
+        } timeout_now;
+    };
+};
+
 /* Only the engine uses the members of this request. The size is an upper bound. */
 struct raft_barrier;
 #define BARRIER_REQUEST_SIZE_MAX 1024
@@ -98,7 +145,6 @@ struct raft_io_append;
 struct raft_io_send;
 struct raft_io_snapshot_get;
 struct raft_io_snapshot_put;
-struct raft_message;
 struct sm;
 
 typedef void (*raft_io_append_cb)(struct raft_io_append *request, int status);

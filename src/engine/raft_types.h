@@ -41,8 +41,6 @@ int __real_recvInstallSnapshot(struct raft *raft, raft_id id, const char *addres
                                struct raft_install_snapshot *message);
 int __wrap_recvInstallSnapshot(struct raft *raft, raft_id id, const char *address,
                                struct raft_install_snapshot *message);
-void __real_progressToProbe(struct raft *raft, unsigned i);
-void __wrap_progressToProbe(struct raft *raft, unsigned i);
 void __real_progressAbortSnapshot(struct raft *raft, unsigned i);
 void __wrap_progressAbortSnapshot(struct raft *raft, unsigned i);
 int __real_raft_assign(struct raft *raft, struct raft_change *request, raft_id id, int role,
@@ -198,6 +196,7 @@ WRAPPED(int, UvSnapshotPut, struct raft_io *io, unsigned trailing,
         struct raft_io_snapshot_put *request, const struct raft_snapshot *snapshot,
         raft_io_snapshot_put_cb done);
 
+WRAPPED(void, progressToProbe, struct raft *raft, unsigned i);
 WRAPPED(bool, progressMaybeDecrement, struct raft *raft, unsigned i, raft_index rejected,
         raft_index last_index);
 WRAPPED(int, recvAppendEntries, struct raft *raft, raft_id id, const char *address,

@@ -17,6 +17,7 @@
 
 struct raft;
 struct raft_entry;
+struct raft_append_entries;
 struct raft_event;
 struct raft_log;
 struct raft_update;
@@ -84,6 +85,9 @@ void engine_retry_first_segment(uint64_t now_ms);
 /* catch_up.c: the number of applied entries that the slowest running member lacks. 0: none, this
  * node doesn't lead, or the engine doesn't tell. */
 uint64_t engine_entries_lacking(struct raft *raft);
+
+/* catch_up.c, for dqlite only. To be called before the leader sends MESSAGE to member ID. */
+void engine_shorten_probe(struct raft *raft, uint64_t id, struct raft_append_entries *message);
 
 /* Returns the state of the node that the calling thread runs; NULL: it has none. */
 struct engine_control *engine_state(void);

@@ -70,6 +70,7 @@ static int on_send(struct raft_io *io, struct raft_io_send *request,
     sent->named_leader = atomic_load(&node.leader.id);
     if (message->type == RAFT_APPEND_ENTRIES) {
         sent->previous = message->append_entries.prev_log_index;
+        sent->n_entries = message->append_entries.n_entries;
         sent->commit = message->append_entries.leader_commit;
         sent->applied = rig.raft->last_applied;
     } else if (message->type == RAFT_APPEND_ENTRIES_RESULT) {
@@ -141,7 +142,8 @@ static void settle(void)
 #endif
     while (node.n_sends > 0) {
         node.n_sends--;
-        node.sends[node.n_sends].done(node.sends[node.n_sends].request, 0);
+        node.sends[node.n_sends].done(node.sends[node.n_sends].request,
+                                      rig.sends_fail ? RAFT_CANCELED : 0);
     }
 }
 

@@ -13,7 +13,8 @@
 
 /* What the node sent last to one member. */
 struct rig_sent {
-    raft_index previous;      /* The entry before those that it sent. */
+    raft_index previous; /* The entry before those that it sent. */
+    unsigned n_entries;
     raft_index commit;        /* The commit index that it sent with them. */
     raft_index applied;       /* The last entry that it had applied by then. */
     raft_index acknowledged;  /* The last entry that it confirmed. */
@@ -36,6 +37,7 @@ struct rig {
     bool is_paused;                        /* Calls return without waiting for the disk. */
     bool disrupts_leader;                  /* rig_request_vote() asks as after a transfer. */
     bool others_are_full;                  /* They report no free space (cowsql). */
+    bool sends_fail;                       /* Messages are reported as not sent. */
     int assign_status; /* The result of rig_assign() that came after its return. */
 };
 

@@ -12,53 +12,6 @@
 
 #else
 
-enum {
-    RAFT_APPEND_ENTRIES = 1,
-    RAFT_APPEND_ENTRIES_RESULT,
-    RAFT_REQUEST_VOTE,
-    RAFT_REQUEST_VOTE_RESULT,
-    RAFT_INSTALL_SNAPSHOT,
-    RAFT_TIMEOUT_NOW,
-};
-
-struct raft_message {
-    unsigned short type;
-    raft_id server_id;
-    const char *server_address;
-    union {
-        struct raft_request_vote request_vote;
-        struct raft_append_entries append_entries;
-        struct {
-            int version;
-            raft_term term;
-            bool vote_granted;
-            bool pre_vote;
-        } request_vote_result;
-        struct {
-            int version;
-            raft_term term;
-            raft_index rejected;
-            raft_index last_log_index;
-            uint64_t features;
-        } append_entries_result;
-        struct {
-            int version;
-            raft_term term;
-            raft_index last_index;
-            raft_term last_term;
-            struct raft_configuration conf;
-            raft_index conf_index;
-            struct raft_buffer data;
-        } install_snapshot;
-        struct {
-            int version;
-            raft_term term;
-            raft_index last_log_index;
-            raft_term last_log_term;
-        } timeout_now;
-    };
-};
-
 struct raft_uv_transport {
     int version;
     void *data;

@@ -297,6 +297,44 @@ static void restored_member_gets_entries_again(void)
     assert_int_equal(progressMatchIndex(rig.raft, 2), 4);
 }
 
+/* Member 3 doesn't answer the new leader, which has the entries up to 4. */
+static void lead_without_member_3(void)
+{
+    rig_start("123");
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1,
+               .entries = {{2, NULL}, {2, NULL}});
+    rig_elect();
+    rig_respond(2, 0, 4);
+    rig_tick(2);
+}
+
+static void failed_probe_is_repeated_from_the_same_entry(void)
+{
+    raft_index previous;
+
+    lead_without_member_3();
+    previous = rig.sent[3].previous;
+    assert_true(previous >= 3);
+    rig.sends_fail = true;
+    rig_tick(2);
+    rig.sends_fail = false;
+    rig_tick(2);
+    assert_int_equal(rig.sent[3].previous, previous);
+}
+
+#if !defined(LBSTATE_ENGINE_COWSQL)
+static void probe_has_one_entry(void)
+{
+    lead_without_member_3();
+    rig_respond(3, rig.sent[3].previous, 1);
+    assert_int_equal(rig.sent[3].previous, 1);
+    assert_int_equal(rig.sent[3].n_entries, 1);
+    rig_respond(3, 0, 2);
+    assert_int_equal(rig.sent[3].previous, 2);
+    assert_int_equal(rig.sent[3].n_entries, 2);
+}
+#endif
+
 /* dqlite's recovery appends its configuration with term 1. */
 static void entries_up_to_a_recovery_arrive_twice(void)
 {
@@ -476,6 +514,10 @@ int main(void)
         RIG_TEST(commit_waits_for_a_heartbeat, 0, ""),
         RIG_TEST(commit_is_announced_to_each_member_that_has_the_entry, 0, ""),
         RIG_TEST(restored_member_gets_entries_again, 0, ""),
+        RIG_TEST(failed_probe_is_repeated_from_the_same_entry, 0, ""),
+#if !defined(LBSTATE_ENGINE_COWSQL)
+        RIG_TEST(probe_has_one_entry, 0, ""),
+#endif
         RIG_TEST(entries_up_to_a_recovery_arrive_twice, 0, ""),
         RIG_TEST(leader_replaces_a_committed_entry, 1, DIVERGED),
         RIG_TEST(leader_has_an_older_entry_for_a_committed_one, 1, DIVERGED),
