@@ -5,12 +5,13 @@ EXTRA_DIST += \
 	doc/architecture.md \
 	doc/cluster.md \
 	doc/damage.md \
-	doc/dependencies.md \
 	doc/development/add-a-field.md \
 	doc/development/add-a-kind.md \
 	doc/development/cluster-protocol.md \
+	doc/development/dependencies.md \
 	doc/development/engine.md \
 	doc/development/generate-database.md \
+	doc/development/terms.md \
 	doc/development/threads.md \
 	doc/development/traffic-protocol.md \
 	doc/failover.md \
