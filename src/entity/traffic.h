@@ -13,13 +13,11 @@
 //
 //generate-database:mapper stmt -e traffic_holder objects-by-ID table=traffic_holders
 //generate-database:mapper stmt -e traffic_holder objects-by-NetworkID-and-ListenAddress
-//generate-database:mapper stmt -e traffic_holder id
 //generate-database:mapper stmt -e traffic_holder create-or-replace
 //generate-database:mapper stmt -e traffic_holder delete-by-NetworkID-and-ListenAddress
 //
 //generate-database:mapper method -e traffic_holder GetMany
 //generate-database:mapper method -e traffic_holder GetOne
-//generate-database:mapper method -e traffic_holder Exists
 //generate-database:mapper method -e traffic_holder CreateOrReplace
 //generate-database:mapper method -e traffic_holder DeleteOne-by-NetworkID-and-ListenAddress
 //
@@ -31,13 +29,11 @@
 //
 //generate-database:mapper stmt -e traffic_health objects-by-ID table=traffic_health
 //generate-database:mapper stmt -e traffic_health objects-by-NetworkID-and-ListenAddress
-//generate-database:mapper stmt -e traffic_health id
 //generate-database:mapper stmt -e traffic_health create-or-replace
 //generate-database:mapper stmt -e traffic_health delete-by-NetworkID-and-ListenAddress
 //
 //generate-database:mapper method -e traffic_health GetMany
 //generate-database:mapper method -e traffic_health GetOne
-//generate-database:mapper method -e traffic_health Exists
 //generate-database:mapper method -e traffic_health CreateOrReplace
 //generate-database:mapper method -e traffic_health DeleteOne-by-NetworkID-and-ListenAddress
 //

@@ -53,10 +53,13 @@ static void emit_sql(struct emitter *e, const char *sql)
 
 static void emit_query(struct emitter *e, const struct entity *entity, const struct query *query)
 {
-    buffer_printf(e->out,
-                  "\nstatic const struct db_stmt stmt_%s_%s = {\n"
-                  "    .name = \"%s.%s\",\n",
-                  entity->name, query->name, entity->name, query->name);
+    buffer_printf(e->out, "\nstatic const struct db_stmt stmt_%s_%s = {\n", entity->name,
+                  query->name);
+    if (query->label != NULL) {
+        buffer_printf(e->out, "    .name = \"%s\",\n", query->label);
+    } else {
+        buffer_printf(e->out, "    .name = \"%s.%s\",\n", entity->name, query->name);
+    }
     emit_sql(e, query->sql);
     if (query->n_params > 0) {
         buffer_printf(e->out, "    .n_params = %u,\n", query->n_params);

@@ -8,7 +8,14 @@
 #include <string.h>
 
 /* What a kind needs for a statement. */
-enum { IN_NOTHING = 1, IN_PROJECT = 2, IN_NETWORK = 4, HAS_CALLS = 8, HAS_OWNERS = 16 };
+enum {
+    IN_NOTHING = 1,
+    IN_PROJECT = 2,
+    IN_NETWORK = 4,
+    HAS_CALLS = 8,
+    HAS_NO_CALLS = 16,
+    HAS_OWNERS = 32,
+};
 
 /* In SQL, `r` is the record, `n` its network and `p` its project. These marks are replaced:
  *   $T  the table                       $J  the joins from `r` to its parents
@@ -29,7 +36,10 @@ struct template
 #define SCAN_BY_ID                                                                                 \
     "SELECT r.id, $P, $W, r.$N FROM $T AS r$J\nWHERE r.id > coalesce(?1, " LOWEST ")" FILTERED     \
     "\nORDER BY r.id LIMIT 64"
+#define PAGE_IN_NETWORK                                                                            \
+    "SELECT id, '', $N FROM $T\nWHERE network_id = ?3 AND $N > ?1 ORDER BY $N LIMIT ?2"
 
+/* ENTITY.NAME is a label of the metrics, so a released name stays. */
 static const struct template templates[] = {
     {"scan", IN_NOTHING, 3, SCAN_BY_ID},
     {"scan", IN_PROJECT, 3, SCAN_BY_ID},
@@ -42,8 +52,9 @@ static const struct template templates[] = {
      "\nORDER BY n.id, r.$N LIMIT 64"},
     {"page", IN_NOTHING | HAS_CALLS, 2,
      "SELECT id, '', $N FROM $T\nWHERE $N > ?1 ORDER BY $N LIMIT ?2"},
-    {"page", IN_NETWORK | HAS_CALLS, 3,
-     "SELECT id, '', $N FROM $T\nWHERE network_id = ?3 AND $N > ?1 ORDER BY $N LIMIT ?2"},
+    {"page", IN_NETWORK | HAS_CALLS, 3, PAGE_IN_NETWORK},
+    {"export", IN_NETWORK | HAS_CALLS, 3, PAGE_IN_NETWORK},
+    {"exists", IN_NETWORK | HAS_NO_CALLS, 2, "SELECT 1 FROM $T WHERE network_id = ? AND $N = ?"},
     {"owner", HAS_OWNERS, 1, "SELECT owner FROM $T_owners WHERE id = ?"},
     {"set_owner", HAS_OWNERS, 2, "INSERT OR REPLACE INTO $T_owners VALUES (?, ?)"},
     {"unset_owner", HAS_OWNERS, 1, "DELETE FROM $T_owners WHERE id = ?"},
@@ -124,6 +135,7 @@ static void add_query(struct builder *b, struct sqlite3 *db, const struct templa
         /* SQLite calls the reading of its subquery a scan. */
         query->statement = memory_calloc(&b->generator->arena, 1, sizeof *query->statement);
         query->statement->scan.is_allowed = true;
+        query->label = "store.count_frontends";
     }
     judge_query(b->generator, db, b->entity, query);
     buffer_printf(&b->out, "    .%s = &stmt_%s_%s,\n", template->name, b->entity->name,
@@ -183,7 +195,8 @@ void kind_build(struct generator *generator, struct sqlite3 *db, const struct cl
 {
     struct entity *entity = type->entity;
     struct builder b = {generator, type, entity, entity->keys[entity->n_keys - 1], {0}};
-    const unsigned has = 1U << type->n_parents | (type->is_only_watched ? 0U : HAS_CALLS) |
+    const unsigned has = 1U << type->n_parents |
+                         (type->is_only_watched ? HAS_NO_CALLS : HAS_CALLS) |
                          (record_find_member(entity->record, "owner") != NULL ? HAS_OWNERS : 0U);
 
     buffer_printf(&b.out, "\nconst struct mapper_kind %s_kind = {\n", entity->name);

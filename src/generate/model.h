@@ -215,8 +215,9 @@ struct constraint {
 /* The SQL of a statement, or a part of its work, as it is passed to SQLite. */
 struct query {
     struct location at;
-    const char *name; /* In C: "objects_by_network_id_any". */
-    const char *sql;  /* With line feeds where the generated source may break the line. */
+    const char *name;  /* In C: "objects_by_network_id_any". */
+    const char *label; /* In the metrics. NULL: ENTITY.NAME. */
+    const char *sql;   /* With line feeds where the generated source may break the line. */
     unsigned n_params;
     bool is_write;
     bool selects_columns; /* The result has the entity's columns. */

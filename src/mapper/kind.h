@@ -52,7 +52,11 @@ struct mapper_kind {
     /* For a kind in networks. The key is the network's id and the name. */
     const struct mapper_selection *by_key;
     const struct db_stmt *delete_by_key;
-    /* The others only if clients write the kind. The first parameter is the network's id. */
+    const struct db_stmt
+        *exists; /* Only if is_only_watched. Returns a row if a record has the key. */
+    /* The others only if clients write the kind. */
+    const struct db_stmt *export; /* As `page`; the metrics count it apart. */
+    /* The first parameter of the others is the network's id. */
     const struct db_stmt *names;
     const struct db_stmt *count; /* Counts at most as many records as its second parameter says. */
     /* These three return id, revision, name and the other stored columns: of the network's records,

@@ -328,10 +328,12 @@ static int write_record(struct exporter *e, const struct db_value *row, struct e
 /* NETWORK_ID is unused for a kind that isn't in networks. */
 static int write_records(struct exporter *e, struct db_value network_id, struct error *error)
 {
+    const struct mapper_kind *entity = record_entity(e->kind);
     int rv;
 
     json_write_array_begin(&e->w);
-    rv = write_rows(e, record_entity(e->kind)->page, network_id, write_record, error);
+    rv = write_rows(e, entity->n_parents == 0 ? entity->page : entity->export, network_id,
+                    write_record, error);
     json_write_array_end(&e->w);
     return rv;
 }

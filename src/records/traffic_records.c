@@ -60,10 +60,10 @@ static int delete_record(struct store_tx *tx, enum record_kind kind, const struc
     const struct change change = {.type = CHANGE_DELETE, .kind = kind, .name = address};
     const struct mapper_kind *entity = record_entity(kind);
     const struct db_value key[] = {db_integer(network->id), db_text(address)};
-    bool exists;
-    int rv = mapper_exists(tx->db, entity->mapper, key, &exists, error);
+    struct db_rows rows;
+    int rv = db_query(tx->db, entity->exists, key, tx->arena, &rows, error);
 
-    if (rv != ERROR_NONE || !exists) {
+    if (rv != ERROR_NONE || rows.n_rows == 0) {
         return rv;
     }
     rv = mapper_delete_one(tx->db, entity->mapper, entity->delete_by_key, key, error);

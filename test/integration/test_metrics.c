@@ -102,6 +102,37 @@ static void only_frequent_statements_have_a_histogram(void **state)
     free(text);
 }
 
+/* Dashboards and alerts name these labels. */
+static void statements_have_their_released_labels(void **state)
+{
+    static const char *const labels[] = {
+        "network_load_balancer.export", "network_forward.export", "store.count_frontends",
+        "traffic_holder.exists",        "traffic_health.exists",
+    };
+    const char *socket = world_daemon.socket;
+    char *text;
+
+    (void)state;
+    world_make(socket);
+    create(201);
+    assert_int_equal(world_status(socket, "GET", "/internal/export", NULL), 200);
+    assert_int_equal(world_status(socket, "GET", "/1.0/networks/ovn0", NULL), 200);
+    assert_int_equal(
+        world_status(socket, "DELETE", "/1.0/networks/ovn0/load-balancers/198.18.0.1", NULL), 200);
+    text = scrape();
+    for (size_t i = 0; i < sizeof labels / sizeof labels[0]; i++) {
+        char sample[128];
+
+        snprintf(sample, sizeof sample, "lbstate_statements_total{statement=\"%s\",outcome=\"ok\"}",
+                 labels[i]);
+        if (isnan(prometheus_value(text, sample))) {
+            fail_msg("The metrics lack %s", sample);
+        }
+    }
+    assert_true(isnan(prometheus_value(text, READ("page"))));
+    free(text);
+}
+
 /* The number of statements that read load balancers. */
 static double n_reads(void)
 {
@@ -287,6 +318,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(metrics_tell_what_happened, world_set_up, world_tear_down),
         cmocka_unit_test_setup_teardown(only_frequent_statements_have_a_histogram, world_set_up,
+                                        world_tear_down),
+        cmocka_unit_test_setup_teardown(statements_have_their_released_labels, world_set_up,
                                         world_tear_down),
         cmocka_unit_test_setup_teardown(an_answer_is_made_once_for_each_change, world_set_up,
                                         world_tear_down),
