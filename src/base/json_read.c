@@ -3,7 +3,6 @@
 #include "base/buffer.h"
 #include "base/utf8.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <locale.h>
 #include <stdio.h>
@@ -17,7 +16,7 @@ struct reader {
     const char *at;
     const char *end;
     size_t flags;
-    unsigned depth_left;
+    unsigned depth;
     struct buffer string; /* The last string, with its escapes decoded. */
     json_error_t *error;
 };
@@ -410,20 +409,19 @@ static json_t *read_value(struct reader *r)
         return value == NULL ? fail_no_memory(r) : value;
     case '{':
     case '[':
-        if (r->depth_left == 0) {
+        if (r->depth == JSON_READ_DEPTH_MAX) {
             return fail_at(r, r->at, json_error_stack_overflow, "nested too deep");
         }
-        r->depth_left--;
+        r->depth++;
         value = *r->at++ == '{' ? read_object(r) : read_array(r);
-        r->depth_left++;
+        r->depth--;
         return value;
     default:
         return *r->at == '-' || (*r->at >= '0' && *r->at <= '9') ? read_number(r) : read_word(r);
     }
 }
 
-json_t *json_read_to_depth(const char *text, size_t size, size_t flags, unsigned depth_max,
-                           json_error_t *error)
+json_t *json_read(const char *text, size_t size, size_t flags, json_error_t *error)
 {
     json_error_t unwanted;
     struct reader r = {
@@ -431,12 +429,10 @@ json_t *json_read_to_depth(const char *text, size_t size, size_t flags, unsigned
         .at = text,
         .end = text + size,
         .flags = flags,
-        .depth_left = depth_max,
         .error = error == NULL ? &unwanted : error,
     };
     json_t *value;
 
-    assert(depth_max <= JSON_READ_DEPTH_MAX);
     *r.error = (json_error_t){.line = -1, .column = -1};
     skip_blanks(&r);
     if ((flags & JSON_DECODE_ANY) == 0 && r.at < r.end && *r.at != '{' && *r.at != '[') {
@@ -453,9 +449,4 @@ json_t *json_read_to_depth(const char *text, size_t size, size_t flags, unsigned
     }
     buffer_close(&r.string);
     return value;
-}
-
-json_t *json_read(const char *text, size_t size, size_t flags, json_error_t *error)
-{
-    return json_read_to_depth(text, size, flags, JSON_READ_DEPTH_MAX, error);
 }

@@ -21,8 +21,4 @@
  * bytes that were read, with the blanks after the value. */
 json_t *json_read(const char *text, size_t size, size_t flags, json_error_t *error);
 
-/* The same with a lower DEPTH_MAX. Deeper nesting gives json_error_stack_overflow. */
-json_t *json_read_to_depth(const char *text, size_t size, size_t flags, unsigned depth_max,
-                           json_error_t *error);
-
 #endif

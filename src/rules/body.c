@@ -10,23 +10,54 @@
 #include <assert.h>
 #include <string.h>
 
+/* Doesn't check the syntax, so too deep a nesting is reported before other faults. Its column counts
+ * bytes. ENDS_WITH_VALUE: cuts *SIZE off after the first array or object. */
+static int check_depth(const char *text, size_t *size, bool ends_with_value, struct error *error)
+{
+    size_t line = 1;
+    size_t line_start = 0;
+    unsigned depth = 0;
+    bool in_string = false;
+
+    for (size_t i = 0; i < *size; i++) {
+        if (text[i] == '\n') {
+            line++;
+            line_start = i + 1;
+        } else if (text[i] == '"') {
+            in_string = !in_string;
+        } else if (in_string) {
+            i += text[i] == '\\';
+        } else if ((text[i] == '{' || text[i] == '[') && ++depth > BODY_DEPTH_MAX) {
+            return error_set(error, ERROR_INVALID,
+                             "Invalid JSON: nested more than %d deep at line %zu, column %zu",
+                             BODY_DEPTH_MAX, line, i - line_start + 1);
+        } else if (text[i] == '}' || text[i] == ']') {
+            depth -= depth > 0;
+            if (depth == 0 && ends_with_value) {
+                *size = i + 1;
+            }
+        }
+    }
+    return ERROR_NONE;
+}
+
 static int parse(const char *text, size_t size, size_t flags, json_t **ret_json,
                  struct error *error)
 {
     json_error_t reason;
-    json_t *json = json_read_to_depth(text, size, flags, BODY_DEPTH_MAX, &reason);
+    json_t *json;
+    int rv = check_depth(text, &size, (flags & JSON_DISABLE_EOF_CHECK) != 0, error);
 
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    json = json_read(text, size, flags, &reason);
     if (json != NULL) {
         *ret_json = json;
         return ERROR_NONE;
     }
     if (json_error_code(&reason) == json_error_out_of_memory) {
         return error_no_memory(error);
-    }
-    if (json_error_code(&reason) == json_error_stack_overflow) {
-        return error_set(error, ERROR_INVALID,
-                         "Invalid JSON: nested more than %d deep at line %d, column %d",
-                         BODY_DEPTH_MAX, reason.line, reason.column);
     }
     return error_set(error, ERROR_INVALID, "Invalid JSON: %s at line %d, column %d", reason.text,
                      reason.line, reason.column);

@@ -251,6 +251,36 @@ static void depth_is_limited(void **state)
     arena_close(&arena);
 }
 
+static void depth_is_reported_before_other_faults(void **state)
+{
+    static const struct {
+        const char *start; /* BODY_DEPTH_MAX + 1 brackets follow. */
+        const char *message;
+    } cases[] = {
+        {"{\"query\" 1,\n\"x\":", "Invalid JSON: nested more than 64 deep at line 2, column 68"},
+        {"[\"\xc3\xa4\\\"[\",", "Invalid JSON: nested more than 64 deep at line 1, column 73"},
+        /* The text after the value is ignored. */
+        {"{\"query\"}", "Invalid JSON: a colon was expected at line 1, column 9"},
+        {"{\"query\":]null", "Invalid JSON: a value was expected at line 1, column 10"},
+    };
+    struct arena arena = {0};
+    struct error error = ERROR_INIT;
+    struct sql_body body;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const size_t size = strlen(cases[i].start);
+        char text[128];
+
+        memset(text, '[', sizeof text);
+        memcpy(text, cases[i].start, size);
+        assert_int_equal(body_sql(text, size + BODY_DEPTH_MAX + 1, &arena, &body, &error),
+                         ERROR_INVALID);
+        assert_string_equal(error.message, cases[i].message);
+    }
+    arena_close(&arena);
+}
+
 /* A million brackets must not become a million frames on the stack. */
 static void deep_nesting_is_cheap(void **state)
 {
@@ -434,11 +464,17 @@ static void other_bodies_are_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(bodies_are_read_leniently), cmocka_unit_test(wrong_bodies_are_refused),
-        cmocka_unit_test(broken_json_is_located),    cmocka_unit_test(nul_bytes_are_no_ends),
-        cmocka_unit_test(depth_is_limited),          cmocka_unit_test(deep_nesting_is_cheap),
-        cmocka_unit_test(items_are_limited),         cmocka_unit_test(config_keys_are_limited),
-        cmocka_unit_test(long_places_are_cut),       cmocka_unit_test(other_bodies_are_read),
+        cmocka_unit_test(bodies_are_read_leniently),
+        cmocka_unit_test(wrong_bodies_are_refused),
+        cmocka_unit_test(broken_json_is_located),
+        cmocka_unit_test(nul_bytes_are_no_ends),
+        cmocka_unit_test(depth_is_limited),
+        cmocka_unit_test(depth_is_reported_before_other_faults),
+        cmocka_unit_test(deep_nesting_is_cheap),
+        cmocka_unit_test(items_are_limited),
+        cmocka_unit_test(config_keys_are_limited),
+        cmocka_unit_test(long_places_are_cut),
+        cmocka_unit_test(other_bodies_are_read),
         cmocka_unit_test(other_bodies_are_refused),
     };
 
