@@ -78,6 +78,33 @@ static void only_ids_with_little_time_are_short_lived(void **state)
     }
 }
 
+static void bad_key_and_bad_body_are_reported_in_their_released_order(void **state)
+{
+    static const struct {
+        const char *method;
+        const char *target;
+        const char *message;
+    } cases[] = {
+        {"POST", "/1.0/projects/default", "Invalid JSON"},
+        {"POST", "/1.0/networks/ovn0", "Invalid JSON"},
+        {"PUT", "/1.0", "Invalid JSON"},
+        {"PATCH", "/1.0", "Invalid JSON"},
+        {"POST", "/1.0/projects", "Idempotency-Key"},
+        {"PUT", "/1.0/projects/default", "Idempotency-Key"},
+    };
+    struct api_cluster *cluster = *state;
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct client_call call;
+
+        client_call_init(&call, cluster, 2, cases[i].method, cases[i].target, "{");
+        client_call_header(&call, "Idempotency-Key", "a b");
+        client_call_perform(&call, 400);
+        client_call_assert_contains(&call, cases[i].message);
+        client_call_close(&call);
+    }
+}
+
 #define TEST(FUNCTION)                                                                             \
     cmocka_unit_test_setup_teardown(FUNCTION, api_cluster_set_up, api_cluster_tear_down)
 
@@ -87,6 +114,7 @@ int main(void)
         TEST(reused_key_gets_the_first_response),
         TEST(key_of_a_write_without_a_change_is_remembered),
         TEST(only_ids_with_little_time_are_short_lived),
+        TEST(bad_key_and_bad_body_are_reported_in_their_released_order),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

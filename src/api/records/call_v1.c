@@ -139,16 +139,18 @@ static void finish_write(struct api_call *call, struct store_request *done)
 /* -- The types of requests ------------------------------------------------- */
 
 #define READ  .reads_records = true, .is_cached = true, .finish = response_send_written
-#define WRITE .is_write = true, .prepare = decode, .run = run_write, .finish = finish_write
+#define WRITE .is_write = true, .run = run_write, .finish = finish_write
 
+/* A request without PREPARE is decoded at once, so a bad body is reported before a bad header. */
 static const struct request_type types[] = {
     [RECORD_OP_LIST] = {READ, .run = run_list, .write = write_list},
     [RECORD_OP_CHECK] = {READ, .run = record_call_find, .write = write_found},
-    [RECORD_OP_CREATE] = {WRITE, .get_etag = relay_get_no_etag, .status = 201, .locate = locate},
+    [RECORD_OP_CREATE] = {WRITE, .prepare = decode, .get_etag = relay_get_no_etag, .status = 201,
+                          .locate = locate},
     [RECORD_OP_RENAME] = {WRITE, .get_etag = get_etag, .status = 201, .locate = locate},
-    [RECORD_OP_UPDATE] = {WRITE, .get_etag = get_etag},
-    [RECORD_OP_PATCH] = {WRITE, .get_etag = get_etag},
-    [RECORD_OP_DELETE] = {WRITE, .get_etag = get_etag},
+    [RECORD_OP_UPDATE] = {WRITE, .prepare = decode, .get_etag = get_etag},
+    [RECORD_OP_PATCH] = {WRITE, .prepare = decode, .get_etag = get_etag},
+    [RECORD_OP_DELETE] = {WRITE, .prepare = decode, .get_etag = get_etag},
 };
 
 /* Incus answers before it checks such a rename, and reports errors in the operation. lbstate answers
@@ -156,12 +158,20 @@ static const struct request_type types[] = {
 static const struct request_type rename_as_operation = {WRITE, .get_etag = get_etag, .status = 202,
                                                         .finish_relayed = finish_relayed};
 
+static const struct request_type change_settings = {WRITE, .get_etag = get_etag};
+
+static const struct request_type *type_of(const struct record_op *op)
+{
+    if (op->type == RECORD_OP_RENAME && op->collection->v1.rename_operation != NULL) {
+        return &rename_as_operation;
+    }
+    return op->collection->kind == RECORD_SERVER ? &change_settings : &types[op->type];
+}
+
 void call_v1_submit(struct api_call *call, struct record_call *r)
 {
     const struct collection_v1 *v1 = &call->collection->v1;
-    const struct request_type *type = r->op.type == RECORD_OP_RENAME && v1->rename_operation != NULL
-                                          ? &rename_as_operation
-                                          : &types[r->op.type];
+    const struct request_type *type = type_of(&r->op);
     struct error error;
 
     if (v1->needs_cluster && !api_is_clustered(call->api)) {
