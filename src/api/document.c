@@ -37,7 +37,7 @@ struct document_call {
 struct stream {
     struct store_document *document; /* A copy of the call's. */
     store_run run;
-    struct db_snapshot *snapshot;
+    struct db_image *image;
     int fd;
     struct buffer head; /* The headers, and the beginning of the envelope. */
     bool is_head;       /* The request is a HEAD, which wants no body. */
@@ -112,7 +112,7 @@ static void on_streamed(struct store_request *request)
                   LOG_TEXT("request", request->name), LOG_TEXT("reason", request->error.message));
     }
     arena_close(&request->arena);
-    db_snapshot_unref(stream->snapshot);
+    db_image_unref(stream->image);
     buffer_close(&stream->head);
     close(stream->fd);
     free(stream->document);
@@ -174,20 +174,20 @@ static void stream(struct document_call *d, int64_t revision)
     request->name = d->copy.name;
     request->run = run_stream;
     request->done = on_streamed;
-    stream->snapshot = db_snapshot_ref(d->copy.snapshot);
+    stream->image = db_image_ref(d->copy.image);
     sql_copy_end(&d->copy);
     if (http_take_socket(d->copy.call.http, &stream->fd, &input, &error) != ERROR_NONE) {
         goto refuse;
     }
     buffer_close(&input);
-    request->snapshot = stream->snapshot;
+    request->image = stream->image;
     store_submit(store, request);
     return;
 
 refuse:
     sql_copy_end(&d->copy);
     if (stream != NULL) {
-        db_snapshot_unref(stream->snapshot);
+        db_image_unref(stream->image);
         buffer_close(&stream->head);
         free(stream->document);
         free(stream);

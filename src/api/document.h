@@ -1,9 +1,9 @@
-/* document.h - answers with a JSON value of any size that is made from a snapshot: a dump or an
+/* document.h - answers with a JSON value of any size that is made from an image: a dump or an
  * export.
  *
  * The value is made twice. The first run finds its size, and any error, before the response begins.
  * The second run, for large values only, writes the text to the client. So a document needs no memory
- * except for the snapshot, which is kept until the client has read everything. A member without a
+ * except for the image, which is kept until the client has read everything. A member without a
  * copy of the database passes the leader's response through (relay/relay_stream.h). */
 #ifndef LBSTATE_API_DOCUMENT_H
 #define LBSTATE_API_DOCUMENT_H

@@ -1,7 +1,7 @@
 /* sql.c - POST /internal/sql: SQL of an administrator.
  *
- * Queries run on a snapshot. Writes must run on the engine's thread, which must not be blocked for
- * long. So a write first runs on a snapshot, as a rehearsal, and only a short one is sent to the
+ * Queries run on an image. Writes must run on the engine's thread, which must not be blocked for
+ * long. So a write first runs on an image, as a rehearsal, and only a short one is sent to the
  * leader. */
 #include "api/handlers.h"
 #include "api/requestor.h"
@@ -19,7 +19,7 @@
 struct sql_call {
     struct sql_copy copy;
     struct store_sql_request sql;
-    bool is_renewed; /* The rehearsal uses a second snapshot. */
+    bool is_renewed; /* The rehearsal uses a second image. */
 };
 
 static bool read_script(struct api_call *call, const struct sql_script **ret_script)

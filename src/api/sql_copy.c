@@ -7,8 +7,8 @@
 
 void sql_copy_end(struct sql_copy *copy)
 {
-    db_snapshot_unref(copy->snapshot);
-    copy->snapshot = NULL;
+    db_image_unref(copy->image);
+    copy->image = NULL;
 }
 
 static void fail(struct sql_copy *copy, const struct error *error)
@@ -74,13 +74,13 @@ void sql_copy_run(struct sql_copy *copy, struct store_request *request, enum sto
     request->kind = kind;
     request->run = run;
     request->done = on_run;
-    request->snapshot = copy->snapshot;
+    request->image = copy->image;
     submit(copy, request, copy->deadline_us);
 }
 
 static void take_copy(struct sql_copy *copy, int64_t min_revision);
 
-/* Takes the snapshot on this member, which has become the leader. */
+/* Takes the image on this member, which has become the leader. */
 static void on_leading(struct api_call *call, struct store_request *done)
 {
     struct sql_copy *copy = (struct sql_copy *)call;
@@ -88,7 +88,7 @@ static void on_leading(struct api_call *call, struct store_request *done)
     copy->may_pass_on = false;
     copy->min_revision = done->revision;
     /* A rehearsal doesn't need the newest records. Scripts often send several writes in a row, and
-     * this saves a new snapshot for each. */
+     * this saves a new image for each. */
     take_copy(copy, copy->pass_on != NULL ? 0 : copy->min_revision);
 }
 
@@ -120,7 +120,7 @@ static void on_taken(struct store_request *request)
 
     http->on_gone = NULL;
     arena_close(&request->arena);
-    copy->snapshot = copy->taken.snapshot;
+    copy->image = copy->taken.image;
     if (code == ERROR_NONE) {
         copy->ready(copy);
     } else if (copy->may_pass_on && code != ERROR_CANCELED) {
@@ -142,11 +142,11 @@ static void take_copy(struct sql_copy *copy, int64_t min_revision)
     }
     store_request_init(request);
     request->kind = STORE_READ_LOCAL;
-    request->run = store_take_snapshot;
+    request->run = store_take_image;
     request->done = on_taken;
     request->min_revision = min_revision;
     request->no_wait = copy->may_pass_on && copy->is_large; /* A spare never gets a copy. */
-    copy->taken.snapshot = NULL;
+    copy->taken.image = NULL;
     submit(copy, request, deadline_us);
 }
 

@@ -37,7 +37,7 @@ static int run(void *data, struct error *error)
 {
     struct cluster *c = data;
     struct own_copy *own = &c->own_copy;
-    struct db_snapshot *snapshot;
+    struct db_image *image;
     int rv = set_aside_find(c->options.state_dir, own->job_findings.set_aside, error);
 
     own->job_findings.damage[0] = '\0';
@@ -46,9 +46,9 @@ static int run(void *data, struct error *error)
     if (rv != ERROR_NONE || own->n_checks_done == 0) {
         return rv;
     }
-    snapshot = db_replica_take(c->options.replica);
-    own->job_damaged_page = snapshot == NULL ? 0 : db_snapshot_find_damage(snapshot);
-    db_snapshot_unref(snapshot);
+    image = db_replica_take(c->options.replica);
+    own->job_damaged_page = image == NULL ? 0 : db_image_find_damage(image);
+    db_image_unref(image);
     return check_snapshot(c->options.state_dir, &own->job_findings, error);
 }
 

@@ -83,7 +83,7 @@ static int receive_stmt_rows(struct db_conn *conn, const struct db_context *cont
     row_set_init(&set, arena, SIZE_MAX);
     rv = receive_rows(conn, context, stmt->name, &set, &stopped, ret_report, error);
     if (stopped && !conn->broken) {
-        /* The statement may not be finished and would keep the engine's snapshot: free it. */
+        /* The statement may not be finished and would keep the engine's read transaction open: free it. */
         stmt_cache_remove(&conn->statements, stmt);
         conn_finalize(conn, id);
     }

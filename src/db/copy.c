@@ -2,9 +2,9 @@
 
 #include "db/copy_internal.h"
 #include "db/heap.h"
+#include "db/image_file.h"
 #include "db/memo.h"
 #include "db/row_set.h"
-#include "db/snapshot_file.h"
 #include "db/sql_error.h"
 #include "db/table_use.h"
 
@@ -20,16 +20,16 @@
 struct statement {
     sqlite3_stmt *stmt;
     struct table_use tables; /* Empty if the copy is read-only. */
-    struct memo memo;        /* Results on the copy's snapshot. */
+    struct memo memo;        /* Results on the copy's image. */
 };
 
 struct copy {
     sqlite3 *db;
-    struct db_snapshot *snapshot;
+    struct db_image *image;
     struct db_recording *recording; /* NULL: the copy is read-only. */
     struct db_exec_result result;   /* Of the last write. */
     struct table_watch watch;
-    uint64_t written;                 /* Tables that may differ from those of SNAPSHOT. */
+    uint64_t written;                 /* Tables that may differ from those of IMAGE. */
     const struct db_context *context; /* Of the running statement; NULL: none runs. */
     uint32_t free_id;                 /* The id of the next statement. */
     uint32_t n_ids;                   /* Ids that were ever used. */
@@ -336,8 +336,8 @@ static int execute(struct copy *copy, const struct db_context *context, const st
     return rv;
 }
 
-/* True: STATEMENT has the same results as on the unchanged snapshot. */
-static bool reads_snapshot(const struct copy *copy, const struct statement *statement)
+/* True: STATEMENT has the same results as on the unchanged image. */
+static bool reads_image(const struct copy *copy, const struct statement *statement)
 {
     return (statement->tables.reads & copy->written) == 0;
 }
@@ -406,10 +406,10 @@ int copy_query(struct db_conn *conn, const struct db_context *context, const str
     int rv = get_statement(conn, stmt, &statement, error);
 
     if (rv == ERROR_NONE &&
-        !(reads_snapshot(copy, statement) &&
+        !(reads_image(copy, statement) &&
           memo_find(&statement->memo, params, stmt->n_params, arena, ret_rows))) {
         rv = execute(copy, context, stmt, statement, params, SIZE_MAX, arena, ret_rows, error);
-        if (rv == ERROR_NONE && reads_snapshot(copy, statement)) {
+        if (rv == ERROR_NONE && reads_image(copy, statement)) {
             memo_set(&statement->memo, params, stmt->n_params, ret_rows);
         }
     }
@@ -541,17 +541,17 @@ void db_copy_limit_values(struct db_conn *conn, int size_max)
     sqlite3_limit(conn->copy->db, SQLITE_LIMIT_LENGTH, size_max);
 }
 
-struct db_snapshot *db_copy_snapshot(const struct db_conn *conn)
+struct db_image *db_copy_image(const struct db_conn *conn)
 {
-    return conn->copy->snapshot;
+    return conn->copy->image;
 }
 
-/* Opens copy->snapshot and makes SQLite read its schema. The settings protect this process from a
+/* Opens copy->image and makes SQLite read its schema. The settings protect this process from a
  * schema that was damaged or manipulated. */
 static int attach(struct copy *copy, struct error *error)
 {
     static const char what[] = "copy.open";
-    int rv = snapshot_file_open(copy->snapshot, &copy->db);
+    int rv = image_file_open(copy->image, &copy->db);
 
     if (rv == SQLITE_OK) {
         sqlite3_limit(copy->db, SQLITE_LIMIT_ATTACHED, 0);
@@ -569,18 +569,18 @@ static int attach(struct copy *copy, struct error *error)
     return ERROR_NONE;
 }
 
-void db_copy_move(struct db_conn *conn, struct db_snapshot *snapshot)
+void db_copy_move(struct db_conn *conn, struct db_image *image)
 {
     struct copy *copy = conn->copy;
-    struct db_snapshot *before = copy->snapshot;
+    struct db_image *before = copy->image;
 
     for (uint32_t id = 0; id < copy->n_ids; id++) {
         memo_clear(&copy->statements[id].memo);
     }
     copy->written = 0;
-    copy->snapshot = snapshot == NULL ? NULL : db_snapshot_ref(snapshot);
-    snapshot_file_set(copy->db, snapshot);
-    db_snapshot_unref(before);
+    copy->image = image == NULL ? NULL : db_image_ref(image);
+    image_file_set(copy->db, image);
+    db_image_unref(before);
 }
 
 void db_copy_record(struct db_conn *conn, struct db_recording *recording)
@@ -599,12 +599,12 @@ void copy_close(struct copy *copy)
         close_statement(&copy->statements[id]);
     }
     sqlite3_close(copy->db);
-    db_snapshot_unref(copy->snapshot);
+    db_image_unref(copy->image);
     free(copy);
 }
 
-int db_copy_open_snapshot(struct db_snapshot *snapshot, struct observer *observer,
-                          struct db_conn **ret_conn, struct error *error)
+int db_copy_open_image(struct db_image *image, struct observer *observer, struct db_conn **ret_conn,
+                       struct error *error)
 {
     struct db_conn *conn = calloc(1, sizeof *conn);
     struct copy *copy = calloc(1, sizeof *copy);
@@ -614,7 +614,7 @@ int db_copy_open_snapshot(struct db_snapshot *snapshot, struct observer *observe
         rv = error_no_memory(error);
         goto err;
     }
-    copy->snapshot = db_snapshot_ref(snapshot);
+    copy->image = db_image_ref(image);
     rv = attach(copy, error);
     if (rv != ERROR_NONE) {
         goto err;
@@ -635,12 +635,12 @@ err:
 int db_copy_open(struct db_files *files, struct observer *observer, struct db_conn **ret_conn,
                  struct error *error)
 {
-    struct db_snapshot *snapshot;
-    int rv = db_snapshot_open(files, &snapshot, error);
+    struct db_image *image;
+    int rv = db_image_open(files, &image, error);
 
     if (rv == ERROR_NONE) {
-        rv = db_copy_open_snapshot(snapshot, observer, ret_conn, error);
-        db_snapshot_unref(snapshot);
+        rv = db_copy_open_image(image, observer, ret_conn, error);
+        db_image_unref(image);
     }
     return rv;
 }

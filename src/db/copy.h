@@ -1,4 +1,4 @@
-/* copy.h - a struct db_conn that reads a snapshot of the database in this process.
+/* copy.h - a struct db_conn that reads an image of the database in this process.
  *
  * Transactions, db_query() and db_conn_query_sql() work as on the engine. Writes fail with
  * ERROR_FORBIDDEN, unless they are recorded. SQLite checks deadline and cancellation while a
@@ -7,8 +7,8 @@
 #define LBSTATE_DB_COPY_H
 
 #include "db/conn.h"
+#include "db/image.h"
 #include "db/recording.h"
-#include "db/snapshot.h"
 #include "db/tx.h"
 
 /* Takes ownership of the memory of FILES, also on errors. OBSERVER may be NULL; it outlives the
@@ -17,20 +17,20 @@
 MUST_CHECK int db_copy_open(struct db_files *files, struct observer *observer,
                             struct db_conn **ret_conn, struct error *error);
 
-/* Opens a connection to SNAPSHOT, which keeps its own reference. */
-MUST_CHECK int db_copy_open_snapshot(struct db_snapshot *snapshot, struct observer *observer,
-                                     struct db_conn **ret_conn, struct error *error);
+/* Opens a connection to IMAGE, which keeps its own reference. */
+MUST_CHECK int db_copy_open_image(struct db_image *image, struct observer *observer,
+                                  struct db_conn **ret_conn, struct error *error);
 
 /* CONN is a copy. The result is borrowed. */
-struct db_snapshot *db_copy_snapshot(const struct db_conn *conn);
+struct db_image *db_copy_image(const struct db_conn *conn);
 
-/* Makes CONN, a copy without an open transaction, read SNAPSHOT from now on. NULL: CONN releases
- * its snapshot, and needs another one before its next use. */
-void db_copy_move(struct db_conn *conn, struct db_snapshot *snapshot);
+/* Makes CONN, a copy without an open transaction, read IMAGE from now on. NULL: CONN releases
+ * its image, and needs another one before its next use. */
+void db_copy_move(struct db_conn *conn, struct db_image *image);
 
 /* Lets transactions of CONN, which is a new copy, write with db_exec() and db_exec_deferred(). The
  * writes are added to RECORDING, which outlives CONN. The transaction sees its own writes. It must
- * be rolled back in the end, because a snapshot never changes. */
+ * be rolled back in the end, because an image never changes. */
 void db_copy_record(struct db_conn *conn, struct db_recording *recording);
 
 /* Runs SQL, which creates temporary views, within TX on a copy. The rollback of TX removes them.

@@ -3,7 +3,7 @@
 #define LBSTATE_DB_COPY_INTERNAL_H
 
 #include "db/conn_internal.h"
-#include "db/snapshot.h"
+#include "db/image.h"
 
 #include <sqlite3.h>
 

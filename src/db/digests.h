@@ -1,4 +1,4 @@
-/* digests.h - the digests (snapshot.h) that a database had after recent entries of Raft's log.
+/* digests.h - the digests (image.h) that a database had after recent entries of Raft's log.
  *
  * Members apply an entry at different moments. With these records they can compare their databases
  * as of one entry while writes go on. The caller provides the lock. */

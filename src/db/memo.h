@@ -1,8 +1,8 @@
-/* memo.h - keeps the last results of a statement on a snapshot. A snapshot never changes, so the
+/* memo.h - keeps the last results of a statement on an image. An image never changes, so the
  * same parameters give the same result. This saves work, because many requests in a row look up the
  * same project and network.
  *
- * A hit skips the statement. So copy.c forgets all results when it moves to another snapshot, and
+ * A hit skips the statement. So copy.c forgets all results when it moves to another image, and
  * uses none from a table that its transaction has written to (table_use.h). */
 #ifndef LBSTATE_DB_MEMO_H
 #define LBSTATE_DB_MEMO_H

@@ -2,7 +2,7 @@
 
 #include "base/clock.h"
 #include "db/copy_internal.h"
-#include "db/snapshot_file.h"
+#include "db/image_file.h"
 #include "db/sql_error.h"
 
 /* SQLite's steps between two checks of the clock: about 10 us. */
@@ -107,9 +107,9 @@ static int run_all(struct rehearsal *r, const char *const *statements, size_t n_
     return rv;
 }
 
-static int open_database(struct rehearsal *r, const struct db_snapshot *snapshot)
+static int open_database(struct rehearsal *r, const struct db_image *image)
 {
-    int rv = snapshot_file_open(snapshot, &r->db);
+    int rv = image_file_open(image, &r->db);
 
     if (rv == SQLITE_OK) {
         sqlite3_limit(r->db, SQLITE_LIMIT_LENGTH, DB_REHEARSAL_VALUE_MAX);
@@ -119,12 +119,12 @@ static int open_database(struct rehearsal *r, const struct db_snapshot *snapshot
     return rv;
 }
 
-int db_rehearse(struct db_snapshot *snapshot, const struct db_context *context,
+int db_rehearse(struct db_image *image, const struct db_context *context,
                 const char *const *statements, size_t n_statements, bool *ret_complete,
                 struct error *error)
 {
     struct rehearsal r = {.context = context};
-    int code = open_database(&r, snapshot);
+    int code = open_database(&r, image);
     int rv;
 
     if (code == SQLITE_OK) {

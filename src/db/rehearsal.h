@@ -1,13 +1,13 @@
 /* rehearsal.h - measures how long writing statements would occupy the engine's thread.
  *
  * That thread also runs Raft. A statement that computes for longer than the other members wait for
- * their leader would cost this node its leadership. So an administrator's statements first run on a
- * snapshot, on another thread, and are rolled back. */
+ * their leader would cost this node its leadership. So an administrator's statements first run on an
+ * image, on another thread, and are rolled back. */
 #ifndef LBSTATE_DB_REHEARSAL_H
 #define LBSTATE_DB_REHEARSAL_H
 
 #include "db/context.h"
-#include "db/snapshot.h"
+#include "db/image.h"
 
 /* Limits of processor time, so that the result doesn't depend on the load of the machine. A voter
  * waits at least 75 ms for the leader, with the smallest latency that can be set
@@ -28,7 +28,7 @@
  * or produce too large a value.
  * ERROR_INVALID: a deferred foreign key refers to no row.
  * ERROR_TIMEOUT, ERROR_CANCELED, ERROR_NO_MEMORY, ERROR_CORRUPT. */
-MUST_CHECK int db_rehearse(struct db_snapshot *snapshot, const struct db_context *context,
+MUST_CHECK int db_rehearse(struct db_image *image, const struct db_context *context,
                            const char *const *statements, size_t n_statements, bool *ret_complete,
                            struct error *error);
 

@@ -23,16 +23,16 @@ struct watcher {
 };
 
 struct db_replica {
-    pthread_mutex_t mutex;     /* Guards the next four members. */
-    struct db_snapshot *shown; /* SNAPSHOT, or NULL if the replica is to look empty. */
+    pthread_mutex_t mutex;  /* Guards the next four members. */
+    struct db_image *shown; /* IMAGE, or NULL if the replica is to look empty. */
     bool is_withheld;
     uint64_t misfit_index;
     struct db_digests digests;
 
     atomic_bool allows_deltas;
     bool is_hidden;
-    struct db_snapshot *snapshot; /* Only the engine's thread uses it and IS_HIDDEN. */
-    pthread_mutex_t watch_mutex;  /* Guards the watchers, and is held while they are called. */
+    struct db_image *image;      /* Only the engine's thread uses it and IS_HIDDEN. */
+    pthread_mutex_t watch_mutex; /* Guards the watchers, and is held while they are called. */
     struct watcher watchers[DB_REPLICA_WATCHERS_MAX];
 };
 
@@ -50,7 +50,7 @@ struct db_replica *db_replica_new(void)
 void db_replica_free(struct db_replica *replica)
 {
     if (replica != NULL) {
-        db_snapshot_unref(replica->snapshot);
+        db_image_unref(replica->image);
         pthread_mutex_destroy(&replica->watch_mutex);
         pthread_mutex_destroy(&replica->mutex);
         free(replica);
@@ -68,25 +68,25 @@ static void call_watchers(struct db_replica *replica)
     pthread_mutex_unlock(&replica->watch_mutex);
 }
 
-/* Makes SNAPSHOT the newest one and calls the watchers. Takes over the reference to SNAPSHOT. */
-static void replace(struct db_replica *replica, struct db_snapshot *snapshot)
+/* Makes IMAGE the newest one and calls the watchers. Takes over the reference to IMAGE. */
+static void replace(struct db_replica *replica, struct db_image *image)
 {
-    struct db_snapshot *before;
+    struct db_image *before;
 
     pthread_mutex_lock(&replica->mutex);
-    before = replica->snapshot;
-    replica->snapshot = snapshot;
+    before = replica->image;
+    replica->image = image;
     replica->shown =
-        replica->is_hidden || replica->is_withheld || replica->misfit_index != 0 ? NULL : snapshot;
+        replica->is_hidden || replica->is_withheld || replica->misfit_index != 0 ? NULL : image;
     pthread_mutex_unlock(&replica->mutex);
-    db_snapshot_unref(before);
+    db_image_unref(before);
     call_watchers(replica);
 }
 
-/* To be called when the conditions for showing the snapshot have changed. */
+/* To be called when the conditions for showing the image have changed. */
 static void show_again(struct db_replica *replica)
 {
-    replace(replica, replica->snapshot == NULL ? NULL : db_snapshot_ref(replica->snapshot));
+    replace(replica, replica->image == NULL ? NULL : db_image_ref(replica->image));
 }
 
 /* The digests of the entries that a load skips are unknown. */
@@ -100,14 +100,13 @@ static void forget_digests(struct db_replica *replica)
 bool db_replica_change(struct db_replica *replica, const unsigned long *numbers, const void *pages,
                        size_t n_pages)
 {
-    struct db_snapshot *next = NULL;
+    struct db_image *next = NULL;
     struct error error;
 
-    if (replica->snapshot == NULL) {
+    if (replica->image == NULL) {
         return false;
     }
-    if (db_snapshot_change(replica->snapshot, numbers, pages, n_pages, &next, &error) !=
-        ERROR_NONE) {
+    if (db_image_change(replica->image, numbers, pages, n_pages, &next, &error) != ERROR_NONE) {
         log_event(LOG_LEVEL_WARNING, "db",
                   "Failed applying a change to this node's copy: loading the whole database",
                   LOG_TEXT("reason", error.message));
@@ -141,18 +140,18 @@ static char *copy_of(const char *data, size_t size)
 
 bool db_replica_load(struct db_replica *replica, const void *data, size_t size)
 {
-    struct db_snapshot *snapshot = NULL;
-    size_t image_size = file_size(data, size);
+    struct db_image *image = NULL;
+    size_t database_size = file_size(data, size);
     struct db_files files = {
-        .image = {.data = copy_of(data, image_size), .size = image_size},
-        .log = copy_of((const char *)data + image_size, size - image_size),
-        .log_size = size - image_size,
+        .database = {.data = copy_of(data, database_size), .size = database_size},
+        .log = copy_of((const char *)data + database_size, size - database_size),
+        .log_size = size - database_size,
     };
     struct error error;
     int rv = ERROR_NO_MEMORY;
 
-    if (files.image.data != NULL && files.log != NULL) {
-        rv = db_snapshot_open(&files, &snapshot, &error);
+    if (files.database.data != NULL && files.log != NULL) {
+        rv = db_image_open(&files, &image, &error);
     } else {
         db_files_close(&files);
         error_no_memory(&error);
@@ -162,17 +161,17 @@ bool db_replica_load(struct db_replica *replica, const void *data, size_t size)
                   LOG_TEXT("reason", error.message));
     }
     forget_digests(replica);
-    replace(replica, snapshot);
-    return snapshot != NULL;
+    replace(replica, image);
+    return image != NULL;
 }
 
 const void *db_replica_page(struct db_replica *replica, uint64_t number)
 {
-    const struct db_snapshot *snapshot = replica->snapshot;
+    const struct db_image *image = replica->image;
 
-    assert(snapshot != NULL && number > 0);
-    return number <= db_snapshot_size(snapshot) / db_snapshot_page_size(snapshot)
-               ? db_snapshot_page(snapshot, (size_t)number)
+    assert(image != NULL && number > 0);
+    return number <= db_image_size(image) / db_image_page_size(image)
+               ? db_image_page(image, (size_t)number)
                : NULL;
 }
 
@@ -194,9 +193,9 @@ void db_replica_hide(struct db_replica *replica, bool is_hidden)
 
 void db_replica_set_applied(struct db_replica *replica, uint64_t index)
 {
-    if (replica->snapshot != NULL) {
+    if (replica->image != NULL) {
         pthread_mutex_lock(&replica->mutex);
-        db_digests_add(&replica->digests, index, db_snapshot_digest(replica->snapshot));
+        db_digests_add(&replica->digests, index, db_image_digest(replica->image));
         pthread_mutex_unlock(&replica->mutex);
     }
 }
@@ -242,14 +241,14 @@ void db_replica_clear(struct db_replica *replica)
     replace(replica, NULL);
 }
 
-struct db_snapshot *db_replica_take(struct db_replica *replica)
+struct db_image *db_replica_take(struct db_replica *replica)
 {
-    struct db_snapshot *snapshot;
+    struct db_image *image;
 
     pthread_mutex_lock(&replica->mutex);
-    snapshot = replica->shown == NULL ? NULL : db_snapshot_ref(replica->shown);
+    image = replica->shown == NULL ? NULL : db_image_ref(replica->shown);
     pthread_mutex_unlock(&replica->mutex);
-    return snapshot;
+    return image;
 }
 
 uint64_t db_replica_number(struct db_replica *replica)
@@ -257,17 +256,17 @@ uint64_t db_replica_number(struct db_replica *replica)
     uint64_t number;
 
     pthread_mutex_lock(&replica->mutex);
-    number = replica->shown == NULL ? 0 : db_snapshot_number(replica->shown);
+    number = replica->shown == NULL ? 0 : db_image_number(replica->shown);
     pthread_mutex_unlock(&replica->mutex);
     return number;
 }
 
-bool db_replica_is(struct db_replica *replica, const struct db_snapshot *snapshot)
+bool db_replica_is(struct db_replica *replica, const struct db_image *image)
 {
     bool is_newest;
 
     pthread_mutex_lock(&replica->mutex);
-    is_newest = replica->shown == snapshot;
+    is_newest = replica->shown == image;
     pthread_mutex_unlock(&replica->mutex);
     return is_newest;
 }

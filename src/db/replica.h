@@ -1,25 +1,25 @@
-/* replica.h - the current state of this node's database, as a snapshot in memory.
+/* replica.h - the current state of this node's database, as an image in memory.
  *
  * The engine applies committed changes to its own database, on its own thread, and passes each
- * change on to the replica (engine/control.h). So reads use snapshots and never wait for the
+ * change on to the replica (engine/control.h). So reads use images and never wait for the
  * engine. They see every acknowledged write, because the engine answers a COMMIT after it has
  * updated the replica. */
 #ifndef LBSTATE_DB_REPLICA_H
 #define LBSTATE_DB_REPLICA_H
 
-#include "db/snapshot.h"
+#include "db/image.h"
 
 struct db_replica;
 
 /* Returns an empty replica. NULL: out of memory. */
 struct db_replica *db_replica_new(void);
 
-/* REPLICA may be NULL. Snapshots taken from it stay valid. */
+/* REPLICA may be NULL. Images taken from it stay valid. */
 void db_replica_free(struct db_replica *replica);
 
 /* -- To be called on the engine's thread, or while no engine runs -- */
 
-/* Applies the pages that a commit wrote (see db_snapshot_change()). False: the replica is empty,
+/* Applies the pages that a commit wrote (see db_image_change()). False: the replica is empty,
  * because it was before or because of an error, which is logged; db_replica_load() fills it. */
 bool db_replica_change(struct db_replica *replica, const unsigned long *numbers, const void *pages,
                        size_t n_pages);
@@ -28,7 +28,7 @@ bool db_replica_change(struct db_replica *replica, const unsigned long *numbers,
  * logged, the replica is empty. */
 bool db_replica_load(struct db_replica *replica, const void *data, size_t size);
 
-/* Returns page NUMBER, as db_snapshot_page() does, also of a hidden replica. NULL: it has no such
+/* Returns page NUMBER, as db_image_page() does, also of a hidden replica. NULL: it has no such
  * page. REPLICA isn't empty. */
 const void *db_replica_page(struct db_replica *replica, uint64_t number);
 
@@ -46,14 +46,14 @@ void db_replica_clear(struct db_replica *replica);
 
 /* -- To be called on any thread -- */
 
-/* Returns a reference to the newest snapshot. NULL: the replica is empty. */
-struct db_snapshot *db_replica_take(struct db_replica *replica);
+/* Returns a reference to the newest image. NULL: the replica is empty. */
+struct db_image *db_replica_take(struct db_replica *replica);
 
-/* Returns the number of the newest snapshot (see db_snapshot_number()). 0: the replica is empty. */
+/* Returns the number of the newest image (see db_image_number()). 0: the replica is empty. */
 uint64_t db_replica_number(struct db_replica *replica);
 
-/* True: SNAPSHOT is still the newest one. NULL: the replica is still empty. */
-bool db_replica_is(struct db_replica *replica, const struct db_snapshot *snapshot);
+/* True: IMAGE is still the newest one. NULL: the replica is still empty. */
+bool db_replica_is(struct db_replica *replica, const struct db_image *image);
 
 /* What a replica tells for a comparison with those of other members, also while it looks empty. */
 struct db_replica_report {

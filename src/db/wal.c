@@ -23,9 +23,9 @@ enum { FRAME_PAGE, FRAME_COMMIT_SIZE, FRAME_SALT, FRAME_CHECKSUM = 4 };
 #define LOG_VERSION_KNOWN UINT32_C(3007000)
 
 /* The header of a database. */
-#define IMAGE_MAGIC       "SQLite format 3"
-#define IMAGE_PAGE_SIZE   16 /* Position of 16 bits, big-endian; 1 means 65536. */
-#define IMAGE_HEADER_SIZE 100
+#define DATABASE_MAGIC       "SQLite format 3"
+#define DATABASE_PAGE_SIZE   16 /* Position of 16 bits, big-endian; 1 means 65536. */
+#define DATABASE_HEADER_SIZE 100
 
 #define PAGE_SIZE_MIN 512
 #define PAGE_SIZE_MAX 65536
@@ -70,21 +70,22 @@ static bool sums_are(const struct log *log, const uint8_t *header, unsigned firs
     return word_at(header, first) == log->sums[0] && word_at(header, first + 1) == log->sums[1];
 }
 
-static int check_image(const struct db_image *image, uint32_t *ret_page_size, struct error *error)
+static int check_database(const struct db_file *database, uint32_t *ret_page_size,
+                          struct error *error)
 {
     uint32_t page_size;
 
-    if (image->size < IMAGE_HEADER_SIZE ||
-        memcmp(image->data, IMAGE_MAGIC, sizeof IMAGE_MAGIC) != 0) {
+    if (database->size < DATABASE_HEADER_SIZE ||
+        memcmp(database->data, DATABASE_MAGIC, sizeof DATABASE_MAGIC) != 0) {
         return corrupt(error, "it isn't a database");
     }
-    page_size = (uint32_t)(uint8_t)image->data[IMAGE_PAGE_SIZE] << 8 |
-                (uint8_t)image->data[IMAGE_PAGE_SIZE + 1];
+    page_size = (uint32_t)(uint8_t)database->data[DATABASE_PAGE_SIZE] << 8 |
+                (uint8_t)database->data[DATABASE_PAGE_SIZE + 1];
     if (page_size == 1) {
         page_size = PAGE_SIZE_MAX;
     }
     if (page_size < PAGE_SIZE_MIN || (page_size & (page_size - 1)) != 0 ||
-        image->size % page_size != 0) {
+        database->size % page_size != 0) {
         return corrupt(error, "its size isn't a number of pages");
     }
     *ret_page_size = page_size;
@@ -138,12 +139,12 @@ static int check_frames(struct log *log, uint32_t *ret_n_pages, struct error *er
 
 /* A new page is in the log, or it is free and a page of the log lists its number in 4 bytes. The
  * only other one is SQLite's unused page at 1 GiB, for which a list's header leaves room. */
-static uint64_t count_pages_max(const struct log *log, const struct db_image *image)
+static uint64_t count_pages_max(const struct log *log, const struct db_file *database)
 {
-    return image->size / log->page_size + (uint64_t)log->n_frames * (log->page_size / 4);
+    return database->size / log->page_size + (uint64_t)log->n_frames * (log->page_size / 4);
 }
 
-static void write_pages(const struct log *log, struct db_image *image, uint32_t n_pages)
+static void write_pages(const struct log *log, struct db_file *database, uint32_t n_pages)
 {
     for (size_t i = 0; i < log->n_frames; i++) {
         const uint8_t *frame = log->frames + i * log->frame_size;
@@ -151,7 +152,7 @@ static void write_pages(const struct log *log, struct db_image *image, uint32_t 
 
         /* Skips pages past the end of the file, which a later transaction truncated. */
         if (page <= n_pages) {
-            memcpy(image->data + (size_t)(page - 1) * log->page_size, frame + FRAME_HEADER_SIZE,
+            memcpy(database->data + (size_t)(page - 1) * log->page_size, frame + FRAME_HEADER_SIZE,
                    log->page_size);
         }
     }
@@ -159,18 +160,18 @@ static void write_pages(const struct log *log, struct db_image *image, uint32_t 
 
 void db_files_close(struct db_files *files)
 {
-    free(files->image.data);
+    free(files->database.data);
     free(files->log);
     *files = (struct db_files){.log = NULL};
 }
 
-int wal_apply(struct db_image *image, const void *log_data, size_t size, struct error *error)
+int wal_apply(struct db_file *database, const void *log_data, size_t size, struct error *error)
 {
     struct log log;
     uint32_t page_size = 0;
     uint32_t n_pages = 0;
-    size_t image_size;
-    int rv = check_image(image, &page_size, error);
+    size_t database_size;
+    int rv = check_database(database, &page_size, error);
 
     if (rv != ERROR_NONE || size == 0) {
         return rv;
@@ -183,22 +184,22 @@ int wal_apply(struct db_image *image, const void *log_data, size_t size, struct 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    if (n_pages > count_pages_max(&log, image)) {
+    if (n_pages > count_pages_max(&log, database)) {
         return corrupt(error, "its log is too short for the size that it states");
     }
-    if (__builtin_mul_overflow(n_pages, page_size, &image_size)) {
+    if (__builtin_mul_overflow(n_pages, page_size, &database_size)) {
         return error_no_memory(error);
     }
-    if (image_size > image->size) {
-        char *data = realloc(image->data, image_size);
+    if (database_size > database->size) {
+        char *data = realloc(database->data, database_size);
 
         if (data == NULL) {
             return error_no_memory(error);
         }
-        memset(data + image->size, 0, image_size - image->size);
-        image->data = data;
+        memset(data + database->size, 0, database_size - database->size);
+        database->data = data;
     }
-    image->size = image_size;
-    write_pages(&log, image, n_pages);
+    database->size = database_size;
+    write_pages(&log, database, n_pages);
     return ERROR_NONE;
 }

@@ -11,25 +11,26 @@
 #include <stddef.h>
 
 /* A database file in memory. */
-struct db_image {
+struct db_file {
     char *data; /* From malloc(). */
     size_t size;
 };
 
 /* The contents of a database's files. */
 struct db_files {
-    struct db_image image; /* The database itself. */
-    char *log;             /* Its write-ahead log; from malloc(). */
+    struct db_file database;
+    char *log; /* Its write-ahead log; from malloc(). */
     size_t log_size;
 };
 
-/* Frees image and log. FILES may be zeroed. */
+/* Frees both files. FILES may be zeroed. */
 void db_files_close(struct db_files *files);
 
-/* Copies all pages of the log to IMAGE, as a checkpoint does. IMAGE's memory may move. SIZE 0:
- * there is no log, and IMAGE doesn't change. After an error IMAGE is unchanged, too. ERROR_CORRUPT:
- * the image or the log is invalid, or they don't belong together. ERROR_NO_MEMORY. The size has
+/* Copies all pages of the log to DATABASE, as a checkpoint does. DATABASE's memory may move. SIZE 0:
+ * there is no log, and DATABASE doesn't change. After an error DATABASE is unchanged, too.
+ * ERROR_CORRUPT: a file is invalid, or the two don't belong together. ERROR_NO_MEMORY. The size has
  * no limit, because whatever was committed must load. */
-MUST_CHECK int wal_apply(struct db_image *image, const void *log, size_t size, struct error *error);
+MUST_CHECK int wal_apply(struct db_file *database, const void *log, size_t size,
+                         struct error *error);
 
 #endif

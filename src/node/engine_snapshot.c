@@ -213,9 +213,9 @@ static int check_one(struct snapshot_file *file, bool content, struct error *err
         file->offset += sizes[0] + sizes[1];
         return ERROR_NONE;
     }
-    rv = load(file, sizes[0], &files.image.data, error);
+    rv = load(file, sizes[0], &files.database.data, error);
     if (rv == ERROR_NONE) {
-        files.image.size = (size_t)sizes[0];
+        files.database.size = (size_t)sizes[0];
         rv = load(file, sizes[1], &files.log, error);
     }
     if (rv != ERROR_NONE) {

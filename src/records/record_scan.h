@@ -15,7 +15,7 @@ struct record_filter {
 /* True: CHANGE, which is about a record, passes FILTER. */
 bool record_filter_passes(const struct record_filter *filter, const struct change *change);
 
-/* The last record that a scan has seen. It is valid for one snapshot. A zeroed cursor is before the
+/* The last record that a scan has seen. It is valid for one image. A zeroed cursor is before the
  * first record; KIND is RECORD_N_KINDS after the last. */
 struct record_cursor {
     unsigned kind;

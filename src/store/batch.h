@@ -28,7 +28,7 @@ struct store_batch {
     struct db_conn *copy;    /* NULL until it is needed. */
     struct db_recording recording;
     struct request_ids ids;
-    uint64_t followed_number; /* The last snapshot that IDS followed while another node led. */
+    uint64_t followed_number; /* The last image that IDS followed while another node led. */
     struct retention retention;
 };
 

@@ -51,7 +51,7 @@ MUST_CHECK int change_log_get(struct db_tx *tx, int64_t revision, struct arena *
                               struct changes *ret_changes, struct error *error);
 
 /* Finds out whether the log names every record that a request changes. It doesn't if an
- * administrator has added a trigger. The result is the same in a whole lineage of snapshots. */
+ * administrator has added a trigger. The result is the same in a whole lineage of images. */
 MUST_CHECK int change_log_is_complete(struct db_tx *tx, bool *ret_is_complete, struct error *error);
 
 /* Deletes some of the oldest entries that aren't needed to keep the newest SIZE bytes. *RET_DONE:

@@ -23,7 +23,7 @@ void change_reader_unwatch(struct change_reader *reader, void *data)
     db_replica_unwatch(reader->store->replica, data);
 }
 
-/* Releases the snapshot, which would keep old pages in memory. */
+/* Releases the image, which would keep old pages in memory. */
 static void release(struct change_reader *reader)
 {
     if (db_conn_broken(reader->conn)) { /* Out of memory. */
@@ -34,44 +34,44 @@ static void release(struct change_reader *reader)
 }
 
 static int read_position(struct change_reader *reader, struct db_tx *tx,
-                         const struct db_snapshot *snapshot, struct error *error)
+                         const struct db_image *image, struct error *error)
 {
     struct change_position position;
     int rv;
 
-    if (db_snapshot_number(snapshot) == reader->snapshot_number) {
+    if (db_image_number(image) == reader->image_number) {
         return ERROR_NONE;
     }
     rv = journal_get_position(tx, &position.revision, position.history, error);
-    if (rv == ERROR_NONE && db_snapshot_lineage(snapshot) != reader->lineage) {
+    if (rv == ERROR_NONE && db_image_lineage(image) != reader->lineage) {
         rv = change_log_is_complete(tx, &reader->is_complete, error);
     }
     if (rv == ERROR_NONE) {
         reader->position = position;
-        reader->snapshot_number = db_snapshot_number(snapshot);
-        reader->lineage = db_snapshot_lineage(snapshot);
+        reader->image_number = db_image_number(image);
+        reader->lineage = db_image_lineage(image);
     }
     return rv;
 }
 
-/* Reads the position of SNAPSHOT, and a page unless RET_PAGE is NULL. */
-static int read_snapshot(struct change_reader *reader, struct db_snapshot *snapshot, int64_t after,
-                         struct arena *arena, struct change_page *ret_page, struct error *error)
+/* Reads the position of IMAGE, and a page unless RET_PAGE is NULL. */
+static int read_image(struct change_reader *reader, struct db_image *image, int64_t after,
+                      struct arena *arena, struct change_page *ret_page, struct error *error)
 {
     struct db_tx tx;
     int rv = ERROR_NONE;
 
     if (reader->conn == NULL) {
-        rv = db_copy_open_snapshot(snapshot, reader->store->observer, &reader->conn, error);
+        rv = db_copy_open_image(image, reader->store->observer, &reader->conn, error);
     } else {
-        db_copy_move(reader->conn, snapshot);
+        db_copy_move(reader->conn, image);
     }
     if (rv != ERROR_NONE) {
         return rv;
     }
     rv = db_tx_begin(&tx, reader->conn, DB_READ, &context, error);
     if (rv == ERROR_NONE) {
-        rv = read_position(reader, &tx, snapshot, error);
+        rv = read_position(reader, &tx, image, error);
         if (rv == ERROR_NONE && ret_page != NULL) {
             rv = change_log_read(&tx, after, arena, ret_page, error);
         }
@@ -81,32 +81,32 @@ static int read_snapshot(struct change_reader *reader, struct db_snapshot *snaps
     return rv;
 }
 
-static int take_snapshot(struct change_reader *reader, struct db_snapshot **ret_snapshot,
-                         struct error *error)
+static int take_image(struct change_reader *reader, struct db_image **ret_image,
+                      struct error *error)
 {
     int64_t schema = store_copy_version(reader->store);
     bool is_readable = schema >= SCHEMA_WITH_CHANGES && schema <= schema_of_program.version;
 
-    *ret_snapshot = is_readable ? db_replica_take(reader->store->replica) : NULL;
-    if (*ret_snapshot == NULL) {
+    *ret_image = is_readable ? db_replica_take(reader->store->replica) : NULL;
+    if (*ret_image == NULL) {
         return error_set(error, ERROR_UNAVAILABLE, "This node has no copy of the change log");
     }
     return ERROR_NONE;
 }
 
-int change_reader_update(struct change_reader *reader, struct db_snapshot **ret_snapshot,
+int change_reader_update(struct change_reader *reader, struct db_image **ret_image,
                          struct error *error)
 {
-    struct db_snapshot *snapshot;
-    int rv = take_snapshot(reader, &snapshot, error);
+    struct db_image *image;
+    int rv = take_image(reader, &image, error);
 
-    if (rv == ERROR_NONE && db_snapshot_number(snapshot) != reader->snapshot_number) {
-        rv = read_snapshot(reader, snapshot, 0, NULL, NULL, error);
+    if (rv == ERROR_NONE && db_image_number(image) != reader->image_number) {
+        rv = read_image(reader, image, 0, NULL, NULL, error);
     }
-    if (rv == ERROR_NONE && ret_snapshot != NULL) {
-        *ret_snapshot = snapshot;
+    if (rv == ERROR_NONE && ret_image != NULL) {
+        *ret_image = image;
     } else {
-        db_snapshot_unref(snapshot);
+        db_image_unref(image);
     }
     return rv;
 }
@@ -114,12 +114,12 @@ int change_reader_update(struct change_reader *reader, struct db_snapshot **ret_
 int change_reader_read(struct change_reader *reader, int64_t after, struct arena *arena,
                        struct change_page *ret_page, struct error *error)
 {
-    struct db_snapshot *snapshot;
-    int rv = take_snapshot(reader, &snapshot, error);
+    struct db_image *image;
+    int rv = take_image(reader, &image, error);
 
     if (rv == ERROR_NONE) {
-        rv = read_snapshot(reader, snapshot, after, arena, ret_page, error);
+        rv = read_image(reader, image, after, arena, ret_page, error);
     }
-    db_snapshot_unref(snapshot);
+    db_image_unref(image);
     return rv;
 }

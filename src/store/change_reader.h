@@ -19,8 +19,8 @@ struct change_reader {
     struct store *store;
     struct db_conn *conn; /* Private. */
 
-    /* Read-only: of the last snapshot that was read. */
-    uint64_t snapshot_number;
+    /* Read-only: of the last image that was read. */
+    uint64_t image_number;
     uint64_t lineage;
     bool is_complete; /* See change_log_is_complete(). */
     struct change_position position;
@@ -33,13 +33,13 @@ void change_reader_close(struct change_reader *reader);
 void change_reader_watch(struct change_reader *reader, void (*changed)(void *data), void *data);
 void change_reader_unwatch(struct change_reader *reader, void *data);
 
-/* Sets reader->position to that of the newest snapshot. If RET_SNAPSHOT isn't NULL, it gets a
- * reference to that snapshot. ERROR_UNAVAILABLE: this node has no replica with a change log. Errors
+/* Sets reader->position to that of the newest image. If RET_IMAGE isn't NULL, it gets a
+ * reference to that image. ERROR_UNAVAILABLE: this node has no replica with a change log. Errors
  * of db/tx.h. */
-MUST_CHECK int change_reader_update(struct change_reader *reader, struct db_snapshot **ret_snapshot,
+MUST_CHECK int change_reader_update(struct change_reader *reader, struct db_image **ret_image,
                                     struct error *error);
 
-/* change_reader_update() and change_log_read(), on the same snapshot. */
+/* change_reader_update() and change_log_read(), on the same image. */
 MUST_CHECK int change_reader_read(struct change_reader *reader, int64_t after, struct arena *arena,
                                   struct change_page *ret_page, struct error *error);
 

@@ -1,6 +1,6 @@
 /* Commits a batch, and handles commits whose outcome is unknown.
  *
- * The writes that a batch made on a snapshot are repeated on the engine, in one message. There is
+ * The writes that a batch made on an image are repeated on the engine, in one message. There is
  * only one writer, so they have the same effect there. If another member wrote in between, the
  * revision differs, and the batch runs again. */
 #include "base/clock.h"

@@ -4,7 +4,7 @@
 
 #include "store/store.h"
 
-/* The first member of such a request. The same snapshot gives the same bytes each time. */
+/* The first member of such a request. The same image gives the same bytes each time. */
 struct store_document {
     struct store_request base;
 

@@ -1,6 +1,6 @@
 /* The write thread: runs waiting requests in one transaction, and has it committed (commit.c).
  *
- * Requests run on a snapshot of this node's database, where a statement takes microseconds, and
+ * Requests run on an image of this node's database, where a statement takes microseconds, and
  * their writes are recorded. Some batches must run on the engine instead: see
  * must_run_on_engine(). */
 #include "base/clock.h"
@@ -219,29 +219,29 @@ static size_t get_batch_size(struct worker *worker, bool *ret_on_engine)
     return n;
 }
 
-/* Moves the copy to the newest snapshot. ERROR_UNAVAILABLE: there is none. */
+/* Moves the copy to the newest image. ERROR_UNAVAILABLE: there is none. */
 static int renew_copy(struct store_batch *batch, struct error *error)
 {
     struct worker *worker = batch->worker;
-    struct db_snapshot *snapshot = db_replica_take(worker->store->replica);
+    struct db_image *image = db_replica_take(worker->store->replica);
     int rv = ERROR_NONE;
 
-    if (snapshot == NULL) {
+    if (image == NULL) {
         return error_set(error, ERROR_UNAVAILABLE, "This node has no copy of the database yet");
     }
     if (batch->copy == NULL) {
-        rv = db_copy_open_snapshot(snapshot, worker->store->observer, &batch->copy, error);
+        rv = db_copy_open_image(image, worker->store->observer, &batch->copy, error);
         if (rv == ERROR_NONE) {
             db_copy_record(batch->copy, &batch->recording);
         }
     } else {
-        db_copy_move(batch->copy, snapshot);
+        db_copy_move(batch->copy, image);
     }
-    db_snapshot_unref(snapshot);
+    db_image_unref(image);
     return rv;
 }
 
-/* Begins a transaction on the newest snapshot. ERROR_UNAVAILABLE: there is no snapshot. */
+/* Begins a transaction on the newest image. ERROR_UNAVAILABLE: there is no image. */
 static int begin_on_copy(struct store_batch *batch, struct error *error)
 {
     struct worker *worker = batch->worker;

@@ -43,7 +43,7 @@ struct worker {
     struct store *store;
     const char *name;    /* For logs; a literal. */
     bool prepares;       /* The executor: applies the schema. STORE_READ waits for it. */
-    bool is_local;       /* Serves requests from this node's snapshots, whichever member leads. */
+    bool is_local;       /* Serves requests from this node's images, whichever member leads. */
     struct worker *pool; /* The worker from whose queue this one takes requests: the first of its
                           * kind, which can be the worker itself. */
     pthread_t thread;
@@ -86,7 +86,7 @@ struct update_permit {
 /* The state of upgrade.h. */
 struct store_upgrade {
     /* Used by the loop only. */
-    uint32_t cookie; /* db_snapshot_schema() of the snapshot that had COPY_VERSION. */
+    uint32_t cookie; /* db_image_schema() of the image that had COPY_VERSION. */
     int64_t copy_version;
     int64_t reported_version;
 
@@ -131,7 +131,7 @@ struct store {
     struct error failure; /* Why the schema can't be applied; code ERROR_NONE: no failure. */
     struct queue finished;
     struct queue batch;      /* The executor's requests in state RAN. */
-    struct queue behind;     /* Requests of the local readers that wait for a newer snapshot. */
+    struct queue behind;     /* Requests of the local readers that wait for a newer image. */
     atomic_bool some_behind; /* BEHIND may have requests. Saves the engine's thread the mutex. */
     struct store_metrics metrics;
 
@@ -216,11 +216,11 @@ bool store_is_serving(struct store *store);
 /* Starts serving these requests. HISTORY: see store_history(). Does nothing if EPOCH is over. */
 void store_serve(struct store *store, uint64_t epoch, const char history[STORE_HISTORY_SIZE]);
 
-/* Sets the history that this node's snapshot has, unless the executor has told a newer one. */
+/* Sets the history that this node's image has, unless the executor has told a newer one. */
 void store_set_history(struct store *store, const char history[STORE_HISTORY_SIZE]);
 
 /* Moves the requests of store->behind back to the local readers' queue: there may be a newer
- * snapshot for them. */
+ * image for them. */
 void store_wake_behind_locked(struct store *store);
 
 /* The schema can't be applied: ends all waiting and future STORE_READ and STORE_WRITE requests with

@@ -1,5 +1,5 @@
 /* The threads for requests that compute for long or wait for their client: STORE_QUERY,
- * STORE_REHEARSAL, STORE_STREAM and STORE_LIST. They work on a snapshot, so no other request waits
+ * STORE_REHEARSAL, STORE_STREAM and STORE_LIST. They work on an image, so no other request waits
  * for them. */
 #include "db/copy.h"
 #include "db/heap.h"
@@ -47,7 +47,7 @@ static void run(struct store_request *request, struct db_conn *conn)
     struct db_tx db;
     struct store_tx tx = {.db = &db, .arena = &request->arena, .request = request};
 
-    request->snapshot_number = db_snapshot_number(request->snapshot);
+    request->image_number = db_image_number(request->image);
     if (db_tx_begin(&db, conn, DB_READ, &request->context, &request->error) == ERROR_NONE) {
         if (prepare(request, &tx, &request->error) == ERROR_NONE) {
             worker_run(request, &tx);
@@ -71,8 +71,8 @@ void *querier_main(void *arg)
         struct db_conn *conn;
 
         db_heap_use(&heap);
-        if (db_copy_open_snapshot(request->snapshot, worker->store->observer, &conn,
-                                  &request->error) == ERROR_NONE) {
+        if (db_copy_open_image(request->image, worker->store->observer, &conn, &request->error) ==
+            ERROR_NONE) {
             db_copy_limit_values(conn, STORE_QUERY_VALUE_MAX);
             run(request, conn);
             db_conn_close(conn);
@@ -84,12 +84,12 @@ void *querier_main(void *arg)
     return NULL;
 }
 
-int store_take_snapshot(struct store_request *request, struct store_tx *tx, struct error *error)
+int store_take_image(struct store_request *request, struct store_tx *tx, struct error *error)
 {
-    struct store_snapshot_request *r = (struct store_snapshot_request *)request;
+    struct store_image_request *r = (struct store_image_request *)request;
 
     (void)error;
-    db_snapshot_unref(r->snapshot); /* Of an earlier try. */
-    r->snapshot = db_snapshot_ref(db_copy_snapshot(tx->db->conn));
+    db_image_unref(r->image); /* Of an earlier try. */
+    r->image = db_image_ref(db_copy_image(tx->db->conn));
     return ERROR_NONE;
 }

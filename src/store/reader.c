@@ -1,6 +1,6 @@
 /* The threads that read: STORE_READ and STORE_READ_LOCAL.
  *
- * Each request runs in a read transaction on the newest snapshot of this node's database
+ * Each request runs in a read transaction on the newest image of this node's database
  * (db/replica.h). */
 #include "base/clock.h"
 #include "base/thread.h"
@@ -10,26 +10,26 @@
 #include "store/schema.h"
 #include "store/schema_views.h"
 
-/* Longest wait of a request for this node's first snapshot. A node that has just started has none
+/* Longest wait of a request for this node's first image. A node that has just started has none
  * until the leader tells it what is committed. */
-#define FIRST_SNAPSHOT_US UINT64_C(5000000)
+#define FIRST_IMAGE_US UINT64_C(5000000)
 
-/* Time limit for reading the revision of a new snapshot, which serves no single request. */
+/* Time limit for reading the revision of a new image, which serves no single request. */
 #define READ_REVISION_US UINT64_C(30000000)
 
-/* An unused snapshot is released after this time, because it keeps old pages in memory. */
+/* An unused image is released after this time, because it keeps old pages in memory. */
 #define IDLE_US UINT64_C(500000)
 
 struct reading {
-    struct db_conn *conn;         /* A copy (db/copy.h); NULL: not opened yet. */
-    struct db_snapshot *snapshot; /* The one that CONN reads; NULL: none. */
-    int64_t revision;             /* Of SNAPSHOT. */
+    struct db_conn *conn;   /* A copy (db/copy.h); NULL: not opened yet. */
+    struct db_image *image; /* The one that CONN reads; NULL: none. */
+    int64_t revision;       /* Of IMAGE. */
     char history[STORE_HISTORY_SIZE];
-    int64_t schema;  /* The version of the last snapshot. */
-    uint32_t cookie; /* db_snapshot_schema() of that snapshot. */
+    int64_t schema;  /* The version of the last image. */
+    uint32_t cookie; /* db_image_schema() of that image. */
 };
 
-static void release_snapshot(struct reading *reading)
+static void release_image(struct reading *reading)
 {
     if (reading->conn != NULL && db_conn_broken(reading->conn)) { /* Out of memory. */
         db_conn_close(reading->conn);
@@ -38,14 +38,14 @@ static void release_snapshot(struct reading *reading)
     if (reading->conn != NULL) {
         db_copy_move(reading->conn, NULL);
     }
-    db_snapshot_unref(reading->snapshot);
-    reading->snapshot = NULL;
+    db_image_unref(reading->image);
+    reading->image = NULL;
 }
 
-/* ERROR_UNAVAILABLE: the snapshot has no schema, or a newer one than this program. */
+/* ERROR_UNAVAILABLE: the image has no schema, or a newer one than this program. */
 static int read_schema(struct worker *worker, struct reading *reading, struct error *error)
 {
-    uint32_t cookie = db_snapshot_schema(reading->snapshot);
+    uint32_t cookie = db_image_schema(reading->image);
 
     if (cookie != reading->cookie) {
         int rv = schema_get_version(reading->conn, &worker->context, &reading->schema, error);
@@ -65,7 +65,7 @@ static int read_schema(struct worker *worker, struct reading *reading, struct er
     return ERROR_NONE;
 }
 
-/* Reads schema version, revision and history of a new snapshot. Errors of read_schema(). */
+/* Reads schema version, revision and history of a new image. Errors of read_schema(). */
 static int read_revision(struct worker *worker, struct reading *reading, struct error *error)
 {
     struct db_tx db;
@@ -86,32 +86,32 @@ static int read_revision(struct worker *worker, struct reading *reading, struct 
     return rv;
 }
 
-/* Moves READING to the newest snapshot. ERROR_UNAVAILABLE: there is none. Errors of
+/* Moves READING to the newest image. ERROR_UNAVAILABLE: there is none. Errors of
  * read_revision(). */
 static int renew(struct worker *worker, struct reading *reading, struct error *error)
 {
     struct store *store = worker->store;
-    struct db_snapshot *newest = db_replica_take(store->replica);
+    struct db_image *newest = db_replica_take(store->replica);
     int rv = ERROR_NONE;
 
     if (reading->conn != NULL && db_conn_broken(reading->conn)) {
-        release_snapshot(reading);
+        release_image(reading);
     }
     if (newest == NULL) {
-        release_snapshot(reading);
+        release_image(reading);
         return error_set(error, ERROR_UNAVAILABLE, "This node has no copy of the database yet");
     }
-    if (newest == reading->snapshot) {
-        db_snapshot_unref(newest);
+    if (newest == reading->image) {
+        db_image_unref(newest);
         return ERROR_NONE;
     }
     if (reading->conn == NULL) {
-        rv = db_copy_open_snapshot(newest, store->observer, &reading->conn, error);
+        rv = db_copy_open_image(newest, store->observer, &reading->conn, error);
     } else {
         db_copy_move(reading->conn, newest);
     }
-    db_snapshot_unref(reading->snapshot);
-    reading->snapshot = newest;
+    db_image_unref(reading->image);
+    reading->image = newest;
     if (rv == ERROR_NONE) {
         rv = read_revision(worker, reading, error);
     }
@@ -119,14 +119,14 @@ static int renew(struct worker *worker, struct reading *reading, struct error *e
         rv = error_no_memory(error); /* The rollback failed. */
     }
     if (rv != ERROR_NONE) {
-        release_snapshot(reading);
+        release_image(reading);
     }
     return rv;
 }
 
 uint64_t store_tx_lineage(const struct store_tx *tx)
 {
-    return db_snapshot_lineage(db_copy_snapshot(tx->db->conn));
+    return db_image_lineage(db_copy_image(tx->db->conn));
 }
 
 int store_tx_count(struct store_tx *tx, size_t n_records, struct error *error)
@@ -137,7 +137,7 @@ int store_tx_count(struct store_tx *tx, size_t n_records, struct error *error)
     if (!request->is_short || tx->n_records <= STORE_SHORT_RECORDS) {
         return ERROR_NONE;
     }
-    request->snapshot = db_snapshot_ref(db_copy_snapshot(tx->db->conn));
+    request->image = db_image_ref(db_copy_image(tx->db->conn));
     return error_set(error, ERROR_BUSY, "%s reads too many records for a short read",
                      request->name);
 }
@@ -150,7 +150,7 @@ static void run(struct worker *worker, struct reading *reading, struct store_req
 
     store_set_history(worker->store, reading->history);
     request->revision = reading->revision;
-    request->snapshot_number = db_snapshot_number(reading->snapshot);
+    request->image_number = db_image_number(reading->image);
     if (db_tx_begin(&db, reading->conn, DB_READ, &request->context, &request->error) ==
         ERROR_NONE) {
         if (schema_views_create(&tx, &request->error) == ERROR_NONE) {
@@ -161,18 +161,18 @@ static void run(struct worker *worker, struct reading *reading, struct store_req
     worker_finish(worker, request);
 }
 
-/* Makes REQUEST wait for a newer snapshot. False: it has waited for the first one long enough. */
+/* Makes REQUEST wait for a newer image. False: it has waited for the first one long enough. */
 static bool wait_for_newer(struct worker *worker, const struct reading *reading,
                            struct store_request *request)
 {
     struct store *store = worker->store;
     uint64_t now_us = clock_monotonic_us();
 
-    if (reading->snapshot != NULL) {
+    if (reading->image != NULL) {
         request->lacking_us = 0;
     } else if (request->lacking_us == 0) {
         request->lacking_us = now_us;
-    } else if (now_us - request->lacking_us >= FIRST_SNAPSHOT_US) {
+    } else if (now_us - request->lacking_us >= FIRST_IMAGE_US) {
         return false;
     }
     pthread_mutex_lock(&store->mutex);
@@ -180,8 +180,8 @@ static bool wait_for_newer(struct worker *worker, const struct reading *reading,
     atomic_store(&store->some_behind, true);
     request->state = REQUEST_WAITING;
     worker->pool->n_waiting++;
-    queue_push(db_replica_is(store->replica, reading->snapshot) ? &store->behind
-                                                                : &worker->pool->waiting,
+    queue_push(db_replica_is(store->replica, reading->image) ? &store->behind
+                                                             : &worker->pool->waiting,
                &request->queue);
     pthread_mutex_unlock(&store->mutex);
     return true;
@@ -190,7 +190,7 @@ static bool wait_for_newer(struct worker *worker, const struct reading *reading,
 static void serve(struct worker *worker, struct reading *reading, struct store_request *request)
 {
     struct error error = ERROR_INIT;
-    /* After worker_take(), so that the snapshot has all writes that were acknowledged before the
+    /* After worker_take(), so that the image has all writes that were acknowledged before the
      * request was submitted. */
     int rv = renew(worker, reading, &error);
 
@@ -210,7 +210,7 @@ static bool has_work_locked(const struct worker *worker)
     return !queue_empty(&worker->pool->waiting) && (worker->is_local || worker->store->serving);
 }
 
-/* Waits for requests. Releases the snapshot after IDLE_US without one. False: the thread must
+/* Waits for requests. Releases the image after IDLE_US without one. False: the thread must
  * end. */
 static bool await_requests(struct worker *worker, struct reading *reading)
 {
@@ -220,7 +220,7 @@ static bool await_requests(struct worker *worker, struct reading *reading)
 
     pthread_mutex_lock(&store->mutex);
     while (!atomic_load(&store->stopping) && !has_work_locked(worker)) {
-        if (reading->snapshot == NULL && (!worker->is_local || queue_empty(&store->behind))) {
+        if (reading->image == NULL && (!worker->is_local || queue_empty(&store->behind))) {
             pthread_cond_wait(&worker->pool->wake_up, &store->mutex);
         } else if (clock_monotonic_us() < until_us) {
             thread_wait(&worker->pool->wake_up, &store->mutex, until_us);
@@ -234,7 +234,7 @@ static bool await_requests(struct worker *worker, struct reading *reading)
     }
     pthread_mutex_unlock(&store->mutex);
     if (!work) {
-        release_snapshot(reading);
+        release_image(reading);
     }
     return !atomic_load(&store->stopping);
 }
@@ -250,7 +250,7 @@ void *reader_main(void *arg)
             serve(worker, &reading, request);
         }
     }
-    release_snapshot(&reading);
+    release_image(&reading);
     db_conn_close(reading.conn);
     worker_end(worker);
     return NULL;

@@ -46,7 +46,7 @@ bool store_is_serving(struct store *store)
     return serving;
 }
 
-uint64_t store_snapshot_number(struct store *store, enum store_kind kind)
+uint64_t store_image_number(struct store *store, enum store_kind kind)
 {
     return kind == STORE_READ_LOCAL || store_is_serving(store) ? db_replica_number(store->replica)
                                                                : 0;

@@ -29,10 +29,10 @@ static enum store_fill fill_of(uint64_t size, uint64_t limit)
 
 struct store_size store_size(struct store *store)
 {
-    struct db_snapshot *snapshot = db_replica_take(store->replica);
-    uint64_t size = snapshot == NULL ? 0 : db_snapshot_used_size(snapshot);
+    struct db_image *image = db_replica_take(store->replica);
+    uint64_t size = image == NULL ? 0 : db_image_used_size(image);
 
-    db_snapshot_unref(snapshot);
+    db_image_unref(image);
     return (struct store_size){size, store->size_limit, fill_of(size, store->size_limit)};
 }
 
@@ -67,8 +67,8 @@ static bool may_be_full(const struct store_tx *tx)
 {
     const struct store_batch *batch = tx->batch;
     struct store *store = batch->worker->store;
-    uint64_t size = batch->on_copy ? db_snapshot_used_size(db_copy_snapshot(batch->copy))
-                                   : store_size(store).size;
+    uint64_t size =
+        batch->on_copy ? db_image_used_size(db_copy_image(batch->copy)) : store_size(store).size;
     uint64_t written = batch->on_copy ? batch->recording.writes.size : batch->n_logged;
 
     return tx->request->on_engine || size == 0 ||

@@ -192,7 +192,7 @@ int store_sql_rehearse(struct store_request *request, struct store_tx *tx, struc
     for (size_t i = 0; i < n; i++) {
         texts[i] = r->script->statements[i].text;
     }
-    return db_rehearse(db_copy_snapshot(tx->db->conn), tx->db->context, texts, n, &r->rehearsed,
+    return db_rehearse(db_copy_image(tx->db->conn), tx->db->context, texts, n, &r->rehearsed,
                        error);
 }
 

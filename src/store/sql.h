@@ -16,7 +16,7 @@ struct store_sql_request {
 
     /* Inputs; borrowed until DONE. */
     const struct sql_script *script; /* Accepted by sql_guard(). */
-    bool rehearsed;                  /* The script was fast enough on a snapshot;
+    bool rehearsed;                  /* The script was fast enough on an image;
                                       * store_sql_rehearse() sets it. */
 
     /* The answer, {"Results":[...]} as in Incus, is here for a query; the caller closes JSON. For a
@@ -35,7 +35,7 @@ MUST_CHECK int store_sql_query(struct store_request *request, struct store_tx *t
 
 /* For store_request.run of a STORE_REHEARSAL: checks whether the engine may run a script that
  * writes (db/rehearsal.h). If this succeeds and REHEARSED isn't set, SQLite rejected a statement on
- * this snapshot, but may accept it on a newer one. */
+ * this image, but may accept it on a newer one. */
 MUST_CHECK int store_sql_rehearse(struct store_request *request, struct store_tx *tx,
                                   struct error *error);
 

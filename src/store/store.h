@@ -7,8 +7,8 @@
  *               transaction, which is one Raft commit. Each has its own savepoint and its own
  *               answer: a request that fails leaves no trace and doesn't affect the others.
  *   reads       Several readers run each request in its own read transaction, on the newest
- *               snapshot of this node's database (db/replica.h).
- *   long reads  Requests that compute for long or wait for their client also run on a snapshot, on
+ *               image of this node's database (db/replica.h).
+ *   long reads  Requests that compute for long or wait for their client also run on an image, on
  *               threads of their own, so that no other request waits for them.
  *
  * The caller embeds struct store_request at the start of its own struct, with the inputs and
@@ -108,7 +108,7 @@ struct changes store_tx_changes(const struct store_tx *tx);
 /* The same without the first SIZE bytes, which an earlier call returned. */
 struct changes store_tx_changes_since(const struct store_tx *tx, size_t size);
 
-/* For reads only: db_snapshot_lineage() of the snapshot that TX reads. */
+/* For reads only: db_image_lineage() of the image that TX reads. */
 uint64_t store_tx_lineage(const struct store_tx *tx);
 
 /* To be called by a transaction whose work grows with the number of records, for N_RECORDS more of
@@ -126,7 +126,7 @@ enum store_kind {
      * is no copy (nothing was replicated yet, or this node is a spare), or its schema is newer
      * than this program. */
     STORE_READ_LOCAL,
-    /* These run on request->snapshot, whichever member leads, until the request's deadline.
+    /* These run on request->image, whichever member leads, until the request's deadline.
      * STORE_QUERY computes for long. STORE_REHEARSAL computes for a moment, on a thread of its own
      * so that it doesn't wait for queries. STORE_STREAM waits for a client that takes the output.
      * STORE_LIST reads many records; it doesn't wait for queries or streams.
@@ -152,12 +152,12 @@ struct store_request {
     const char *name; /* For logs and metrics, such as "load_balancer_create"; a literal. */
     store_run run;
     store_done done;
-    uint64_t deadline_us;         /* Monotonic. */
-    int64_t min_revision;         /* STORE_READ_LOCAL: wait until the copy has this revision. */
-    bool no_wait;                 /* STORE_READ_LOCAL: don't wait for this node's first copy. */
-    struct db_snapshot *snapshot; /* For the kinds that run on one; borrowed until DONE. */
+    uint64_t deadline_us;   /* Monotonic. */
+    int64_t min_revision;   /* STORE_READ_LOCAL: wait until the copy has this revision. */
+    bool no_wait;           /* STORE_READ_LOCAL: don't wait for this node's first copy. */
+    struct db_image *image; /* For the kinds that run on one; borrowed until DONE. */
     /* STORE_READ, STORE_READ_LOCAL: don't keep other reads waiting. A read of many records ends
-     * with ERROR_BUSY, and SNAPSHOT is then the caller's reference, for a STORE_LIST. */
+     * with ERROR_BUSY, and IMAGE is then the caller's reference, for a STORE_LIST. */
     bool is_short;
     char id[STORE_REQUEST_ID_MAX + 1]; /* Writes only. Printable ASCII; "": the store makes one. */
     bool on_engine;   /* A write with statements that aren't part of the program: run it on the
@@ -170,11 +170,11 @@ struct store_request {
     bool id_is_short_lived;
 
     /* Read-only in DONE. */
-    struct error error;       /* Code ERROR_NONE: success. */
-    int64_t revision;         /* Of the change, or of the database that was read; 0 on error. */
-    uint64_t snapshot_number; /* Of the snapshot that a read runs on; also valid in RUN. */
-    bool changed;             /* RUN changed something; if replayed, in an earlier try. */
-    bool replayed;            /* The id was known: RUN's outputs aren't set, or belong to an earlier
+    struct error error;    /* Code ERROR_NONE: success. */
+    int64_t revision;      /* Of the change, or of the database that was read; 0 on error. */
+    uint64_t image_number; /* Of the image that a read runs on; also valid in RUN. */
+    bool changed;          /* RUN changed something; if replayed, in an earlier try. */
+    bool replayed;         /* The id was known: RUN's outputs aren't set, or belong to an earlier
                          * try and their memory is gone; there is only RESULT. */
     /* What the write logged, in ARENA. They aren't known if it changed nothing, or was replayed
      * and the log no longer has them. */
@@ -196,7 +196,7 @@ struct store_request {
     struct db_context context;
     atomic_bool canceled;
     int state;
-    uint64_t lacking_us; /* Start of waiting for this node's first snapshot; 0: not waiting. */
+    uint64_t lacking_us; /* Start of waiting for this node's first image; 0: not waiting. */
     unsigned breaks;     /* How often the connection broke while RUN ran. */
     bool id_is_new;      /* No COMMIT can have stored the id yet: no look-up needed. */
     bool in_doubt;       /* A COMMIT with this change may have been applied. */
@@ -241,19 +241,19 @@ void store_request_init(struct store_request *request);
  *                          the same id. */
 void store_submit(struct store *store, struct store_request *request);
 
-/* Returns the number of the snapshot (db/snapshot.h) that a read of KIND, STORE_READ or
- * STORE_READ_LOCAL, would run on now. So an earlier answer from that snapshot is as good as a new
+/* Returns the number of the image (db/image.h) that a read of KIND, STORE_READ or
+ * STORE_READ_LOCAL, would run on now. So an earlier answer from that image is as good as a new
  * one. 0: there is none, or the read would have to wait. */
-uint64_t store_snapshot_number(struct store *store, enum store_kind kind);
+uint64_t store_image_number(struct store *store, enum store_kind kind);
 
-/* Takes this node's newest snapshot, for a later STORE_QUERY, STORE_REHEARSAL or STORE_STREAM:
- * store_take_snapshot() is the RUN of a STORE_READ_LOCAL. */
-struct store_snapshot_request {
+/* Takes this node's newest image, for a later STORE_QUERY, STORE_REHEARSAL or STORE_STREAM:
+ * store_take_image() is the RUN of a STORE_READ_LOCAL. */
+struct store_image_request {
     struct store_request base;
-    struct db_snapshot *snapshot; /* Output: the caller's reference; NULL: none. */
+    struct db_image *image; /* Output: the caller's reference; NULL: none. */
 };
-MUST_CHECK int store_take_snapshot(struct store_request *request, struct store_tx *tx,
-                                   struct error *error);
+MUST_CHECK int store_take_image(struct store_request *request, struct store_tx *tx,
+                                struct error *error);
 
 /* Tells the store whether this node leads. While it doesn't, waiting and new STORE_READ and
  * STORE_WRITE requests end at once with ERROR_NOT_LEADER, and so does a request whose transaction

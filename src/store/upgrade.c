@@ -8,11 +8,11 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-static int read_version(struct db_snapshot *snapshot, int64_t *ret_version, struct error *error)
+static int read_version(struct db_image *image, int64_t *ret_version, struct error *error)
 {
     const struct db_context context = {.deadline_us = CLOCK_NEVER_US};
     struct db_conn *conn;
-    int rv = db_copy_open_snapshot(snapshot, NULL, &conn, error);
+    int rv = db_copy_open_image(image, NULL, &conn, error);
 
     if (rv == ERROR_NONE) {
         rv = schema_get_version(conn, &context, ret_version, error);
@@ -24,16 +24,16 @@ static int read_version(struct db_snapshot *snapshot, int64_t *ret_version, stru
 int64_t store_copy_version(struct store *store)
 {
     struct store_upgrade *upgrade = &store->upgrade;
-    struct db_snapshot *snapshot = db_replica_take(store->replica);
+    struct db_image *image = db_replica_take(store->replica);
     struct error error;
 
     /* The loop can afford this read: it uses memory only, and happens once for each change of the
      * schema. After a failure the previous version stands until the next call. */
-    if (snapshot != NULL && db_snapshot_schema(snapshot) != upgrade->cookie &&
-        read_version(snapshot, &upgrade->copy_version, &error) == ERROR_NONE) {
-        upgrade->cookie = db_snapshot_schema(snapshot);
+    if (image != NULL && db_image_schema(image) != upgrade->cookie &&
+        read_version(image, &upgrade->copy_version, &error) == ERROR_NONE) {
+        upgrade->cookie = db_image_schema(image);
     }
-    db_snapshot_unref(snapshot);
+    db_image_unref(image);
     return upgrade->copy_version;
 }
 
@@ -49,15 +49,15 @@ int store_read_now(struct store *store,
                    struct error *error)
 {
     const struct db_context context = DB_CONTEXT_BACKGROUND;
-    struct db_snapshot *snapshot = db_replica_take(store->replica);
+    struct db_image *image = db_replica_take(store->replica);
     struct db_conn *conn = NULL;
     struct db_tx tx;
     int rv;
 
-    if (snapshot == NULL) {
+    if (image == NULL) {
         return error_set(error, ERROR_UNAVAILABLE, "This node has no copy of the database");
     }
-    rv = db_copy_open_snapshot(snapshot, NULL, &conn, error);
+    rv = db_copy_open_image(image, NULL, &conn, error);
     if (rv == ERROR_NONE) {
         rv = db_tx_begin(&tx, conn, DB_READ, &context, error);
     }
@@ -66,7 +66,7 @@ int store_read_now(struct store *store,
         db_tx_rollback(&tx);
     }
     db_conn_close(conn);
-    db_snapshot_unref(snapshot);
+    db_image_unref(image);
     return rv;
 }
 

@@ -95,9 +95,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct error error = ERROR_INIT;
     struct db_files files = {.log = NULL};
-    struct db_image image;
+    struct db_file database;
     uint32_t word;
-    size_t image_size;
+    size_t database_size;
 
     if (size < sizeof word) {
         return 0;
@@ -106,24 +106,24 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     word = le32toh(word);
     data += sizeof word;
     size -= sizeof word;
-    image_size = word & ~REPAIR;
-    image_size = image_size < size ? image_size : size;
-    files.image = (struct db_image){copy_of(data, image_size), image_size};
-    files.log_size = size - image_size;
-    files.log = copy_of(data + image_size, files.log_size);
+    database_size = word & ~REPAIR;
+    database_size = database_size < size ? database_size : size;
+    files.database = (struct db_file){copy_of(data, database_size), database_size};
+    files.log_size = size - database_size;
+    files.log = copy_of(data + database_size, files.log_size);
     if ((word & REPAIR) != 0) {
         repair((uint8_t *)files.log, files.log_size);
     }
-    image = (struct db_image){copy_of(data, image_size), image_size};
-    if (wal_apply(&image, files.log, files.log_size, &error) == ERROR_NONE) {
-        if (image.size > image_size + files.log_size * (PAGE_SIZE_MAX / 4)) {
-            fprintf(stderr, "the image grew to %zu bytes\n", image.size);
+    database = (struct db_file){copy_of(data, database_size), database_size};
+    if (wal_apply(&database, files.log, files.log_size, &error) == ERROR_NONE) {
+        if (database.size > database_size + files.log_size * (PAGE_SIZE_MAX / 4)) {
+            fprintf(stderr, "the database grew to %zu bytes\n", database.size);
             abort();
         }
         read_all(&files);
     } else {
         db_files_close(&files);
     }
-    free(image.data);
+    free(database.data);
     return 0;
 }

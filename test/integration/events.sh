@@ -7,15 +7,15 @@ top=$(cd "$(dirname "$0")/../.." && pwd)
 . "$top/test/integration/cluster_common.bash"
 
 LISTEN=$PWD/test/integration/listen
-listeners=()
+subscribers=()
 
-end_listeners() {
-    [[ ${#listeners[@]} -eq 0 ]] || kill "${listeners[@]}" 2>/dev/null
+end_subscribers() {
+    [[ ${#subscribers[@]} -eq 0 ]] || kill "${subscribers[@]}" 2>/dev/null
     clean_up
 }
-trap end_listeners EXIT
+trap end_subscribers EXIT
 
-# said K WORDS: how many lines with WORDS the listener of node K has written.
+# said K WORDS: how many lines with WORDS the subscriber of node K has written.
 said() {
     grep -c -- "$2" "$work/heard$1"
 }
@@ -27,10 +27,10 @@ await_said() {
         [[ $(said "$2" "$3") -lt $1 ]] || return 0
         sleep 0.05
     done
-    die "the listener of node$2 hasn't $1 times \"$3\": $(cat "$work/heard$2")"
+    die "the subscriber of node$2 hasn't $1 times \"$3\": $(cat "$work/heard$2")"
 }
 
-# heard K PROJECT: node K's listener hears that it was created.
+# heard K PROJECT: node K's subscriber hears that it was created.
 heard() {
     await_said 1 "$1" "/1.0/projects/$2\""
 }
@@ -39,7 +39,7 @@ heard() {
 await 'Survives 1 more failure' lb 3 cluster list
 for k in 1 2 3; do
     "$LISTEN" "$dir/node$k/unix.socket" 'type=lifecycle&all-projects=true' >"$work/heard$k" 2>&1 &
-    listeners+=($!)
+    subscribers+=($!)
 done
 for k in 1 2 3; do
     await_said 1 $k '^listening$'
@@ -62,7 +62,7 @@ first=$(leader 1)
 if command -v incus >/dev/null; then
     INCUS_CONF=$work/incus INCUS_SOCKET=$dir/node$first/unix.socket \
         incus monitor --all-projects --format=json >"$work/monitor" 2>&1 &
-    listeners+=($!)
+    subscribers+=($!)
     # Until it listens: what it then hears of it hears of once.
     for ((i = 0; i < 200; i++)); do
         lb 1 project set p1 "user.n=$i" >/dev/null
@@ -105,7 +105,7 @@ for k in 1 2 3; do
     done &
     writers+=($!)
 done
-listeners+=("${writers[@]}")
+subscribers+=("${writers[@]}")
 await_said 30 "$first" during-
 "$top/contrib/kill" --quiet kill9 "$second" "$dir" || die "node$second isn't killed"
 touch "$work/killed"

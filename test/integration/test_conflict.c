@@ -115,7 +115,7 @@ static void refused_address_is_free_once_it_is_deleted(void **state)
     assert_int_equal(world_status(sock, "POST", "/1.0/networks/ovn1/load-balancers", body), 201);
 }
 
-/* POSTs ADDRESS to lists[LIST], which must be refused because of another listener. */
+/* POSTs ADDRESS to lists[LIST], which must be refused because of another frontend. */
 static void assert_overlaps(unsigned list, const char *address)
 {
     bool is_forward = list >= 2;
@@ -373,17 +373,17 @@ static void drawn_address_is_in_no_subnet(void **state)
 static void what_is_in_use_keeps_its_name(void **state)
 {
     static const char *const names[] = {"UPLINK", "ovn0", "ovn1"};
-    static const char *const listeners[] = {"/1.0/networks/ovn0/load-balancers",
+    static const char *const frontends[] = {"/1.0/networks/ovn0/load-balancers",
                                             "/1.0/networks/ovn1/forwards"};
     const char *sock = world_daemon.socket;
 
     (void)state;
     world_make(sock);
-    assert_int_equal(world_status(sock, "POST", listeners[0],
+    assert_int_equal(world_status(sock, "POST", frontends[0],
                                   "{\"listen_address\": "
                                   "\"198.18.0.1\"}"),
                      201);
-    assert_int_equal(world_status(sock, "POST", listeners[1],
+    assert_int_equal(world_status(sock, "POST", frontends[1],
                                   "{\"listen_address\": "
                                   "\"198.18.0.2\"}"),
                      201);

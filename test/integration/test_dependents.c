@@ -80,7 +80,7 @@ static void assert_config(const char *path, const char *key, const char *expecte
     "{\"backends\": [{\"name\": \"b\", \"target_address\": \"" ADDRESS "\", \"target_port\": "     \
     "\"80\"}]}"
 
-static void network_keeps_the_targets_of_its_listeners(void **state)
+static void network_keeps_the_targets_of_its_frontends(void **state)
 {
     static const struct change changes[] = {
         {"PATCH", OVN0, "{\"config\": {\"ipv4.address\": \"10.99.0.1/24\"}}",
@@ -123,7 +123,7 @@ static void network_keeps_the_targets_of_its_listeners(void **state)
 }
 
 /* It couldn't be created there again. */
-static void listener_without_targets_keeps_its_subnet(void **state)
+static void frontend_without_targets_keeps_its_subnet(void **state)
 {
     static const struct change changes[] = {
         {"PATCH", OVN0, "{\"config\": {\"ipv4.address\": \"none\"}}",
@@ -558,8 +558,8 @@ static void invalid_records_can_be_mended(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(network_keeps_the_targets_of_its_listeners),
-        TEST(listener_without_targets_keeps_its_subnet),
+        TEST(network_keeps_the_targets_of_its_frontends),
+        TEST(frontend_without_targets_keeps_its_subnet),
         TEST(first_subnet_has_the_targets),
         TEST(refusal_names_the_first_few),
         TEST(uplink_keeps_what_others_have_on_it),

@@ -13,9 +13,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define LISTENERS_MAX 128
-#define BALANCERS     "/1.0/networks/ovn0/load-balancers"
-#define FORWARDS      "/1.0/networks/ovn0/forwards"
+#define SUBSCRIBERS_MAX 128
+#define BALANCERS       "/1.0/networks/ovn0/load-balancers"
+#define FORWARDS        "/1.0/networks/ovn0/forwards"
 
 static const char *const sock = world_daemon.socket;
 
@@ -243,7 +243,7 @@ static void events_are_as_recorded(void **state)
     close(fd);
 }
 
-static void listeners_get_what_they_asked_for(void **state)
+static void subscribers_get_what_they_asked_for(void **state)
 {
     int all;
     int p1;
@@ -313,17 +313,17 @@ static void wrong_requests_are_refused(void **state)
 
 static void so_many_may_listen(void **state)
 {
-    int fds[LISTENERS_MAX];
+    int fds[SUBSCRIBERS_MAX];
     int fd;
 
     (void)state;
-    for (size_t i = 0; i < LISTENERS_MAX; i++) {
+    for (size_t i = 0; i < SUBSCRIBERS_MAX; i++) {
         fds[i] = listen_to("");
     }
     assert_refused("", "503", "Too many event listeners");
     /* All the others hear on. */
     change(200, "PATCH", "/1.0", "{\"config\":{\"user.a\":\"1\"}}");
-    for (size_t i = 0; i < LISTENERS_MAX; i++) {
+    for (size_t i = 0; i < SUBSCRIBERS_MAX; i++) {
         expect(fds[i], "config-updated /1.0 default", NULL);
     }
     close(fds[0]);
@@ -332,12 +332,12 @@ static void so_many_may_listen(void **state)
         fd = ws_connect(sock, "/1.0/events", NULL);
     } while (fd < 0);
     close(fd);
-    for (size_t i = 1; i < LISTENERS_MAX; i++) {
+    for (size_t i = 1; i < SUBSCRIBERS_MAX; i++) {
         close(fds[i]);
     }
 }
 
-static void listener_is_told_of_the_end(void **state)
+static void subscriber_is_told_of_the_end(void **state)
 {
     int fd;
     int status;
@@ -366,11 +366,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(project_of_an_event_is_that_of_the_record, world_set_up,
                                         world_tear_down),
         cmocka_unit_test_setup_teardown(events_are_as_recorded, world_set_up, world_tear_down),
-        cmocka_unit_test_setup_teardown(listeners_get_what_they_asked_for, world_set_up,
+        cmocka_unit_test_setup_teardown(subscribers_get_what_they_asked_for, world_set_up,
                                         world_tear_down),
         cmocka_unit_test_setup_teardown(wrong_requests_are_refused, world_set_up, world_tear_down),
         cmocka_unit_test_setup_teardown(so_many_may_listen, world_set_up, world_tear_down),
-        cmocka_unit_test_setup_teardown(listener_is_told_of_the_end, world_set_up, world_tear_down),
+        cmocka_unit_test_setup_teardown(subscriber_is_told_of_the_end, world_set_up,
+                                        world_tear_down),
     };
 
     return cmocka_run_group_tests_name("events", tests, NULL, NULL);

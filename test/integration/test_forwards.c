@@ -211,7 +211,7 @@ static char *own_address(const char *network)
     return address;
 }
 
-static void a_networks_own_address_has_one_listener(void **state)
+static void a_networks_own_address_has_one_frontend(void **state)
 {
     char *ours;
     char *theirs;
@@ -294,7 +294,7 @@ int main(void)
         TEST(stale_change_is_refused),
         TEST(lists_are_in_order_and_any_spelling_finds_the_record),
         TEST(wrong_places_are_refused),
-        TEST(a_networks_own_address_has_one_listener),
+        TEST(a_networks_own_address_has_one_frontend),
         TEST(a_network_that_has_forwards_stays),
     };
 

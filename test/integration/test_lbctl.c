@@ -329,7 +329,7 @@ static void changes_at_once_all_succeed(void **state)
     assert_says(LBCTL(0, "lb", "list", "ovn0", "-f", "csv", "-c", "p"), "10\n");
 }
 
-static void listeners_of_all_networks_are_listed(void **state)
+static void frontends_of_all_networks_are_listed(void **state)
 {
     (void)state;
     world_make(world_daemon.socket);
@@ -403,7 +403,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(imports_hold_forwards_and_own_dumps, world_set_up,
                                         world_tear_down),
         cmocka_unit_test_setup_teardown(changes_at_once_all_succeed, world_set_up, world_tear_down),
-        cmocka_unit_test_setup_teardown(listeners_of_all_networks_are_listed, world_set_up,
+        cmocka_unit_test_setup_teardown(frontends_of_all_networks_are_listed, world_set_up,
                                         world_tear_down),
         cmocka_unit_test_setup_teardown(settings_are_changed, world_set_up, world_tear_down),
         cmocka_unit_test_setup_teardown(metrics_are_printed, world_set_up, world_tear_down),

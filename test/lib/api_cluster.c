@@ -363,22 +363,22 @@ void api_cluster_await_writes(struct api_cluster *cluster, uint64_t id, uint64_t
 
 void api_cluster_copy_database(struct api_cluster *cluster, uint64_t id)
 {
-    struct db_snapshot *snapshot = db_replica_take(node_replica(cluster->node));
-    size_t page_size = db_snapshot_page_size(snapshot);
-    size_t size = db_snapshot_size(snapshot);
-    char *image = calloc(1, size);
+    struct db_image *image = db_replica_take(node_replica(cluster->node));
+    size_t page_size = db_image_page_size(image);
+    size_t size = db_image_size(image);
+    char *data = calloc(1, size);
 
-    assert_non_null(image);
+    assert_non_null(data);
     for (size_t i = 0; i < size / page_size; i++) {
-        const void *page = db_snapshot_page(snapshot, i + 1);
+        const void *page = db_image_page(image, i + 1);
 
         if (page != NULL) {
-            memcpy(image + i * page_size, page, page_size);
+            memcpy(data + i * page_size, page, page_size);
         }
     }
-    db_replica_load(cluster->members[id].no_replica, image, size);
-    db_snapshot_unref(snapshot);
-    free(image);
+    db_replica_load(cluster->members[id].no_replica, data, size);
+    db_image_unref(image);
+    free(data);
 }
 
 static struct db_conn *connect_to_engine(struct api_cluster *cluster)

@@ -86,14 +86,14 @@ struct db_replica *engine_replica(void)
 
 struct db_conn *engine_copy(struct db_replica *replica)
 {
-    struct db_snapshot *snapshot = db_replica_take(replica);
+    struct db_image *image = db_replica_take(replica);
     struct error error = ERROR_INIT;
     struct db_conn *copy = NULL;
 
-    if (snapshot != NULL && db_copy_open_snapshot(snapshot, NULL, &copy, &error) != ERROR_NONE) {
+    if (image != NULL && db_copy_open_image(image, NULL, &copy, &error) != ERROR_NONE) {
         fail_msg("%s", error.message);
     }
-    db_snapshot_unref(snapshot);
+    db_image_unref(image);
     return copy;
 }
 

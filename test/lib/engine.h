@@ -25,7 +25,7 @@ const char *engine_address(void);
 const char *engine_state_dir(void);
 struct db_replica *engine_replica(void);
 
-/* A connection to the newest snapshot of REPLICA; NULL: it has none. */
+/* A connection to the newest image of REPLICA; NULL: it has none. */
 struct db_conn *engine_copy(struct db_replica *replica);
 
 /* A connection to it; OBSERVER may be NULL. Close it before engine_stop(). */

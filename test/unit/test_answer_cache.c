@@ -18,11 +18,11 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void add(struct answer_cache *cache, const char *target, uint64_t snapshot, const char *text)
+static void add(struct answer_cache *cache, const char *target, uint64_t image, const char *text)
 {
-    const struct answer draft = {.snapshot = snapshot,
+    const struct answer draft = {.image = image,
                                  .lineage = 1,
-                                 .revision = (int64_t)snapshot + 100,
+                                 .revision = (int64_t)image + 100,
                                  .body = text,
                                  .body_size = strlen(text) + 1};
     const struct answer *answer = answer_new(target, &draft);
@@ -51,7 +51,7 @@ static void a_response_is_a_copy(void **state)
     assert_null(answer_cache_find(*state, "/"));
 }
 
-static void without_a_topic_only_its_snapshot_counts(void **state)
+static void without_a_topic_only_its_image_counts(void **state)
 {
     const struct answer *answer;
 
@@ -114,7 +114,7 @@ int main(void)
 {
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        TEST(a_response_is_a_copy),        TEST(without_a_topic_only_its_snapshot_counts),
+        TEST(a_response_is_a_copy),        TEST(without_a_topic_only_its_image_counts),
         TEST(the_newer_response_stays),    TEST(the_least_recently_used_make_room),
         TEST(many_targets_are_told_apart),
     };

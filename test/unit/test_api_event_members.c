@@ -162,7 +162,7 @@ static void location_follows_a_new_name(void **state)
     expect_event(f, 1, 2, "/1.0/projects/p3", own_user(), "other");
 }
 
-static void new_listener_hears_nothing_old(void **state)
+static void new_subscriber_hears_nothing_old(void **state)
 {
     struct event_fixture *f = *state;
 
@@ -261,7 +261,7 @@ static void client_that_falls_behind_the_log_is_closed(void **state)
 /* -- Another member leads -------------------------------------------------- */
 
 /* Each leader is unreachable from its change on, as if it had died. */
-static void listeners_hear_on_when_another_member_leads(void **state)
+static void subscribers_hear_on_when_another_member_leads(void **state)
 {
     struct event_fixture *f = *state;
     char text[32];
@@ -317,10 +317,10 @@ int main(void)
         cmocka_unit_test(requestor_of_a_token_is_not_believed),
         member_test(repeated_write_is_told_once),
         member_test(location_follows_a_new_name),
-        member_test(new_listener_hears_nothing_old),
+        member_test(new_subscriber_hears_nothing_old),
         member_test(large_transactions_close_no_client),
         member_test(client_that_falls_behind_the_log_is_closed),
-        member_test(listeners_hear_on_when_another_member_leads),
+        member_test(subscribers_hear_on_when_another_member_leads),
         member_test(member_without_a_leader_closes_and_refuses),
     };
 

@@ -8,16 +8,16 @@
 #include <string.h>
 
 struct ear {
-    struct events_subscriber listener;
+    struct events_subscriber subscriber;
     unsigned n_heard;
     unsigned n_lost;
     char last[512];
     bool leaves;
 };
 
-static void on_event(struct events_subscriber *listener, const char *text, size_t size)
+static void on_event(struct events_subscriber *subscriber, const char *text, size_t size)
 {
-    struct ear *ear = (struct ear *)(void *)listener;
+    struct ear *ear = (struct ear *)(void *)subscriber;
 
     if (text == NULL) {
         ear->n_lost++;
@@ -26,16 +26,16 @@ static void on_event(struct events_subscriber *listener, const char *text, size_
         snprintf(ear->last, sizeof ear->last, "%.*s", (int)size, text);
     }
     if (ear->leaves) {
-        events_remove(listener);
+        events_remove(subscriber);
     }
 }
 
 static void listen(struct events *events, struct ear *ear, unsigned types)
 {
     *ear = (struct ear){
-        .listener = {.types = types, .deliver = on_event},
+        .subscriber = {.types = types, .deliver = on_event},
     };
-    events_add(events, &ear->listener);
+    events_add(events, &ear->subscriber);
 }
 
 static void publish(struct events *events, enum event_type type)
@@ -117,13 +117,13 @@ static void types_are_kept_apart(void **state)
     publish(&events, EVENT_LOGGING);
     assert_int_equal(all.n_heard, 2);
     assert_int_equal(logging.n_heard, 1);
-    events_remove(&all.listener);
+    events_remove(&all.subscriber);
     publish(&events, EVENT_OPERATION);
     assert_int_equal(all.n_heard, 2);
     assert_int_equal(events.published[EVENT_OPERATION], 2);
 }
 
-static void listener_may_leave_while_it_hears(void **state)
+static void subscriber_may_leave_while_it_hears(void **state)
 {
     struct events events;
     struct ear first;
@@ -140,7 +140,7 @@ static void listener_may_leave_while_it_hears(void **state)
     assert_int_equal(second.n_heard, 2);
 }
 
-/* A listener must know that it missed something. */
+/* A subscriber must know that it missed something. */
 static void lost_event_is_told(void **state)
 {
     const struct event event = {.type = EVENT_OPERATION};
@@ -177,7 +177,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(event_is_as_incus_sends_it),
         cmocka_unit_test(types_are_kept_apart),
-        cmocka_unit_test(listener_may_leave_while_it_hears),
+        cmocka_unit_test(subscriber_may_leave_while_it_hears),
         cmocka_unit_test(event_ends_with_its_project),
         cmocka_unit_test(lost_event_is_told),
         cmocka_unit_test(types_have_names),

@@ -1,4 +1,4 @@
-/* What clients are told, and listeners hear, when the engine fails them: engine,
+/* What clients are told, and subscribers hear, when the engine fails them: engine,
  * proxy, store, API and HTTP server are real, and in this process. */
 #include "api/api.h"
 #include "test/lib/cmocka_all.h"

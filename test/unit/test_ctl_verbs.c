@@ -451,7 +451,7 @@ static void leases_are_listed(void **state)
     fake_daemon_stop(daemon);
 }
 
-static void listeners_are_deleted_together(void **state)
+static void frontends_are_deleted_together(void **state)
 {
     struct fake_incus incus = {0};
     const char *socket;
@@ -530,7 +530,7 @@ int main(void)
         cmocka_unit_test(leases_are_listed),
         cmocka_unit_test(load_balancers_of_all_projects_are_listed),
         cmocka_unit_test(lists_are_filtered_by_the_daemon),
-        cmocka_unit_test(listeners_are_deleted_together),
+        cmocka_unit_test(frontends_are_deleted_together),
     };
 
     (void)setlocale(LC_CTYPE, "C.UTF-8");

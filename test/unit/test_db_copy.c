@@ -144,8 +144,8 @@ static void a_copy_is_of_one_moment(void **state)
     db_conn_close(copy);
 }
 
-/* The same question, about one snapshot and about the next. */
-static void a_result_is_kept_as_long_as_its_snapshot(void **state)
+/* The same question, about one image and about the next. */
+static void a_result_is_kept_as_long_as_its_image(void **state)
 {
     const struct db_value first[] = {db_integer(1)};
     const struct db_value second[] = {db_integer(2)};
@@ -170,7 +170,7 @@ static void a_result_is_kept_as_long_as_its_snapshot(void **state)
     query(before, &get_names, second, &arena, &rows);
     assert_int_equal(rows.n_rows, 1);
     after = open_copy();
-    db_copy_move(before, db_copy_snapshot(after));
+    db_copy_move(before, db_copy_image(after));
     query(before, &get_names, second, &arena, &rows);
     assert_int_equal(rows.n_rows, 2);
     db_conn_close(after);
@@ -331,7 +331,7 @@ static void make_files(uint32_t n_pages, struct db_files *files)
                                   "INSERT INTO item VALUES (2, 'two')",
                                   NULL, NULL, NULL),
                      SQLITE_OK);
-    files->image.data = read_file(path, &files->image.size);
+    files->database.data = read_file(path, &files->database.size);
     snprintf(path, sizeof path, "%s/db-wal", folder);
     files->log = read_file(path, &files->log_size);
     assert_true(files->log_size > 0);
@@ -344,25 +344,26 @@ static void a_damaged_log_is_refused(void **state)
 {
     struct db_files files;
     struct error error = ERROR_INIT;
-    struct db_image image;
+    struct db_file database;
 
     (void)state;
     make_files(2, &files);
-    image.size = files.image.size;
+    database.size = files.database.size;
     for (size_t i = 0; i < files.log_size; i += i < 100 ? 1 : 97) {
-        image.data = malloc(image.size);
-        assert_non_null(image.data);
-        memcpy(image.data, files.image.data, image.size);
+        database.data = malloc(database.size);
+        assert_non_null(database.data);
+        memcpy(database.data, files.database.data, database.size);
         files.log[i] = (char)(files.log[i] ^ 0x10);
-        assert_refused(wal_apply(&image, files.log, files.log_size, &error), &error, ERROR_CORRUPT);
+        assert_refused(wal_apply(&database, files.log, files.log_size, &error), &error,
+                       ERROR_CORRUPT);
         files.log[i] = (char)(files.log[i] ^ 0x10);
-        assert_memory_equal(image.data, files.image.data, image.size);
-        assert_int_equal(image.size, files.image.size);
-        free(image.data);
+        assert_memory_equal(database.data, files.database.data, database.size);
+        assert_int_equal(database.size, files.database.size);
+        free(database.data);
     }
-    assert_refused(wal_apply(&files.image, files.log, files.log_size - 1, &error), &error,
+    assert_refused(wal_apply(&files.database, files.log, files.log_size - 1, &error), &error,
                    ERROR_CORRUPT);
-    assert_int_equal(wal_apply(&files.image, files.log, files.log_size, &error), ERROR_NONE);
+    assert_int_equal(wal_apply(&files.database, files.log, files.log_size, &error), ERROR_NONE);
     db_files_close(&files);
 }
 
@@ -370,7 +371,7 @@ static void a_damaged_log_is_refused(void **state)
 static void a_log_fits_a_database_above_1_gib(void **state)
 {
     enum { N_PAGES = 270000 };
-    struct db_image whole = {.size = (size_t)N_PAGES * 4096};
+    struct db_file whole = {.size = (size_t)N_PAGES * 4096};
     struct error error = ERROR_INIT;
     struct db_files files;
 
@@ -378,14 +379,14 @@ static void a_log_fits_a_database_above_1_gib(void **state)
     make_files(N_PAGES, &files);
     whole.data = malloc(whole.size);
     assert_non_null(whole.data);
-    memcpy(whole.data, files.image.data, files.image.size);
-    assert_null(memmem(whole.data, files.image.size, "two", 3));
+    memcpy(whole.data, files.database.data, files.database.size);
+    assert_null(memmem(whole.data, files.database.size, "two", 3));
     assert_int_equal(wal_apply(&whole, files.log, files.log_size, &error), ERROR_NONE);
     assert_int_equal(whole.size, (size_t)N_PAGES * 4096);
-    assert_non_null(memmem(whole.data, files.image.size, "two", 3));
+    assert_non_null(memmem(whole.data, files.database.size, "two", 3));
     free(whole.data);
     /* So short a log can't have added that many pages. */
-    assert_refused(wal_apply(&files.image, files.log, files.log_size, &error), &error,
+    assert_refused(wal_apply(&files.database, files.log, files.log_size, &error), &error,
                    ERROR_CORRUPT);
     db_files_close(&files);
 }
@@ -403,13 +404,13 @@ static void damage_is_told(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-        files = (struct db_files){.image = {strdup(texts[i]), strlen(texts[i])}};
+        files = (struct db_files){.database = {strdup(texts[i]), strlen(texts[i])}};
         assert_refused(db_copy_open(&files, NULL, &copy, &error), &error, ERROR_CORRUPT);
     }
     make_files(2, &files);
-    assert_int_equal(wal_apply(&files.image, files.log, files.log_size, &error), ERROR_NONE);
+    assert_int_equal(wal_apply(&files.database, files.log, files.log_size, &error), ERROR_NONE);
     files.log_size = 0;
-    memset(files.image.data + 4096, 0x7f, files.image.size - 4096);
+    memset(files.database.data + 4096, 0x7f, files.database.size - 4096);
     rv = db_copy_open(&files, NULL, &copy, &error);
     if (rv == ERROR_NONE) {
         rv = db_conn_query_sql(copy, &context, "SELECT * FROM item", 9, &arena, &rows, &error);
@@ -423,8 +424,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_copy_answers_as_the_engine, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_result_is_kept_as_long_as_its_snapshot, set_up,
-                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_result_is_kept_as_long_as_its_image, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_copy_is_of_one_moment, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_copy_is_only_read, set_up, tear_down),
         cmocka_unit_test_setup_teardown(deadline_and_cancellation_stop_a_query, set_up, tear_down),

@@ -42,10 +42,10 @@ static int tear_down(void **state)
 
 static uint64_t digest_of(struct db_replica *of)
 {
-    struct db_snapshot *snapshot = db_replica_take(of);
-    const uint64_t digest = db_snapshot_digest(snapshot);
+    struct db_image *image = db_replica_take(of);
+    const uint64_t digest = db_image_digest(image);
 
-    db_snapshot_unref(snapshot);
+    db_image_unref(image);
     return digest;
 }
 
@@ -106,13 +106,13 @@ static void a_flipped_bit_or_a_moved_page_changes_the_digest(void **state)
 
 static void a_change_in_memory_is_found(void **state)
 {
-    struct db_snapshot *snapshot = db_replica_take(replica);
+    struct db_image *image = db_replica_take(replica);
 
     (void)state;
-    assert_int_equal(db_snapshot_find_damage(snapshot), 0);
-    ((char *)db_snapshot_page(snapshot, 3))[PAGE_SIZE - 1] = 1;
-    assert_int_equal(db_snapshot_find_damage(snapshot), 3);
-    db_snapshot_unref(snapshot);
+    assert_int_equal(db_image_find_damage(image), 0);
+    ((char *)db_image_page(image, 3))[PAGE_SIZE - 1] = 1;
+    assert_int_equal(db_image_find_damage(image), 3);
+    db_image_unref(image);
 }
 
 static void digests_are_known_from_the_last_load_on(void **state)

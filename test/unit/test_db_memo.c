@@ -30,11 +30,11 @@ static struct db_tx tx;
 
 static void begin_on_newest(void)
 {
-    struct db_snapshot *snapshot = db_replica_take(engine_replica());
+    struct db_image *image = db_replica_take(engine_replica());
 
     db_tx_rollback(&tx);
-    db_copy_move(copy, snapshot);
-    db_snapshot_unref(snapshot);
+    db_copy_move(copy, image);
+    db_image_unref(image);
     context = engine_deadline(120000);
     assert_int_equal(db_tx_begin(&tx, copy, DB_WRITE, &context, &error), ERROR_NONE);
 }

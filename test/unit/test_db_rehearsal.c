@@ -15,7 +15,7 @@
 #define TIMEOUT_MS 120000
 #define ENDLESS    "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) "
 
-static struct db_snapshot *snapshot;
+static struct db_image *image;
 
 static int set_up(void **state)
 {
@@ -32,7 +32,7 @@ static int set_up(void **state)
                 "INSERT INTO item SELECT i, 'name ' || i FROM n",
                 "INSERT INTO part SELECT id FROM item", NULL);
     db_conn_close(conn);
-    snapshot = db_replica_take(engine_replica());
+    image = db_replica_take(engine_replica());
     engine_stop();
     return 0;
 }
@@ -40,7 +40,7 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     (void)state;
-    db_snapshot_unref(snapshot);
+    db_image_unref(image);
     return 0;
 }
 
@@ -50,7 +50,7 @@ static int rehearse(const char *first, const char *second, bool *complete, struc
     const char *const statements[] = {first, second};
 
     *complete = false;
-    return db_rehearse(snapshot, &context, statements, second == NULL ? 1 : 2, complete, error);
+    return db_rehearse(image, &context, statements, second == NULL ? 1 : 2, complete, error);
 }
 
 static void what_is_too_long_is_refused(void **state)
@@ -121,7 +121,7 @@ static void statements_and_scripts_have_a_limit_each(void **state)
     for (size_t i = 0; i < N; i++) {
         statements[i] = "UPDATE item SET name = name || ''";
     }
-    assert_int_equal(db_rehearse(snapshot, &context, statements, N, &complete, &error),
+    assert_int_equal(db_rehearse(image, &context, statements, N, &complete, &error),
                      ERROR_TOO_LARGE);
 }
 
@@ -129,8 +129,8 @@ static void statements_and_scripts_have_a_limit_each(void **state)
  * that a slow machine passes, too. */
 static void nothing_is_kept(void **state)
 {
-    size_t page_size = db_snapshot_page_size(snapshot);
-    size_t size = db_snapshot_size(snapshot);
+    size_t page_size = db_image_page_size(image);
+    size_t size = db_image_size(image);
     char *before = calloc(1, size);
     struct error error = ERROR_INIT;
     bool complete;
@@ -138,7 +138,7 @@ static void nothing_is_kept(void **state)
     (void)state;
     assert_non_null(before);
     for (size_t i = 0; i < size / page_size; i++) {
-        memcpy(before + i * page_size, db_snapshot_page(snapshot, i + 1), page_size);
+        memcpy(before + i * page_size, db_image_page(image, i + 1), page_size);
     }
     assert_int_equal(rehearse("UPDATE item SET name = 'other ' || id WHERE id < 300",
                               "DROP TABLE part", &complete, &error),
@@ -150,7 +150,7 @@ static void nothing_is_kept(void **state)
                      ERROR_NONE);
     assert_true(complete);
     for (size_t i = 0; i < size / page_size; i++) {
-        assert_memory_equal(db_snapshot_page(snapshot, i + 1), before + i * page_size, page_size);
+        assert_memory_equal(db_image_page(image, i + 1), before + i * page_size, page_size);
     }
     free(before);
 }
@@ -177,7 +177,7 @@ static void a_full_heap_ends_a_query(void **state)
 
     (void)state;
     db_heap_use(&heap);
-    assert_int_equal(db_copy_open_snapshot(snapshot, NULL, &conn, &error), ERROR_NONE);
+    assert_int_equal(db_copy_open_image(image, NULL, &conn, &error), ERROR_NONE);
     assert_int_equal(sort(conn, &error), ERROR_TOO_LARGE);
     assert_non_null(strstr(error.message, "4 MiB"));
     assert_true(heap.size <= heap.size_max);
@@ -185,7 +185,7 @@ static void a_full_heap_ends_a_query(void **state)
     db_heap_use(NULL);
     assert_true(heap.size < 100000); /* What SQLite keeps for all. */
 
-    assert_int_equal(db_copy_open_snapshot(snapshot, NULL, &conn, &error), ERROR_NONE);
+    assert_int_equal(db_copy_open_image(image, NULL, &conn, &error), ERROR_NONE);
     assert_int_equal(sort(conn, &error), ERROR_NONE);
     db_conn_close(conn);
 }

@@ -190,7 +190,7 @@ static void one_transaction_a_connection(void **state)
     commit_applied(&tx);
 }
 
-static void read_sees_one_snapshot(void **state)
+static void read_sees_one_moment(void **state)
 {
     struct db_tx tx;
 
@@ -612,7 +612,7 @@ int main(void)
         TEST(write_is_applied_by_commit),
         TEST(rollback_leaves_no_trace),
         TEST(one_transaction_a_connection),
-        TEST(read_sees_one_snapshot),
+        TEST(read_sees_one_moment),
         TEST(second_writer_is_busy),
         TEST(stale_reader_that_writes_is_busy),
         TEST(constraints_have_classes),

@@ -37,9 +37,9 @@ static void run(sqlite3 *db, const char *sql)
     }
 }
 
-static struct db_image read_file(const char *path)
+static struct db_file read_file(const char *path)
 {
-    struct db_image image = {.data = NULL};
+    struct db_file database = {.data = NULL};
     FILE *file = fopen(path, "r");
     long size;
 
@@ -48,30 +48,30 @@ static struct db_image read_file(const char *path)
     size = ftell(file);
     rewind(file);
     assert_true(size >= 0);
-    image.size = (size_t)size;
-    image.data = malloc(image.size + 1);
-    assert_non_null(image.data);
-    assert_int_equal(fread(image.data, 1, image.size, file), image.size);
+    database.size = (size_t)size;
+    database.data = malloc(database.size + 1);
+    assert_non_null(database.data);
+    assert_int_equal(fread(database.data, 1, database.size, file), database.size);
     fclose(file);
-    return image;
+    return database;
 }
 
-static void write_file(const char *path, const struct db_image *image)
+static void write_file(const char *path, const struct db_file *database)
 {
     FILE *file = fopen(path, "w");
 
     assert_non_null(file);
-    assert_int_equal(fwrite(image->data, 1, image->size, file), image->size);
+    assert_int_equal(fwrite(database->data, 1, database->size, file), database->size);
     assert_int_equal(fclose(file), 0);
 }
 
 /* As SQLite writes the log back. */
-static struct db_image checkpoint(const struct files *files, const struct db_image *image,
-                                  const struct db_image *log)
+static struct db_file checkpoint(const struct files *files, const struct db_file *database,
+                                 const struct db_file *log)
 {
     sqlite3 *db;
 
-    write_file(files->copy, image);
+    write_file(files->copy, database);
     write_file(files->copy_log, log);
     assert_int_equal(sqlite3_open(files->copy, &db), SQLITE_OK);
     run(db, "PRAGMA synchronous = OFF; PRAGMA wal_checkpoint(TRUNCATE)");
@@ -81,17 +81,17 @@ static struct db_image checkpoint(const struct files *files, const struct db_ima
 
 static void compare(const struct files *files)
 {
-    struct db_image image = read_file(files->database);
-    struct db_image log = read_file(files->log);
-    struct db_image expected = checkpoint(files, &image, &log);
+    struct db_file database = read_file(files->database);
+    struct db_file log = read_file(files->log);
+    struct db_file expected = checkpoint(files, &database, &log);
     struct error error = ERROR_INIT;
 
-    if (wal_apply(&image, log.data, log.size, &error) != ERROR_NONE) {
+    if (wal_apply(&database, log.data, log.size, &error) != ERROR_NONE) {
         fail_msg("%s", error.message);
     }
-    assert_int_equal(image.size, expected.size);
-    assert_memory_equal(image.data, expected.data, expected.size);
-    free(image.data);
+    assert_int_equal(database.size, expected.size);
+    assert_memory_equal(database.data, expected.data, expected.size);
+    free(database.data);
     free(log.data);
     free(expected.data);
 }

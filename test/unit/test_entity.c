@@ -173,7 +173,7 @@ static void a_forward_comes_back_as_it_went(void **state)
     succeed(network_delete_by_id(&tx, forward.frontend.network_id, &last_error));
 }
 
-static void an_address_has_one_listener(void **state)
+static void an_address_has_one_frontend(void **state)
 {
     struct store_tx store = {.db = &tx, .arena = &arena};
     struct external_address address = {.address = "203.0.113.9"};
@@ -335,7 +335,7 @@ int main(void)
 #define TEST(FUNCTION) cmocka_unit_test_setup_teardown(FUNCTION, begin, undo)
     const struct CMUnitTest tests[] = {
         TEST(a_network_comes_back_as_it_went),      TEST(a_load_balancer_comes_back_as_it_went),
-        TEST(a_forward_comes_back_as_it_went),      TEST(an_address_has_one_listener),
+        TEST(a_forward_comes_back_as_it_went),      TEST(an_address_has_one_frontend),
         TEST(an_own_address_goes_with_its_network), TEST(configs_can_be_read_and_written_as_tables),
         TEST(other_entities_come_back_too),         TEST(foreign_keys_hold),
     };

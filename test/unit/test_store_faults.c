@@ -172,7 +172,7 @@ static void cut_at_any_statement_harms_nobody(void **state)
     static const struct {
         const char *sql;
         unsigned skip;
-        bool on_engine; /* Where the batch runs there; else where it runs on a snapshot. */
+        bool on_engine; /* Where the batch runs there; else where it runs on an image. */
     } statements[] = {
         {"BEGIN IMMEDIATE", 0, true},
         {"SAVEPOINT s", 2, true},
@@ -336,7 +336,7 @@ static void fault_at_any_step_of_mappers_leaves_one_change(void **state)
             assert_int_equal(store_fixture_integer(f, "SELECT revision FROM store_revision"),
                              n_applied);
         }
-        /* On a snapshot it is one statement, and what applies the schema for a new connection. */
+        /* On an image it is one statement, and what applies the schema for a new connection. */
         assert_true(n > (f->no_replica != NULL ? STEPS_MIN : 1));
     }
 }

@@ -50,11 +50,11 @@ static void prepare(struct query *query, enum store_kind kind, store_run run, co
 }
 
 static void submit(struct store_fixture *f, struct query *query, enum store_kind kind,
-                   struct db_snapshot *snapshot, const char *text, unsigned timeout_ms)
+                   struct db_image *image, const char *text, unsigned timeout_ms)
 {
     prepare(query, kind, kind == STORE_QUERY ? store_sql_query : store_sql_rehearse, text,
             timeout_ms);
-    query->sql.base.snapshot = snapshot;
+    query->sql.base.image = image;
     store_submit(f->store, &query->sql.base);
 }
 
@@ -66,7 +66,7 @@ static void await(struct store_fixture *f, struct query *query)
 }
 
 struct taking {
-    struct store_snapshot_request request;
+    struct store_image_request request;
     bool done;
 };
 
@@ -84,15 +84,15 @@ static void begin_taking(struct store_fixture *f, struct taking *taking, int64_t
     store_request_init(base);
     base->data = taking;
     base->kind = STORE_READ_LOCAL;
-    base->name = "snapshot";
-    base->run = store_take_snapshot;
+    base->name = "image";
+    base->run = store_take_image;
     base->done = on_taken;
     base->min_revision = min_revision;
     base->deadline_us = clock_monotonic_us() + timeout_ms * UINT64_C(1000);
     store_submit(f->store, base);
 }
 
-static struct db_snapshot *take_snapshot(struct store_fixture *f, int64_t min_revision)
+static struct db_image *take_image(struct store_fixture *f, int64_t min_revision)
 {
     struct taking taking;
 
@@ -103,7 +103,7 @@ static struct db_snapshot *take_snapshot(struct store_fixture *f, int64_t min_re
     }
     assert_true(taking.request.base.revision >= min_revision);
     arena_close(&taking.request.base.arena);
-    return taking.request.snapshot;
+    return taking.request.image;
 }
 
 static int64_t insert(struct store_fixture *f, const char *key)
@@ -164,22 +164,22 @@ static void queries_have_limits(void **state)
          ERROR_TOO_LARGE, "more than 128 MiB of memory"},
     };
     struct store_fixture *f = *state;
-    struct db_snapshot *snapshot;
+    struct db_image *image;
 
     store_fixture_open(f);
-    snapshot = take_snapshot(f, 0);
+    image = take_image(f, 0);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         bool ends = strstr(cases[i].words, "deadline") == NULL;
         struct query query;
 
-        submit(f, &query, STORE_QUERY, snapshot, cases[i].text, ends ? TIMEOUT_MS : 200);
+        submit(f, &query, STORE_QUERY, image, cases[i].text, ends ? TIMEOUT_MS : 200);
         await(f, &query);
         if (query.sql.base.error.code != (enum error_code)cases[i].code ||
             strstr(query.sql.base.error.message, cases[i].words) == NULL) {
             fail_msg("%s: %s", cases[i].text, query.sql.base.error.message);
         }
     }
-    db_snapshot_unref(snapshot);
+    db_image_unref(image);
     store_fixture_close(f, 1000);
 }
 
@@ -188,15 +188,15 @@ static void queries_hold_up_nobody(void **state)
 {
     enum { N = STORE_QUERIES_MAX + 2 };
     struct store_fixture *f = *state;
-    struct db_snapshot *snapshot;
+    struct db_image *image;
     struct query queries[N];
     struct query rehearsal;
     struct task task;
 
     store_fixture_open(f);
-    snapshot = take_snapshot(f, 0);
+    image = take_image(f, 0);
     for (size_t i = 0; i < N; i++) {
-        submit(f, &queries[i], STORE_QUERY, snapshot, ENDLESS "SELECT max(i) FROM n", TIMEOUT_MS);
+        submit(f, &queries[i], STORE_QUERY, image, ENDLESS "SELECT max(i) FROM n", TIMEOUT_MS);
     }
     insert(f, "k");
     for (enum store_kind kind = STORE_READ; kind <= STORE_READ_LOCAL; kind++) {
@@ -204,7 +204,7 @@ static void queries_hold_up_nobody(void **state)
         task_perform(&task, ERROR_NONE);
         task_close(&task);
     }
-    submit(f, &rehearsal, STORE_REHEARSAL, snapshot, "DELETE FROM config", TIMEOUT_MS);
+    submit(f, &rehearsal, STORE_REHEARSAL, image, "DELETE FROM config", TIMEOUT_MS);
     await(f, &rehearsal);
     assert_int_equal(rehearsal.sql.base.error.code, ERROR_NONE);
     assert_true(rehearsal.sql.rehearsed);
@@ -217,11 +217,11 @@ static void queries_hold_up_nobody(void **state)
         assert_int_equal(queries[i].sql.base.error.code, ERROR_CANCELED);
     }
     /* Those that run when the store closes are canceled. */
-    submit(f, &queries[0], STORE_QUERY, snapshot, ENDLESS "SELECT max(i) FROM n", TIMEOUT_MS);
+    submit(f, &queries[0], STORE_QUERY, image, ENDLESS "SELECT max(i) FROM n", TIMEOUT_MS);
     store_fixture_close(f, 20);
     await(f, &queries[0]);
     assert_int_equal(queries[0].sql.base.error.code, ERROR_CANCELED);
-    db_snapshot_unref(snapshot);
+    db_image_unref(image);
 }
 
 /* Each write is in the copy that is asked for after it; a revision that never comes is waited for
@@ -237,7 +237,7 @@ static void a_copy_has_the_revision_that_is_asked_for(void **state)
         char key[8];
 
         snprintf(key, sizeof key, "k%d", i);
-        db_snapshot_unref(take_snapshot(f, insert(f, key)));
+        db_image_unref(take_image(f, insert(f, key)));
     }
     begin_taking(f, &future, 1000, TIMEOUT_MS);
     for (int i = 0; i < 5; i++) {
@@ -252,7 +252,7 @@ static void a_copy_has_the_revision_that_is_asked_for(void **state)
     begin_taking(f, &future, 1000, 100);
     store_fixture_run_until(f, &future.done);
     assert_int_equal(future.request.base.error.code, ERROR_TIMEOUT);
-    assert_null(future.request.snapshot);
+    assert_null(future.request.image);
 }
 
 /* As when the engine interrupts a statement that writes: SQLite ends the whole transaction. */
@@ -324,15 +324,15 @@ static void brief_read_leaves_many_records_to_a_list(void **state)
     store_submit(f->store, &read.sql.base);
     await(f, &read);
     assert_int_equal(read.sql.base.error.code, ERROR_BUSY);
-    assert_non_null(read.sql.base.snapshot);
+    assert_non_null(read.sql.base.image);
 
     prepare(&list, STORE_LIST, count_too_many, "", TIMEOUT_MS);
-    list.sql.base.snapshot = read.sql.base.snapshot;
+    list.sql.base.image = read.sql.base.image;
     store_submit(f->store, &list.sql.base);
     await(f, &list);
     assert_int_equal(list.sql.base.error.code, ERROR_NONE);
-    assert_int_equal(list.sql.base.snapshot_number, read.sql.base.snapshot_number);
-    db_snapshot_unref(read.sql.base.snapshot);
+    assert_int_equal(list.sql.base.image_number, read.sql.base.image_number);
+    db_image_unref(read.sql.base.image);
 }
 
 int main(void)

@@ -88,10 +88,10 @@ static void assert_config(struct store_fixture *f, enum store_kind kind)
     struct task task;
 
     task_init(&task, f, kind, read_config);
-    task.request.snapshot = db_replica_take(node_replica(f->node));
+    task.request.image = db_replica_take(node_replica(f->node));
     task_perform(&task, ERROR_NONE);
     assert_string_equal(task.value, "{\"user.a\":\"1\",\"user.b\":\"2\"}");
-    db_snapshot_unref(task.request.snapshot);
+    db_image_unref(task.request.image);
     task_close(&task);
 }
 

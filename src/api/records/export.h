@@ -1,4 +1,4 @@
-/* export.h - GET /internal/export: all records, from one snapshot. */
+/* export.h - GET /internal/export: all records, from one image. */
 #ifndef LBSTATE_API_EXPORT_H
 #define LBSTATE_API_EXPORT_H
 

@@ -82,7 +82,7 @@ struct stream {
     struct http_source source;
     struct store_request request; /* For the next part. */
     struct store *store;
-    struct db_snapshot *snapshot;
+    struct db_image *image;
     struct arena arena; /* Has the memory of ITEMS. */
     struct items items;
     size_t n_sent;    /* Items in earlier parts. */
@@ -95,7 +95,7 @@ struct stream {
 static void free_stream(struct stream *stream)
 {
     response_discard(&stream->part);
-    db_snapshot_unref(stream->snapshot);
+    db_image_unref(stream->image);
     arena_close(&stream->arena);
     free(stream);
 }
@@ -160,7 +160,7 @@ static void on_ready(struct http_source *source)
     request->name = "list_part";
     request->run = write_part;
     request->done = on_part;
-    request->snapshot = stream->snapshot;
+    request->image = stream->image;
     stream->is_submitted = true;
     store_submit(stream->store, request);
 }
@@ -178,7 +178,7 @@ static void on_end(struct http_source *source)
 }
 
 /* Copies ITEMS. SIZE is that of the whole body. NULL: out of memory. */
-static struct stream *new_stream(struct store *store, struct db_snapshot *snapshot,
+static struct stream *new_stream(struct store *store, struct db_image *image,
                                  const struct items *items, size_t size)
 {
     struct stream *stream = calloc(1, sizeof *stream);
@@ -187,7 +187,7 @@ static struct stream *new_stream(struct store *store, struct db_snapshot *snapsh
         return NULL;
     }
     stream->store = store;
-    stream->snapshot = db_snapshot_ref(snapshot);
+    stream->image = db_image_ref(image);
     stream->items = *items;
     stream->items.network = arena_strdup(&stream->arena, items->network);
     stream->items.records.versions =
@@ -252,7 +252,7 @@ static int write_matches(struct list_call *l, struct json_writer *w, struct stor
         if (rv == ERROR_NONE && w->buffer->size > LIST_WHOLE_MAX) {
             l->n_dropped += w->buffer->size;
             buffer_reset(w->buffer);
-            /* The second pass needs the request's snapshot, which a short read doesn't have. */
+            /* The second pass needs the request's image, which a short read doesn't have. */
             rv = store_tx_count(tx, STORE_SHORT_RECORDS + 1, error);
         }
     }
@@ -329,7 +329,7 @@ static void finish_list(struct api_call *call, struct store_request *done)
         response_send_written(call, done);
         return;
     }
-    stream = new_stream(call->api->store, done->snapshot, &l->items,
+    stream = new_stream(call->api->store, done->image, &l->items,
                         l->n_dropped + call->response.body.size + strlen(RESPONSE_END));
     response_discard(&call->response);
     if (stream == NULL) {

@@ -1,10 +1,10 @@
 /* frontend_list.h - answers GET of a network's load balancers or forwards, of which there can be
  * any number.
  *
- * The records are read one by one from a snapshot. If the answer is larger than LIST_WHOLE_MAX,
+ * The records are read one by one from an image. If the answer is larger than LIST_WHOLE_MAX,
  * this first pass only finds the matching records, the size of the answer, and any error. A second
- * pass on the same snapshot then makes one part whenever the client has read the one before. In
- * between the list holds no thread, only the snapshot, one part and 16 bytes for each record. */
+ * pass on the same image then makes one part whenever the client has read the one before. In
+ * between the list holds no thread, only the image, one part and 16 bytes for each record. */
 #ifndef LBSTATE_API_FRONTEND_LIST_H
 #define LBSTATE_API_FRONTEND_LIST_H
 

@@ -24,7 +24,7 @@ struct frontend_reader {
     struct buffer text; /* The last result, followed by a NUL. */
 };
 
-/* Sets reader->text. VERSION was found on the snapshot of reader->tx. Errors are those of db/tx.h,
+/* Sets reader->text. VERSION was found on the image of reader->tx. Errors are those of db/tx.h,
  * ERROR_CORRUPT and ERROR_NO_MEMORY. */
 MUST_CHECK int frontend_text_read(struct frontend_reader *reader,
                                   const struct frontend_version *version, enum frontend_form form,

@@ -1,7 +1,7 @@
 /* text_cache.h - texts that were made from records, each kept until its record changes.
  *
  * Nothing has to tell the cache about a change: a reader asks for the version of the record that
- * its snapshot has. So a hit skips only the decoding of the row, which was read all the same. */
+ * its image has. So a hit skips only the decoding of the row, which was read all the same. */
 #ifndef LBSTATE_API_TEXT_CACHE_H
 #define LBSTATE_API_TEXT_CACHE_H
 

@@ -26,7 +26,7 @@ struct answer_cache {
     struct queue uses; /* The entries, the least recently used one first. */
     struct entry *buckets[N_BUCKETS];
 
-    /* CHANGED has all changes from snapshot FIRST to snapshot LAST, which are of LINEAGE. */
+    /* CHANGED has all changes from image FIRST to image LAST, which are of LINEAGE. */
     uint64_t first;
     uint64_t last;
     uint64_t lineage;
@@ -99,15 +99,15 @@ void answer_unref(const struct answer *answer)
 
 /* -- Following the change log ---------------------------------------------- */
 
-/* Outdates the responses of all snapshots before SNAPSHOT. */
-static void start_over(struct answer_cache *cache, uint64_t snapshot, uint64_t lineage,
+/* Outdates the responses of all images before IMAGE. */
+static void start_over(struct answer_cache *cache, uint64_t image, uint64_t lineage,
                        int64_t revision)
 {
     if (lineage != cache->lineage) { /* Its revisions may be lower. */
         memset(cache->changed, 0, sizeof cache->changed);
     }
-    cache->first = snapshot;
-    cache->last = snapshot;
+    cache->first = image;
+    cache->last = image;
     cache->lineage = lineage;
     cache->revision = revision;
 }
@@ -132,7 +132,7 @@ static bool note_entry(struct answer_cache *cache, const struct change_entry *en
     return changes.size == 0;
 }
 
-/* Moves the cache to the newest snapshot. False: the log can't be read; the store then reports why,
+/* Moves the cache to the newest image. False: the log can't be read; the store then reports why,
  * or serves without the log. */
 static bool follow_log(struct answer_cache *cache, struct change_reader *log)
 {
@@ -155,13 +155,13 @@ static bool follow_log(struct answer_cache *cache, struct change_reader *log)
         }
         arena_close(&arena);
         if (is_known && revision == log->position.revision) {
-            cache->last = log->snapshot_number;
+            cache->last = log->image_number;
             cache->revision = revision;
             return true;
         }
         is_known = is_known && page.n_entries > 0; /* An empty page: the log was pruned. */
     }
-    start_over(cache, log->snapshot_number, log->lineage, log->position.revision);
+    start_over(cache, log->image_number, log->lineage, log->position.revision);
     return true;
 }
 
@@ -169,13 +169,13 @@ static bool follow_log(struct answer_cache *cache, struct change_reader *log)
 static bool is_unchanged(const struct answer_cache *cache, const struct answer *answer)
 {
     return answer->topic != ANSWER_TOPIC_ALL && answer->lineage == cache->lineage &&
-           answer->snapshot >= cache->first && answer->revision >= cache->changed[answer->topic];
+           answer->image >= cache->first && answer->revision >= cache->changed[answer->topic];
 }
 
 int64_t answer_cache_check(struct answer_cache *cache, const struct answer *answer, uint64_t newest,
                            struct change_reader *log)
 {
-    if (answer->snapshot == newest) {
+    if (answer->image == newest) {
         return answer->revision;
     }
     if (!is_unchanged(cache, answer)) {
@@ -243,7 +243,7 @@ void answer_cache_add(struct answer_cache *cache, const struct answer *answer)
     struct entry *entry = entry_of(answer);
     struct entry *other = *link_to(cache, entry->target);
 
-    if (other != NULL && other->answer.snapshot > answer->snapshot) {
+    if (other != NULL && other->answer.image > answer->image) {
         answer_unref(answer);
         return;
     }
@@ -259,7 +259,7 @@ void answer_cache_add(struct answer_cache *cache, const struct answer *answer)
     if (answer->lineage > cache->lineage ||
         (answer->lineage == cache->lineage &&
          answer->revision - cache->revision > CHANGE_PAGE_ENTRIES_MAX)) {
-        start_over(cache, answer->snapshot, answer->lineage, answer->revision);
+        start_over(cache, answer->image, answer->lineage, answer->revision);
     }
 }
 

@@ -1,8 +1,8 @@
 /* answer_cache.h - responses to reads, cached by the request's target.
  *
- * A cached response is current as long as its snapshot is the newest one. If it has a topic, it
+ * A cached response is current as long as its image is the newest one. If it has a topic, it
  * also stays current until the change log names that topic. The cache reads the log when a request
- * finds a response of an older snapshot, so writes cost nothing while nobody reads.
+ * finds a response of an older image, so writes cost nothing while nobody reads.
  *
  * All functions run on the loop, unless they say otherwise. */
 #ifndef LBSTATE_API_ANSWER_CACHE_H
@@ -25,7 +25,7 @@
 /* A topic says which changes outdate a response. A change of a project or network, and a reset,
  * outdate all responses. Different records may have the same topic. */
 enum {
-    ANSWER_TOPIC_ALL = 0,  /* Any new snapshot. */
+    ANSWER_TOPIC_ALL = 0,  /* Any new image. */
     ANSWER_TOPIC_NONE = 1, /* No others: the response shows no record. */
 };
 
@@ -54,8 +54,8 @@ struct answer {
     unsigned topic;
 
     /* The state of the database that was read. */
-    uint64_t snapshot; /* db_snapshot_number() */
-    uint64_t lineage;  /* db_snapshot_lineage() */
+    uint64_t image;   /* db_image_number() */
+    uint64_t lineage; /* db_image_lineage() */
     int64_t revision;
 
     const char *body; /* Without the end of the envelope; see response.h. */
@@ -80,7 +80,7 @@ struct answer_cache *answer_cache_new(void);
 void answer_cache_free(struct answer_cache *cache); /* CACHE may be NULL. */
 
 /* Takes the caller's reference. ANSWER replaces the response to the same target, unless that is of
- * a newer snapshot. */
+ * a newer image. */
 void answer_cache_add(struct answer_cache *cache, const struct answer *answer);
 
 /* Returns the response to TARGET, which may be outdated; NULL: there is none. It is borrowed until
@@ -88,7 +88,7 @@ void answer_cache_add(struct answer_cache *cache, const struct answer *answer);
 const struct answer *answer_cache_find(struct answer_cache *cache, const char *target);
 
 /* Returns a revision at which a new read would have the same result as ANSWER, and which isn't
- * older than that of snapshot number NEWEST. 0: ANSWER is outdated, or the log can't tell. */
+ * older than that of image number NEWEST. 0: ANSWER is outdated, or the log can't tell. */
 int64_t answer_cache_check(struct answer_cache *cache, const struct answer *answer, uint64_t newest,
                            struct change_reader *log);
 

@@ -22,7 +22,7 @@
  * that the client gets the reason and not a timeout. A spare tries only once a heartbeat. */
 #define SCHEMA_MARGIN_US UINT64_C(1500000)
 
-static void submit(struct relay *r, enum store_kind kind, struct db_snapshot *snapshot);
+static void submit(struct relay *r, enum store_kind kind, struct db_image *image);
 
 static void send_result(struct relay *r)
 {
@@ -124,17 +124,17 @@ static void handle_result(struct store_request *request)
 static void on_stored(struct store_request *request)
 {
     struct relay *r = request->data;
-    struct db_snapshot *snapshot = request->snapshot;
+    struct db_image *image = request->image;
 
-    if (request->is_short && snapshot != NULL && !r->gone) {
-        /* The read is long. Its snapshot is fresh enough, so there is no need to ask again. */
+    if (request->is_short && image != NULL && !r->gone) {
+        /* The read is long. Its image is fresh enough, so there is no need to ask again. */
         arena_close(&request->arena);
         response_discard(&r->call->response);
         r->reads_copy = false;
-        submit(r, STORE_LIST, snapshot);
+        submit(r, STORE_LIST, image);
     } else {
         handle_result(request);
-        db_snapshot_unref(snapshot);
+        db_image_unref(image);
     }
 }
 
@@ -149,7 +149,7 @@ static const struct answer *copy_answer(const struct api_call *call, struct stor
 {
     struct answer draft = {
         .topic = call->topic,
-        .snapshot = request->snapshot_number,
+        .image = request->image_number,
         .lineage = store_tx_lineage(tx),
         .revision = request->revision,
         .body = call->response.body.data,
@@ -185,12 +185,12 @@ static int read_and_write(struct relay *r, struct store_request *request, struct
 
 /* Sends a cached response, which frees R. False: none is current. This skips only the transaction:
  * the caller was admitted and the leader confirmed as for any read, and the response is that of the
- * newest snapshot. */
+ * newest image. */
 static bool answer_from_cache(struct relay *r, enum store_kind kind)
 {
     struct api_call *call = r->call;
     struct api *api = call->api;
-    uint64_t newest = store_snapshot_number(api->store, kind);
+    uint64_t newest = store_image_number(api->store, kind);
     const struct answer *answer = answer_cache_find(api->answers, call->http->target);
     struct change_reader *log = api_change_log(api);
     struct buffer body = {0};
@@ -277,8 +277,8 @@ static int begin(struct store_request *request, struct store_tx *tx, struct erro
     return rv == ERROR_NONE && r->kind == STORE_WRITE ? end_write(r, tx, error) : rv;
 }
 
-/* SNAPSHOT is NULL, or for a STORE_LIST a reference that on_stored() releases. */
-static void submit(struct relay *r, enum store_kind kind, struct db_snapshot *snapshot)
+/* IMAGE is NULL, or for a STORE_LIST a reference that on_stored() releases. */
+static void submit(struct relay *r, enum store_kind kind, struct db_image *image)
 {
     struct store_request *request = r->request;
 
@@ -287,7 +287,7 @@ static void submit(struct relay *r, enum store_kind kind, struct db_snapshot *sn
     store_request_init(request);
     request->data = r;
     request->kind = kind;
-    request->snapshot = snapshot;
+    request->image = image;
     request->is_short = kind == STORE_READ || kind == STORE_READ_LOCAL;
     request->name = r->name;
     request->run = begin;

@@ -38,7 +38,7 @@ struct assigner {
     struct api *api;
     uv_timer_t timer;
     uint64_t ticked_us;
-    uint64_t checked_snapshot; /* The last one in which has_records() looked. */
+    uint64_t checked_image; /* The last one in which has_records() looked. */
     bool has_records;
     struct leases_entry own_lease;
 
@@ -384,10 +384,10 @@ static bool leads(const struct api *api, uint64_t *ret_epoch)
 
 static bool has_records(struct assigner *a)
 {
-    uint64_t snapshot = store_snapshot_number(a->api->store, STORE_READ_LOCAL);
+    uint64_t image = store_image_number(a->api->store, STORE_READ_LOCAL);
 
-    if (snapshot == 0 || snapshot != a->checked_snapshot) {
-        a->checked_snapshot = snapshot;
+    if (image == 0 || image != a->checked_image) {
+        a->checked_image = image;
         a->has_records = store_traffic_has_records(a->api->store);
     }
     return a->has_records;

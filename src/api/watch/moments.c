@@ -18,8 +18,8 @@
 
 static void end_moment(struct moment *moment)
 {
-    db_snapshot_unref(moment->snapshot);
-    moment->snapshot = NULL;
+    db_image_unref(moment->image);
+    moment->image = NULL;
 }
 
 /* Returns a moment of READER's history with a revision from LOWEST to HIGHEST, or NULL. */
@@ -28,7 +28,7 @@ static struct moment *find(const struct moment_reader *reader, int64_t lowest, i
     for (size_t i = 0; i < MOMENTS_MAX; i++) {
         struct moment *moment = &reader->moments->slots[i];
 
-        if (moment->snapshot != NULL && moment->revision >= lowest && moment->revision <= highest &&
+        if (moment->image != NULL && moment->revision >= lowest && moment->revision <= highest &&
             strcmp(moment->history, reader->history) == 0) {
             return moment;
         }
@@ -44,7 +44,7 @@ static struct moment *make_room(struct moments *moments, uint64_t now_us)
     for (size_t i = 0; i < MOMENTS_MAX; i++) {
         struct moment *moment = &moments->slots[i];
 
-        if (moment->snapshot == NULL) {
+        if (moment->image == NULL) {
             return moment;
         }
         oldest = moment->taken_us < oldest->taken_us ? moment : oldest;
@@ -62,8 +62,8 @@ static int join(struct moment_reader *reader, struct error *error)
     struct change_reader *replica = api_change_log(reader->moments->api);
     struct moment *moment = find(reader, reader->min_revision, INT64_MAX);
     uint64_t now_us = clock_monotonic_us();
-    struct db_snapshot *snapshot = NULL;
-    int rv = moment != NULL ? ERROR_NONE : change_reader_update(replica, &snapshot, error);
+    struct db_image *image = NULL;
+    int rv = moment != NULL ? ERROR_NONE : change_reader_update(replica, &image, error);
 
     if (rv != ERROR_NONE) {
         return rv;
@@ -71,16 +71,16 @@ static int join(struct moment_reader *reader, struct error *error)
     if (moment == NULL) {
         if (replica->position.revision < reader->min_revision ||
             strcmp(replica->position.history, reader->history) != 0) {
-            db_snapshot_unref(snapshot);
+            db_image_unref(image);
             return error_set(error, ERROR_UNAVAILABLE, "This node's copy of the database lags");
         }
         moment = make_room(reader->moments, now_us);
         if (moment == NULL) {
-            db_snapshot_unref(snapshot);
+            db_image_unref(image);
             return error_set(error, ERROR_BUSY, "Too many watchers read all records");
         }
         *moment = (struct moment){
-            .snapshot = snapshot, .revision = replica->position.revision, .taken_us = now_us};
+            .image = image, .revision = replica->position.revision, .taken_us = now_us};
         memcpy(moment->history, replica->position.history, sizeof moment->history);
     }
     moment->n_readers++;
@@ -109,7 +109,7 @@ bool moments_expire(struct moments *moments, uint64_t before_us)
         if (moments->slots[i].used_us < before_us) {
             end_moment(&moments->slots[i]);
         }
-        has_any = has_any || moments->slots[i].snapshot != NULL;
+        has_any = has_any || moments->slots[i].image != NULL;
     }
     return has_any;
 }
@@ -138,7 +138,7 @@ static void on_page_made(struct store_request *request)
 {
     struct moment_reader *reader = request->data;
 
-    db_snapshot_unref(request->snapshot);
+    db_image_unref(request->image);
     arena_close(&request->arena);
     reader->error = request->error;
     if (reader->error.code == ERROR_NONE) {
@@ -171,7 +171,7 @@ static int read_here(struct moment_reader *reader, struct error *error)
     request->run = make_page;
     request->done = on_page_made;
     request->deadline_us = moment->used_us + PAGE_TIMEOUT_US;
-    request->snapshot = db_snapshot_ref(moment->snapshot);
+    request->image = db_image_ref(moment->image);
     store_submit(reader->moments->api->store, request);
     return ERROR_NONE;
 }

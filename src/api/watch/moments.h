@@ -1,6 +1,6 @@
 /* moments.h - all records of one moment, as lines of a watch, page by page.
  *
- * A moment is a snapshot of the replica. It keeps old pages of the database in memory, so there are
+ * A moment is an image of the replica. It keeps old pages of the database in memory, so there are
  * only a few, and readers share them. A member without a fresh replica reads one of the leader:
  *
  *     GET /internal/cluster/records?history=H&min=REVISION&kinds=BITS&project=&network=
@@ -25,7 +25,7 @@
 struct moments {
     struct api *api;
     struct moment {
-        struct db_snapshot *snapshot; /* NULL: the slot is free. */
+        struct db_image *image; /* NULL: the slot is free. */
         int64_t revision;
         char history[STORE_HISTORY_SIZE];
         unsigned n_readers;

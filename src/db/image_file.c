@@ -1,13 +1,13 @@
-#include "db/snapshot_file.h"
+#include "db/image_file.h"
 
 #include <pthread.h>
 #include <string.h>
 
-#define NAME "lbstate-snapshot"
+#define NAME "lbstate-image"
 
 struct file {
     sqlite3_file base;
-    const struct db_snapshot *snapshot; /* NULL while the connection is opened: an empty file. */
+    const struct db_image *image; /* NULL while the connection is opened: an empty file. */
 };
 
 static int close_file(sqlite3_file *base)
@@ -19,19 +19,19 @@ static int close_file(sqlite3_file *base)
 /* SQLite reads from one page at a time, except for the header of a file with smaller pages. */
 static int read_file(sqlite3_file *base, void *buffer, int size, sqlite3_int64 offset)
 {
-    const struct db_snapshot *snapshot = ((struct file *)base)->snapshot;
-    size_t page_size = snapshot == NULL ? 1 : db_snapshot_page_size(snapshot);
+    const struct db_image *image = ((struct file *)base)->image;
+    size_t page_size = image == NULL ? 1 : db_image_page_size(image);
     size_t start = (size_t)offset % page_size;
     const char *page;
 
-    if (snapshot == NULL || (size_t)offset + (size_t)size > db_snapshot_size(snapshot)) {
+    if (image == NULL || (size_t)offset + (size_t)size > db_image_size(image)) {
         memset(buffer, 0, (size_t)size);
         return SQLITE_IOERR_SHORT_READ;
     }
     if (start + (size_t)size > page_size) {
         return SQLITE_IOERR_READ;
     }
-    page = db_snapshot_page(snapshot, (size_t)offset / page_size + 1);
+    page = db_image_page(image, (size_t)offset / page_size + 1);
     if (page == NULL) {
         memset(buffer, 0, (size_t)size);
     } else {
@@ -65,13 +65,13 @@ static int sync_file(sqlite3_file *base, int flags)
 
 static int get_size(sqlite3_file *base, sqlite3_int64 *ret_size)
 {
-    const struct db_snapshot *snapshot = ((struct file *)base)->snapshot;
+    const struct db_image *image = ((struct file *)base)->image;
 
-    *ret_size = snapshot == NULL ? 0 : (sqlite3_int64)db_snapshot_size(snapshot);
+    *ret_size = image == NULL ? 0 : (sqlite3_int64)db_image_size(image);
     return SQLITE_OK;
 }
 
-/* Locks do nothing, because a snapshot never changes. */
+/* Locks do nothing, because an image never changes. */
 static int lock_file(sqlite3_file *base, int lock)
 {
     (void)base;
@@ -109,14 +109,14 @@ static int get_characteristics(sqlite3_file *base)
 /* Returns a page in place. NULL: SQLite must call read_file(). */
 static int fetch(sqlite3_file *base, sqlite3_int64 offset, int size, void **ret_data)
 {
-    const struct db_snapshot *snapshot = ((struct file *)base)->snapshot;
-    size_t page_size = snapshot == NULL ? 0 : db_snapshot_page_size(snapshot);
+    const struct db_image *image = ((struct file *)base)->image;
+    size_t page_size = image == NULL ? 0 : db_image_page_size(image);
 
     *ret_data = NULL;
     if ((size_t)size == page_size && (size_t)offset % page_size == 0 &&
-        (size_t)offset + page_size <= db_snapshot_size(snapshot)) {
+        (size_t)offset + page_size <= db_image_size(image)) {
         /* SQLite doesn't write to pages that it reads in place. */
-        *ret_data = (void *)(uintptr_t)db_snapshot_page(snapshot, (size_t)offset / page_size + 1);
+        *ret_data = (void *)(uintptr_t)db_image_page(image, (size_t)offset / page_size + 1);
     }
     return SQLITE_OK;
 }
@@ -251,24 +251,24 @@ static int register_vfs(void)
     return rv;
 }
 
-void snapshot_file_set(sqlite3 *db, const struct db_snapshot *snapshot)
+void image_file_set(sqlite3 *db, const struct db_image *image)
 {
     struct file *file = NULL;
 
     sqlite3_file_control(db, "main", SQLITE_FCNTL_FILE_POINTER, &file);
-    file->snapshot = snapshot;
+    file->image = image;
 }
 
-int snapshot_file_open(const struct db_snapshot *snapshot, sqlite3 **ret_db)
+int image_file_open(const struct db_image *image, sqlite3 **ret_db)
 {
     int rv = register_vfs();
 
     *ret_db = NULL;
     if (rv == SQLITE_OK) {
-        rv = sqlite3_open_v2("snapshot", ret_db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NAME);
+        rv = sqlite3_open_v2("image", ret_db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NAME);
     }
     if (rv == SQLITE_OK) {
-        snapshot_file_set(*ret_db, snapshot);
+        image_file_set(*ret_db, image);
         sqlite3_extended_result_codes(*ret_db, 1);
         /* With mmap_size above 0, SQLite reads pages in place. */
         rv = sqlite3_exec(*ret_db,
