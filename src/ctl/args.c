@@ -358,10 +358,10 @@ static int parse_options(int argc, char **argv, struct arguments *arguments,
     return LBSTATE_OK;
 }
 
-int arguments_parse(int argc, char **argv, struct arguments *ret_arguments,
+int arguments_parse(const struct verb *root, int argc, char **argv, struct arguments *ret_arguments,
                     struct lbstate_error *error)
 {
-    struct arguments arguments = {.verbs = {&verb_root}, .n_verbs = 1, .verb = &verb_root};
+    struct arguments arguments = {.verbs = {root}, .n_verbs = 1, .verb = root};
     const struct verb *verb;
     int rv;
 

@@ -54,9 +54,9 @@ struct arguments {
     size_t n_words;
 };
 
-/* Parses ARGV, whose order changes, and which must outlive the result. With --help, or if a verb is
- * missing, the rest isn't checked. All errors are LBSTATE_INVALID. */
-int arguments_parse(int argc, char **argv, struct arguments *ret_arguments,
+/* Parses ARGV by the verbs below ROOT. The order of ARGV changes, and it must outlive the result.
+ * With --help, or if a verb is missing, the rest isn't checked. All errors are LBSTATE_INVALID. */
+int arguments_parse(const struct verb *root, int argc, char **argv, struct arguments *ret_arguments,
                     struct lbstate_error *error);
 
 /* Returns the word at index I; NULL if there are fewer. */

@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-FOLDERS = ["api", "cluster", "node", "records", "store", "traffic"]
+FOLDERS = ["api", "cluster", "ctl", "db", "node", "records", "store", "traffic"]
 
 
 def read_calls(objects):

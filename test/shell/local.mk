@@ -16,7 +16,7 @@ $(bench_traffic_log): bench/backend$(EXEEXT) bench/connect$(EXEEXT)
 dist_check_SCRIPTS += test/shell/circles.py
 SOURCE_TESTS += test/shell/circles.py
 circles_log = test/shell/circles.py.log
-$(circles_log): lbstated$(EXEEXT) lbtrafficd$(EXEEXT)
+$(circles_log): lbctl$(EXEEXT) lbstated$(EXEEXT) lbtrafficd$(EXEEXT)
 # contrib/check runs it, so that `make check` needs no linters.
 dist_check_SCRIPTS += test/shell/lint.sh
 test/shell/completion.log: lbctl$(EXEEXT)

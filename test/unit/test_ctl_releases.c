@@ -48,7 +48,8 @@ static const struct arguments *parse(const char *line, struct lbstate_error *err
         argv[argc++] = word;
     }
     argv[argc] = NULL;
-    return arguments_parse(argc, argv, &arguments, error) == LBSTATE_OK ? &arguments : NULL;
+    return arguments_parse(&verb_root, argc, argv, &arguments, error) == LBSTATE_OK ? &arguments
+                                                                                    : NULL;
 }
 
 static void append(char line[LINE_SIZE], const char *word, size_t size)

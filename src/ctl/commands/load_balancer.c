@@ -30,18 +30,6 @@ static const char edit_notes[] =
     "###\n"
     "### listen_address and location can't be changed.\n";
 
-int load_balancer_path(struct ctl *ctl, char **ret_path, struct lbstate_error *error)
-{
-    return lbstate_path(ret_path, error, "1.0", "networks", ctl->arguments->words[0],
-                        "load-balancers", ctl->arguments->words[1], NULL);
-}
-
-int load_balancer_path_v2(struct ctl *ctl, char **ret_path, struct lbstate_error *error)
-{
-    return lbstate_path(ret_path, error, "2.0", "networks", ctl->arguments->words[0],
-                        "load-balancers", ctl->arguments->words[1], NULL);
-}
-
 static void write_address(struct buffer *out, const json_t *lb)
 {
     buffer_append_string(out, member_text(lb, "listen_address"));

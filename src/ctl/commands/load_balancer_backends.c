@@ -9,6 +9,18 @@
 
 #define WEIGHT_MAX 1000
 
+int load_balancer_path(struct ctl *ctl, char **ret_path, struct lbstate_error *error)
+{
+    return lbstate_path(ret_path, error, "1.0", "networks", ctl->arguments->words[0],
+                        "load-balancers", ctl->arguments->words[1], NULL);
+}
+
+int load_balancer_path_v2(struct ctl *ctl, char **ret_path, struct lbstate_error *error)
+{
+    return lbstate_path(ret_path, error, "2.0", "networks", ctl->arguments->words[0],
+                        "load-balancers", ctl->arguments->words[1], NULL);
+}
+
 static int add_to_port(json_t *port, const json_t *backend, struct lbstate_error *error)
 {
     json_t *names = record_part_list(port, "target_backend");

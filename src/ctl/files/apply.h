@@ -50,10 +50,6 @@ int apply_read(struct apply *apply, const char *file, struct lbstate_error *erro
  * project must not adopt that, because no other set could apply it then. */
 bool apply_is_of_other_project(const struct apply *apply, const struct step *step);
 
-/* apply_plan.c: lets the daemon check the steps, adds those that prune, and finds an order in which
- * it accepts them. */
-int apply_plan(struct apply *apply, struct lbstate_error *error);
-
 /* Takes STEP, also if it fails. */
 int apply_add_step(struct apply *apply, struct step *step, struct lbstate_error *error);
 
@@ -65,6 +61,10 @@ const char *apply_key(struct buffer *key, enum file_kind_id kind, const char *pr
  * *RET_IS_NEW is false. */
 int apply_claim(struct apply *apply, const struct step *step, bool *ret_is_new,
                 struct lbstate_error *error);
+
+/* apply_plan.c: lets the daemon check the steps, adds those that prune, and finds an order in which
+ * it accepts them. */
+int apply_plan(struct apply *apply, struct lbstate_error *error);
 
 /* apply_prune.c: LBSTATE_INVALID if the daemon refuses the name of the set. */
 int apply_check_set(struct apply *apply, struct lbstate_error *error);

@@ -15,6 +15,74 @@
     "For an export, a preseed or the output of Incus, use `lbctl import`. "                        \
     "`lbctl export --format yaml` writes a file for apply"
 
+int apply_add_step(struct apply *apply, struct step *step, struct lbstate_error *error)
+{
+    if (apply->n_steps == APPLY_RECORDS_MAX) {
+        step_close(step);
+        return client_fail(error, LBSTATE_REFUSED, "There are more than %d records",
+                           APPLY_RECORDS_MAX);
+    }
+    if (apply_note_advice(step, error) != LBSTATE_OK ||
+        step_pack(step, &apply->spool, error) != LBSTATE_OK) {
+        step_close(step);
+        return (int)error->code;
+    }
+    if (apply->n_steps == apply->capacity) {
+        size_t capacity = 2 * apply->capacity + 16;
+        struct step *steps = reallocarray(apply->steps, capacity, sizeof *steps);
+
+        if (steps == NULL) {
+            step_close(step);
+            return client_no_memory(error);
+        }
+        apply->steps = steps;
+        apply->capacity = capacity;
+    }
+    apply->steps[apply->n_steps++] = *step;
+    return LBSTATE_OK;
+}
+
+const char *apply_key(struct buffer *key, enum file_kind_id kind, const char *project,
+                      const char *network, const char *name)
+{
+    const struct step step = {
+        .kind = kind, .project = (char *)project, .network = (char *)network, .name = (char *)name};
+
+    buffer_reset(key);
+    step_describe(&step, key);
+    return buffer_string(key);
+}
+
+int apply_claim(struct apply *apply, const struct step *step, bool *ret_is_new,
+                struct lbstate_error *error)
+{
+    struct buffer place = {0};
+    struct buffer key = {0};
+    const json_t *other = NULL;
+    int rv = LBSTATE_OK;
+
+    buffer_printf(&place, "%s:%zu", step->input.file, step->input.line);
+    if (apply_key(&key, step->kind, step_project(step), step->network, step->name) == NULL ||
+        buffer_string(&place) == NULL) {
+        rv = client_no_memory(error);
+    } else {
+        other = json_object_get(apply->places, key.data);
+    }
+    if (other != NULL) {
+        rv = apply_fault_in(apply, &step->input, "", error, "%s is also %s%s", key.data,
+                            json_is_string(other) ? "at " : "to be pruned",
+                            json_is_string(other) ? json_string_value(other) : "");
+    } else if (rv == LBSTATE_OK &&
+               json_object_set_new_nocheck(apply->places, key.data,
+                                           json_string_nocheck(place.data)) != 0) {
+        rv = client_no_memory(error);
+    }
+    *ret_is_new = other == NULL;
+    buffer_close(&place);
+    buffer_close(&key);
+    return rv;
+}
+
 /* Reports a missing or unknown kind. */
 static int refuse_kind(struct apply *apply, const struct input *input, struct lbstate_error *error)
 {

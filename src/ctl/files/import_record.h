@@ -77,9 +77,6 @@ int import_walk(struct import_walk *walk, struct import_file *files, size_t n_fi
 void import_file_close(struct import_file *file);
 void import_record_close(struct import_record *record);
 
-/* Returns MESSAGE without its beginning "FILE:LINE: ", and sets *RET_LINE; 0 if it has none. */
-const char *import_split_message(const char *message, const char *file, size_t *ret_line);
-
 /* -- For the two readers of files ------------------------------------------ */
 
 /* Walks over walk->file, which has JSON or YAML (import_read.c) or a dump (import_dump.c). */

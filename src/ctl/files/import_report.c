@@ -5,6 +5,7 @@
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* The interval between updates of the progress line. */
@@ -332,4 +333,17 @@ int import_report_conclude(struct import_report *report, struct lbstate_error *e
     return n_failed == 0 ? LBSTATE_OK
                          : client_fail(error, LBSTATE_REFUSED, "%zu of %zu records failed",
                                        n_failed, n_total);
+}
+
+const char *import_split_message(const char *message, const char *file, size_t *ret_line)
+{
+    const size_t size = strlen(file);
+    char *end;
+
+    *ret_line = 0;
+    if (strncmp(message, file, size) != 0 || message[size] != ':') {
+        return message;
+    }
+    *ret_line = strtoul(message + size + 1, &end, 10);
+    return end + strspn(end, ": ");
 }

@@ -67,4 +67,7 @@ int import_report_success(struct import_report *report, const struct step *step,
  * have failed. */
 int import_report_conclude(struct import_report *report, struct lbstate_error *error);
 
+/* Returns MESSAGE without its beginning "FILE:LINE: ", and sets *RET_LINE; 0 if it has none. */
+const char *import_split_message(const char *message, const char *file, size_t *ret_line);
+
 #endif

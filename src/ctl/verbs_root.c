@@ -1,0 +1,142 @@
+/* The first level of the table of verbs. */
+#include "ctl/files/apply_notes.h"
+#include "ctl/files/transfer_notes.h"
+#include "ctl/verbs.h"
+
+static const struct verb root_verbs[] = {
+    {.name = "apply",
+     .summary = "Make the records match files",
+     .run = verb_apply_files,
+     .words = "FILE|DIRECTORY|-...",
+     .n_words_min = 1,
+     .n_words_max = SIZE_MAX,
+     .options = OPTION_BIT(OPTION_DRY_RUN) | OPTION_BIT(OPTION_SET) | OPTION_BIT(OPTION_PRUNE) |
+                OPTION_BIT(OPTION_ADOPT),
+     .notes = NOTES_OF_APPLY,
+     .example = "lbctl export --format yaml web.yaml\n"
+                "lbctl apply web.yaml"},
+    {.name = "cluster",
+     .summary = "Manage the members of the cluster",
+     .verbs = verbs_cluster,
+     .no_project = true},
+    {.name = "config",
+     .summary = "Manage the settings of the server",
+     .verbs = verbs_config,
+     .no_project = true},
+    {.name = "diff",
+     .summary = "Show what apply would change, field by field",
+     .run = verb_diff_files,
+     .words = "FILE|DIRECTORY|-...",
+     .n_words_min = 1,
+     .n_words_max = SIZE_MAX,
+     .options = OPTION_BIT(OPTION_SET) | OPTION_BIT(OPTION_PRUNE) | OPTION_BIT(OPTION_ADOPT),
+     .notes = NOTES_OF_DIFF,
+     .example = "lbctl export --format yaml web.yaml\n"
+                "lbctl diff web.yaml"},
+    {.name = "export",
+     .summary = "Save all records to a file",
+     .run = verb_export_records,
+     .no_project = true,
+     .words = "[FILE]",
+     .n_words_max = 1,
+     .options = OPTION_BIT(OPTION_LOCAL),
+     .notes = NOTES_OF_EXPORT,
+     .example = "lbctl export backup.json"},
+    {.name = "forward",
+     .alias = "fwd",
+     .summary = "Manage forwards",
+     .verbs = verbs_forward,
+     .example = "lbctl forward list ovn0"},
+    {.name = HELP_VERB, .summary = "Show help for a command, as COMMAND --help"},
+    {.name = "import",
+     .summary = "Create records from files",
+     .run = verb_import_files,
+     .words = "FILE...|-",
+     .n_words_min = 1,
+     .n_words_max = SIZE_MAX,
+     .options = OPTION_BIT(OPTION_UPDATE) | OPTION_BIT(OPTION_CONNECTIONS) |
+                OPTION_BIT(OPTION_INCUS_DUMP) | OPTION_BIT(OPTION_DRY_RUN),
+     .notes = NOTES_OF_IMPORT,
+     .example = "lbctl import --dry-run backup.json"},
+    {.name = "load-balancer",
+     .alias = "lb",
+     .summary = "Manage load balancers",
+     .verbs = verbs_load_balancer},
+    {.name = "network", .alias = "net", .summary = "Manage networks", .verbs = verbs_network},
+    {.name = "project", .summary = "Manage projects", .verbs = verbs_project, .no_project = true},
+    {.name = "query",
+     .summary = "Send a request to the daemon and print the answer as JSON",
+     .run = verb_query_send,
+     .no_project = true,
+     .words = "PATH",
+     .n_words_min = 1,
+     .n_words_max = 1,
+     .options = OPTION_BIT(OPTION_REQUEST) | OPTION_BIT(OPTION_DATA) |
+                OPTION_BIT(OPTION_DATA_FILE) | OPTION_BIT(OPTION_RAW) | OPTION_BIT(OPTION_WAIT),
+     .notes =
+         "An example of PATH is /1.0/networks?recursion=1&project=web. With --raw the exit code\n"
+         "is 0 also if the answer is an error.",
+     .example = "lbctl query \"/1.0/networks?recursion=1\""},
+    {.name = "sql",
+     .summary = "Run SQL in the daemon's database",
+     .run = verb_sql_run,
+     .no_project = true,
+     .words = "QUERY|-|.dump|.schema|.tables",
+     .n_words_min = 1,
+     .n_words_max = 1,
+     .notes =
+         ".dump prints the whole database as SQL, .schema its schema, .tables the names of its\n"
+         "tables.\n"
+         "\n"
+         "QUERY (-: standard input) is one or more statements, of which all are run or none.\n"
+         "Statements that write bypass all checks of records: use them for repairs only. The\n"
+         "daemon logs them with your user name.",
+     .example = "lbctl sql \"SELECT name FROM projects\""},
+    {.name = "status",
+     .summary = "Show problems, members, holders of addresses and failed backends",
+     .run = verb_status_show,
+     .options = OPTION_BIT(OPTION_CHECK),
+     .no_project = true,
+     .words = "",
+     .notes = "Long lists are shortened; --format json has up to 100 items of each. If no leader\n"
+              "answers within 0.7 s, or within --timeout, it shows this member's own view.",
+     .example = "lbctl status --check"},
+    {.name = "version",
+     .summary = "Show the versions of lbctl and of the daemon",
+     .run = verb_version_show,
+     .no_project = true,
+     .words = "",
+     .example = "lbctl version"},
+    {.name = "watch",
+     .summary = "Print each change of the records as it happens",
+     .run = verb_watch_follow,
+     .words = "",
+     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_KIND) |
+                OPTION_BIT(OPTION_NETWORK) | OPTION_BIT(OPTION_SINCE) | OPTION_BIT(OPTION_HISTORY),
+     .notes =
+         "Prints the revision, type, kind, name and description of each change, until it is\n"
+         "interrupted. --format json prints the lines of /2.0/watch, with whole records.\n"
+         "\n"
+         "After a lost connection it goes on where it was. If the daemon no longer has the\n"
+         "changes, it prints a reset and all records. --timeout is the silence after which it\n"
+         "connects again (default: 5).",
+     .example = "lbctl watch --since 0 | head -n 3"},
+    {.name = NULL},
+};
+
+const struct verb verb_root = {
+    .name = "lbctl",
+    .summary = "Manages the load balancers of lbstated",
+    .verbs = root_verbs,
+    .options = OPTION_BIT(OPTION_VERSION),
+    .notes = "Exit codes:\n"
+             "  0  success\n"
+             "  1  the daemon refused the request, or a file or a record in it is invalid\n"
+             "  2  wrong usage; nothing was sent\n"
+             "  3  the daemon can't be reached; this request, and any that would have\n"
+             "     followed, wasn't carried out\n"
+             "  4  no answer in time, or the outcome is unknown; check the records before you\n"
+             "     repeat the command\n"
+             "  5  only diff: the records differ from the files",
+    .example = "lbctl help load-balancer create",
+};
