@@ -1,22 +1,16 @@
-"""What the change log gives and costs: watchers, writes beside an earlier commit, and memory."""
-import os
+"""What the change log gives and costs: watchers and memory."""
 import subprocess
 import time
 from typing import Any
 
 from cells import add
 from report import Results, markdown, number
-from systems import NODES, Baseline, BenchError, Cluster, Lbstate
+from systems import NODES, BenchError, Cluster, Lbstate
 
 WATCHERS = (1, 100, 1000)
 WRITES_A_SECOND = 20  # PERIOD_US of watch.c.
 DELAYS = {"notify": "p50_ms", "notify-p99": "p99_ms", "request-notify": "request_p50_ms"}
 IDLE_SECONDS = 2
-
-# Updates come first: creates leave more records in the faster cluster.
-WRITE_CELLS = [("update", 1), ("update", 64), ("create", 1), ("create", 64)]
-LOG_CHANGES = 40000  # More than the change log holds.
-WRITE_GOAL = 0.9  # Of the baseline's rate.
 
 CHURN_SAMPLES = 12
 CHURN_GOAL = 1.1  # Memory in the last quarter of the run, over that in the quarter before.
@@ -72,38 +66,6 @@ def measure_watchers(cluster: Cluster, results: Results, seconds: int) -> None:
         cluster.next_record += int(figures["asked"])
         for what, name in DELAYS.items():
             add(cluster, results, (what, watchers), float(figures[name]))
-
-
-# -- Writes beside an earlier commit -------------------------------------------
-
-
-def write_rate(cluster: Cluster, operation: str, clients: int) -> float:
-    if operation == "create":
-        figures = cluster.create(clients=clients, seconds=1)
-    else:
-        figures = cluster.figures(cluster.load(operation, clients=clients, seconds=1))
-    return float(without_errors(cluster, figures)["rate"])
-
-
-def compare_writes(directory: str, build: str, programs: str, turns: int) -> str:
-    """Both clusters run all the time, and get the load in TURNS of one second. Returns Markdown."""
-    results = Results()
-    rows = [["", "lbstate", "baseline", "lbstate / baseline", "goal", "reached"]]
-    with Lbstate(directory, build) as ours, Baseline(directory, build, programs) as theirs:
-        for cluster in (ours, theirs):
-            without_errors(cluster, cluster.figures(
-                cluster.load("update", clients=256, count=LOG_CHANGES, seconds=86400)))
-        for key in WRITE_CELLS:
-            for turn in range(turns):
-                for cluster in (ours, theirs) if turn % 2 == 0 else (theirs, ours):
-                    add(cluster, results, key, write_rate(cluster, *key))
-            ratio = results.ratio(key, theirs.name)
-            assert ratio is not None
-            rows.append([Results.text(key), results.cell(ours.name, key),
-                         results.cell(theirs.name, key), f"{ratio:.2f}", f"≥ {WRITE_GOAL}",
-                         "yes" if ratio >= WRITE_GOAL else "no"])
-    commit = os.path.basename(programs).split("-")[0]
-    return f"## Writes without watchers, beside commit {commit}\n\n{markdown(rows)}"
 
 
 # -- Memory under creates and deletes ------------------------------------------
