@@ -94,6 +94,31 @@ static void a_plain_service_has_few_elements(void **state)
     assert_int_equal(elements_count(&elements), 0);
 }
 
+static bool is_unchecked(bool is_held)
+{
+    bool is_found = false;
+
+    nat_elements(&service, is_held, &elements);
+    for (size_t i = 0; i < elements_count(&elements); i++) {
+        is_found |= elements_at(&elements, i)->set == SET_UNCHECKED;
+    }
+    return is_found;
+}
+
+static void targets_are_traced_unless_checks_judge_them(void **state)
+{
+    (void)state;
+    make_service(3);
+    assert_false(is_unchecked(true));
+    service.source = SOURCE_CLIENT;
+    assert_true(is_unchecked(true));
+    service.source = SOURCE_NODE;
+    assert_false(is_unchecked(true));
+    service.n_checks = 0;
+    assert_true(is_unchecked(true));
+    assert_false(is_unchecked(false));
+}
+
 static void a_range_is_split_into_intervals(void **state)
 {
     static const uint16_t cases[][4] = {
@@ -499,6 +524,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_plain_service_has_few_elements),
+        cmocka_unit_test(targets_are_traced_unless_checks_judge_them),
         cmocka_unit_test(a_range_is_split_into_intervals),
         cmocka_unit_test(weights_become_slots),
         cmocka_unit_test(the_slots_of_a_service_are_limited),

@@ -114,4 +114,11 @@ static inline bool service_target_has_failed(const struct service *service,
     return service->n_checks > 0 && service->checks[target->check].status == CHECK_OFFLINE;
 }
 
+/* True: health checks take a target out that fails its clients. They can't if the traffic has a source
+ * that they can't have. */
+static inline bool service_trusts_checks(const struct service *service)
+{
+    return service->n_checks > 0 && service->source != SOURCE_CLIENT;
+}
+
 #endif

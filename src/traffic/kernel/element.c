@@ -51,6 +51,7 @@ const struct set_layout set_layouts[SET_ID_MAX] = {
                         "type ~ . ~; counter;",
                         {FIELD_ADDRESS, FIELD_TARGET},
                         {FIELD_NONE}},
+    [SET_UNCHECKED] = {"unchecked", "type ~;", {FIELD_ADDRESS}, {FIELD_NONE}},
     [SET_PARENTS] = {"parents", "type ~ : ifname;", {FIELD_ADDRESS}, {FIELD_PARENT}},
 };
 

@@ -24,7 +24,8 @@ enum set_id {
     SET_HAIRPINS,   /* Clients that are their own target, and so can't keep their address. */
     SET_SENT_PORTS, /* These two have all targets, and exist for their counters (nat_counter()). */
     SET_SENT_HOSTS,
-    SET_PARENTS, /* No rule uses it. It tells the next run on which interface to answer. */
+    SET_UNCHECKED, /* Held addresses without service_trusts_checks(), for trace.h. */
+    SET_PARENTS,   /* No rule uses it. It tells the next run on which interface to answer. */
     SET_ID_MAX
 };
 

@@ -124,6 +124,9 @@ void nat_elements(const struct service *service, bool is_held, struct elements *
     } else if (service->has_own_target) {
         add_address(service, SET_VISITORS, NULL, out);
     }
+    if (is_held && !service_trusts_checks(service)) {
+        add_address(service, SET_UNCHECKED, NULL, out);
+    }
     if (is_held && service->parent[0] != '\0') {
         struct ip name = {0};
 

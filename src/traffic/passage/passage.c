@@ -371,8 +371,7 @@ static void tell_of_refusal(const struct passage *passage, const struct service 
     }
 }
 
-/* TRACES are sorted, and have one port. Health checks take a failing target out by themselves,
- * unless they can't have the source of the traffic. Without an arrival the sources are forged. */
+/* TRACES are sorted, and have one port. Without an arrival the sources are forged. */
 static void add_target_samples(struct passage *passage, struct passage_site *entry, size_t lane,
                                const struct trace *traces, size_t n)
 {
@@ -395,8 +394,7 @@ static void add_target_samples(struct passage *passage, struct passage_site *ent
             stages == (1U << TRACE_PASSED | 1U << TRACE_REFUSED)) {
             tell_of_refusal(passage, service, lane, key);
         }
-        if (key->target.family == 0 ||
-            (service->n_checks > 0 && service->source != SOURCE_CLIENT) ||
+        if (key->target.family == 0 || service_trusts_checks(service) ||
             (!is_single && !known_ports_update(&entry->known_ports, key, stages))) {
             continue;
         }

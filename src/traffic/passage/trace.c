@@ -94,20 +94,32 @@ struct reader {
     size_t n_elements;
 };
 
-/* nft 1.0.6 knows the type of a flow's port only behind tests of the family and the protocol. It
+/* Writes a rule for the flows of PROTOCOL whose listen address is in SET.
+ *
+ * nft 1.0.6 knows the type of a flow's port only behind tests of the family and the protocol. It
  * doesn't list `meta nfproto`, and so couldn't load its own listing. */
+static void write_rule(struct buffer *text, const char *stage, const struct family *family,
+                       const char *protocol, const char *set, bool names_target)
+{
+    const char *ip = family->protocol;
+
+    buffer_printf(text,
+                  "    %s version %d ct protocol %s ct original %s daddr @%s_%s update @trace_%s_%s"
+                  " { ct original %s daddr . ct protocol . ct original proto-dst . ct %s %s %s }"
+                  " accept\n",
+                  ip, family->number, protocol, ip, set, ip, stage, ip, ip,
+                  names_target ? "reply" : "original", ip, names_target ? "saddr" : "daddr");
+}
+
+/* The kernel's time for listing a set grows with the square of its size. So the TCP targets that health
+ * checks judge share one element, which has the listen address in the place of the target. */
 static void write_stage(struct buffer *text, const char *stage)
 {
     buffer_printf(text, "chain trace_%s {\n", stage);
-    for (size_t i = 0; i < 2 * N_FAMILIES; i++) {
-        const char *ip = families[i / 2].protocol;
-
-        buffer_printf(text,
-                      "    %s version %d ct protocol %s ct original %s daddr @held_%s update"
-                      " @trace_%s_%s { ct original %s daddr . ct protocol . ct original proto-dst"
-                      " . ct reply %s saddr } accept\n",
-                      ip, families[i / 2].number, i % 2 == 0 ? "tcp" : "udp", ip, ip, stage, ip, ip,
-                      ip);
+    for (size_t i = 0; i < N_FAMILIES; i++) {
+        write_rule(text, stage, &families[i], "tcp", "unchecked", true);
+        write_rule(text, stage, &families[i], "tcp", "held", false);
+        write_rule(text, stage, &families[i], "udp", "held", true);
     }
     buffer_append_string(text, "}\n");
 }
@@ -161,8 +173,11 @@ static void read_elements(void *data, const struct nlmsghdr *message)
             memcpy(trace.address.bytes, bytes, size);
             trace.protocol = bytes[size];
             trace.port = (uint16_t)(bytes[size + 4] << 8 | bytes[size + 5]);
-            trace.target.family = target_size == 0 ? 0 : trace.address.family;
-            memcpy(trace.target.bytes, bytes + size + 8, target_size);
+            trace.target = (struct ip){0};
+            if (target_size > 0 && memcmp(bytes + size + 8, bytes, size) != 0) {
+                trace.target.family = trace.address.family;
+                memcpy(trace.target.bytes, bytes + size + 8, size);
+            }
             buffer_append(reader->traces, &trace, sizeof(trace));
         }
     }

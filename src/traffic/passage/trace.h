@@ -26,7 +26,7 @@ enum trace_stage {
 
 struct trace {
     struct ip address;
-    struct ip target; /* From TRACE_PASSED on; else zero. */
+    struct ip target; /* Zero before TRACE_PASSED, and for TCP if service_trusts_checks(). */
     uint16_t port;
     uint8_t protocol;
     uint8_t stage;
