@@ -12,11 +12,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Readings take at most a twentieth of a core, as long as the traces last. */
+/* Readings take at most a fiftieth of a core, as long as the traces last. */
 #define PAUSE_MS     1000
 #define PAUSE_MIN_MS 250 /* While somebody waits for a verdict. */
 #define PAUSE_MAX_MS 5000
-#define PAUSE_FACTOR 20
+#define PAUSE_FACTOR 50
 
 /* Sites are examined in slices, so that the loop stays free for the link. */
 #define SLICE_US       4000

@@ -14,6 +14,9 @@
 
 #define SET_SIZE 65536
 
+/* The kernel passes over a whole set to free its expired elements, by default once a second. */
+#define COLLECTION_MS (TRACE_MEMORY_MS / 2)
+
 static const char *const stage_names[TRACE_STAGES] = {"arrived",  "astray",    "unrouted", "passed",
                                                       "answered", "delivered", "refused"};
 
@@ -138,8 +141,9 @@ void trace_write_rules(struct buffer *text)
             if (stage >= TRACE_PASSED) {
                 buffer_printf(text, " . %s_addr", families[i].name);
             }
-            buffer_printf(text, "; flags dynamic, timeout; timeout %dms; size %d; }\n",
-                          TRACE_MEMORY_MS, SET_SIZE);
+            buffer_printf(text,
+                          "; flags dynamic, timeout; timeout %dms; gc-interval %dms; size %d; }\n",
+                          TRACE_MEMORY_MS, COLLECTION_MS, SET_SIZE);
         }
         if (stage >= TRACE_PASSED) {
             write_stage(text, stage_names[stage]);
