@@ -12,7 +12,7 @@ from traffic import CHANGE_PERIOD, MANY, LoneNode
 
 TOLERANCE = 0.1
 RATE_TURNS = 4  # For each turn of the options: the spread of a second is larger than TOLERANCE.
-CHANGES = 200
+CHANGES = 1000
 
 Side = TypeVar("Side")
 
@@ -94,6 +94,6 @@ def measure(directory: str, build: str, programs: str, turns: int) -> str:
     with new_lab(directory, build) as ours, new_lab(directory, str(baseline)) as theirs:
         rows += compare_clusters([start_cluster(ours), start_cluster(theirs)], RATE_TURNS * turns)
     with new_lab(directory, build) as ours, new_lab(directory, str(baseline)) as theirs:
-        rows += compare_starts([LoneNode(ours), LoneNode(theirs)], turns)
+        rows += compare_starts([LoneNode(ours), LoneNode(theirs)], RATE_TURNS * turns)
     commit = os.path.basename(programs).split("-")[0]
     return f"## Traffic beside commit {commit}\n\n{markdown(rows)}"
