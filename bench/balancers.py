@@ -144,8 +144,10 @@ class Balancer(Lan):
         return next((node for node in self.nodes if node.mac in neighbour), None)
 
     def forget_neighbours(self) -> None:
+        """ip gives up if health checks make a new entry in each of its ten rounds."""
         for host in (self.client, self.server):
-            host.ip("neighbour flush dev eth0")
+            wait_for("an empty table of neighbours", lambda: host.attempt(
+                "ip", "neighbour", "flush", "dev", "eth0").returncode == 0)
 
 
 class Keepalived(Balancer):
