@@ -163,7 +163,7 @@ class Results:
             return text, ""
         return text, "yes" if (reached >= limit if is_rate else reached <= limit) else "no"
 
-    def keys(self):
+    def keys(self) -> list[Key]:
         order = [*OPERATIONS, *COSTS]
         return sorted(self.values, key=lambda key: (order.index(key[0]), key[1]))
 
