@@ -30,7 +30,7 @@ export LC_ALL
     done
     list api_sources src/api/*.[ch] src/api/*/*.[ch]
     list traffic_sources src/traffic/*.[ch] src/traffic/*/*.[ch]
-    list ctl_sources src/ctl/*.[ch] $(ls src/ctl/*/*.[ch] | grep -v '\.mapper\.h$')
+    list ctl_sources src/ctl/*.[ch] src/ctl/*/*.[ch]
     list base_sources $(ls src/base/*.[ch] | grep -v /llhttp_)
     list client_sources $(ls src/client/*.[ch] | grep -v '\.mapper\.c$')
     list entity_headers $(ls src/entity/*.h | grep -v '\.mapper\.h$')

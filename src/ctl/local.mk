@@ -4,7 +4,7 @@
 noinst_LIBRARIES += libctl.a
 ctl_libraries = libctl.a $(SQLITE_LIBS) $(YAML_LIBS) $(client_libraries)
 libctl_a_SOURCES = $(ctl_sources)
-$(libctl_a_OBJECTS): $(client_header) $(client_files)
+$(libctl_a_OBJECTS): $(client_header) $(entity_kinds)
 
 bin_PROGRAMS += lbctl
 lbctl_SOURCES = src/ctl/main.c

@@ -1,10 +1,9 @@
 # Included by the Makefile.am at the top.
-entity_mappers = $(entity_mapper_sources) $(entity_mapper_headers)
+entity_kinds = src/entity/kinds.mapper.h
+entity_mappers = $(entity_mapper_sources) $(entity_mapper_headers) $(entity_kinds)
 # The typed part of liblbstate.
 client_header = include/lbstate/records.h
 client_tables = src/client/records.mapper.c
-# lbctl's table of kinds.
-client_files = src/ctl/files/kinds.mapper.h
 entity_stamp = src/entity/mappers.stamp
 
 noinst_LIBRARIES += libentity.a
@@ -16,11 +15,11 @@ nodist_libentity_a_SOURCES = $(entity_mappers)
 # make -j starts it once. The stamp says that it was done; a mapper is rewritten
 # only if it changed, so that what includes it isn't built in vain.
 $(entity_stamp): src/generate/generate-database$(EXEEXT) src/schema/schema.sql $(entity_headers)
-	$(AM_V_GEN)$(MKDIR_P) src/entity src/client src/ctl/files include/lbstate && rm -f $@ && \
+	$(AM_V_GEN)$(MKDIR_P) src/entity src/client include/lbstate && rm -f $@ && \
 	src/generate/generate-database$(EXEEXT) --schema $(srcdir)/src/schema/schema.sql \
 		--output-dir src/entity --source-prefix entity/ \
 		--client-header $(client_header) --client-source $(client_tables) \
-		--client-files $(client_files) \
+		--kinds $(entity_kinds) \
 		`for header in $(entity_headers); do echo $(srcdir)/$$header; done` && \
 	touch $@
 
@@ -33,7 +32,7 @@ query-report: $(entity_stamp)
 .PHONY: query-report
 
 # A mapper that was removed by hand is made again.
-$(entity_mappers) $(client_header) $(client_tables) $(client_files): $(entity_stamp)
+$(entity_mappers) $(client_header) $(client_tables): $(entity_stamp)
 	@if test ! -f $@; then \
 	  rm -f $(entity_stamp); \
 	  $(MAKE) $(AM_MAKEFLAGS) $(entity_stamp); \
@@ -44,7 +43,6 @@ $(entity_mappers) $(client_header) $(client_tables) $(client_files): $(entity_st
 #     $(libNAME_a_OBJECTS): $(entity_mappers)
 $(libentity_a_OBJECTS): $(entity_mappers)
 
-BUILT_SOURCES += $(entity_mappers) $(client_header) $(client_tables) $(client_files)
-CLEANFILES += $(entity_mappers) $(client_header) $(client_tables) $(client_files) \
-	$(entity_stamp) query-report.txt
+BUILT_SOURCES += $(entity_mappers) $(client_header) $(client_tables)
+CLEANFILES += $(entity_mappers) $(client_header) $(client_tables) $(entity_stamp) query-report.txt
 EXTRA_DIST += src/entity/README.md

@@ -47,7 +47,9 @@ const struct client_type *client_find_type(const struct client *client, const ch
 void emit_client_header(struct arena *arena, const struct client *client, struct buffer *out);
 void emit_client_source(struct arena *arena, const struct client *client, struct buffer *out);
 
-/* Writes the macro GENERATED_FILE_KINDS: the rows of lbctl's file_kinds[]. */
-void emit_client_files(struct arena *arena, const struct client *client, struct buffer *out);
+/* Writes macros. KINDS(X, X_WATCHED) has X(LOAD_BALANCER, load_balancer) for each kind, by number,
+ * or X_WATCHED if it has no calls. KINDS_TEXT and KINDS_WITH_CALLS_TEXT name them for messages.
+ * GENERATED_FILE_KINDS has the rows of lbctl's file_kinds[]. */
+void emit_client_kinds(struct arena *arena, const struct client *client, struct buffer *out);
 
 #endif

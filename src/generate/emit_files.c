@@ -1,4 +1,4 @@
-/* emit_files.c - writes the kinds of records and their fields for lbctl (src/ctl/files/kinds.h). */
+/* emit_files.c - writes the lists of the kinds of records, and their fields for lbctl. */
 #include "generate/client.h"
 
 #include "generate/member.h"
@@ -62,9 +62,36 @@ static void emit_fields(struct arena *arena, const struct client *client,
     buffer_append_string(out, "    {.name = NULL}}");
 }
 
-void emit_client_files(struct arena *arena, const struct client *client, struct buffer *out)
+/* Defines MACRO as a text such as "a, b or c". */
+static void emit_names(struct arena *arena, const struct client *client, const char *macro,
+                       bool only_with_calls, struct buffer *out)
 {
-    buffer_append_string(out, CLIENT_NOTICE "#define GENERATED_FILE_KINDS \\\n");
+    const char *last = NULL;
+    const char *separator = "";
+
+    buffer_printf(out, "\n#define %s \"", macro);
+    for (size_t i = 0; i < client->n_kinds; i++) {
+        if (!only_with_calls || !client->kinds[i]->is_only_watched) {
+            buffer_printf(out, "%s%s", separator, last != NULL ? last : "");
+            separator = last != NULL ? ", " : "";
+            last = naming_replace(arena, client->kinds[i]->name, '_', "-");
+        }
+    }
+    buffer_printf(out, "%s%s\"", *separator != '\0' ? " or " : "", last != NULL ? last : "");
+}
+
+void emit_client_kinds(struct arena *arena, const struct client *client, struct buffer *out)
+{
+    buffer_append_string(out, CLIENT_NOTICE "#define KINDS(X, X_WATCHED)");
+    for (size_t i = 0; i < client->n_kinds; i++) {
+        const struct client_type *type = client->kinds[i];
+
+        buffer_printf(out, " \\\n  X%s(%s, %s)", type->is_only_watched ? "_WATCHED" : "",
+                      naming_macro(arena, type->name), type->name);
+    }
+    emit_names(arena, client, "KINDS_TEXT", false, out);
+    emit_names(arena, client, "KINDS_WITH_CALLS_TEXT", true, out);
+    buffer_append_string(out, "\n#define GENERATED_FILE_KINDS \\\n");
     for (size_t i = 0; i < client->n_kinds; i++) {
         const struct client_type *type = client->kinds[i];
 

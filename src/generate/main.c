@@ -26,7 +26,7 @@ struct options {
     const char *report;        /* NULL: no report. */
     const char *client_header; /* NULL: not wanted. */
     const char *client_source;
-    const char *client_files;
+    const char *kinds;
     const char *openapi_template; /* This and OPENAPI are both NULL, or neither. */
     const char *openapi;
 };
@@ -35,7 +35,7 @@ static const char usage[] =
     "Usage: generate-database --schema FILE --output-dir DIR [--source-prefix PREFIX]\n"
     "                         [--openapi-template FILE --openapi FILE]\n"
     "                         [--report FILE] [--client-header FILE]\n"
-    "                         [--client-source FILE] [--client-files FILE] HEADER...\n"
+    "                         [--client-source FILE] [--kinds FILE] HEADER...\n"
     "\n"
     "Writes a mapper pair (.h and .c) for each annotated header, after it has checked\n"
     "every statement against the schema.\n"
@@ -49,7 +49,7 @@ static const char usage[] =
     "  --report FILE          file for a report with the cost and plan of each statement\n"
     "  --client-header FILE   file for the types and functions of liblbstate\n"
     "  --client-source FILE   file for their tables and definitions\n"
-    "  --client-files FILE    file for lbctl's table of kinds and their fields\n"
+    "  --kinds FILE           file for the lists of the kinds, and their fields for lbctl\n"
     "  --help                 print this text\n";
 
 /* Returns 0 to continue, else the exit status plus 1. */
@@ -64,7 +64,7 @@ static int read_options(int argc, char **argv, struct options *options)
         {"report", required_argument, NULL, 'r'},
         {"client-header", required_argument, NULL, 'c'},
         {"client-source", required_argument, NULL, 'C'},
-        {"client-files", required_argument, NULL, 'f'},
+        {"kinds", required_argument, NULL, 'f'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0},
     };
@@ -97,7 +97,7 @@ static int read_options(int argc, char **argv, struct options *options)
             options->client_source = optarg;
             break;
         case 'f':
-            options->client_files = optarg;
+            options->kinds = optarg;
             break;
         case 'h':
             fputs(usage, stdout);
@@ -326,7 +326,7 @@ int main(int argc, char **argv)
     status = generator.diagnostics.n_items > 0 || !write_all(&generator, &options) ||
              !write_client(&generator, &client, options.client_header, emit_client_header) ||
              !write_client(&generator, &client, options.client_source, emit_client_source) ||
-             !write_client(&generator, &client, options.client_files, emit_client_files) ||
+             !write_client(&generator, &client, options.kinds, emit_client_kinds) ||
              (options.openapi != NULL && !output_write(options.openapi, &openapi)) ||
              (options.report != NULL && !write_report(&generator, options.report));
     buffer_close(&openapi);

@@ -94,13 +94,10 @@ static const struct record_descriptor server = {
     .entity = &(const struct mapper_kind){.name = "server", .v2 = &config_body_json},
 };
 
+/* The descriptor of a kind has the name in its `client` directive. */
+#define DESCRIPTOR(NAME, name) [RECORD_##NAME] = &(name),
+
 const struct record_descriptor *record_descriptors[RECORD_N_NUMBERS] = {
-    [RECORD_PROJECT] = &project,
-    [RECORD_NETWORK] = &network,
-    [RECORD_LOAD_BALANCER] = &load_balancer,
-    [RECORD_FORWARD] = &forward,
-    [RECORD_HOLDER] = &holder,
-    [RECORD_HEALTH] = &health,
     [RECORD_CLUSTER_GROUP] = &cluster_group,
     [RECORD_SERVER] = &server,
-};
+    KINDS(DESCRIPTOR, DESCRIPTOR)};

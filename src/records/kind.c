@@ -4,6 +4,7 @@
 #include <string.h>
 
 _Static_assert(RECORD_N_KINDS == CHANGE_N_KINDS, "The change log has each kind of the watch");
+_Static_assert(RECORD_N_USED <= RECORD_N_KINDS, "The change log stores a kind as one digit");
 
 bool record_kind_exists(unsigned kind)
 {

@@ -586,8 +586,8 @@ def every_kind_takes_every_path(server):
            ports=[{"protocol": "udp", "listen_port": "53", "target_backend": ["a"]}]),
         {**lb("net", "198.18.0.2", project="p"), "kind": "forward", "ports": [
             {"protocol": "tcp", "listen_port": "22", "target_address": "10.10.10.4"}]}]
-    kinds = [name.lower().replace("_", "-") for name in re.findall(
-        r"(?m)^    FILE_KIND_(\w+),", (TOP / "src/ctl/files/kinds.h").read_text())]
+    kinds = ["server", "cluster-group"] + [name.replace("_", "-") for name in re.findall(
+        r" X\(\w+, (\w+)\)", pathlib.Path("src/entity/kinds.mapper.h").read_text())]
     equal([record["kind"] for record in records], kinds)
     equal(lbctl(0, server, "export", "--format", "yaml"), "")
     converges(server, [uplink("up", "198.18.0.0/15")])

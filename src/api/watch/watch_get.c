@@ -39,10 +39,7 @@ static int add_kinds(const char *text, void *data, struct error *error)
         enum record_kind kind;
 
         if (!record_kind_parse(text, size, &kind)) {
-            return query_refuse(
-                error, "kind",
-                "expected project, network, load-balancer, forward, holder or health, or several "
-                "with commas");
+            return query_refuse(error, "kind", "expected " KINDS_TEXT ", or several with commas");
         }
         *kinds |= 1U << kind;
         if (text[size] == '\0') {

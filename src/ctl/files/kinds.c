@@ -1,7 +1,5 @@
 #include "ctl/files/kinds.h"
 
-#include "ctl/files/kinds.mapper.h"
-
 /* The other kinds come from the headers of src/entity. The order of the stored fields is that of a
  * record in a request. */
 

@@ -3,17 +3,18 @@
 #define LBSTATE_CTL_KINDS_H
 
 #include "ctl/io/fields.h"
+#include "entity/kinds.mapper.h"
 
 #include <stdbool.h>
+
+#define FILE_KIND_ID(NAME, name) FILE_KIND_##NAME,
+#define FILE_KIND_NONE(NAME, name)
 
 /* A record refers only to records of its own kind or of an earlier one. */
 enum file_kind_id {
     FILE_KIND_SERVER, /* The settings: one record, which always exists. */
     FILE_KIND_CLUSTER_GROUP,
-    FILE_KIND_PROJECT,
-    FILE_KIND_NETWORK,
-    FILE_KIND_LOAD_BALANCER,
-    FILE_KIND_FORWARD,
+    KINDS(FILE_KIND_ID, FILE_KIND_NONE) /* FILE_KIND_PROJECT, FILE_KIND_NETWORK and so on. */
     N_FILE_KINDS
 };
 
