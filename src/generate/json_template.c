@@ -1,7 +1,9 @@
 #include "generate/json_template.h"
 
 #include "base/json_read.h"
+#include "generate/member.h"
 #include "generate/memory.h"
+#include "generate/naming.h"
 #include "generate/output.h"
 
 #include <errno.h>
@@ -148,7 +150,29 @@ static json_t *expand(const struct expansion *e, json_t *value)
     return result;
 }
 
-json_t *json_template_expand(struct generator *generator, const char *path)
+static json_t *make_rows(struct arena *arena, const struct client *client, json_t *by_parents)
+{
+    json_t *rows = json_made(json_array());
+
+    for (size_t i = 0; i < client->n_kinds; i++) {
+        const struct client_type *type = client->kinds[i];
+
+        if (!type->is_only_watched) {
+            json_t *row = json_made(
+                json_pack("{ss ss ss ss}", "kind", naming_replace(arena, type->name, '_', "-"),
+                          "collection", naming_replace(arena, type->plural, '_', "-"), "id",
+                          type->entity->name, "key", member_json_name(type->key)));
+
+            /* If this fails, expand_text() reports the members that are missing. */
+            json_object_update(row, json_array_get(by_parents, type->n_parents));
+            json_push(rows, row);
+        }
+    }
+    return rows;
+}
+
+json_t *json_template_expand(struct generator *generator, const struct client *client,
+                             const char *path)
 {
     struct expansion e = {.generator = generator,
                           .at = {.file = path, .file_index = (unsigned)generator->n_sources}};
@@ -168,8 +192,9 @@ json_t *json_template_expand(struct generator *generator, const char *path)
         }
     }
     if (template != NULL) {
-        e.rows = json_object_get(template, ROWS);
+        e.rows = make_rows(&generator->arena, client, json_object_get(template, ROWS));
         document = expand(&e, template);
+        json_decref(e.rows);
     }
     json_decref(template);
     buffer_close(&text);

@@ -320,7 +320,7 @@ int main(int argc, char **argv)
         judge_all(&generator, options.schema, &client);
     }
     if (generator.diagnostics.n_items == 0 && options.openapi != NULL) {
-        openapi_make(&generator, options.openapi_template, &openapi);
+        openapi_make(&generator, &client, options.openapi_template, &openapi);
     }
     diagnostics_print(&generator.diagnostics, stderr);
     status = generator.diagnostics.n_items > 0 || !write_all(&generator, &options) ||

@@ -181,11 +181,12 @@ static int append_text(const char *text, size_t size, void *data)
     return buffer_failed(data) ? -1 : 0;
 }
 
-void openapi_make(struct generator *generator, const char *template_path, struct buffer *out)
+void openapi_make(struct generator *generator, const struct client *client,
+                  const char *template_path, struct buffer *out)
 {
     const struct location at = {.file = template_path,
                                 .file_index = (unsigned)generator->n_sources};
-    json_t *document = json_template_expand(generator, template_path);
+    json_t *document = json_template_expand(generator, client, template_path);
     const char *version =
         json_string_value(json_object_get(json_object_get(document, "info"), "version"));
     json_t *schemas = json_object_get(json_object_get(document, "components"), "schemas");

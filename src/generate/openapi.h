@@ -6,9 +6,10 @@
 #define LBSTATE_GENERATE_OPENAPI_H
 
 #include "base/buffer.h"
-#include "generate/model.h"
+#include "generate/client.h"
 
 /* Appends the document to OUT, or reports errors. The headers must have no errors. */
-void openapi_make(struct generator *generator, const char *template_path, struct buffer *out);
+void openapi_make(struct generator *generator, const struct client *client,
+                  const char *template_path, struct buffer *out);
 
 #endif

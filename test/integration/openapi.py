@@ -288,19 +288,30 @@ struct a {
 };
 """)
 
-    def generate(template):
+    target = "//generate-database:mapper target kinds.mapper\n"
+    (folder / "kinds.h").write_text(target + "".join(f"""
+//generate-database:mapper json -e {name} versions=1.0,2.0 *
+//generate-database:mapper client -e {name} {name} kind={number}
+struct {name} {{
+    const char *name; //db: primary=yes
+    int64_t revision;
+}};
+""" for number, name in enumerate(["lamp", "desk_lamp"], 1)))
+
+    def generate(template, *headers):
         (folder / "in.json").write_text(template)
         return subprocess.run(
             ["src/generate/generate-database", "--schema", SOURCE / "src/schema/schema.sql",
              "--output-dir", folder, "--openapi-template", folder / "in.json",
-             "--openapi", folder / "out.json", folder / "a.h"], capture_output=True, text=True)
+             "--openapi", folder / "out.json", folder / "a.h", *headers],
+            capture_output=True, text=True)
 
-    frame = '{"info": {"version": "2.0"}, "x-rows": [{}, {}], "components": {"schemas": {%s}}}'
+    frame = '{"info": {"version": "2.0"}, "x-rows": [{"v": "2"}], "components": {"schemas": {%s}}}'
     for template, message in [("{", "line 1: "), ("{}", "info.version or components.schemas"),
                               (frame % '"a": {}', "duplicate schema `a`"),
                               (frame % '"x-each": {"b": {}}', "duplicate member `b`"),
                               (frame % '"x-each": {"${b}": {}}', "`${b}` names no string")]:
-        result = generate(template)
+        result = generate(template, folder / "kinds.h")
         assert result.returncode == 1 and message in result.stderr, result
         assert not list(folder.glob("*mapper*")) and not (folder / "out.json").exists()
     expect(generate(frame % "").stderr, "")
@@ -310,6 +321,10 @@ struct a {
         "type": "object", "additionalProperties": False,
         "properties": {"x": {"type": ["number", "null"]},
                        "text": {"type": "string", "maxLength": 8}}})
+    expect(generate(frame % '"b": [{"x-each": "${v} ${kind} ${collection} ${id} ${key}"}]',
+                    folder / "kinds.h").stderr, "")
+    expect(json.loads((folder / "out.json").read_text())["components"]["schemas"]["b"],
+           ["2 lamp lamps lamp name", "2 desk-lamp desk-lamps desk_lamp name"])
 
 
 def main(server):
