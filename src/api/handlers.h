@@ -4,20 +4,6 @@
 
 #include "api/api.h"
 
-/* The table of the kinds of records, parents first. Each is defined in its own file (collection.h).
- * A row has the collection, its routes (routes.c), its path without the version, and the handler
- * that renames a record in /1.0 (NULL: there is none). */
-#define API_COLLECTIONS(X)                                                                         \
-    X(api_settings, ROUTES_NONE, "", NULL)                                                         \
-    X(api_cluster_groups, ROUTES_V1, "/cluster/groups", collection_rename)                         \
-    X(api_projects, ROUTES_BOTH, "/projects", collection_rename)                                   \
-    X(api_networks, ROUTES_BOTH, "/networks", collection_rename)                                   \
-    X(api_load_balancers, ROUTES_BOTH, "/networks/{}/load-balancers", NULL)                        \
-    X(api_forwards, ROUTES_BOTH, "/networks/{}/forwards", NULL)
-
-#define API_DECLARE_COLLECTION(name, routes, path, rename) extern const struct collection name;
-API_COLLECTIONS(API_DECLARE_COLLECTION)
-
 /* owners.c, root.c, transaction.c */
 void handle_owner_get(struct api_call *call);
 void handle_v2_get(struct api_call *call);

@@ -15,12 +15,10 @@
     {path, callers, &records, collection_list, collection_create, NULL, NULL, NULL},               \
     {path "/{}", callers, &records, collection_get, rename, collection_update, collection_update,  \
      collection_delete},
-/* The values of the second column of API_COLLECTIONS. */
-#define ROUTES_NONE(records, path, rename)
-#define ROUTES_V1(records, path, rename) ROUTES(records, "/1.0" path, rename, ADMINS)
 #define ROUTES_BOTH(records, path, rename)                                                         \
     ROUTES(records, "/1.0" path, rename, READERS) ROUTES(records, "/2.0" path, NULL, READERS)
-#define LIST_ROUTES(records, routes, path, rename) routes(records, path, rename)
+#define FRONTEND_ROUTES(NAME, word, entity, name, path)                                            \
+    ROUTES_BOTH(api_##word, "/networks/{}/" path, NULL)
 // clang-format on
 
 const struct route api_routes[] = {
@@ -178,6 +176,11 @@ const struct route api_routes[] = {
     {.pattern = "/2.0/openapi.json", .callers = READERS, .get = handle_openapi_get},
     {.pattern = "/2.0/owners/{}", .callers = READERS, .get = handle_owner_get},
     {.pattern = "/2.0/transactions", .callers = ADMINS, .post = handle_transactions_post},
-    API_COLLECTIONS(LIST_ROUTES)};
+    // clang-format off
+    ROUTES(api_cluster_groups, "/1.0/cluster/groups", collection_rename, ADMINS)
+    ROUTES_BOTH(api_projects, "/projects", collection_rename)
+    ROUTES_BOTH(api_networks, "/networks", collection_rename)
+    FRONTEND_KINDS(FRONTEND_ROUTES)};
+// clang-format on
 
 const size_t api_n_routes = sizeof api_routes / sizeof api_routes[0];

@@ -150,6 +150,8 @@ static void resolve_type(struct generator *generator, struct source *source,
     }
     type.name = directive->words[0].text;
     type.plural = plural_of(&generator->arena, type.name);
+    type.api_name = naming_replace(&generator->arena, type.name, '_', "-");
+    type.collection = naming_replace(&generator->arena, type.plural, '_', "-");
     for (size_t i = 0; i < client->n_types; i++) {
         if (client->types[i].entity == entity || strcmp(client->types[i].name, type.name) == 0) {
             report(&generator->diagnostics, directive->at, "duplicate directive: client `%s`",

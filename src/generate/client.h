@@ -14,8 +14,10 @@
 /* A public struct. */
 struct client_type {
     struct location at;
-    const char *name;   /* Without "lbstate_". */
-    const char *plural; /* "load_balancers". */
+    const char *name;       /* Without "lbstate_". */
+    const char *plural;     /* "load_balancers". */
+    const char *api_name;   /* "load-balancer". */
+    const char *collection; /* "load-balancers". */
     struct entity *entity;
     struct member **members; /* In the order of their declarations, so that new ones come last. */
     size_t n_members;
@@ -49,7 +51,8 @@ void emit_client_source(struct arena *arena, const struct client *client, struct
 
 /* Writes macros. KINDS(X, X_WATCHED) has X(LOAD_BALANCER, load_balancer) for each kind, by number,
  * or X_WATCHED if it has no calls. KINDS_TEXT and KINDS_WITH_CALLS_TEXT name them for messages.
- * GENERATED_FILE_KINDS has the rows of lbctl's file_kinds[]. */
+ * FRONTEND_KINDS(X) has X(LOAD_BALANCER, load_balancer, STRUCT, "load-balancer", "load-balancers")
+ * for each kind in networks that has calls. GENERATED_FILE_KINDS has the rows of lbctl's file_kinds[]. */
 void emit_client_kinds(struct arena *arena, const struct client *client, struct buffer *out);
 
 #endif

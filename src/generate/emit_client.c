@@ -310,8 +310,7 @@ static void emit_kind(struct arena *arena, const struct client_type *type, struc
     if (type->is_only_watched) {
         buffer_printf(out, "    .shape = &%s_shape,\n};\n", name);
     } else {
-        buffer_printf(out, "    .collection = \"%s\",\n",
-                      naming_replace(arena, type->plural, '_', "-"));
+        buffer_printf(out, "    .collection = \"%s\",\n", type->collection);
         buffer_printf(out, "    .parent = KIND_IN_%s,\n", parents[type->n_parents]);
         buffer_printf(out, "    .shape = &%s_shape,\n", name);
         buffer_printf(out, "    .name_offset = offsetof(struct lbstate_%s, %s),\n", name,
@@ -349,8 +348,7 @@ void emit_client_source(struct arena *arena, const struct client *client, struct
     }
     buffer_append_string(out, "    NULL,\n};\n\nconst char *const kind_words[] = {\n");
     for (size_t i = 0; i < client->n_kinds; i++) {
-        buffer_printf(out, "    \"%s\",\n",
-                      naming_replace(arena, client->kinds[i]->name, '_', "-"));
+        buffer_printf(out, "    \"%s\",\n", client->kinds[i]->api_name);
     }
     buffer_append_string(out, "    NULL,\n};\n");
 }

@@ -63,8 +63,8 @@ static void emit_fields(struct arena *arena, const struct client *client,
 }
 
 /* Defines MACRO as a text such as "a, b or c". */
-static void emit_names(struct arena *arena, const struct client *client, const char *macro,
-                       bool only_with_calls, struct buffer *out)
+static void emit_names(const struct client *client, const char *macro, bool only_with_calls,
+                       struct buffer *out)
 {
     const char *last = NULL;
     const char *separator = "";
@@ -74,7 +74,7 @@ static void emit_names(struct arena *arena, const struct client *client, const c
         if (!only_with_calls || !client->kinds[i]->is_only_watched) {
             buffer_printf(out, "%s%s", separator, last != NULL ? last : "");
             separator = last != NULL ? ", " : "";
-            last = naming_replace(arena, client->kinds[i]->name, '_', "-");
+            last = client->kinds[i]->api_name;
         }
     }
     buffer_printf(out, "%s%s\"", *separator != '\0' ? " or " : "", last != NULL ? last : "");
@@ -89,8 +89,18 @@ void emit_client_kinds(struct arena *arena, const struct client *client, struct 
         buffer_printf(out, " \\\n  X%s(%s, %s)", type->is_only_watched ? "_WATCHED" : "",
                       naming_macro(arena, type->name), type->name);
     }
-    emit_names(arena, client, "KINDS_TEXT", false, out);
-    emit_names(arena, client, "KINDS_WITH_CALLS_TEXT", true, out);
+    buffer_append_string(out, "\n#define FRONTEND_KINDS(X)");
+    for (size_t i = 0; i < client->n_kinds; i++) {
+        const struct client_type *type = client->kinds[i];
+
+        if (type->n_parents == 2 && !type->is_only_watched) {
+            buffer_printf(out, " \\\n  X(%s, %s, %s, \"%s\", \"%s\")",
+                          naming_macro(arena, type->name), type->name, type->entity->name,
+                          type->api_name, type->collection);
+        }
+    }
+    emit_names(client, "KINDS_TEXT", false, out);
+    emit_names(client, "KINDS_WITH_CALLS_TEXT", true, out);
     buffer_append_string(out, "\n#define GENERATED_FILE_KINDS \\\n");
     for (size_t i = 0; i < client->n_kinds; i++) {
         const struct client_type *type = client->kinds[i];
@@ -99,8 +109,7 @@ void emit_client_kinds(struct arena *arena, const struct client *client, struct 
             continue;
         }
         buffer_printf(out, "  [FILE_KIND_%s] = {.name = \"%s\", .member = \"%s\", \\\n",
-                      naming_macro(arena, type->name), naming_replace(arena, type->name, '_', "-"),
-                      type->plural);
+                      naming_macro(arena, type->name), type->api_name, type->plural);
         buffer_printf(out, "    .name_field = \"%s\", .is_in_project = %d, .is_in_network = %d, ",
                       member_json_name(type->key), type->n_parents > 0, type->n_parents > 1);
         emit_fields(arena, client, type, out);

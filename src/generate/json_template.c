@@ -3,7 +3,6 @@
 #include "base/json_read.h"
 #include "generate/member.h"
 #include "generate/memory.h"
-#include "generate/naming.h"
 #include "generate/output.h"
 
 #include <errno.h>
@@ -150,7 +149,7 @@ static json_t *expand(const struct expansion *e, json_t *value)
     return result;
 }
 
-static json_t *make_rows(struct arena *arena, const struct client *client, json_t *by_parents)
+static json_t *make_rows(const struct client *client, json_t *by_parents)
 {
     json_t *rows = json_made(json_array());
 
@@ -158,10 +157,9 @@ static json_t *make_rows(struct arena *arena, const struct client *client, json_
         const struct client_type *type = client->kinds[i];
 
         if (!type->is_only_watched) {
-            json_t *row = json_made(
-                json_pack("{ss ss ss ss}", "kind", naming_replace(arena, type->name, '_', "-"),
-                          "collection", naming_replace(arena, type->plural, '_', "-"), "id",
-                          type->entity->name, "key", member_json_name(type->key)));
+            json_t *row = json_made(json_pack("{ss ss ss ss}", "kind", type->api_name, "collection",
+                                              type->collection, "id", type->entity->name, "key",
+                                              member_json_name(type->key)));
 
             /* If this fails, expand_text() reports the members that are missing. */
             json_object_update(row, json_array_get(by_parents, type->n_parents));
@@ -192,7 +190,7 @@ json_t *json_template_expand(struct generator *generator, const struct client *c
         }
     }
     if (template != NULL) {
-        e.rows = make_rows(&generator->arena, client, json_object_get(template, ROWS));
+        e.rows = make_rows(client, json_object_get(template, ROWS));
         document = expand(&e, template);
         json_decref(e.rows);
     }

@@ -13,7 +13,7 @@
 #include "rules/load_balancer_rules.h"
 
 static const struct record_descriptor project = {.entity = &project_kind};
-static const struct record_descriptor network = {.entity = &network_kind, .event = "network"};
+static const struct record_descriptor network = {.entity = &network_kind};
 static const struct record_descriptor holder = {.entity = &traffic_holder_kind};
 static const struct record_descriptor health = {.entity = &traffic_health_kind};
 
@@ -43,7 +43,6 @@ static void keep_states(const void *current, void *record, const struct frontend
 
 static const struct record_descriptor load_balancer = {
     .entity = &network_load_balancer_kind,
-    .event = "network-load-balancer",
     .frontend =
         &(const struct frontend_rules){
             .normalise = normalise_load_balancer,
@@ -71,7 +70,6 @@ static int validate_forward(const void *current, const void *record, const struc
 
 static const struct record_descriptor forward = {
     .entity = &network_forward_kind,
-    .event = "network-forward",
     .frontend =
         &(const struct frontend_rules){
             .normalise = normalise_forward,

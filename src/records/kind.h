@@ -35,8 +35,6 @@ struct frontend_rules {
 struct record_descriptor {
     const struct mapper_kind *entity;
     int64_t schema; /* The first version that has the table; 0: all. */
-    const char
-        *event; /* "network-forward", for the event when a project is cleared. May be NULL. */
     /* For a kind whose records have a listen address in a network. NULL: the kind has transactions
      * of its own. */
     const struct frontend_rules *frontend;

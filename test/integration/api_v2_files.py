@@ -341,8 +341,8 @@ def owners_have_a_syntax(member):
 
 
 def every_kind_works(member):
-    table = (pathlib.Path(__file__).parent / "../../src/api/handlers.h").read_text()
-    equal(len(KINDS), len(re.findall(r"X\(api_\w+, ROUTES_", table)))
+    names = re.findall(r" X\(\w+, (\w+)\)", pathlib.Path("src/entity/kinds.mapper.h").read_text())
+    equal(list(KINDS), ["server", "cluster-group"] + [name.replace("_", "-") for name in names])
     for kind, (path, record, where) in KINDS.items():
         for verb in "apply", "restore":
             mark = {"user.mark": f"{verb} of {kind}"}

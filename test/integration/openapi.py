@@ -163,7 +163,9 @@ def check_routes(api):
     """The paths are those of the table of routes, and only their methods are allowed."""
     table = (SOURCE / "src/api/routes.c").read_text()
     routes = set(re.findall(r'\.pattern = "(/2\.0[^"]*)"', table))
-    for path in re.findall(r'ROUTES_BOTH, "([^"]*)"', (SOURCE / "src/api/handlers.h").read_text()):
+    frontends = re.findall(r', "([^"]*)"\)', pathlib.Path("src/entity/kinds.mapper.h").read_text())
+    for path in re.findall(r'ROUTES_BOTH\(api_\w+, "([^"]*)"', table) + [
+            "/networks/{}/" + name for name in frontends]:
         routes |= {"/2.0" + path, "/2.0" + path + "/{}"}
     expect({re.sub(r"{\w+}", "{}", path) for path in api.document["paths"]}, routes)
     for path, method in itertools.product(api.document["paths"], METHODS):

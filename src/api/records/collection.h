@@ -1,8 +1,8 @@
 /* collection.h - the kinds of records that clients read and write, and the handlers that they
  * share.
  *
- * Each kind has a file with its description (struct collection), which the table of routes
- * (routes.c) names beside the handlers. A handler makes an operation (record_op.h) of the request.
+ * A struct collection connects a kind with its transactions. The table of routes (routes.c) names it
+ * beside the handlers. A handler makes an operation (record_op.h) of the request.
  * The version in the path decides only how the request is decoded and the result encoded. */
 #ifndef LBSTATE_API_COLLECTION_H
 #define LBSTATE_API_COLLECTION_H
@@ -98,8 +98,13 @@ struct collection {
     struct collection_v1 v1;
 };
 
-/* All collections, in the order of API_COLLECTIONS; NULL follows the last. */
-extern const struct collection *const api_collections[];
+extern const struct collection api_settings, api_cluster_groups, api_projects, api_networks;
+
+/* By kind. NULL: there is no such kind, or clients can only watch it. */
+extern const struct collection *const api_collections[RECORD_N_NUMBERS];
+
+#define DECLARE_COLLECTION(NAME, word, ...) extern const struct collection api_##word;
+FRONTEND_KINDS(DECLARE_COLLECTION)
 
 /* Handlers for routes that have a collection, in both versions. /2.0 has no rename. */
 void collection_list(struct api_call *call);

@@ -1,4 +1,4 @@
-/* frontends.c - networks/NETWORK/load-balancers and networks/NETWORK/forwards, in /1.0 and /2.0. */
+/* frontends.c - networks/NETWORK/load-balancers and the like, in /1.0 and /2.0. */
 #include "api/handlers.h"
 
 #include "api/records/frontend_list.h"
@@ -91,29 +91,28 @@ static struct record_view view(const struct store_request *done)
                                 *record_owner(r->kind, r->record)};
 }
 
-/* STEP begins the names of the steps, and EVENT those of the events. JSON has the members in /1.0. */
-#define FRONTEND_COLLECTION(record_kind, step, event, json)                                        \
-    {                                                                                              \
-        .kind = (record_kind), .list = {step "_list", store_frontend_list, NULL},                  \
-        .get = {step "_get", store_frontend_get, NULL},                                            \
-        .create = {step "_create", store_frontend_create, event "-created"},                       \
-        .update = {step "_update", store_frontend_update, event "-updated"},                       \
-        .delete = {step "_delete", store_frontend_delete, event "-deleted"},                       \
-        .apply = store_frontend_apply, .restore = store_frontend_restore,                          \
-        .new_request = new_request, .read_record = read_record, .body_name = body_name,            \
-        .body_config = config_of_body, .view = view,                                               \
+#define DEFINE_COLLECTION(NAME, word, entity, name, path)                                          \
+    const struct collection api_##word = {                                                         \
+        .kind = RECORD_##NAME,                                                                     \
+        .list = {#word "_list", store_frontend_list, NULL},                                        \
+        .get = {#word "_get", store_frontend_get, NULL},                                           \
+        .create = {#word "_create", store_frontend_create, "network-" name "-created"},            \
+        .update = {#word "_update", store_frontend_update, "network-" name "-updated"},            \
+        .delete = {#word "_delete", store_frontend_delete, "network-" name "-deleted"},            \
+        .apply = store_frontend_apply,                                                             \
+        .restore = store_frontend_restore,                                                         \
+        .new_request = new_request,                                                                \
+        .read_record = read_record,                                                                \
+        .body_name = body_name,                                                                    \
+        .body_config = config_of_body,                                                             \
+        .view = view,                                                                              \
         .v1 = {.read_body = read_body,                                                             \
                .submit_list = submit_list,                                                         \
-               .format = {.fields = (const struct filter_field[]){{.members = (json)}, {0}}},      \
+               .format.fields =                                                                    \
+                   (const struct filter_field[]){{.members = &entity##_v1_0_json}, {0}},           \
                .write_whole = write_record,                                                        \
-               .etag = etag},                                                                      \
-    }
-
-const struct collection api_load_balancers =
-    FRONTEND_COLLECTION(RECORD_LOAD_BALANCER, "load_balancer", "network-load-balancer",
-                        &network_load_balancer_v1_0_json);
-const struct collection api_forwards =
-    FRONTEND_COLLECTION(RECORD_FORWARD, "forward", "network-forward", &network_forward_v1_0_json);
+               .etag = etag}};
+FRONTEND_KINDS(DEFINE_COLLECTION)
 
 static int write_state(struct api_call *call, struct store_request *done, struct store_tx *tx,
                        struct error *error)

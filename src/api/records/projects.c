@@ -117,12 +117,13 @@ static int log_deletions(const struct lifecycle_origin *origin, struct store_tx 
     int rv = ERROR_NONE;
 
     while (rv == ERROR_NONE && change_next(&changes, &change)) {
-        const char *start = record_describe(change.kind)->event;
+        const bool is_frontend = record_kind_is_frontend(change.kind);
         char action[64];
         struct lifecycle_change event = {.action = action, .project = change.project};
 
-        if (change.type == CHANGE_DELETE && start != NULL) {
-            snprintf(action, sizeof action, "%s-deleted", start);
+        if (change.type == CHANGE_DELETE && (is_frontend || change.kind == RECORD_NETWORK)) {
+            snprintf(action, sizeof action, "%s%s-deleted", is_frontend ? "network-" : "",
+                     record_kind_name(change.kind));
             url_append_record(&event.source, "/1.0", change.kind, change.project, change.network,
                               change.name);
             rv = lifecycle_log(origin, &event, tx, error);

@@ -91,12 +91,10 @@ static int read_type_and_kind(json_t *object, struct record_op *op, struct error
                       error);
     }
     op->type = (enum record_op_type)type;
-    for (const struct collection *const *c = api_collections; *c != NULL; c++) {
-        const enum record_kind kind = (*c)->kind;
-
-        if (field_is(object, "kind", record_kind_name(kind)) &&
+    for (enum record_kind kind = 0; kind < RECORD_N_NUMBERS; kind++) {
+        if (api_collections[kind] != NULL && field_is(object, "kind", record_kind_name(kind)) &&
             (record_kind_is_watched(kind) || record_op_is_for_files(op))) {
-            op->collection = *c;
+            op->collection = api_collections[kind];
             return ERROR_NONE;
         }
     }
