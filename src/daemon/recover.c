@@ -332,10 +332,10 @@ static void explain(const struct recovery *r)
     const struct directory *directory = r->directory;
     bool several = false;
 
-    printf("\nWith this log the records are those of revision %" PRId64 ": %" PRId64
-           " networks, %" PRId64 " load balancers, %" PRId64 " forwards.\n",
-           r->recovered.records_revision, r->recovered.n_networks, r->recovered.n_load_balancers,
-           r->recovered.n_forwards);
+    printf("\nWith this log the records are those of revision %" PRId64 ": %s.\n",
+           r->recovered.records_revision,
+           r->recovered.counts[0] != '\0' ? r->recovered.counts
+                                          : "0 networks, 0 load balancers, 0 forwards");
     for (size_t i = 0; i < directory->n_members; i++) {
         if (directory->members[i].id != node_id(r->node)) {
             printf("%s%s", several ? ", " : "This node becomes the whole cluster. Given up: ",

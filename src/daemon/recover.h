@@ -59,9 +59,7 @@ struct recovered {
     /* The revision of the recovered records. REVISION includes the changes made here. */
     int64_t records_revision;
     int64_t revision;
-    int64_t n_networks;
-    int64_t n_load_balancers;
-    int64_t n_forwards;
+    char counts[256]; /* "1 networks, 2 load balancers, 0 forwards"; "": the database is empty. */
     /* The member directory of the new cluster; NULL: a standalone node. */
     struct directory *directory;
     uint64_t misfit_index; /* The entry that doesn't fit the database; 0: all fit. */

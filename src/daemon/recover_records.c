@@ -3,6 +3,7 @@
 #include "daemon/recover.h"
 #include "db/tx.h"
 #include "node/node.h"
+#include "records/frontend_stmt.h"
 #include "store/journal.h"
 #include "store/change_log.h"
 #include "store/schema.h"
@@ -24,11 +25,11 @@ static const struct db_stmt has_members = {
     .n_columns = 1,
 };
 
-static const struct db_stmt get_counts = {
-    .name = "recover.get_counts",
-    .sql = "SELECT (SELECT COUNT(*) FROM networks), (SELECT COUNT(*) FROM networks_load_balancers),"
-           " (SELECT COUNT(*) FROM networks_forwards)",
-    .n_columns = 3,
+static struct frontend_stmt get_counts = {
+    .template.name = "recover.get_counts",
+    .template.sql = "SELECT (SELECT count(*) FROM networks) || ' networks'"
+                    "{ || ', ' || (SELECT count(*) FROM $T) || replace(' $S', '_', ' ');}",
+    .template.n_columns = 1,
 };
 
 static const struct db_stmt delete_others = {
@@ -74,6 +75,7 @@ static const struct db_stmt get_own = {
 struct work {
     uint64_t own_id;
     uint64_t highest_id;
+    int64_t schema;
     char pin[PIN_TEXT_SIZE];
     char fingerprint[PIN_TEXT_SIZE];
     struct arena arena;
@@ -84,12 +86,8 @@ struct work {
 static int log_reset(struct db_tx *tx, int64_t revision, struct error *error)
 {
     struct buffer reset = {0};
-    int64_t schema = 0;
-    int rv = schema_read_version(tx, &schema, error);
+    int rv;
 
-    if (rv != ERROR_NONE || schema < SCHEMA_WITH_CHANGES) {
-        return rv;
-    }
     change_encode(&reset, &(struct change){.type = CHANGE_RESET});
     if (buffer_failed(&reset)) {
         rv = error_no_memory(error);
@@ -128,7 +126,7 @@ static int change_members(struct db_tx *tx, struct work *work, struct error *err
     own[1] = db_integer(work->result.revision);
     own[2] = db_integer((int64_t)work->own_id);
     rv = db_exec_deferred(tx, &update_own, own, error);
-    if (rv == ERROR_NONE) {
+    if (rv == ERROR_NONE && work->schema >= SCHEMA_WITH_CHANGES) {
         rv = log_reset(tx, work->result.revision, error);
     }
     return rv == ERROR_NONE ? journal_set_revision(tx, work->result.revision, error) : rv;
@@ -169,15 +167,16 @@ static int change(struct db_tx *tx, struct work *work, struct error *error)
     }
     rv = journal_get_revision(tx, &work->result.revision, error);
     if (rv == ERROR_NONE) {
-        rv = db_query(tx, &get_counts, NULL, &work->arena, &rows, error);
+        rv = schema_read_version(tx, &work->schema, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = frontend_query(tx, work->schema, &get_counts, NULL, &work->arena, &rows, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
     }
     work->result.records_revision = work->result.revision;
-    work->result.n_networks = rows.values[0].integer;
-    work->result.n_load_balancers = rows.values[1].integer;
-    work->result.n_forwards = rows.values[2].integer;
+    snprintf(work->result.counts, sizeof work->result.counts, "%s", rows.values[0].bytes.data);
     rv = change_members(tx, work, error);
     if (rv == ERROR_NONE) {
         rv = journal_renew_history(tx, error);

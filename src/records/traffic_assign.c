@@ -1,5 +1,6 @@
 #include "records/traffic_assign.h"
 
+#include "records/frontend_stmt.h"
 #include "records/traffic_records.h"
 #include "rules/network.h"
 #include "rules/source.h"
@@ -22,60 +23,42 @@ enum {
     N_COLUMNS
 };
 
-#define SAME_KEY      "network_id = k.id AND listen_address = k.address"
-#define EXISTS(TABLE) "EXISTS (SELECT 1 FROM " TABLE " WHERE " SAME_KEY ")"
+#define SAME_KEY "network_id = k.id AND listen_address = k.address"
 
 /* The casts and the checks of types are for rows that an administrator's SQL has written. */
 #define STATE_OF(KEYS)                                                                             \
-    "WITH k (id, address) AS (" KEYS                                                               \
-    ") SELECT k.id, k.address, " EXISTS("networks_load_balancers") " OR " EXISTS(                  \
-        "networks_forwards") ", h.id IS NOT NULL, " EXISTS("traffic_health") ", "                  \
-                                                                             "CAST(coalesce(h."    \
-                                                                             "member_id, 0) AS "   \
-                                                                             "INTEGER),"           \
-                                                                             " CAST(coalesce(h."   \
-                                                                             "member, '') AS "     \
-                                                                             "TEXT), "             \
-                                                                             "CAST(coalesce(h."    \
-                                                                             "since, 0) AS "       \
-                                                                             "INTEGER),"           \
-                                                                             " h.stranded IS "     \
-                                                                             "TRUE FROM k LEFT "   \
-                                                                             "JOIN "               \
-                                                                             "traffic_holders AS " \
-                                                                             "h ON " SAME_KEY      \
-                                                                             " ORDER BY k.id, "    \
-                                                                             "k.address"
+    "WITH k (id, address) AS (" KEYS ") SELECT k.id, k.address,"                                   \
+    " {EXISTS (SELECT 1 FROM $T WHERE " SAME_KEY "); OR }, h.id IS NOT NULL,"                      \
+    " EXISTS (SELECT 1 FROM traffic_health WHERE " SAME_KEY "),"                                   \
+    " CAST(coalesce(h.member_id, 0) AS INTEGER), CAST(coalesce(h.member, '') AS TEXT),"            \
+    " CAST(coalesce(h.since, 0) AS INTEGER), h.stranded IS TRUE"                                   \
+    " FROM k LEFT JOIN traffic_holders AS h ON " SAME_KEY " ORDER BY k.id, k.address"
 
 #define KEYS_AFTER(TABLE)                                                                          \
     "SELECT network_id, listen_address FROM " TABLE                                                \
     " WHERE (network_id, listen_address) > (?1, ?2) AND typeof(network_id) = 'integer'"            \
     " AND typeof(listen_address) = 'text' AND length(CAST(listen_address AS BLOB)) < 64"
 
-static const struct db_stmt read_one = {"traffic_address.one", STATE_OF("VALUES (?1, ?2)"), 2,
-                                        N_COLUMNS};
+static struct frontend_stmt read_one = {
+    .template = {"traffic_address.one", STATE_OF("VALUES (?1, ?2)"), 2, N_COLUMNS}};
 
 // clang-format off
-static const struct db_stmt read_page = {
+static struct frontend_stmt read_page = {.template = {
     "traffic_address.page",
-    STATE_OF(KEYS_AFTER("networks_load_balancers") " UNION "
-             KEYS_AFTER("networks_forwards") " UNION "
-             KEYS_AFTER("traffic_holders") " UNION "
+    STATE_OF("{" KEYS_AFTER("$T") "; UNION } UNION " KEYS_AFTER("traffic_holders") " UNION "
              KEYS_AFTER("traffic_health") " ORDER BY 1, 2 LIMIT ?3"),
-    3, N_COLUMNS};
+    3, N_COLUMNS}};
 // clang-format on
 
 static const struct db_stmt find_any = {
     "traffic_address.any",
     "SELECT EXISTS (SELECT 1 FROM traffic_holders) OR EXISTS (SELECT 1 FROM traffic_health)", 0, 1};
 
-static const struct db_stmt read_config = {
-    "traffic_address.config",
-    "SELECT CAST(config AS TEXT) FROM networks_load_balancers"
-    " WHERE network_id = ?1 AND listen_address = ?2 UNION ALL"
-    " SELECT CAST(config AS TEXT) FROM networks_forwards"
-    " WHERE network_id = ?1 AND listen_address = ?2",
-    2, 1};
+static struct frontend_stmt read_config = {
+    .template = {"traffic_address.config",
+                 "{SELECT CAST(config AS TEXT) FROM $T WHERE network_id = ?1"
+                 " AND listen_address = ?2; UNION ALL }",
+                 2, 1}};
 
 struct work {
     struct store_assign_request *request;
@@ -187,7 +170,8 @@ static int find_misreaders(struct work *work, const char *address, struct error 
         is_upgrade |= lacks_source_key(&work->members[i]);
     }
     if (is_upgrade) {
-        rv = db_query(work->tx->db, &read_config, params, work->tx->arena, &rows, error);
+        rv = frontend_query(work->tx->db, work->tx->schema, &read_config, params, work->tx->arena,
+                            &rows, error);
     }
     if (rv == ERROR_NONE && rows.n_rows > 0) {
         const char *of_network = string_map_get_or_empty(&work->network.config, SOURCE_KEY);
@@ -280,7 +264,8 @@ static int assign_created(struct work *work, const struct change *change, struct
     if (rv != ERROR_NONE) {
         return rv == ERROR_NOT_FOUND ? ERROR_NONE : rv;
     }
-    rv = db_query(work->tx->db, &read_one, params, work->tx->arena, &rows, error);
+    rv = frontend_query(work->tx->db, work->tx->schema, &read_one, params, work->tx->arena, &rows,
+                        error);
     return rv != ERROR_NONE ? rv : assign(work, rows.values, false, error);
 }
 
@@ -291,7 +276,8 @@ static int assign_page(struct work *work, struct error *error)
                                       db_text(r->cursor->address),
                                       db_integer(TRAFFIC_PAGE_ADDRESSES)};
     struct db_rows rows = {.n_rows = 0};
-    int rv = db_query(work->tx->db, &read_page, params, work->tx->arena, &rows, error);
+    int rv = frontend_query(work->tx->db, work->tx->schema, &read_page, params, work->tx->arena,
+                            &rows, error);
 
     for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
         const struct db_value *row = &rows.values[i * N_COLUMNS];

@@ -1,13 +1,13 @@
 #include "records/traffic_summary.h"
 
+#include "records/frontend_stmt.h"
 #include "records/traffic_health.h"
 #include "records/traffic_records.h"
 #include "rules/network.h"
 #include "store/schema.h"
 
 #define RECORDS_OF_NETWORK                                                                         \
-    "(SELECT listen_address FROM networks_load_balancers WHERE network_id = ?1 UNION ALL"          \
-    " SELECT listen_address FROM networks_forwards WHERE network_id = ?1) AS r"                    \
+    "({SELECT listen_address FROM $T WHERE network_id = ?1; UNION ALL }) AS r"                     \
     " LEFT JOIN traffic_holders AS h ON h.network_id = ?1 AND h.listen_address = r.listen_address"
 
 /* Avoids reading the networks that can't be served; network_is_served() decides. */
@@ -17,16 +17,18 @@ static const struct db_stmt find_candidates = {
     " WHERE network_id = n.id AND key = 'traffic.serve') ORDER BY id",
     1, 1};
 
-static const struct db_stmt count_addresses = {
-    "traffic_summary.count",
-    "SELECT count(*), coalesce(sum(h.stranded IS NOT 0), 0) FROM " RECORDS_OF_NETWORK, 1, 2};
+static struct frontend_stmt count_addresses = {
+    .template = {"traffic_summary.count",
+                 "SELECT count(*), coalesce(sum(h.stranded IS NOT 0), 0) FROM " RECORDS_OF_NETWORK,
+                 1, 2}};
 
-static const struct db_stmt list_addresses = {
-    "traffic_summary.addresses",
-    "SELECT CAST(r.listen_address AS TEXT), CAST(coalesce(h.member, '') AS TEXT),"
-    " CAST(coalesce(h.since, 0) AS INTEGER), h.stranded IS TRUE FROM " RECORDS_OF_NETWORK
-    " WHERE (h.stranded IS NOT 0) = ?2 LIMIT ?3",
-    3, 4};
+static struct frontend_stmt list_addresses = {
+    .template = {
+        "traffic_summary.addresses",
+        "SELECT CAST(r.listen_address AS TEXT), CAST(coalesce(h.member, '') AS TEXT),"
+        " CAST(coalesce(h.since, 0) AS INTEGER), h.stranded IS TRUE FROM " RECORDS_OF_NETWORK
+        " WHERE (h.stranded IS NOT 0) = ?2 LIMIT ?3",
+        3, 4}};
 
 static const struct db_stmt count_offline = {
     "traffic_summary.count_offline",
@@ -45,10 +47,10 @@ static int add_addresses(struct store_tx *tx, const struct network *network, boo
         db_integer(network->id), db_integer(are_unheld),
         db_integer(TRAFFIC_LISTED_MAX - (int64_t)summary->n_listed_addresses)};
     struct db_rows rows;
-    int rv = db_query(tx->db, &list_addresses, params, tx->arena, &rows, error);
+    int rv = frontend_query(tx->db, tx->schema, &list_addresses, params, tx->arena, &rows, error);
 
     for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-        const struct db_value *row = &rows.values[i * list_addresses.n_columns];
+        const struct db_value *row = &rows.values[i * list_addresses.template.n_columns];
 
         summary->addresses[summary->n_listed_addresses++] = (struct traffic_listed_address){
             .place = {network->project_name, network->name, row[0].bytes.data},
@@ -90,7 +92,8 @@ static int add_network(struct store_tx *tx, const struct network *network,
     const struct db_value id = db_integer(network->id);
     struct db_rows addresses;
     struct db_rows offline;
-    int rv = db_query(tx->db, &count_addresses, &id, tx->arena, &addresses, error);
+    int rv =
+        frontend_query(tx->db, tx->schema, &count_addresses, &id, tx->arena, &addresses, error);
 
     if (rv == ERROR_NONE) {
         rv = db_query(tx->db, &count_offline, &id, tx->arena, &offline, error);
