@@ -110,6 +110,9 @@ void emit_client_kinds(struct arena *arena, const struct client *client, struct 
         }
         buffer_printf(out, "  [FILE_KIND_%s] = {.name = \"%s\", .member = \"%s\", \\\n",
                       naming_macro(arena, type->name), type->api_name, type->plural);
+        if (type->entity->table != NULL) {
+            buffer_printf(out, "    .table = \"%s\", \\\n", type->entity->table);
+        }
         buffer_printf(out, "    .name_field = \"%s\", .is_in_project = %d, .is_in_network = %d, ",
                       member_json_name(type->key), type->n_parents > 0, type->n_parents > 1);
         emit_fields(arena, client, type, out);

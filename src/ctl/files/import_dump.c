@@ -232,21 +232,19 @@ static int read_network(struct dump_reader *reader, struct dump_row *row, sqlite
     return rv == LBSTATE_OK ? set_text(reader, row, stmt, 5, "status") : rv;
 }
 
-static int read_forward(struct dump_reader *reader, struct dump_row *row, sqlite3_stmt *stmt)
+static int read_frontend(struct dump_reader *reader, struct dump_row *row, sqlite3_stmt *stmt)
 {
     int rv = read_name(reader, row, stmt, 3, "its network isn't in the dump", &row->source.network);
 
     if (rv == LBSTATE_OK) {
         rv = read_name(reader, row, stmt, 4, "its project isn't in the dump", &row->source.project);
     }
-    return rv == LBSTATE_OK ? set_list(reader, row, stmt, 5, "ports") : rv;
-}
+    for (int i = 5; rv == LBSTATE_OK && i < sqlite3_column_count(stmt); i++) {
+        const char *name = sqlite3_column_name(stmt, i);
 
-static int read_load_balancer(struct dump_reader *reader, struct dump_row *row, sqlite3_stmt *stmt)
-{
-    int rv = read_forward(reader, row, stmt);
-
-    return rv == LBSTATE_OK ? set_list(reader, row, stmt, 6, "backends") : rv;
+        rv = name != NULL ? set_list(reader, row, stmt, i, name) : client_no_memory(reader->error);
+    }
+    return rv;
 }
 
 #define SETTINGS "FROM config WHERE key NOT IN ('cluster.https_address', 'core.https_address')"
@@ -263,16 +261,8 @@ static int read_load_balancer(struct dump_reader *reader, struct dump_row *row, 
     " WHEN 100 THEN 'lan' END, " STATUS " FROM networks AS n"                                      \
     " LEFT JOIN projects AS p ON p.id = n.project_id ORDER BY n.id"
 
-#define FRONTENDS(TABLE, MORE)                                                                     \
-    "SELECT f.id, f.listen_address, f.description, n.name, p.name, f.ports" MORE " FROM " TABLE    \
-    " AS f LEFT JOIN networks AS n ON n.id = f.network_id"                                         \
-    " LEFT JOIN projects AS p ON p.id = n.project_id ORDER BY f.id"
-
 #define CONFIG_TABLE(TABLE, ID)                                                                    \
     "SELECT key, value FROM " TABLE "_config WHERE " ID " = ? ORDER BY key"
-
-#define CONFIG_COLUMN(TABLE)                                                                       \
-    "SELECT key, value FROM json_each((SELECT config FROM " TABLE " WHERE id = ?))"
 
 struct table {
     const char *name;
@@ -347,10 +337,44 @@ static int add_table(struct dump_reader *reader, const struct table *table)
     return rv;
 }
 
+/* Besides the fields that all frontends have, only their lists are read. */
+static int add_frontends(struct dump_reader *reader, enum file_kind_id kind)
+{
+    const char *name = file_kinds[kind].table;
+    struct buffer rows = {0};
+    char config[256];
+    int rv;
+
+    buffer_append_string(&rows, "SELECT f.id, f.listen_address, f.description, n.name, p.name");
+    for (const struct field *field = file_kinds[kind].fields; field->name != NULL; field++) {
+        if (field->type == FIELD_RECORD_LIST || field->type == FIELD_TEXT_LIST) {
+            buffer_printf(&rows, ", f.%s AS %s", field->name, field->name);
+        }
+    }
+    buffer_printf(&rows,
+                  " FROM %s AS f LEFT JOIN networks AS n ON n.id = f.network_id"
+                  " LEFT JOIN projects AS p ON p.id = n.project_id ORDER BY f.id",
+                  name);
+    if (has_column(reader, name, "config")) {
+        snprintf(config, sizeof config,
+                 "SELECT key, value FROM json_each((SELECT config FROM %s WHERE id = ?))", name);
+    } else { /* Incus: networks_forwards_config has network_forward_id. */
+        const char *plural = file_kinds[kind].member;
+
+        snprintf(config, sizeof config, CONFIG_TABLE("%s", "network_%.*s_id"), name,
+                 (int)strlen(plural) - 1, plural);
+    }
+    rv = buffer_string(&rows) == NULL
+             ? client_no_memory(reader->error)
+             : add_table(reader, &(struct table){name, kind, rows.data, config,
+                                                 "it must have a listen address", read_frontend});
+    buffer_close(&rows);
+    return rv;
+}
+
 static int add_tables(struct dump_reader *reader)
 {
     const bool has_members = has_column(reader, "networks_config", "node_id");
-    const bool has_configs = has_column(reader, "networks_load_balancers", "config");
     /* The settings and groups of Incus are about its instances and hosts. */
     const bool is_of_lbstate = has_column(reader, "cluster_members", "groups");
     const struct table tables[] = {
@@ -363,15 +387,6 @@ static int add_tables(struct dump_reader *reader)
          has_members ? CONFIG_TABLE("networks", "network_id") ", node_id"
                      : CONFIG_TABLE("networks", "network_id"),
          "a network must have a name", read_network},
-        {"networks_load_balancers", FILE_KIND_LOAD_BALANCER,
-         FRONTENDS("networks_load_balancers", ", f.backends"),
-         has_configs ? CONFIG_COLUMN("networks_load_balancers")
-                     : CONFIG_TABLE("networks_load_balancers", "network_load_balancer_id"),
-         "it must have a listen address", read_load_balancer},
-        {"networks_forwards", FILE_KIND_FORWARD, FRONTENDS("networks_forwards", ""),
-         has_configs ? CONFIG_COLUMN("networks_forwards")
-                     : CONFIG_TABLE("networks_forwards", "network_forward_id"),
-         "it must have a listen address", read_forward},
         {"cluster_groups", FILE_KIND_CLUSTER_GROUP,
          "SELECT id, name, description, (SELECT json_group_array(name) FROM cluster_members"
          " WHERE g.name IN (SELECT value FROM json_each(\"groups\")))"
@@ -388,6 +403,15 @@ static int add_tables(struct dump_reader *reader)
         if (import_wants(reader->walk, tables[i].kind) &&
             (is_of_lbstate || tables[i].kind >= FILE_KIND_PROJECT)) {
             rv = add_table(reader, &tables[i]);
+        }
+        /* Frontends follow the networks. A dump may lack the kinds that Incus doesn't have. */
+        for (enum file_kind_id kind = 0;
+             rv == LBSTATE_OK && tables[i].kind == FILE_KIND_NETWORK && kind < N_FILE_KINDS;
+             kind++) {
+            if (file_kinds[kind].is_in_network && import_wants(reader->walk, kind) &&
+                (kind <= FILE_KIND_FORWARD || has_column(reader, file_kinds[kind].table, NULL))) {
+                rv = add_frontends(reader, kind);
+            }
         }
     }
     return rv;

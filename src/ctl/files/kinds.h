@@ -22,6 +22,7 @@ struct file_kind {
     const char *name;       /* In transactions and after `kind:`; NULL if they lack the kind. */
     const char *member;     /* In an export; "load_balancers". */
     const char *name_field; /* "name" or "listen_address"; NULL for the server. */
+    const char *table;      /* In SQL; only for the generated kinds. */
     bool is_in_project;
     bool is_in_network;
     const struct field *fields; /* All that a record of this kind stores. */
