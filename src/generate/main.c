@@ -55,57 +55,32 @@ static const char usage[] =
 /* Returns 0 to continue, else the exit status plus 1. */
 static int read_options(int argc, char **argv, struct options *options)
 {
-    static const struct option known[] = {
-        {"schema", required_argument, NULL, 's'},
-        {"output-dir", required_argument, NULL, 'o'},
-        {"openapi", required_argument, NULL, 'a'},
-        {"openapi-template", required_argument, NULL, 't'},
-        {"source-prefix", required_argument, NULL, 'p'},
-        {"report", required_argument, NULL, 'r'},
-        {"client-header", required_argument, NULL, 'c'},
-        {"client-source", required_argument, NULL, 'C'},
-        {"kinds", required_argument, NULL, 'f'},
-        {"help", no_argument, NULL, 'h'},
-        {NULL, 0, NULL, 0},
+    const struct {
+        const char *name;
+        const char **value;
+    } files[] = {
+        {"schema", &options->schema},
+        {"output-dir", &options->output_dir},
+        {"openapi", &options->openapi},
+        {"openapi-template", &options->openapi_template},
+        {"source-prefix", &options->source_prefix},
+        {"report", &options->report},
+        {"client-header", &options->client_header},
+        {"client-source", &options->client_source},
+        {"kinds", &options->kinds},
     };
+    struct option known[sizeof files / sizeof files[0] + 2] = {{"help", no_argument, NULL, 'h'}};
     int c;
 
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        known[i + 1] = (struct option){files[i].name, required_argument, NULL, (int)i};
+    }
     while ((c = getopt_long(argc, argv, "", known, NULL)) != -1) {
-        switch (c) {
-        case 's':
-            options->schema = optarg;
-            break;
-        case 'o':
-            options->output_dir = optarg;
-            break;
-        case 'a':
-            options->openapi = optarg;
-            break;
-        case 't':
-            options->openapi_template = optarg;
-            break;
-        case 'p':
-            options->source_prefix = optarg;
-            break;
-        case 'r':
-            options->report = optarg;
-            break;
-        case 'c':
-            options->client_header = optarg;
-            break;
-        case 'C':
-            options->client_source = optarg;
-            break;
-        case 'f':
-            options->kinds = optarg;
-            break;
-        case 'h':
-            fputs(usage, stdout);
-            return 1;
-        default:
-            fputs(usage, stderr);
-            return 2;
+        if (c == 'h' || c == '?') {
+            fputs(usage, c == 'h' ? stdout : stderr);
+            return c == 'h' ? 1 : 2;
         }
+        *files[c].value = optarg;
     }
     if (options->schema == NULL || options->output_dir == NULL || optind == argc ||
         (options->openapi == NULL) != (options->openapi_template == NULL)) {
@@ -231,34 +206,32 @@ static void judge_all(struct generator *generator, const char *schema, struct cl
     judge_close(db);
 }
 
-static bool write_one(struct generator *generator, const struct options *options,
-                      const struct source *source, const char *suffix,
-                      void (*emit)(struct generator *, const struct source *, const char *,
-                                   struct buffer *))
+/* Writes TEXT to PATH, unless that is NULL, and releases it. */
+static bool finish_file(const char *path, struct buffer *text)
 {
-    const char *path = memory_printf(&generator->arena, "%s/%s%s", options->output_dir,
-                                     source->target.text, suffix);
-    struct buffer text = {0};
     bool good;
 
-    emit(generator, source, options->source_prefix, &text);
-    if (buffer_failed(&text)) {
+    if (buffer_failed(text)) {
         memory_exhausted();
     }
-    good = output_write(path, &text);
-    buffer_close(&text);
+    good = path == NULL || output_write(path, text);
+    buffer_close(text);
     return good;
 }
 
-static bool write_all(struct generator *generator, const struct options *options)
+static bool write_mappers(struct generator *generator, const struct options *options)
 {
     bool good = true;
 
-    for (size_t i = 0; i < generator->n_sources && good; i++) {
-        const struct source *source = &generator->sources[i];
+    for (size_t i = 0; i < 2 * generator->n_sources && good; i++) {
+        const struct source *source = &generator->sources[i / 2];
+        const bool is_header = i % 2 == 0;
+        struct buffer text = {0};
 
-        good = write_one(generator, options, source, ".h", emit_header) &&
-               write_one(generator, options, source, ".c", emit_source);
+        (is_header ? emit_header : emit_source)(generator, source, options->source_prefix, &text);
+        good = finish_file(memory_printf(&generator->arena, "%s/%s.%c", options->output_dir,
+                                         source->target.text, is_header ? 'h' : 'c'),
+                           &text);
     }
     return good;
 }
@@ -266,15 +239,9 @@ static bool write_all(struct generator *generator, const struct options *options
 static bool write_report(const struct generator *generator, const char *path)
 {
     struct buffer text = {0};
-    bool good;
 
     report_queries(generator, &text);
-    if (buffer_failed(&text)) {
-        memory_exhausted();
-    }
-    good = output_write(path, &text);
-    buffer_close(&text);
-    return good;
+    return finish_file(path, &text);
 }
 
 /* PATH may be NULL. */
@@ -282,18 +249,11 @@ static bool write_client(struct generator *generator, const struct client *clien
                          void (*emit)(struct arena *, const struct client *, struct buffer *))
 {
     struct buffer text = {0};
-    bool good;
 
-    if (path == NULL) {
-        return true;
+    if (path != NULL) {
+        emit(&generator->arena, client, &text);
     }
-    emit(&generator->arena, client, &text);
-    if (buffer_failed(&text)) {
-        memory_exhausted();
-    }
-    good = output_write(path, &text);
-    buffer_close(&text);
-    return good;
+    return finish_file(path, &text);
 }
 
 int main(int argc, char **argv)
@@ -323,7 +283,7 @@ int main(int argc, char **argv)
         openapi_make(&generator, &client, options.openapi_template, &openapi);
     }
     diagnostics_print(&generator.diagnostics, stderr);
-    status = generator.diagnostics.n_items > 0 || !write_all(&generator, &options) ||
+    status = generator.diagnostics.n_items > 0 || !write_mappers(&generator, &options) ||
              !write_client(&generator, &client, options.client_header, emit_client_header) ||
              !write_client(&generator, &client, options.client_source, emit_client_source) ||
              !write_client(&generator, &client, options.kinds, emit_client_kinds) ||
