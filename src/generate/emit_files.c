@@ -82,41 +82,35 @@ static void emit_names(const struct client *client, const char *macro, bool only
 
 void emit_client_kinds(struct arena *arena, const struct client *client, struct buffer *out)
 {
+    struct buffer frontends = {0};
+    struct buffer files = {0};
+
     buffer_append_string(out, CLIENT_NOTICE "#define KINDS(X, X_WATCHED)");
     for (size_t i = 0; i < client->n_kinds; i++) {
         const struct client_type *type = client->kinds[i];
+        const char *macro = naming_macro(arena, type->name);
 
-        buffer_printf(out, " \\\n  X%s(%s, %s)", type->is_only_watched ? "_WATCHED" : "",
-                      naming_macro(arena, type->name), type->name);
-    }
-    buffer_append_string(out, "\n#define FRONTEND_KINDS(X)");
-    for (size_t i = 0; i < client->n_kinds; i++) {
-        const struct client_type *type = client->kinds[i];
-
-        if (type->n_parents == 2 && !type->is_only_watched) {
-            buffer_printf(out, " \\\n  X(%s, %s, %s, \"%s\", \"%s\")",
-                          naming_macro(arena, type->name), type->name, type->entity->name,
-                          type->api_name, type->collection);
-        }
-    }
-    emit_names(client, "KINDS_TEXT", false, out);
-    emit_names(client, "KINDS_WITH_CALLS_TEXT", true, out);
-    buffer_append_string(out, "\n#define GENERATED_FILE_KINDS \\\n");
-    for (size_t i = 0; i < client->n_kinds; i++) {
-        const struct client_type *type = client->kinds[i];
-
+        buffer_printf(out, " \\\n  X%s(%s, %s)", type->is_only_watched ? "_WATCHED" : "", macro,
+                      type->name);
         if (type->is_only_watched) {
             continue;
         }
-        buffer_printf(out, "  [FILE_KIND_%s] = {.name = \"%s\", .member = \"%s\", \\\n",
-                      naming_macro(arena, type->name), type->api_name, type->plural);
-        if (type->entity->table != NULL) {
-            buffer_printf(out, "    .table = \"%s\", \\\n", type->entity->table);
+        if (type->n_parents == 2) {
+            buffer_printf(&frontends, " \\\n  X(%s, %s, %s, \"%s\", \"%s\")", macro, type->name,
+                          type->entity->name, type->api_name, type->collection);
         }
-        buffer_printf(out, "    .name_field = \"%s\", .is_in_project = %d, .is_in_network = %d, ",
+        buffer_printf(&files,
+                      "  [FILE_KIND_%s] = {.name = \"%s\", .member = \"%s\", .table = \"%s\", \\\n",
+                      macro, type->api_name, type->plural,
+                      type->entity->table != NULL ? type->entity->table : "");
+        buffer_printf(&files,
+                      "    .name_field = \"%s\", .is_in_project = %d, .is_in_network = %d, ",
                       member_json_name(type->key), type->n_parents > 0, type->n_parents > 1);
-        emit_fields(arena, client, type, out);
-        buffer_append_string(out, "}, \\\n");
+        emit_fields(arena, client, type, &files);
+        buffer_append_string(&files, "}, \\\n");
     }
-    buffer_append_string(out, "\n");
+    emit_names(client, "KINDS_TEXT", false, out);
+    emit_names(client, "KINDS_WITH_CALLS_TEXT", true, out);
+    buffer_printf(out, "\n#define FRONTEND_KINDS(X)%s\n#define GENERATED_FILE_KINDS \\\n%s\n",
+                  memory_from_buffer(arena, &frontends), memory_from_buffer(arena, &files));
 }

@@ -2,6 +2,7 @@
 
 #include "generate/memory.h"
 
+#include <ctype.h>
 #include <string.h>
 
 struct lexer {
@@ -13,15 +14,9 @@ struct lexer {
     const char *line_start;
 };
 
-/* <ctype.h> isn't used, because its functions depend on the locale. */
-static bool is_letter(char c)
+static bool is_in_word(char c)
 {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
-}
-
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
+    return isalnum((unsigned char)c) || c == '_';
 }
 
 static struct location here(const struct lexer *lexer)
@@ -133,10 +128,10 @@ static void read_word(struct lexer *lexer)
     struct location at = here(lexer);
     const char *text = lexer->next;
 
-    while (lexer->next < lexer->end && (is_letter(*lexer->next) || is_digit(*lexer->next))) {
+    while (lexer->next < lexer->end && is_in_word(*lexer->next)) {
         lexer->next++;
     }
-    add(lexer, is_digit(*text) ? TOKEN_LITERAL : TOKEN_NAME, at, text,
+    add(lexer, isdigit((unsigned char)*text) ? TOKEN_LITERAL : TOKEN_NAME, at, text,
         (size_t)(lexer->next - text));
 }
 
@@ -172,7 +167,7 @@ void lexer_run(struct generator *generator, struct source *source)
             skip_preprocessor_line(&lexer);
         } else if (c == '"' || c == '\'') {
             read_quoted(&lexer);
-        } else if (is_letter(c) || is_digit(c)) {
+        } else if (is_in_word(c)) {
             read_word(&lexer);
         } else if (c == ' ' || c == '\t' || c == '\n' || c == '\r' || c == '\f' || c == '\v') {
             step(&lexer);

@@ -2,32 +2,8 @@
 
 #include "generate/memory.h"
 
+#include <ctype.h>
 #include <string.h>
-
-static bool is_upper(char c)
-{
-    return c >= 'A' && c <= 'Z';
-}
-
-static bool is_lower(char c)
-{
-    return c >= 'a' && c <= 'z';
-}
-
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
-static char to_lower(char c)
-{
-    return is_upper(c) ? (char)(c - 'A' + 'a') : c;
-}
-
-static char to_upper(char c)
-{
-    return is_lower(c) ? (char)(c - 'a' + 'A') : c;
-}
 
 static bool ends_with(const char *text, size_t size, const char *suffix)
 {
@@ -40,22 +16,23 @@ const char *naming_snake(struct arena *arena, const char *text, size_t size)
 {
     struct buffer buffer = {0};
 
-    if (size == 0 || !is_upper(text[0])) {
+    if (size == 0 || !isupper((unsigned char)text[0])) {
         return NULL;
     }
     for (size_t i = 0; i < size; i++) {
-        bool next_is_lower = i + 1 < size && is_lower(text[i + 1]);
+        bool next_is_lower = i + 1 < size && islower((unsigned char)text[i + 1]);
 
-        if (!is_upper(text[i]) && !is_lower(text[i]) && !is_digit(text[i])) {
+        if (!isalnum((unsigned char)text[i])) {
             buffer_close(&buffer);
             return NULL;
         }
         /* Several capitals are one word, but the last one starts the next word if a small letter
          * follows. */
-        if (i > 0 && is_upper(text[i]) && (!is_upper(text[i - 1]) || next_is_lower)) {
+        if (i > 0 && isupper((unsigned char)text[i]) &&
+            (!isupper((unsigned char)text[i - 1]) || next_is_lower)) {
             buffer_append_char(&buffer, '_');
         }
-        buffer_append_char(&buffer, to_lower(text[i]));
+        buffer_append_char(&buffer, (char)tolower((unsigned char)text[i]));
     }
     return memory_from_buffer(arena, &buffer);
 }
@@ -70,7 +47,7 @@ const char *naming_pascal(struct arena *arena, const char *name)
         if (size == 2 && memcmp(name, "id", 2) == 0) {
             buffer_append_string(&buffer, "ID");
         } else if (size > 0) {
-            buffer_append_char(&buffer, to_upper(name[0]));
+            buffer_append_char(&buffer, (char)toupper((unsigned char)name[0]));
             buffer_append(&buffer, name + 1, size - 1);
         }
         name += size;
@@ -142,15 +119,8 @@ const char *naming_singular(struct arena *arena, const char *name)
 
 const char *naming_title(struct arena *arena, const char *name)
 {
-    char *title = memory_copy(arena, name, strlen(name));
-
-    for (char *c = title; *c != '\0'; c++) {
-        if (*c == '_') {
-            *c = ' ';
-        }
-    }
-    title[0] = to_upper(title[0]);
-    return title;
+    return memory_printf(arena, "%c%s", (char)toupper((unsigned char)name[0]),
+                         naming_replace(arena, name + 1, '_', " "));
 }
 
 const char *naming_macro(struct arena *arena, const char *text)
@@ -158,18 +128,18 @@ const char *naming_macro(struct arena *arena, const char *text)
     char *macro = memory_copy(arena, text, strlen(text));
 
     for (char *c = macro; *c != '\0'; c++) {
-        *c = is_lower(*c) || is_upper(*c) || is_digit(*c) ? to_upper(*c) : '_';
+        *c = (char)(isalnum((unsigned char)*c) ? toupper((unsigned char)*c) : '_');
     }
     return macro;
 }
 
 bool naming_is_snake(const char *name)
 {
-    if (!is_lower(name[0])) {
+    if (!islower((unsigned char)name[0])) {
         return false;
     }
     for (const char *c = name; *c != '\0'; c++) {
-        if (!is_lower(*c) && !is_digit(*c) && *c != '_') {
+        if (!islower((unsigned char)*c) && !isdigit((unsigned char)*c) && *c != '_') {
             return false;
         }
     }

@@ -1,6 +1,6 @@
 /* naming.h - converts names between Incus' directives, C and SQL.
  *
- * Doesn't depend on the locale. Results are in ARENA. */
+ * The generator keeps the locale "C". Results are in ARENA. */
 #ifndef LBSTATE_GENERATE_NAMING_H
 #define LBSTATE_GENERATE_NAMING_H
 
