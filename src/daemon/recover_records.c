@@ -28,7 +28,7 @@ static const struct db_stmt has_members = {
 static struct frontend_stmt get_counts = {
     .template.name = "recover.get_counts",
     .template.sql = "SELECT (SELECT count(*) FROM networks) || ' networks'"
-                    "{ || ', ' || (SELECT count(*) FROM $T) || replace(' $S', '_', ' ');}",
+                    "{ || ', ' || (SELECT count(*) FROM $T) || ' $P';}",
     .template.n_columns = 1,
 };
 

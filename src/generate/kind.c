@@ -168,8 +168,9 @@ static void add_words(struct builder *b)
     if (b->type->is_only_watched) {
         buffer_append_string(&b->out, "    .is_only_watched = true,\n");
     } else {
-        buffer_printf(&b->out, "    .collection = \"%s\",\n    .section = \"%s\",\n",
-                      b->type->collection, b->type->plural);
+        buffer_printf(
+            &b->out, "    .collection = \"%s\",\n    .section = \"%s\",\n    .plural = \"%s\",\n",
+            b->type->collection, b->type->plural, naming_replace(arena, b->type->plural, '_', " "));
     }
     buffer_printf(&b->out, "    .name_field = \"%s\",\n    .n_parents = %u,\n",
                   member_json_name(b->key), b->type->n_parents);

@@ -19,6 +19,7 @@ enum {
 struct mapper_kind {
     const char *name;       /* In the API: "load-balancer". */
     const char *noun;       /* In messages: "load balancer". */
+    const char *plural;     /* "load balancers". */
     const char *title;      /* At their start: "Load balancer". */
     const char *collection; /* In paths: "load-balancers". */
     const char *section;    /* In an export: "load_balancers". */

@@ -111,8 +111,8 @@ static int load_uplink(struct store_tx *tx, const struct frontend_address *addre
 int frontend_address_check_network(const struct frontend_address *address, struct error *error)
 {
     if (address->network->type == NETWORK_OVN && !address->network->uplink_id.set) {
-        error_set(error, ERROR_INVALID, "Isolated OVN network cannot use network %ss",
-                  record_entity(address->kind)->noun);
+        error_set(error, ERROR_INVALID, "Isolated OVN network cannot use network %s",
+                  record_entity(address->kind)->plural);
         return error_in_field(error, "network");
     }
     return ERROR_NONE;

@@ -24,7 +24,7 @@ static void expand(const char *c, const struct mapper_kind *const *kinds, size_t
             c++;
             buffer_append_string(out, *c == 'T'   ? kinds[i]->mapper->table
                                       : *c == 'N' ? kinds[i]->noun
-                                                  : kinds[i]->section);
+                                                  : kinds[i]->plural);
         } else {
             buffer_append_char(out, *c);
         }

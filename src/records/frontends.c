@@ -49,8 +49,8 @@ static int read_network(const struct store_frontend_request *r, struct store_tx 
                                        ret_network, error)
                      : store_load_network(tx, ret_projects, r->network, ret_network, error);
     if (rv == ERROR_NONE && !is_supported(r, ret_network)) {
-        rv = error_set(error, ERROR_INVALID, "Network driver \"%s\" does not support %ss",
-                       network_type_name(ret_network->type), record_entity(r->kind)->noun);
+        rv = error_set(error, ERROR_INVALID, "Network driver \"%s\" does not support %s",
+                       network_type_name(ret_network->type), record_entity(r->kind)->plural);
     }
     return store_blame(rv, "network", error);
 }
@@ -128,11 +128,10 @@ int store_frontend_list(struct store_request *request, struct store_tx *tx, stru
     struct network network;
     int rv = store_frontend_find_network(r, tx, &projects, &network, error);
 
-    if (rv != ERROR_NONE) {
-        return rv;
+    if (rv == ERROR_NONE) {
+        r->network_id = network.id;
     }
-    r->network_id = network.id;
-    return ERROR_NONE;
+    return rv;
 }
 
 int store_frontend_get(struct store_request *request, struct store_tx *tx, struct error *error)

@@ -10,7 +10,7 @@ static struct frontend_stmt count_records = {
         "WITH counts (n, one, many) AS (VALUES"
         " ((SELECT count(*) FROM projects WHERE name <> 'default'), 'project', 'projects'),"
         " ((SELECT count(*) FROM networks), 'network', 'networks'),"
-        " {((SELECT count(*) FROM $T), '$N', replace('$S', '_', ' '));, },"
+        " {((SELECT count(*) FROM $T), '$N', '$P');, },"
         " ((SELECT count(*) FROM config), 'server setting', 'server settings'),"
         " ((SELECT count(*) FROM projects WHERE name = 'default' AND revision > 0),"
         " 'change of project default', 'changes of project default'),"

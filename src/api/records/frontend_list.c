@@ -32,7 +32,7 @@ static int read_text(struct frontend_reader *reader, const struct frontend_versi
     return frontend_text_read(reader, version, form, error) == ERROR_NONE
                ? ERROR_NONE
                : error_prefix(error,
-                              "Failed loading network %ss: ", record_entity(reader->kind)->noun);
+                              "Failed loading network %s: ", record_entity(reader->kind)->plural);
 }
 
 /* URLs in lists have no project, as in Incus. */
