@@ -95,7 +95,7 @@ static const struct record_descriptor server = {
 /* The descriptor of a kind has the name in its `client` directive. */
 #define DESCRIPTOR(NAME, name) [RECORD_##NAME] = &(name),
 
-const struct record_descriptor *record_descriptors[RECORD_N_NUMBERS] = {
+const struct record_descriptor *const record_descriptors[RECORD_N_NUMBERS] = {
     [RECORD_CLUSTER_GROUP] = &cluster_group,
     [RECORD_SERVER] = &server,
     KINDS(DESCRIPTOR, DESCRIPTOR)};

@@ -40,9 +40,8 @@ struct record_descriptor {
     const struct frontend_rules *frontend;
 };
 
-/* By enum record_kind, with NULL for unused numbers. Only a test may add a kind here, before it
- * starts a thread. */
-extern const struct record_descriptor *record_descriptors[RECORD_N_NUMBERS];
+/* By enum record_kind, with NULL for unused numbers. */
+extern const struct record_descriptor *const record_descriptors[RECORD_N_NUMBERS];
 
 /* True: a kind of the watch has the number KIND. */
 bool record_kind_exists(unsigned kind);

@@ -148,23 +148,32 @@ test_unit_test_membership_SOURCES = test/unit/test_membership.c src/daemon/membe
 test_unit_test_membership_LINK = $(LINK) -Wl,--wrap=cluster_suspend,--wrap=cluster_directory \
 	-Wl,--wrap=directory_free
 test_unit_test_notice_SOURCES = test/unit/test_notice.c src/daemon/notice.c
-# The generator embeds only structs of the same header, so it gets a copy with the frontend's struct.
+# The generator reads the product's headers and gadget.h. It embeds only structs of the same header,
+# so it gets a copy with the frontend's struct. The test has its own objects of the files that expand
+# the lists of kinds.
 gadget = test/unit/kind/gadget
-$(gadget).mapper.c: src/generate/generate-database$(EXEEXT) src/entity/network_frontend.h \
-		src/schema/schema.sql $(gadget).h $(gadget).sql
-	$(AM_V_GEN)$(MKDIR_P) $(gadget).in && \
+$(gadget).mapper.c: $(entity_stamp) $(gadget).h $(gadget).sql
+	$(AM_V_GEN)$(MKDIR_P) $(gadget).in test/unit/kind/entity && \
+	n=`grep -c '^  X[_A-Z]*([A-Z_]*, [a-z_]*)' $(entity_kinds)` && \
 	sed -n '/^struct network_frontend {/,/^};/p' $(srcdir)/src/entity/network_frontend.h | \
-		cat - $(srcdir)/$(gadget).h >$(gadget).in/gadget.h && \
+		cat - $(srcdir)/$(gadget).h | \
+		sed "s/=NEXT1/=$$((n + 1))/; s/=NEXT2/=$$((n + 2))/" >$(gadget).in/gadget.h && \
 	cat $(srcdir)/src/schema/schema.sql $(srcdir)/$(gadget).sql >$(gadget).in/schema.sql && \
 	src/generate/generate-database$(EXEEXT) --schema $(gadget).in/schema.sql \
-		--output-dir test/unit/kind --source-prefix test/unit/kind/ $(gadget).in/gadget.h && \
-	rm -r $(gadget).in && touch $@
+		--output-dir $(gadget).in --source-prefix test/unit/kind/ --kinds $(gadget_kinds) \
+		`for header in $(entity_headers); do echo $(srcdir)/$$header; done` $(gadget).in/gadget.h && \
+	mv $(gadget).in/gadget.mapper.h $(gadget).in/gadget.mapper.c test/unit/kind && rm -r $(gadget).in
+gadget_kinds = test/unit/kind/entity/kinds.mapper.h
 BUILT_SOURCES += $(gadget).mapper.c
-CLEANFILES += $(gadget).mapper.c $(gadget).mapper.h
+CLEANFILES += $(gadget).mapper.c $(gadget).mapper.h $(gadget_kinds)
 EXTRA_DIST += test/unit/kind/gadget.sql
-test_unit_test_records_kind_SOURCES = test/unit/test_records_kind.c test/unit/kind/gadget.h
+test_unit_test_records_kind_SOURCES = test/unit/test_records_kind.c test/unit/kind/gadget.h \
+	test/unit/kind/descriptors.h src/records/descriptors.c src/api/routes.c \
+	src/api/records/collection.c src/api/records/frontends.c $(api_cluster_sources)
 nodist_test_unit_test_records_kind_SOURCES = test/unit/kind/gadget.mapper.c
-test_unit_test_records_kind_CPPFLAGS = $(AM_CPPFLAGS) -DGADGET_SQL='"$(abs_top_srcdir)/$(gadget).sql"'
+test_unit_test_records_kind_CPPFLAGS = -Itest/unit/kind $(AM_CPPFLAGS) \
+	-include test/unit/kind/descriptors.h -include $(gadget).mapper.h \
+	-DGADGET_SQL='"$(abs_top_srcdir)/$(gadget).sql"'
 $(test_unit_test_records_kind_OBJECTS): $(gadget).mapper.c
 test_unit_test_recover_compare_SOURCES = test/unit/test_recover_compare.c src/daemon/recover_compare.c
 test_unit_test_raft_loop_SOURCES = test/unit/test_raft_loop.c src/node/raft.c src/node/raft_worker.c

@@ -1,32 +1,35 @@
 /* A new kind is its header (kind/gadget.h), its schema (kind/gadget.sql), its rules and one
- * descriptor. No other code knows the two kinds of this test. */
+ * descriptor. No other code knows the two kinds of this test: the rest is the product's source, built
+ * with the lists of kinds that the generator makes from all headers. */
 #include "api/url.h"
 #include "base/clock.h"
 #include "records/export.h"
 #include "records/frontend_index.h"
 #include "records/frontends.h"
+#include "records/holdings.h"
 #include "records/owners.h"
 #include "records/pages.h"
 #include "records/project_clear.h"
 #include "records/record_scan.h"
 #include "records/restore.h"
+#include "records/traffic_assign.h"
 #include "records/users.h"
 #include "store/schema.h"
+#include "test/lib/api_cluster.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/store_fixture.h"
+#include "test/unit/kind/descriptors.h"
 #include "test/unit/kind/gadget.mapper.h"
 
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
 
 /* -- All that the kinds need ----------------------------------------------- */
-
-/* NOLINTBEGIN(clang-analyzer-optin.core.EnumCastOutOfRange): no kind has these numbers yet. */
-#define GADGET ((enum record_kind)(RECORD_N_KINDS - 2))
-#define BADGE  ((enum record_kind)(RECORD_N_KINDS - 1))
-/* NOLINTEND(clang-analyzer-optin.core.EnumCastOutOfRange) */
 
 static int normalise(const void *current, void *record, struct arena *arena, struct error *error)
 {
@@ -51,10 +54,21 @@ static bool knows_key(const char *key)
 
 static const struct frontend_rules rules = {
     .normalise = normalise, .validate = validate, .knows_key = knows_key};
-static struct record_descriptor gadget = {.entity = &gadget_kind, .frontend = &rules};
-static const struct record_descriptor badge = {.entity = &badge_kind};
+struct record_descriptor test_gadget = {.entity = &gadget_kind, .frontend = &rules};
+const struct record_descriptor badge = {.entity = &badge_kind};
 
 /* -- Requests -------------------------------------------------------------- */
+
+static enum record_kind kind_named(const char *name)
+{
+    enum record_kind kind = RECORD_PROJECT;
+
+    assert_true(record_kind_parse(name, strlen(name), &kind));
+    return kind;
+}
+
+#define GADGET kind_named("test-gadget")
+#define BADGE  kind_named("badge")
 
 static const char contents[] =
     "INSERT INTO projects (id, name, description, revision) VALUES (2, 'p', '', 0);"
@@ -68,7 +82,8 @@ static const char contents[] =
 static struct store_fixture *fixture;
 static struct buffer out; /* What the last request found, or its error. */
 
-static int set_up(void **state)
+/* Returns the SQL for the tables and contents, which the caller closes. */
+static struct buffer read_sql(void)
 {
     FILE *file = fopen(GADGET_SQL, "r");
     struct buffer sql = {0};
@@ -79,6 +94,13 @@ static int set_up(void **state)
     }
     fclose(file);
     buffer_append_string(&sql, contents);
+    return sql;
+}
+
+static int set_up(void **state)
+{
+    struct buffer sql = read_sql();
+
     assert_int_equal(store_fixture_set_up(state), 0);
     fixture = *state;
     store_fixture_create(fixture, schema_of_program.version, schema_of_program.sql,
@@ -90,8 +112,11 @@ static int set_up(void **state)
 
 static int tear_down(void **state)
 {
+    int rv = store_fixture_tear_down(state);
+
     buffer_close(&out);
-    return store_fixture_tear_down(state);
+    test_gadget.schema = 0;
+    return rv;
 }
 
 static void on_done(struct store_request *request)
@@ -310,11 +335,7 @@ static const char *export_of(const char *project)
 
 static void it_is_in_watches_pages_sets_and_exports(void **state)
 {
-    enum record_kind kind;
-
     (void)state;
-    assert_true(record_kind_parse("test-gadget", strlen("test-gadget"), &kind));
-    assert_int_equal(kind, GADGET);
     create(GADGET, FIRST);
     assert_string_equal(read_with(scan),
                         "c " RECORD("0", "1,'owner':'set'") "c badge //silver "
@@ -360,32 +381,239 @@ static int count(struct store_request *request, struct store_tx *tx, struct erro
     return rv;
 }
 
+static int count_for_join(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    struct store_holdings_request r;
+    int rv = store_holdings(&r.base, tx, error);
+
+    (void)request;
+    buffer_append_string(&out, rv == ERROR_NONE ? r.text : "");
+    return rv;
+}
+
+static int summarize(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    static struct store_summary_request r = {.own_id = 1};
+    int rv = store_traffic_summarize(&r.base, tx, error);
+
+    (void)request;
+    buffer_printf(&out, "%d", (int)r.summary.n_addresses);
+    for (size_t i = 0; i < r.summary.n_listed_addresses; i++) {
+        buffer_printf(&out, " %s=%s", r.summary.addresses[i].place.address,
+                      r.summary.addresses[i].member);
+    }
+    return rv;
+}
+
+/* Sweeps all addresses, while the only member serves. */
+static const char *assign(void)
+{
+    static const struct traffic_members known;
+    static const struct traffic_cursor start;
+    struct ip_subnet route;
+    const struct lease lease = {.body = {.level = 1, .n_routes = 1}, .routes = &route};
+    const struct assignment_member member = {
+        .id = 1, .standing = STANDING_SERVING, .lease = &lease};
+    struct store_assign_request r = {
+        .own_id = 1, .standings = &member, .n_standings = 1, .cursor = &start, .known = &known};
+
+    assert_true(ip_subnet_parse("192.0.2.0/24", &route));
+    return perform(&r.base, STORE_WRITE, store_traffic_assign);
+}
+
+static void it_is_counted_and_has_a_holder(void **state)
+{
+    (void)state;
+    create(GADGET, FIRST);
+    assert_string_equal(read_with(count_for_join), "1 project, 2 networks, 1 test gadget");
+    assert_string_equal(read_with(summarize), "1 " FIRST "=");
+    assert_has(assign(), "c holder p/lan/" FIRST " ");
+    assert_string_equal(assign(), "");
+    assert_string_equal(read_with(summarize), "1 " FIRST "=none");
+    create(GADGET, "0.0.0.0");
+    assert_string_equal(read_with(count_for_join), "1 project, 2 networks, 2 test gadgets");
+}
+
 /* The table is there, so that a statement on it would show in the result. */
 static void it_is_not_read_before_its_schema(void **state)
 {
     (void)state;
     create(GADGET, FIRST);
     assert_string_equal(read_with(count), "1");
-    gadget.schema = schema_of_program.version + 1;
+    test_gadget.schema = schema_of_program.version + 1;
     assert_string_equal(read_with(count), "0");
     assert_string_equal(read_with(find_owned), "");
     assert_null(strstr(read_with(scan), "gadget"));
     assert_null(strstr(export_of(""), "gadget"));
-    gadget.schema = 0;
+    assert_string_equal(read_with(count_for_join), "1 project, 2 networks");
+    assert_string_equal(read_with(summarize), "0");
+    assert_string_equal(assign(), "");
+}
+
+/* -- Through the API. Member 2 relays to the leader. ------------------------- */
+
+#define LIST "/networks/lan/test-gadgets"
+#define ONE  LIST "/" FIRST "?project=p"
+#define OPERATION(OP, REST)                                                                        \
+    "{'operations':[{'op':'" OP "','kind':'test-gadget','project':'p','network':'lan',"            \
+    "'record':{'listen_address':'" FIRST "'" REST "}}]}"
+
+static struct api_cluster *cluster;
+
+static int set_up_api(void **state)
+{
+    struct buffer sql = read_sql();
+
+    assert_int_equal(api_cluster_set_up(state), 0);
+    cluster = *state;
+    api_cluster_execute(cluster, buffer_string(&sql));
+    buffer_close(&sql);
+    return 0;
+}
+
+static int tear_down_api(void **state)
+{
+    int rv = api_cluster_tear_down(state);
+
+    buffer_close(&out);
+    test_gadget.schema = 0;
+    return rv;
+}
+
+static char *replace(char *text, char from, char to)
+{
+    for (char *c = text; (c = strchr(c, from)) != NULL;) {
+        *c = to;
+    }
+    return text;
+}
+
+/* Returns the body of the answer, which must have STATUS. Both bodies have ' for each ". */
+static const char *ask(const char *method, const char *target, const char *body, unsigned status)
+{
+    struct client_call call;
+    char text[256];
+
+    snprintf(text, sizeof text, "%s", body != NULL ? body : "");
+    client_call_init(&call, cluster, 2, method, target,
+                     body != NULL ? replace(text, '\'', '"') : NULL);
+    client_call_perform(&call, status);
+    buffer_reset(&out);
+    buffer_append_string(&out, call.request.response_body);
+    client_call_close(&call);
+    assert_non_null(buffer_string(&out));
+    return replace(out.data, '"', '\'');
+}
+
+/* Returns what a watch with QUERY has sent when it has sent LAST. */
+static const char *watch_until(const char *query, const char *last)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    assert_true(fd >= 0);
+    snprintf(address.sun_path, sizeof address.sun_path, "%s", cluster->members[2].path);
+    assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof address), 0);
+    assert_true(dprintf(fd, "GET /2.0/watch?%s HTTP/1.1\r\nHost: x\r\n\r\n", query) > 0);
+    buffer_reset(&out);
+    while (buffer_string(&out) != NULL && strstr(replace(out.data, '"', '\''), last) == NULL) {
+        char piece[4096];
+        ssize_t n = recv(fd, piece, sizeof piece, MSG_DONTWAIT);
+
+        assert_int_not_equal(n, 0);
+        if (n > 0) {
+            buffer_append(&out, piece, (size_t)n);
+        } else {
+            api_cluster_turn(cluster);
+        }
+    }
+    close(fd);
+    return buffer_string(&out);
+}
+
+static void it_has_the_routes_of_both_versions(void **state)
+{
+    (void)state;
+    assert_has(
+        ask("POST", "/2.0" LIST "?project=p", "{'listen_address':'" FIRST "','size':1}", 201),
+        "'size':1");
+    ask("POST", "/1.0" LIST "?project=p", "{'listen_address':'192.0.2.8'}", 201);
+    assert_has(ask("PATCH", "/2.0" ONE, "{'size':10}", 400), "Too large");
+    assert_has(ask("PATCH", "/2.0" ONE, "{'size':2}", 200), "'size':2");
+    assert_has(ask("GET", "/1.0" ONE, NULL, 200), "'size':2");
+    assert_has(ask("GET", "/1.0" LIST "?project=p", NULL, 200), "/1.0" LIST "/" FIRST);
+    assert_has(ask("GET", "/2.0" LIST "?project=p", NULL, 200), "'listen_address':'" FIRST "'");
+    assert_has(ask("GET", "/2.0" LIST "?project=p&limit=1", NULL, 200), "'192.0.2.8'");
+    assert_null(strstr(out.data, "'listen_address':'" FIRST "'"));
+    assert_null(strstr(out.data, "'next':''"));
+    ask("DELETE", "/1.0" ONE, NULL, 200);
+    ask("GET", "/2.0" ONE, NULL, 404);
+}
+
+static void it_is_applied_restored_watched_and_exported(void **state)
+{
+    (void)state;
+    assert_has(ask("POST", "/2.0/transactions", OPERATION("apply", ",'size':1"), 200),
+               "'changed':true");
+    assert_has(ask("POST", "/2.0/transactions", OPERATION("apply", ",'size':1"), 200),
+               "'changed':false");
+    assert_has(ask("POST", "/2.0/transactions", OPERATION("restore", ",'size':3"), 200),
+               "'changed':true");
+    assert_has(watch_until("project=p&kind=test-gadget&since=0", "'size':3"),
+               "'kind':'test-gadget'");
+    assert_has(watch_until("project=p&kind=test-gadget&since=1", "'size':3"), "'type':'update'");
+    assert_has(ask("GET", "/internal/export", NULL, 200),
+               "'test_gadgets':{'default/ovn':[],'p/lan':[{'listen_address':'" FIRST
+               "','description':'','config':{},'size':3,");
+}
+
+/* The table is there, so that a write would succeed. */
+static void it_gets_503_before_its_schema(void **state)
+{
+    static const char *const requests[][3] = {
+        {"POST", "/1.0" LIST "?project=p", "{'listen_address':'" FIRST "'}"},
+        {"POST", "/2.0" LIST "?project=p", "{'listen_address':'" FIRST "'}"},
+        {"GET", "/1.0" LIST "?project=p", NULL},
+        {"GET", "/2.0" LIST "?project=p", NULL},
+        {"GET", "/2.0" ONE, NULL},
+        {"PUT", "/2.0" ONE, "{}"},
+        {"DELETE", "/2.0" ONE, NULL},
+        {"POST", "/2.0/transactions", OPERATION("apply", "")},
+        {"POST", "/2.0/transactions", OPERATION("restore", "")},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
+        assert_has(ask(requests[i][0], requests[i][1], requests[i][2], 503),
+                   "needs a newer schema");
+    }
+    assert_int_equal(api_cluster_integer(cluster, "SELECT count(*) FROM gadgets"), 0);
+    ask("POST", "/2.0/networks/lan/forwards?project=p", "{'listen_address':'" FIRST "'}", 201);
+    assert_null(strstr(ask("GET", "/internal/export", NULL, 200), "gadget"));
+}
+
+/* The descriptor changes before the threads start. */
+static int set_up_api_before_schema(void **state)
+{
+    test_gadget.schema = schema_of_program.version + 1;
+    return set_up_api(state);
 }
 
 int main(void)
 {
-#define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
+#define TEST(NAME)             cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
+#define API_TEST(NAME, SET_UP) cmocka_unit_test_setup_teardown(NAME, SET_UP, tear_down_api)
     const struct CMUnitTest tests[] = {
         TEST(it_is_written_by_the_shared_transactions),
         TEST(it_shares_addresses_with_the_other_kinds),
         TEST(it_is_in_watches_pages_sets_and_exports),
         TEST(it_is_deleted_with_its_project),
+        TEST(it_is_counted_and_has_a_holder),
         TEST(it_is_not_read_before_its_schema),
+        API_TEST(it_has_the_routes_of_both_versions, set_up_api),
+        API_TEST(it_is_applied_restored_watched_and_exported, set_up_api),
+        API_TEST(it_gets_503_before_its_schema, set_up_api_before_schema),
     };
 
-    record_descriptors[GADGET] = &gadget;
-    record_descriptors[BADGE] = &badge;
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

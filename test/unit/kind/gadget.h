@@ -1,5 +1,6 @@
 /* gadget.h - two kinds of records that only test_records_kind.c has. A gadget has a listen address in
- * a network. A badge has a name, no parent and no owner. */
+ * a network. A badge has a name, no parent and no owner. The build replaces NEXT1 and NEXT2 by the
+ * first free numbers. */
 #ifndef LBSTATE_TEST_UNIT_KIND_GADGET_H
 #define LBSTATE_TEST_UNIT_KIND_GADGET_H
 
@@ -23,14 +24,14 @@
 //generate-database:mapper method -e gadget DeleteOne-by-NetworkID-and-ListenAddress
 //
 //generate-database:mapper json -e gadget versions=1.0,2.0 listen_address description config size *
-//generate-database:mapper client -e gadget test_gadget kind=1 in=network
+//generate-database:mapper client -e gadget test_gadget kind=NEXT1 in=network
 //
 //generate-database:mapper stmt -e badge objects-by-ID
 //generate-database:mapper stmt -e badge create
 //generate-database:mapper method -e badge GetMany
 //generate-database:mapper method -e badge Create
 //generate-database:mapper json -e badge versions=1.0,2.0 *
-//generate-database:mapper client -e badge badge kind=2
+//generate-database:mapper client -e badge badge kind=NEXT2
 
 struct gadget {
     struct network_frontend frontend; //db: embed=yes
