@@ -1,5 +1,5 @@
 /* kind.h - the descriptor of each kind of record, and what works alike for the records of any kind.
- * README.md says how to add a kind. Descriptors are constant, so any thread may read them. */
+ * Descriptors are constant, so any thread may read them. */
 #ifndef LBSTATE_RECORDS_KIND_H
 #define LBSTATE_RECORDS_KIND_H
 
