@@ -82,7 +82,8 @@ struct collection {
     /* Returns the request for the steps of OP, in ARENA. It borrows the texts of OP. NULL: out of
      * memory. */
     struct store_request *(*new_request)(const struct record_op *op, struct arena *arena);
-    /* Reads a record of /2.0 into REQUEST and ARENA. Errors of body_v2(). */
+    size_t body_offset; /* From that request to the body that body_v2() fills. */
+    /* Not NULL: reads a record of /2.0 into REQUEST and ARENA instead. Errors of body_v2(). */
     int (*read_record)(struct store_request *request, json_t *record, struct arena *arena,
                        struct error *error);
     /* Completes op->request once it has the body of either version, and makes the checks that need

@@ -70,14 +70,6 @@ static int etag(const struct store_request *done, char out[ETAG_SIZE], struct er
     return etag_record(record_entity(r->kind)->v1, r->record, out, error);
 }
 
-static int read_record(struct store_request *request, json_t *record, struct arena *arena,
-                       struct error *error)
-{
-    struct frontend_call *f = (struct frontend_call *)request;
-
-    return body_v2(record_entity(f->request.kind), record, arena, &f->body, error);
-}
-
 static const struct string_map *config_of_body(const struct store_request *request)
 {
     return &((const struct frontend_call *)request)->body.frontend.config;
@@ -102,7 +94,7 @@ static struct record_view view(const struct store_request *done)
         .apply = store_frontend_apply,                                                             \
         .restore = store_frontend_restore,                                                         \
         .new_request = new_request,                                                                \
-        .read_record = read_record,                                                                \
+        .body_offset = offsetof(struct frontend_call, body),                                       \
         .body_name = body_name,                                                                    \
         .body_config = config_of_body,                                                             \
         .view = view,                                                                              \

@@ -51,13 +51,6 @@ static int read_body(struct store_request *request, struct http_request *http, s
                         &((struct network_call *)request)->body, error);
 }
 
-static int read_record(struct store_request *request, json_t *record, struct arena *arena,
-                       struct error *error)
-{
-    return body_v2(record_entity(RECORD_NETWORK), record, arena,
-                   &((struct network_call *)request)->body, error);
-}
-
 static const char *body_name(const struct store_request *request)
 {
     return ((const struct network_call *)request)->body.name;
@@ -153,7 +146,7 @@ const struct collection api_networks = {
     .apply = store_network_apply,
     .restore = store_network_restore,
     .new_request = new_request,
-    .read_record = read_record,
+    .body_offset = offsetof(struct network_call, body),
     .finish_body = finish_body,
     .body_name = body_name,
     .body_config = config_of_body,

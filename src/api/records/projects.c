@@ -48,13 +48,6 @@ static int read_body(struct store_request *request, struct http_request *http, s
                         &((struct project_call *)request)->body, error);
 }
 
-static int read_record(struct store_request *request, json_t *record, struct arena *arena,
-                       struct error *error)
-{
-    return body_v2(record_entity(RECORD_PROJECT), record, arena,
-                   &((struct project_call *)request)->body, error);
-}
-
 static const char *body_name(const struct store_request *request)
 {
     return ((const struct project_call *)request)->body.name;
@@ -171,7 +164,7 @@ const struct collection api_projects = {
     .apply = store_project_apply,
     .restore = store_project_restore,
     .new_request = new_request,
-    .read_record = read_record,
+    .body_offset = offsetof(struct project_call, body),
     .finish_body = finish_body,
     .body_name = body_name,
     .view = view,

@@ -165,7 +165,10 @@ int record_op_prepare(struct record_op *op, json_t *record, struct arena *arena,
     if (record == NULL) {
         return ERROR_NONE;
     }
-    rv = collection->read_record(op->request, record, arena, error);
+    rv = collection->read_record != NULL
+             ? collection->read_record(op->request, record, arena, error)
+             : body_v2(record_entity(collection->kind), record, arena,
+                       (char *)op->request + collection->body_offset, error);
     if (rv == ERROR_NONE) {
         rv = finish_body(op, error);
     }

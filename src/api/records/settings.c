@@ -32,13 +32,6 @@ static int read_body(struct store_request *request, struct http_request *http, s
                        &((struct settings_op *)request)->body.config, &has_config, error);
 }
 
-static int read_record(struct store_request *request, json_t *record, struct arena *arena,
-                       struct error *error)
-{
-    return body_v2(record_entity(RECORD_SERVER), record, arena,
-                   &((struct settings_op *)request)->body, error);
-}
-
 static int etag(const struct store_request *done, char out[ETAG_SIZE], struct error *error)
 {
     return etag_config(&((const struct store_server_request *)done)->stored.config, out, error);
@@ -75,7 +68,7 @@ const struct collection api_settings = {
     .update = {"server_update", store_server_update, "config-updated"},
     .restore = restore,
     .new_request = new_request,
-    .read_record = read_record,
+    .body_offset = offsetof(struct settings_op, body),
     .view = view,
     .v1 = {.read_body = read_body, .etag = etag, .changed = changed},
 };
