@@ -340,7 +340,7 @@ static void finish_list(struct api_call *call, struct store_request *done)
     }
 }
 
-void frontend_list_submit(struct api_call *call, enum record_kind kind)
+void frontend_list_submit(struct api_call *call)
 {
     static const struct request_type type = {.reads_records = true,
                                              .is_cached = true,
@@ -352,11 +352,11 @@ void frontend_list_submit(struct api_call *call, enum record_kind kind)
     if (l == NULL) {
         return;
     }
-    l->request.kind = kind;
+    l->request.kind = call->collection->kind;
     l->request.project = call->project;
     l->request.network = call->params[0];
     l->items = (struct items){
-        .kind = kind,
+        .kind = call->collection->kind,
         .network = call->params[0],
         .recursive = api_is_recursive(call),
         .texts = call->api->texts,

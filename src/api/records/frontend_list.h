@@ -17,6 +17,6 @@
 #define LIST_PART_SIZE ((size_t)1024 * 1024)
 
 /* For collection.submit_list; on the loop. Answers CALL. */
-void frontend_list_submit(struct api_call *call, enum record_kind kind);
+void frontend_list_submit(struct api_call *call);
 
 #endif

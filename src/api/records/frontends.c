@@ -51,11 +51,6 @@ static const char *body_name(const struct store_request *request)
     return ((const struct frontend_call *)request)->body.frontend.listen_address;
 }
 
-static void submit_list(struct api_call *call)
-{
-    frontend_list_submit(call, call->collection->kind);
-}
-
 static void write_record(struct json_writer *w, const struct store_request *done)
 {
     const struct store_frontend_request *r = (const struct store_frontend_request *)done;
@@ -99,7 +94,7 @@ static struct record_view view(const struct store_request *done)
         .body_config = config_of_body,                                                             \
         .view = view,                                                                              \
         .v1 = {.read_body = read_body,                                                             \
-               .submit_list = submit_list,                                                         \
+               .submit_list = frontend_list_submit,                                                \
                .format.fields =                                                                    \
                    (const struct filter_field[]){{.members = &entity##_v1_0_json}, {0}},           \
                .write_whole = write_record,                                                        \
