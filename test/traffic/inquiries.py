@@ -272,11 +272,34 @@ def one_members_own_fault_is_a_warning(site):
 
     def scenario():
         visitor = others(site, address)[1]
-        visitor.ip(f"route add unreachable {address}")
+        visitor.run("nft", "add table inet wall; "
+                    "add chain inet wall out { type filter hook output priority 0; }; "
+                    f"add rule inet wall out ip daddr {address} tcp dport 80 "
+                    "reject with tcp reset; "
+                    f"add rule inet wall out ip daddr {address} udp dport 80 reject")
         try:
             await_check(site.node, address, 0, rf"warning +connection tcp/80 \({visitor.name}\)")
         finally:
-            visitor.ip(f"route delete unreachable {address}")
+            visitor.run("nft", "delete table inet wall")
+    address = site.serve(site.backends[:1])
+    site.unless_moved(scenario)
+
+
+@case
+def members_without_a_route_are_no_clients(site):
+    grow(site)
+
+    def scenario():
+        visitors = others(site, address)[1:]
+        for node in visitors:
+            node.ip(f"route add throw {address}")
+        try:
+            await_check(site.node, address, 0, "Clients are served, as far as could be tested",
+                        *(rf"unknown +connection \({node.name}\): It has no route"
+                          for node in visitors))
+        finally:
+            for node in visitors:
+                node.ip(f"route delete throw {address}")
     address = site.serve(site.backends[:1])
     site.unless_moved(scenario)
 

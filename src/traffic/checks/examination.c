@@ -45,7 +45,8 @@ static void write_answer(const struct examination *e)
     json_write_key(w, "steps");
     json_write_array_begin(w);
     if (e->options.kind == EXAMINATION_VISIT) {
-        steps_write_visit(w, &e->lookup, &e->trials);
+        steps_write_visit(w, &e->lookup, &e->trials,
+                          passage_lacks_route(e->options.sites->passage, &e->options.address));
     } else {
         steps_write_holder(w, e->options.sites, &e->options.address, &e->lookup);
         steps_write_targets(w, &e->trials);

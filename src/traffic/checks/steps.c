@@ -322,7 +322,7 @@ static void write_connection(const struct step *step, const struct trials *trial
 }
 
 void steps_write_visit(struct json_writer *w, const struct lookup *lookup,
-                       const struct trials *trials)
+                       const struct trials *trials, bool lacks_route)
 {
     const struct step all = {w, "connection", NULL};
 
@@ -332,6 +332,10 @@ void steps_write_visit(struct json_writer *w, const struct lookup *lookup,
         return;
     }
     write_heard(w, lookup, trials_have_answer(trials));
+    if (lacks_route && !trials_have_answer(trials)) {
+        say(&all, UNKNOWN, NULL, "It has no route to the listen address, so it can't be a client");
+        return;
+    }
     for (size_t i = 0; i < trials->n; i++) {
         const struct trial *trial = &trials->all[i];
         char subject[SUBJECT_SIZE];

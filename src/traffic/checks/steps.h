@@ -15,6 +15,6 @@ void steps_write_targets(struct json_writer *w, const struct trials *trials);
 
 /* The link and the listen ports, as another member finds them. */
 void steps_write_visit(struct json_writer *w, const struct lookup *lookup,
-                       const struct trials *trials);
+                       const struct trials *trials, bool lacks_route);
 
 #endif

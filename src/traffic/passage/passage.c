@@ -752,3 +752,8 @@ bool passage_catch_up(const struct site *site, uint64_t since_us)
     }
     return false;
 }
+
+bool passage_lacks_route(const struct passage *passage, const struct ip *address)
+{
+    return hops_find(passage->hops, address).kind == HOP_NONE;
+}

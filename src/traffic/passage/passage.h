@@ -12,6 +12,7 @@
 
 #include <uv.h>
 
+struct ip;
 struct passage;
 struct site;
 struct sites;
@@ -39,5 +40,8 @@ const struct finding *passage_get_verdict(const struct site *site);
 /* True: the verdict on SITE reflects the host at SINCE_US or later. Otherwise this brings the next
  * reading forward. A firewall that has just begun to block takes up to 3 s. */
 bool passage_catch_up(const struct site *site, uint64_t since_us);
+
+/* True: this host's own packets have no route to ADDRESS. */
+bool passage_lacks_route(const struct passage *passage, const struct ip *address);
 
 #endif
