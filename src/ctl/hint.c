@@ -80,6 +80,9 @@ static const struct {
     {503, NULL, "Too many connections",
      "Nothing was changed. Other clients use all connections: try again in a few seconds. If the "
      "error persists, look for a client that sends requests without pause"},
+    {503, NULL, "newer schema",
+     "Nothing was changed. Upgrade and start all members, then try again: `lbctl cluster list` "
+     "says what holds the update back"},
     {503, NULL, "memory",
      "Nothing was changed. Try again in a few seconds. If the error persists, lbstated needs more "
      "memory: see `journalctl -u lbstated`"},

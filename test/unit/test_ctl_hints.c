@@ -87,6 +87,9 @@ static void refusals_have_hints(void **state)
         {503, "Failed updating load balancer: Out of memory",
          ". Nothing was changed. Try again in a few seconds. If the error persists, lbstated needs "
          "more memory: see `journalctl -u lbstated`"},
+        {503, "The request needs a newer schema than the cluster has",
+         ". Nothing was changed. Upgrade and start all members, then try again: `lbctl cluster "
+         "list` says what holds the update back"},
         {500, "Something else", ""},
     };
     const struct refusal *refusal = NULL;
