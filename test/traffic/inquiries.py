@@ -203,6 +203,7 @@ def inquiries_are_limited(site):
         result = node.attempt(site.lab.build / "lbctl", "--socket", node.socket, "lb", "check",
                               "lan", address)
         assert result.returncode == (1 if "failed " in result.stdout else 4), result
+        assert not result.stdout.startswith("ok"), result
         return result.stdout
     await_text("the check", check, "Its lbtrafficd doesn't run")
 

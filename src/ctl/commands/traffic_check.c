@@ -165,6 +165,10 @@ static void add_holder(struct check *check)
         step.detail = "No member holds the address";
     } else if (member_flag(holder, "stranded") && !member_flag(holder_answer(check), "ready")) {
         step.detail = "It doesn't serve the address, and no other member can take it";
+    } else if (holder_answer(check) == NULL) {
+        step.result = "unknown";
+        step.detail = "The address is assigned to it, but it doesn't confirm that";
+        step.remedy = "";
     } else {
         step.result = "ok";
         step.detail = "It holds the address";
