@@ -96,7 +96,8 @@ static void describe_answer(const struct directory_member *member,
         print_log(member->name, answer->last_index, answer->last_term);
         printf("\n");
     } else if (request->error.code != ERROR_NONE) {
-        printf("%s: doesn't answer at %s: %s\n", member->name, member->address,
+        /* The tunnel's reason names the address. */
+        printf("%s: doesn't answer: %s\n", member->name,
                status.failure[0] != '\0' ? status.failure : request->error.message);
     } else {
         printf("%s: runs, but doesn't report the end of its log\n", member->name);

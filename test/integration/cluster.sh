@@ -188,6 +188,7 @@ grep -q 'was removed from its cluster' "$work/node4.log" || fail "a removed memb
 timeout 120 "$LBSTATED" --state-dir "$work/node4" --socket "$work/node4.sock" >"$work/again.log" 2>&1
 [[ $? -eq 1 ]] || fail "a removed member starts again"
 grep -q 'was removed from its cluster' "$work/again.log" || fail "it doesn't say why"
+grep -q -e --reinstate "$work/node4.log" "$work/again.log" && fail "--reinstate can't undo a removal"
 gone=$(leader 1)
 lb $((gone % 3 + 1)) cluster remove "node$gone" >/dev/null || fail "the leader can't be removed"
 stays=$((gone % 3 + 1))

@@ -56,7 +56,7 @@ come_back() {
     local k
     fault start "$1"
     for k in ${1//,/ }; do
-        await 'This node was removed from its cluster' cat "$dir/node$k/log"
+        await 'This node was removed from its cluster.*lbstated --reinstate' cat "$dir/node$k/log"
         cluster stop-node "$k" "$dir"
     done
 }
@@ -96,6 +96,7 @@ done
 said 'Nothing was changed'
 said 'node4: the log goes to entry'
 said 'node1: doesn'
+grep -E 'answer at ([^ ]+): \1' "$work/out" && fail "an address is named twice"
 said '20 load balancers'
 said 'Given up: node1, node2, node4.'
 [[ $(cd "$dir/node3/state" && find . -type f ! -name lock -exec md5sum {} + | sort) == "$before" ]] ||
