@@ -138,6 +138,8 @@ def silent_member(leader, follower, silent):
     status = leader.get("/internal/traffic/status")
     assert [each["cause"] for each in status["problems"] if each["member"] == "n3"] == [
         "lbstated on n3 doesn't answer"], status
+    assert all("lost its state" in each["remedy"] for each in status["problems"]
+               if each["member"] == "n3"), status
 
     step("scrapes don't wait for it again and again, and notice its return")
     for member in leader, follower:

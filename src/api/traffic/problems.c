@@ -571,7 +571,8 @@ static void check_cluster(struct work *work)
         if (!node->seen->is_online) {
             add(work, PROBLEM_WARNING, TOPIC_MEMBER, node,
                 say(work, "lbstated on %s doesn't answer", node->name),
-                "Start it, or repair its network; `lbctl cluster list` has details");
+                "Start it, or repair its network; `lbctl cluster list` has details. If it runs but "
+                "has lost its state, it must join anew: see doc/recovery.md");
         } else if (node->seen->copy_trouble != COPY_TROUBLE_NONE) {
             add(work, PROBLEM_WARNING, "copy", node,
                 copy_trouble_describe(node->seen->copy_trouble),
