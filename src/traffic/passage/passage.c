@@ -14,9 +14,12 @@
 
 /* Readings take at most a fiftieth of a core, as long as the traces last. */
 #define PAUSE_MS     1000
-#define PAUSE_MIN_MS 250 /* While somebody waits for a verdict. */
 #define PAUSE_MAX_MS 5000
 #define PAUSE_FACTOR 50
+
+/* While somebody waits for a verdict, they may take a twentieth. */
+#define URGENT_PAUSE_MS     250
+#define URGENT_PAUSE_FACTOR 20
 
 /* Sites are examined in slices, so that the loop stays free for the link. */
 #define SLICE_US       4000
@@ -747,7 +750,7 @@ bool passage_catch_up(const struct site *site, uint64_t since_us)
     /* The timer isn't active while the thread owns the reading. */
     if (uv_is_active((uv_handle_t *)&passage->reading_timer) &&
         (clock_monotonic_us() - last->started_us) / 1000 >=
-            PAUSE_MIN_MS + last->cost_ms * PAUSE_FACTOR) {
+            URGENT_PAUSE_MS + last->cost_ms * URGENT_PAUSE_FACTOR) {
         uv_timer_start(&passage->reading_timer, on_reading_due, 0, 0);
     }
     return false;
