@@ -2,6 +2,7 @@
 """Backends on a link of their own: the way to them and back, on three nodes."""
 import contextlib
 import errno
+import ipaddress
 import select
 import socket
 
@@ -158,6 +159,36 @@ def dead_host_is_offline_for_udp(site):
             expect("online")
         expect("online")
         site.unless_moved(outage)
+
+
+@case
+def host_that_died_before_its_first_check_is_offline_for_udp(site):
+    """So the next holder finds a backend that ran on the last one: only the kernel remembers it."""
+    b1 = site.backends[0]
+    expected = {}
+    for family in FAMILIES:
+        alive = getattr(b1, family)
+        dead, fixed = (str(ipaddress.ip_address(alive) + offset) for offset in (70, 71))
+        for node in site.lab.nodes:
+            node.sysctl(f"net.{family}.neigh.eth1.base_reachable_time_ms", 3600000)
+            node.ip(f"neighbour add {dead} lladdr 02:00:00:00:00:70 dev eth1 nud reachable"
+                    f"{' router' if family == 'ipv6' else ''}",
+                    f"neighbour add {fixed} lladdr 02:00:00:00:00:71 dev eth1 nud permanent")
+        address = site.free_address(family)
+        site.write("POST", "networks/lan/load-balancers", {
+            "listen_address": address,
+            "config": BRIEF if family == "ipv4" else {**BRIEF, **FROM_NODE},
+            "backends": [{"name": name, "target_address": target, "target_port": "9000"}
+                         for name, target in (("dead", dead), ("fixed", fixed))],
+            "ports": [{"protocol": "udp", "listen_port": "80",
+                       "target_backend": ["dead", "fixed"]}]})
+        expected[address] = {(dead, "udp"): "offline", (fixed, "udp"): "online"}
+    for address, statuses in expected.items():
+        site.await_health(site.node, address, statuses)
+    for node in site.lab.nodes:
+        assert node.run("ip", "neighbour", "show", "nud", "permanent").count("00:71") == 2
+        for family in FAMILIES:
+            node.sysctl(f"net.{family}.neigh.eth1.base_reachable_time_ms", 30000)
 
 
 @case

@@ -1,7 +1,9 @@
 #include "traffic/checks/probe_hosts.h"
 
 #include "base/hash_table.h"
+#include "base/log.h"
 #include "traffic/checks/checksum.h"
+#include "traffic/passage/hops.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -26,6 +28,7 @@ struct probe_hosts {
     uv_loop_t *loop;
     struct hash_table table;
     struct echo_socket *sockets[2]; /* For IPv4 and IPv6; NULL until it is needed. */
+    struct hops *hops;              /* The same. */
 };
 
 struct probe_host {
@@ -36,6 +39,7 @@ struct probe_host {
 
     enum { HOST_UNKNOWN, HOST_SHOULD_REPLY, HOST_IGNORES_PINGS } habit;
     bool owes_reply;
+    bool was_doubted;
     uint32_t tcp_port; /* The last that has answered. 0: none has. */
     uint64_t pinged_ms;
     uint64_t heard_ms;
@@ -148,12 +152,29 @@ int probe_host_ping(struct probe_host *host, uint64_t since_ms)
     return 0;
 }
 
+/* A node that takes over from a dead one has never had a reply from it, so its silence proves nothing.
+ * But when it fails to answer on the link, probes get the kernel's errors. */
+static void doubt(struct probe_host *host)
+{
+    struct probe_hosts *hosts = host->hosts;
+    struct error error;
+
+    host->was_doubted = true;
+    if ((hosts->hops == NULL && hops_open(&hosts->hops, &error) != ERROR_NONE) ||
+        !hops_doubt_neighbour(hosts->hops, &host->address)) {
+        log_event(LOG_LEVEL_DEBUG, "prober", "Can't probe a neighbour; its entry will expire");
+    }
+}
+
 bool probe_host_is_dead(struct probe_host *host, uint64_t since_ms, bool is_expected)
 {
     struct echo_socket *socket = host->hosts->sockets[host->address.family == 6];
 
     if (socket != NULL) {
         read_replies(socket);
+    }
+    if (host->habit == HOST_UNKNOWN && !host->was_doubted) {
+        doubt(host);
     }
     return host->heard_ms <= since_ms && host->habit != HOST_IGNORES_PINGS &&
            (is_expected || host->habit == HOST_SHOULD_REPLY);
@@ -233,6 +254,7 @@ void probe_hosts_free(struct probe_hosts *hosts)
             close(hosts->sockets[i]->fd);
         }
     }
+    hops_close(hosts->hops);
     hash_table_close(&hosts->table);
     free(hosts);
 }

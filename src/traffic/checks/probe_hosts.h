@@ -31,7 +31,7 @@ void probe_hosts_note_tcp(struct probe_hosts *hosts, const struct probe_target *
 int probe_host_ping(struct probe_host *host, uint64_t since_ms);
 
 /* True: HOST should have answered after SINCE_MS, and hasn't. IS_EXPECTED: the caller has its own
- * reason to expect an answer. */
+ * reason to expect an answer. If nothing is known of HOST, the kernel asks for it on the link, once. */
 bool probe_host_is_dead(struct probe_host *host, uint64_t since_ms, bool is_expected);
 
 #endif

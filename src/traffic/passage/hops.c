@@ -234,3 +234,47 @@ struct hop hops_find_interface(struct hops *hops, const char *name)
     }
     return describe(hops, if_nametoindex(name));
 }
+
+/* Returns the kernel's answer in BUFFER, or NULL. */
+static const struct nlmsghdr *ask_of_neighbour(struct hops *hops, void *buffer, uint16_t type,
+                                               const struct ip *address, uint32_t index)
+{
+    struct nlmsghdr *message = mnl_nlmsg_put_header(buffer);
+    struct ndmsg *neighbour = mnl_nlmsg_put_extra_header(message, sizeof(*neighbour));
+
+    message->nlmsg_type = type;
+    message->nlmsg_flags = type == RTM_NEWNEIGH ? NLM_F_REQUEST | NLM_F_ACK : NLM_F_REQUEST;
+    neighbour->ndm_family = address->family == 4 ? AF_INET : AF_INET6;
+    neighbour->ndm_ifindex = (int)index;
+    neighbour->ndm_state = type == RTM_NEWNEIGH ? NUD_PROBE : 0;
+    mnl_attr_put(message, NDA_DST, address->family == 4 ? 4 : 16, address->bytes);
+    if (mnl_socket_sendto(hops->requests, message, message->nlmsg_len) < 0 ||
+        mnl_socket_recvfrom(hops->requests, buffer, BUFFER_SIZE) < 0) {
+        return NULL;
+    }
+    return message;
+}
+
+bool hops_doubt_neighbour(struct hops *hops, const struct ip *address)
+{
+    alignas(struct nlmsghdr) char buffer[BUFFER_SIZE];
+    struct hop hop = hops_find(hops, address);
+    const struct nlmsghdr *answer;
+    const struct ndmsg *neighbour;
+
+    if (hop.kind != HOP_INTERFACE || hop.gateway.family != 0) {
+        return true;
+    }
+    answer = ask_of_neighbour(hops, buffer, RTM_GETNEIGH, address, hop.interface.index);
+    if (answer == NULL) {
+        return false;
+    }
+    /* In any other state the kernel asks by itself. Other flags mark another program's entry. */
+    neighbour = mnl_nlmsg_get_payload(answer);
+    if (answer->nlmsg_type != RTM_NEWNEIGH || neighbour->ndm_state != NUD_REACHABLE ||
+        (neighbour->ndm_flags & ~NTF_ROUTER) != 0) {
+        return true;
+    }
+    answer = ask_of_neighbour(hops, buffer, RTM_NEWNEIGH, address, hop.interface.index);
+    return answer != NULL && ((const struct nlmsgerr *)mnl_nlmsg_get_payload(answer))->error == 0;
+}

@@ -58,4 +58,9 @@ struct hop hops_find_default(struct hops *hops, int family);
 
 struct hop hops_find_interface(struct hops *hops, const char *name);
 
+/* Has the kernel ask for ADDRESS on the link now, instead of trusting its last answer for up to 45 s.
+ * It does nothing for an address behind a router, or with a permanent entry. False: the kernel
+ * refuses. */
+bool hops_doubt_neighbour(struct hops *hops, const struct ip *address);
+
 #endif
