@@ -209,6 +209,13 @@ void fixture_wait(struct fixture *fixture, const unsigned *value, unsigned wante
     }
 }
 
+void fixture_wait_at_least(struct fixture *fixture, const unsigned *value, unsigned least)
+{
+    while (*value < least) {
+        run_once(fixture);
+    }
+}
+
 void fixture_wait_connections(struct fixture *fixture, unsigned wanted)
 {
     struct http_metrics metrics;

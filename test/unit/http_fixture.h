@@ -62,6 +62,7 @@ void fixture_stop(struct fixture *fixture, unsigned drain_ms);
 void fixture_begin_stop(struct fixture *fixture, unsigned drain_ms);
 /* Runs the loop until *VALUE is WANTED. */
 void fixture_wait(struct fixture *fixture, const unsigned *value, unsigned wanted);
+void fixture_wait_at_least(struct fixture *fixture, const unsigned *value, unsigned least);
 void fixture_wait_stopped(struct fixture *fixture);
 void fixture_wait_connections(struct fixture *fixture, unsigned wanted);
 /* Answers the oldest pending request with 200 and TEXT. */

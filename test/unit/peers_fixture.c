@@ -107,7 +107,10 @@ void call_submit(struct call *call)
 
 void call_await(struct call *call)
 {
-    fixture_wait(call->pool->fixture, &call->pool->n_done, call->pool->n_done + !call->done);
+    struct pool *pool = call->pool;
+
+    /* Several calls may end in one turn of the loop. */
+    fixture_wait_at_least(pool->fixture, &pool->n_done, pool->n_done + !call->done);
     assert_true(call->done);
 }
 

@@ -587,6 +587,7 @@ static void questions_that_wait_share_an_answer(void **state)
 {
     struct fixture *f = *state;
     struct task tasks[100];
+    unsigned n_calls;
 
     for (unsigned i = 0; i < 100; i++) {
         submit(f, 0, &tasks[i], i % 3 == 0 ? RAFT_SERVERS : RAFT_ASK_LEADER, 0, GUARD_MS);
@@ -597,9 +598,11 @@ static void questions_that_wait_share_an_answer(void **state)
         assert_int_equal(tasks[i].request.n_servers, i % 3 == 0 ? 1 : 0);
         free(tasks[i].request.servers);
     }
+    /* The first leader is reported anew if its term becomes known only after it. */
+    n_calls = f->watches[0].n_calls;
     raft_suspect(f->watches[0].raft);
     assert_int_equal(ask_leader(f, 0), 1);
-    assert_int_equal(f->watches[0].n_calls, 1);
+    assert_int_equal(f->watches[0].n_calls, n_calls);
 }
 
 /* Its disk was replaced. What starts there has the id 1 again and must not be taken for the
