@@ -2,12 +2,11 @@
 
 #include "records/traffic_records.h"
 #include "rules/network.h"
-#include "rules/source.h"
 #include "store/schema.h"
 #include "store/upgrade.h"
 
-#include <jansson.h>
 #include <stdio.h>
+#include <string.h>
 
 enum {
     COLUMN_NETWORK_ID,
@@ -69,14 +68,6 @@ static const struct db_stmt find_any = {
     "traffic_address.any",
     "SELECT EXISTS (SELECT 1 FROM traffic_holders) OR EXISTS (SELECT 1 FROM traffic_health)", 0, 1};
 
-static const struct db_stmt read_config = {
-    "traffic_address.config",
-    "SELECT CAST(config AS TEXT) FROM networks_load_balancers"
-    " WHERE network_id = ?1 AND listen_address = ?2 UNION ALL"
-    " SELECT CAST(config AS TEXT) FROM networks_forwards"
-    " WHERE network_id = ?1 AND listen_address = ?2",
-    2, 1};
-
 struct work {
     struct store_assign_request *request;
     struct store_tx *tx;
@@ -84,7 +75,8 @@ struct work {
     struct assignment_member members[MEMBERS_MAX]; /* In the order of request->members. */
     struct network network;                        /* The last one that was needed. */
     bool has_network;
-    bool is_damaged; /* NETWORK doesn't decode. Its addresses are left as they are. */
+    bool has_outdated; /* A member is outdated, so the records matter. */
+    bool is_damaged;   /* NETWORK doesn't decode. Its addresses are left as they are. */
 };
 
 static int prepare_members(struct work *work, struct error *error)
@@ -112,6 +104,7 @@ static int prepare_members(struct work *work, struct error *error)
         member->id = stored->id;
         member->is_evacuated = stored->is_evacuated;
         member->n_held = stored->n_held;
+        work->has_outdated |= member->is_outdated;
     }
     return rv;
 }
@@ -160,57 +153,9 @@ static int write_holder(struct work *work, const struct db_value *row, struct as
     return traffic_records_delete_health(work->tx, &work->network, holder.listen_address, error);
 }
 
-static bool lacks_source_key(const struct assignment_member *member)
-{
-    return member->standing == STANDING_SERVING && member->lease->body.level == 0;
-}
-
-static const char *get_text(const json_t *config, const char *key)
-{
-    const char *text = json_string_value(json_object_get(config, key));
-
-    return text == NULL ? "" : text;
-}
-
-/* Marks the members that would misread the record of ADDRESS. The record is read only during an
- * upgrade. A config that doesn't decode has no keys; no lbtrafficd gets its record. */
-static int find_misreaders(struct work *work, const char *address, struct error *error)
-{
-    const struct db_value params[] = {db_integer(work->network.id), db_text(address)};
-    size_t n_members = work->request->members.n;
-    struct db_rows rows = {.n_rows = 0};
-    bool is_upgrade = false;
-    bool needs_key = false;
-    int rv = ERROR_NONE;
-
-    for (size_t i = 0; i < n_members; i++) {
-        is_upgrade |= lacks_source_key(&work->members[i]);
-    }
-    if (is_upgrade) {
-        rv = db_query(work->tx->db, &read_config, params, work->tx->arena, &rows, error);
-    }
-    if (rv == ERROR_NONE && rows.n_rows > 0) {
-        const char *of_network = string_map_get_or_empty(&work->network.config, SOURCE_KEY);
-        json_error_t failure;
-        json_t *config = json_loads(rows.values[0].bytes.data, 0, &failure);
-
-        if (config == NULL && json_error_code(&failure) == json_error_out_of_memory) {
-            return error_no_memory(error);
-        }
-        needs_key =
-            source_needs_key(get_text(config, SOURCE_KEY), get_text(config, SOURCE_PRESERVE_KEY),
-                             source_read(of_network, "").source);
-        json_decref(config);
-    }
-    for (size_t i = 0; i < n_members; i++) {
-        work->members[i].misreads = needs_key && lacks_source_key(&work->members[i]);
-    }
-    return rv;
-}
-
 /* Notes that the address IP of ROW has left its holder for TAKER_ID, which may be 0. */
 static int note_move(struct work *work, const struct db_value *row, const struct ip *ip,
-                     int64_t taker_id, struct error *error)
+                     const char *misread, int64_t taker_id, struct error *error)
 {
     const struct traffic_member *taker = traffic_members_find(&work->request->members, taker_id);
     struct traffic_move *move = arena_alloc(work->tx->arena, sizeof *move);
@@ -225,7 +170,9 @@ static int note_move(struct work *work, const struct db_value *row, const struct
         .from = row[COLUMN_MEMBER].bytes.data,
         .to = taker != NULL ? taker->name : ""};
     for (size_t i = 0; i < work->request->members.n; i++) {
-        move->is_misread |= work->members[i].id == move->from_id && work->members[i].misreads;
+        if (work->members[i].id == move->from_id && work->members[i].is_outdated) {
+            move->misread = misread;
+        }
     }
     *work->moves_end = move;
     work->moves_end = &move->next;
@@ -246,16 +193,22 @@ static int assign(struct work *work, const struct db_value *row, bool rebalances
     }
     if (row[COLUMN_HAS_RECORD].integer && work->network.name != NULL &&
         network_is_served(&work->network) && ip_parse(address, &ip)) {
-        rv = find_misreaders(work, address, error);
+        struct assignment_subject subject = {.addresses = &ip, .n_addresses = 1};
+        const char *misread = NULL;
+
+        if (work->has_outdated) {
+            rv = traffic_records_find_misread(work->tx, &work->network, address, &misread, error);
+        }
         if (rv != ERROR_NONE) {
             return rv;
         }
-        wanted =
-            assignment_decide(work->members, work->request->members.n, &ip, current, rebalances);
+        subject.has_additions = misread != NULL;
+        wanted = assignment_decide(work->members, work->request->members.n, &subject, current,
+                                   rebalances);
         if (current.member_id != 0 && wanted.member_id != current.member_id) {
-            rv = note_move(work, row, &ip, wanted.member_id, error);
+            rv = note_move(work, row, &ip, misread, wanted.member_id, error);
         } else if (wanted.is_stranded && !current.is_stranded) {
-            rv = note_move(work, row, &ip, 0, error);
+            rv = note_move(work, row, &ip, misread, 0, error);
         }
     }
     if (rv != ERROR_NONE) {

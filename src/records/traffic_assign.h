@@ -24,8 +24,8 @@ struct traffic_move {
     struct ip ip;
     int64_t from_id;
     const char *from;
-    const char *to;  /* "": no member has taken it. */
-    bool is_misread; /* FROM is too old for the record. */
+    const char *to;      /* "": no member has taken it. */
+    const char *misread; /* The key or field for which FROM is too old; NULL: none. */
 };
 
 struct store_assign_request {

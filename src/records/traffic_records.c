@@ -2,7 +2,9 @@
 
 #include "entity/network.mapper.h"
 #include "entity/traffic.mapper.h"
+#include "records/frontend_record.h"
 #include "records/kind.h"
+#include "rules/additions.h"
 
 static const struct db_stmt find_network = {
     "network.id_by_names",
@@ -112,4 +114,31 @@ int traffic_records_find_network(struct store_tx *tx, const char *project, const
     }
     *ret_id = rows.values[0].integer;
     return ERROR_NONE;
+}
+
+int traffic_records_find_misread(const struct store_tx *tx, const struct network *network,
+                                 const char *address, const char **ret_name, struct error *error)
+{
+    struct arena arena = {0}; /* A page of large records would fill that of TX. */
+    struct store_tx inner = *tx;
+    int rv = ERROR_NOT_FOUND;
+
+    inner.arena = &arena;
+    *ret_name = NULL;
+    for (enum record_kind kind = 0; kind < RECORD_N_KINDS && rv == ERROR_NOT_FOUND; kind++) {
+        struct frontend_record record = {.kind = kind};
+
+        if (record_kind_is_stored_frontend(tx, kind)) {
+            rv = frontend_record_get(&inner, network->id, address, &record, error);
+        }
+        if (rv == ERROR_NONE) {
+            *ret_name = additions_find_misread(kind, &record.frontend, &network->config);
+        }
+    }
+    arena_close(&arena);
+    if (rv == ERROR_NOT_FOUND || rv == ERROR_CORRUPT) {
+        error_clear(error);
+        return ERROR_NONE;
+    }
+    return rv;
 }

@@ -86,13 +86,8 @@ enum standing assignment_judge(const struct lease_table *table, const struct lea
                : STANDING_KEEPING;
 }
 
-static bool can_serve(const struct assignment_member *member, const struct ip *address)
+static bool takes_address(const struct lease *lease, const struct ip *address)
 {
-    const struct lease *lease = member->lease;
-
-    if (member->standing != STANDING_SERVING || member->misreads) {
-        return false;
-    }
     for (size_t i = 0; i < lease->body.n_refused; i++) {
         if (ip_compare(&lease->refused[i], address) == 0) {
             return false;
@@ -106,15 +101,42 @@ static bool can_serve(const struct assignment_member *member, const struct ip *a
     return false;
 }
 
-/* MEMBER can serve ADDRESS. True: it knows no reason why its clients would fail. */
-static bool is_fit(const struct assignment_member *member, const struct ip *address)
+static bool misreads(const struct assignment_member *member,
+                     const struct assignment_subject *subject)
 {
-    return !member->lease->body.omits_unfit && !lease_is_unfit(member->lease, address);
+    return member->is_outdated && subject->has_additions;
 }
 
-/* Prefers a member that is fit. NULL: no member can take ADDRESS. */
+static bool can_serve(const struct assignment_member *member,
+                      const struct assignment_subject *subject)
+{
+    bool can = member->standing == STANDING_SERVING && !misreads(member, subject);
+
+    for (size_t i = 0; can && i < subject->n_addresses; i++) {
+        can = takes_address(member->lease, &subject->addresses[i]);
+    }
+    return can;
+}
+
+static bool says_unfit(const struct lease *lease, const struct assignment_subject *subject)
+{
+    for (size_t i = 0; i < subject->n_addresses; i++) {
+        if (lease_is_unfit(lease, &subject->addresses[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* MEMBER can serve SUBJECT. True: it knows no reason why its clients would fail. */
+static bool is_fit(const struct assignment_member *member, const struct assignment_subject *subject)
+{
+    return !member->lease->body.omits_unfit && !says_unfit(member->lease, subject);
+}
+
+/* Prefers a member that is fit. NULL: no member can take SUBJECT. */
 static struct assignment_member *find_taker(struct assignment_member *members, size_t n_members,
-                                            const struct ip *address)
+                                            const struct assignment_subject *subject)
 {
     struct assignment_member *best = NULL;
     bool best_is_fit = false;
@@ -124,10 +146,10 @@ static struct assignment_member *find_taker(struct assignment_member *members, s
         bool fits;
 
         if ((best_is_fit && member->n_held >= best->n_held) || member->is_evacuated ||
-            !can_serve(member, address)) {
+            !can_serve(member, subject)) {
             continue;
         }
-        fits = is_fit(member, address);
+        fits = is_fit(member, subject);
         if (best == NULL || fits || (!best_is_fit && member->n_held < best->n_held)) {
             best = member;
             best_is_fit = fits;
@@ -137,9 +159,10 @@ static struct assignment_member *find_taker(struct assignment_member *members, s
 }
 
 struct assignment assignment_decide(struct assignment_member *members, size_t n_members,
-                                    const struct ip *address, struct assignment current,
-                                    bool rebalances)
+                                    const struct assignment_subject *subject,
+                                    struct assignment current, bool rebalances)
 {
+    const int64_t n_addresses = (int64_t)subject->n_addresses;
     struct assignment_member *holder = NULL;
     struct assignment_member *taker;
     bool must_move;
@@ -151,13 +174,12 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
         }
     }
     /* Only a lease shows that a stranded holder is back. */
-    if (holder == NULL || holder->standing != STANDING_KEEPING) {
-        current.is_stranded = holder == NULL || !can_serve(holder, address);
+    if (holder == NULL || holder->standing != STANDING_KEEPING || misreads(holder, subject)) {
+        current.is_stranded = holder == NULL || !can_serve(holder, subject);
     }
     must_move = holder == NULL || current.is_stranded;
     if (!must_move) {
-        bool is_unfit =
-            holder->standing == STANDING_SERVING && lease_is_unfit(holder->lease, address);
+        bool is_unfit = holder->standing == STANDING_SERVING && says_unfit(holder->lease, subject);
 
         /* An evacuation doesn't take an address to a member where its clients would begin to fail. */
         must_move = is_unfit && holder->is_evacuated;
@@ -166,16 +188,19 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
     if (!must_move && !should_move && !rebalances) {
         return current;
     }
-    taker = find_taker(members, n_members, address);
-    if (taker != NULL && (must_move || (is_fit(taker, address) &&
-                                        (should_move || taker->n_held + 1 < holder->n_held)))) {
-        taker->n_held++;
+    taker = find_taker(members, n_members, subject);
+    if (taker != NULL &&
+        (must_move || (is_fit(taker, subject) &&
+                       (should_move || taker->n_held + n_addresses < holder->n_held)))) {
+        taker->n_held += n_addresses;
         current = (struct assignment){.member_id = taker->id};
-    } else if (holder == NULL || holder->standing == STANDING_LEAVING) {
+    } else if (holder == NULL || holder->standing == STANDING_LEAVING ||
+               misreads(holder, subject)) {
+        /* A stranded holder would go on serving. */
         current = (struct assignment){0};
     }
     if (holder != NULL && holder->id != current.member_id) {
-        holder->n_held--;
+        holder->n_held -= n_addresses;
     }
     return current;
 }

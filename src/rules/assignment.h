@@ -37,9 +37,16 @@ struct assignment_member {
     int64_t id;
     enum standing standing;
     bool is_evacuated;
-    bool misreads;             /* Its lbtrafficd is too old for the record of the next decision. */
+    bool is_outdated;          /* Its last lease has the level 0. */
     const struct lease *lease; /* Needed for STANDING_SERVING. Its texts aren't used. */
     int64_t n_held;
+};
+
+/* What gets one holder. */
+struct assignment_subject {
+    const struct ip *addresses;
+    size_t n_addresses;
+    bool has_additions; /* An outdated member would misread a record (additions.h). */
 };
 
 struct assignment {
@@ -47,10 +54,10 @@ struct assignment {
     bool is_stranded;
 };
 
-/* Returns the wanted assignment of ADDRESS, and counts a move in MEMBERS. A holder that isn't in
+/* Returns the wanted assignment of SUBJECT, and counts a move in MEMBERS. A holder that isn't in
  * MEMBERS was removed. REBALANCES: also move an address if that makes the counts more even. */
 struct assignment assignment_decide(struct assignment_member *members, size_t n_members,
-                                    const struct ip *address, struct assignment current,
-                                    bool rebalances);
+                                    const struct assignment_subject *subject,
+                                    struct assignment current, bool rebalances);
 
 #endif

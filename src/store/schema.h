@@ -16,7 +16,7 @@
 #define SCHEMA_WITH_CHECKS  5 /* No table: all members compare their copies. */
 
 #define SCHEMA_WITH_OWNED_CREATE     5 /* No table: every leader knows "adopt" and owned creates. */
-#define SCHEMA_WITH_SOURCE           5 /* No table: every leader knows traffic.source. */
+#define SCHEMA_WITH_ADDITIONS        5 /* No table: every leader knows rules/additions.h. */
 #define SCHEMA_WITH_SERVED_ADDRESSES 5 /* networks_served_addresses */
 
 /* Returns the oldest version that a program with schema VERSION serves in full. On still older ones

@@ -1,6 +1,7 @@
 #!/usr/bin/env -S python3 -B
 """The lbtrafficd of release 0.2.0 and this one take over from each other, and share a cluster."""
 import pathlib
+import re
 import subprocess
 import sys
 
@@ -59,11 +60,18 @@ def takes_over_table_and_flows(site):
 def old_daemon_holds_nothing_that_it_misreads(site):
     old, new = site.node, site.lab.add_node()
 
-    def await_holder(address, node, stranded=False):
+    def await_holder(address, node):
         def attempt():
             holder = old.records("holder").get(address, {})
-            return (holder.get("member"), holder.get("stranded")) == (node.name, stranded)
+            return (holder.get("member"), holder.get("stranded")) == (node.name, False)
         wait_for(f"{node} to hold {address}", attempt)
+
+    def await_release(address, setting):
+        wait_for(f"no holder of {address}", lambda: address not in old.records("holder"))
+        wait_for(f"the kernel to release {address}", lambda: not re.search(
+            rf"{address}\b", old.run("nft", "list", "set", "inet", "lbstate", "held_ip")))
+        await_text("the status", lambda: " ".join(old.lbctl("status").split()),
+                   f"The lbtrafficd of {old.name} is too old for {setting}")
 
     def set_source(target, source):
         site.write("PATCH", target, {"config": {"traffic.source": source}})
@@ -73,13 +81,12 @@ def old_daemon_holds_nothing_that_it_misreads(site):
     inherits = site.serve(site.backends)
     plain = site.serve(site.backends, config={"traffic.source": "listen"})
     set_source(f"networks/lan/load-balancers/{edited}", "node")
-    await_holder(edited, old, stranded=True)
-    await_text("the status", lambda: old.lbctl("status"), "traffic.source")
+    await_release(edited, "traffic.source")
     set_source(f"networks/lan/load-balancers/{edited}", "")
     await_holder(edited, old)
     set_source("networks/lan", "node")
     for address in (edited, inherits):
-        await_holder(address, old, stranded=True)
+        await_release(address, "traffic.source")
     await_holder(plain, old)
     new.traffic.start()
     for address in (edited, inherits):

@@ -199,10 +199,11 @@ static size_t sweep(struct world *world, bool rebalances)
 
     for (size_t i = 0; i < world->n_addresses; i++) {
         struct ip ip = address_of(i);
+        const struct assignment_subject subject = {.addresses = &ip, .n_addresses = 1};
         struct assignment old = world->addresses[i];
         struct assignment *new = &world->addresses[i];
 
-        *new = assignment_decide(world->members, world->n_members, &ip, old, rebalances);
+        *new = assignment_decide(world->members, world->n_members, &subject, old, rebalances);
         n_changed += new->member_id != old.member_id || new->is_stranded != old.is_stranded;
     }
     return n_changed;
@@ -356,10 +357,49 @@ static void an_unfit_holder_gives_way_only_to_a_fit_member(void **state)
              .is_evacuated = cases[i].is_evacuated},
             {.id = 2, .standing = STANDING_SERVING, .lease = cases[i].leases[1]},
             {.id = 3, .standing = STANDING_SERVING, .lease = cases[i].leases[2], .n_held = 5}};
+        const struct assignment_subject subject = {.addresses = &refused, .n_addresses = 1};
         struct assignment decided = assignment_decide(
-            members, 3, &refused, (struct assignment){.member_id = 1}, cases[i].rebalances);
+            members, 3, &subject, (struct assignment){.member_id = 1}, cases[i].rebalances);
 
         if (decided.member_id != cases[i].expected || decided.is_stranded) {
+            fail_msg("case %zu", i);
+        }
+    }
+}
+
+static void an_outdated_member_holds_nothing_that_it_misreads(void **state)
+{
+    static const struct {
+        int64_t holder;
+        enum standing of_old;
+        enum standing of_new;
+        bool has_additions;
+        int64_t expected;
+    } cases[] = {
+        {0, STANDING_SERVING, STANDING_SERVING, false, 1},
+        {0, STANDING_SERVING, STANDING_SERVING, true, 2},
+        {0, STANDING_SERVING, STANDING_KEEPING, true, 0},
+        {1, STANDING_SERVING, STANDING_SERVING, false, 1},
+        {1, STANDING_SERVING, STANDING_SERVING, true, 2},
+        {1, STANDING_KEEPING, STANDING_SERVING, true, 2},
+        {1, STANDING_SERVING, STANDING_LOST, true, 0},
+        {1, STANDING_KEEPING, STANDING_LOST, true, 0},
+        {1, STANDING_LOST, STANDING_LOST, true, 0},
+        {2, STANDING_SERVING, STANDING_LOST, true, 2},
+    };
+    const struct lease lease = {.body.n_routes = 1, .routes = &all};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct assignment_member members[] = {
+            {.id = 1, .standing = cases[i].of_old, .lease = &lease, .is_outdated = true},
+            {.id = 2, .standing = cases[i].of_new, .lease = &lease, .n_held = 5}};
+        const struct assignment_subject subject = {
+            .addresses = &refused, .n_addresses = 1, .has_additions = cases[i].has_additions};
+        const struct assignment current = {.member_id = cases[i].holder};
+
+        if (assignment_decide(members, 2, &subject, current, false).member_id !=
+            cases[i].expected) {
             fail_msg("case %zu", i);
         }
     }
@@ -374,6 +414,7 @@ int main(void)
         cmocka_unit_test(the_worse_side_of_a_split_link_is_cut_off),
         cmocka_unit_test(only_necessary_moves_happen_once),
         cmocka_unit_test(an_unfit_holder_gives_way_only_to_a_fit_member),
+        cmocka_unit_test(an_outdated_member_holds_nothing_that_it_misreads),
         cmocka_unit_test(equal_members_get_equal_shares),
     };
 

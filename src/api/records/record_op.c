@@ -3,8 +3,8 @@
 #include "api/url.h"
 #include "base/crc32.h"
 #include "records/frontends.h"
+#include "rules/additions.h"
 #include "rules/project.h"
-#include "rules/source.h"
 #include "store/schema.h"
 #include "store/tx_steps.h"
 
@@ -187,15 +187,24 @@ int record_op_prepare_v1(struct record_op *op, struct http_request *http, struct
     return rv != ERROR_NONE ? rv : finish_body(op, error);
 }
 
+/* OP has a body. */
+static bool has_additions(const struct record_op *op)
+{
+    const struct store_frontend_request *r = (const struct store_frontend_request *)op->request;
+
+    return (op->collection->body_config != NULL &&
+            additions_in_config(op->collection->body_config(op->request))) ||
+           (is_frontend(op) && additions_in_fields(r->kind, &r->body->frontend));
+}
+
 void record_op_require_schema(const struct record_op *op, struct api_call *call)
 {
     call->min_schema = MAX(call->min_schema, record_describe(op->collection->kind)->schema);
     if ((op->type == RECORD_OP_CREATE && op->ref.owner != NULL) || op->ref.adopts) {
         call->min_schema = MAX(call->min_schema, SCHEMA_WITH_OWNED_CREATE);
     }
-    if (record_op_has_body(op) && op->collection->body_config != NULL &&
-        string_map_get(op->collection->body_config(op->request), SOURCE_KEY) != NULL) {
-        call->min_schema = MAX(call->min_schema, SCHEMA_WITH_SOURCE);
+    if (record_op_has_body(op) && has_additions(op)) {
+        call->min_schema = MAX(call->min_schema, SCHEMA_WITH_ADDITIONS);
     }
 }
 

@@ -160,7 +160,6 @@ static const struct lease *copy_lease(const struct lease *lease, struct arena *a
         (void *)arena_memdup(arena, lease->routes, lease->body.n_routes * sizeof *lease->routes);
     copy->refused =
         (void *)arena_memdup(arena, lease->refused, lease->body.n_refused * sizeof *lease->refused);
-    copy->body.level = lease->body.level;
     copy->body.omits_unfit = lease->body.omits_unfit;
     copy->n_unfit = lease->n_unfit;
     copy->unfit = (void *)arena_memdup(arena, lease->unfit, lease->n_unfit * sizeof *lease->unfit);
@@ -176,6 +175,7 @@ struct assignment_member *leases_copy(const struct leases *leases, struct arena 
 
         members[i].id = entry->member_id;
         members[i].standing = entry->standing;
+        members[i].is_outdated = entry->has_lease && entry->lease.body.level == 0;
         if (entry->standing == STANDING_SERVING) {
             members[i].lease = copy_lease(&entry->lease, arena);
             if (members[i].lease == NULL) {

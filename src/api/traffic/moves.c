@@ -56,8 +56,8 @@ static const char *find_reason(const struct traffic_move *move,
     if (fault != NULL) {
         return fault;
     }
-    if (move->is_misread) {
-        return "Its lbtrafficd is too old for traffic.source";
+    if (move->misread != NULL) {
+        return "Its lbtrafficd is too old for the record";
     }
     if (from->is_evacuated) {
         return "The member is evacuated";
@@ -78,7 +78,8 @@ void moves_log(struct moves *moves, const struct store_assign_request *done,
                   LOG_TEXT("address", move->place.address),
                   LOG_TEXT("project", move->place.project),
                   LOG_TEXT("network", move->place.network), LOG_TEXT("from", move->from),
-                  LOG_TEXT("to", move->to), LOG_TEXT("reason", find_reason(move, done, leases)));
+                  LOG_TEXT("to", move->to), LOG_TEXT("reason", find_reason(move, done, leases)),
+                  LOG_TEXT(move->misread == NULL ? NULL : "setting", move->misread));
         moves->n_moved += has_taker;
         moves->n_stranded += !has_taker;
     }

@@ -1,6 +1,7 @@
 #include "api/traffic/problems.h"
 
 #include "records/traffic_places.h"
+#include "records/traffic_records.h"
 #include "rules/assignment.h"
 #include "store/schema.h"
 
@@ -218,8 +219,32 @@ static const char *find_obstacle(const struct node *node, const char *address)
     return node->stored->is_evacuated ? "It is evacuated" : NULL;
 }
 
-static struct traffic_problem *explain_no_holder(struct work *work, const char *address)
+/* Returns what an lbtrafficd of the level 0 would misread at PLACE. NULL: nothing. */
+static const char *find_misread(struct work *work, const struct traffic_place *place)
 {
+    const char *name = NULL;
+    struct network network;
+    int64_t id = 0;
+
+    if (work->rv == ERROR_NONE) {
+        work->rv = traffic_records_find_network(work->tx, place->project, place->network, &id,
+                                                work->error);
+    }
+    if (work->rv == ERROR_NONE) {
+        work->rv = traffic_records_get_network(work->tx, id, &network, work->error);
+    }
+    if (work->rv == ERROR_NONE) {
+        work->rv =
+            traffic_records_find_misread(work->tx, &network, place->address, &name, work->error);
+    }
+    return name;
+}
+
+/* PLACE is NULL for addresses that aren't listed. */
+static struct traffic_problem *explain_no_holder(struct work *work,
+                                                 const struct traffic_place *place)
+{
+    const char *address = place != NULL ? place->address : "";
     const char *cause = "No member holds the address, because no lbtrafficd runs";
     const char *remedy = "Install lbstate-traffic, and run `systemctl start lbtrafficd`";
 
@@ -231,19 +256,20 @@ static struct traffic_problem *explain_no_holder(struct work *work, const char *
     for (size_t i = 0; i < work->n_nodes; i++) {
         const struct node *node = &work->nodes[i];
         const char *obstacle = node->is_running ? find_obstacle(node, address) : NULL;
+        const char *misread = place != NULL && node->is_running && node->body->level == 0
+                                  ? find_misread(work, place)
+                                  : NULL;
 
         if (obstacle != NULL) {
             cause = say(work, "No member can take the address. On %s: %s", node->name, obstacle);
             remedy = node->stored->is_evacuated
                          ? "Run `lbctl cluster restore` for a member"
                          : "Correct that; `lbtrafficd --check` tests the host";
-        } else if (node->is_running && node->body->level == 0) {
-            cause = say(work,
-                        "No member holds the address, and the lbtrafficd of %s is too old for the "
-                        "key traffic.source",
-                        node->name);
-            remedy = "Upgrade lbstate-traffic if the address or its network has that key; "
-                     "otherwise wait a moment";
+        } else if (misread != NULL) {
+            cause =
+                say(work, "No member can take the address. The lbtrafficd of %s is too old for %s",
+                    node->name, misread);
+            remedy = "Upgrade the package lbstate-traffic, or do without that setting";
         } else if (node->is_running) {
             return add(work, PROBLEM_ERROR, TOPIC_HOLDER, NULL, "No member holds the address yet",
                        "Wait a moment. If it stays so, see the logs of lbtrafficd and the leader");
@@ -267,13 +293,13 @@ static void check_unassigned(struct work *work)
         const struct traffic_listed_address *listed = &summary->addresses[i];
 
         if (listed->member[0] == '\0') {
-            problem = explain_no_holder(work, listed->place.address);
+            problem = explain_no_holder(work, &listed->place);
             problem_add_place(problem, &listed->place);
             n--;
         }
     }
     if (n > 0 && problem == NULL) {
-        problem = explain_no_holder(work, "");
+        problem = explain_no_holder(work, NULL);
     }
     if (n > 0 && problem != NULL) {
         problem->n_addresses += n;
@@ -434,12 +460,7 @@ static void check_answers(struct work *work, struct node *node)
                           "The holder, %s, doesn't serve the address, and no other member "
                           "can take over",
                           node->name),
-                      node->is_running && node->body->level == 0
-                          ? say(work,
-                                "Upgrade lbstate-traffic on %s if the address has the key "
-                                "traffic.source. " SEE_LOG,
-                                node->name, node->name)
-                          : say(work, SEE_LOG, node->name));
+                      say(work, SEE_LOG, node->name));
         add_holdings(work, problem, node, true);
     } else if (n_missing > 0) {
         problem = add(work, PROBLEM_ERROR, TOPIC_HOLDER, node,
