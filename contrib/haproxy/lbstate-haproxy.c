@@ -138,9 +138,10 @@ static void write_servers(FILE *file, const struct lbstate_load_balancer *record
         if (is_target(port, backend) &&
             format_address(backend->target_address, address, sizeof address)) {
             /* ":+0" means the port that the client has connected to. */
-            fprintf(file, "    server s%zu %s:%s%lu weight %d%s\n", i, address,
+            fprintf(file, "    server s%zu %s:%s%lu weight %d%s%s\n", i, address,
                     target == 0 ? "+" : "", target, is_active ? (int)weight : 0,
-                    backend->state == LBSTATE_BACKEND_STATE_OFF ? " disabled" : "");
+                    backend->state == LBSTATE_BACKEND_STATE_OFF ? " disabled" : "",
+                    backend->backup ? " backup" : "");
         }
     }
 }
@@ -151,6 +152,7 @@ static void write_port(struct output *output, const struct lbstate_load_balancer
 {
     const char *list = port->listen_port;
     bool is_paired = false;
+    bool has_backup = false;
     unsigned long index = 0;
     unsigned long first;
     unsigned long last;
@@ -158,6 +160,7 @@ static void write_port(struct output *output, const struct lbstate_load_balancer
     for (size_t i = 0; i < record->n_backends; i++) {
         is_paired |= is_target(port, &record->backends[i]) &&
                      port_at(record->backends[i].target_port, 1) != 0;
+        has_backup |= record->backends[i].backup;
     }
     while (next_range(&list, &first, &last)) {
         for (unsigned long end; first <= last; first = end + 1, index++) {
@@ -166,6 +169,7 @@ static void write_port(struct output *output, const struct lbstate_load_balancer
             fprintf(output->file, "listen lbstate%u\n    mode tcp\n    balance roundrobin\n",
                     output->n_sections++);
             fprintf(output->file, "    bind %s:%lu-%lu transparent\n", address, first, end);
+            fputs(has_backup ? "    option allbackups\n" : "", output->file);
             write_servers(output->file, record, port, index);
         }
     }

@@ -42,6 +42,7 @@ enum option_id {
     OPTION_PORT,
     OPTION_BACKEND,
     OPTION_WEIGHT,
+    OPTION_BACKUP,
     OPTION_DETACH,
     OPTION_TARGET,
     OPTION_RAW,
@@ -208,6 +209,7 @@ int verb_load_balancer_info(struct ctl *ctl, struct lbstate_error *error);
 /* load_balancer_backends.c */
 int verb_backend_add(struct ctl *ctl, struct lbstate_error *error);
 int verb_backend_remove(struct ctl *ctl, struct lbstate_error *error);
+int verb_backend_backup(struct ctl *ctl, struct lbstate_error *error);
 int verb_backend_weight(struct ctl *ctl, struct lbstate_error *error);
 int verb_backend_drain(struct ctl *ctl, struct lbstate_error *error);
 int verb_backend_enable(struct ctl *ctl, struct lbstate_error *error);

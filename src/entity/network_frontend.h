@@ -88,6 +88,8 @@ struct network_load_balancer_backend {
     const char *target_address;
     int64_t weight;           //db: since=2.0 range=1..1000 default=1
     enum backend_state state; //db: since=2.0 values=active,drain,off default=active
+    /* It gets connections only while no other backend of its port is usable. */
+    bool backup; //db: since=2.0 omitempty=yes
 };
 
 struct network_load_balancer_port {

@@ -1,25 +1,29 @@
 #include "records/marked_backends.h"
 
-/* The stored JSON of a backend has a state or a weight only if that isn't the default. So a search
+/* The stored JSON of a backend has these members only if they haven't their defaults. So a search
  * for the key's text finds them, and only the rows that are listed are parsed. A user's text can't
  * match, because its quotes are escaped. */
-#define STATE_KEY  "\"state\":"
-#define WEIGHT_KEY "\"weight\":"
+static const char *const keys[N_MARKS] = {
+    [MARK_INACTIVE] = "\"state\":", [MARK_WEIGHTED] = "\"weight\":", [MARK_BACKUP] = "\"backup\":"};
 
-/* The only scan of the table. For each of the keys ?1 and ?2, it returns the number of backends, and a
- * JSON array with the ids of their first ?3 load balancers. GLOB is faster than instr(), above all if
+/* The only scan of the table. For each of the keys ?1 to ?3, it returns the number of backends, and a
+ * JSON array with the ids of their first ?4 load balancers. GLOB is faster than instr(), above all if
  * it begins with a rare character. */
 static const struct db_stmt scan = {
     "marked_backends.scan",
     "WITH marked AS MATERIALIZED (SELECT id,"
     " (length(backends) - length(replace(backends, ?1, ''))) / length(?1) AS n1,"
-    " (length(backends) - length(replace(backends, ?2, ''))) / length(?2) AS n2"
-    " FROM networks_load_balancers WHERE backends GLOB '*weight\":*' OR backends GLOB '*state\":*')"
+    " (length(backends) - length(replace(backends, ?2, ''))) / length(?2) AS n2,"
+    " (length(backends) - length(replace(backends, ?3, ''))) / length(?3) AS n3"
+    " FROM networks_load_balancers WHERE backends GLOB '*weight\":*' OR backends GLOB '*state\":*'"
+    " OR backends GLOB '*kup\":*')"
     " SELECT coalesce(sum(n1), 0),"
-    " (SELECT json_group_array(id) FROM (SELECT id FROM marked WHERE n1 > 0 LIMIT ?3)),"
+    " (SELECT json_group_array(id) FROM (SELECT id FROM marked WHERE n1 > 0 LIMIT ?4)),"
     " coalesce(sum(n2), 0),"
-    " (SELECT json_group_array(id) FROM (SELECT id FROM marked WHERE n2 > 0 LIMIT ?3)) FROM marked",
-    3, 4};
+    " (SELECT json_group_array(id) FROM (SELECT id FROM marked WHERE n2 > 0 LIMIT ?4)),"
+    " coalesce(sum(n3), 0),"
+    " (SELECT json_group_array(id) FROM (SELECT id FROM marked WHERE n3 > 0 LIMIT ?4)) FROM marked",
+    4, 6};
 
 /* An administrator's SQL may have stored any text. */
 static const struct db_stmt list = {
@@ -27,13 +31,14 @@ static const struct db_stmt list = {
     "SELECT CAST(p.name AS TEXT), CAST(n.name AS TEXT), CAST(l.listen_address AS TEXT),"
     " CAST(coalesce(json_extract(b.value, '$.name'), '') AS TEXT),"
     " CAST(coalesce(json_extract(b.value, '$.state'), 'active') AS TEXT),"
-    " CAST(coalesce(json_extract(b.value, '$.weight'), 1) AS INTEGER)"
+    " CAST(coalesce(json_extract(b.value, '$.weight'), 1) AS INTEGER),"
+    " json_extract(b.value, '$.backup') IS TRUE"
     " FROM networks_load_balancers AS l CROSS JOIN networks AS n ON n.id = l.network_id"
     " CROSS JOIN projects AS p ON p.id = n.project_id"
     " CROSS JOIN json_each(iif(json_valid(l.backends), l.backends, '[]')) AS b"
     " WHERE l.id IN (SELECT value FROM json_each(?3))"
     " AND b.type = 'object' AND instr(b.value, ?1) LIMIT ?2",
-    3, 6};
+    3, 7};
 
 /* FOUND is the two values of the scan for KEY. */
 static int list_backends(struct store_tx *tx, const char *key, const struct db_value *found,
@@ -56,22 +61,22 @@ static int list_backends(struct store_tx *tx, const char *key, const struct db_v
             .place = {row[0].bytes.data, row[1].bytes.data, row[2].bytes.data},
             .name = row[3].bytes.data,
             .state = row[4].bytes.data,
-            .weight = row[5].integer};
+            .weight = row[5].integer,
+            .is_backup = row[6].integer};
     }
     return ERROR_NONE;
 }
 
-int store_marked_backends(struct store_tx *tx, struct marked_backends *ret_inactive,
-                          struct marked_backends *ret_weighted, struct error *error)
+int store_marked_backends(struct store_tx *tx, struct marked_backends ret_backends[N_MARKS],
+                          struct error *error)
 {
-    const struct db_value params[] = {db_text(STATE_KEY), db_text(WEIGHT_KEY),
+    const struct db_value params[] = {db_text(keys[0]), db_text(keys[1]), db_text(keys[2]),
                                       db_integer(TRAFFIC_LISTED_MAX)};
     struct db_rows found;
     int rv = db_query(tx->db, &scan, params, tx->arena, &found, error);
 
-    if (rv == ERROR_NONE) {
-        rv = list_backends(tx, STATE_KEY, &found.values[0], ret_inactive, error);
+    for (size_t i = 0; rv == ERROR_NONE && i < N_MARKS; i++) {
+        rv = list_backends(tx, keys[i], &found.values[2 * i], &ret_backends[i], error);
     }
-    return rv != ERROR_NONE ? rv
-                            : list_backends(tx, WEIGHT_KEY, &found.values[2], ret_weighted, error);
+    return rv;
 }

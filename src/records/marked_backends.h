@@ -1,14 +1,17 @@
-/* marked_backends.h - the backends that are drained, disabled or weighted, for the status. */
+/* marked_backends.h - the backends that are drained, disabled, weighted or backups, for the status. */
 #ifndef LBSTATE_RECORDS_MARKED_BACKENDS_H
 #define LBSTATE_RECORDS_MARKED_BACKENDS_H
 
 #include "records/traffic_summary.h"
+
+enum backend_mark { MARK_INACTIVE, MARK_WEIGHTED, MARK_BACKUP, N_MARKS };
 
 struct marked_backend {
     struct traffic_place place;
     const char *name;
     const char *state;
     int64_t weight;
+    bool is_backup;
 };
 
 struct marked_backends {
@@ -17,9 +20,10 @@ struct marked_backends {
     size_t n_listed;
 };
 
-/* Finds the drained or disabled backends and the weighted ones, in all networks. The texts are in
- * tx->arena. Errors are those of the store. */
-MUST_CHECK int store_marked_backends(struct store_tx *tx, struct marked_backends *ret_inactive,
-                                     struct marked_backends *ret_weighted, struct error *error);
+/* Finds the backends with each mark, in all networks. The texts are in tx->arena. Errors are those of
+ * the store. */
+MUST_CHECK int store_marked_backends(struct store_tx *tx,
+                                     struct marked_backends ret_backends[N_MARKS],
+                                     struct error *error);
 
 #endif

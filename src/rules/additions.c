@@ -24,6 +24,11 @@ static bool always(const struct setting *setting)
     return true;
 }
 
+static bool if_true(const struct setting *setting)
+{
+    return config_is_true(setting->value);
+}
+
 static bool if_checked(const struct setting *setting)
 {
     return config_is_true(string_map_get(setting->config, "healthcheck"));
@@ -38,7 +43,20 @@ static bool if_source_differs(const struct setting *setting)
                             source_read(of_network, "").source);
 }
 
+static bool has_backup(enum record_kind kind, const struct network_frontend *record)
+{
+    const struct network_load_balancer *lb = (const struct network_load_balancer *)record;
+
+    for (size_t i = 0; kind == RECORD_LOAD_BALANCER && i < lb->n_backends; i++) {
+        if (lb->backends[i].backup) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static const struct addition additions[] = {
+    {"backup backends", .is_used = has_backup},
     {"healthcheck.dns_name", .misleads = if_checked},
     {"healthcheck.expect", .misleads = if_checked},
     {"healthcheck.http_host", .misleads = if_checked},
@@ -50,6 +68,7 @@ static const struct addition additions[] = {
     {"healthcheck.type", .misleads = if_checked},
     {"tcp.*", .misleads = always},
     {"udp.*", .misleads = always},
+    {"traffic.close_offline", .misleads = if_true},
     {SOURCE_KEY, .misleads = if_source_differs},
     {0},
 };

@@ -41,6 +41,7 @@ static const struct config_rule rules[] = {
     {.key = "healthcheck.success_count", .check = config_check_uint32, .required = true},
     {.key = "healthcheck.timeout", .check = config_check_uint32, .required = true},
     {.key = "traffic.affinity", .check = config_check_bool},
+    {.key = "traffic.close_offline", .check = config_check_bool},
     {.key = SOURCE_PRESERVE_KEY, .check = config_check_bool},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
     {0},

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-enum family { STATE, WEIGHT, HEALTH, OPEN, TOTAL, N_FAMILIES };
+enum family { STATE, WEIGHT, BACKUP, HEALTH, OPEN, TOTAL, N_FAMILIES };
 
 static const struct {
     const char *name;
@@ -17,6 +17,7 @@ static const struct {
     {"lbtraffic_backend_state", PROMETHEUS_GAUGE, "state",
      "Always 1; the label has the backend's state: active, drain or off."},
     {"lbtraffic_backend_weight", PROMETHEUS_GAUGE, NULL, "The backend's share of new connections."},
+    {"lbtraffic_backend_backup", PROMETHEUS_GAUGE, NULL, "1 if the backend is a backup."},
     {"lbtraffic_backend_health", PROMETHEUS_GAUGE, "health",
      "Always 1; the label has the backend's health: online, degraded, offline, unknown or "
      "unchecked."},
@@ -37,7 +38,8 @@ static void add_backend(struct listing *listing, const struct catalog_record *re
                         const char *address, const struct catalog_backend *backend,
                         const struct tally *tally)
 {
-    const uint64_t values[N_FAMILIES] = {1, backend->weight, 1, tally->n_open, tally->n_total};
+    const uint64_t values[N_FAMILIES] = {1, backend->weight, backend->is_backup,
+                                         1, tally->n_open,   tally->n_total};
 
     for (size_t i = 0; i < N_FAMILIES; i++) {
         const struct prometheus_label labels[] = {

@@ -32,6 +32,7 @@ SLOT(lbstate_backend, target_port, 2);
 SLOT(lbstate_backend, target_address, 3);
 SLOT(lbstate_backend, weight, 4);
 SLOT(lbstate_backend, state, 5);
+SLOT(lbstate_backend, backup, 6);
 SLOT(lbstate_load_balancer_port, protocol, 1);
 SLOT(lbstate_load_balancer_port, listen_port, 2);
 SLOT(lbstate_load_balancer_port, n_target_backend, 4);

@@ -28,8 +28,8 @@ static void web_init(struct web *web)
         .ports = {{IPPROTO_TCP, 80, 80, web->targets, 3}, {IPPROTO_UDP, 80, 80, web->targets, 3}},
     };
     for (uint32_t i = 0; i < 3; i++) {
-        web->targets[i] =
-            (struct target){lan_address(SERVER_A + (int)i), SERVER_PORT, 1, TARGET_ACTIVE, i, i};
+        web->targets[i] = (struct target){
+            lan_address(SERVER_A + (int)i), SERVER_PORT, 1, TARGET_ACTIVE, i, i, false};
     }
 }
 

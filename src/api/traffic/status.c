@@ -22,8 +22,7 @@
 
 struct status_request {
     struct problems_request found; /* First, for problems_find(). */
-    struct marked_backends inactive;
-    struct marked_backends weighted;
+    struct marked_backends marked[N_MARKS];
     struct store_request locating;
 };
 
@@ -32,7 +31,7 @@ static int read_status(struct store_request *request, struct store_tx *tx, struc
     struct status_request *r = (struct status_request *)request;
     int rv = problems_find(request, tx, error);
 
-    return rv != ERROR_NONE ? rv : store_marked_backends(tx, &r->inactive, &r->weighted, error);
+    return rv != ERROR_NONE ? rv : store_marked_backends(tx, r->marked, error);
 }
 
 static void write_members(struct json_writer *w, const struct traffic_members *members,
@@ -108,6 +107,9 @@ static void write_backends(struct json_writer *w, const char *count_key, const c
         json_write_member(w, "name", backend->name);
         json_write_integer_member(w, "weight", backend->weight);
         json_write_member(w, "state", backend->state);
+        if (backend->is_backup) {
+            json_write_bool_member(w, "backup", true);
+        }
         json_write_object_end(w);
         json_write_object_end(w);
     }
@@ -147,8 +149,9 @@ static void finish_status(struct api_call *call, struct store_request *done)
     json_write_key(w, "members");
     write_members(w, &summary->members, &r->found.roster);
     write_lists(w, summary);
-    write_backends(w, "inactive_backends", "inactive", &r->inactive);
-    write_backends(w, "weighted_backends", "weighted", &r->weighted);
+    write_backends(w, "inactive_backends", "inactive", &r->marked[MARK_INACTIVE]);
+    write_backends(w, "weighted_backends", "weighted", &r->marked[MARK_WEIGHTED]);
+    write_backends(w, "backup_backends", "backups", &r->marked[MARK_BACKUP]);
     json_write_key(w, "database");
     write_database(w, r->found.size);
     json_write_object_end(w);

@@ -41,10 +41,11 @@ static json_t *new_row(const json_t *backend, const json_t *health, const json_t
     const char *name = member_text(backend, "name");
     const json_t *figures = json_object_get(json_object_get(answer, "backends"), name);
 
-    return json_pack("{ss ss ss ss sI ss sO? sO?}", "name", name, "target_address",
+    return json_pack("{ss ss ss ss sI sb ss sO? sO?}", "name", name, "target_address",
                      member_text(backend, "target_address"), "target_port",
                      member_text(backend, "target_port"), "state", member_text(backend, "state"),
-                     "weight", member_integer(backend, "weight"), "health",
+                     "weight", member_integer(backend, "weight"), "backup",
+                     member_flag(backend, "backup"), "health",
                      figures != NULL ? member_text(figures, "health") : stored_health(health, name),
                      "open_connections", json_object_get(figures, "open_connections"),
                      "total_connections", json_object_get(figures, "total_connections"));
@@ -106,14 +107,17 @@ static const char *format_number(const json_t *row, const char *key, char out[NU
 static bool add_row(struct table *table, const json_t *row)
 {
     char numbers[3][NUMBER_SIZE];
+    char state[32];
     const char *const texts[] = {member_text(row, "name"),
                                  member_text(row, "target_address"),
-                                 member_text(row, "state"),
+                                 state,
                                  format_number(row, "weight", numbers[0]),
                                  member_text(row, "health"),
                                  format_number(row, "open_connections", numbers[1]),
                                  format_number(row, "total_connections", numbers[2])};
 
+    snprintf(state, sizeof state, "%s%s", member_text(row, "state"),
+             member_flag(row, "backup") ? " backup" : "");
     return table_add(table, texts);
 }
 

@@ -26,21 +26,29 @@ static json_int_t weight_of(const json_t *backend)
 
 bool backend_state_is_marked(const json_t *backend)
 {
-    return word_of_state(backend) != NULL || weight_of(backend) > 1;
+    return word_of_state(backend) != NULL || weight_of(backend) > 1 ||
+           member_flag(backend, "backup");
 }
 
 void backend_state_append(struct buffer *out, const char *before, const json_t *backend,
                           const char *after)
 {
     const char *state = word_of_state(backend);
+    const char *separator = before;
 
     if (!backend_state_is_marked(backend)) {
         return;
     }
-    buffer_printf(out, "%s%s", before, state != NULL ? state : "");
+    if (member_flag(backend, "backup")) {
+        buffer_printf(out, "%sbackup", separator);
+        separator = ", ";
+    }
+    if (state != NULL) {
+        buffer_printf(out, "%s%s", separator, state);
+        separator = ", ";
+    }
     if (weight_of(backend) > 1) {
-        buffer_printf(out, "%sweight %" JSON_INTEGER_FORMAT, state != NULL ? ", " : "",
-                      weight_of(backend));
+        buffer_printf(out, "%sweight %" JSON_INTEGER_FORMAT, separator, weight_of(backend));
     }
     buffer_append_string(out, after);
 }
@@ -102,7 +110,7 @@ int backend_state_of_load_balancer(struct ctl *ctl, json_t **ret_backends,
     return *ret_backends != NULL ? LBSTATE_OK : client_no_memory(error);
 }
 
-/* Returns the states and weights of MARKED, from backend_state_new_marked(), as a string with JSON, which needs a
+/* Returns the marks of MARKED, from backend_state_new_marked(), as a string with JSON, which needs a
  * tenth of the memory. NULL: no memory. */
 static json_t *new_packed(json_t *marked)
 {
@@ -110,7 +118,8 @@ static json_t *new_packed(json_t *marked)
     char *text;
 
     for (void *i = json_object_iter(marked); i != NULL; i = json_object_iter_next(marked, i)) {
-        static const struct field kept[] = {{.name = "state"}, {.name = "weight"}, {0}};
+        static const struct field kept[] = {
+            {.name = "state"}, {.name = "weight"}, {.name = "backup"}, {0}};
 
         fields_keep(json_object_iter_value(i), kept);
     }
@@ -215,7 +224,8 @@ static bool may_list(const json_t *status, const char *count_key, const char *li
 bool backend_survey_may_have_marks(const struct backend_survey *survey, const char *network)
 {
     return may_list(survey->status, "inactive_backends", "inactive", network) ||
-           may_list(survey->status, "weighted_backends", "weighted", network);
+           may_list(survey->status, "weighted_backends", "weighted", network) ||
+           may_list(survey->status, "backup_backends", "backups", network);
 }
 
 void backend_survey_close(struct backend_survey *survey)

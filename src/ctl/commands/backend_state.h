@@ -1,7 +1,7 @@
-/* backend_state.h - shows people that a backend is drained, disabled or weighted.
+/* backend_state.h - shows people that a backend is drained, disabled, weighted or a backup.
  *
- * Only /2.0 has the state and the weight of a backend. A cluster that doesn't serve /2.0 yet has
- * neither, so that is no error here. Other errors are those of lbstate_call(). */
+ * Only /2.0 has these marks of a backend. A cluster that doesn't serve /2.0 yet has
+ * none, so that is no error here. Other errors are those of lbstate_call(). */
 #ifndef LBSTATE_CTL_BACKEND_STATE_H
 #define LBSTATE_CTL_BACKEND_STATE_H
 
@@ -10,7 +10,7 @@
 
 #include <jansson.h>
 
-/* True: BACKEND, which may be NULL, is drained, disabled or weighted. */
+/* True: BACKEND, which may be NULL, is drained, disabled, weighted or a backup. */
 bool backend_state_is_marked(const json_t *backend);
 
 /* Appends the marks of BACKEND, if it has any, between BEFORE and AFTER: "drained, weight 3". */
@@ -47,7 +47,7 @@ bool backend_survey_may_have_marks(const struct backend_survey *survey, const ch
 
 void backend_survey_close(struct backend_survey *survey);
 
-/* Gives the backends of LB, a record of /1.0, their states and weights from STATES, which may be
+/* Gives the backends of LB, a record of /1.0, their marks from STATES, which may be
  * NULL. Returns false if there is no memory. */
 bool backend_state_add(json_t *lb, const json_t *states);
 

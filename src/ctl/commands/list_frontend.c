@@ -55,13 +55,18 @@ void list_write_backends(struct buffer *out, const json_t *lb)
 {
     const json_t *backends = json_object_get(lb, "backends");
     size_t n_marked = 0;
+    size_t n_backups = 0;
 
     write_items(out, backends, write_backend);
     for (size_t i = ITEMS_MAX; i < json_array_size(backends); i++) {
-        n_marked += backend_state_is_marked(json_array_get(backends, i));
+        const json_t *backend = json_array_get(backends, i);
+
+        n_marked += backend_state_is_marked(backend);
+        n_backups += member_flag(backend, "backup");
     }
     if (n_marked > 0) {
-        buffer_printf(out, " (%zu drained, disabled or weighted)", n_marked);
+        buffer_printf(out, " (%zu %sdrained, disabled or weighted)", n_marked,
+                      n_backups > 0 ? "backup, " : "");
     }
 }
 

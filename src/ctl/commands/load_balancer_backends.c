@@ -86,7 +86,9 @@ static int new_backend(struct ctl *ctl, json_t **ret_backend, struct lbstate_err
     }
     if (json_object_set_new(backend, "description", json_string(record_part_description(ctl))) !=
             0 ||
-        (weight != 0 && json_object_set_new(backend, "weight", json_integer(weight)) != 0)) {
+        (weight != 0 && json_object_set_new(backend, "weight", json_integer(weight)) != 0) ||
+        (arguments->values[OPTION_BACKUP] != NULL &&
+         json_object_set_new(backend, "backup", json_true()) != 0)) {
         json_decref(backend);
         return client_no_memory(error);
     }
@@ -169,7 +171,8 @@ int verb_backend_add(struct ctl *ctl, struct lbstate_error *error)
 {
     const struct arguments *arguments = ctl->arguments;
     const bool is_v1 = has_name_word(arguments) && arguments->ports.n_values == 0 &&
-                       arguments->values[OPTION_WEIGHT] == NULL;
+                       arguments->values[OPTION_WEIGHT] == NULL &&
+                       arguments->values[OPTION_BACKUP] == NULL;
     int rv = check_add(ctl, error);
 
     return rv != LBSTATE_OK ? rv
@@ -282,6 +285,31 @@ int verb_backend_weight(struct ctl *ctl, struct lbstate_error *error)
     int rv = read_weight(ctl, &weight, error);
 
     return rv != LBSTATE_OK ? rv : record_modify(ctl, load_balancer_path_v2, set_weight, error);
+}
+
+static int set_backup(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
+{
+    const json_t *backends = json_object_get(lb, "backends");
+    bool is_backup = strcmp(ctl->arguments->words[3], "true") == 0;
+    int rv = set_member(ctl, lb, "backup", json_boolean(is_backup), error);
+
+    /* A leader of release 0.2.0 would refuse the member. */
+    for (size_t i = 0; i < json_array_size(backends); i++) {
+        if (!member_flag(json_array_get(backends, i), "backup")) {
+            json_object_del(json_array_get(backends, i), "backup");
+        }
+    }
+    return rv;
+}
+
+int verb_backend_backup(struct ctl *ctl, struct lbstate_error *error)
+{
+    const char *word = ctl->arguments->words[3];
+
+    if (strcmp(word, "true") != 0 && strcmp(word, "false") != 0) {
+        return client_fail(error, LBSTATE_INVALID, "Expected true or false, found \"%s\"", word);
+    }
+    return record_modify(ctl, load_balancer_path_v2, set_backup, error);
 }
 
 static int set_drain(struct ctl *ctl, json_t *lb, struct lbstate_error *error)

@@ -150,6 +150,8 @@ static int print_traffic(struct ctl *ctl, const json_t *status, struct lbstate_e
                     member_integer(status, "inactive_backends"));
     append_backends(&text, "Weighted", json_object_get(status, "weighted"),
                     member_integer(status, "weighted_backends"));
+    append_backends(&text, "Backup", json_object_get(status, "backups"),
+                    member_integer(status, "backup_backends"));
     if (member_flag(status, "own_view")) {
         buffer_append_string(
             &text, "\nNo leader answered in time. This is only this member's own view.\n");

@@ -38,6 +38,7 @@
     "  healthcheck.failure_count     failed probes until it is offline\n"                          \
     "  healthcheck.http_path         such as /health\n"                                            \
     "  traffic.affinity              true or false\n"                                              \
+    "  traffic.close_offline         true resets the connections of an offline backend\n"          \
     "  traffic.source                what backends see: listen, node or client\n"                  \
     "  traffic.preserve_source       true is the same as traffic.source=client\n"                  \
     "  user.*                        for your own use"

@@ -15,13 +15,22 @@ static const struct verb backend_verbs[] = {
      .n_words_min = 3,
      .n_words_max = 5,
      .options = OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_PORT) |
-                OPTION_BIT(OPTION_WEIGHT) | OPTION_BIT(OPTION_TARGET),
+                OPTION_BIT(OPTION_WEIGHT) | OPTION_BIT(OPTION_BACKUP) | OPTION_BIT(OPTION_TARGET),
      .notes = "TARGET_PORT is a list of ports and ranges, such as 80,443,8000-8010.\n"
               "Without it the listen ports are used. The backend joins the ports of --port.\n"
               "A single word such as 192.0.2.6:8080 can replace NAME and the target. Without\n"
               "--port, that backend joins all ports.",
      .example = "lbctl lb backend add ovn0 198.51.100.10 10.10.10.13:8080 --weight 2\n"
                 "lbctl lb backend add ovn0 198.51.100.10 b2 10.10.10.12 8080"},
+    {.name = "backup",
+     .summary = "Make a backend a backup, or an ordinary one",
+     .run = verb_backend_backup,
+     .words = "NETWORK LISTEN_ADDRESS BACKEND BOOLEAN",
+     .n_words_min = 4,
+     .n_words_max = 4,
+     .notes = "BOOLEAN is true or false. A backup gets connections only while no other backend of\n"
+              "its port is usable.\n" NOTES_OF_BACKEND,
+     .example = "lbctl lb backend backup ovn0 198.51.100.10 b1 false"},
     {.name = "disable",
      .summary = "End the connections of a backend, and send it none",
      .run = verb_backend_disable,

@@ -143,6 +143,7 @@ void steps_write_holder(struct json_writer *w, const struct sites *sites, const 
                         const struct lookup *lookup)
 {
     const struct site *site = sites_find(sites, address);
+    const struct finding *of_ports = site == NULL ? NULL : site->findings.topics[FINDING_PORT];
     const char *fault = NULL;
     const struct route *route;
     struct error error;
@@ -161,6 +162,10 @@ void steps_write_holder(struct json_writer *w, const struct sites *sites, const 
     write_rules(w, site, fault == NULL);
     write_forwarding(w, site, lookup, fault);
     say_topic(&(struct step){w, "backend", NULL}, site, FINDING_BACKENDS);
+    /* The trials name closed ports. */
+    if (of_ports != NULL && of_ports->severity == FINDING_WARNING) {
+        say_finding(&(struct step){w, "port", NULL}, of_ports);
+    }
 }
 
 /* -- The targets ----------------------------------------------------------- */
@@ -177,6 +182,9 @@ static void write_failure(const struct step *step, const struct trials *trials,
     }
     if (trial->is_offline) {
         say(step, WARNING, remedy, "It is offline, and gets no connections: %s", trial->reason);
+    } else if (trial->is_waiting) {
+        say(step, WARNING, remedy, "It gets no connections now, and would fail them: %s",
+            trial->reason);
     } else {
         say(step, FAILED, remedy, "It gets connections, but fails: %s", trial->reason);
     }
@@ -225,8 +233,9 @@ static void write_target(const struct step *step, const struct trials *trials,
     } else if (n[PROBE_SILENT] > 0) {
         say(step, UNKNOWN, NULL, "An empty datagram got neither an answer nor an error");
     } else {
-        say(step, OK, NULL, "It answers %s",
-            trials->source == SOURCE_LISTEN ? "the listen address" : "the holder's own address");
+        say(step, OK, NULL, "It answers %s%s",
+            trials->source == SOURCE_LISTEN ? "the listen address" : "the holder's own address",
+            trial->is_waiting ? ", and gets connections when no other backend is usable" : "");
     }
 }
 
@@ -260,9 +269,9 @@ void steps_write_targets(struct json_writer *w, const struct trials *trials)
         char address[IP_TEXT_SIZE];
 
         ip_format(&trial->address, address);
-        snprintf(subject, sizeof subject, "%s%s%s %s/%u", trial->name,
-                 trial->name[0] != '\0' ? " at " : "", address, protocol_name(trial->protocol),
-                 trial->port);
+        snprintf(subject, sizeof subject, "%s%s%s%s %s/%u", trial->name,
+                 trial->is_backup ? ", a backup," : "", trial->name[0] != '\0' ? " at " : "",
+                 address, protocol_name(trial->protocol), trial->port);
         write_target(&(struct step){w, "backend", subject}, trials, trial);
     }
     if (trials->has_more) {

@@ -1,7 +1,5 @@
 #include "traffic/checks/trials.h"
 
-#include "traffic/kernel/slots.h"
-
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,10 +18,11 @@ void trials_close(struct trials *trials)
 
 static size_t count_usable(const struct service *service, const struct service_port *port)
 {
+    const struct service_port in_use = service_port_in_use(service, port);
     size_t n = 0;
 
-    for (size_t i = 0; i < port->n_targets; i++) {
-        n += slots_target_is_usable(service, &port->targets[i]);
+    for (size_t i = 0; i < in_use.n_targets; i++) {
+        n += service_target_is_usable(service, &in_use.targets[i]);
     }
     return n;
 }
@@ -37,6 +36,7 @@ static int begin(struct trials *trials, const struct service *service, size_t n_
     return trials->all != NULL ? ERROR_NONE : error_no_memory(error);
 }
 
+/* PORT has only the targets that are in use. */
 static void add_target(struct trials *trials, const struct service *service,
                        const struct service_port *port, const struct target *target,
                        const struct catalog_backend *backends)
@@ -47,16 +47,19 @@ static void add_target(struct trials *trials, const struct service *service,
                           .n_attempts = target->state == TARGET_ACTIVE,
                           .backend = backends != NULL ? target->backend : 0,
                           .state = target->state,
+                          .is_backup = target->is_backup,
+                          .is_waiting = target->is_backup && !service_port_has_backups(port),
                           .is_offline = service_target_has_failed(service, target)};
 
     if (service->n_checks > 0) {
         trial.port = service->checks[target->check].first;
     }
     for (size_t i = 0; i < trials->n; i++) {
-        const struct trial *other = &trials->all[i];
+        struct trial *other = &trials->all[i];
 
         if (other->backend == trial.backend && other->port == trial.port &&
             other->protocol == trial.protocol && ip_compare(&other->address, &trial.address) == 0) {
+            other->is_waiting &= trial.is_waiting;
             return;
         }
     }
@@ -84,13 +87,14 @@ int trials_prepare_targets(struct trials *trials, const struct service *service,
     }
     for (size_t i = 0; i < service->n_ports && rv == ERROR_NONE; i++) {
         const struct service_port *port = &service->ports[i];
+        const struct service_port in_use = service_port_in_use(service, port);
 
         if (count_usable(service, port) == 0 && trials->n_closed_ports++ == 0) {
             trials->closed_port = (struct service_port){
                 .protocol = port->protocol, .first = port->first, .last = port->last};
         }
         for (size_t j = 0; j < port->n_targets && !trials->has_more; j++) {
-            add_target(trials, service, port, &port->targets[j], backends);
+            add_target(trials, service, &in_use, &port->targets[j], backends);
         }
     }
     return rv;

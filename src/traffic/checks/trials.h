@@ -23,6 +23,8 @@ struct trial {
     char name[64]; /* Of its backend, truncated; "" in a forward. */
     enum target_state state;
     bool is_offline;
+    bool is_backup;
+    bool is_waiting; /* It is a backup, and each of its ports has another usable target. */
     bool is_default; /* It gets all ports, so PORT is only an example. */
 
     unsigned n_outcomes[PROBE_NO_WAY_BACK + 1];

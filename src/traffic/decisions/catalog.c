@@ -426,9 +426,9 @@ static bool read_backends(struct catalog_record *record, const struct lbstate_lo
     for (size_t i = 0; i < lb->n_backends; i++) {
         const struct lbstate_backend *backend = &lb->backends[i];
 
-        record->backends[i] = (struct catalog_backend){append_text(&next, backend->name),
-                                                       service_backend_state(backend),
-                                                       service_backend_weight(backend)};
+        record->backends[i] = (struct catalog_backend){
+            append_text(&next, backend->name), service_backend_state(backend),
+            service_backend_weight(backend), backend->backup};
     }
     return true;
 }

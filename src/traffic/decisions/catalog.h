@@ -22,6 +22,7 @@ struct catalog_backend {
     const char *name; /* In the allocation of the array. */
     enum target_state state;
     uint16_t weight;
+    bool is_backup;
 };
 
 struct stored_target {

@@ -3,6 +3,7 @@
 #include "rules/closed_ports.h"
 
 #include <netinet/in.h>
+#include <stdio.h>
 
 static bool is_closed(const struct service *service, const struct service_port *port,
                       struct closed_port *ret_port)
@@ -22,11 +23,19 @@ static bool is_closed(const struct service *service, const struct service_port *
     return true;
 }
 
+/* PORT has a usable target. True: only backups are, and it has other targets. */
+static bool has_fallen_back(const struct service *service, const struct service_port *port)
+{
+    return service_port_in_use(service, port).targets != port->targets;
+}
+
 void open_ports_check(struct findings *findings, struct address_findings *of,
                       const struct service *service)
 {
+    const struct service_port *on_backups = NULL;
+    char cause[CLOSED_PORT_TEXT_SIZE];
+
     for (size_t i = 0; service != NULL && i < service->n_ports; i++) {
-        char cause[CLOSED_PORT_TEXT_SIZE];
         struct closed_port port;
 
         if (is_closed(service, &service->ports[i], &port)) {
@@ -35,6 +44,17 @@ void open_ports_check(struct findings *findings, struct address_findings *of,
             findings_set(findings, of, FINDING_PORT, FINDING_UNSERVED, cause, remedy);
             return;
         }
+        if (on_backups == NULL && has_fallen_back(service, &service->ports[i])) {
+            on_backups = &service->ports[i];
+        }
     }
-    findings_clear(findings, of, FINDING_PORT);
+    if (on_backups == NULL) {
+        findings_clear(findings, of, FINDING_PORT);
+        return;
+    }
+    snprintf(cause, sizeof cause,
+             "Port %s/%u is served by its backups, because no other backend is usable",
+             on_backups->protocol == IPPROTO_UDP ? "udp" : "tcp", on_backups->first);
+    findings_set(findings, of, FINDING_PORT, FINDING_WARNING, cause,
+                 "Repair or enable the others; `lbctl lb info` shows their state and health");
 }

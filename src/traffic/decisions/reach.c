@@ -117,6 +117,7 @@ static struct summary summarize(const struct reach *reach, const struct health *
     size_t at = 0;
 
     for (size_t i = 0; i < service->n_ports; i++) {
+        const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
         struct port_state state = {.port = &service->ports[i]};
 
         for (size_t k = 0; k < state.port->n_targets; k++, at++) {
@@ -125,7 +126,8 @@ static struct summary summarize(const struct reach *reach, const struct health *
 
             if (target->state == TARGET_ACTIVE && service->n_checks > 0) {
                 add_checked(&state, reach, health, target, way);
-            } else if (target->state == TARGET_ACTIVE) {
+            } else if (target->state == TARGET_ACTIVE &&
+                       target->is_backup == service_port_has_backups(&in_use)) {
                 add_way(&state, &target->address, way, false);
             }
         }

@@ -86,6 +86,14 @@ static int compare_targets(const void *left, const void *right)
     return order != 0 ? order : compare_numbers(a->backend, b->backend);
 }
 
+static int compare_backups_last(const void *left, const void *right)
+{
+    int order = compare_numbers(((const struct target *)left)->is_backup,
+                                ((const struct target *)right)->is_backup);
+
+    return order != 0 ? order : compare_targets(left, right);
+}
+
 static const char *or_empty(const char *text)
 {
     return text == NULL ? "" : text;
@@ -107,6 +115,24 @@ struct service_check *service_find_check(const struct service *service,
     return service->n_checks == 0
                ? NULL
                : bsearch(key, service->checks, service->n_checks, sizeof *key, compare_checks);
+}
+
+struct service_port service_port_in_use(const struct service *service,
+                                        const struct service_port *port)
+{
+    struct service_port in_use = *port;
+    bool has_usable = false;
+    size_t n = 0;
+
+    if (port->n_targets == 0 || !port->targets[port->n_targets - 1].is_backup) {
+        return in_use;
+    }
+    for (; !port->targets[n].is_backup; n++) {
+        has_usable |= service_target_is_usable(service, &port->targets[n]);
+    }
+    in_use.targets += has_usable ? 0 : n;
+    in_use.n_targets = has_usable ? n : port->n_targets - n;
+    return in_use;
 }
 
 /* Copies SIZE bytes to *NEXT, which it advances. Returns the copy. */
@@ -348,12 +374,18 @@ static int index_checks(struct builder *b, struct target *targets, struct error 
  * ended only if both are off. */
 static void order_targets(struct target *targets, size_t n_targets)
 {
+    bool has_backup = false;
+
     qsort(targets, n_targets, sizeof *targets, compare_targets);
     for (size_t i = 1; i < n_targets; i++) {
+        has_backup |= targets[i - 1].is_backup;
         if (targets[i].state == TARGET_OFF && targets[i - 1].state != TARGET_OFF &&
             compare_endpoints(&targets[i], &targets[i - 1]) == 0) {
             targets[i].state = TARGET_DRAIN;
         }
+    }
+    if (has_backup) {
+        qsort(targets, n_targets, sizeof *targets, compare_backups_last);
     }
 }
 
@@ -441,6 +473,8 @@ static void read_config(struct builder *b, const struct lbstate_load_balancer *r
 
     b->service.has_affinity =
         config_is_true(service_config_get(record->config, record->n_config, "traffic.affinity"));
+    b->service.closes_offline = config_is_true(
+        service_config_get(record->config, record->n_config, "traffic.close_offline"));
     b->is_checked =
         config_is_true(service_config_get(record->config, record->n_config, "healthcheck"));
     read_setting(record, "healthcheck.interval", 1000, &settings->interval_ms);
@@ -486,6 +520,7 @@ static int read_backends(struct builder *b, const struct lbstate_load_balancer *
         backends[i].target = (struct target){
             .weight = service_backend_weight(backend),
             .state = service_backend_state(backend),
+            .is_backup = backend->backup,
             .backend = (uint32_t)i,
         };
         rv = parse_target(b, backend->target_address, &backends[i].target.address, error);

@@ -26,6 +26,7 @@ struct target {
     enum target_state state;
     uint32_t backend; /* Its index in the record's backends. */
     uint32_t check;   /* Its index in the service's checks, if there are any. */
+    bool is_backup;
 };
 
 /* Listen ports that have the same targets. */
@@ -33,8 +34,9 @@ struct service_port {
     uint8_t protocol; /* IPPROTO_TCP or IPPROTO_UDP. */
     uint16_t first;
     uint16_t last;
-    struct target
-        *targets; /* Ordered by address and port, so that the record's order is irrelevant. */
+    /* Backups come last. Each part is ordered by address and port, so that the record's order is
+     * irrelevant. */
+    struct target *targets;
     size_t n_targets;
 };
 
@@ -64,6 +66,7 @@ struct service {
     struct source_keys source_keys; /* Of the record itself. */
     bool has_own_target; /* A port's target is this node. The owner of the service sets it. */
     bool has_affinity;   /* A client's address alone chooses the target. */
+    bool closes_offline; /* Ends the flows of offline targets, and of backups that aren't in use. */
     bool has_default;    /* A forward sends all other packets to DEFAULT_TARGET. */
     struct ip default_target;
     struct service_port *ports; /* Ordered by protocol and port; they don't overlap. */
@@ -112,6 +115,23 @@ static inline bool service_target_has_failed(const struct service *service,
                                              const struct target *target)
 {
     return service->n_checks > 0 && service->checks[target->check].status == CHECK_OFFLINE;
+}
+
+static inline bool service_target_is_usable(const struct service *service,
+                                            const struct target *target)
+{
+    return target->state == TARGET_ACTIVE && !service_target_has_failed(service, target);
+}
+
+/* Returns PORT with only the targets that are in use: its backups if it has some and no other target
+ * is usable, and else the others. The usable ones among them get the new connections. */
+struct service_port service_port_in_use(const struct service *service,
+                                        const struct service_port *port);
+
+/* IN_USE is a result of service_port_in_use(). True: it has the backups. */
+static inline bool service_port_has_backups(const struct service_port *in_use)
+{
+    return in_use->n_targets > 0 && in_use->targets[0].is_backup;
 }
 
 #endif

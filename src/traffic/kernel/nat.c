@@ -145,7 +145,9 @@ void nat_elements(const struct service *service, bool is_held, struct elements *
     assert(n_targets <= SERVICE_TARGETS_MAX);
     slots_per_target = (size_t)NAT_SLOTS_MAX / (n_targets == 0 ? 1 : n_targets);
     for (size_t i = 0; i < service->n_ports; i++) {
-        add_port(service, &service->ports[i], slots_per_target * service->ports[i].n_targets, out);
+        const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
+
+        add_port(service, &in_use, slots_per_target * in_use.n_targets, out);
     }
     elements_sort(out);
 }
@@ -184,6 +186,19 @@ static bool is_established(const struct flow *flow)
     return flow->protocol == IPPROTO_TCP && !flow->is_opening;
 }
 
+/* True: TARGET is a backup of PORT, and another target is usable. */
+static bool is_waiting(const struct service *service, const struct service_port *port,
+                       const struct target *target)
+{
+    struct service_port in_use;
+
+    if (!target->is_backup) {
+        return false;
+    }
+    in_use = service_port_in_use(service, port);
+    return !service_port_has_backups(&in_use);
+}
+
 /* Several backends may have the same target. The one that allows most decides. */
 static bool port_keeps_flow(const struct service *service, const struct service_port *port,
                             const struct flow *flow, bool *busy_backends)
@@ -198,13 +213,17 @@ static bool port_keeps_flow(const struct service *service, const struct service_
         if (!goes_to(flow, target)) {
             continue;
         }
-        if (!is_connection && service_target_has_failed(service, target)) {
+        if ((!is_connection || service->closes_offline) &&
+            service_target_has_failed(service, target)) {
             return false;
+        }
+        is_known = true;
+        if (service->closes_offline && is_waiting(service, port, target)) {
+            continue;
         }
         if (target->state == TARGET_ACTIVE) {
             return true;
         }
-        is_known = true;
         is_draining |= target->state == TARGET_DRAIN;
     }
     for (size_t i = 0; is_draining && flow->is_open && i < port->n_targets; i++) {
@@ -273,7 +292,7 @@ size_t nat_count_backends(const struct service *service)
     return n;
 }
 
-/* The targets of both ports are ordered by address and port. */
+/* Both ports have only the targets that are in use, which are ordered by address and port. */
 static bool port_loses_target(const struct service *before, const struct service_port *old_port,
                               const struct service *after, const struct service_port *new_port)
 {
@@ -301,12 +320,16 @@ static bool port_loses_target(const struct service *before, const struct service
 bool nat_loses_target(const struct service *before, const struct service *after)
 {
     for (size_t i = 0; i < before->n_ports && before->ports[i].protocol == IPPROTO_TCP; i++) {
-        const struct service_port *old_port = &before->ports[i];
-        const struct flow first = {.protocol = IPPROTO_TCP, .port = old_port->first};
-        const struct service_port *new_port = find_port(after, &first);
+        const struct service_port old_port = service_port_in_use(before, &before->ports[i]);
+        const struct flow first = {.protocol = IPPROTO_TCP, .port = old_port.first};
+        const struct service_port *found = find_port(after, &first);
+        struct service_port new_port;
 
-        if (new_port == NULL || new_port->last < old_port->last ||
-            port_loses_target(before, old_port, after, new_port)) {
+        if (found == NULL || found->last < old_port.last) {
+            return true;
+        }
+        new_port = service_port_in_use(after, found);
+        if (port_loses_target(before, &old_port, after, &new_port)) {
             return true;
         }
     }

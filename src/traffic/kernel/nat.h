@@ -52,7 +52,8 @@ bool nat_keeps_flow(const struct service *service, const struct flow *flow, bool
 /* Returns the highest backend that has a target which isn't active, plus one; 0 if there is none. */
 size_t nat_count_backends(const struct service *service);
 
-/* True: a TCP target that got connections with BEFORE has failed with AFTER, or is gone. */
+/* True: a TCP target that got connections with BEFORE has failed with AFTER, is gone, or is no
+ * longer in use. */
 bool nat_loses_target(const struct service *before, const struct service *after);
 
 /* True: SERVICE translates other protocols than TCP. */

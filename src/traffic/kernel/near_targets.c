@@ -124,11 +124,15 @@ static void visit_site(struct round *round, struct site *site)
 
     for (size_t i = 0; service != NULL && i < service->n_ports; i++) {
         const struct service_port *port = &service->ports[i];
+        const struct service_port in_use = service_port_in_use(service, port);
 
         for (size_t j = 0; j < port->n_targets; j++) {
             const struct examined *result = visit_target(round, port, &port->targets[j]);
 
-            failing = failing == NULL && result != NULL ? &result->target.address : failing;
+            if (failing == NULL && result != NULL &&
+                port->targets[j].is_backup == service_port_has_backups(&in_use)) {
+                failing = &result->target.address;
+            }
         }
     }
     if (failing == NULL && service != NULL && service->has_default) {

@@ -20,11 +20,7 @@ struct picker {
 
 struct picker picker_get(unsigned number);
 
-static inline bool slots_target_is_usable(const struct service *service,
-                                          const struct target *target)
-{
-    return target->state == TARGET_ACTIVE && !service_target_has_failed(service, target);
-}
+/* Below, PORT is a result of service_port_in_use(). */
 
 /* Returns the number of the picker for PORT, with at most MAX_SLOTS slots. MAX_SLOTS is at least
  * four for each target. PICKER_NONE: no target is usable. */

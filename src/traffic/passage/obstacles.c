@@ -20,14 +20,10 @@ struct path {
     struct hop back;
     unsigned n_lookups;
     size_t lane;
+    struct service_port port; /* Of LANE, with the targets that are in use. */
     size_t next_target;
     size_t step;
 };
-
-static bool is_usable(const struct service *service, const struct target *target)
-{
-    return target->state == TARGET_ACTIVE && !service_target_has_failed(service, target);
-}
 
 static size_t count_lanes(const struct service *service)
 {
@@ -51,7 +47,7 @@ bool obstacles_find_lane(const struct service *service, uint8_t protocol, uint16
         } else {
             *ret_lane = middle;
             for (size_t i = 0; i < entry->n_targets; i++) {
-                if (is_usable(service, &entry->targets[i])) {
+                if (service_target_is_usable(service, &entry->targets[i])) {
                     return true;
                 }
             }
@@ -79,11 +75,10 @@ static struct path begin_paths(const struct obstacle_scene *scene, struct hop fr
     path.way.front = front.interface;
     path.way.protocol = IPPROTO_TCP;
     if (lane < service->n_ports) {
-        const struct service_port *port = &service->ports[lane];
-
-        path.way.protocol = port->protocol;
-        path.way.listen_port = port->first == port->last ? port->first : 0;
-        path.step = (port->n_targets + n_targets - 1) / n_targets;
+        path.port = service_port_in_use(service, &service->ports[lane]);
+        path.way.protocol = path.port.protocol;
+        path.way.listen_port = path.port.first == path.port.last ? path.port.first : 0;
+        path.step = (path.port.n_targets + n_targets - 1) / n_targets;
     }
     return path;
 }
@@ -91,17 +86,16 @@ static struct path begin_paths(const struct obstacle_scene *scene, struct hop fr
 static bool next_target(struct path *path)
 {
     const struct service *service = path->scene->service;
-    const struct service_port *port;
+    const struct service_port *port = &path->port;
 
     if (path->lane == service->n_ports) {
         path->way.target = service->default_target;
         return path->next_target++ == 0;
     }
-    port = &service->ports[path->lane];
     for (size_t i = path->next_target; i < port->n_targets; i++) {
         const struct target *target = &port->targets[i];
 
-        if (is_usable(service, target)) {
+        if (service_target_is_usable(service, target)) {
             path->way.target = target->address;
             path->way.target_port = target->port != 0 ? target->port : path->way.listen_port;
             path->next_target = i + path->step;
