@@ -1,5 +1,6 @@
 #include "rules/additions.h"
 
+#include "rules/allow.h"
 #include "rules/config_key.h"
 #include "rules/source.h"
 
@@ -68,6 +69,7 @@ static const struct addition additions[] = {
     {"healthcheck.type", .misleads = if_checked},
     {"tcp.*", .misleads = always},
     {"udp.*", .misleads = always},
+    {ALLOW_KEY, .misleads = always},
     {"traffic.close_offline", .misleads = if_true},
     {SOURCE_KEY, .misleads = if_source_differs},
     {0},

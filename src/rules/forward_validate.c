@@ -1,6 +1,7 @@
 #include "rules/forward.h"
 
 #include "entity/network_frontend.mapper.h"
+#include "rules/allow.h"
 #include "rules/cause.h"
 #include "rules/frontend.h"
 #include "rules/listen_ports.h"
@@ -23,6 +24,7 @@ struct target_rules {
 /* "target_address" has no check here, because it is checked later, with its own messages. */
 static const struct config_rule config_rules[] = {
     {.key = "target_address"},
+    {.key = ALLOW_KEY}, /* frontend_check_config() checks it. */
     {.key = SOURCE_PRESERVE_KEY, .check = config_check_bool},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
     {0},
@@ -228,7 +230,7 @@ int forward_validate(const struct network_forward *current, const struct network
         has_subnet = false;
     }
     rules.subnet = has_subnet ? &subnet : NULL;
-    rv = frontend_check_config(&forward->frontend.config, config_rules, error);
+    rv = frontend_check_config(&forward->frontend.config, config_rules, listen, error);
     if (rv != ERROR_NONE) {
         return rv;
     }

@@ -1,5 +1,6 @@
 #include "rules/frontend.h"
 
+#include "rules/allow.h"
 #include "rules/cause.h"
 #include "rules/config_address.h"
 #include "rules/config_key.h"
@@ -59,7 +60,7 @@ int frontend_check_lan_project(const struct ip *listen, const struct network *la
 }
 
 int frontend_check_config(const struct string_map *config, const struct config_rule *rules,
-                          struct error *error)
+                          const struct ip *listen, struct error *error)
 {
     if (config->n_pairs > FRONTEND_CONFIG_KEYS_MAX) {
         error_set(error, ERROR_INVALID, "Too many options: %zu, at most %d", config->n_pairs,
@@ -85,7 +86,10 @@ int frontend_check_config(const struct string_map *config, const struct config_r
             return rv;
         }
     }
-    return source_check_keys(config, error);
+    if (source_check_keys(config, error) != ERROR_NONE) {
+        return (int)error->code;
+    }
+    return allow_check(config, listen, error);
 }
 
 int frontend_check_n_ports(size_t n_ports, struct error *error)

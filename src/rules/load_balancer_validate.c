@@ -1,6 +1,7 @@
 #include "rules/load_balancer.h"
 
 #include "entity/network_frontend.mapper.h"
+#include "rules/allow.h"
 #include "rules/cause.h"
 #include "rules/frontend.h"
 #include "rules/listen_ports.h"
@@ -41,6 +42,7 @@ static const struct config_rule rules[] = {
     {.key = "healthcheck.success_count", .check = config_check_uint32, .required = true},
     {.key = "healthcheck.timeout", .check = config_check_uint32, .required = true},
     {.key = "traffic.affinity", .check = config_check_bool},
+    {.key = ALLOW_KEY}, /* frontend_check_config() checks it. */
     {.key = "traffic.close_offline", .check = config_check_bool},
     {.key = SOURCE_PRESERVE_KEY, .check = config_check_bool},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
@@ -279,7 +281,7 @@ int load_balancer_validate(const struct network_load_balancer *current,
         rv = ERROR_NONE;
     }
     if (rv == ERROR_NONE) {
-        rv = frontend_check_config(&lb->frontend.config, rules, error);
+        rv = frontend_check_config(&lb->frontend.config, rules, listen, error);
     }
     if (rv == ERROR_NONE) {
         targets.subnet = has_subnet ? &subnet : NULL;

@@ -62,6 +62,8 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
                       "Connections that this node has sent to a backend.");
         write_counter(&out, &sites->catalog, counts, SET_REFUSED, "lbtraffic_refused_total",
                       "Connections that this node has refused for lack of a backend.");
+        write_counter(&out, &sites->catalog, counts, SET_DENIED, "lbtraffic_denied_total",
+                      "Connections that this node has refused because of traffic.allow.");
         is_complete = backend_metrics_write(&out, sites, counts);
     }
     if (!is_complete || buffer_failed(&out)) {

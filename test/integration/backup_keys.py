@@ -105,14 +105,16 @@ PROJECT = keys(
     ("restricted.networks.uplinks", ("up0", "up0,up1")),
     ("restricted.networks.subnets", ("up0:198.18.0.0/24", "up0:198.18.0.0/28")))
 
-LOAD_BALANCER = SOURCE | keys(
-    ("healthcheck traffic.affinity traffic.preserve_source", BOOL),
+FRONTEND = SOURCE | keys(("traffic.allow", ("10.0.0.0/8, 2001:db8::1", "0.0.0.0/0,::/0")))
+
+LOAD_BALANCER = FRONTEND | keys(
+    ("healthcheck traffic.affinity traffic.close_offline traffic.preserve_source", BOOL),
     ("healthcheck.failure_count healthcheck.interval healthcheck.success_count "
      "healthcheck.timeout", NUMBER),
     ("healthcheck.http_path", ("/", "/health?a=b")))
 
-FORWARD = SOURCE | keys(("target_address", ("10.10.{n}.9", "fd10:{n}::9")),
-                        ("traffic.preserve_source", BOOL))
+FORWARD = FRONTEND | keys(("target_address", ("10.10.{n}.9", "fd10:{n}::9")),
+                          ("traffic.preserve_source", BOOL))
 
 SERVER = keys(("cluster.offline_threshold", ("10", "30")), ("cluster.max_voters", ("1", "5")),
               ("cluster.max_standby", ("0", "3")), ("cluster.join_token_expiry", ("1d 2H",)),

@@ -102,7 +102,7 @@ class History:
             body["backends"] = [{"name": "b", "target_address": target, "target_port": "8080"}]
             if self.chance(30):
                 path = path.replace("/1.0/", "/2.0/")
-                body["backends"][0] |= {"weight": host, "state": "drain"}
+                body["backends"][0] |= {"weight": host, "state": "drain", "backup": True}
         self.write("create", "POST", path, network.project, body)
 
     def populate(self):

@@ -173,6 +173,34 @@ def concurrent_commands_lose_no_change(server):
     equal(sorted(ports(server, f"{NETWORKS}/lan/load-balancers/192.0.2.82")[0][2]), hosts)
 
 
+def backups_survive_other_clients(server):
+    path = f"{NETWORKS}/lan/load-balancers/192.0.2.83"
+    file = server.state.parent / "backups.yaml"
+
+    def marks():
+        return [backend.get("backup") for backend in get(server, path)["backends"]]
+
+    lbctl(server, "lb create lan 192.0.2.83 --port tcp:80 --backend 192.0.2.4")
+    lbctl(server, "lb backend add lan 192.0.2.83 spare 192.0.2.5 --backup")
+    equal(marks(), [None, True])
+    assert "192.0.2.5 (backup)" in " ".join(lbctl(server, "lb list lan").split())
+    record = json.loads(lbctl(server, f"query {path.replace('2.0', '1.0', 1)}"))
+    assert "backup" not in record["backends"][1]
+    record["backends"].reverse()
+    expect(200, server, "PUT", path.replace("2.0", "1.0", 1), record)
+    equal(marks(), [True, None])
+
+    lbctl(server, f"export --format yaml {file}")
+    lbctl(server, "lb backend backup lan 192.0.2.83 spare yes", 2, "true or false")
+    lbctl(server, "lb backend backup lan 192.0.2.83 spare false")
+    lbctl(server, "lb backend backup lan 192.0.2.83 192.0.2.4 true")
+    equal(marks(), [None, True])
+    assert "backends[spare].backup" in lbctl(server, f"apply {file}")
+    equal(marks(), [True, None])
+    refused(400, "backends[0].backup", server, "PATCH", path, {"backends": [{"backup": "true"}]})
+    lbctl(server, "lb delete lan 192.0.2.83")
+
+
 def bad_records_are_refused(server):
     for key, value in [("network", "up"), ("traffic.serve", "true"), ("ipv4.routes", "10.0.0.1/8"),
                        ("parent", "a b"), ("tunnel.a.id", "1"), ("volatile.a", "1")]:
@@ -190,9 +218,17 @@ def bad_records_are_refused(server):
     for path in "up", "/a b", "/a\r\nHost: b", "/\u00e4", "/a#b", "/" * 1025:
         refused(400, "config.healthcheck.http_path", server, "PATCH", WEB,
                 {"config": {"healthcheck.http_path": path}})
-    for key in "traffic.affinity", "traffic.preserve_source":
+    for key in "traffic.affinity", "traffic.close_offline", "traffic.preserve_source":
         refused(400, f"config.{key}", server, "PATCH", WEB, {"config": {key: "maybe"}})
         expect(200, server, "PATCH", WEB, {"config": {key: "true"}})
+    for subnets in ("lan", "10.0.0.1/8", "10.0.0.0/33", "10.0.0.0/8,", "fd00::/8",
+                    ",".join(["10.0.0.1"] * 1025)):
+        refused(400, "config.traffic.allow", server, "PATCH", WEB,
+                {"config": {"traffic.allow": subnets}})
+        refused(400, "config.traffic.allow", server, "POST", forwards("lan"),
+                at("192.0.2.81", config={"traffic.allow": subnets}))
+    for subnets in ",".join(["10.0.0.1"] * 1024), "fd00::/8, 10.0.0.0/8", "":
+        expect(200, server, "PATCH", WEB, {"config": {"traffic.allow": subnets}})
     for target in WEB, f"{NETWORKS}/lan":
         refused(400, "config.traffic.source", server, "PATCH", target,
                 {"config": {"traffic.source": "proxy"}})
@@ -372,7 +408,8 @@ with running_cluster(CURRENT) as cluster:
     make_networks(cluster.members[0])
     for test in (two_commands_make_a_load_balancer, short_forms_have_lists_and_ipv6,
                  one_command_changes_a_backend, waiting_ends_with_the_holders_report,
-                 concurrent_commands_lose_no_change, bad_records_are_refused,
+                 concurrent_commands_lose_no_change, backups_survive_other_clients,
+                 bad_records_are_refused,
                  routes_keep_their_records, an_address_has_one_served_record,
                  restricted_projects_gain_no_address, an_export_restores_everything,
                  an_import_from_incus_serves_nothing, addresses_follow_sql,

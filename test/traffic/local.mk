@@ -3,6 +3,7 @@ traffic_source_tests = test/traffic/upgrade.py test/traffic/failover.py test/tra
 traffic_code_tests = test/traffic/restarts.py test/traffic/status.py test/traffic/packets.py
 traffic_code_tests += test/traffic/links.py test/traffic/isolation.py
 traffic_code_tests += test/traffic/sources.py
+traffic_code_tests += test/traffic/allow.py test/traffic/backups.py
 traffic_code_tests += test/traffic/near_targets.py
 traffic_code_tests += test/traffic/inquiries.py
 traffic_code_tests += test/traffic/reach.py

@@ -7,7 +7,7 @@ import sys
 
 from fixture import FAMILIES, TOP, await_text, running_site
 from lab import wait_for
-from peers import TCP, UDP, Connections, ask, connect, exchange
+from peers import TCP, UDP, Connections, ask, connect, exchange, outcome
 
 built = subprocess.run([TOP / "test/upgrade/build-release", "91ce0af9"], stdout=subprocess.PIPE,
                        text=True, check=False)
@@ -84,6 +84,11 @@ def old_daemon_holds_nothing_that_it_misreads(site):
     await_release(edited, "traffic.source")
     set_source(f"networks/lan/load-balancers/{edited}", "")
     await_holder(edited, old)
+    guarded = site.create(site.backends, config={"traffic.allow": site.client.ipv4})
+    await_release(guarded, "traffic.allow")
+    spare = site.serve(site.backends, config={"traffic.close_offline": "false"})
+    old.lbctl("lb", "backend", "backup", "lan", spare, "b3", "true")
+    await_release(spare, "backup backends")
     set_source("networks/lan", "node")
     for address in (edited, inherits):
         await_release(address, "traffic.source")
@@ -93,6 +98,9 @@ def old_daemon_holds_nothing_that_it_misreads(site):
         await_holder(address, new)
         site.await_backends(address, *site.backends)
         assert ask(site.client, address, 80).source == new.ipv4
+    site.await_backends(guarded, *site.backends)
+    site.await_backends(spare, *site.backends[:2])
+    assert outcome(ask, site.backends[0], guarded, 80) == "refused"
 
 
 with running_site(1) as shared:

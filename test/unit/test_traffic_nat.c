@@ -360,6 +360,122 @@ static void only_a_lost_target_needs_a_sweep(void **state)
     free(before);
 }
 
+static void backups_change_nothing_until_they_are_used(void **state)
+{
+    struct elements without = {0};
+    struct elements lacking = {0};
+    struct service *before;
+
+    (void)state;
+    make_service(2);
+    service.has_affinity = true;
+    nat_elements(&service, true, &without);
+    make_service(4);
+    service.has_affinity = true;
+    targets[2].is_backup = true;
+    targets[3].is_backup = true;
+    nat_elements(&service, true, &elements);
+    elements_subtract(&without, &elements, &lacking);
+    assert_int_equal(elements_count(&lacking), 0);
+    elements_close(&without);
+    elements_close(&lacking);
+
+    service.has_affinity = false;
+    checks[0].status = CHECK_OFFLINE;
+    assert_int_equal(count(SET_TCP_TARGETS), 1);
+    targets[1].state = TARGET_DRAIN;
+    assert_int_equal(count(SET_TCP_TARGETS), 2);
+    before = service_copy(&service);
+    assert_non_null(before);
+    checks[0].status = CHECK_ONLINE;
+    assert_true(nat_loses_target(before, &service));
+    free(before);
+}
+
+static void close_offline_ends_more_flows(void **state)
+{
+    bool busy[3] = {false};
+
+    (void)state;
+    make_service(3);
+    checks[0].status = CHECK_OFFLINE;
+    targets[2].is_backup = true;
+    for (size_t i = 0; i < 3; i++) {
+        service.closes_offline = false;
+        assert_true(keeps(IPPROTO_TCP, i, 8080, busy));
+        service.closes_offline = true;
+        assert_int_equal(keeps(IPPROTO_TCP, i, 8080, busy), i == 1);
+    }
+    targets[1].state = TARGET_DRAIN;
+    for (size_t i = 0; i < 3; i++) {
+        assert_int_equal(keeps(IPPROTO_TCP, i, 8080, busy), i != 0);
+    }
+}
+
+/* True: an element has the first bits of CLIENT, as the rules would find it. */
+static bool is_admitted(const struct ip *client)
+{
+    bool is_found = false;
+
+    for (size_t i = 0; i < elements_count(&elements); i++) {
+        const struct element *element = elements_at(&elements, i);
+        const struct ip first = ip_subnet_first(&(struct ip_subnet){*client, element->slot});
+
+        is_found |= element->set == SET_ALLOWED && element->slot > 0 &&
+                    element->slot % NAT_PREFIX_STEP == 0 &&
+                    ip_compare(&first, &element->target) == 0;
+    }
+    return is_found;
+}
+
+/* A client that differs from the subnet in one bit is in it unless that is a bit of the prefix. */
+static void allowed_subnets_become_elements(void **state)
+{
+    static const char *const texts[] = {"203.0.113.165", "2001:db8:a5c3:1234:fedc:5a5a:9876:e7a5"};
+
+    (void)state;
+    for (unsigned family = 0; family < 2; family++) {
+        const unsigned n_bits = family == 0 ? 32 : 128;
+        struct ip_subnet subnet;
+        struct ip base;
+
+        make_service(1);
+        service.allowed = (struct allow_list){&subnet, 1};
+        assert_true(ip_parse(texts[family], &base));
+        for (unsigned prefix = 0; prefix <= n_bits; prefix++) {
+            subnet = (struct ip_subnet){ip_subnet_first(&(struct ip_subnet){base, prefix}), prefix};
+            assert_in_range(count(SET_ALLOWED), 1, 16);
+            for (unsigned bit = 0; bit < n_bits; bit++) {
+                struct ip client = base;
+
+                client.bytes[bit / 8] ^= (uint8_t)(0x80 >> bit % 8);
+                assert_int_equal(is_admitted(&client), bit >= prefix);
+                assert_int_equal(allow_has(&service.allowed, &client), bit >= prefix);
+            }
+        }
+    }
+    make_service(1);
+}
+
+static void nested_subnets_count_once(void **state)
+{
+    struct arena arena = {0};
+    struct allow_list list;
+    struct error error;
+
+    (void)state;
+    assert_int_equal(allow_parse("10.0.9.1, 10.0.2.0/24,::/0,10.0.0.0/22,10.0.0.0/24,10.0.9.1/32",
+                                 4, &arena, &list, &error),
+                     ERROR_NONE);
+    assert_int_equal(list.n_subnets, 2);
+    for (size_t i = 0; i < 4096; i++) {
+        const struct ip client = address(i);
+
+        assert_int_equal(allow_has(&list, &client), i < 1024 || i == 9 * 256 + 1);
+    }
+    arena_close(&arena);
+}
+
 static void an_unanswered_flow_ends_with_its_source(void **state)
 {
     static const struct {
@@ -507,6 +623,10 @@ int main(void)
         cmocka_unit_test(affinity_moves_few_clients_for_a_new_target),
         cmocka_unit_test(affinity_ignores_the_target_port),
         cmocka_unit_test(flows_go_on_or_end),
+        cmocka_unit_test(backups_change_nothing_until_they_are_used),
+        cmocka_unit_test(close_offline_ends_more_flows),
+        cmocka_unit_test(allowed_subnets_become_elements),
+        cmocka_unit_test(nested_subnets_count_once),
         cmocka_unit_test(an_unanswered_flow_ends_with_its_source),
         cmocka_unit_test(only_a_lost_target_needs_a_sweep),
         cmocka_unit_test(differences_lead_to_the_wanted_state),

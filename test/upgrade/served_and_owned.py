@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Beside a member of 0.2.0, served addresses stay unique. Owners and traffic.source wait."""
+"""Beside a member of 0.2.0, served addresses stay unique. Owners, new keys and backups wait."""
 from checks import await_program_schema, await_refusal
 from cluster import CURRENT, build_release, running_cluster, step, wait_for
 
@@ -15,12 +15,15 @@ OWNED = [("/2.0/networks/a/forwards?owner=web", FREE),
          ("/2.0/transactions", {"operations": [
              {"op": "create", "kind": "forward", "network": "a", "owner": "web", "record": FREE}]})]
 NODE = {"config": {"traffic.source": "node"}}
-WITH_SOURCE = [
+WITH_ADDITIONS = [
     ("POST", "/1.0/networks", {"name": "c", "type": "lan", **NODE}),
     ("PATCH", "/1.0/networks/ovn", NODE),
     ("PATCH", "/2.0/networks/a", NODE),
     ("POST", "/1.0/networks/a/forwards", {"listen_address": "198.18.0.200", **NODE}),
     ("POST", "/2.0/networks/a/load-balancers", {**FREE, **NODE}),
+    ("POST", "/2.0/networks/a/forwards", {**FREE, "config": {"traffic.allow": "10.0.0.0/8"}}),
+    ("POST", "/2.0/networks/a/load-balancers",
+     {**FREE, "backends": [{"name": "b", "target_address": "10.0.0.1", "backup": True}]}),
     ("POST", "/2.0/transactions", {"operations": [
         {"op": "create", "kind": "forward", "network": "a", "record": {**FREE, **NODE}}]})]
 taken = []
@@ -55,7 +58,7 @@ with running_cluster(RELEASED, RELEASED) as cluster:
         check_addresses(new)
         for request in OWNED:
             await_refusal(new, f"{old.name} (older version)", "POST", *request)
-        for request in WITH_SOURCE:
+        for request in WITH_ADDITIONS:
             await_refusal(new, f"{old.name} (older version)", *request)
 
     step("An inquiry names the old release")
@@ -69,6 +72,6 @@ with running_cluster(RELEASED, RELEASED) as cluster:
     for request in OWNED:
         assert post(new, *request)[0] in (200, 201)
     assert len(new.request("GET", "/2.0/owners/web")[1]["items"]) == 2
-    for request in WITH_SOURCE:
+    for request in WITH_ADDITIONS:
         status, answer = new.request(*request)
         assert status in (200, 201), answer

@@ -239,7 +239,8 @@ static void name_key(const char *field, struct lbstate_error *error)
     const size_t size = strlen(error->message);
 
     if (strncmp(field, config, strlen(config)) == 0 &&
-        strstr(error->message, "Invalid option") == NULL) {
+        strstr(error->message, "Invalid option") == NULL &&
+        strstr(error->message, field + strlen(config)) == NULL) {
         snprintf(error->message + size, sizeof error->message - size, ". The key is %s",
                  field + strlen(config));
     }

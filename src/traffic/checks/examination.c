@@ -2,10 +2,12 @@
 
 #include "base/clock.h"
 #include "traffic/checks/probe_once.h"
+#include "traffic/checks/probe_target.h"
 #include "traffic/checks/steps.h"
 #include "traffic/passage/passage.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 /* The kernel needs 3 s to give up on a host that doesn't answer ARP. */
 #define PROBE_MS 3400
@@ -145,6 +147,33 @@ static const struct service *choose_service(const struct examination *e, const s
                : site_service(site, record);
 }
 
+/* Returns the source that this node has as a client of ADDRESS. It sends nothing. The family is 0 after
+ * a failure, which a probe then meets and names. */
+static struct ip find_own_source(const struct ip *address)
+{
+    union socket_address name = probe_target_to_socket(&(struct probe_target){*address, 1});
+    socklen_t size = sizeof name;
+    int fd = socket(name.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool is_found =
+        fd >= 0 && connect(fd, &name.any, size) == 0 && getsockname(fd, &name.any, &size) == 0;
+
+    if (fd >= 0) {
+        close(fd);
+    }
+    return is_found ? probe_target_from_socket(&name).address : (struct ip){0};
+}
+
+static int prepare_visit(struct trials *trials, const struct service *service, struct error *error)
+{
+    const struct ip source = find_own_source(&service->address);
+
+    if (source.family != 0 && !allow_has(&service->allowed, &source)) {
+        trials->denied = source;
+        return ERROR_NONE;
+    }
+    return trials_prepare_visit(trials, service, error);
+}
+
 int examination_start(const struct examination_options *options,
                       struct examination **ret_examination, struct error *error)
 {
@@ -177,7 +206,7 @@ int examination_start(const struct examination_options *options,
     if (service != NULL) {
         rv = options->kind == EXAMINATION_CHECK
                  ? trials_prepare_targets(&e->trials, service, record->backends, error)
-                 : trials_prepare_visit(&e->trials, service, error);
+                 : prepare_visit(&e->trials, service, error);
     }
     for (size_t i = 0; i < e->trials.n && rv == ERROR_NONE; i++) {
         rv = start_attempts(e, &e->trials.all[i], service, error);

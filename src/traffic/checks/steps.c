@@ -119,7 +119,8 @@ static void write_rules(struct json_writer *w, const struct site *site, bool has
         say(&step, UNKNOWN, NULL,
             "The kernel translates nothing until the holder uses the address");
     } else {
-        say(&step, OK, NULL, "The kernel has the rules, and translates the address");
+        say(&step, OK, NULL, "The kernel has the rules, and translates the address%s",
+            site->health->service->allowed.n_subnets > 0 ? " for the clients in " ALLOW_KEY : "");
     }
     say_topic(&step, site, FINDING_TRANSLATION);
     say_topic(&step, site, FINDING_RECORD);
@@ -335,6 +336,14 @@ void steps_write_visit(struct json_writer *w, const struct lookup *lookup,
 {
     const struct step all = {w, "connection", NULL};
 
+    if (trials->denied.family != 0) {
+        char address[IP_TEXT_SIZE];
+
+        ip_format(&trials->denied, address);
+        say(&all, UNKNOWN, NULL, "It can't be a client: " ALLOW_KEY " doesn't have its address %s",
+            address);
+        return;
+    }
     if (trials->all == NULL) {
         say(&all, UNKNOWN, "See `lbctl status`",
             "It can't be a client: it lacks the record or a working link, or holds the address");

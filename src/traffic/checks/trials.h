@@ -36,7 +36,8 @@ struct trial {
 struct trials {
     struct trial *all;
     size_t n;
-    bool has_more; /* Some targets or ports have no trial. */
+    bool has_more;    /* Some targets or ports have no trial. */
+    struct ip denied; /* For a visit: this node's address, if the service doesn't allow it. */
 
     /* Of the service. */
     enum service_source source;

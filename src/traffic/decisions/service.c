@@ -171,7 +171,8 @@ struct service *service_copy(const struct service *service)
     size_t path_size = path == NULL ? 0 : strlen(path) + 1;
     size_t ports_size = service->n_ports * sizeof *service->ports;
     size_t checks_size = service->n_checks * sizeof *service->checks;
-    size_t size = sizeof *service + ports_size + checks_size + path_size;
+    size_t allowed_size = service->allowed.n_subnets * sizeof *service->allowed.subnets;
+    size_t size = sizeof *service + allowed_size + ports_size + checks_size + path_size;
     struct service *copy;
     char *next;
 
@@ -192,6 +193,7 @@ struct service *service_copy(const struct service *service)
         copy->ports[i].targets =
             append(&next, port->targets, port->n_targets * sizeof *port->targets);
     }
+    copy->allowed.subnets = append(&next, service->allowed.subnets, allowed_size);
     copy->checks = append(&next, service->checks, checks_size);
     copy->settings.http_path = path == NULL ? NULL : append(&next, path, path_size);
     return copy;
@@ -440,7 +442,8 @@ static int builder_init(struct builder *b, const char *address, const struct lbs
     if (!ip_parse(address, &b->service.address)) {
         return error_set(error, ERROR_INVALID, "Invalid listen address %s", TEXT_QUOTED(address));
     }
-    return ERROR_NONE;
+    return allow_parse(service_config_get(config, n_config, ALLOW_KEY), b->service.address.family,
+                       &b->arena, &b->service.allowed, error);
 }
 
 static void builder_close(struct builder *b)

@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "lbstate/records.h"
+#include "rules/allow.h"
 #include "rules/ip.h"
 #include "rules/source.h"
 
@@ -69,6 +70,7 @@ struct service {
     bool closes_offline; /* Ends the flows of offline targets, and of backups that aren't in use. */
     bool has_default;    /* A forward sends all other packets to DEFAULT_TARGET. */
     struct ip default_target;
+    struct allow_list allowed;
     struct service_port *ports; /* Ordered by protocol and port; they don't overlap. */
     size_t n_ports;
     struct service_check *checks; /* Ordered, each once. None unless the record asks for them. */

@@ -38,7 +38,7 @@ static void add_count(void *data, const struct element *element, uint64_t n_pack
 
 static int read_totals(struct counters *counters, struct error *error)
 {
-    static const enum set_id sets[] = {SET_CONNECTIONS, SET_REFUSED, SET_SENT_PORTS,
+    static const enum set_id sets[] = {SET_CONNECTIONS, SET_REFUSED, SET_DENIED, SET_SENT_PORTS,
                                        SET_SENT_HOSTS};
     struct counts *counts = &counters->counts;
     struct mnl_socket *socket = NULL;

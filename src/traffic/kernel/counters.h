@@ -13,9 +13,9 @@
 #include <uv.h>
 
 struct count {
-    struct element key; /* Of SET_CONNECTIONS, SET_REFUSED, SET_SENT_PORTS or SET_SENT_HOSTS. */
+    struct element key; /* Of a set that has counters. */
     uint64_t n_total;   /* Connections since the kernel got the element. */
-    uint64_t n_open;    /* Only for the last two sets. A UDP flow is open until it expires. */
+    uint64_t n_open;    /* Only for targets. A UDP flow is open until it expires. */
 };
 
 struct counts {

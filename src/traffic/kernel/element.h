@@ -18,6 +18,9 @@ enum set_id {
     SET_UDP_TARGETS,
     SET_HOSTS, /* The same for targets that get the client's destination port. */
     SET_DEFAULTS,
+    SET_GUARDED_DEFAULTS, /* Instead of that for a service with allowed subnets, to a pool. */
+    SET_ALLOWED,  /* The first address of a subnet in TARGET, and its prefix length in SLOT. */
+    SET_DENIED,   /* Services with allowed subnets. It exists for its counters. */
     SET_VISITORS, /* Addresses of other holders that have a target on this node. */
     SET_NODE_SOURCE,
     SET_KEEPS_SOURCE,

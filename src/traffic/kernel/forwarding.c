@@ -433,7 +433,7 @@ static enum sweep_need get_sweep_need(const struct frontend *frontend, bool is_r
     if (old == NULL || new == NULL) {
         return SWEEP_NONE;
     }
-    if (old->source != new->source ||
+    if (old->source != new->source || !allow_equal(&old->allowed, &new->allowed) ||
         (new->closes_offline && (!old->closes_offline || nat_loses_target(old, new)))) {
         return SWEEP_URGENT;
     }

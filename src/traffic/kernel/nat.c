@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <netinet/in.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define INTERVAL_SIZE 256
 
@@ -26,11 +27,19 @@ static void add_range(const struct service *service, const struct service_port *
     }
 }
 
+static uint32_t make_pool(const struct service *service, unsigned picker, uint8_t protocol,
+                          uint16_t port)
+{
+    static_assert(PICKER_LAST < NAT_GUARDED, "a pool has both in one byte");
+    picker += service->allowed.n_subnets > 0 ? NAT_GUARDED : 0;
+    return picker << NAT_PICKER_SHIFT | (uint32_t)protocol << 16 | port;
+}
+
 static void add_port(const struct service *service, const struct service_port *port,
                      size_t max_slots, struct elements *out)
 {
     unsigned number = slots_choose_picker(service, port, max_slots);
-    uint32_t pool = number << NAT_PICKER_SHIFT | (uint32_t)port->protocol << 16 | port->first;
+    uint32_t pool = make_pool(service, number, port->protocol, port->first);
     uint8_t set = port->protocol == IPPROTO_TCP ? SET_TCP_TARGETS : SET_UDP_TARGETS;
     uint32_t targets[SLOTS_MAX];
     struct picker picker;
@@ -65,6 +74,47 @@ static void add_address(const struct service *service, enum set_id set, const st
         element.target = *target;
     }
     elements_add(out, &element);
+}
+
+static void add_allowed(const struct service *service, const struct ip_subnet *subnet,
+                        struct elements *out)
+{
+    unsigned prefix = MAX(roundup(subnet->prefix, NAT_PREFIX_STEP), NAT_PREFIX_STEP);
+
+    static_assert(8 % NAT_PREFIX_STEP == 0, "the added bits are in one byte");
+    for (unsigned i = 0; i < 1U << (prefix - subnet->prefix); i++) {
+        struct element element = {.address = service->address,
+                                  .set = SET_ALLOWED,
+                                  .target = subnet->address,
+                                  .slot = prefix};
+
+        element.target.bytes[(prefix - 1) / 8] |= (uint8_t)(i << (roundup(prefix, 8) - prefix));
+        elements_add(out, &element);
+    }
+}
+
+/* The default target becomes a pool with one slot. */
+static void add_guarded_default(const struct service *service, struct elements *out)
+{
+    struct element element = {.address = service->address,
+                              .set = SET_GUARDED_DEFAULTS,
+                              .pool = make_pool(service, PICKER_SINGLE, 0, 0)};
+
+    elements_add(out, &element);
+    element.set = SET_HOSTS;
+    element.target = service->default_target;
+    elements_add(out, &element);
+}
+
+static void add_guard(const struct service *service, struct elements *out)
+{
+    add_address(service, SET_DENIED, NULL, out);
+    for (size_t i = 0; i < service->allowed.n_subnets; i++) {
+        add_allowed(service, &service->allowed.subnets[i], out);
+    }
+    if (service->has_default) {
+        add_guarded_default(service, out);
+    }
 }
 
 static void add_kept_source(const struct service *service, struct elements *out)
@@ -131,7 +181,9 @@ void nat_elements(const struct service *service, bool is_held, struct elements *
         memcpy(name.bytes, service->parent, sizeof name.bytes);
         add_address(service, SET_PARENTS, &name, out);
     }
-    if (service->has_default) {
+    if (service->allowed.n_subnets > 0) {
+        add_guard(service, out);
+    } else if (service->has_default) {
         add_address(service, SET_DEFAULTS, &service->default_target, out);
     }
     if (service->source == SOURCE_CLIENT) {
@@ -262,6 +314,9 @@ bool nat_keeps_flow(const struct service *service, const struct flow *flow, bool
     if (!flow->is_translated) {
         /* It began before this node held the address, and would never be translated. */
         return service == NULL;
+    }
+    if (service != NULL && !allow_has(&service->allowed, &flow->client)) {
+        return false;
     }
     if (service != NULL && flow->is_unanswered && has_former_source(service, flow)) {
         /* The source may be why it has no answer, and a client that goes on sending would keep it. */

@@ -16,6 +16,14 @@
 /* The highest byte of a pool is the number of its picker. */
 #define NAT_PICKER_SHIFT 24
 
+/* Added to that number if the service has allowed subnets. Only such pools lead to the rules that look
+ * at the client, so the connections of other services cost nothing more. */
+#define NAT_GUARDED 0x80U
+
+/* An allowed subnet is split into those whose prefix length is a multiple of this: at most 16 elements.
+ * A client is looked up once for each such length. */
+#define NAT_PREFIX_STEP 4U
+
 /* Replaces OUT by the sorted elements. SERVICE may be NULL, which has none. Check
  * elements_failed(). */
 void nat_elements(const struct service *service, bool is_held, struct elements *out);

@@ -28,12 +28,13 @@ struct ruleset {
 
 /* In the templates, $ is the protocol, ~ the type of an address, and ^ matches "packet too big". */
 static const struct family {
+    int number;
     const char *protocol;
     const char *type;
     const char *icmp;
     const char *too_big;
-} families[] = {{"ip", "ipv4_addr", "icmp", "icmp type 3 icmp code 4"},
-                {"ip6", "ipv6_addr", "icmpv6", "icmpv6 type 2"}};
+} families[] = {{4, "ip", "ipv4_addr", "icmp", "icmp type 3 icmp code 4"},
+                {6, "ip6", "ipv6_addr", "icmpv6", "icmpv6 type 2"}};
 
 /* The packet's priority carries the pool from one lookup to the next. Marks aren't used, because
  * firewalls and policy routing have their own meanings for them. The high byte of the port is
@@ -44,7 +45,8 @@ static const char translate_rules[] =
     "    tcp flags & (fin | syn | rst | ack) != syn accept\n"
     "    meta priority set $ daddr . meta l4proto . th dport map @ports_$ goto pick_$\n"
     "    meta priority set $ daddr . meta l4proto . @th,16,8 map @intervals_$ goto pick_$\n"
-    "    dnat $ to $ daddr map @defaults_$\n";
+    "    dnat $ to $ daddr map @defaults_$\n"
+    "    meta priority set $ daddr map @guarded_defaults_$ goto guard_$\n";
 
 static const char family_chains[] =
     /* Targets that answer clients directly. The packets themselves fill this set. */
@@ -283,6 +285,39 @@ static void write_picker(struct buffer *text, const struct family *family, unsig
     buffer_append_string(text, "}\n");
 }
 
+/* Writes the rule that goes to the picker of a pool. FLAG is 0 or NAT_GUARDED. */
+static void write_dispatch(struct buffer *text, const struct family *family, unsigned flag)
+{
+    buffer_append_string(text, "    meta priority & ff00:0 vmap {");
+    for (unsigned number = 1; number <= PICKER_LAST; number++) {
+        buffer_printf(text, "%s %x:0 : goto ", number == 1 ? "" : ",",
+                      (number + flag) << (NAT_PICKER_SHIFT - 16));
+        write_picker_name(text, family, number);
+    }
+    buffer_append_string(text, " }\n");
+}
+
+/* The chain returns only for an allowed client. Any other packet stays as it is, so that the chain
+ * screen refuses it. A key can't have a constant, so a number modulo 1 stands for the length. */
+static void write_admission(struct buffer *text, const struct family *family)
+{
+    struct ip mask = {.family = family->number};
+
+    expand(text, family, "chain admit_$ {\n");
+    for (unsigned n_bits = 1; n_bits <= (family->number == 4 ? 32U : 128U); n_bits++) {
+        char digits[IP_TEXT_SIZE];
+
+        mask.bytes[(n_bits - 1) / 8] |= (uint8_t)(0x80U >> (n_bits - 1) % 8);
+        if (n_bits % NAT_PREFIX_STEP == 0) {
+            ip_format(&mask, digits);
+            expand(text, family, "    $ daddr . $ saddr");
+            buffer_printf(text, " & %s . numgen random mod 1 offset %u", digits, n_bits);
+            expand(text, family, " @allowed_$ return\n");
+        }
+    }
+    expand(text, family, "    jump trace_denied_$\n    $ daddr @denied_$\n    accept\n}\n");
+}
+
 static void write_family(struct buffer *text, const struct family *family)
 {
     write_sets(text, family);
@@ -290,13 +325,15 @@ static void write_family(struct buffer *text, const struct family *family)
         write_picker(text, family, number);
     }
 
-    expand(text, family, "chain pick_$ {\n    meta priority & ff00:0 vmap {");
-    for (unsigned number = 1; number <= PICKER_LAST; number++) {
-        buffer_printf(text, "%s %x:0 : goto ", number == 1 ? "" : ",",
-                      number << (NAT_PICKER_SHIFT - 16));
-        write_picker_name(text, family, number);
-    }
-    expand(text, family, " }\n    $ daddr @refused_$\n}\n");
+    expand(text, family, "chain pick_$ {\n");
+    write_dispatch(text, family, 0);
+    buffer_printf(text, "    meta priority & %x:0 != 0:0", NAT_GUARDED << (NAT_PICKER_SHIFT - 16));
+    expand(text, family, " goto guard_$\n    $ daddr @refused_$\n}\n");
+
+    write_admission(text, family);
+    expand(text, family, "chain guard_$ {\n    jump admit_$\n    jump trace_admitted_$\n");
+    write_dispatch(text, family, NAT_GUARDED);
+    expand(text, family, "    $ daddr @refused_$\n}\n");
 
     expand(text, family, "chain translate_$ {\n");
     buffer_printf(text, "    %s type echo-request redirect\n", family->icmp);

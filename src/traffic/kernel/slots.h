@@ -10,8 +10,9 @@
 #define SLOTS_MAX 16384
 
 /* Pickers are numbered from 1. */
-#define PICKER_NONE 0
-#define PICKER_LAST 53
+#define PICKER_NONE   0
+#define PICKER_SINGLE 1 /* It has one slot. */
+#define PICKER_LAST   53
 
 struct picker {
     uint32_t n_slots;

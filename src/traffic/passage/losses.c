@@ -35,6 +35,10 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
         *loss = (struct loss){.has_served = true};
         return true;
     }
+    /* Arrivals are noted before the client is looked at, so these may all have been denied. */
+    if (has(stages, TRACE_DENIED) && !has(stages, TRACE_ADMITTED) && !has(stages, TRACE_PASSED)) {
+        return false;
+    }
     if (!has(stages, TRACE_ARRIVED)) {
         /* UDP may need no way back. Forged sources must not hide what real clients meet. */
         if (!has(stages, TRACE_UNROUTED) || kind == LOSS_NONE ||

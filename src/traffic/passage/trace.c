@@ -14,7 +14,8 @@
 
 #define SET_SIZE 65536
 
-static const char *const stage_names[TRACE_STAGES] = {"arrived",  "astray",    "unrouted", "passed",
+static const char *const stage_names[TRACE_STAGES] = {"arrived",  "astray",    "unrouted",
+                                                      "admitted", "denied",    "passed",
                                                       "answered", "delivered", "refused"};
 
 /* The rules before tracking come first, so that they see what the table `raw` drops. UDP has no
@@ -112,6 +113,21 @@ static void write_stage(struct buffer *text, const char *stage)
     buffer_append_string(text, "}\n");
 }
 
+/* As for an arrival, the node's own clients and other protocols are left out. */
+static void write_verdict(struct buffer *text, const char *stage)
+{
+    for (size_t i = 0; i < N_FAMILIES; i++) {
+        const char *ip = families[i].protocol;
+
+        buffer_printf(text,
+                      "chain trace_%s_%s {\n"
+                      "    meta iiftype != loopback meta l4proto { tcp, udp }"
+                      " update @trace_%s_%s { %s daddr . meta l4proto . th dport }\n"
+                      "}\n",
+                      stage, ip, stage, ip, ip);
+    }
+}
+
 static bool has_set(enum trace_stage stage, const struct family *family)
 {
     return stage != TRACE_ASTRAY || family->number == 4;
@@ -131,6 +147,8 @@ void trace_write_rules(struct buffer *text)
         }
         if (stage >= TRACE_PASSED) {
             write_stage(text, stage_names[stage]);
+        } else if (stage >= TRACE_ADMITTED) {
+            write_verdict(text, stage_names[stage]);
         }
     }
     buffer_append_string(text, chains);

@@ -17,6 +17,8 @@ enum trace_stage {
     TRACE_ARRIVED,   /* A first packet, from another host to which this one has a route. */
     TRACE_ASTRAY,    /* The same, if that route leads through another interface. */
     TRACE_UNROUTED,  /* A first packet from a host to which this one has no route. */
+    TRACE_ADMITTED,  /* Only with allowed subnets: a first packet from one of them, */
+    TRACE_DENIED,    /* or from elsewhere. */
     TRACE_PASSED,    /* A first packet has passed the filters, on its way to the target. */
     TRACE_ANSWERED,  /* The answer of a target on another host has arrived. */
     TRACE_DELIVERED, /* An answer has left for the client. */
@@ -32,7 +34,8 @@ struct trace {
     uint8_t stage;
 };
 
-/* Appends the sets and chains, for the body of the table. */
+/* Appends the sets and chains, for the body of the table. The rules that look at a client jump to the
+ * chains trace_admitted_ip and trace_denied_ip, or those for ip6. */
 void trace_write_rules(struct buffer *text);
 
 /* Appends a struct trace to TRACES for each stage that was reached since SINCE_US. It appends none
