@@ -44,6 +44,7 @@ static const struct {
     {412, NULL, NULL,
      "Another client changed the record in the meantime. Check it with the command show, then "
      "repeat the change"},
+    {503, NULL, "needs a newer schema", NULL},
     {400, NULL, "Did you mean", NULL},
     {400, NULL, "Invalid value for a boolean", "Use true or false"},
     {400, NULL, "Unknown driver", "The types are lan, ovn, physical and bridge"},
