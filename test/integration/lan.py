@@ -195,7 +195,9 @@ def backups_survive_other_clients(server):
     lbctl(server, "lb backend backup lan 192.0.2.83 spare false")
     lbctl(server, "lb backend backup lan 192.0.2.83 192.0.2.4 true")
     equal(marks(), [None, True])
-    assert "backends[spare].backup" in lbctl(server, f"apply {file}")
+    changes = lbctl(server, f"apply --dry-run {file}")
+    assert "backends[spare].backup" in changes, changes
+    lbctl(server, f"apply {file}")
     equal(marks(), [True, None])
     refused(400, "backends[0].backup", server, "PATCH", path, {"backends": [{"backup": "true"}]})
     lbctl(server, "lb delete lan 192.0.2.83")

@@ -17,7 +17,7 @@ METRICS_PORT = 9181
 
 def squeezed(node, *arguments):
     """The output of an lbctl that must succeed, without its layout."""
-    return " ".join(node.lbctl(*arguments).split())
+    return " ".join(node.lbctl(*arguments).replace("|", " ").split())
 
 
 def serve(site, hosts, backups, family="ipv4", config=None):
@@ -47,9 +47,9 @@ def backups_serve_while_no_other_backend_is_usable(site):
     change("drain", "b1")
     site.await_backends(address, b2)
     assert "served by its backups" not in squeezed(node, "status", "--check")
-    assert f"Backup backends: 1 {address} (lan) -> b3: backup" in squeezed(node, "status")
-    assert f"b3 {b3.ipv4} active backup 1 unchecked 0 0" in squeezed(node, "lb", "info", "lan",
-                                                                     address)
+    assert f"Backup backends: 1 lan {address} -> b3: backup" in squeezed(node, "status")
+    await_text("lb info", lambda: squeezed(node, "lb", "info", "lan", address),
+               f"b3 {b3.ipv4} active backup 1 unchecked 0 0")
     change("disable", "b2")
     for kind in (TCP, UDP):
         await_outcomes(site.client, address, 80, {"b3"}, kind)

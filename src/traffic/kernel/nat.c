@@ -88,7 +88,7 @@ static void add_allowed(const struct service *service, const struct ip_subnet *s
                                   .target = subnet->address,
                                   .slot = prefix};
 
-        element.target.bytes[(prefix - 1) / 8] |= (uint8_t)(i << (roundup(prefix, 8) - prefix));
+        element.target.bytes[(prefix - 1) / 8] |= (uint8_t)(i << (roundup(prefix, 8U) - prefix));
         elements_add(out, &element);
     }
 }
