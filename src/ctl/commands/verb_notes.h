@@ -38,8 +38,8 @@
     "  healthcheck.failure_count     failed probes until it is offline\n"                          \
     "  healthcheck.http_path         such as /health\n"                                            \
     "  traffic.affinity              true or false\n"                                              \
-    "  traffic.allow                 subnets of the clients that are served, with commas\n"        \
-    "  traffic.close_offline         true resets the connections of an offline backend\n"          \
+    "  traffic.allow                 subnets of the clients that are served\n"                     \
+    "  traffic.close_offline         true: an offline backend loses its connections\n"             \
     "  traffic.source                what backends see: listen, node or client\n"                  \
     "  traffic.preserve_source       true is the same as traffic.source=client\n"                  \
     "  user.*                        for your own use"
@@ -48,7 +48,7 @@
     "\n"                                                                                           \
     "Keys:\n"                                                                                      \
     "  target_address                for the ports that the forward doesn't list\n"                \
-    "  traffic.allow                 subnets of the clients that are served, with commas\n"        \
+    "  traffic.allow                 subnets of the clients that are served\n"                     \
     "  traffic.source                what backends see: listen, node or client\n"                  \
     "  traffic.preserve_source       true is the same as traffic.source=client\n"                  \
     "  user.*                        for your own use"
