@@ -1,7 +1,9 @@
 #include "records/traffic_assign.h"
 
 #include "records/traffic_records.h"
+#include "records/traffic_ties.h"
 #include "rules/network.h"
+#include "rules/text.h"
 #include "store/schema.h"
 #include "store/upgrade.h"
 
@@ -68,6 +70,16 @@ static const struct db_stmt find_any = {
     "traffic_address.any",
     "SELECT EXISTS (SELECT 1 FROM traffic_holders) OR EXISTS (SELECT 1 FROM traffic_health)", 0, 1};
 
+/* Beyond so many bytes of changes a request takes no further address. A page without groups has fewer. */
+#define CHANGES_SIZE_MAX (STORE_CHANGES_SIZE_MAX / 4)
+
+/* A served address. */
+struct item {
+    const struct db_value *row;
+    struct network network;
+    const char *misread; /* See traffic_records_find_misread(). */
+};
+
 struct work {
     struct store_assign_request *request;
     struct store_tx *tx;
@@ -75,6 +87,7 @@ struct work {
     struct assignment_member members[MEMBERS_MAX]; /* In the order of request->members. */
     struct network network;                        /* The last one that was needed. */
     bool has_network;
+    bool *is_decided;  /* For each of request->ties: its group is. */
     bool has_outdated; /* A member is outdated, so the records matter. */
     bool is_damaged;   /* NETWORK doesn't decode. Its addresses are left as they are. */
 };
@@ -168,7 +181,8 @@ static int note_move(struct work *work, const struct db_value *row, const struct
         .ip = *ip,
         .from_id = row[COLUMN_MEMBER_ID].integer,
         .from = row[COLUMN_MEMBER].bytes.data,
-        .to = taker != NULL ? taker->name : ""};
+        .to = taker != NULL ? taker->name : "",
+        .is_tied = ties_find(&work->request->ties, ip) != NULL};
     for (size_t i = 0; i < work->request->members.n; i++) {
         if (work->members[i].id == move->from_id && work->members[i].is_outdated) {
             move->misread = misread;
@@ -179,62 +193,226 @@ static int note_move(struct work *work, const struct db_value *row, const struct
     return ERROR_NONE;
 }
 
+static int delete_records(struct work *work, const struct db_value *row, struct error *error)
+{
+    if (!row[COLUMN_HAS_HOLDER].integer && !row[COLUMN_HAS_HEALTH].integer) {
+        return ERROR_NONE;
+    }
+    return traffic_records_delete(work->tx, &work->network, row[COLUMN_ADDRESS].bytes.data, error);
+}
+
+/* The network of ROW is selected. */
+static bool is_served(const struct work *work, const struct db_value *row)
+{
+    return !work->is_damaged && row[COLUMN_HAS_RECORD].integer && work->network.name != NULL &&
+           network_is_served(&work->network);
+}
+
+/* ROW has the address IP, and is served. Its network is selected. */
+static int read_item(struct work *work, const struct db_value *row, const struct ip *ip,
+                     struct item *ret_item, struct assignment_tied *ret_tied, struct error *error)
+{
+    int rv = ERROR_NONE;
+
+    *ret_item = (struct item){.row = row, .network = work->network};
+    if (work->has_outdated) {
+        rv = traffic_records_find_misread(work->tx, &work->network, row[COLUMN_ADDRESS].bytes.data,
+                                          &ret_item->misread, error);
+    }
+    *ret_tied = (struct assignment_tied){
+        .address = *ip,
+        .has_additions = ret_item->misread != NULL,
+        .assignment = {row[COLUMN_MEMBER_ID].integer, row[COLUMN_STRANDED].integer}};
+    return rv;
+}
+
+/* Selects the network of ITEM, and stores the assignment of TIED. */
+static int write_item(struct work *work, const struct item *item,
+                      const struct assignment_tied *tied, struct error *error)
+{
+    const struct assignment wanted = tied->assignment;
+    const struct db_value *row = item->row;
+    int64_t holder_id = row[COLUMN_MEMBER_ID].integer;
+    int rv = ERROR_NONE;
+
+    work->network = item->network;
+    work->is_damaged = false;
+    if (holder_id != 0 && wanted.member_id != holder_id) {
+        rv = note_move(work, row, &tied->address, item->misread, wanted.member_id, error);
+    } else if (holder_id != 0 && wanted.is_stranded && !row[COLUMN_STRANDED].integer) {
+        rv = note_move(work, row, &tied->address, item->misread, 0, error);
+    }
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    return wanted.member_id != 0 ? write_holder(work, row, wanted, error)
+                                 : delete_records(work, row, error);
+}
+
+static int read_row(struct work *work, int64_t network_id, const char *address,
+                    const struct db_value **ret_row, struct error *error)
+{
+    const struct db_value params[] = {db_integer(network_id), db_text(address)};
+    struct db_rows rows = {.n_rows = 0};
+    int rv = db_query(work->tx->db, &read_one, params, work->tx->arena, &rows, error);
+
+    *ret_row = rows.values;
+    return rv;
+}
+
+/* Finds the row of the served record with the address IP, and selects its network. *RET_ROW is NULL if
+ * there is none. */
+static int find_row(struct work *work, const struct ip *ip, const struct db_value **ret_row,
+                    struct error *error)
+{
+    struct db_rows ids = {.n_rows = 0};
+    char address[IP_TEXT_SIZE];
+    int rv = traffic_ties_find_networks(work->tx, ip, &ids, error);
+
+    ip_format(ip, address);
+    *ret_row = NULL;
+    for (size_t i = 0; rv == ERROR_NONE && *ret_row == NULL && i < ids.n_rows; i++) {
+        const struct db_value *row = NULL;
+
+        rv = select_network(work, ids.values[i].integer, error);
+        rv = rv != ERROR_NONE ? rv : read_row(work, ids.values[i].integer, address, &row, error);
+        *ret_row = rv == ERROR_NONE && is_served(work, row) ? row : NULL;
+    }
+    return rv;
+}
+
+/* Finds the members in NAMES, a value of traffic.prefer. */
+static int find_preferred(const struct work *work, const char *names,
+                          int64_t out_ids[TIES_PREFERRED_MAX], size_t *ret_n, struct error *error)
+{
+    struct text_list list;
+    const char *name;
+
+    *ret_n = 0;
+    if (!text_list_init(&list, names)) {
+        return error_no_memory(error);
+    }
+    while (*ret_n < TIES_PREFERRED_MAX && (name = text_list_next(&list)) != NULL) {
+        const struct traffic_member *member =
+            traffic_members_find_name(&work->request->members, name);
+
+        if (member != NULL) {
+            out_ids[(*ret_n)++] = member->id;
+        }
+    }
+    text_list_close(&list);
+    return ERROR_NONE;
+}
+
+/* FIRST is that of the group. */
+static int assign_group(struct work *work, const struct tie *first, bool rebalances,
+                        struct error *error)
+{
+    struct store_assign_request *r = work->request;
+    struct item *items = arena_calloc(work->tx->arena, first->n_group, sizeof *items);
+    struct assignment_tied *tied = arena_calloc(work->tx->arena, first->n_group, sizeof *tied);
+    int64_t ids[TIES_PREFERRED_MAX];
+    struct assignment_preferred preferred = {.ids = ids};
+    struct traffic_move **moves_end = work->moves_end;
+    size_t n = 0;
+    int rv;
+
+    if (items == NULL || tied == NULL) {
+        return error_no_memory(error);
+    }
+    rv = find_preferred(work, first->group_prefer, ids, &preferred.n, error);
+    for (const struct tie *tie = first; rv == ERROR_NONE && tie != NULL; tie = tie->next) {
+        const struct db_value *row;
+
+        rv = find_row(work, &tie->address, &row, error);
+        if (rv == ERROR_NONE && row != NULL) {
+            rv = read_item(work, row, &tie->address, &items[n], &tied[n], error);
+            n++;
+        }
+    }
+    if (rv != ERROR_NONE || n == 0) {
+        return rv;
+    }
+    assignment_decide_tied(work->members, r->members.n, tied, n, preferred, rebalances);
+    for (size_t i = 0; rv == ERROR_NONE && i < n; i++) {
+        rv = write_item(work, &items[i], &tied[i], error);
+    }
+    /* A forced move may have passed a preferred member over. */
+    r->needs_sweep |= preferred.n > 0 && work->moves_end != moves_end;
+    return rv;
+}
+
 static int assign(struct work *work, const struct db_value *row, bool rebalances,
                   struct error *error)
 {
-    const char *address = row[COLUMN_ADDRESS].bytes.data;
-    const struct assignment current = {row[COLUMN_MEMBER_ID].integer, row[COLUMN_STRANDED].integer};
-    struct assignment wanted = {0};
+    struct store_assign_request *r = work->request;
+    struct assignment_tied alone;
+    const struct tie *tie;
+    struct item item;
     struct ip ip;
     int rv = select_network(work, row[COLUMN_NETWORK_ID].integer, error);
 
     if (rv != ERROR_NONE || work->is_damaged) {
         return rv;
     }
-    if (row[COLUMN_HAS_RECORD].integer && work->network.name != NULL &&
-        network_is_served(&work->network) && ip_parse(address, &ip)) {
-        struct assignment_subject subject = {.addresses = &ip, .n_addresses = 1};
-        const char *misread = NULL;
-
-        if (work->has_outdated) {
-            rv = traffic_records_find_misread(work->tx, &work->network, address, &misread, error);
-        }
-        if (rv != ERROR_NONE) {
-            return rv;
-        }
-        subject.has_additions = misread != NULL;
-        wanted = assignment_decide(work->members, work->request->members.n, &subject, current,
-                                   rebalances);
-        if (current.member_id != 0 && wanted.member_id != current.member_id) {
-            rv = note_move(work, row, &ip, misread, wanted.member_id, error);
-        } else if (wanted.is_stranded && !current.is_stranded) {
-            rv = note_move(work, row, &ip, misread, 0, error);
-        }
+    if (!is_served(work, row) || !ip_parse(row[COLUMN_ADDRESS].bytes.data, &ip)) {
+        return delete_records(work, row, error);
     }
+    tie = ties_find(&r->ties, &ip);
+    if (tie != NULL) {
+        bool *is_decided = &work->is_decided[tie->first - r->ties.all];
+
+        rv = *is_decided ? ERROR_NONE : assign_group(work, tie->first, rebalances, error);
+        *is_decided = true;
+        return rv;
+    }
+    rv = read_item(work, row, &ip, &item, &alone, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
-    if (wanted.member_id != 0) {
-        return write_holder(work, row, wanted, error);
-    }
-    if (row[COLUMN_HAS_HOLDER].integer || row[COLUMN_HAS_HEALTH].integer) {
-        return traffic_records_delete(work->tx, &work->network, address, error);
-    }
-    return ERROR_NONE;
+    assignment_decide_tied(work->members, r->members.n, &alone, 1, (struct assignment_preferred){0},
+                           rebalances);
+    return write_item(work, &item, &alone, error);
+}
+
+/* Takes the ties from the records if READS, and else keeps those of the request. */
+static int prepare_ties(struct work *work, bool reads, struct error *error)
+{
+    struct store_assign_request *r = work->request;
+    int rv = reads ? traffic_ties_read(work->tx, &r->ties, error) : ERROR_NONE;
+
+    r->has_read_ties = reads;
+    work->is_decided = arena_calloc(work->tx->arena, r->ties.n + 1, sizeof *work->is_decided);
+    return rv == ERROR_NONE && work->is_decided == NULL ? error_no_memory(error) : rv;
 }
 
 static int assign_created(struct work *work, const struct change *change, struct error *error)
 {
-    struct db_value params[] = {db_integer(0), db_text(change->name)};
-    struct db_rows rows;
-    int rv = traffic_records_find_network(work->tx, change->project, change->network,
-                                          &params[0].integer, error);
+    struct store_assign_request *r = work->request;
+    const struct db_value *row = NULL;
+    bool are_current = true;
+    int64_t network_id;
+    struct ip ip;
+    int rv = traffic_records_find_network(work->tx, change->project, change->network, &network_id,
+                                          error);
 
     if (rv != ERROR_NONE) {
         return rv == ERROR_NOT_FOUND ? ERROR_NONE : rv;
     }
-    rv = db_query(work->tx->db, &read_one, params, work->tx->arena, &rows, error);
-    return rv != ERROR_NONE ? rv : assign(work, rows.values, false, error);
+    rv = traffic_ties_are_current(work->tx, r->known_ties, network_id, change->name, &are_current,
+                                  error);
+    if (rv == ERROR_NONE && !are_current) {
+        /* The group that it has left may have better members now. */
+        r->needs_sweep |= ip_parse(change->name, &ip) && ties_find(r->known_ties, &ip) != NULL;
+        rv = r->has_read_ties ? ERROR_NONE : prepare_ties(work, true, error);
+    }
+    rv = rv != ERROR_NONE ? rv : read_row(work, network_id, change->name, &row, error);
+    return rv != ERROR_NONE ? rv : assign(work, row, false, error);
+}
+
+static bool is_full(const struct work *work)
+{
+    return store_tx_changes(work->tx).size > CHANGES_SIZE_MAX;
 }
 
 static int assign_page(struct work *work, struct error *error)
@@ -244,16 +422,18 @@ static int assign_page(struct work *work, struct error *error)
                                       db_text(r->cursor->address),
                                       db_integer(TRAFFIC_PAGE_ADDRESSES)};
     struct db_rows rows = {.n_rows = 0};
+    size_t n = 0;
     int rv = db_query(work->tx->db, &read_page, params, work->tx->arena, &rows, error);
 
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-        const struct db_value *row = &rows.values[i * N_COLUMNS];
+    r->next = *r->cursor;
+    for (; rv == ERROR_NONE && n < rows.n_rows && !is_full(work); n++) {
+        const struct db_value *row = &rows.values[n * N_COLUMNS];
 
         r->next.network_id = row[COLUMN_NETWORK_ID].integer;
         snprintf(r->next.address, sizeof r->next.address, "%s", row[COLUMN_ADDRESS].bytes.data);
         rv = assign(work, row, r->rebalances, error);
     }
-    r->is_last_page = rows.n_rows < TRAFFIC_PAGE_ADDRESSES;
+    r->is_last_page = n == rows.n_rows && n < TRAFFIC_PAGE_ADDRESSES;
     return rv;
 }
 
@@ -266,12 +446,18 @@ int store_traffic_assign(struct store_request *request, struct store_tx *tx, str
     int rv = store_tx_require_schema(tx, SCHEMA_WITH_TRAFFIC, error);
 
     r->moves = NULL;
+    r->ties = *r->known_ties;
+    r->needs_sweep = false;
     if (rv == ERROR_NONE) {
         rv = prepare_members(&work, error);
     }
-    while (rv == ERROR_NONE && change_next(&created, &change)) {
+    if (rv == ERROR_NONE) {
+        rv = prepare_ties(&work, r->cursor != NULL && r->cursor->address[0] == '\0', error);
+    }
+    while (rv == ERROR_NONE && !is_full(&work) && change_next(&created, &change)) {
         rv = assign_created(&work, &change, error);
     }
+    r->needs_sweep |= created.size > 0;
     if (rv == ERROR_NONE && r->cursor != NULL) {
         rv = assign_page(&work, error);
     }

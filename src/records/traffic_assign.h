@@ -1,6 +1,7 @@
 /* traffic_assign.h - the write that brings the holders of some addresses in line with the leases.
  *
- * It reads the records itself, so it is right whatever was written since it was submitted. It also
+ * It reads the records itself, so it is right whatever was written since it was submitted. Tied
+ * addresses (rules/ties.h) move together, also those of other pages. It also
  * deletes the holders and health of records that are gone or no longer served. */
 #ifndef LBSTATE_RECORDS_TRAFFIC_ASSIGN_H
 #define LBSTATE_RECORDS_TRAFFIC_ASSIGN_H
@@ -26,6 +27,7 @@ struct traffic_move {
     const char *from;
     const char *to;      /* "": no member has taken it. */
     const char *misread; /* The key or field for which FROM is too old; NULL: none. */
+    bool is_tied;        /* The address has the holder of another, or prefers members. */
 };
 
 struct store_assign_request {
@@ -42,12 +44,18 @@ struct store_assign_request {
     bool rebalances;
     const struct traffic_members *known; /* MEMBERS of the previous request. */
     bool recounts;                       /* The counts of KNOWN are outdated. */
+    /* TIES of an earlier request. They are read anew for the first page, and if a record of CREATED has
+     * other keys. */
+    const struct ties *known_ties;
 
     /* Outputs. */
     struct traffic_members members;
     struct traffic_cursor next;
     bool is_last_page;
     struct traffic_move *moves; /* A list in base.arena. */
+    struct ties ties;           /* In base.arena if HAS_READ_TIES. */
+    bool has_read_ties;
+    bool needs_sweep; /* Further addresses may have to move. */
 };
 
 /* For store_request.run. Errors are those of the store. */

@@ -68,6 +68,16 @@ const struct traffic_member *traffic_members_find(const struct traffic_members *
     return NULL;
 }
 
+const struct traffic_member *traffic_members_find_name(const struct traffic_members *members, const char *name)
+{
+    for (size_t i = 0; i < members->n; i++) {
+        if (strcmp(members->all[i].name, name) == 0) {
+            return &members->all[i];
+        }
+    }
+    return NULL;
+}
+
 bool traffic_members_equal(const struct traffic_members *a, const struct traffic_members *b)
 {
     for (size_t i = 0; i < a->n && i < b->n; i++) {

@@ -3,6 +3,7 @@
 #include "rules/allow.h"
 #include "rules/config_key.h"
 #include "rules/source.h"
+#include "rules/ties.h"
 
 /* A key that is set, in the config of a frontend or in that of its network. */
 struct setting {
@@ -71,6 +72,8 @@ static const struct addition additions[] = {
     {"udp.*", .misleads = always},
     {ALLOW_KEY, .misleads = always},
     {"traffic.close_offline", .misleads = if_true},
+    {.name = TIES_PREFER_KEY},
+    {.name = TIES_WITH_KEY},
     {SOURCE_KEY, .misleads = if_source_differs},
     {0},
 };

@@ -1,5 +1,7 @@
 #include "rules/assignment.h"
 
+#include <assert.h>
+
 static uint64_t ms_since(uint64_t then_us, uint64_t now_us)
 {
     return now_us > then_us ? (now_us - then_us) / 1000 : 0;
@@ -134,6 +136,36 @@ static bool is_fit(const struct assignment_member *member, const struct assignme
     return !member->lease->body.omits_unfit && !says_unfit(member->lease, subject);
 }
 
+/* NULL: the member was removed, or ID is 0. */
+static struct assignment_member *find_member(struct assignment_member *members, size_t n_members,
+                                             int64_t id)
+{
+    for (size_t i = 0; i < n_members; i++) {
+        if (members[i].id == id) {
+            return &members[i];
+        }
+    }
+    return NULL;
+}
+
+/* Returns the first preferred member that is fit to take SUBJECT, or NULL. If SUBJECT may stay with
+ * HOLDER, that ends the search, and only steady members count. HOLDER is NULL otherwise. */
+static struct assignment_member *find_preferred(struct assignment_member *members, size_t n_members,
+                                                const struct assignment_subject *subject,
+                                                const struct assignment_member *holder)
+{
+    for (size_t i = 0; i < subject->preferred.n; i++) {
+        struct assignment_member *member = find_member(members, n_members, subject->preferred.ids[i]);
+
+        if (member != NULL &&
+            (member == holder || ((holder == NULL || member->is_steady) && !member->is_evacuated &&
+                                  can_serve(member, subject) && is_fit(member, subject)))) {
+            return member;
+        }
+    }
+    return NULL;
+}
+
 /* Prefers a member that is fit. NULL: no member can take SUBJECT. */
 static struct assignment_member *find_taker(struct assignment_member *members, size_t n_members,
                                             const struct assignment_subject *subject)
@@ -163,16 +195,11 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
                                     struct assignment current, bool rebalances)
 {
     const int64_t n_addresses = (int64_t)subject->n_addresses;
-    struct assignment_member *holder = NULL;
+    struct assignment_member *holder = find_member(members, n_members, current.member_id);
     struct assignment_member *taker;
     bool must_move;
     bool should_move = false; /* But only to a member that is fit. */
 
-    for (size_t i = 0; i < n_members; i++) {
-        if (members[i].id == current.member_id) {
-            holder = &members[i];
-        }
-    }
     /* Only a lease shows that a stranded holder is back. */
     if (holder == NULL || holder->standing != STANDING_KEEPING || misreads(holder, subject)) {
         current.is_stranded = holder == NULL || !can_serve(holder, subject);
@@ -185,10 +212,12 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
         must_move = is_unfit && holder->is_evacuated;
         should_move = is_unfit || holder->is_evacuated;
     }
-    if (!must_move && !should_move && !rebalances) {
+    taker = find_preferred(members, n_members, subject, must_move || should_move ? NULL : holder);
+    if (!must_move && !should_move && (taker == holder || (taker == NULL && !rebalances))) {
         return current;
     }
-    taker = find_taker(members, n_members, subject);
+    should_move |= taker != NULL;
+    taker = taker != NULL ? taker : find_taker(members, n_members, subject);
     if (taker != NULL &&
         (must_move || (is_fit(taker, subject) &&
                        (should_move || taker->n_held + n_addresses < holder->n_held)))) {
@@ -203,4 +232,93 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
         holder->n_held -= n_addresses;
     }
     return current;
+}
+
+/* Keeps those of the CANDIDATES, a bit for each member, that may serve TIED. A holder that only keeps
+ * its addresses is believed to. */
+static uint64_t narrow(const struct assignment_member *members, size_t n_members,
+                       uint64_t candidates, const struct assignment_tied *tied, int64_t holder_id)
+{
+    const struct assignment_subject subject = {
+        .addresses = &tied->address, .n_addresses = 1, .has_additions = tied->has_additions};
+
+    assert(n_members <= 64);
+    for (size_t i = 0; i < n_members; i++) {
+        const struct assignment_member *member = &members[i];
+        bool may_serve = can_serve(member, &subject) && !member->is_evacuated;
+
+        if (member->id == holder_id) {
+            may_serve = member->standing == STANDING_KEEPING ? !misreads(member, &subject)
+                                                             : can_serve(member, &subject);
+        }
+        candidates &= may_serve ? UINT64_MAX : ~(UINT64_C(1) << i);
+    }
+    return candidates;
+}
+
+/* Sets for each address whether it counts for the choice of the holder. Otherwise one that nobody can
+ * serve would keep the others at a dead member. */
+static void choose_counting(const struct assignment_member *members, size_t n_members,
+                            const struct assignment_tied *tied, size_t n_tied, int64_t holder_id,
+                            bool *out_counts)
+{
+    uint64_t candidates = n_members < 64 ? (UINT64_C(1) << n_members) - 1 : UINT64_MAX;
+    bool has_any = false;
+
+    for (size_t i = 0; i < n_tied; i++) {
+        uint64_t left = n_tied == 1 ? 0 : narrow(members, n_members, candidates, &tied[i], holder_id);
+
+        out_counts[i] = left != 0;
+        candidates = left != 0 ? left : candidates;
+        has_any |= left != 0;
+    }
+    for (size_t i = 0; !has_any && i < n_tied; i++) {
+        out_counts[i] = true;
+    }
+}
+
+static void count_held(struct assignment_member *members, size_t n_members, int64_t id, int64_t n)
+{
+    struct assignment_member *member = find_member(members, n_members, id);
+
+    if (member != NULL) {
+        member->n_held += n;
+    }
+}
+
+void assignment_decide_tied(struct assignment_member *members, size_t n_members,
+                            struct assignment_tied *tied, size_t n_tied,
+                            struct assignment_preferred preferred, bool rebalances)
+{
+    struct ip addresses[TIES_GROUP_MAX];
+    bool counts[TIES_GROUP_MAX];
+    struct assignment_subject subject = {.addresses = addresses, .preferred = preferred};
+    const struct assignment_member *holder;
+    struct assignment shared = {0};
+
+    assert(n_tied <= TIES_GROUP_MAX);
+    for (size_t i = 0; i < n_tied; i++) {
+        shared = shared.member_id != 0 ? shared : tied[i].assignment;
+        count_held(members, n_members, tied[i].assignment.member_id, -1);
+    }
+    choose_counting(members, n_members, tied, n_tied, shared.member_id, counts);
+    for (size_t i = 0; i < n_tied; i++) {
+        if (counts[i]) {
+            addresses[subject.n_addresses++] = tied[i].address;
+            subject.has_additions |= tied[i].has_additions;
+        }
+    }
+    count_held(members, n_members, shared.member_id, (int64_t)subject.n_addresses);
+    shared = assignment_decide(members, n_members, &subject, shared, rebalances);
+    holder = find_member(members, n_members, shared.member_id);
+    for (size_t i = 0; i < n_tied; i++) {
+        struct assignment *own = &tied[i].assignment;
+
+        if (holder == NULL || (holder->is_outdated && tied[i].has_additions)) {
+            *own = (struct assignment){0};
+        } else if (own->member_id != holder->id || holder->standing != STANDING_KEEPING) {
+            *own = (struct assignment){holder->id, shared.is_stranded || !counts[i]};
+        }
+        count_held(members, n_members, counts[i] ? 0 : own->member_id, 1);
+    }
 }

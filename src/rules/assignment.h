@@ -3,11 +3,13 @@
 #ifndef LBSTATE_RULES_ASSIGNMENT_H
 #define LBSTATE_RULES_ASSIGNMENT_H
 
+#include "rules/ties.h"
 #include "rules/traffic_body.h"
 
 #define LEASE_FRESH_MS    800   /* Also the silence on the link after which a holder is lost. */
 #define LEASE_FAILING_MS  3000  /* For a holder that says on the link that its clients fail. */
 #define LEASE_STOPPING_MS 5000  /* For a restart of lbtrafficd, unless its kernel falls silent. */
+#define LEASE_STEADY_MS 10000 /* Until addresses return to a member that they prefer. */
 #define LEASE_EXPIRY_MS   15000 /* Without evidence from the link. */
 
 /* A member's last lease at this leader. */
@@ -38,8 +40,15 @@ struct assignment_member {
     enum standing standing;
     bool is_evacuated;
     bool is_outdated;          /* Its last lease has the level 0. */
+    bool is_steady; /* It has offered the same for LEASE_STEADY_MS. */
     const struct lease *lease; /* Needed for STANDING_SERVING. Its texts aren't used. */
     int64_t n_held;
+};
+
+/* The members of traffic.prefer, in its order. */
+struct assignment_preferred {
+    const int64_t *ids;
+    size_t n;
 };
 
 /* What gets one holder. */
@@ -47,6 +56,7 @@ struct assignment_subject {
     const struct ip *addresses;
     size_t n_addresses;
     bool has_additions; /* An outdated member would misread a record (additions.h). */
+    struct assignment_preferred preferred;
 };
 
 struct assignment {
@@ -59,5 +69,19 @@ struct assignment {
 struct assignment assignment_decide(struct assignment_member *members, size_t n_members,
                                     const struct assignment_subject *subject,
                                     struct assignment current, bool rebalances);
+
+/* An address of a group (ties.h). */
+struct assignment_tied {
+    struct ip address;
+    bool has_additions;
+    struct assignment assignment;
+};
+
+/* Replaces the assignment of each of the N_TIED addresses, at most TIES_GROUP_MAX, by the wanted one.
+ * They join the first that has a holder. If no member can serve all, the earlier ones choose the holder,
+ * and the others are stranded there. */
+void assignment_decide_tied(struct assignment_member *members, size_t n_members,
+                            struct assignment_tied *tied, size_t n_tied,
+                            struct assignment_preferred preferred, bool rebalances);
 
 #endif

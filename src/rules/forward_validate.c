@@ -9,6 +9,7 @@
 #include "rules/record_size.h"
 #include "rules/source.h"
 #include "rules/text.h"
+#include "rules/ties.h"
 
 #include <string.h>
 
@@ -24,9 +25,12 @@ struct target_rules {
 /* "target_address" has no check here, because it is checked later, with its own messages. */
 static const struct config_rule config_rules[] = {
     {.key = "target_address"},
-    {.key = ALLOW_KEY}, /* frontend_check_config() checks it. */
     {.key = SOURCE_PRESERVE_KEY, .check = config_check_bool},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
+    /* frontend_check_config() checks these. */
+    {.key = ALLOW_KEY},
+    {.key = TIES_PREFER_KEY},
+    {.key = TIES_WITH_KEY},
     {0},
 };
 

@@ -9,6 +9,7 @@
 #include "rules/project.h"
 #include "rules/source.h"
 #include "rules/text.h"
+#include "rules/ties.h"
 
 #include <assert.h>
 #include <limits.h>
@@ -86,7 +87,7 @@ int frontend_check_config(const struct string_map *config, const struct config_r
             return rv;
         }
     }
-    if (source_check_keys(config, error) != ERROR_NONE) {
+    if (source_check_keys(config, error) != ERROR_NONE || ties_check(config, listen, error) != ERROR_NONE) {
         return (int)error->code;
     }
     return allow_check(config, listen, error);

@@ -38,7 +38,7 @@ MUST_CHECK int frontend_check_lan_project(const struct ip *listen, const struct 
                                           const struct project *project, struct error *error);
 
 /* Checks that CONFIG has only user keys ("user.*") and valid keys of RULES. ERROR_INVALID: `Invalid
- * option "foo"`, and the messages of the rules, source_check_keys() and allow_check(). */
+ * option "foo"`, and the messages of the rules, source_check_keys(), ties_check() and allow_check(). */
 MUST_CHECK int frontend_check_config(const struct string_map *config,
                                      const struct config_rule *rules, const struct ip *listen,
                                      struct error *error);

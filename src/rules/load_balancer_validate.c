@@ -10,6 +10,7 @@
 #include "rules/record_size.h"
 #include "rules/source.h"
 #include "rules/text.h"
+#include "rules/ties.h"
 
 #include <string.h>
 
@@ -42,10 +43,13 @@ static const struct config_rule rules[] = {
     {.key = "healthcheck.success_count", .check = config_check_uint32, .required = true},
     {.key = "healthcheck.timeout", .check = config_check_uint32, .required = true},
     {.key = "traffic.affinity", .check = config_check_bool},
-    {.key = ALLOW_KEY}, /* frontend_check_config() checks it. */
     {.key = "traffic.close_offline", .check = config_check_bool},
     {.key = SOURCE_PRESERVE_KEY, .check = config_check_bool},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
+    /* frontend_check_config() checks these. */
+    {.key = ALLOW_KEY},
+    {.key = TIES_PREFER_KEY},
+    {.key = TIES_WITH_KEY},
     {0},
 };
 

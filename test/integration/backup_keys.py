@@ -105,7 +105,9 @@ PROJECT = keys(
     ("restricted.networks.uplinks", ("up0", "up0,up1")),
     ("restricted.networks.subnets", ("up0:198.18.0.0/24", "up0:198.18.0.0/28")))
 
-FRONTEND = SOURCE | keys(("traffic.allow", ("10.0.0.0/8, 2001:db8::1", "0.0.0.0/0,::/0")))
+FRONTEND = SOURCE | keys(("traffic.allow", ("10.0.0.0/8, 2001:db8::1", "0.0.0.0/0,::/0")),
+                         ("traffic.with", ("192.0.2.9", "2001:DB8::9")),
+                         ("traffic.prefer", ("n1", "n2, n1")))
 
 LOAD_BALANCER = FRONTEND | keys(
     ("healthcheck traffic.affinity traffic.close_offline traffic.preserve_source", BOOL),

@@ -229,6 +229,15 @@ def bad_records_are_refused(server):
                 {"config": {"traffic.allow": subnets}})
         refused(400, "config.traffic.allow", server, "POST", forwards("lan"),
                 at("192.0.2.81", config={"traffic.allow": subnets}))
+    members = [f"n{i}" for i in range(17)]
+    for key, values in (("with", ("web", "192.0.2.80", "0.0.0.0", "192.0.2.81,192.0.2.82")),
+                        ("prefer", ("n1,", "n1 n2", "n1,n2,n1", ",".join(members)))):
+        for value in values:
+            refused(400, f"config.traffic.{key}", server, "PATCH", WEB,
+                    {"config": {f"traffic.{key}": value}})
+    for other, preferred in ("fd00::1", ",".join(members[:16])), ("", ""):
+        expect(200, server, "PATCH", WEB,
+               {"config": {"traffic.with": other, "traffic.prefer": preferred}})
     for subnets in ",".join(["10.0.0.1"] * 1024), "fd00::/8, 10.0.0.0/8", "":
         expect(200, server, "PATCH", WEB, {"config": {"traffic.allow": subnets}})
     for target in WEB, f"{NETWORKS}/lan":

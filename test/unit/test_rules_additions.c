@@ -26,6 +26,8 @@ static void only_keys_with_an_effect_mislead(void **state)
         {{{"traffic.allow", "10.0.0.0/8"}}, .is_new = true, "traffic.allow"},
         {{{"traffic.close_offline", "false"}}, .is_new = true},
         {{{"traffic.close_offline", "on"}}, .is_new = true, "traffic.close_offline"},
+        {{{"traffic.prefer", "n1"}}, .is_new = true},
+        {{{"traffic.with", "10.0.0.1"}}, .is_new = true},
         {{{"healthcheck.port", "81"}}, .is_new = true},
         {{{"healthcheck", "true"}, {"healthcheck.port", "81"}}, .is_new = true, "healthcheck.port"},
         {{{"tcp.443.healthcheck", "true"}}, .is_new = true, "tcp.*"},

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "records/kind.h"
 #include "records/traffic_assign.h"
+#include "records/traffic_ties.h"
 
 #include <assert.h>
 #include <limits.h>
@@ -68,6 +69,8 @@ struct assigner {
     struct store_assign_request request;
     struct arena inputs;
     struct traffic_members members; /* As the last write left them. */
+    struct ties ties; /* The same, in TIES_ARENA. */
+    struct arena ties_arena;
     bool has_failed;                /* The last write has. Only a tick starts the next one. */
 
     bool is_timer_closed;
@@ -138,8 +141,10 @@ static void note_change(struct assigner *a, const struct change *change)
         a->must_sweep = true;
     } else if (change->type == CHANGE_DELETE && change->kind == RECORD_HOLDER) {
         a->must_recount = true;
-    } else if (is_frontend && (change->type == CHANGE_CREATE ||
-                               (change->type == CHANGE_UPDATE && has_older_daemon(a)))) {
+    } else if (is_frontend && change->type == CHANGE_DELETE) {
+        a->must_sweep |= traffic_ties_are_concerned(&a->ties, change);
+    } else if (is_frontend && (change->type == CHANGE_CREATE || has_older_daemon(a) ||
+                               traffic_ties_are_concerned(&a->ties, change))) {
         struct change name = *change;
 
         name.type = CHANGE_DELETE; /* This type is encoded without a record. */
@@ -205,6 +210,7 @@ static void end_closing(struct assigner *a)
     if (a->is_timer_closed && !a->writes) {
         a->api->assigner = NULL;
         arena_close(&a->own_lease.arena);
+        arena_close(&a->ties_arena);
         free(a);
         closed(data);
     }
@@ -233,7 +239,7 @@ static void end_sweep(struct assigner *a)
 
 static void take_result(struct assigner *a)
 {
-    const struct store_assign_request *r = &a->request;
+    struct store_assign_request *r = &a->request;
     enum error_code code = r->base.error.code;
 
     if (code != ERROR_NONE && code != ERROR_NOT_LEADER && code != ERROR_CANCELED &&
@@ -250,6 +256,12 @@ static void take_result(struct assigner *a)
     a->must_sweep |= a->members.n > 0 && !traffic_members_equal(&a->members, &r->members);
     a->members = r->members;
     moves_log(&a->moves, r, &a->leases);
+    a->must_sweep |= r->needs_sweep;
+    if (r->has_read_ties) {
+        arena_close(&a->ties_arena);
+        arena_take(&a->ties_arena, &r->base.arena);
+        a->ties = r->ties;
+    }
     if (r->cursor != NULL && a->sweeps) {
         a->cursor = r->next;
         if (r->is_last_page) {
@@ -302,6 +314,7 @@ static void submit(struct assigner *a, uint64_t now_us)
         .rebalances = a->rebalances,
         .known = &a->members,
         .recounts = a->must_recount,
+        .known_ties = &a->ties,
     };
     if (r->standings == NULL || r->created.data == NULL) {
         arena_close(&a->inputs);
@@ -349,6 +362,7 @@ static void write_next(struct assigner *a, uint64_t now_us)
     if (a->writes || !has_gathered) {
         return;
     }
+    a->must_sweep |= leases_judge_steady(&a->leases, now_us) && a->ties.has_prefer;
     if (!a->sweeps && (a->must_sweep || (is_warm && !queue_empty(&a->waiting)))) {
         begin_sweep(a, is_warm);
     }

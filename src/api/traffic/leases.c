@@ -88,6 +88,7 @@ bool leases_renew(struct leases *leases, int64_t member_id, const struct lease *
         return false;
     }
     has_changed = !entry->has_lease || !serve_the_same(&entry->lease, lease);
+    entry->unsteady_us = has_changed ? now_us : entry->unsteady_us;
     leases_entry_set(entry, lease, arena, now_us);
     leases->last_us = now_us;
     if (leases->first_us == 0) {
@@ -117,6 +118,8 @@ bool leases_judge(struct leases *leases, uint64_t now_us)
         struct leases_entry *entry = &leases->entries[i];
         enum standing standing = assignment_judge(&table, &slots[i], now_us);
 
+        entry->unsteady_us = standing != STANDING_SERVING ? now_us : entry->unsteady_us;
+
         /* The others report only on holders. So the evidence ends with the last move, but only a
          * lease ends the loss. */
         if (standing == entry->standing ||
@@ -135,6 +138,21 @@ bool leases_judge(struct leases *leases, uint64_t now_us)
         has_changed |= standing != STANDING_KEEPING;
     }
     return has_changed;
+}
+
+bool leases_judge_steady(struct leases *leases, uint64_t now_us)
+{
+    bool has_news = false;
+
+    for (size_t i = 0; i < leases->n_entries; i++) {
+        struct leases_entry *entry = &leases->entries[i];
+        bool is_steady = entry->standing == STANDING_SERVING &&
+                         now_us >= entry->unsteady_us + LEASE_STEADY_MS * UINT64_C(1000);
+
+        has_news |= is_steady && !entry->is_steady;
+        entry->is_steady = is_steady;
+    }
+    return has_news;
 }
 
 bool leases_are_complete(const struct leases *leases)
@@ -175,6 +193,7 @@ struct assignment_member *leases_copy(const struct leases *leases, struct arena 
 
         members[i].id = entry->member_id;
         members[i].standing = entry->standing;
+        members[i].is_steady = entry->is_steady;
         members[i].is_outdated = entry->has_lease && entry->lease.body.level == 0;
         if (entry->standing == STANDING_SERVING) {
             members[i].lease = copy_lease(&entry->lease, arena);

@@ -12,6 +12,8 @@ struct leases_entry {
     struct arena arena;
     uint64_t renewed_us;
     enum standing standing; /* At the last leases_judge(). */
+    uint64_t unsteady_us; /* When it last didn't serve, or changed what it can serve. */
+    bool is_steady; /* At the last leases_judge_steady(). */
 };
 
 /* Valid when zeroed. The fields are read-only. */
@@ -43,6 +45,9 @@ struct lease_table leases_table(const struct leases *leases, struct lease_slot s
 
 /* Updates the standings, and logs losses. True: a change may move an address. */
 bool leases_judge(struct leases *leases, uint64_t now_us);
+
+/* Updates IS_STEADY, after leases_judge(). True: a member has become steady. */
+bool leases_judge_steady(struct leases *leases, uint64_t now_us);
 
 /* True: each member has sent a lease, or is lost. */
 bool leases_are_complete(const struct leases *leases);

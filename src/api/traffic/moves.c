@@ -62,6 +62,9 @@ static const char *find_reason(const struct traffic_move *move,
     if (from->is_evacuated) {
         return "The member is evacuated";
     }
+    if (move->is_tied && move->to[0] != '\0') {
+        return "It follows " TIES_WITH_KEY " or " TIES_PREFER_KEY;
+    }
     return done->rebalances && move->to[0] != '\0' ? "The addresses are rebalanced"
                                                    : "The member can't serve the address";
 }

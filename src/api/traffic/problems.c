@@ -2,7 +2,9 @@
 
 #include "records/traffic_places.h"
 #include "records/traffic_records.h"
+#include "records/traffic_ties.h"
 #include "rules/assignment.h"
+#include "rules/text.h"
 #include "store/schema.h"
 
 #include <inttypes.h>
@@ -561,6 +563,85 @@ static void check_stored_ports(struct work *work)
     }
 }
 
+/* -- Keys that name what isn't there --------------------------------------- */
+
+static void warn_of_tie(struct work *work, const struct tie *tie, const char *cause,
+                        const char *remedy)
+{
+    char address[IP_TEXT_SIZE];
+    struct traffic_place place = {tie->project, tie->network, NULL};
+
+    ip_format(&tie->address, address);
+    place.address = say(work, "%s", address);
+    problem_add_place(
+        add(work, PROBLEM_WARNING, finding_topic_name(FINDING_RECORD), NULL, cause, remedy),
+        &place);
+}
+
+static void check_with(struct work *work, const struct tie *tie)
+{
+    char with[IP_TEXT_SIZE];
+    struct db_rows networks = {.n_rows = 0};
+
+    ip_format(&tie->with, with);
+    if (work->rv == ERROR_NONE) {
+        work->rv = traffic_ties_find_networks(work->tx, &tie->with, &networks, work->error);
+    }
+    if (networks.n_rows == 0) {
+        warn_of_tie(work, tie,
+                    say(work, TIES_WITH_KEY " names %s, which no served record has", with),
+                    "Create that record, or correct the key");
+    } else if (tie->is_ignored) {
+        warn_of_tie(work, tie,
+                    say(work,
+                        TIES_WITH_KEY
+                        "=%s has no effect, because at most %d addresses can be tied together",
+                        with, TIES_GROUP_MAX),
+                    "Unset the key of some of them");
+    }
+}
+
+static void check_prefer(struct work *work, const struct tie *tie)
+{
+    const struct traffic_members *members = &work->request->summary.summary.members;
+    struct text_list names;
+    const char *name;
+
+    if (!text_list_init(&names, tie->prefer)) {
+        lack_memory(work);
+        return;
+    }
+    do {
+        name = text_list_next(&names);
+    } while (name != NULL && traffic_members_find_name(members, name) != NULL);
+    if (name != NULL) {
+        warn_of_tie(work, tie, say(work, TIES_PREFER_KEY " names %.64s, which is no member", name),
+                    "Correct the key; `lbctl cluster list` shows the members");
+    } else if (strcmp(tie->prefer, tie->first->group_prefer) != 0) {
+        warn_of_tie(work, tie,
+                    TIES_PREFER_KEY " has no effect, because a tied address has another value",
+                    "Give the key to only one of the addresses that " TIES_WITH_KEY " connects");
+    }
+    text_list_close(&names);
+}
+
+static void check_ties(struct work *work)
+{
+    struct ties ties = {0};
+
+    if (work->rv == ERROR_NONE) {
+        work->rv = traffic_ties_read(work->tx, &ties, work->error);
+    }
+    for (size_t i = 0; i < ties.n; i++) {
+        if (ties.all[i].with.family != 0) {
+            check_with(work, &ties.all[i]);
+        }
+        if (ties.all[i].prefer[0] != '\0') {
+            check_prefer(work, &ties.all[i]);
+        }
+    }
+}
+
 /* -- The cluster ----------------------------------------------------------- */
 
 static void check_cluster(struct work *work)
@@ -641,6 +722,9 @@ int problems_find(struct store_request *request, struct store_tx *tx, struct err
             check_lbtrafficd(&work, &work.nodes[i]);
         }
         check_stored_ports(&work);
+    }
+    if (r->summary.summary.n_addresses > 0 && !r->omits_cluster) {
+        check_ties(&work);
     }
     return work.rv;
 }

@@ -42,6 +42,8 @@
     "  traffic.close_offline         true: an offline backend loses its connections\n"             \
     "  traffic.source                what backends see: listen, node or client\n"                  \
     "  traffic.preserve_source       true is the same as traffic.source=client\n"                  \
+    "  traffic.with                  another address; both have one holder\n" \
+    "  traffic.prefer                members that should hold it, in order\n" \
     "  user.*                        for your own use"
 
 #define KEYS_OF_FORWARD                                                                            \
@@ -51,6 +53,8 @@
     "  traffic.allow                 subnets of the clients that are served\n"                     \
     "  traffic.source                what backends see: listen, node or client\n"                  \
     "  traffic.preserve_source       true is the same as traffic.source=client\n"                  \
+    "  traffic.with                  another address; both have one holder\n" \
+    "  traffic.prefer                members that should hold it, in order\n" \
     "  user.*                        for your own use"
 
 #define KEYS_OF_NETWORK                                                                            \
