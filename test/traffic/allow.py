@@ -25,7 +25,7 @@ def count_denied(node, address):
 
 @case
 def only_the_subnets_are_served(site):
-    """The client has the number 100, and the other host 96. So they differ in the last three bits."""
+    """The client has the number 100, and the other host 96: they differ in the last three bits."""
     b1 = site.backends[0]
     for family in FAMILIES:
         own = ipaddress.ip_address(getattr(site.client, family))
@@ -40,7 +40,8 @@ def only_the_subnets_are_served(site):
             await_answer(site.client, address, 80)
             assert ask(site.client, address, 80, UDP).backend == "b1"
             is_served = length <= n_shared
-            assert outcome(ask, site.other, address, 80) == ("b1" if is_served else "refused"), length
+            seen = outcome(ask, site.other, address, 80)
+            assert seen == ("b1" if is_served else "refused"), (length, seen)
             assert (count_denied(site.node, address) == 0) == is_served
         await_outcomes(site.other, addresses[n_all], 80, {"refused"}, UDP)
         assert outcome(ask, site.node, addresses[n_all], 80) == "refused"
@@ -54,7 +55,8 @@ def a_default_target_is_guarded(site):
         address = site.free_address(family)
         site.write("POST", "networks/lan/forwards", {
             "listen_address": address,
-            "config": {"target_address": getattr(b1, family), **allow(getattr(site.client, family))},
+            "config": {"target_address": getattr(b1, family),
+                       **allow(getattr(site.client, family))},
             "ports": [{"protocol": "tcp", "listen_port": "256-767", "target_port": "8080",
                        "target_address": getattr(b2, family)}]})
         await_answer(site.client, address, 300)
@@ -100,7 +102,7 @@ def a_listing_can_be_loaded(site):
 
 @case
 def denied_clients_neither_cause_nor_hide_a_loss(site):
-    """The node's firewall drops the allowed client of one address. That takes as long to be certain."""
+    """A firewall drops the allowed client of one address. Both would be certain at one time."""
     node, b1 = site.node, site.backends[0]
     config = allow(site.client.ipv4, site.client.ipv6)
     idle = [site.serve([b1], family, config=config) for family in FAMILIES]

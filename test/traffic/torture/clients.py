@@ -32,6 +32,8 @@ def try_all(network):
     network.newcomer.ip("neighbour flush all")
     plans = [(record, host, protocol) for record in network.records.values()
              for host in network.clients for protocol in record.protocols] * N_ATTEMPTS
+    plans += [(record, network.outsider, protocol) for record in network.records.values()
+              if record.is_guarded for protocol in record.protocols]
     attempts = []
     with selectors.DefaultSelector() as selector, contextlib.ExitStack() as sockets:
         for plan in plans:

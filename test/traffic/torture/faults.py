@@ -12,7 +12,7 @@ import struct
 import threading
 
 from lab import wait_for
-from layout import draw_edit, draw_record
+from layout import draw_edit, draw_keys, draw_record
 from peers import Server, start_thread
 
 MAX_RECORDS = 5
@@ -48,7 +48,8 @@ def draw_sound_record(network, rng):
     number = next(network.numbers)
     while not network.model.is_sound(record := draw_record(rng, network.layout, number)):
         pass
-    return record
+    keyed = draw_keys(rng, network.layout, record)
+    return keyed if network.model.is_sound(keyed) else record
 
 
 def lose_port(network, host, link, how):
@@ -219,7 +220,7 @@ def evacuate(network, rng):
 
     name = pick_node(network, rng).name
     # The command rightly fails if no other node takes the addresses.
-    if all(set(network.model.able_nodes(record)) - {name} for record in network.records.values()):
+    if all(set(network.able_nodes(record)) - {name} for record in network.records.values()):
         yield Plan(name, [("evacuated", name)], writes=True)
         run("evacuate")
         yield
@@ -330,6 +331,12 @@ def edit(network, rng):
 def wrong_edit(network, rng):
     """Mostly, a backend then has no way back."""
     return edit_at_random(network, rng, False)
+
+
+@kind
+def keys(network, rng):
+    record = pick_record(network, rng)
+    return replace(network, record, draw_keys(rng, network.layout, record))
 
 
 @kind

@@ -26,7 +26,9 @@ def is_as_configured(network, attempt):
     sources = {"listen": [record.address], "client": [getattr(attempt.client, record.family)],
                "node": [getattr(interface, record.family) for node in network.lab.nodes
                         for interface in node.interfaces.values()]}[record.source]
-    return answer.backend in record.active and answer.source in sources
+    in_use = {name for node in network.layout.nodes for name in network.model.in_use(node, record)}
+    return answer.source in sources and answer.backend in (
+        in_use if answer.backend in record.backups else record.active)
 
 
 def find_complaints(network, attempts, check, limits):
@@ -35,8 +37,13 @@ def find_complaints(network, attempts, check, limits):
     complaints = []
     failing = []
     for record in network.records.values():
-        own = [each for each in attempts if each.record is record]
-        able = model.able_nodes(record)
+        everybody = [each for each in attempts if each.record is record]
+        own = [each for each in everybody if each.client is not network.outsider]
+        able = network.able_nodes(record)
+        if able and any(is_served(each) for each in everybody if each.client is network.outsider):
+            complaints.append(f"{record.address} serves a client that it doesn't allow")
+        if able and len({network.holders.get(each.address) for each in network.group(record)}) > 1:
+            complaints.append(f"{record.address} hasn't the holder of those that it is tied to")
         if not all(map(is_served, own)):
             failing.append(record)
             if able:

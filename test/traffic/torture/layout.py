@@ -2,6 +2,7 @@
 import dataclasses
 
 SOURCES = ("listen", "node", "client")
+KEYS = ("backups", "closes_offline", "is_guarded", "tied_to", "preferred")
 CHECKED = {"healthcheck": "true", "healthcheck.interval": "1", "healthcheck.timeout": "1",
            "healthcheck.failure_count": "2", "healthcheck.success_count": "1"}
 
@@ -39,6 +40,11 @@ class Record:
     backends: tuple
     resting: tuple = ()  # Pairs of a backend and its state, "drain" or "off".
     heavy: tuple = ()  # Backends with the weight 2.
+    backups: tuple = ()
+    closes_offline: bool = False
+    is_guarded: bool = False  # traffic.allow has all clients but the outsider.
+    tied_to: int = 0  # The number of the record that traffic.with names. It may be gone.
+    preferred: tuple = ()
 
     @property
     def address(self):
@@ -66,9 +72,10 @@ class Record:
         states = dict.fromkeys(self.heavy, "weight 2") | dict(self.resting)
         backends = [f"{name} ({states[name]})" if name in states else name
                     for name in self.backends]
+        keys = "".join(f", {name} {value}" for name in KEYS if (value := getattr(self, name)))
         return (f"{self.kind} {self.address} {'+'.join(self.protocols)}, "
                 f"{'checked' if self.is_checked else 'unchecked'}, source {self.source}, "
-                f"to port {self.target_port} of {', '.join(backends)}")
+                f"to port {self.target_port} of {', '.join(backends)}{keys}")
 
 
 def some(rng, items, share):
@@ -95,6 +102,17 @@ def draw_layout(rng, sources):
         sources=tuple(sources))
 
 
+def draw_keys(rng, layout, record):
+    """Returns RECORD with other values for KEYS."""
+    is_balancer = record.kind != "forward"
+    earlier = range(max(1, record.number - 3), record.number)
+    return dataclasses.replace(
+        record, backups=some(rng, record.backends, 0.3 * is_balancer),
+        closes_offline=is_balancer and rng.random() < 0.4, is_guarded=rng.random() < 0.4,
+        tied_to=rng.choice(earlier) if earlier and rng.random() < 0.3 else 0,
+        preferred=tuple(rng.sample(layout.nodes, len(layout.nodes))[:rng.choice((0, 0, 0, 1, 2))]))
+
+
 def draw_record(rng, layout, number):
     kind = "forward" if rng.random() < 0.2 else "load-balancer"
     names = list(layout.backends)
@@ -114,7 +132,7 @@ def draw_edit(rng, layout, record):
     if record.kind == "forward":
         changes = [{"backends": other.backends[:1]}]
     else:
-        changes = [{"backends": other.backends, "resting": (), "heavy": ()},
+        changes = [{"backends": other.backends, "resting": (), "heavy": (), "backups": ()},
                    {"is_checked": not record.is_checked},
                    {"heavy": some(rng, record.backends, 0.5)}]
     changes += [{"source": other.source}, {"protocols": other.protocols}]

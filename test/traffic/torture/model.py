@@ -57,8 +57,15 @@ class Model:
                 self.works("silent", record.number, backend) and
                 self.is_wired(node, backend) and self.has_way_back(node, record, backend))
 
+    def in_use(self, node, record):
+        """The backends among which NODE would choose: the backups only if no other is usable."""
+        others = [name for name in record.active if name not in record.backups]
+        if any(not record.is_checked or self.reaches(node, record, name) for name in others):
+            return others
+        return [name for name in record.active if name in record.backups]
+
     def could_serve(self, node, record):
-        reached = [self.reaches(node, record, backend) for backend in record.active]
+        reached = [self.reaches(node, record, backend) for backend in self.in_use(node, record)]
         # No check can have a client's address. So none takes such a backend out, or shows that
         # it has a way back only while it is the holder itself.
         if record.source == "client" and not all(self.has_way_back(holder, record, backend)
@@ -70,9 +77,6 @@ class Model:
                     for part in ("lbtrafficd", "forwarding", "firewall", "evacuated")) and
                 self.works("owner", record.number) and
                 any(reached) and (record.is_checked or all(reached)))
-
-    def able_nodes(self, record):
-        return [node for node in self.layout.nodes if self.could_serve(node, record)]
 
     def is_sound(self, record):
         """Whether each node could serve RECORD if nothing were broken, and all can answer it."""

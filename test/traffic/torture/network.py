@@ -1,4 +1,6 @@
 """Builds a layout in the lab, and keeps its records, servers and firewalls as the model says."""
+import dataclasses
+import ipaddress
 import itertools
 import socket
 import struct
@@ -18,6 +20,7 @@ class Network:
         self.layout = layout
         self.model = Model(layout)
         self.records = {}  # By their numbers.
+        self.families = {}  # Of all records so far, by their numbers.
         self.servers = {}  # By the record's number and the backend.
         self.holders = {}  # The last known name for each address.
         self.last_majority = layout.nodes
@@ -63,6 +66,7 @@ class Network:
             if name not in self.hosts:
                 self.add_host(name, number, link)
         self.stranger = self.add_host("stranger", 50, "front")
+        self.outsider = self.add_host("outsider", 99, "front")
         self.newcomer = self.add_host("newcomer", 101, "front")
         self.clients = [self.add_host("neighbour", 100, "front"), self.newcomer]
         if self.layout.has_outside:
@@ -96,6 +100,31 @@ class Network:
         return [self.hosts[name] for name in self.model.running_stores()
                 if name in self.last_majority]
 
+    def group(self, record):
+        """Returns the records that must have the holder of RECORD."""
+        numbers = {record.number}
+        for _, other in itertools.product(self.records, self.records.values()):
+            if other.tied_to and numbers & {other.number, other.tied_to}:
+                numbers |= {other.number, other.tied_to}
+        return [other for other in self.records.values() if other.number in numbers]
+
+    def able_nodes(self, record):
+        return [node for node in self.layout.nodes
+                if all(self.model.could_serve(node, each) for each in self.group(record))]
+
+    def keys_of(self, record):
+        named = dataclasses.replace(record, number=record.tied_to,
+                                    family=self.families.get(record.tied_to))
+        # The subnets leave out the outsider, who is next to the first client.
+        allowed = [f"{getattr(host, record.family)}/{30 if record.family == 'ipv4' else 126}"
+                   for host in self.clients]
+        keys = {"traffic.close_offline": record.closes_offline and "true",
+                "traffic.allow": record.is_guarded and ",".join(
+                    str(ipaddress.ip_network(subnet, strict=False)) for subnet in allowed),
+                "traffic.with": named.family and named.address,
+                "traffic.prefer": ",".join(record.preferred)}
+        return {key: value for key, value in keys.items() if value}
+
     def write(self, method, target, body=None):
         """Repeats a write while there is no leader."""
         headers = {"Idempotency-Key": f"write-{next(self.keys)}"}
@@ -111,7 +140,7 @@ class Network:
     def body(self, record):
         # An lbtrafficd of release 0.2.0 knows the default and the older key, too.
         config = {"listen": {}, "node": {"traffic.source": "node"},
-                  "client": {"traffic.preserve_source": "true"}}[record.source]
+                  "client": {"traffic.preserve_source": "true"}}[record.source] | self.keys_of(record)
         ports = [{"protocol": protocol, "listen_port": str(record.listen_port)}
                  for protocol in record.protocols]
         targets = [{"target_address": self.target(record, name),
@@ -123,14 +152,18 @@ class Network:
         return {"config": config | (CHECKED if record.is_checked else {}),
                 "ports": [port | {"target_backend": record.backends} for port in ports],
                 "backends": [target | {"name": name, "weight": 1 + (name in record.heavy),
-                                       "state": dict(record.resting).get(name, "active")}
+                                       "state": dict(record.resting).get(name, "active")} |
+                             ({"backup": True} if name in record.backups else {})
                              for name, target in zip(record.backends, targets)]}
 
     def put(self, record):
         """Creates or replaces a record."""
         path = f"networks/lan/{record.kind}s"
         is_new = record.number not in self.records
+        if record.tied_to not in self.families:  # That record was drawn, but never created.
+            record = dataclasses.replace(record, tied_to=0)
         self.records[record.number] = record
+        self.families[record.number] = record.family
         self.update_servers()
         if is_new:
             self.route_answers(record)
