@@ -30,6 +30,7 @@ static void expect_group(const struct ties *ties, const char *expected, const ch
         char found[10] = "";
         size_t n = 0;
 
+        assert_non_null(first);
         for (const struct tie *tie = first; tie != NULL && n < sizeof found - 1; tie = tie->next) {
             found[n++] = (char)('0' + tie->address.bytes[3]);
         }

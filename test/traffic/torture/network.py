@@ -140,7 +140,8 @@ class Network:
     def body(self, record):
         # An lbtrafficd of release 0.2.0 knows the default and the older key, too.
         config = {"listen": {}, "node": {"traffic.source": "node"},
-                  "client": {"traffic.preserve_source": "true"}}[record.source] | self.keys_of(record)
+                  "client": {"traffic.preserve_source": "true"}}[record.source]
+        config |= self.keys_of(record)
         ports = [{"protocol": protocol, "listen_port": str(record.listen_port)}
                  for protocol in record.protocols]
         targets = [{"target_address": self.target(record, name),
