@@ -70,8 +70,9 @@ static const struct db_stmt find_any = {
     "traffic_address.any",
     "SELECT EXISTS (SELECT 1 FROM traffic_holders) OR EXISTS (SELECT 1 FROM traffic_health)", 0, 1};
 
-/* Beyond so many bytes of changes a request takes no further address. A page without groups has fewer. */
-#define CHANGES_SIZE_MAX (STORE_CHANGES_SIZE_MAX / 4)
+/* Beyond so many bytes of changes a request takes no further address, because groups can make a page
+ * much larger. */
+#define CHANGES_SIZE_MAX ((size_t)256 * 1024)
 
 /* A served address. */
 struct item {
