@@ -16,9 +16,9 @@ static struct string_pair health_config[] = {
 };
 
 static struct network_load_balancer_backend full_backends[] = {
-    {"b1", "c1", "80,81,8080-8082", "10.10.10.10", 1, BACKEND_ACTIVE},
-    {"b2", "", "80", "10.10.10.11", 7, BACKEND_DRAIN}, /* The tag has neither. */
-    {"b3", "", "", "10.10.10.12", 1, BACKEND_ACTIVE},
+    {"b1", "c1", "80,81,8080-8082", "10.10.10.10", 1, BACKEND_ACTIVE, false},
+    {"b2", "", "80", "10.10.10.11", 7, BACKEND_DRAIN, false}, /* The tag has neither. */
+    {"b3", "", "", "10.10.10.12", 1, BACKEND_ACTIVE, false},
 };
 static const char *all_backends[] = {"b1", "b2", "b3"};
 static struct network_load_balancer_port full_ports[] = {
@@ -26,7 +26,7 @@ static struct network_load_balancer_port full_ports[] = {
     {"", "udp", "53", all_backends + 2, 1},
 };
 static struct network_load_balancer_backend v6_backend[] = {
-    {"b1", "", "80", "fd42:1:2:3::10", 1, BACKEND_ACTIVE}};
+    {"b1", "", "80", "fd42:1:2:3::10", 1, BACKEND_ACTIVE, false}};
 static struct network_load_balancer_port v6_port[] = {{"", "tcp", "80", all_backends, 1}};
 static struct network_load_balancer_port bare_port[] = {{"", "udp", "53", NULL, 0}};
 

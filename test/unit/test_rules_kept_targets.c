@@ -58,9 +58,10 @@ static void forwards_get_no_new_targets(void **state)
 
 static int change_load_balancer(const char *target)
 {
-    struct network_load_balancer_backend old_backend = {"b1",        "", "80",
-                                                        PORT_TARGET, 1,  BACKEND_ACTIVE};
-    struct network_load_balancer_backend new_backend = {"b1", "", "81", target, 1, BACKEND_ACTIVE};
+    struct network_load_balancer_backend old_backend = {"b1",           "",   "80", PORT_TARGET, 1,
+                                                        BACKEND_ACTIVE, false};
+    struct network_load_balancer_backend new_backend = {"b1",           "",   "81", target, 1,
+                                                        BACKEND_ACTIVE, false};
     struct network_load_balancer current = {
         .frontend = {.listen_address = "198.51.100.41", .description = "", .location = ""},
         .backends = &old_backend,
