@@ -1,5 +1,7 @@
 #include "rules/assignment.h"
 
+#include <assert.h>
+
 static uint64_t ms_since(uint64_t then_us, uint64_t now_us)
 {
     return now_us > then_us ? (now_us - then_us) / 1000 : 0;
@@ -86,13 +88,8 @@ enum standing assignment_judge(const struct lease_table *table, const struct lea
                : STANDING_KEEPING;
 }
 
-static bool can_serve(const struct assignment_member *member, const struct ip *address)
+static bool takes_address(const struct lease *lease, const struct ip *address)
 {
-    const struct lease *lease = member->lease;
-
-    if (member->standing != STANDING_SERVING || member->misreads) {
-        return false;
-    }
     for (size_t i = 0; i < lease->body.n_refused; i++) {
         if (ip_compare(&lease->refused[i], address) == 0) {
             return false;
@@ -106,15 +103,72 @@ static bool can_serve(const struct assignment_member *member, const struct ip *a
     return false;
 }
 
-/* MEMBER can serve ADDRESS. True: it knows no reason why its clients would fail. */
-static bool is_fit(const struct assignment_member *member, const struct ip *address)
+static bool misreads(const struct assignment_member *member,
+                     const struct assignment_subject *subject)
 {
-    return !member->lease->body.omits_unfit && !lease_is_unfit(member->lease, address);
+    return member->is_outdated && subject->has_additions;
 }
 
-/* Prefers a member that is fit. NULL: no member can take ADDRESS. */
+static bool can_serve(const struct assignment_member *member,
+                      const struct assignment_subject *subject)
+{
+    bool can = member->standing == STANDING_SERVING && !misreads(member, subject);
+
+    for (size_t i = 0; can && i < subject->n_addresses; i++) {
+        can = takes_address(member->lease, &subject->addresses[i]);
+    }
+    return can;
+}
+
+static bool says_unfit(const struct lease *lease, const struct assignment_subject *subject)
+{
+    for (size_t i = 0; i < subject->n_addresses; i++) {
+        if (lease_is_unfit(lease, &subject->addresses[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* MEMBER can serve SUBJECT. True: it knows no reason why its clients would fail. */
+static bool is_fit(const struct assignment_member *member, const struct assignment_subject *subject)
+{
+    return !member->lease->body.omits_unfit && !says_unfit(member->lease, subject);
+}
+
+/* NULL: the member was removed, or ID is 0. */
+static struct assignment_member *find_member(struct assignment_member *members, size_t n_members,
+                                             int64_t id)
+{
+    for (size_t i = 0; i < n_members; i++) {
+        if (members[i].id == id) {
+            return &members[i];
+        }
+    }
+    return NULL;
+}
+
+/* Returns the first preferred member that is fit to take SUBJECT, or NULL. If SUBJECT may stay with
+ * HOLDER, that ends the search, and only steady members count. HOLDER is NULL otherwise. */
+static struct assignment_member *find_preferred(struct assignment_member *members, size_t n_members,
+                                                const struct assignment_subject *subject,
+                                                const struct assignment_member *holder)
+{
+    for (size_t i = 0; i < subject->preferred.n; i++) {
+        struct assignment_member *member = find_member(members, n_members, subject->preferred.ids[i]);
+
+        if (member != NULL &&
+            (member == holder || ((holder == NULL || member->is_steady) && !member->is_evacuated &&
+                                  can_serve(member, subject) && is_fit(member, subject)))) {
+            return member;
+        }
+    }
+    return NULL;
+}
+
+/* Prefers a member that is fit. NULL: no member can take SUBJECT. */
 static struct assignment_member *find_taker(struct assignment_member *members, size_t n_members,
-                                            const struct ip *address)
+                                            const struct assignment_subject *subject)
 {
     struct assignment_member *best = NULL;
     bool best_is_fit = false;
@@ -124,10 +178,10 @@ static struct assignment_member *find_taker(struct assignment_member *members, s
         bool fits;
 
         if ((best_is_fit && member->n_held >= best->n_held) || member->is_evacuated ||
-            !can_serve(member, address)) {
+            !can_serve(member, subject)) {
             continue;
         }
-        fits = is_fit(member, address);
+        fits = is_fit(member, subject);
         if (best == NULL || fits || (!best_is_fit && member->n_held < best->n_held)) {
             best = member;
             best_is_fit = fits;
@@ -137,45 +191,134 @@ static struct assignment_member *find_taker(struct assignment_member *members, s
 }
 
 struct assignment assignment_decide(struct assignment_member *members, size_t n_members,
-                                    const struct ip *address, struct assignment current,
-                                    bool rebalances)
+                                    const struct assignment_subject *subject,
+                                    struct assignment current, bool rebalances)
 {
-    struct assignment_member *holder = NULL;
+    const int64_t n_addresses = (int64_t)subject->n_addresses;
+    struct assignment_member *holder = find_member(members, n_members, current.member_id);
     struct assignment_member *taker;
     bool must_move;
     bool should_move = false; /* But only to a member that is fit. */
 
-    for (size_t i = 0; i < n_members; i++) {
-        if (members[i].id == current.member_id) {
-            holder = &members[i];
-        }
-    }
     /* Only a lease shows that a stranded holder is back. */
-    if (holder == NULL || holder->standing != STANDING_KEEPING) {
-        current.is_stranded = holder == NULL || !can_serve(holder, address);
+    if (holder == NULL || holder->standing != STANDING_KEEPING || misreads(holder, subject)) {
+        current.is_stranded = holder == NULL || !can_serve(holder, subject);
     }
     must_move = holder == NULL || current.is_stranded;
     if (!must_move) {
-        bool is_unfit =
-            holder->standing == STANDING_SERVING && lease_is_unfit(holder->lease, address);
+        bool is_unfit = holder->standing == STANDING_SERVING && says_unfit(holder->lease, subject);
 
         /* An evacuation doesn't take an address to a member where its clients would begin to fail. */
         must_move = is_unfit && holder->is_evacuated;
         should_move = is_unfit || holder->is_evacuated;
     }
-    if (!must_move && !should_move && !rebalances) {
+    taker = find_preferred(members, n_members, subject, must_move || should_move ? NULL : holder);
+    if (!must_move && !should_move && (taker == holder || (taker == NULL && !rebalances))) {
         return current;
     }
-    taker = find_taker(members, n_members, address);
-    if (taker != NULL && (must_move || (is_fit(taker, address) &&
-                                        (should_move || taker->n_held + 1 < holder->n_held)))) {
-        taker->n_held++;
+    should_move |= taker != NULL;
+    taker = taker != NULL ? taker : find_taker(members, n_members, subject);
+    if (taker != NULL &&
+        (must_move || (is_fit(taker, subject) &&
+                       (should_move || taker->n_held + n_addresses < holder->n_held)))) {
+        taker->n_held += n_addresses;
         current = (struct assignment){.member_id = taker->id};
-    } else if (holder == NULL || holder->standing == STANDING_LEAVING) {
+    } else if (holder == NULL || holder->standing == STANDING_LEAVING ||
+               misreads(holder, subject)) {
+        /* A stranded holder would go on serving. */
         current = (struct assignment){0};
     }
     if (holder != NULL && holder->id != current.member_id) {
-        holder->n_held--;
+        holder->n_held -= n_addresses;
     }
     return current;
+}
+
+/* Keeps those of the CANDIDATES, a bit for each member, that may serve TIED. A holder that only keeps
+ * its addresses is believed to. */
+static uint64_t narrow(const struct assignment_member *members, size_t n_members,
+                       uint64_t candidates, const struct assignment_tied *tied, int64_t holder_id)
+{
+    const struct assignment_subject subject = {
+        .addresses = &tied->address, .n_addresses = 1, .has_additions = tied->has_additions};
+
+    assert(n_members <= 64);
+    for (size_t i = 0; i < n_members; i++) {
+        const struct assignment_member *member = &members[i];
+        bool may_serve = can_serve(member, &subject) && !member->is_evacuated;
+
+        if (member->id == holder_id) {
+            may_serve = member->standing == STANDING_KEEPING ? !misreads(member, &subject)
+                                                             : can_serve(member, &subject);
+        }
+        candidates &= may_serve ? UINT64_MAX : ~(UINT64_C(1) << i);
+    }
+    return candidates;
+}
+
+/* Sets for each address whether it counts for the choice of the holder. Otherwise one that nobody can
+ * serve would keep the others at a dead member. */
+static void choose_counting(const struct assignment_member *members, size_t n_members,
+                            const struct assignment_tied *tied, size_t n_tied, int64_t holder_id,
+                            bool *out_counts)
+{
+    uint64_t candidates = n_members < 64 ? (UINT64_C(1) << n_members) - 1 : UINT64_MAX;
+    bool has_any = false;
+
+    for (size_t i = 0; i < n_tied; i++) {
+        uint64_t left = n_tied == 1 ? 0 : narrow(members, n_members, candidates, &tied[i], holder_id);
+
+        out_counts[i] = left != 0;
+        candidates = left != 0 ? left : candidates;
+        has_any |= left != 0;
+    }
+    for (size_t i = 0; !has_any && i < n_tied; i++) {
+        out_counts[i] = true;
+    }
+}
+
+static void count_held(struct assignment_member *members, size_t n_members, int64_t id, int64_t n)
+{
+    struct assignment_member *member = find_member(members, n_members, id);
+
+    if (member != NULL) {
+        member->n_held += n;
+    }
+}
+
+void assignment_decide_tied(struct assignment_member *members, size_t n_members,
+                            struct assignment_tied *tied, size_t n_tied,
+                            struct assignment_preferred preferred, bool rebalances)
+{
+    struct ip addresses[TIES_GROUP_MAX];
+    bool counts[TIES_GROUP_MAX];
+    struct assignment_subject subject = {.addresses = addresses, .preferred = preferred};
+    const struct assignment_member *holder;
+    struct assignment shared = {0};
+
+    assert(n_tied <= TIES_GROUP_MAX);
+    for (size_t i = 0; i < n_tied; i++) {
+        shared = shared.member_id != 0 ? shared : tied[i].assignment;
+        count_held(members, n_members, tied[i].assignment.member_id, -1);
+    }
+    choose_counting(members, n_members, tied, n_tied, shared.member_id, counts);
+    for (size_t i = 0; i < n_tied; i++) {
+        if (counts[i]) {
+            addresses[subject.n_addresses++] = tied[i].address;
+            subject.has_additions |= tied[i].has_additions;
+        }
+    }
+    count_held(members, n_members, shared.member_id, (int64_t)subject.n_addresses);
+    shared = assignment_decide(members, n_members, &subject, shared, rebalances);
+    holder = find_member(members, n_members, shared.member_id);
+    for (size_t i = 0; i < n_tied; i++) {
+        struct assignment *own = &tied[i].assignment;
+
+        if (holder == NULL || (holder->is_outdated && tied[i].has_additions)) {
+            *own = (struct assignment){0};
+        } else if (own->member_id != holder->id || holder->standing != STANDING_KEEPING) {
+            *own = (struct assignment){holder->id, shared.is_stranded || !counts[i]};
+        }
+        count_held(members, n_members, counts[i] ? 0 : own->member_id, 1);
+    }
 }

@@ -1,6 +1,7 @@
 #include "rules/forward.h"
 
 #include "entity/network_frontend.mapper.h"
+#include "rules/allow.h"
 #include "rules/cause.h"
 #include "rules/frontend.h"
 #include "rules/listen_ports.h"
@@ -8,6 +9,7 @@
 #include "rules/record_size.h"
 #include "rules/source.h"
 #include "rules/text.h"
+#include "rules/ties.h"
 
 #include <string.h>
 
@@ -25,6 +27,10 @@ static const struct config_rule config_rules[] = {
     {.key = "target_address"},
     {.key = SOURCE_PRESERVE_KEY, .check = config_check_bool},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
+    /* frontend_check_config() checks these. */
+    {.key = ALLOW_KEY},
+    {.key = TIES_PREFER_KEY},
+    {.key = TIES_WITH_KEY},
     {0},
 };
 
@@ -228,7 +234,7 @@ int forward_validate(const struct network_forward *current, const struct network
         has_subnet = false;
     }
     rules.subnet = has_subnet ? &subnet : NULL;
-    rv = frontend_check_config(&forward->frontend.config, config_rules, error);
+    rv = frontend_check_config(&forward->frontend.config, config_rules, listen, error);
     if (rv != ERROR_NONE) {
         return rv;
     }

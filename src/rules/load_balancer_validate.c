@@ -1,6 +1,7 @@
 #include "rules/load_balancer.h"
 
 #include "entity/network_frontend.mapper.h"
+#include "rules/allow.h"
 #include "rules/cause.h"
 #include "rules/frontend.h"
 #include "rules/listen_ports.h"
@@ -9,6 +10,7 @@
 #include "rules/record_size.h"
 #include "rules/source.h"
 #include "rules/text.h"
+#include "rules/ties.h"
 
 #include <string.h>
 
@@ -41,8 +43,13 @@ static const struct config_rule rules[] = {
     {.key = "healthcheck.success_count", .check = config_check_uint32, .required = true},
     {.key = "healthcheck.timeout", .check = config_check_uint32, .required = true},
     {.key = "traffic.affinity", .check = config_check_bool},
+    {.key = "traffic.close_offline", .check = config_check_bool},
     {.key = SOURCE_PRESERVE_KEY, .check = config_check_bool},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
+    /* frontend_check_config() checks these. */
+    {.key = ALLOW_KEY},
+    {.key = TIES_PREFER_KEY},
+    {.key = TIES_WITH_KEY},
     {0},
 };
 
@@ -278,7 +285,7 @@ int load_balancer_validate(const struct network_load_balancer *current,
         rv = ERROR_NONE;
     }
     if (rv == ERROR_NONE) {
-        rv = frontend_check_config(&lb->frontend.config, rules, error);
+        rv = frontend_check_config(&lb->frontend.config, rules, listen, error);
     }
     if (rv == ERROR_NONE) {
         targets.subnet = has_subnet ? &subnet : NULL;

@@ -1,12 +1,13 @@
 #!/usr/bin/env -S python3 -B
 """The lbtrafficd of release 0.2.0 and this one take over from each other, and share a cluster."""
 import pathlib
+import re
 import subprocess
 import sys
 
 from fixture import FAMILIES, TOP, await_text, running_site
 from lab import wait_for
-from peers import TCP, UDP, Connections, ask, connect, exchange
+from peers import TCP, UDP, Connections, ask, connect, exchange, outcome
 
 built = subprocess.run([TOP / "test/upgrade/build-release", "91ce0af9"], stdout=subprocess.PIPE,
                        text=True, check=False)
@@ -59,11 +60,18 @@ def takes_over_table_and_flows(site):
 def old_daemon_holds_nothing_that_it_misreads(site):
     old, new = site.node, site.lab.add_node()
 
-    def await_holder(address, node, stranded=False):
+    def await_holder(address, node):
         def attempt():
             holder = old.records("holder").get(address, {})
-            return (holder.get("member"), holder.get("stranded")) == (node.name, stranded)
+            return (holder.get("member"), holder.get("stranded")) == (node.name, False)
         wait_for(f"{node} to hold {address}", attempt)
+
+    def await_release(address, setting):
+        wait_for(f"no holder of {address}", lambda: address not in old.records("holder"))
+        wait_for(f"the kernel to release {address}", lambda: not re.search(
+            rf"{address}\b", old.run("nft", "list", "set", "inet", "lbstate", "held_ip")))
+        await_text("the status", lambda: " ".join(old.lbctl("status").split()),
+                   f"The lbtrafficd of {old.name} is too old for {setting}")
 
     def set_source(target, source):
         site.write("PATCH", target, {"config": {"traffic.source": source}})
@@ -73,19 +81,26 @@ def old_daemon_holds_nothing_that_it_misreads(site):
     inherits = site.serve(site.backends)
     plain = site.serve(site.backends, config={"traffic.source": "listen"})
     set_source(f"networks/lan/load-balancers/{edited}", "node")
-    await_holder(edited, old, stranded=True)
-    await_text("the status", lambda: old.lbctl("status"), "traffic.source")
+    await_release(edited, "traffic.source")
     set_source(f"networks/lan/load-balancers/{edited}", "")
     await_holder(edited, old)
+    guarded = site.create(site.backends, config={"traffic.allow": site.client.ipv4})
+    await_release(guarded, "traffic.allow")
+    spare = site.serve(site.backends, config={"traffic.close_offline": "false"})
+    old.lbctl("lb", "backend", "backup", "lan", spare, "b3", "true")
+    await_release(spare, "backup backends")
     set_source("networks/lan", "node")
     for address in (edited, inherits):
-        await_holder(address, old, stranded=True)
+        await_release(address, "traffic.source")
     await_holder(plain, old)
     new.traffic.start()
     for address in (edited, inherits):
         await_holder(address, new)
         site.await_backends(address, *site.backends)
         assert ask(site.client, address, 80).source == new.ipv4
+    site.await_backends(guarded, *site.backends)
+    site.await_backends(spare, *site.backends[:2])
+    assert outcome(ask, site.backends[0], guarded, 80) == "refused"
 
 
 with running_site(1) as shared:

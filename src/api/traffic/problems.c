@@ -1,7 +1,10 @@
 #include "api/traffic/problems.h"
 
 #include "records/traffic_places.h"
+#include "records/traffic_records.h"
+#include "records/traffic_ties.h"
 #include "rules/assignment.h"
+#include "rules/text.h"
 #include "store/schema.h"
 
 #include <inttypes.h>
@@ -218,8 +221,32 @@ static const char *find_obstacle(const struct node *node, const char *address)
     return node->stored->is_evacuated ? "It is evacuated" : NULL;
 }
 
-static struct traffic_problem *explain_no_holder(struct work *work, const char *address)
+/* Returns what an lbtrafficd of the level 0 would misread at PLACE. NULL: nothing. */
+static const char *find_misread(struct work *work, const struct traffic_place *place)
 {
+    const char *name = NULL;
+    struct network network;
+    int64_t id = 0;
+
+    if (work->rv == ERROR_NONE) {
+        work->rv = traffic_records_find_network(work->tx, place->project, place->network, &id,
+                                                work->error);
+    }
+    if (work->rv == ERROR_NONE) {
+        work->rv = traffic_records_get_network(work->tx, id, &network, work->error);
+    }
+    if (work->rv == ERROR_NONE) {
+        work->rv =
+            traffic_records_find_misread(work->tx, &network, place->address, &name, work->error);
+    }
+    return name;
+}
+
+/* PLACE is NULL for addresses that aren't listed. */
+static struct traffic_problem *explain_no_holder(struct work *work,
+                                                 const struct traffic_place *place)
+{
+    const char *address = place != NULL ? place->address : "";
     const char *cause = "No member holds the address, because no lbtrafficd runs";
     const char *remedy = "Install lbstate-traffic, and run `systemctl start lbtrafficd`";
 
@@ -231,19 +258,20 @@ static struct traffic_problem *explain_no_holder(struct work *work, const char *
     for (size_t i = 0; i < work->n_nodes; i++) {
         const struct node *node = &work->nodes[i];
         const char *obstacle = node->is_running ? find_obstacle(node, address) : NULL;
+        const char *misread = place != NULL && node->is_running && node->body->level == 0
+                                  ? find_misread(work, place)
+                                  : NULL;
 
         if (obstacle != NULL) {
             cause = say(work, "No member can take the address. On %s: %s", node->name, obstacle);
             remedy = node->stored->is_evacuated
                          ? "Run `lbctl cluster restore` for a member"
                          : "Correct that; `lbtrafficd --check` tests the host";
-        } else if (node->is_running && node->body->level == 0) {
-            cause = say(work,
-                        "No member holds the address, and the lbtrafficd of %s is too old for the "
-                        "key traffic.source",
-                        node->name);
-            remedy = "Upgrade lbstate-traffic if the address or its network has that key; "
-                     "otherwise wait a moment";
+        } else if (misread != NULL) {
+            cause =
+                say(work, "No member can take the address. The lbtrafficd of %s is too old for %s",
+                    node->name, misread);
+            remedy = "Upgrade the package lbstate-traffic, or do without that setting";
         } else if (node->is_running) {
             return add(work, PROBLEM_ERROR, TOPIC_HOLDER, NULL, "No member holds the address yet",
                        "Wait a moment. If it stays so, see the logs of lbtrafficd and the leader");
@@ -267,13 +295,13 @@ static void check_unassigned(struct work *work)
         const struct traffic_listed_address *listed = &summary->addresses[i];
 
         if (listed->member[0] == '\0') {
-            problem = explain_no_holder(work, listed->place.address);
+            problem = explain_no_holder(work, &listed->place);
             problem_add_place(problem, &listed->place);
             n--;
         }
     }
     if (n > 0 && problem == NULL) {
-        problem = explain_no_holder(work, "");
+        problem = explain_no_holder(work, NULL);
     }
     if (n > 0 && problem != NULL) {
         problem->n_addresses += n;
@@ -434,12 +462,7 @@ static void check_answers(struct work *work, struct node *node)
                           "The holder, %s, doesn't serve the address, and no other member "
                           "can take over",
                           node->name),
-                      node->is_running && node->body->level == 0
-                          ? say(work,
-                                "Upgrade lbstate-traffic on %s if the address has the key "
-                                "traffic.source. " SEE_LOG,
-                                node->name, node->name)
-                          : say(work, SEE_LOG, node->name));
+                      say(work, SEE_LOG, node->name));
         add_holdings(work, problem, node, true);
     } else if (n_missing > 0) {
         problem = add(work, PROBLEM_ERROR, TOPIC_HOLDER, node,
@@ -540,6 +563,85 @@ static void check_stored_ports(struct work *work)
     }
 }
 
+/* -- Keys that name what isn't there --------------------------------------- */
+
+static void warn_of_tie(struct work *work, const struct tie *tie, const char *cause,
+                        const char *remedy)
+{
+    char address[IP_TEXT_SIZE];
+    struct traffic_place place = {tie->project, tie->network, NULL};
+
+    ip_format(&tie->address, address);
+    place.address = say(work, "%s", address);
+    problem_add_place(
+        add(work, PROBLEM_WARNING, finding_topic_name(FINDING_RECORD), NULL, cause, remedy),
+        &place);
+}
+
+static void check_with(struct work *work, const struct tie *tie)
+{
+    char with[IP_TEXT_SIZE];
+    struct db_rows networks = {.n_rows = 0};
+
+    ip_format(&tie->with, with);
+    if (work->rv == ERROR_NONE) {
+        work->rv = traffic_ties_find_networks(work->tx, &tie->with, &networks, work->error);
+    }
+    if (networks.n_rows == 0) {
+        warn_of_tie(work, tie,
+                    say(work, TIES_WITH_KEY " names %s, which no served record has", with),
+                    "Create that record, or correct the key");
+    } else if (tie->is_ignored) {
+        warn_of_tie(work, tie,
+                    say(work,
+                        TIES_WITH_KEY
+                        "=%s has no effect, because at most %d addresses can be tied together",
+                        with, TIES_GROUP_MAX),
+                    "Unset the key of some of them");
+    }
+}
+
+static void check_prefer(struct work *work, const struct tie *tie)
+{
+    const struct traffic_members *members = &work->request->summary.summary.members;
+    struct text_list names;
+    const char *name;
+
+    if (!text_list_init(&names, tie->prefer)) {
+        lack_memory(work);
+        return;
+    }
+    do {
+        name = text_list_next(&names);
+    } while (name != NULL && traffic_members_find_name(members, name) != NULL);
+    if (name != NULL) {
+        warn_of_tie(work, tie, say(work, TIES_PREFER_KEY " names %.64s, which is no member", name),
+                    "Correct the key; `lbctl cluster list` shows the members");
+    } else if (strcmp(tie->prefer, tie->first->group_prefer) != 0) {
+        warn_of_tie(work, tie,
+                    TIES_PREFER_KEY " has no effect, because a tied address has another value",
+                    "Give the key to only one of the addresses that " TIES_WITH_KEY " connects");
+    }
+    text_list_close(&names);
+}
+
+static void check_ties(struct work *work)
+{
+    struct ties ties = {0};
+
+    if (work->rv == ERROR_NONE) {
+        work->rv = traffic_ties_read(work->tx, &ties, work->error);
+    }
+    for (size_t i = 0; i < ties.n; i++) {
+        if (ties.all[i].with.family != 0) {
+            check_with(work, &ties.all[i]);
+        }
+        if (ties.all[i].prefer[0] != '\0') {
+            check_prefer(work, &ties.all[i]);
+        }
+    }
+}
+
 /* -- The cluster ----------------------------------------------------------- */
 
 static void check_cluster(struct work *work)
@@ -621,6 +723,9 @@ int problems_find(struct store_request *request, struct store_tx *tx, struct err
             check_lbtrafficd(&work, &work.nodes[i]);
         }
         check_stored_ports(&work);
+    }
+    if (r->summary.summary.n_addresses > 0 && !r->omits_cluster) {
+        check_ties(&work);
     }
     return work.rv;
 }

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <netinet/in.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define INTERVAL_SIZE 256
 
@@ -26,11 +27,19 @@ static void add_range(const struct service *service, const struct service_port *
     }
 }
 
+static uint32_t make_pool(const struct service *service, unsigned picker, uint8_t protocol,
+                          uint16_t port)
+{
+    static_assert(PICKER_LAST < NAT_GUARDED, "a pool has both in one byte");
+    picker += service->allowed.n_subnets > 0 ? NAT_GUARDED : 0;
+    return picker << NAT_PICKER_SHIFT | (uint32_t)protocol << 16 | port;
+}
+
 static void add_port(const struct service *service, const struct service_port *port,
                      size_t max_slots, struct elements *out)
 {
     unsigned number = slots_choose_picker(service, port, max_slots);
-    uint32_t pool = number << NAT_PICKER_SHIFT | (uint32_t)port->protocol << 16 | port->first;
+    uint32_t pool = make_pool(service, number, port->protocol, port->first);
     uint8_t set = port->protocol == IPPROTO_TCP ? SET_TCP_TARGETS : SET_UDP_TARGETS;
     uint32_t targets[SLOTS_MAX];
     struct picker picker;
@@ -65,6 +74,47 @@ static void add_address(const struct service *service, enum set_id set, const st
         element.target = *target;
     }
     elements_add(out, &element);
+}
+
+static void add_allowed(const struct service *service, const struct ip_subnet *subnet,
+                        struct elements *out)
+{
+    unsigned prefix = MAX(roundup(subnet->prefix, NAT_PREFIX_STEP), NAT_PREFIX_STEP);
+
+    static_assert(8 % NAT_PREFIX_STEP == 0, "the added bits are in one byte");
+    for (unsigned i = 0; i < 1U << (prefix - subnet->prefix); i++) {
+        struct element element = {.address = service->address,
+                                  .set = SET_ALLOWED,
+                                  .target = subnet->address,
+                                  .slot = prefix};
+
+        element.target.bytes[(prefix - 1) / 8] |= (uint8_t)(i << (roundup(prefix, 8U) - prefix));
+        elements_add(out, &element);
+    }
+}
+
+/* The default target becomes a pool with one slot. */
+static void add_guarded_default(const struct service *service, struct elements *out)
+{
+    struct element element = {.address = service->address,
+                              .set = SET_GUARDED_DEFAULTS,
+                              .pool = make_pool(service, PICKER_SINGLE, 0, 0)};
+
+    elements_add(out, &element);
+    element.set = SET_HOSTS;
+    element.target = service->default_target;
+    elements_add(out, &element);
+}
+
+static void add_guard(const struct service *service, struct elements *out)
+{
+    add_address(service, SET_DENIED, NULL, out);
+    for (size_t i = 0; i < service->allowed.n_subnets; i++) {
+        add_allowed(service, &service->allowed.subnets[i], out);
+    }
+    if (service->has_default) {
+        add_guarded_default(service, out);
+    }
 }
 
 static void add_kept_source(const struct service *service, struct elements *out)
@@ -134,7 +184,9 @@ void nat_elements(const struct service *service, bool is_held, struct elements *
         memcpy(name.bytes, service->parent, sizeof name.bytes);
         add_address(service, SET_PARENTS, &name, out);
     }
-    if (service->has_default) {
+    if (service->allowed.n_subnets > 0) {
+        add_guard(service, out);
+    } else if (service->has_default) {
         add_address(service, SET_DEFAULTS, &service->default_target, out);
     }
     if (service->source == SOURCE_CLIENT) {
@@ -148,7 +200,9 @@ void nat_elements(const struct service *service, bool is_held, struct elements *
     assert(n_targets <= SERVICE_TARGETS_MAX);
     slots_per_target = (size_t)NAT_SLOTS_MAX / (n_targets == 0 ? 1 : n_targets);
     for (size_t i = 0; i < service->n_ports; i++) {
-        add_port(service, &service->ports[i], slots_per_target * service->ports[i].n_targets, out);
+        const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
+
+        add_port(service, &in_use, slots_per_target * in_use.n_targets, out);
     }
     elements_sort(out);
 }
@@ -187,6 +241,19 @@ static bool is_established(const struct flow *flow)
     return flow->protocol == IPPROTO_TCP && !flow->is_opening;
 }
 
+/* True: TARGET is a backup of PORT, and another target is usable. */
+static bool is_waiting(const struct service *service, const struct service_port *port,
+                       const struct target *target)
+{
+    struct service_port in_use;
+
+    if (!target->is_backup) {
+        return false;
+    }
+    in_use = service_port_in_use(service, port);
+    return !service_port_has_backups(&in_use);
+}
+
 /* Several backends may have the same target. The one that allows most decides. */
 static bool port_keeps_flow(const struct service *service, const struct service_port *port,
                             const struct flow *flow, bool *busy_backends)
@@ -201,13 +268,17 @@ static bool port_keeps_flow(const struct service *service, const struct service_
         if (!goes_to(flow, target)) {
             continue;
         }
-        if (!is_connection && service_target_has_failed(service, target)) {
+        if ((!is_connection || service->closes_offline) &&
+            service_target_has_failed(service, target)) {
             return false;
+        }
+        is_known = true;
+        if (service->closes_offline && is_waiting(service, port, target)) {
+            continue;
         }
         if (target->state == TARGET_ACTIVE) {
             return true;
         }
-        is_known = true;
         is_draining |= target->state == TARGET_DRAIN;
     }
     for (size_t i = 0; is_draining && flow->is_open && i < port->n_targets; i++) {
@@ -247,6 +318,9 @@ bool nat_keeps_flow(const struct service *service, const struct flow *flow, bool
         /* It began before this node held the address, and would never be translated. */
         return service == NULL;
     }
+    if (service != NULL && !allow_has(&service->allowed, &flow->client)) {
+        return false;
+    }
     if (service != NULL && flow->is_unanswered && has_former_source(service, flow)) {
         /* The source may be why it has no answer, and a client that goes on sending would keep it. */
         return false;
@@ -276,7 +350,7 @@ size_t nat_count_backends(const struct service *service)
     return n;
 }
 
-/* The targets of both ports are ordered by address and port. */
+/* Both ports have only the targets that are in use, which are ordered by address and port. */
 static bool port_loses_target(const struct service *before, const struct service_port *old_port,
                               const struct service *after, const struct service_port *new_port)
 {
@@ -304,12 +378,16 @@ static bool port_loses_target(const struct service *before, const struct service
 bool nat_loses_target(const struct service *before, const struct service *after)
 {
     for (size_t i = 0; i < before->n_ports && before->ports[i].protocol == IPPROTO_TCP; i++) {
-        const struct service_port *old_port = &before->ports[i];
-        const struct flow first = {.protocol = IPPROTO_TCP, .port = old_port->first};
-        const struct service_port *new_port = find_port(after, &first);
+        const struct service_port old_port = service_port_in_use(before, &before->ports[i]);
+        const struct flow first = {.protocol = IPPROTO_TCP, .port = old_port.first};
+        const struct service_port *found = find_port(after, &first);
+        struct service_port new_port;
 
-        if (new_port == NULL || new_port->last < old_port->last ||
-            port_loses_target(before, old_port, after, new_port)) {
+        if (found == NULL || found->last < old_port.last) {
+            return true;
+        }
+        new_port = service_port_in_use(after, found);
+        if (port_loses_target(before, &old_port, after, &new_port)) {
             return true;
         }
     }

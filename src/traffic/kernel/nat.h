@@ -16,6 +16,14 @@
 /* The highest byte of a pool is the number of its picker. */
 #define NAT_PICKER_SHIFT 24
 
+/* Added to that number if the service has allowed subnets. Only such pools lead to the rules that look
+ * at the client, so the connections of other services cost nothing more. */
+#define NAT_GUARDED 0x80U
+
+/* An allowed subnet is split into those whose prefix length is a multiple of this: at most 16 elements.
+ * A client is looked up once for each such length. */
+#define NAT_PREFIX_STEP 4U
+
 /* Replaces OUT by the sorted elements. SERVICE may be NULL, which has none. Check
  * elements_failed(). */
 void nat_elements(const struct service *service, bool is_held, struct elements *out);
@@ -52,7 +60,8 @@ bool nat_keeps_flow(const struct service *service, const struct flow *flow, bool
 /* Returns the highest backend that has a target which isn't active, plus one; 0 if there is none. */
 size_t nat_count_backends(const struct service *service);
 
-/* True: a TCP target that got connections with BEFORE has failed with AFTER, or is gone. */
+/* True: a TCP target that got connections with BEFORE has failed with AFTER, is gone, or is no
+ * longer in use. */
 bool nat_loses_target(const struct service *before, const struct service *after);
 
 /* True: SERVICE translates other protocols than TCP. */

@@ -10,8 +10,9 @@
 #define SLOTS_MAX 16384
 
 /* Pickers are numbered from 1. */
-#define PICKER_NONE 0
-#define PICKER_LAST 53
+#define PICKER_NONE   0
+#define PICKER_SINGLE 1 /* It has one slot. */
+#define PICKER_LAST   53
 
 struct picker {
     uint32_t n_slots;
@@ -20,11 +21,7 @@ struct picker {
 
 struct picker picker_get(unsigned number);
 
-static inline bool slots_target_is_usable(const struct service *service,
-                                          const struct target *target)
-{
-    return target->state == TARGET_ACTIVE && !service_target_has_failed(service, target);
-}
+/* Below, PORT is a result of service_port_in_use(). */
 
 /* Returns the number of the picker for PORT, with at most MAX_SLOTS slots. MAX_SLOTS is at least
  * four for each target. PICKER_NONE: no target is usable. */
