@@ -627,10 +627,10 @@ static void records_are_normalised(void **state)
     struct string_pair pairs[] = {
         {"healthcheck", ""}, {"healthcheck.interval", "5"}, {"user.a", ""}, {"user.foo", " bar "}};
     struct network_load_balancer_backend backends[] = {
-        {" b1 ", " c1 ", "80, 81,8080-8082", "  10.10.10.10 ", 1, BACKEND_ACTIVE},
-        {NULL, NULL, NULL, NULL, 1, BACKEND_ACTIVE},
-        {"b3", "", " , 80,", "FD42:1:2:3:0::10", 1, BACKEND_ACTIVE},
-        {"b4", "", "80 - 90", "nonsense ", 1, BACKEND_ACTIVE},
+        {" b1 ", " c1 ", "80, 81,8080-8082", "  10.10.10.10 ", 1, BACKEND_ACTIVE, false},
+        {NULL, NULL, NULL, NULL, 1, BACKEND_ACTIVE, false},
+        {"b3", "", " , 80,", "FD42:1:2:3:0::10", 1, BACKEND_ACTIVE, false},
+        {"b4", "", "80 - 90", "nonsense ", 1, BACKEND_ACTIVE, false},
     };
     const char *names[] = {" b1 ", NULL};
     struct network_load_balancer_port ports[] = {
@@ -684,8 +684,8 @@ static struct network_load_balancer record(struct arena *arena)
 
     assert_true(string_map_set(&lb.frontend.config, arena, "user.a", "b"));
     lb.backends = arena_calloc(arena, 1, sizeof *lb.backends);
-    lb.backends[0] =
-        (struct network_load_balancer_backend){"b1", "", "80", "10.10.10.10", 1, BACKEND_ACTIVE};
+    lb.backends[0] = (struct network_load_balancer_backend){
+        "b1", "", "80", "10.10.10.10", 1, BACKEND_ACTIVE, false};
     lb.ports = arena_calloc(arena, 1, sizeof *lb.ports);
     lb.ports[0] = (struct network_load_balancer_port){
         .description = "", .protocol = "tcp", .listen_port = "80", .n_target_backend = 1};
