@@ -3,6 +3,7 @@ EXTRA_DIST += \
 	doc/api-2.md \
 	doc/api.md \
 	doc/architecture.md \
+	doc/checks.md \
 	doc/cluster.md \
 	doc/damage.md \
 	doc/dependencies.md \
@@ -23,6 +24,7 @@ EXTRA_DIST += \
 	doc/metrics.md \
 	doc/operations.md \
 	doc/quick-start.md \
+	doc/recipes.md \
 	doc/recovery.md \
 	doc/traffic.md \
 	doc/troubleshooting.md \

@@ -4,9 +4,24 @@
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
 
+#include <stdio.h>
 #include <string.h>
 
-#define CHECK_PREFIX "healthcheck."
+#define CHECK_KEY "healthcheck"
+
+/* The keys that only some types of checks use. */
+static const struct typed_key {
+    const char *suffix; /* After CHECK_KEY. */
+    const char *types;  /* Each between blanks. */
+    const char *cure;
+} typed_keys[] = {
+    {".dns_name", " dns ", "Set healthcheck.type=dns"},
+    {".http_host", " http https ", "Set healthcheck.type to http or https"},
+    {".http_path", " http https ", "Set healthcheck.type to http or https"},
+    {".http_status", " http https ", "Set healthcheck.type to http or https"},
+    {".send", " tcp udp ", "Set healthcheck.type to tcp or udp"},
+    {".tls_ca", " https ", "Set healthcheck.type=https"},
+};
 
 /* The parts of a record that one warning is about. */
 struct finding {
@@ -52,24 +67,96 @@ static bool is_new_value(const json_t *before, const json_t *record, const char 
            strcmp(value, member_text(json_object_get(before, "config"), key)) != 0;
 }
 
+/* Returns the size of "tcp.443." in the key of a port's check, 0 for a general key of checks, and -1
+ * for other keys. */
+static int port_prefix_size(const char *key)
+{
+    bool is_of_port = strncmp(key, "tcp.", 4) == 0 || strncmp(key, "udp.", 4) == 0;
+    size_t size = is_of_port ? 4 + strspn(key + 4, "0123456789") : 0;
+
+    size += is_of_port && key[size] == '.';
+    return size <= 10 && strncmp(key + size, CHECK_KEY, strlen(CHECK_KEY)) == 0 ? (int)size : -1;
+}
+
+/* Returns the key that has SUFFIX for the check that KEY belongs to: that of its port if CONFIG has
+ * it, or else the general one. */
+static const char *find_check_key(const json_t *config, const char *key, const char *suffix,
+                                  char out[64])
+{
+    int size = port_prefix_size(key);
+
+    snprintf(out, 64, "%.*s" CHECK_KEY "%s", size, key, suffix);
+    return member_text(config, out)[0] != '\0' ? out : out + size;
+}
+
+/* True: the check that KEY belongs to is on, and uses TYPED unless that is NULL. */
+static bool check_uses(const json_t *config, const char *key, const struct typed_key *typed)
+{
+    char name[64];
+    char word[16];
+    const char *type = member_text(config, find_check_key(config, key, ".type", name));
+    bool has_path = member_text(config, find_check_key(config, key, ".http_path", name))[0] != '\0';
+    bool is_on = member_is_true(config, find_check_key(config, key, "", name));
+
+    if (!is_on || typed == NULL) {
+        return is_on;
+    }
+    /* Without a type, UDP ports ignore the path. */
+    snprintf(word, sizeof word, " %.8s ", type[0] != '\0' ? type : "udp");
+    return strstr(typed->types, word) != NULL ||
+           (type[0] == '\0' && has_path && strstr(typed->types, " http ") != NULL);
+}
+
+/* A general key also has an effect through the check of any port. */
+static bool has_effect(json_t *config, const char *key, const struct typed_key *typed)
+{
+    bool is_used = check_uses(config, key, typed);
+
+    for (void *i = port_prefix_size(key) == 0 ? json_object_iter(config) : NULL;
+         i != NULL && !is_used; i = json_object_iter_next(config, i)) {
+        const char *other = json_object_iter_key(i);
+
+        is_used = port_prefix_size(other) > 0 && check_uses(config, other, typed);
+    }
+    return is_used;
+}
+
+static const struct typed_key *find_typed_key(const char *suffix)
+{
+    for (size_t i = 0; i < sizeof typed_keys / sizeof *typed_keys; i++) {
+        if (strcmp(suffix, typed_keys[i].suffix) == 0) {
+            return &typed_keys[i];
+        }
+    }
+    return NULL;
+}
+
 static bool add_idle_keys(json_t *warnings, const json_t *before, const json_t *lb)
 {
     json_t *config = json_object_get(lb, "config");
     struct finding idle = {0};
+    struct finding unused = {0};
+    const char *cure = NULL;
 
-    if (member_is_true(config, "healthcheck")) {
-        return true;
-    }
     for (void *i = json_object_iter(config); i != NULL; i = json_object_iter_next(config, i)) {
         const char *key = json_object_iter_key(i);
+        int prefix_size = port_prefix_size(key);
+        const char *suffix = prefix_size < 0 ? "" : key + prefix_size + strlen(CHECK_KEY);
+        const struct typed_key *typed = find_typed_key(suffix);
 
-        if (strncmp(key, CHECK_PREFIX, strlen(CHECK_PREFIX)) == 0 &&
-            is_new_value(before, lb, key)) {
+        if (suffix[0] != '.' || !is_new_value(before, lb, key)) {
+            continue;
+        }
+        if (!has_effect(config, key, NULL)) {
             note(&idle, key);
+        } else if (typed != NULL && !has_effect(config, key, typed)) {
+            note(&unused, key);
+            cure = cure != NULL ? cure : typed->cure;
         }
     }
     return add(warnings, "The key", &idle, "has no effect without healthcheck=true",
-               "Set that, too");
+               "Set that, too") &&
+           add(warnings, "The key", &unused, "has no effect on a check of this type", cure);
 }
 
 /* Returns the names of the backends that BEFORE has, or that a port of LB uses, as the keys of an

@@ -75,6 +75,8 @@ struct traffic_target {
     enum health_status status; //db: values=online,offline
     const char *reason;        //db: max=256
     int64_t since;
+    /* The port in the keys of its check, as in tcp.443.healthcheck.type. 0: the general keys. */
+    int64_t listen_port; //db: omitempty=yes range=0..65535
 };
 
 struct traffic_health {

@@ -2,6 +2,7 @@
 
 #include "rules/allow.h"
 #include "rules/cause.h"
+#include "rules/check.h"
 #include "rules/config_address.h"
 #include "rules/config_key.h"
 #include "rules/external_subnet.h"
@@ -76,18 +77,22 @@ int frontend_check_config(const struct string_map *config, const struct config_r
         if (config_is_user_key(pair->key)) {
             continue;
         }
-        rule = config_rule_find(rules, pair->key);
+        rule = config_rule_find(rules, check_key_general(pair->key));
         if (rule == NULL) {
             error_set(error, ERROR_INVALID, "Invalid option %s", TEXT_QUOTED(pair->key));
-            config_suggest_key(rules, pair->key, error);
+            config_suggest_key(rules, check_key_general(pair->key), error);
             return error_in_field(error, "config.%s", pair->key);
         }
-        rv = cause_config(config_rule_check(rule, pair->value, error), pair->key, error);
+        rv = config_rule_check(rule, pair->value, error);
         if (rv != ERROR_NONE) {
-            return rv;
+            /* The messages about older keys stay as they are. */
+            return rv == ERROR_INVALID && check_key_is_new(pair->key)
+                       ? check_key_blame(pair->key, error)
+                       : cause_config(rv, pair->key, error);
         }
     }
-    if (source_check_keys(config, error) != ERROR_NONE || ties_check(config, listen, error) != ERROR_NONE) {
+    if (source_check_keys(config, error) != ERROR_NONE ||
+        ties_check(config, listen, error) != ERROR_NONE) {
         return (int)error->code;
     }
     return allow_check(config, listen, error);

@@ -1,15 +1,16 @@
 #include "rules/health.h"
 
-#include "rules/config_key.h"
+#include "rules/check.h"
 #include "rules/ip.h"
 #include "rules/port.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* A set of ports has one bit for each port, in words of 64 bits. */
 #define PORT_WORDS (65536 / 64)
 
-/* The ports of one backend and protocol. */
+/* The ports of one backend, protocol and check. */
 struct port_sets {
     uint64_t written[PORT_WORDS];
     uint64_t online[PORT_WORDS];
@@ -31,9 +32,10 @@ static void add_ports(uint64_t set[PORT_WORDS], uint16_t first, uint16_t last)
     }
 }
 
-/* Addresses are compared by value, because IPv6 has many spellings. */
+/* Addresses are compared by value, because IPv6 has many spellings. OWN are the keys of the port
+ * entry, or NULL. */
 static void add_health(struct port_sets *sets, const struct traffic_health *health,
-                       const char *address, const char *protocol)
+                       const char *address, const char *protocol, const struct check_keys *own)
 {
     struct ip wanted;
 
@@ -44,7 +46,8 @@ static void add_health(struct port_sets *sets, const struct traffic_health *heal
         const struct traffic_target *target = &health->targets[i];
         struct ip ip;
 
-        if (strcmp(target->protocol, protocol) == 0 && ip_parse(target->address, &ip) &&
+        if (target->listen_port == (own == NULL ? 0 : own->listen_port) &&
+            strcmp(target->protocol, protocol) == 0 && ip_parse(target->address, &ip) &&
             ip_compare(&ip, &wanted) == 0) {
             add_ports(target->status == HEALTH_ONLINE ? sets->online : sets->offline,
                       (uint16_t)target->port, (uint16_t)target->last_port);
@@ -63,35 +66,28 @@ static const char *status_of(const struct port_sets *sets, unsigned port)
 /* Writes each port of LIST (comma-separated ranges) that wasn't written yet.
  * Returns false if it would write more than *N_LEFT ports. */
 static bool write_ports(struct json_writer *w, const char *protocol, const char *list,
-                        struct port_sets *sets, size_t *n_left)
+                        const struct check_keys *own, struct port_sets *sets, size_t *n_left)
 {
-    while (*list != '\0') {
-        size_t size = strcspn(list, ",");
-        struct port_range range;
-        struct error error;
-        char element[32];
+    struct port_range range;
 
-        if (size < sizeof element) {
-            memcpy(element, list, size);
-            element[size] = '\0';
-            if (port_range_parse(element, &range, &error) == ERROR_NONE) {
-                for (unsigned port = range.first; port <= range.last; port++) {
-                    if (has_port(sets->written, port)) {
-                        continue;
-                    }
-                    sets->written[port / 64] |= UINT64_C(1) << port % 64;
-                    if ((*n_left)-- == 0) {
-                        return false;
-                    }
-                    json_write_object_begin(w);
-                    json_write_member(w, "protocol", protocol);
-                    json_write_integer_member(w, "port", port);
-                    json_write_member(w, "status", status_of(sets, port));
-                    json_write_object_end(w);
-                }
+    while (port_list_next(&list, &range)) {
+        for (unsigned port = range.first; port <= range.last; port++) {
+            if (has_port(sets->written, port)) {
+                continue;
             }
+            sets->written[port / 64] |= UINT64_C(1) << port % 64;
+            if ((*n_left)-- == 0) {
+                return false;
+            }
+            json_write_object_begin(w);
+            json_write_member(w, "protocol", protocol);
+            json_write_integer_member(w, "port", port);
+            json_write_member(w, "status", status_of(sets, port));
+            if (own != NULL) {
+                json_write_integer_member(w, "listen_port", own->listen_port);
+            }
+            json_write_object_end(w);
         }
-        list += size + (list[size] == ',');
     }
     return true;
 }
@@ -106,66 +102,110 @@ static bool leads_to(const struct network_load_balancer_port *port, const char *
     return false;
 }
 
-/* Writes the address and the ports of a backend. Returns false if it has more than *N_LEFT
- * ports. */
-static bool write_backend(struct json_writer *w, const struct network_load_balancer *lb,
-                          const struct network_load_balancer_backend *backend,
-                          const struct traffic_health *health, size_t *n_left)
+/* A load balancer with its checks. */
+struct listing {
+    const struct network_load_balancer *lb;
+    const struct traffic_health *health;
+    struct check_config checks;
+    const struct check_keys **own; /* For each port entry. NULL: none has keys of its own. */
+    size_t n_left;                 /* Ports that may still be written. */
+};
+
+/* Writes the ports of BACKEND with PROTOCOL whose entries have the keys OWN. False: they are too
+ * many. */
+static bool write_check(struct json_writer *w, struct listing *l,
+                        const struct network_load_balancer_backend *backend, const char *protocol,
+                        const struct check_keys *own)
 {
-    static const char *const protocols[] = {"tcp", "udp"};
+    struct port_sets sets = {0};
+
+    if (!check_config_is_on(&l->checks, own)) {
+        return true;
+    }
+    add_health(&sets, l->health, backend->target_address, protocol, own);
+    for (size_t i = 0; i < l->lb->n_ports; i++) {
+        const struct network_load_balancer_port *port = &l->lb->ports[i];
+        /* Without target ports, the listen ports are the target ports. */
+        const char *list =
+            backend->target_port[0] == '\0' ? port->listen_port : backend->target_port;
+
+        if ((l->own == NULL || l->own[i] == own) && strcmp(port->protocol, protocol) == 0 &&
+            leads_to(port, backend->name) &&
+            !write_ports(w, protocol, list, own, &sets, &l->n_left)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Writes the address and the ports of a backend. False: they are too many. */
+static bool write_backend(struct json_writer *w, struct listing *l,
+                          const struct network_load_balancer_backend *backend)
+{
+    bool fits;
 
     json_write_object_begin(w);
     json_write_member(w, "address", backend->target_address);
     json_write_key(w, "ports");
     json_write_array_begin(w);
-    for (size_t p = 0; p < 2; p++) {
-        struct port_sets sets = {0};
+    fits = write_check(w, l, backend, "tcp", NULL) && write_check(w, l, backend, "udp", NULL);
+    for (size_t i = 0; fits && l->own != NULL && i < l->lb->n_ports; i++) {
+        const struct network_load_balancer_port *port = &l->lb->ports[i];
 
-        add_health(&sets, health, backend->target_address, protocols[p]);
-        for (size_t i = 0; i < lb->n_ports; i++) {
-            const struct network_load_balancer_port *port = &lb->ports[i];
-
-            if (strcmp(port->protocol, protocols[p]) != 0 || !leads_to(port, backend->name)) {
-                continue;
-            }
-            /* Without target ports, the listen ports are the target ports. */
-            if (!write_ports(w, protocols[p],
-                             backend->target_port[0] == '\0' ? port->listen_port
-                                                             : backend->target_port,
-                             &sets, n_left)) {
-                return false;
-            }
-        }
+        fits = l->own[i] == NULL || !leads_to(port, backend->name) ||
+               write_check(w, l, backend, port->protocol, l->own[i]);
     }
     json_write_array_end(w);
     json_write_object_end(w);
-    return true;
+    return fits;
+}
+
+static bool has_checks(const struct check_config *checks)
+{
+    bool is_on = check_config_is_on(checks, NULL);
+
+    for (size_t i = 0; i < checks->n_ports; i++) {
+        is_on |= check_config_is_on(checks, &checks->ports[i]);
+    }
+    return is_on;
 }
 
 int load_balancer_health_to_json(struct json_writer *w, const struct network_load_balancer *lb,
                                  const struct traffic_health *health, struct error *error)
 {
-    size_t n_left = HEALTH_PORTS_MAX;
+    struct listing l = {.lb = lb, .health = health, .n_left = HEALTH_PORTS_MAX};
+    bool fits = true;
 
+    check_config_of_map(&l.checks, &lb->frontend.config);
+    if (l.checks.n_ports > 0) {
+        l.own = calloc(lb->n_ports + 1, sizeof(const struct check_keys *));
+        if (l.own == NULL) {
+            return error_no_memory(error);
+        }
+        for (size_t i = 0; i < lb->n_ports; i++) {
+            l.own[i] =
+                check_config_find(&l.checks, lb->ports[i].protocol, lb->ports[i].listen_port, NULL);
+        }
+    }
     json_write_object_begin(w);
     json_write_key(w, "backend_health");
-    if (!config_is_true(string_map_get(&lb->frontend.config, "healthcheck"))) {
+    if (!has_checks(&l.checks)) {
         json_write_null(w);
     } else {
         json_write_object_begin(w);
-        for (size_t i = 0; i < lb->n_backends; i++) {
+        for (size_t i = 0; fits && i < lb->n_backends; i++) {
             json_write_key(w, lb->backends[i].name);
-            if (!write_backend(w, lb, &lb->backends[i], health, &n_left)) {
-                return error_set(error, ERROR_TOO_LARGE,
-                                 "The backends of load balancer %s have more than %d ports in all, "
-                                 "too many for a list of their states",
-                                 lb->frontend.listen_address, HEALTH_PORTS_MAX);
-            }
+            fits = write_backend(w, &l, &lb->backends[i]);
         }
         json_write_object_end(w);
     }
     json_write_object_end(w);
-    return ERROR_NONE;
+    free(l.own);
+    return fits ? ERROR_NONE
+                : error_set(error, ERROR_TOO_LARGE,
+                            "The backends of load balancer %s have more than %d ports in all, too "
+                            "many for a list of their states",
+                            lb->frontend.listen_address, HEALTH_PORTS_MAX);
 }
 
 /* -- Ports without a usable backend ---------------------------------------- */
@@ -181,23 +221,12 @@ struct port_cursor {
 static bool next_port(struct port_cursor *cursor)
 {
     struct port_range range;
-    struct error error;
-    char element[32];
-    size_t size;
 
     if (cursor->port < cursor->last) {
         cursor->port++;
         return true;
     }
-    cursor->rest += strspn(cursor->rest, ", ");
-    size = strcspn(cursor->rest, ", ");
-    if (size == 0 || size >= sizeof element) {
-        return false;
-    }
-    memcpy(element, cursor->rest, size);
-    element[size] = '\0';
-    cursor->rest += size;
-    if (port_range_parse(element, &range, &error) != ERROR_NONE) {
+    if (!port_list_next(&cursor->rest, &range)) {
         return false;
     }
     cursor->port = range.first;
@@ -209,7 +238,7 @@ static bool next_port(struct port_cursor *cursor)
  * that is all of them. */
 static bool add_open_ports(uint64_t open[PORT_WORDS], const struct network_load_balancer_port *port,
                            const struct network_load_balancer_backend *backend,
-                           const struct traffic_health *health)
+                           const struct traffic_health *health, const struct check_keys *own)
 {
     struct port_cursor listen = {.rest = port->listen_port};
     struct port_cursor target = {.rest = backend->target_port[0] == '\0' ? port->listen_port
@@ -217,7 +246,7 @@ static bool add_open_ports(uint64_t open[PORT_WORDS], const struct network_load_
     struct port_sets sets = {0};
     bool are_all = true;
 
-    add_health(&sets, health, backend->target_address, port->protocol);
+    add_health(&sets, health, backend->target_address, port->protocol, own);
     while (next_port(&listen)) {
         next_port(&target); /* A single target port stays for all listen ports. */
         if (!has_port(sets.offline, target.port)) {
@@ -230,7 +259,8 @@ static bool add_open_ports(uint64_t open[PORT_WORDS], const struct network_load_
 
 static bool is_closed(const struct network_load_balancer *lb,
                       const struct network_load_balancer_port *port,
-                      const struct traffic_health *health, struct closed_port *ret_port)
+                      const struct traffic_health *health, const struct check_keys *own,
+                      struct closed_port *ret_port)
 {
     struct closed_port closed = {.is_udp = strcmp(port->protocol, "udp") == 0};
     struct port_cursor listen = {.rest = port->listen_port};
@@ -244,7 +274,7 @@ static bool is_closed(const struct network_load_balancer *lb,
         }
         if (backend->state != BACKEND_ACTIVE) {
             closed.has_inactive = true;
-        } else if (add_open_ports(open, port, backend, health)) {
+        } else if (add_open_ports(open, port, backend, health, own)) {
             return false;
         } else {
             closed.has_offline = true;
@@ -265,12 +295,16 @@ bool load_balancer_find_closed_port(const struct network_load_balancer *lb,
                                     struct closed_port *ret_port)
 {
     static const struct traffic_health unchecked = {0};
+    struct check_config checks;
 
-    if (!config_is_true(string_map_get(&lb->frontend.config, "healthcheck"))) {
-        health = &unchecked;
-    }
+    check_config_of_map(&checks, &lb->frontend.config);
     for (size_t i = 0; i < lb->n_ports; i++) {
-        if (is_closed(lb, &lb->ports[i], health, ret_port)) {
+        const struct network_load_balancer_port *port = &lb->ports[i];
+        const struct check_keys *own =
+            check_config_find(&checks, port->protocol, port->listen_port, NULL);
+
+        if (is_closed(lb, port, check_config_is_on(&checks, own) ? health : &unchecked, own,
+                      ret_port)) {
             return true;
         }
     }

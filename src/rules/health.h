@@ -12,11 +12,11 @@
  * both protocols has as many. */
 #define HEALTH_PORTS_MAX 131072
 
-/* Writes {"backend_health": ...}, as in Incus' state of a load balancer. Without the config key
- * healthcheck the value is null. Otherwise it has the address of each backend, and once each target
- * port that has a listen port. A port that HEALTH doesn't list is "unknown". Incus'
- * format has no ranges of ports. ERROR_TOO_LARGE: more than HEALTH_PORTS_MAX ports; W then has a
- * part of the answer. */
+/* Writes {"backend_health": ...}, as in Incus' state of a load balancer. Without checks the value is
+ * null. Otherwise it has the address of each backend, and once each target port that a checked listen
+ * port leads to. A port entry with keys of its own has further items, with its "listen_port". A port
+ * that HEALTH doesn't list is "unknown". Incus' format has no ranges of ports. ERROR_TOO_LARGE: more
+ * than HEALTH_PORTS_MAX ports; W then has a part of the answer. ERROR_NO_MEMORY. */
 MUST_CHECK int load_balancer_health_to_json(struct json_writer *w,
                                             const struct network_load_balancer *lb,
                                             const struct traffic_health *health,

@@ -12,8 +12,7 @@
 #include "entity/network_frontend.h"
 #include "rules/ip.h"
 
-#define LB_BACKENDS_MAX  1024 /* FRONTEND_PORTS_MAX and others are in frontend.h. */
-#define LB_HTTP_PATH_MAX 1024 /* Bytes of healthcheck.http_path. */
+#define LB_BACKENDS_MAX 1024 /* FRONTEND_PORTS_MAX and others are in frontend.h and check.h. */
 
 /* Trims description, protocol and target_address, makes target addresses canonical, removes blanks,
  * signs and leading zeros from port lists, and replaces NULL strings by "". Removes config keys

@@ -3,6 +3,7 @@
 #include "entity/network_frontend.mapper.h"
 #include "rules/allow.h"
 #include "rules/cause.h"
+#include "rules/check.h"
 #include "rules/frontend.h"
 #include "rules/listen_ports.h"
 #include "rules/load_balancer_rules.h"
@@ -14,34 +15,8 @@
 
 #include <string.h>
 
-/* The path goes into a request line as it is, so it has only the characters of a URL's path and
- * query (RFC 3986). */
-static int check_http_path(const struct config_rule *rule, const char *value, struct error *error)
-{
-    static const char allowed[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
-                                  "-._~!$&'()*+,;=:@/?%";
-
-    (void)rule;
-    if (strlen(value) > LB_HTTP_PATH_MAX) {
-        return error_set(error, ERROR_INVALID, "The HTTP path is longer than %d bytes",
-                         LB_HTTP_PATH_MAX);
-    }
-    if (value[0] != '/' || value[strspn(value, allowed)] != '\0') {
-        return error_set(error, ERROR_INVALID,
-                         "Invalid HTTP path %s: it must begin with \"/\", and have other "
-                         "characters than those of a URL percent-encoded",
-                         TEXT_QUOTED(value));
-    }
-    return ERROR_NONE;
-}
-
 static const struct config_rule rules[] = {
-    {.key = "healthcheck", .check = config_check_bool},
-    {.key = "healthcheck.failure_count", .check = config_check_uint32, .required = true},
-    {.key = "healthcheck.http_path", .check = check_http_path},
-    {.key = "healthcheck.interval", .check = config_check_uint32, .required = true},
-    {.key = "healthcheck.success_count", .check = config_check_uint32, .required = true},
-    {.key = "healthcheck.timeout", .check = config_check_uint32, .required = true},
+    CHECK_RULES,
     {.key = "traffic.affinity", .check = config_check_bool},
     {.key = "traffic.close_offline", .check = config_check_bool},
     {.key = SOURCE_PRESERVE_KEY, .check = config_check_bool},
@@ -74,14 +49,14 @@ struct known_backends {
 
 const struct config_rule *load_balancer_rule(const char *key)
 {
-    return config_rule_find(rules, key);
+    return config_rule_find(rules, check_key_general(key));
 }
 
 bool load_balancer_may_unset(const char *key)
 {
     const struct config_rule *rule = load_balancer_rule(key);
 
-    return config_is_user_key(key) || (rule != NULL && !rule->required);
+    return config_is_user_key(key) || (rule != NULL && (!rule->required || check_key_is_new(key)));
 }
 
 /* Returns the index of NAME, or the index to insert it at. */
@@ -268,12 +243,52 @@ static int check_ports(const struct network_load_balancer *lb, const struct know
     return rv;
 }
 
+/* Each port form must belong to a port entry, and those of one entry must name the same port. */
+static int check_port_keys(const struct network_load_balancer *lb,
+                           const struct check_config *checks, struct error *error)
+{
+    bool has_entry[CHECK_PORTS_MAX] = {false};
+
+    for (size_t i = 0; i < lb->n_ports && checks->n_ports > 0; i++) {
+        const struct network_load_balancer_port *port = &lb->ports[i];
+        const struct check_keys *own =
+            check_config_find(checks, port->protocol, port->listen_port, NULL);
+        const struct check_keys *other =
+            own == NULL ? NULL : check_config_find(checks, port->protocol, port->listen_port, own);
+
+        if (other != NULL) {
+            error_set(error, ERROR_INVALID,
+                      "The listen ports %u and %u are in one port specification, which has one "
+                      "check. Name only one of them, or give each its own specification",
+                      own->listen_port, other->listen_port);
+            return check_key_blame(other->first_key, error);
+        }
+        if (own != NULL) {
+            has_entry[own - checks->ports] = true;
+        }
+    }
+    for (size_t i = 0; i < checks->n_ports; i++) {
+        const struct check_keys *keys = &checks->ports[i];
+
+        if (!has_entry[i]) {
+            error_set(
+                error, ERROR_INVALID,
+                "The load balancer has no listen port %.3s/%u. Add a port before its keys, and "
+                "unset them before you remove it",
+                keys->first_key, keys->listen_port);
+            return check_key_blame(keys->first_key, error);
+        }
+    }
+    return ERROR_NONE;
+}
+
 int load_balancer_validate(const struct network_load_balancer *current,
                            const struct network_load_balancer *lb, const struct ip *listen,
                            const struct network *network, struct error *error)
 {
     struct target_rules targets = {.listen = listen, .current = current};
     struct known_backends known;
+    struct check_config checks;
     struct ip_subnet subnet;
     bool has_subnet;
     int rv;
@@ -284,6 +299,10 @@ int load_balancer_validate(const struct network_load_balancer *current,
         has_subnet = false;
         rv = ERROR_NONE;
     }
+    check_config_of_map(&checks, &lb->frontend.config);
+    if (rv == ERROR_NONE) {
+        rv = check_config_check_limits(&checks, error);
+    }
     if (rv == ERROR_NONE) {
         rv = frontend_check_config(&lb->frontend.config, rules, listen, error);
     }
@@ -293,6 +312,9 @@ int load_balancer_validate(const struct network_load_balancer *current,
     }
     if (rv == ERROR_NONE) {
         rv = check_ports(lb, &known, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = check_port_keys(lb, &checks, error);
     }
     return rv != ERROR_NONE ? rv
                             : record_check_size(&network_load_balancer_json, current, lb, error);

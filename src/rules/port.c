@@ -68,6 +68,22 @@ int port_range_parse(const char *text, struct port_range *ret_range, struct erro
     return ERROR_NONE;
 }
 
+bool port_list_next(const char **list, struct port_range *ret_range)
+{
+    const char *start = *list + strspn(*list, ", ");
+    size_t size = strcspn(start, ", ");
+    struct error error;
+    char element[32];
+
+    if (size == 0 || size >= sizeof element) {
+        return false;
+    }
+    memcpy(element, start, size);
+    element[size] = '\0';
+    *list = start + size;
+    return port_range_parse(element, ret_range, &error) == ERROR_NONE;
+}
+
 size_t port_range_size(const struct port_range *range)
 {
     return (size_t)(range->last - range->first) + 1;

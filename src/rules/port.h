@@ -21,6 +21,10 @@ MUST_CHECK int port_range_parse(const char *text, struct port_range *ret_range,
 
 size_t port_range_size(const struct port_range *range);
 
+/* Reads the next range of a stored list, and advances *LIST. False: the list has ended, or is
+ * invalid from here on. */
+bool port_list_next(const char **list, struct port_range *ret_range);
+
 /* Returns the number of ports in a list ("80,8000-8010": 12; "": 0). After ERROR_INVALID, which
  * comes from port_range_parse(), RET_ELEMENT is the index of the invalid element;
  * ERROR_NO_MEMORY. */

@@ -1,7 +1,5 @@
-/* Reads the input as what strangers send to lbtrafficd: an Ethernet frame, and an HTTP response.
- * The answer to a request must be a valid claim of its address, and a verdict must stay when more
- * bytes follow. */
-#include "traffic/checks/probe_rules.h"
+/* Reads the input as what strangers send to lbtrafficd: an Ethernet frame. The answer to a request
+ * must be a valid claim of its address. */
 #include "traffic/link/frame.h"
 
 #include <stdio.h>
@@ -64,10 +62,6 @@ static void read_with_right_checksum(const uint8_t *data, size_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct probe_result half = probe_result_of_response((const char *)data, size / 2);
-    struct probe_result whole = probe_result_of_response((const char *)data, size);
-
-    CHECK(half.verdict == PROBE_PENDING || half.verdict == whole.verdict);
     read_frame(data, size);
     if (size >= AT_CHECKSUM + 2) {
         read_with_right_checksum(data, size);

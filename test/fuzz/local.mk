@@ -1,6 +1,7 @@
 # Included by the Makefile.am at the top. Each runs the inputs of its folder in corpus/.
 fuzz_tests = \
 	test/fuzz/fuzz_body \
+	test/fuzz/fuzz_exchange \
 	test/fuzz/fuzz_filter \
 	test/fuzz/fuzz_generate \
 	test/fuzz/fuzz_http \
@@ -13,6 +14,9 @@ fuzz_tests = \
 check_PROGRAMS += $(fuzz_tests)
 CODE_TESTS += $(fuzz_tests)
 test_fuzz_fuzz_body_SOURCES = test/fuzz/fuzz_body.c test/fuzz/replay.c
+test_fuzz_fuzz_exchange_SOURCES = test/fuzz/fuzz_exchange.c test/fuzz/replay.c
+test_fuzz_fuzz_exchange_LDADD = $(traffic_libraries)
+$(test_fuzz_fuzz_exchange_OBJECTS): $(client_header)
 test_fuzz_fuzz_filter_SOURCES = test/fuzz/fuzz_filter.c test/fuzz/replay.c
 test_fuzz_fuzz_generate_SOURCES = test/fuzz/fuzz_generate.c test/fuzz/replay.c
 test_fuzz_fuzz_generate_LDADD = $(generate_libraries)

@@ -4,6 +4,8 @@ traffic_code_tests = test/traffic/restarts.py test/traffic/status.py test/traffi
 traffic_code_tests += test/traffic/links.py test/traffic/isolation.py
 traffic_code_tests += test/traffic/sources.py
 traffic_code_tests += test/traffic/allow.py test/traffic/backups.py test/traffic/ties.py
+traffic_code_tests += test/traffic/checks.py
+traffic_source_tests += test/traffic/services.py
 traffic_code_tests += test/traffic/near_targets.py
 traffic_code_tests += test/traffic/inquiries.py
 traffic_code_tests += test/traffic/reach.py
@@ -14,7 +16,7 @@ CODE_TESTS += $(traffic_code_tests)
 dist_check_SCRIPTS += $(traffic_source_tests) $(traffic_code_tests)
 EXTRA_DIST += test/traffic/docker.rules
 EXTRA_DIST += test/traffic/README.md test/traffic/fixture.py test/traffic/peers.py
-EXTRA_DIST += test/traffic/conntrackd.py
+EXTRA_DIST += test/traffic/conntrackd.py test/traffic/servers.py
 EXTRA_DIST += \
 	test/traffic/torture/README.md \
 	test/traffic/torture/clients.py \

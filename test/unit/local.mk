@@ -199,9 +199,12 @@ $(test_unit_test_mapper_memory_OBJECTS) $(test_unit_test_store_faults_OBJECTS): 
 traffic_test_libraries = $(traffic_libraries) $(CMOCKA_LIBS)
 wire_fixture_sources = test/unit/wire_fixture.c test/unit/wire_fixture.h
 test_unit_test_traffic_decisions_LDADD = $(traffic_test_libraries)
+test_unit_test_traffic_exchange_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_exchange_OBJECTS): $(client_header)
 test_unit_test_traffic_link_SOURCES = test/unit/test_traffic_link.c $(wire_fixture_sources)
 test_unit_test_traffic_link_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_prober_SOURCES = test/unit/test_traffic_prober.c $(wire_fixture_sources)
+test_unit_test_traffic_prober_LINK = $(LINK) -Wl,--wrap=SSL_do_handshake
 test_unit_test_traffic_prober_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_service_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_forwarding_SOURCES = test/unit/test_traffic_forwarding.c \

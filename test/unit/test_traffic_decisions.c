@@ -2,7 +2,7 @@
 #include "base/clock.h"
 #include "base/hash_table.h"
 #include "test/lib/cmocka_all.h"
-#include "traffic/checks/probe_rules.h"
+#include "traffic/checks/exchange.h"
 #include "traffic/link/claims.h"
 #include "traffic/link/segments.h"
 
@@ -397,7 +397,10 @@ static void the_final_http_status_decides(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_int_equal(
-            probe_result_of_response(cases[i].response, strlen(cases[i].response)).verdict,
+            exchange_judge(
+                &(struct exchange){.settings = &(struct check_settings){.type = CHECK_HTTP}},
+                cases[i].response, strlen(cases[i].response), NULL)
+                .verdict,
             cases[i].verdict);
     }
 }

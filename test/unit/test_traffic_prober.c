@@ -6,6 +6,8 @@
 #include "traffic/checks/prober.h"
 
 #include <fcntl.h>
+#include <openssl/ssl.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -19,6 +21,18 @@
 #define CHECKS_MAX  31000
 #define NEVER_MS    (10 * WIRE_PATIENCE_MS)
 
+#define SETTINGS(INTERVAL_MS, TIMEOUT_MS, N_SUCCESSES, ...)                                        \
+    {                                                                                              \
+        .interval_ms = (INTERVAL_MS), .timeout_ms = (TIMEOUT_MS), .n_successes = (N_SUCCESSES),    \
+        .n_failures = __VA_ARGS__                                                                  \
+    }
+#define PATH(TEXT) .texts[CHECK_HTTP_PATH] = (TEXT)
+#define TARGET(ADDRESS, PROTOCOL, PORT, STATUS)                                                    \
+    {                                                                                              \
+        .address = (ADDRESS), .protocol = (PROTOCOL), .first = (PORT), .last = (PORT),             \
+        .status = (STATUS)                                                                         \
+    }
+
 struct check {
     struct probe_subscriber subscriber;
     enum check_status status;
@@ -26,8 +40,8 @@ struct check {
     unsigned n_changes;
 };
 
-static const struct check_settings fast = {20, NEVER_MS, 2, 2, NULL, 0};
-static const struct check_settings once = {NEVER_MS, NEVER_MS, 1, 1, NULL, 0};
+static const struct check_settings fast = SETTINGS(20, NEVER_MS, 2, 2);
+static const struct check_settings once = SETTINGS(NEVER_MS, NEVER_MS, 1, 1);
 static const char *const peers[] = {"198.18.0.2", "2001:db8::2"};
 
 static struct machine node;
@@ -40,9 +54,22 @@ static size_t n_by_status[CHECK_OFFLINE + 1]; /* Changes to each. */
 static const char *response; /* NULL: the server only closes. */
 /* If not NULL, it replaces RESPONSE after the next request from a listen address. */
 static const char *response_after_source;
-static char request[512];
+static char request[4096];
 static unsigned n_requests;
 static int mute_fds[2];
+
+static atomic_bool is_tls_stuck;
+
+int __real_SSL_do_handshake(SSL *ssl);
+int __wrap_SSL_do_handshake(SSL *ssl);
+
+int __wrap_SSL_do_handshake(SSL *ssl)
+{
+    while (is_tls_stuck) {
+        uv_sleep(1);
+    }
+    return __real_SSL_do_handshake(ssl);
+}
 
 static void on_status(struct probe_subscriber *subscriber, enum check_status status,
                       const char *reason)
@@ -60,7 +87,7 @@ static void on_status(struct probe_subscriber *subscriber, enum check_status sta
 static struct check *add_known(struct ip address, uint8_t protocol, unsigned port,
                                const struct check_settings *settings, enum check_status status)
 {
-    const struct service_check target = {address, protocol, (uint16_t)port, (uint16_t)port, status};
+    const struct service_check target = TARGET(address, protocol, (uint16_t)port, status);
     struct check *check = &checks[n_checks++];
     struct error error;
 
@@ -179,7 +206,8 @@ static void on_datagram(uv_poll_t *poll, int status, int events)
 
     (void)status;
     (void)events;
-    if (recvfrom(fd_of(poll), request, sizeof request, 0, &sender.any, &size) >= 0) {
+    memset(request, 0, sizeof request);
+    if (recvfrom(fd_of(poll), request, sizeof request - 1, 0, &sender.any, &size) >= 0) {
         sendto(fd_of(poll), "here", 4, 0, &sender.any, size);
     }
 }
@@ -216,6 +244,7 @@ static int tear_down(void **state)
 {
     (void)state;
     remove_all();
+    is_tls_stuck = false;
     prober_close(prober, NULL, NULL);
     uv_walk(&peer.loop, stop_serving, NULL);
     close(mute_fds[0]);
@@ -226,7 +255,7 @@ static int tear_down(void **state)
 
 static void connects(void **state)
 {
-    const struct check_settings brief = {NEVER_MS, 600, 1, 1, NULL, 0};
+    const struct check_settings brief = SETTINGS(NEVER_MS, 600, 1, 1);
     struct check *check;
     int fd;
 
@@ -250,22 +279,23 @@ static void connects(void **state)
 
 static void requests_a_page(void **state)
 {
-    static char endless[8192];
+    static char endless[20000];
     const struct {
         const char *response;
         const char *reason;
     } cases[] = {
-        {"HTTP/1.1 503 \033[2Jevil\r\n\r\n", "HTTP status 503"},
-        {"SSH-2.0-evil\r\n", "Not HTTP"},
-        {NULL, "Closed without an HTTP status"},
-        {endless, "Interim HTTP responses are too long"},
+        {"HTTP/1.1 503 \033[2Jevil\r\n\r\n", "HTTP status 503 instead of 200-399"},
+        {"SSH-2.0-evil\r\n", "Not HTTP: \"SSH-2.0-evil\\r\\n\""},
+        {NULL, "Closed: expected an HTTP status, got nothing"},
+        {endless, "Gave up after 16 KiB: expected a final HTTP status, got "
+                  "\"HTTP/1.1 103 00000000000000000000000000000000000000000\"..."},
         {"HTTP/1.0 302 Found\r\n\r\n", ""},
     };
     struct check_settings settings = once;
 
     (void)state;
-    snprintf(endless, sizeof endless, "HTTP/1.1 103 %08000d", 0);
-    settings.http_path = "/health?deep=1";
+    snprintf(endless, sizeof endless, "HTTP/1.1 103 %018000d", 0);
+    settings.texts[CHECK_HTTP_PATH] = "/health?deep=1";
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         remove_all();
         response = cases[i].response;
@@ -274,7 +304,68 @@ static void requests_a_page(void **state)
     assert_string_equal(request, "GET /health?deep=1 HTTP/1.1\r\nHost: [2001:db8::2]:80\r\n"
                                  "User-Agent: lbtrafficd\r\nConnection: close\r\n\r\n");
     settings.timeout_ms = 100;
-    expect(add(peers[0], IPPROTO_TCP, PORT_MUTE, &settings), "Timed out");
+    expect(add(peers[0], IPPROTO_TCP, PORT_MUTE, &settings),
+           "Timed out: expected an HTTP status, got nothing");
+}
+
+static void sends_and_expects(void **state)
+{
+    struct check_settings settings = once;
+
+    (void)state;
+    response = "+PONG\r\n";
+    settings.texts[CHECK_SEND] = "PING\\r\\n";
+    expect(add(peers[0], IPPROTO_TCP, PORT_MUTE, &settings), "");
+    expect(add(peers[0], IPPROTO_UDP, PORT_ECHO, &settings), "");
+    assert_string_equal(request, "PING\r\n");
+
+    settings.texts[CHECK_SEND] = "\\x41";
+    settings.texts[CHECK_EXPECT] = "PONG";
+    expect(add(peers[1], IPPROTO_TCP, PORT_HTTP, &settings), "");
+    assert_string_equal(request, "A");
+    expect(add(peers[1], IPPROTO_UDP, PORT_ECHO, &settings),
+           "Wrong response: expected \"PONG\", got \"here\"");
+    expect(add(peers[1], IPPROTO_UDP, PORT_CLOSED, &settings), "Connection refused");
+
+    settings.texts[CHECK_SEND] = NULL;
+    settings.texts[CHECK_EXPECT] = "her";
+    expect(add(peers[0], IPPROTO_UDP, PORT_ECHO, &settings), "");
+    settings.connect_ms = 50; /* A datagram's answer is its connection. */
+    expect(add(peers[0], IPPROTO_UDP, PORT_MUTE, &settings),
+           "Timed out: expected \"her\", got nothing");
+}
+
+static void probes_another_port_and_protocol(void **state)
+{
+    struct check_settings settings = once;
+
+    (void)state;
+    response = "HTTP/1.0 200 \r\n";
+    settings.type = CHECK_HTTP;
+    settings.port = PORT_HTTP;
+    expect(add(peers[0], IPPROTO_UDP, PORT_CLOSED, &settings), "");
+    expect(add(peers[0], IPPROTO_TCP, 1000, &settings), "");
+    assert_int_equal(n_requests, 1);
+    settings.port = PORT_CLOSED;
+    expect(add(peers[0], IPPROTO_TCP, PORT_HTTP, &settings), "Port 82: Connection refused");
+}
+
+static void tls_meets_other_servers(void **state)
+{
+    static const char *const cases[][2] = {
+        {"SSH-2.0\r\n", "Not TLS: \"SSH-2.0\\r\\n\""},
+        {"\26\3\3\1\1", "Closed during the TLS handshake"},
+        {"\26\1\1\1\1", "TLS has failed: wrong version number"},
+    };
+    struct check_settings settings = once;
+
+    (void)state;
+    settings.type = CHECK_HTTPS;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        remove_all();
+        response = cases[i][0];
+        expect(add(peers[0], IPPROTO_TCP, PORT_HTTP, &settings), cases[i][1]);
+    }
 }
 
 static void shares_probes_and_their_status(void **state)
@@ -285,17 +376,17 @@ static void shares_probes_and_their_status(void **state)
 
     (void)state;
     response = "HTTP/1.1 500 \r\n\r\n";
-    settings.http_path = "/";
-    expect(add(peers[0], IPPROTO_TCP, PORT_HTTP, &settings), "HTTP status 500");
-    settings.http_path = path;
+    settings.texts[CHECK_HTTP_PATH] = "/";
+    expect(add(peers[0], IPPROTO_TCP, PORT_HTTP, &settings), "HTTP status 500 instead of 200-399");
+    settings.texts[CHECK_HTTP_PATH] = path;
     late = add_known(wire_ip(peers[0]), IPPROTO_TCP, PORT_HTTP, &settings, CHECK_ONLINE);
     WIRE_WAIT(late->status == CHECK_OFFLINE);
-    assert_string_equal(late->reason, "HTTP status 500");
+    assert_string_equal(late->reason, "HTTP status 500 instead of 200-399");
     assert_int_equal(n_requests, 1);
     assert_int_equal(checks[0].n_changes, 1);
 
     /* A known status changes only by the count. */
-    settings = (struct check_settings){10, NEVER_MS, 1, 5, "/", 0};
+    settings = (struct check_settings)SETTINGS(10, NEVER_MS, 1, 5, PATH("/"));
     late = add_known(wire_ip(peers[0]), IPPROTO_TCP, PORT_HTTP, &settings, CHECK_ONLINE);
     WIRE_WAIT(late->status == CHECK_OFFLINE);
     assert_true(n_requests >= 1 + 5);
@@ -303,7 +394,7 @@ static void shares_probes_and_their_status(void **state)
 
 static void blames_no_target_for_its_own_faults(void **state)
 {
-    const struct check_settings brief = {NEVER_MS, 200, 1, 1, NULL, 0};
+    const struct check_settings brief = SETTINGS(NEVER_MS, 200, 1, 1);
     struct check *check = add(peers[0], IPPROTO_TCP, PORT_MUTE, &once);
     int fds[FILES_MAX];
     size_t n_fds = 0;
@@ -331,7 +422,7 @@ static void blames_no_target_for_its_own_faults(void **state)
 
 static void sends_datagrams(void **state)
 {
-    const struct check_settings brief = {NEVER_MS, 100, 1, 1, NULL, 0};
+    const struct check_settings brief = SETTINGS(NEVER_MS, 100, 1, 1);
 
     (void)state;
     for (size_t i = 0; i < 2; i++) {
@@ -349,7 +440,7 @@ static void sends_datagrams(void **state)
 /* The kernel sends six errors at once, and then one a second. */
 static void waits_for_the_limit_on_errors(void **state)
 {
-    const struct check_settings settings = {NEVER_MS, 2000, 1, 1, NULL, 0};
+    const struct check_settings settings = SETTINGS(NEVER_MS, 2000, 1, 1);
 
     (void)state;
     for (unsigned i = 0; i < 9; i++) {
@@ -363,7 +454,7 @@ static void waits_for_the_limit_on_errors(void **state)
 
 static void counts_errors_that_come_after_the_timeout(void **state)
 {
-    const struct check_settings settings = {500, 20, 3, 3, NULL, 0};
+    const struct check_settings settings = SETTINGS(500, 20, 3, 3);
     struct check *check;
 
     (void)state;
@@ -375,7 +466,8 @@ static void counts_errors_that_come_after_the_timeout(void **state)
 
 static void limits_connecting_but_not_the_response(void **state)
 {
-    const struct check_settings settings = {NEVER_MS, NEVER_MS, 1, 1, "/", 50};
+    const struct check_settings settings =
+        SETTINGS(NEVER_MS, NEVER_MS, 1, 1, PATH("/"), .connect_ms = 50);
     struct check *waiting = add(peers[0], IPPROTO_TCP, PORT_MUTE, &settings);
 
     (void)state;
@@ -386,7 +478,7 @@ static void limits_connecting_but_not_the_response(void **state)
 
 static void a_dead_host_fails_for_udp_with_its_tcp_port(void **state)
 {
-    const struct check_settings settings = {20, 100, 1, 1, NULL, 0};
+    const struct check_settings settings = SETTINGS(20, 100, 1, 1);
     struct check *check = add("198.20.0.1", IPPROTO_UDP, PORT_MUTE, &settings);
 
     (void)state;
@@ -398,8 +490,8 @@ static void a_dead_host_fails_for_udp_with_its_tcp_port(void **state)
 
 static void a_silent_tcp_port_beside_an_open_one_shows_no_dead_host(void **state)
 {
-    const struct check_settings brief = {NEVER_MS, 100, 1, 1, NULL, 0};
-    const struct check_settings other = {NEVER_MS, 101, 1, 1, NULL, 0};
+    const struct check_settings brief = SETTINGS(NEVER_MS, 100, 1, 1);
+    const struct check_settings other = SETTINGS(NEVER_MS, 101, 1, 1);
 
     (void)state;
     wire_do(&peer,
@@ -474,7 +566,7 @@ static void tells_a_missing_way_back_from_a_dead_target(void **state)
 static struct check *add_from(const struct ip *source, uint16_t port,
                               const struct check_settings *settings)
 {
-    const struct service_check target = {wire_ip(peers[0]), IPPROTO_TCP, port, port, CHECK_UNKNOWN};
+    const struct service_check target = TARGET(wire_ip(peers[0]), IPPROTO_TCP, port, CHECK_UNKNOWN);
     struct check *check = &checks[n_checks++];
     struct error error;
 
@@ -486,9 +578,9 @@ static struct check *add_from(const struct ip *source, uint16_t port,
 
 static void counts_late_errors_of_the_control(void **state)
 {
-    const struct check_settings settings = {500, 20, 3, 3, NULL, 0};
-    const struct service_check target = {wire_ip("198.18.0.3"), IPPROTO_UDP, PORT_ECHO, PORT_ECHO,
-                                         CHECK_ONLINE};
+    const struct check_settings settings = SETTINGS(500, 20, 3, 3);
+    const struct service_check target =
+        TARGET(wire_ip("198.18.0.3"), IPPROTO_UDP, PORT_ECHO, CHECK_ONLINE);
     const struct ip source = wire_ip("192.0.2.200");
     struct check *check = &checks[n_checks++];
     struct error error;
@@ -505,7 +597,7 @@ static void counts_late_errors_of_the_control(void **state)
 
 static void gives_neighbours_time_to_learn_a_source(void **state)
 {
-    const struct check_settings brief = {20, 50, 1, 1, NULL, 0};
+    const struct check_settings brief = SETTINGS(20, 50, 1, 1);
     const struct ip source = wire_ip("192.0.2.200");
     uint64_t start_ms;
     struct check *check;
@@ -526,7 +618,7 @@ static void refuse_blame_of_source(struct probe_subscriber *subscriber, const ch
 
 static void recovery_before_the_control_is_no_missing_way_back(void **state)
 {
-    const struct check_settings page = {200, NEVER_MS, 1, 1, "/", 0};
+    const struct check_settings page = SETTINGS(200, NEVER_MS, 1, 1, PATH("/"));
     const struct ip source = wire_ip("192.0.2.80");
     struct check *check;
     uint64_t start_ms;
@@ -536,7 +628,7 @@ static void recovery_before_the_control_is_no_missing_way_back(void **state)
     response = "HTTP/1.1 503 \r\n";
     check = add_from(&source, PORT_HTTP, &page);
     check->subscriber.on_outcome = refuse_blame_of_source;
-    expect(check, "HTTP status 503");
+    expect(check, "HTTP status 503 instead of 200-399");
     start_ms = uv_now(&node.loop);
     WIRE_WAIT(uv_now(&node.loop) - start_ms > 3500); /* The time to learn a source. */
     response_after_source = "HTTP/1.1 200 \r\n";
@@ -572,7 +664,7 @@ static void add_many(const char *first, size_t n, uint8_t protocol,
 /* There are more black holes, and more silent UDP ports, than descriptors. */
 static void black_holes_hold_up_no_other_target(void **state)
 {
-    const struct check_settings brief = {NEVER_MS, 1000, 1, 1, NULL, 0};
+    const struct check_settings brief = SETTINGS(NEVER_MS, 1000, 1, 1);
 
     (void)state;
     add_many("198.20.0.1", FILES_MAX + 1, IPPROTO_TCP, &once);
@@ -582,6 +674,30 @@ static void black_holes_hold_up_no_other_target(void **state)
     assert_int_equal(n_by_status[CHECK_OFFLINE], 0);
 }
 
+/* A thread that is stuck stands for one that can't keep up. */
+static void tls_holds_up_nothing_and_blames_no_target(void **state)
+{
+    const struct check_settings brief = SETTINGS(NEVER_MS, 100, 1, 1, .type = CHECK_HTTPS);
+    const size_t lane_size = FILES_MAX / 8;
+
+    (void)state;
+    is_tls_stuck = true;
+    add_many("198.19.0.1", lane_size + 10, IPPROTO_TCP, &brief);
+    wire_run_for(700);
+    expect(add(peers[0], IPPROTO_TCP, PORT_MUTE, &once), "");
+    assert_int_equal(n_by_status[CHECK_OFFLINE], 0);
+
+    is_tls_stuck = false;
+    WIRE_WAIT(n_by_status[CHECK_OFFLINE] == lane_size + 10);
+    assert_string_equal(checks[0].reason, "Timed out during the TLS handshake");
+
+    /* They are removed while the thread has one, and others wait for it. */
+    remove_all();
+    is_tls_stuck = true;
+    add_many("198.19.1.1", lane_size + 10, IPPROTO_TCP, &brief);
+    WIRE_WAIT(wire_holds(&node, "[ $(ss -Htn state established | wc -l) -ge %zu ]", lane_size));
+}
+
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
 
 int main(void)
@@ -589,6 +705,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(connects),
         TEST(requests_a_page),
+        TEST(sends_and_expects),
+        TEST(probes_another_port_and_protocol),
+        TEST(tls_meets_other_servers),
         TEST(shares_probes_and_their_status),
         TEST(blames_no_target_for_its_own_faults),
         TEST(sends_datagrams),
@@ -603,6 +722,7 @@ int main(void)
         TEST(recovery_before_the_control_is_no_missing_way_back),
         TEST(sources_have_a_limit),
         TEST(black_holes_hold_up_no_other_target),
+        TEST(tls_holds_up_nothing_and_blames_no_target),
     };
 
     wire_isolate();

@@ -16,6 +16,8 @@
 static struct target targets[2];
 static struct service_port ports[2];
 static struct service_check checks[2];
+static struct check_settings settings = {
+    .interval_ms = 1000, .timeout_ms = 1000, .n_successes = 3, .n_failures = 3};
 static struct service service;
 static struct stored_target stored_targets[2];
 static struct stored_health stored;
@@ -98,14 +100,16 @@ static int set_up(void **state)
 
         targets[i] = (struct target){.address = address, .port = 8080, .weight = 1, .check = i};
         ports[i] = (struct service_port){IPPROTO_TCP, port, port, &targets[i], 1};
-        checks[i] = (struct service_check){address, IPPROTO_TCP, 8080, 8080, CHECK_UNKNOWN};
+        checks[i] = (struct service_check){
+            .address = address, .protocol = IPPROTO_TCP, .first = 8080, .last = 8080};
     }
     service = (struct service){.address = world_ip("192.0.2.80"),
                                .ports = ports,
                                .n_ports = 2,
                                .checks = checks,
                                .n_checks = 2,
-                               .settings = {1000, 1000, 3, 3, NULL, 0}};
+                               .settings = &settings,
+                               .n_settings = 1};
     record = (struct catalog_record){.service = &service};
     facts = (struct reach_facts){.record = &record, .parent = "", .now_us = 1};
     reach = (struct reach){.surveyed.on_changed = ignore};

@@ -41,12 +41,15 @@ static void assert_ports(const struct service *service, const char *expected)
             ip_format(&target->address, address);
             buffer_printf(&text, " %s:%u*%u%c%u", address, target->port, target->weight,
                           "ado"[target->state], target -> backend);
-            if (service->n_checks > 0) {
-                const struct service_check *check = &service->checks[target->check];
+            if (service_check_of(service, target) != NULL) {
+                const struct service_check *check = service_check_of(service, target);
 
                 assert_int_equal(ip_compare(&check->address, &target->address), 0);
                 assert_int_equal(check->protocol, port->protocol);
                 buffer_printf(&text, "?%u-%u", check->first, check->last);
+                if (check->listen_port != 0) {
+                    buffer_printf(&text, "@%u", check->listen_port);
+                }
             }
         }
         buffer_append_char(&text, '\n');
@@ -143,30 +146,70 @@ static void test_targets_share_checks(void **state)
 
 static void test_settings(void **state)
 {
-    struct service *service =
-        make(LB(CONFIG({"healthcheck.interval", "0"}, {"healthcheck.failure_count", "0"})));
+    struct service *service = make(LB(CONFIG({"healthcheck", "true"}, {"healthcheck.interval", "0"},
+                                             {"healthcheck.failure_count", "0"}),
+                                      PORTS({.protocol = "tcp", .listen_port = "80"})));
 
     (void)state;
-    assert_int_equal(service->settings.interval_ms, 10000);
-    assert_int_equal(service->settings.timeout_ms, 30000);
-    assert_int_equal(service->settings.connect_ms, 9000);
-    assert_int_equal(service->settings.n_successes, 3);
-    assert_int_equal(service->settings.n_failures, 3);
-    assert_null(service->settings.http_path);
+    assert_int_equal(service->settings->interval_ms, 10000);
+    assert_int_equal(service->settings->timeout_ms, 30000);
+    assert_int_equal(service->settings->connect_ms, 9000);
+    assert_int_equal(service->settings->n_successes, 3);
+    assert_int_equal(service->settings->n_failures, 3);
+    assert_null(service->settings->texts[CHECK_HTTP_PATH]);
     assert_false(service->has_affinity || service->source != SOURCE_LISTEN || service->has_default);
     free(service);
 
     service = make(LB(CONFIG({"healthcheck.interval", "2"}, {"healthcheck.timeout", "4294967295"},
                              {"healthcheck.success_count", "5"}, {"healthcheck.failure_count", "1"},
                              {"healthcheck.http_path", "/up"}, {"traffic.affinity", "yes"},
-                             {"traffic.preserve_source", "1"})));
-    assert_int_equal(service->settings.interval_ms, 2000);
-    assert_int_equal(service->settings.timeout_ms, UINT32_MAX);
-    assert_int_equal(service->settings.connect_ms, 0);
-    assert_int_equal(service->settings.n_successes, 5);
-    assert_int_equal(service->settings.n_failures, 1);
-    assert_string_equal(service->settings.http_path, "/up");
+                             {"traffic.preserve_source", "1"}, {"healthcheck", "true"}),
+                      PORTS({.protocol = "tcp", .listen_port = "80"})));
+    assert_int_equal(service->settings->interval_ms, 2000);
+    assert_int_equal(service->settings->timeout_ms, UINT32_MAX);
+    assert_int_equal(service->settings->connect_ms, 0);
+    assert_int_equal(service->settings->n_successes, 5);
+    assert_int_equal(service->settings->n_failures, 1);
+    assert_string_equal(service->settings->texts[CHECK_HTTP_PATH], "/up");
     assert_true(service->has_affinity && service->source == SOURCE_CLIENT);
+    free(service);
+}
+
+static void test_ports_have_their_own_checks(void **state)
+{
+    struct service *service =
+        make(LB(CONFIG({"healthcheck", "true"}, {"healthcheck.http_path", "/primary"},
+                       {"healthcheck.tls_ca", "PEM"}, {"tcp.3.healthcheck.http_path", "/replica"},
+                       {"tcp.3.healthcheck.initial", "offline"}, {"tcp.3.healthcheck.port", "8008"},
+                       {"tcp.5.healthcheck", "false"}),
+                BACKENDS(BACKEND("a", "10.0.0.1", "80")),
+                PORTS(PORT("tcp", "1", "a"), PORT("tcp", "2-4", "a"), PORT("tcp", "5", "a"),
+                      PORT("udp", "3", "a"))));
+    const struct target *general = service->ports[0].targets;
+    const struct target *own = service->ports[1].targets;
+    const struct check_settings *of_general =
+        &service->settings[service_check_of(service, general)->settings];
+    const struct check_settings *of_own =
+        &service->settings[service_check_of(service, own)->settings];
+
+    (void)state;
+    assert_ports(service, "tcp 1-1 10.0.0.1:80*1a0?80-80\n"
+                          "tcp 2-4 10.0.0.1:80*1a0?80-80@3\n"
+                          "tcp 5-5 10.0.0.1:80*1a0\n"
+                          "udp 3-3 10.0.0.1:80*1a0?80-80\n");
+    assert_int_equal(service->n_checks, 3);
+    assert_true(service->has_blind_port);
+    assert_string_equal(of_general->texts[CHECK_HTTP_PATH], "/primary");
+    assert_string_equal(of_own->texts[CHECK_HTTP_PATH], "/replica");
+    assert_string_equal(of_own->texts[CHECK_TLS_CA], "PEM");
+    assert_ptr_equal(of_own->texts[CHECK_TLS_CA], of_general->texts[CHECK_TLS_CA]);
+    assert_false(service_check_of(service, general)->is_elsewhere);
+    assert_true(service_check_of(service, own)->is_elsewhere);
+
+    assert_false(service_target_has_failed(service, general));
+    assert_true(service_target_has_failed(service, own));
+    service->checks[own->check].status = CHECK_ONLINE;
+    assert_false(service_target_has_failed(service, own));
     free(service);
 }
 
@@ -269,6 +312,7 @@ int main(void)
         cmocka_unit_test(test_the_same_backend_twice),
         cmocka_unit_test(test_targets_share_checks),
         cmocka_unit_test(test_settings),
+        cmocka_unit_test(test_ports_have_their_own_checks),
         cmocka_unit_test(test_size_limit),
         cmocka_unit_test(test_damaged_records_are_refused),
         cmocka_unit_test(test_forward),

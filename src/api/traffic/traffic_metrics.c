@@ -33,11 +33,16 @@ static void write_target(struct buffer *out, const char *family,
                          const struct traffic_listed_target *listed)
 {
     char port[24];
+    char listen_port[24];
     const struct prometheus_label labels[] = {
-        {"project", listed->place.project},        {"network", listed->place.network},
-        {"listen_address", listed->place.address}, {"target_address", listed->target.address},
-        {"protocol", listed->target.protocol},     {"port", port},
+        {"project", listed->place.project},
+        {"network", listed->place.network},
+        {"listen_address", listed->place.address},
+        {"target_address", listed->target.address},
+        {"protocol", listed->target.protocol},
+        {"port", port},
         {"reason", listed->target.reason},
+        {"listen_port", listen_port}, /* Last, because most targets have none. */
     };
 
     snprintf(port, sizeof port, "%" PRId64, listed->target.port);
@@ -45,7 +50,9 @@ static void write_target(struct buffer *out, const char *family,
         snprintf(port, sizeof port, "%u-%u", (uint16_t)listed->target.port,
                  (uint16_t)listed->target.last_port);
     }
-    prometheus_sample(out, family, labels, sizeof labels / sizeof labels[0],
+    snprintf(listen_port, sizeof listen_port, "%" PRId64, listed->target.listen_port);
+    prometheus_sample(out, family, labels,
+                      sizeof labels / sizeof labels[0] - (listed->target.listen_port == 0),
                       (uint64_t)listed->target.since);
 }
 

@@ -30,6 +30,7 @@ static const json_t *find_target(const json_t *targets, const json_t *backend, c
 
         if (member_integer(target, "port") <= number &&
             number <= member_integer(target, "last_port") &&
+            member_integer(target, "listen_port") == member_integer(port, "listen_port") &&
             member_is(target, "protocol", member_text(port, "protocol")) &&
             member_is(target, "status", member_text(port, "status")) &&
             is_same_address(member_text(target, "address"), member_text(backend, "address"))) {
@@ -69,7 +70,9 @@ static void append_backend(struct buffer *out, const char *name, const json_t *b
 
         buffer_append_string(out, "    - ");
         traffic_text_member(out, port, "protocol");
-        buffer_printf(out, "/%" JSON_INTEGER_FORMAT ": ", member_integer(port, "port"));
+        buffer_printf(out, "/%" JSON_INTEGER_FORMAT, member_integer(port, "port"));
+        traffic_text_check(out, port);
+        buffer_append_string(out, ": ");
         traffic_text_member(out, port, "status");
         if (target != NULL) {
             traffic_text_transition(out, target);

@@ -89,6 +89,7 @@ static void append_offline(struct buffer *out, const json_t *item)
     if (member_integer(target, "last_port") != member_integer(target, "port")) {
         buffer_printf(out, "-%" JSON_INTEGER_FORMAT, member_integer(target, "last_port"));
     }
+    traffic_text_check(out, target);
     traffic_text_transition(out, target);
 }
 

@@ -36,6 +36,14 @@ static void traffic_text_since(struct buffer *out, const json_t *object)
     }
 }
 
+void traffic_text_check(struct buffer *out, const json_t *target)
+{
+    if (member_integer(target, "listen_port") != 0) {
+        buffer_printf(out, " for port %" JSON_INTEGER_FORMAT,
+                      member_integer(target, "listen_port"));
+    }
+}
+
 void traffic_text_transition(struct buffer *out, const json_t *target)
 {
     traffic_text_since(out, target);

@@ -13,6 +13,9 @@ void traffic_text_member(struct buffer *out, const json_t *object, const char *k
 /* Appends the network and listen address of OBJECT, after its project unless that is the default. */
 void traffic_text_place(struct buffer *out, const json_t *object);
 
+/* Appends " for port 443" if TARGET has the check of that listen port's own keys. */
+void traffic_text_check(struct buffer *out, const json_t *target);
+
 /* Appends the time of TARGET, and its reason if it has one. */
 void traffic_text_transition(struct buffer *out, const json_t *target);
 

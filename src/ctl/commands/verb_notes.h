@@ -31,20 +31,30 @@
 #define KEYS_OF_LOAD_BALANCER                                                                      \
     "\n"                                                                                           \
     "Keys:\n"                                                                                      \
-    "  healthcheck                   true or false; the next five need true\n"                     \
+    "  healthcheck                   true or false; healthcheck.* needs true\n"                    \
     "  healthcheck.interval          seconds\n"                                                    \
     "  healthcheck.timeout           seconds\n"                                                    \
     "  healthcheck.success_count     good probes until a backend is online\n"                      \
     "  healthcheck.failure_count     failed probes until it is offline\n"                          \
+    "  healthcheck.initial           offline: a new backend must pass a probe first\n"             \
+    "  healthcheck.type              tcp, http, https, udp or dns\n"                               \
+    "  healthcheck.port              instead of the target port\n"                                 \
+    "  healthcheck.send              such as PING\\r\\n\n"                                         \
+    "  healthcheck.expect            what the response must contain\n"                             \
+    "  healthcheck.dns_name          the name to ask for\n"                                        \
+    "  healthcheck.tls_ca            PEM text; without it https doesn't verify\n"                  \
+    "  healthcheck.http_host         the Host header and the name for TLS\n"                       \
+    "  healthcheck.http_status       such as 200,301-302\n"                                        \
     "  healthcheck.http_path         such as /health\n"                                            \
     "  traffic.affinity              true or false\n"                                              \
     "  traffic.allow                 subnets of the clients that are served\n"                     \
     "  traffic.close_offline         true: an offline backend loses its connections\n"             \
     "  traffic.source                what backends see: listen, node or client\n"                  \
     "  traffic.preserve_source       true is the same as traffic.source=client\n"                  \
-    "  traffic.with                  another address; both have one holder\n" \
-    "  traffic.prefer                members that should hold it, in order\n" \
-    "  user.*                        for your own use"
+    "  traffic.with                  another address; both have one holder\n"                      \
+    "  traffic.prefer                members that should hold it, in order\n"                      \
+    "  user.*                        for your own use\n"                                           \
+    "A key such as tcp.443.healthcheck.type concerns only that listen port."
 
 #define KEYS_OF_FORWARD                                                                            \
     "\n"                                                                                           \
@@ -53,8 +63,8 @@
     "  traffic.allow                 subnets of the clients that are served\n"                     \
     "  traffic.source                what backends see: listen, node or client\n"                  \
     "  traffic.preserve_source       true is the same as traffic.source=client\n"                  \
-    "  traffic.with                  another address; both have one holder\n" \
-    "  traffic.prefer                members that should hold it, in order\n" \
+    "  traffic.with                  another address; both have one holder\n"                      \
+    "  traffic.prefer                members that should hold it, in order\n"                      \
     "  user.*                        for your own use"
 
 #define KEYS_OF_NETWORK                                                                            \

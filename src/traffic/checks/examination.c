@@ -112,7 +112,7 @@ static int start_attempts(struct examination *e, struct trial *trial, const stru
         .protocol = trial->protocol,
         .port = trial->port,
         .source = is_check && service->source == SOURCE_LISTEN ? &service->address : NULL,
-        .http_path = is_check && service->n_checks > 0 ? service->settings.http_path : NULL,
+        .settings = trial->check == NULL ? NULL : &service->settings[trial->check->settings],
         .timeout_ms = PROBE_MS,
         .done = on_probed};
     int rv = ERROR_NONE;

@@ -1,7 +1,8 @@
 #include "traffic/checks/probe_attempt.h"
 
+#include "traffic/checks/exchange.h"
+#include "traffic/checks/probe_connection.h"
 #include "traffic/checks/probe_hosts.h"
-#include "traffic/checks/probe_tcp.h"
 #include "traffic/checks/probe_udp.h"
 
 #include <assert.h>
@@ -26,7 +27,7 @@ struct probe_sender {
     uint64_t since_ms;
 };
 
-/* What a subject has only for UDP. */
+/* What a subject has only for UDP that needs no answer. */
 struct probe_datagrams {
     struct udp_probe *probe;
     struct udp_probe *control; /* NULL: the source is the node's. */
@@ -45,7 +46,10 @@ struct probe_attempt {
     struct probe_result control;
     bool has_control; /* It was started. */
     bool has_pinged;
-    struct tcp_probe *tcp; /* The probe, and then the control. */
+
+    struct probe_connection *connection; /* The probe, and then the control. */
+    uint64_t connection_started_ms;
+    bool is_overdue; /* Only what the thread of TLS has already can still count. */
 };
 
 static void set_timer(struct probe_attempt *attempt, uv_timer_cb callback, uint64_t delay_ms)
@@ -66,8 +70,8 @@ void probe_attempt_stop(struct probe_subject *subject)
     if (attempt == NULL) {
         return;
     }
-    if (attempt->tcp != NULL) {
-        tcp_probe_close(attempt->tcp);
+    if (attempt->connection != NULL) {
+        probe_connection_close(attempt->connection);
     }
     if (subject->datagrams != NULL) {
         udp_probe_stop(subject->datagrams->probe);
@@ -97,6 +101,7 @@ static void on_end(uv_timer_t *timer)
     result.lacks_way_back =
         result.verdict == PROBE_FAILED && attempt->control.verdict == PROBE_PASSED;
     result.has_detour = result.verdict == PROBE_FAILED && attempt->explains && has_detour(subject);
+    result.port = subject->key.settings.port;
     probe_attempt_stop(subject);
     subject->done(subject, &result);
 }
@@ -114,27 +119,31 @@ static bool needs_control(const struct probe_attempt *attempt)
 }
 
 static void start_connection(struct probe_attempt *attempt, const struct probe_source *source,
-                             const char *http_path, uint32_t limit_ms);
+                             const struct check_settings *settings, uint32_t limit_ms);
 
 static void end_connection(struct probe_attempt *attempt, struct probe_result result)
 {
+    static const struct check_settings only_connects = {.type = CHECK_TCP};
     const struct probe_subject *subject = attempt->subject;
-    bool is_connected = attempt->tcp != NULL && tcp_probe_is_connected(attempt->tcp);
+    bool is_tcp = subject->key.protocol == IPPROTO_TCP;
+    bool is_established = false;
 
-    if (attempt->tcp != NULL) {
-        tcp_probe_close(attempt->tcp);
-        attempt->tcp = NULL;
+    if (attempt->connection != NULL) {
+        is_established = probe_connection_is_established(attempt->connection);
+        probe_connection_close(attempt->connection);
+        attempt->connection = NULL;
     }
-    if (result.verdict != PROBE_VOID) {
+    if (result.verdict != PROBE_VOID && is_tcp) {
         probe_hosts_note_tcp(subject->tools->hosts, &subject->key.target,
-                             is_connected || result.verdict == PROBE_PASSED ||
+                             is_established || result.verdict == PROBE_PASSED ||
                                  result.errno_value == ECONNREFUSED);
     }
     *(attempt->has_control ? &attempt->control : &attempt->result) = result;
     if (needs_control(attempt)) {
         /* It goes as far as the probe came, so a slow page doesn't hide a missing way back. */
         attempt->has_control = true;
-        start_connection(attempt, NULL, is_connected ? subject->key.settings.http_path : NULL,
+        start_connection(attempt, NULL,
+                         is_established || !is_tcp ? &subject->key.settings : &only_connects,
                          CONTROL_MS);
     } else {
         end_soon(attempt);
@@ -144,7 +153,7 @@ static void end_connection(struct probe_attempt *attempt, struct probe_result re
 /* True: the connection has ended. */
 static bool advance_connection(struct probe_attempt *attempt)
 {
-    struct probe_result result = tcp_probe_advance(attempt->tcp);
+    struct probe_result result = probe_connection_advance(attempt->connection);
 
     if (result.verdict != PROBE_PENDING) {
         end_connection(attempt, result);
@@ -154,47 +163,98 @@ static bool advance_connection(struct probe_attempt *attempt)
 
 static void on_connection_ready(void *data)
 {
-    advance_connection(data);
+    struct probe_attempt *attempt = data;
+
+    if (!advance_connection(attempt) && attempt->is_overdue) {
+        end_connection(attempt, probe_connection_time_out(attempt->connection));
+    }
 }
 
 bool probe_attempt_has_ended(struct probe_subject *subject)
 {
     struct probe_attempt *attempt = subject->attempt;
 
-    if (attempt->tcp != NULL) {
+    if (attempt->connection != NULL) {
         advance_connection(attempt);
     }
-    return attempt->tcp == NULL;
+    return attempt->connection == NULL;
+}
+
+uint64_t probe_attempt_own_ms(const struct probe_subject *subject)
+{
+    const struct probe_connection *connection = subject->attempt->connection;
+
+    return connection == NULL ? 0 : probe_connection_own_ms(connection);
+}
+
+/* The time that TLS takes on this node isn't the target's. */
+static uint64_t connection_end_ms(const struct probe_attempt *attempt)
+{
+    const struct check_settings *settings = &attempt->subject->key.settings;
+    uint32_t limit_ms = probe_connection_is_established(attempt->connection)
+                            ? settings->timeout_ms
+                            : probe_connect_ms(settings);
+
+    return attempt->connection_started_ms + (attempt->has_control ? CONTROL_MS : limit_ms) +
+           probe_connection_own_ms(attempt->connection);
 }
 
 static void on_connection_timeout(uv_timer_t *timer)
 {
     struct probe_attempt *attempt = timer->data;
-    uint64_t end_ms = attempt->started_ms + attempt->subject->key.settings.timeout_ms;
     uint64_t now_ms = uv_now(timer->loop);
+    uint64_t end_ms;
 
     if (advance_connection(attempt)) { /* The answer may be waiting. */
         return;
     }
-    if (!attempt->has_control && tcp_probe_is_connected(attempt->tcp) && now_ms < end_ms) {
+    end_ms = connection_end_ms(attempt);
+    if (now_ms < end_ms) {
         set_timer(attempt, on_connection_timeout, end_ms - now_ms);
     } else if (now_ms > attempt->due_ms + LATENESS_MAX_MS) {
         end_connection(attempt, (struct probe_result){.verdict = PROBE_VOID,
                                                       .text = "This process was too slow"});
+    } else if (probe_connection_is_busy(attempt->connection)) {
+        attempt->is_overdue = true;
     } else {
-        end_connection(attempt,
-                       (struct probe_result){.verdict = PROBE_FAILED, .text = "Timed out"});
+        end_connection(attempt, probe_connection_time_out(attempt->connection));
     }
+}
+
+/* False: the system lacks memory or threads. */
+static bool prepare_tls(struct probe_tools *tools, struct probe_connection_options *options)
+{
+    const char *ca = options->settings->texts[CHECK_TLS_CA];
+
+    if (tools->tls_thread == NULL) {
+        tools->tls_thread = tls_thread_start(tools->loop);
+    }
+    options->tls_thread = tools->tls_thread;
+    options->trust = ca == NULL ? NULL : probe_texts_trust(ca);
+    return options->tls_thread != NULL && (ca == NULL || options->trust != NULL);
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): no control follows a control. */
 static void start_connection(struct probe_attempt *attempt, const struct probe_source *source,
-                             const char *http_path, uint32_t limit_ms)
+                             const struct check_settings *settings, uint32_t limit_ms)
 {
+    const struct probe_subject *subject = attempt->subject;
+    struct probe_connection_options options = {
+        .loop = subject->tools->loop,
+        .target = subject->key.target,
+        .protocol = (uint8_t)subject->key.protocol,
+        .source = source,
+        .settings = settings,
+        .on_ready = on_connection_ready,
+        .data = attempt,
+    };
     struct probe_result result =
-        tcp_probe_start(attempt->timer.loop, &attempt->subject->key.target, source, http_path,
-                        on_connection_ready, attempt, &attempt->tcp);
+        settings->type == CHECK_HTTPS && !prepare_tls(subject->tools, &options)
+            ? probe_result_of_errno(ENOMEM)
+            : probe_connection_start(&options, &attempt->connection);
 
+    attempt->connection_started_ms = uv_now(options.loop);
+    attempt->is_overdue = false;
     if (result.verdict == PROBE_PENDING) {
         set_timer(attempt, on_connection_timeout, limit_ms);
     } else {
@@ -313,7 +373,7 @@ bool probe_attempt_start(struct probe_subject *subject, bool explains)
         set_timer(attempt, on_unanswered, head_start_ms(key));
     } else {
         start_connection(attempt, subject->sender == NULL ? NULL : &subject->sender->source,
-                         key->settings.http_path, probe_connect_ms(&key->settings));
+                         &key->settings, probe_connect_ms(&key->settings));
     }
     return true;
 }
@@ -361,6 +421,7 @@ static bool add_datagrams(struct probe_subject *subject)
 {
     struct probe_datagrams *datagrams = calloc(1, sizeof *datagrams);
     const struct probe_target *target = &subject->key.target;
+    const char *payload = subject->key.settings.texts[CHECK_SEND];
     struct probe_tools *tools = subject->tools;
 
     if (datagrams == NULL) {
@@ -368,26 +429,46 @@ static bool add_datagrams(struct probe_subject *subject)
     }
     subject->datagrams = datagrams;
     datagrams->host = probe_hosts_take(tools->hosts, &target->address);
-    datagrams->probe = udp_probe_new(subject->sender == NULL ? tools->udp : subject->sender->udp,
-                                     target, silence_ms(&subject->key), on_udp_result, subject);
+    datagrams->probe =
+        udp_probe_new(subject->sender == NULL ? tools->udp : subject->sender->udp, target, payload,
+                      silence_ms(&subject->key), on_udp_result, subject);
     if (subject->sender != NULL) {
         datagrams->control =
-            udp_probe_new(tools->udp, target, 2 * SILENCE_MAX_MS, on_udp_control, subject);
+            udp_probe_new(tools->udp, target, payload, 2 * SILENCE_MAX_MS, on_udp_control, subject);
     }
     return datagrams->host != NULL && datagrams->probe != NULL &&
            (subject->sender == NULL || datagrams->control != NULL);
 }
 
+struct probe_key probe_key_of(const struct probe_target *target, uint8_t protocol,
+                              const struct ip *source, const struct check_settings *settings)
+{
+    struct probe_key key = {
+        .target = {target->address, settings->port != 0 ? settings->port : target->port},
+        .source = source == NULL ? (struct ip){0} : *source,
+        .settings = *settings,
+    };
+
+    key.protocol = check_settings_resolve(&key.settings, protocol);
+    return key;
+}
+
+bool probe_subject_connects(const struct probe_subject *subject)
+{
+    return subject->key.protocol == IPPROTO_TCP || exchange_needs_response(&subject->key.settings);
+}
+
 bool probe_subject_init(struct probe_subject *subject, struct probe_tools *tools)
 {
+    bool has_source = subject->key.source.family != 0;
+
     subject->tools = tools;
-    if (subject->key.source.family != 0) {
-        subject->sender = take_sender(tools, &subject->key.source);
-        if (subject->sender == NULL) {
-            return false;
-        }
+    if (!probe_texts_take(&tools->texts, &subject->key.settings)) {
+        return false;
     }
-    if (subject->key.protocol == IPPROTO_UDP && !add_datagrams(subject)) {
+    subject->sender = has_source ? take_sender(tools, &subject->key.source) : NULL;
+    if ((has_source && subject->sender == NULL) ||
+        (!probe_subject_connects(subject) && !add_datagrams(subject))) {
         probe_subject_close(subject);
         return false;
     }
@@ -408,6 +489,7 @@ void probe_subject_close(struct probe_subject *subject)
         free(datagrams);
     }
     release_sender(subject->tools, subject->sender);
+    probe_texts_release(&subject->tools->texts, &subject->key.settings);
 }
 
 bool probe_tools_init(struct probe_tools *tools, uv_loop_t *loop)
@@ -424,6 +506,8 @@ void probe_tools_close(struct probe_tools *tools)
 {
     assert(tools->senders.n_entries == 0);
     hash_table_close(&tools->senders);
+    tls_thread_stop(tools->tls_thread);
+    probe_texts_close(&tools->texts);
     udp_prober_free(tools->udp);
     probe_hosts_free(tools->hosts);
     probe_translator_close(&tools->translator);

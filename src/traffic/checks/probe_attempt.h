@@ -8,6 +8,7 @@
 
 #include "base/hash_table.h"
 #include "traffic/checks/probe_source.h"
+#include "traffic/checks/probe_texts.h"
 #include "traffic/kernel/detours.h"
 
 #include <uv.h>
@@ -17,8 +18,10 @@ struct probe_tools {
     uv_loop_t *loop;
     struct hash_table senders; /* Read-only: one entry for each listen address that is a source. */
     struct udp_prober *udp;    /* For probes from the node's address. */
+    struct probe_texts texts;
 
     /* Private. */
+    struct tls_thread *tls_thread; /* NULL until it is needed. */
     struct probe_translator translator;
     struct detours detours;
     struct probe_hosts *hosts;
@@ -29,8 +32,12 @@ struct probe_key {
     struct probe_target target;
     struct ip source; /* A listen address. All zeros: the node's own. */
     uint32_t protocol;
-    struct check_settings settings; /* The path is borrowed, and NULL for UDP. */
+    struct check_settings settings;
 };
+
+/* Returns the key for a target with PROTOCOL. SOURCE may be NULL. The texts are those of SETTINGS. */
+struct probe_key probe_key_of(const struct probe_target *target, uint8_t protocol,
+                              const struct ip *source, const struct check_settings *settings);
 
 /* What the attempts at one target share. Embedded in its owner. */
 struct probe_subject {
@@ -54,7 +61,7 @@ bool probe_tools_init(struct probe_tools *tools, uv_loop_t *loop);
 /* There must be no subject. The loop frees the memory. */
 void probe_tools_close(struct probe_tools *tools);
 
-/* The other members of SUBJECT are zero. False: out of memory; it needn't be closed then. */
+/* The other members of SUBJECT are zero. It replaces the texts of the key by stored ones. False: out of memory; it needn't be closed then. */
 bool probe_subject_init(struct probe_subject *subject, struct probe_tools *tools);
 void probe_subject_close(struct probe_subject *subject);
 
@@ -65,8 +72,16 @@ uint64_t probe_subject_source_age_ms(const struct probe_subject *subject);
  * out of memory. */
 bool probe_attempt_start(struct probe_subject *subject, bool explains);
 
-/* Reads what has arrived for a running TCP attempt. True: DONE follows at once. */
+/* True: each attempt takes a descriptor. */
+bool probe_subject_connects(const struct probe_subject *subject);
+
+/* These are for a running attempt of such a subject. */
+
+/* Reads what has arrived. True: DONE follows at once. */
 bool probe_attempt_has_ended(struct probe_subject *subject);
+
+/* Returns the time that its present connection has waited for this node, and not for the target. */
+uint64_t probe_attempt_own_ms(const struct probe_subject *subject);
 
 /* Ends the attempt, if one runs, without DONE. */
 void probe_attempt_stop(struct probe_subject *subject);

@@ -8,7 +8,6 @@ struct probe_once {
     struct probe_subject subject; /* First, for on_done(). */
     void *data;
     void (*done)(void *data, enum probe_outcome outcome, const char *reason);
-    char http_path[];
 };
 
 static void on_done(struct probe_subject *subject, const struct probe_result *result)
@@ -26,9 +25,9 @@ static void on_done(struct probe_subject *subject, const struct probe_result *re
 int probe_once_start(struct prober *prober, const struct probe_once_options *options,
                      struct probe_once **ret_probe, struct error *error)
 {
-    const char *path = options->protocol == IPPROTO_TCP ? options->http_path : NULL;
-    size_t path_size = path == NULL ? 0 : strlen(path) + 1;
-    struct probe_once *probe = calloc(1, sizeof *probe + path_size);
+    struct check_settings settings =
+        options->settings != NULL ? *options->settings : (struct check_settings){0};
+    struct probe_once *probe = calloc(1, sizeof *probe);
 
     if (probe == NULL) {
         return error_no_memory(error);
@@ -36,13 +35,10 @@ int probe_once_start(struct prober *prober, const struct probe_once_options *opt
     probe->data = options->data;
     probe->done = options->done;
     probe->subject.done = on_done;
-    probe->subject.key = (struct probe_key){
-        .target = {options->address, options->port},
-        .source = options->source == NULL ? (struct ip){0} : *options->source,
-        .protocol = options->protocol,
-        .settings.timeout_ms = options->timeout_ms,
-        .settings.http_path = path == NULL ? NULL : memcpy(probe->http_path, path, path_size),
-    };
+    settings.timeout_ms = options->timeout_ms;
+    settings.connect_ms = 0;
+    probe->subject.key = probe_key_of(&(struct probe_target){options->address, options->port},
+                                      options->protocol, options->source, &settings);
     if (!probe_subject_init(&probe->subject, prober_get_tools(prober))) {
         free(probe);
         return error_no_memory(error);

@@ -9,6 +9,10 @@
     "; the holder would have to translate it a second time: name the host behind this address as " \
     "the backend"
 
+_Static_assert(sizeof "Port 65535: " + PROBE_TEXT_SIZE + sizeof DETOUR_ADVICE - 2 <=
+                   PROBE_REASON_SIZE,
+               "No advice is truncated");
+
 #define GOLDEN_RATIO_32 UINT32_C(2654435769) /* 2^32 divided by it. */
 #define TURN_GRAIN_MS   10                   /* Turns that coincide wake the process once. */
 
@@ -34,66 +38,20 @@ struct probe_result probe_result_of_errno(int errno_value)
     return result;
 }
 
-/* In the pattern, 0 stands for a digit, and _ for the end of the status. */
-static bool matches(char pattern, char c)
-{
-    if (pattern == '0') {
-        return c >= '0' && c <= '9';
-    }
-    return pattern == '_' ? c == ' ' || c == '\r' || c == '\n' : c == pattern;
-}
-
-struct probe_result probe_result_of_response(const char *data, size_t size)
-{
-    static const char pattern[] = "HTTP/1.0 000_";
-    const size_t pattern_size = sizeof pattern - 1;
-
-    for (;;) {
-        unsigned status = 0;
-        const char *end;
-
-        for (size_t i = 0; i < size && i < pattern_size; i++) {
-            if (!matches(pattern[i], data[i])) {
-                return (struct probe_result){.verdict = PROBE_FAILED, .text = "Not HTTP"};
-            }
-        }
-        if (size < pattern_size) {
-            break;
-        }
-        for (size_t i = pattern_size - 4; i < pattern_size - 1; i++) {
-            status = status * 10 + (unsigned)(data[i] - '0');
-        }
-        if (status >= 200 && status < 400) {
-            return (struct probe_result){.verdict = PROBE_PASSED};
-        }
-        if (status / 100 != 1) {
-            return (struct probe_result){
-                .verdict = PROBE_FAILED, .http_status = status, .text = "Not HTTP"};
-        }
-        end = memmem(data, size, "\r\n\r\n", 4); /* Of the interim response. */
-        if (end == NULL) {
-            break;
-        }
-        size -= (size_t)(end + 4 - data);
-        data = end + 4;
-    }
-    return (struct probe_result){.verdict = PROBE_PENDING};
-}
-
 void probe_result_format(const struct probe_result *result, char *out, size_t size)
 {
     const char *advice = result->lacks_way_back ? PROBE_SOURCE_ADVICE
                          : result->has_detour   ? DETOUR_ADVICE
                                                 : "";
+    char buffer[64];
+    const char *cause = result->errno_value != 0
+                            ? strerror_r(result->errno_value, buffer, sizeof buffer)
+                            : result->text;
 
-    if (result->errno_value != 0) {
-        char buffer[64];
-
-        snprintf(out, size, "%s%s", strerror_r(result->errno_value, buffer, sizeof buffer), advice);
-    } else if (result->http_status != 0) {
-        snprintf(out, size, "HTTP status %u%s", result->http_status, advice);
+    if (result->port != 0 && *cause != '\0') {
+        snprintf(out, size, "Port %u: %s%s", result->port, cause, advice);
     } else {
-        snprintf(out, size, "%s%s", result->text == NULL ? "" : result->text, advice);
+        snprintf(out, size, "%s%s", cause, advice);
     }
 }
 
@@ -111,7 +69,7 @@ enum probe_outcome probe_result_outcome(const struct probe_result *result)
 uint32_t probe_connect_ms(const struct check_settings *settings)
 {
     return settings->connect_ms > 0 && settings->connect_ms < settings->timeout_ms
-               ? (uint32_t)settings->connect_ms
+               ? settings->connect_ms
                : settings->timeout_ms;
 }
 

@@ -8,6 +8,11 @@
 #define PROBE_DEAD_HOST     "The host doesn't answer"
 #define PROBE_SOURCE_ADVICE ", but only from the listen address: set traffic.source=node"
 
+#define PROBE_INVALID_KEY "A key of the check has an invalid value"
+
+#define PROBE_TEXT_SIZE   136
+#define PROBE_REASON_SIZE 257 /* What the store takes, and the NUL. */
+
 enum probe_verdict {
     PROBE_PENDING,
     PROBE_PASSED,
@@ -29,10 +34,10 @@ struct probe_result {
     bool is_silent;      /* It has passed without an answer. */
     bool has_detour;     /* It has failed, and the target has one (detours.h). */
     bool lacks_way_back; /* It has failed, but its control has passed. */
+    uint16_t port;       /* That of healthcheck.port, or 0. */
     /* The cause, unless it has passed or is pending. The first that is set counts. */
     int errno_value;
-    unsigned http_status;
-    const char *text; /* Static. */
+    char text[PROBE_TEXT_SIZE]; /* Printable ASCII. */
 };
 
 struct probe_count {
@@ -42,9 +47,6 @@ struct probe_count {
 
 /* Returns the result of a probe whose socket has reported ERRNO_VALUE. */
 struct probe_result probe_result_of_errno(int errno_value);
-
-/* Judges the first SIZE bytes of an HTTP response by its final status. */
-struct probe_result probe_result_of_response(const char *data, size_t size);
 
 void probe_result_format(const struct probe_result *result, char *out, size_t size);
 enum probe_outcome probe_result_outcome(const struct probe_result *result);

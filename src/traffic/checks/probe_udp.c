@@ -42,6 +42,7 @@ struct host {
 struct udp_probe {
     struct hash_entry entry;
     struct probe_target target;
+    const char *payload;
     struct queue siblings; /* A ring of the probes with the same target. */
     struct host *host;
     void (*on_result)(void *data, const struct probe_result *result);
@@ -300,12 +301,17 @@ static int open_socket(struct udp_prober *prober, bool is_ipv6)
 
 /* Returns PROBE_PENDING if it was sent. */
 static struct probe_result send_datagram(struct udp_prober *prober,
-                                         const struct probe_target *target)
+                                         const struct probe_target *target, const char *payload)
 {
     const union socket_address address = probe_target_to_socket(target);
     bool is_ipv6 = target->address.family == 6;
     int errno_value = prober->sockets[is_ipv6] == NULL ? open_socket(prober, is_ipv6) : 0;
+    char bytes[CHECK_BYTES_MAX];
+    size_t size;
 
+    if (!check_bytes_decode(payload, bytes, &size)) {
+        return (struct probe_result){.verdict = PROBE_VOID, .text = PROBE_INVALID_KEY};
+    }
     if (errno_value != 0) {
         return probe_result_of_errno(errno_value);
     }
@@ -320,7 +326,8 @@ static struct probe_result send_datagram(struct udp_prober *prober,
     }
     /* A call may report the ICMP error for another target instead, but an own error persists. */
     for (unsigned n_tries = 0; n_tries < 4; n_tries++) {
-        if (sendto(prober->sockets[is_ipv6]->fd, "", 0, 0, &address.any, sizeof address) == 0) {
+        if (sendto(prober->sockets[is_ipv6]->fd, bytes, size, 0, &address.any, sizeof address) >=
+            0) {
             return (struct probe_result){.verdict = PROBE_PENDING};
         }
     }
@@ -339,7 +346,7 @@ static void on_host_ready(uv_timer_t *timer)
     }
     probe = queue_object(link, struct udp_probe, link);
     uv_timer_start(timer, on_host_ready, DATAGRAM_GAP_MS, 0);
-    result = send_datagram(host->prober, &probe->target);
+    result = send_datagram(host->prober, &probe->target, probe->payload);
     if (result.verdict != PROBE_PENDING) {
         finish(probe, result);
         return;
@@ -385,7 +392,7 @@ static struct host *get_host(struct udp_prober *prober, const struct ip *address
 }
 
 struct udp_probe *udp_probe_new(struct udp_prober *prober, const struct probe_target *target,
-                                uint32_t silence_ms,
+                                const char *payload, uint32_t silence_ms,
                                 void (*on_result)(void *data, const struct probe_result *result),
                                 void *data)
 {
@@ -402,6 +409,7 @@ struct udp_probe *udp_probe_new(struct udp_prober *prober, const struct probe_ta
     }
     probe->host->n_probes++;
     probe->target = *target;
+    probe->payload = payload != NULL ? payload : "";
     probe->on_result = on_result;
     probe->data = data;
     probe->silence_ms = silence_ms;

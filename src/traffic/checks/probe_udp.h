@@ -1,4 +1,4 @@
-/* probe_udp.h - probes UDP ports by empty datagrams. An ICMP error fails a probe; an answer or
+/* probe_udp.h - probes UDP ports by datagrams that need no answer. An ICMP error fails a probe; an answer or
  * silence passes it.
  *
  * Silence takes long, so all probes of a family and source share one socket. A host sends about one ICMP error
@@ -24,9 +24,9 @@ void udp_prober_free(struct udp_prober *prober);
  * then fails its probes, because the host may have no error left for them. */
 void udp_prober_note_refusal(struct udp_prober *prober, const struct probe_target *target);
 
-/* ON_RESULT must not stop or free a probe. NULL: out of memory. */
+/* PAYLOAD is borrowed: the text of healthcheck.send, or NULL. ON_RESULT must not stop or free a probe. NULL: out of memory. */
 struct udp_probe *udp_probe_new(struct udp_prober *prober, const struct probe_target *target,
-                                uint32_t silence_ms,
+                                const char *payload, uint32_t silence_ms,
                                 void (*on_result)(void *data, const struct probe_result *result),
                                 void *data);
 

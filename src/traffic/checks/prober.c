@@ -8,6 +8,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 
 #define BURST          64 /* Probes that are started at a time. */
@@ -22,14 +23,16 @@
 #define LEARNING_MS 3500
 #define REPEAT_MS   100
 
-#define CONNECTIONS_MAX 4096 /* And at most half of the descriptors. */
-#define PATIENCE_MS     500  /* A connection that takes longer belongs in the slow lane. */
-#define VOID_RETRY_MS   1000
-#define WARNING_GAP_MS  60000
+#define CONNECTIONS_MAX     4096 /* And at most half of the descriptors. */
+#define TLS_CONNECTIONS_MAX 512  /* Besides those, and at most a quarter as many. */
+#define PATIENCE_MS         500  /* A connection that takes longer belongs in the slow lane. */
+#define VOID_RETRY_MS       1000
+#define WARNING_GAP_MS      60000
 
-/* The two lanes for TCP have half of the connections each, so targets that never answer can't
- * hold up the others. */
-enum lane_kind { LANE_QUICK, LANE_SLOW, LANE_UDP, LANES };
+/* The quick and the slow lane have half of the connections each, so targets that never answer can't
+ * hold up the others. Quick probes with TLS have a short lane of their own: if its thread can't keep
+ * up, they wait here without a connection, and other probes pass them. */
+enum lane_kind { LANE_QUICK, LANE_SLOW, LANE_TLS, LANE_UDP, LANES };
 
 struct lane {
     struct queue waiting;
@@ -37,26 +40,18 @@ struct lane {
     size_t limit;
 };
 
-/* An HTTP path, stored once. */
-struct path {
-    struct hash_entry entry;
-    size_t n_users;
-    char text[];
-};
-
 struct probe {
-    struct probe_subject subject; /* First, for on_done(). Its path is the text of PATH. */
+    struct probe_subject subject; /* First, for on_done(). */
     struct hash_entry entry;
     struct prober *prober;
-    struct path *path; /* NULL: it has none. Each subscriber counts as a user. */
     uint32_t serial;
 
     struct queue subscribers;
     struct queue news_link; /* In the prober's news. */
     struct probe_count count;
     enum probe_outcome outcome; /* While unknown, the status is what the first subscriber knew. */
-    struct probe_result last_failure;
-    bool is_repeated; /* Its last result blamed the source, and wasn't counted. */
+    char *reason;               /* Of its last failure. NULL: it has none. */
+    bool is_repeated;           /* Its last result blamed the source, and wasn't counted. */
 
     enum lane_kind lane;
     struct queue lane_link; /* While it waits for its lane. */
@@ -69,7 +64,6 @@ struct prober {
     uv_loop_t *loop;
     struct probe_tools tools;
     struct hash_table probes;
-    struct hash_table paths;
     uint32_t last_serial;
 
     struct lane lanes[LANES];
@@ -108,11 +102,11 @@ static void wait_for_turn(struct probe *probe, uint64_t turn_ms)
 static void tell_subscribers(struct probe *probe)
 {
     enum check_status status = probe->count.status;
-    char reason[PROBE_REASON_SIZE] = "";
+    const char *reason = "";
 
     queue_remove(&probe->news_link);
     if (status == CHECK_OFFLINE) {
-        probe_result_format(&probe->last_failure, reason, sizeof reason);
+        reason = probe->reason != NULL ? probe->reason : "Has not passed enough probes yet";
     }
     for (struct queue *at = probe->subscribers.next; at != &probe->subscribers; at = at->next) {
         struct probe_subscriber *subscriber = queue_object(at, struct probe_subscriber, link);
@@ -129,10 +123,27 @@ static void tell_subscribers(struct probe *probe)
     }
 }
 
-static void warn_of_void(struct prober *prober, const struct probe_result *result)
+/* False: out of memory. */
+static bool keep_reason(struct probe *probe, const struct probe_result *result)
 {
     char reason[PROBE_REASON_SIZE];
+    char *copy;
 
+    probe_result_format(result, reason, sizeof reason);
+    copy = strdup(reason);
+    if (copy != NULL) {
+        free(probe->reason);
+        probe->reason = copy;
+    }
+    return copy != NULL;
+}
+
+static void count_void(struct probe *probe, const struct probe_result *result)
+{
+    struct prober *prober = probe->prober;
+    char reason[PROBE_REASON_SIZE];
+
+    uv_timer_start(&probe->timer, on_turn, VOID_RETRY_MS, 0);
     if (uv_now(prober->loop) >= prober->next_warning_ms) {
         prober->next_warning_ms = uv_now(prober->loop) + WARNING_GAP_MS;
         probe_result_format(result, reason, sizeof reason);
@@ -167,8 +178,7 @@ static void count_result(struct probe *probe, const struct probe_result *result)
 
     assert(result->verdict != PROBE_PENDING);
     if (result->verdict == PROBE_VOID) {
-        warn_of_void(probe->prober, result);
-        uv_timer_start(&probe->timer, on_turn, VOID_RETRY_MS, 0);
+        count_void(probe, result);
         return;
     }
     probe->is_repeated =
@@ -177,8 +187,9 @@ static void count_result(struct probe *probe, const struct probe_result *result)
         uv_timer_start(&probe->timer, on_turn, REPEAT_MS, 0);
         return;
     }
-    if (!has_passed) {
-        probe->last_failure = *result;
+    if (!has_passed && !keep_reason(probe, result)) {
+        count_void(probe, &(struct probe_result){.verdict = PROBE_VOID, .errno_value = ENOMEM});
+        return;
     }
     has_changed = probe_count(&probe->count, has_passed, settings);
     wait_for_turn(probe, probe_next_ms(probe->serial, settings->interval_ms, probe->started_ms,
@@ -187,6 +198,14 @@ static void count_result(struct probe *probe, const struct probe_result *result)
         probe->outcome = outcome;
         tell_subscribers(probe);
     }
+}
+
+static enum lane_kind first_lane(const struct probe *probe)
+{
+    if (!probe_subject_connects(&probe->subject)) {
+        return LANE_UDP;
+    }
+    return probe->subject.key.settings.type == CHECK_HTTPS ? LANE_TLS : LANE_QUICK;
 }
 
 static void leave_lane(struct probe *probe)
@@ -205,7 +224,7 @@ static void on_done(struct probe_subject *subject, const struct probe_result *re
 
     leave_lane(probe);
     if (probe->lane == LANE_SLOW && uv_now(probe->prober->loop) - probe->started_ms < PATIENCE_MS) {
-        probe->lane = LANE_QUICK;
+        probe->lane = first_lane(probe);
     }
     count_result(probe, result);
 }
@@ -215,8 +234,13 @@ static void on_patience_lost(uv_timer_t *timer)
 {
     struct probe *probe = timer->data;
     struct lane *slow = &probe->prober->lanes[LANE_SLOW];
+    uint64_t end_ms = probe->started_ms + PATIENCE_MS + probe_attempt_own_ms(&probe->subject);
 
     if (probe_attempt_has_ended(&probe->subject)) {
+        return;
+    }
+    if (uv_now(timer->loop) < end_ms) {
+        uv_timer_start(timer, on_patience_lost, end_ms - uv_now(timer->loop), 0);
         return;
     }
     leave_lane(probe);
@@ -247,7 +271,7 @@ static unsigned start(struct probe *probe)
     }
     probe->started_ms = uv_now(probe->prober->loop);
     probe->prober->lanes[probe->lane].n_running++;
-    if (probe->lane == LANE_QUICK) {
+    if (probe->lane == LANE_QUICK || probe->lane == LANE_TLS) {
         uv_timer_start(&probe->timer, on_patience_lost, PATIENCE_MS, 0);
     }
     return probe->lane == LANE_UDP && has_source(probe) ? SOURCE_DATAGRAM_WEIGHT : 1;
@@ -278,35 +302,8 @@ static void on_work(uv_timer_t *timer)
 }
 
 /* NULL: out of memory. */
-static struct path *take_path(struct prober *prober, const char *text)
-{
-    size_t size = strlen(text) + 1;
-    struct path *path =
-        hash_table_object(hash_table_find(&prober->paths, text, size), struct path, entry);
-
-    if (path == NULL) {
-        path = calloc(1, sizeof *path + size);
-        if (path == NULL) {
-            return NULL;
-        }
-        memcpy(path->text, text, size);
-        hash_table_add(&prober->paths, &path->entry, path->text, size);
-    }
-    path->n_users++;
-    return path;
-}
-
-static void release_path(struct prober *prober, struct path *path)
-{
-    if (path != NULL && --path->n_users == 0) {
-        hash_table_remove(&prober->paths, &path->entry);
-        free(path);
-    }
-}
-
-/* NULL: out of memory. */
 static struct probe *probe_new(struct prober *prober, const struct probe_key *key,
-                               struct path *path, enum check_status status)
+                               enum check_status status)
 {
     struct probe *probe = malloc(sizeof *probe);
 
@@ -316,16 +313,14 @@ static struct probe *probe_new(struct prober *prober, const struct probe_key *ke
     *probe = (struct probe){
         .subject = {.key = *key, .done = on_done},
         .prober = prober,
-        .path = path,
         .serial = ++prober->last_serial,
         .count = {.status = status},
-        .last_failure = {.verdict = PROBE_FAILED, .text = "Has not passed enough probes yet"},
-        .lane = key->protocol == IPPROTO_UDP ? LANE_UDP : LANE_QUICK,
     };
     if (!probe_subject_init(&probe->subject, &prober->tools)) {
         free(probe);
         return NULL;
     }
+    probe->lane = first_lane(probe);
     queue_init(&probe->subscribers);
     queue_init(&probe->news_link);
     queue_init(&probe->lane_link);
@@ -377,30 +372,20 @@ int prober_add(struct prober *prober, struct probe_subscriber *subscriber,
                const struct service_check *check, const struct check_settings *settings,
                struct error *error)
 {
-    struct probe_key key = {
-        .target = {check->address, check->first},
-        .source = subscriber->source == NULL ? (struct ip){0} : *subscriber->source,
-        .settings = *settings,
-        .protocol = check->protocol,
-    };
-    struct path *path = NULL;
+    struct probe_key key = probe_key_of(&(struct probe_target){check->address, check->first},
+                                        check->protocol, subscriber->source, settings);
     struct probe *probe;
 
-    if (check->protocol == IPPROTO_TCP && settings->http_path != NULL) {
-        path = take_path(prober, settings->http_path);
-        if (path == NULL) {
-            return error_no_memory(error);
-        }
+    if (!probe_texts_take(&prober->tools.texts, &key.settings)) {
+        return error_no_memory(error);
     }
-    key.settings.http_path = path == NULL ? NULL : path->text;
     probe =
         hash_table_object(hash_table_find(&prober->probes, &key, sizeof key), struct probe, entry);
     if (probe == NULL) {
-        probe = probe_new(prober, &key, path,
-                          subscriber->doubts_status ? CHECK_UNKNOWN : check->status);
+        probe = probe_new(prober, &key, subscriber->doubts_status ? CHECK_UNKNOWN : check->status);
     }
+    probe_texts_release(&prober->tools.texts, &key.settings);
     if (probe == NULL) {
-        release_path(prober, path);
         return error_no_memory(error);
     }
     probe->subject.expects_answer |= subscriber->expects_answer;
@@ -427,7 +412,6 @@ void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
 
     subscriber->probe = NULL;
     queue_remove(&subscriber->link);
-    release_path(prober, probe->path);
     if (!queue_empty(&probe->subscribers)) {
         return;
     }
@@ -438,6 +422,7 @@ void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
     queue_remove(&probe->news_link);
     queue_remove(&probe->lane_link);
     hash_table_remove(&prober->probes, &probe->entry);
+    free(probe->reason);
     uv_close((uv_handle_t *)&probe->timer, on_probe_closed);
 }
 
@@ -467,6 +452,7 @@ int prober_open(uv_loop_t *loop, struct prober **ret_prober, struct error *error
         queue_init(&prober->lanes[i].waiting);
         prober->lanes[i].limit = i == LANE_UDP ? SIZE_MAX : connections_limit() / 2;
     }
+    prober->lanes[LANE_TLS].limit = MIN(TLS_CONNECTIONS_MAX, (connections_limit() + 3) / 4);
     queue_init(&prober->news);
     uv_timer_init(loop, &prober->timer);
     prober->timer.data = prober;
@@ -492,7 +478,6 @@ void prober_close(struct prober *prober, void (*closed)(void *data), void *data)
     prober->closed = closed;
     prober->closed_data = data;
     hash_table_close(&prober->probes);
-    hash_table_close(&prober->paths);
     probe_tools_close(&prober->tools);
     uv_close((uv_handle_t *)&prober->timer, on_closed);
 }

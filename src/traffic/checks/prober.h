@@ -1,5 +1,4 @@
-/* prober.h - checks the health of targets: TCP by connecting, or by an HTTP request; UDP by the
- * absence of an ICMP error.
+/* prober.h - checks the health of targets, as a struct check_settings says.
  *
  * Checks with the same target, source and settings share their probes and their status. Probes are spread
  * over the interval, and only a limited number runs at a time. A failure of this node, such as a lack
@@ -11,8 +10,6 @@
 #include "traffic/checks/probe_rules.h"
 
 #include <uv.h>
-
-#define PROBE_REASON_SIZE 160
 
 /* Listen addresses that are sources of probes at a time. Each has probes and UDP sockets of its own,
  * and takes an entry in the targets' tables of neighbours, which by default end at 1,024. */
@@ -66,7 +63,8 @@ struct probe_tools *prober_get_tools(struct prober *prober);
 /* Probes the target of CHECK, whose status is what the subscriber knows. If the probes know better,
  * ON_STATUS is called soon, but not before this returns. An unknown target is probed at once, and
  * its first result decides. To keep a target's state across an edit, add the new subscriber before
- * removing the old one. ERROR_NO_MEMORY. */
+ * removing the old one. Of CHECK, only the address, protocol, first port and status count. The texts
+ * of SETTINGS are copied. ERROR_NO_MEMORY. */
 MUST_CHECK int prober_add(struct prober *prober, struct probe_subscriber *subscriber,
                           const struct service_check *check, const struct check_settings *settings,
                           struct error *error);

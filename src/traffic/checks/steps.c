@@ -16,7 +16,7 @@
 /* A firewall's rejection has the same error as a host that doesn't answer ARP, but comes at once. */
 #define REJECTION_MS 2500
 
-#define SUBJECT_SIZE 200
+#define SUBJECT_SIZE 240
 #define MACS_SIZE    (LOOKUP_MACS_MAX * (MAC_TEXT_SIZE + 2))
 
 struct step {
@@ -171,14 +171,13 @@ void steps_write_holder(struct json_writer *w, const struct sites *sites, const 
 
 /* -- The targets ----------------------------------------------------------- */
 
-static void write_failure(const struct step *step, const struct trials *trials,
-                          const struct trial *trial)
+static void write_failure(const struct step *step, const struct trial *trial)
 {
     const char *remedy = "Repair the backend or the way to it";
 
     if (trial->n_outcomes[PROBE_NO_WAY_BACK] > 0) {
         remedy = "Set traffic.source=node, or give the backend a way back to the listen address";
-    } else if (!trials->is_checked && trial->name[0] != '\0') {
+    } else if (!trial->is_checked && trial->name[0] != '\0') {
         remedy = "Repair or drain the backend. With healthcheck=true it is taken out by itself";
     }
     if (trial->is_offline) {
@@ -225,14 +224,15 @@ static void write_target(const struct step *step, const struct trials *trials,
     } else if (trial->state != TARGET_ACTIVE) {
         say(step, OK, NULL, "It is drained or disabled, and gets no new connections");
     } else if (n[PROBE_DOWN] + n[PROBE_NO_WAY_BACK] > 0) {
-        write_failure(step, trials, trial);
+        write_failure(step, trial);
     } else if (trial->is_offline) {
         say(step, WARNING, "See `lbctl lb info` for the reason",
             "It is offline, and gets no connections until its health checks pass");
     } else if (n[PROBE_UNKNOWN] > 0) {
         say(step, UNKNOWN, "Try again", "It couldn't be probed: %s", trial->reason);
     } else if (n[PROBE_SILENT] > 0) {
-        say(step, UNKNOWN, NULL, "An empty datagram got neither an answer nor an error");
+        say(step, UNKNOWN, NULL, "%s datagram got neither an answer nor an error",
+            trial->has_payload ? "The" : "An empty");
     } else {
         say(step, OK, NULL, "It answers %s%s",
             trials->source == SOURCE_LISTEN ? "the listen address" : "the holder's own address",
@@ -268,11 +268,17 @@ void steps_write_targets(struct json_writer *w, const struct trials *trials)
         const struct trial *trial = &trials->all[i];
         char subject[SUBJECT_SIZE];
         char address[IP_TEXT_SIZE];
+        char check[32] = "";
 
+        if (trial->keys_port != 0) {
+            snprintf(check, sizeof check, ", check for port %u", trial->keys_port);
+        } else if (trial->is_elsewhere) {
+            snprintf(check, sizeof check, ", check");
+        }
         ip_format(&trial->address, address);
-        snprintf(subject, sizeof subject, "%s%s%s%s %s/%u", trial->name,
+        snprintf(subject, sizeof subject, "%s%s%s%s %s/%u%s", trial->name,
                  trial->is_backup ? ", a backup," : "", trial->name[0] != '\0' ? " at " : "",
-                 address, protocol_name(trial->protocol), trial->port);
+                 address, protocol_name(trial->protocol), trial->port, check);
         write_target(&(struct step){w, "backend", subject}, trials, trial);
     }
     if (trials->has_more) {

@@ -30,10 +30,27 @@ static size_t count_usable(const struct service *service, const struct service_p
 static int begin(struct trials *trials, const struct service *service, size_t n_max,
                  struct error *error)
 {
-    *trials = (struct trials){.all = calloc(n_max, sizeof *trials->all),
-                              .source = service->source,
-                              .is_checked = service->n_checks > 0};
+    *trials = (struct trials){.all = calloc(n_max, sizeof *trials->all), .source = service->source};
     return trials->all != NULL ? ERROR_NONE : error_no_memory(error);
+}
+
+static void add_trial(struct trials *trials, const struct trial *trial)
+{
+    for (size_t i = 0; i < trials->n; i++) {
+        struct trial *other = &trials->all[i];
+
+        if (other->backend == trial->backend && other->port == trial->port &&
+            other->protocol == trial->protocol && other->check == trial->check &&
+            ip_compare(&other->address, &trial->address) == 0) {
+            other->is_waiting &= trial->is_waiting;
+            return;
+        }
+    }
+    if (trials->n == TRIALS_MAX) {
+        trials->has_more = true;
+    } else {
+        trials->all[trials->n++] = *trial;
+    }
 }
 
 /* PORT has only the targets that are in use. */
@@ -41,6 +58,7 @@ static void add_target(struct trials *trials, const struct service *service,
                        const struct service_port *port, const struct target *target,
                        const struct catalog_backend *backends)
 {
+    const struct service_check *check = service_check_of(service, target);
     struct trial trial = {.address = target->address,
                           .protocol = port->protocol,
                           .port = target->port != 0 ? target->port : port->first,
@@ -49,28 +67,24 @@ static void add_target(struct trials *trials, const struct service *service,
                           .state = target->state,
                           .is_backup = target->is_backup,
                           .is_waiting = target->is_backup && !service_port_has_backups(port),
-                          .is_offline = service_target_has_failed(service, target)};
+                          .is_offline = service_target_has_failed(service, target),
+                          .is_checked = check != NULL};
 
-    if (service->n_checks > 0) {
-        trial.port = service->checks[target->check].first;
-    }
-    for (size_t i = 0; i < trials->n; i++) {
-        struct trial *other = &trials->all[i];
-
-        if (other->backend == trial.backend && other->port == trial.port &&
-            other->protocol == trial.protocol && ip_compare(&other->address, &trial.address) == 0) {
-            other->is_waiting &= trial.is_waiting;
-            return;
-        }
-    }
-    if (trials->n == TRIALS_MAX) {
-        trials->has_more = true;
-        return;
-    }
     if (backends != NULL) {
         snprintf(trial.name, sizeof trial.name, "%s", backends[target->backend].name);
     }
-    trials->all[trials->n++] = trial;
+    if (check != NULL) {
+        trial.port = check->first;
+        /* Such a check may pass while the port that clients need is closed. */
+        if (check->is_elsewhere && service_target_is_usable(service, target)) {
+            add_trial(trials, &trial);
+        }
+        trial.check = check;
+        trial.keys_port = check->listen_port;
+        trial.is_elsewhere = check->is_elsewhere;
+        trial.has_payload = service->settings[check->settings].texts[CHECK_SEND] != NULL;
+    }
+    add_trial(trials, &trial);
 }
 
 int trials_prepare_targets(struct trials *trials, const struct service *service,

@@ -25,7 +25,13 @@ struct trial {
     bool is_offline;
     bool is_backup;
     bool is_waiting; /* It is a backup, and each of its ports has another usable target. */
+    bool is_checked;
     bool is_default; /* It gets all ports, so PORT is only an example. */
+    /* NULL: the port alone is probed. It is the service's, so it is valid only at the start. */
+    const struct service_check *check;
+    uint16_t keys_port; /* These two are copies of its LISTEN_PORT and IS_ELSEWHERE. */
+    bool is_elsewhere;
+    bool has_payload; /* It has healthcheck.send. */
 
     unsigned n_outcomes[PROBE_NO_WAY_BACK + 1];
     char reason[PROBE_REASON_SIZE]; /* Of the last attempt that had one. */
@@ -41,14 +47,14 @@ struct trials {
 
     /* Of the service. */
     enum service_source source;
-    bool is_checked;
     size_t n_closed_ports;           /* Those without a usable target, */
     struct service_port closed_port; /* and the first of them, without its targets. */
 };
 
 void trials_close(struct trials *trials);
 
-/* Prepares a trial for each target of each backend; of a range of ports, for the first. BACKENDS are
+/* Prepares a trial for each target of each backend; of a range of ports, for the first. A check of
+ * another port has a further one. BACKENDS are
  * those of the record, or NULL. ERROR_NO_MEMORY. */
 MUST_CHECK int trials_prepare_targets(struct trials *trials, const struct service *service,
                                       const struct catalog_backend *backends, struct error *error);

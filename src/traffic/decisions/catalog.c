@@ -466,6 +466,7 @@ static struct service_check read_check(const struct lbstate_health_target *targe
         .protocol = strcmp(target->protocol, "tcp") == 0 ? IPPROTO_TCP : IPPROTO_UDP,
         .first = (uint16_t)target->port,
         .last = (uint16_t)target->last_port,
+        .listen_port = (uint16_t)target->listen_port,
         .status = target->status == LBSTATE_HEALTH_STATUS_ONLINE    ? CHECK_ONLINE
                   : target->status == LBSTATE_HEALTH_STATUS_OFFLINE ? CHECK_OFFLINE
                                                                     : CHECK_UNKNOWN,

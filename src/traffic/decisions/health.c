@@ -12,7 +12,8 @@ struct health_target {
     struct probe_subscriber subscriber;
     enum check_status stored; /* For health_follow_store(). */
     int64_t since;
-    char *reason; /* NULL: "", which most targets have. */
+    char *reason;           /* NULL: "", which most targets have. */
+    bool has_former_reason; /* It is from before an edit, which may have changed the check. */
 };
 
 static const char *protocol_name(const struct service_check *check)
@@ -34,6 +35,53 @@ static void set_reason(struct health *health, struct health_target *target, cons
     }
 }
 
+/* SAME is a check of BEFORE, or NULL. */
+static void inherit_check(struct health *health, size_t index, const struct health *before,
+                          const struct service_check *same)
+{
+    if (same != NULL) {
+        const struct health_target *target = &before->targets[same - before->service->checks];
+
+        health->service->checks[index].status = same->status;
+        health->targets[index].since = target->since;
+        health->targets[index].has_former_reason = true;
+        set_reason(health, &health->targets[index], get_reason(target));
+    }
+}
+
+/* A port that gets its first key of its own, or loses its last, has other checks than before. Its
+ * targets keep their state, as with any other change of a key. */
+static void inherit_by_ports(struct health *health, const struct health *before)
+{
+    const struct service *service = health->service;
+    const struct service_port *old_port = before->service->ports;
+    const struct service_port *old_end = old_port + before->service->n_ports;
+
+    for (const struct service_port *port = service->ports; port < service->ports + service->n_ports;
+         port++) {
+        while (old_port < old_end &&
+               (old_port->protocol < port->protocol ||
+                (old_port->protocol == port->protocol && old_port->last < port->first))) {
+            old_port++;
+        }
+        if (old_port == old_end || old_port->protocol != port->protocol ||
+            old_port->first > port->last || !service_port_is_checked(service, port) ||
+            !service_port_is_checked(before->service, old_port)) {
+            continue;
+        }
+        for (size_t i = 0; i < port->n_targets; i++) {
+            struct service_check key = *service_check_of(service, &port->targets[i]);
+            uint16_t old_key = service_check_of(before->service, old_port->targets)->listen_port;
+
+            if (key.status == CHECK_UNKNOWN && key.listen_port != old_key) {
+                key.listen_port = old_key;
+                inherit_check(health, port->targets[i].check, before,
+                              service_find_check(before->service, &key));
+            }
+        }
+    }
+}
+
 static void inherit(struct health *health, const struct health *before)
 {
     health->trust =
@@ -41,17 +89,10 @@ static void inherit(struct health *health, const struct health *before)
             ? before->trust
             : HEALTH_DOUBTED;
     for (size_t i = 0; i < health->service->n_checks; i++) {
-        struct service_check *check = &health->service->checks[i];
-        const struct service_check *same = service_find_check(before->service, check);
-
-        if (same != NULL) {
-            const struct health_target *target = &before->targets[same - before->service->checks];
-
-            check->status = same->status;
-            health->targets[i].since = target->since;
-            set_reason(health, &health->targets[i], get_reason(target));
-        }
+        inherit_check(health, i, before,
+                      service_find_check(before->service, &health->service->checks[i]));
     }
+    inherit_by_ports(health, before);
 }
 
 struct health *health_new(const struct catalog_record *record, const struct health *before)
@@ -162,7 +203,8 @@ static bool names_source(const char *reason)
     return strstr(reason, PROBE_SOURCE_ADVICE) != NULL;
 }
 
-/* An offline target keeps its reason, unless the source begins or ceases to be the only fault. */
+/* An offline target keeps its reason until an edit, or until the source begins or ceases to be the
+ * only fault. */
 static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
 {
     struct health *health = subscriber->data;
@@ -171,10 +213,12 @@ static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
 
     if (check->status == CHECK_OFFLINE &&
         (subscriber->outcome == PROBE_DOWN || subscriber->outcome == PROBE_NO_WAY_BACK) &&
-        names_source(reason) != names_source(get_reason(target))) {
+        (target->has_former_reason ? strcmp(reason, get_reason(target)) != 0
+                                   : names_source(reason) != names_source(get_reason(target)))) {
         log_status(health->service, check, CHECK_OFFLINE, reason);
         set_reason(health, target, reason);
     }
+    target->has_former_reason = false;
     health->on_outcome(health->data);
 }
 
@@ -221,11 +265,12 @@ int health_start_probes(struct health *health, struct prober *prober, struct err
             .doubts_status = health->trust == HEALTH_DOUBTED ||
                              (health->trust == HEALTH_OFFLINE_DOUBTED && is_offline),
             .expects_answer =
-                is_offline && strcmp(get_reason(&health->targets[i]), PROBE_DEAD_HOST) == 0,
+                is_offline && strstr(get_reason(&health->targets[i]), PROBE_DEAD_HOST) != NULL,
             .on_status = on_status,
             .on_outcome = on_outcome,
         };
-        rv = prober_add(prober, subscriber, &service->checks[i], &service->settings, error);
+        rv = prober_add(prober, subscriber, &service->checks[i],
+                        &service->settings[service->checks[i].settings], error);
         if (rv != ERROR_NONE) {
             unsubscribe(health, prober, i);
             return rv;
@@ -317,8 +362,7 @@ bool health_differs(const struct health *health, const struct catalog_record *re
 
         if (check == NULL || check->status != stored->check.status ||
             (check->status == CHECK_OFFLINE &&
-             health_lacks_way_back(health, (size_t)(check - service->checks)) !=
-                 names_source(stored->reason))) {
+             strcmp(get_reason(&health->targets[check - service->checks]), stored->reason) != 0)) {
             return true;
         }
     }
@@ -339,6 +383,9 @@ static void write_target(const struct service_check *check, const struct health_
     json_write_member(w, "status", check->status == CHECK_ONLINE ? "online" : "offline");
     json_write_member(w, "reason", get_reason(target));
     json_write_integer_member(w, "since", target->since);
+    if (check->listen_port != 0) {
+        json_write_integer_member(w, "listen_port", check->listen_port);
+    }
     json_write_object_end(w);
 }
 

@@ -59,7 +59,7 @@ bool health_lacks_way_back(const struct health *health, size_t check);
 
 void health_set_drained(struct health *health, size_t backend);
 
-/* True: a report would change the statuses, the ways back or the drained backends in the store. */
+/* True: a report would change the statuses, the reasons or the drained backends in the store. */
 bool health_differs(const struct health *health, const struct catalog_record *record);
 
 /* Writes the "record" of a report. */

@@ -63,7 +63,7 @@ static void add_checked(struct port_state *state, const struct reach *reach,
                         const struct health *health, const struct target *target, enum way way)
 {
     enum probe_outcome outcome = health_get_outcome(health, target->check);
-    bool is_offline = service_target_has_failed(health->service, target);
+    bool is_offline = service_target_is_offline(health->service, target);
     bool lacks_way_back = health_lacks_way_back(health, target->check);
     size_t n_cut = state->n_cut;
     bool is_cut;
@@ -119,19 +119,20 @@ static struct summary summarize(const struct reach *reach, const struct health *
     for (size_t i = 0; i < service->n_ports; i++) {
         const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
         struct port_state state = {.port = &service->ports[i]};
+        bool is_checked = service_port_is_checked(service, state.port);
 
         for (size_t k = 0; k < state.port->n_targets; k++, at++) {
             const struct target *target = &state.port->targets[k];
             enum way way = ways == NULL ? WAY_USUAL : (enum way)ways[at];
 
-            if (target->state == TARGET_ACTIVE && service->n_checks > 0) {
+            if (target->state == TARGET_ACTIVE && is_checked) {
                 add_checked(&state, reach, health, target, way);
             } else if (target->state == TARGET_ACTIVE &&
                        target->is_backup == service_port_has_backups(&in_use)) {
                 add_way(&state, &target->address, way, false);
             }
         }
-        add_port(&summary, &state, service->n_checks > 0);
+        add_port(&summary, &state, is_checked);
     }
     if (service->has_default && ways != NULL) {
         struct port_state state = {0};

@@ -33,9 +33,10 @@ static void on_status(struct probe_subscriber *subscriber, enum check_status sta
 }
 
 /* The holder withdraws its finding at its first probe that passes. These passes span more time. */
-static struct check_settings settings_of(const struct service *service)
+static struct check_settings settings_of(const struct service *service,
+                                         const struct service_check *check)
 {
-    struct check_settings settings = service->settings;
+    struct check_settings settings = service->settings[check->settings];
     uint32_t connect_ms = probe_connect_ms(&settings);
 
     settings.n_successes = 3 + (MIN(connect_ms, HOLDER_DELAY_MS) - 1) / settings.interval_ms;
@@ -48,7 +49,6 @@ int scout_new(struct prober *prober, const struct service *service, void (*on_ch
               void *data, struct scout **ret_scout, struct error *error)
 {
     struct scout *scout = calloc(1, sizeof *scout + service->n_checks * sizeof *scout->targets);
-    const struct check_settings settings = settings_of(service);
 
     if (scout == NULL) {
         return error_no_memory(error);
@@ -59,6 +59,7 @@ int scout_new(struct prober *prober, const struct service *service, void (*on_ch
     for (; scout->n_targets < service->n_checks; scout->n_targets++) {
         struct probe_subscriber *subscriber = &scout->targets[scout->n_targets].subscriber;
         struct service_check check = service->checks[scout->n_targets];
+        const struct check_settings settings = settings_of(service, &check);
 
         *subscriber = (struct probe_subscriber){
             .data = scout, .expects_answer = check.status == CHECK_OFFLINE, .on_status = on_status};

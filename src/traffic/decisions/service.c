@@ -10,12 +10,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* Incus' defaults. */
-#define INTERVAL_S  10
-#define TIMEOUT_S   30
-#define N_SUCCESSES 3
-#define N_FAILURES  3
-
 #define WEIGHT_MAX 1000
 
 struct port_list {
@@ -35,11 +29,12 @@ struct destination {
 /* A service while it is made. Its arrays still move, so the ports don't point to their targets. */
 struct builder {
     struct service service;
-    bool is_checked;
+    /* What the checks of the port entry that is added have in common. NULL: it has none. */
+    const struct service_check *check;
     struct arena arena;
     struct buffer ports;   /* Of struct service_port. */
     struct buffer targets; /* Of struct target, port by port. */
-    struct buffer checks;  /* Of struct service_check: one for each target, if IS_CHECKED. */
+    struct buffer checks;  /* Of struct service_check: one for each checked target. */
     size_t n_targets;
 };
 
@@ -56,7 +51,8 @@ static int compare_checks(const void *left, const void *right)
 
     order = order != 0 ? order : compare_numbers(a->protocol, b->protocol);
     order = order != 0 ? order : compare_numbers(a->first, b->first);
-    return order != 0 ? order : compare_numbers(a->last, b->last);
+    order = order != 0 ? order : compare_numbers(a->last, b->last);
+    return order != 0 ? order : compare_numbers(a->listen_port, b->listen_port);
 }
 
 static int compare_ports(const void *left, const void *right)
@@ -165,14 +161,47 @@ bool service_set_parent(struct service *service, const char *parent)
     return true;
 }
 
+/* Returns the index of the first settings that have the very text of those at INDEX. */
+static size_t find_first_user(const struct service *service, size_t index, size_t text)
+{
+    size_t i = 0;
+
+    while (service->settings[i].texts[text] != service->settings[index].texts[text]) {
+        i++;
+    }
+    return i;
+}
+
+/* Copies the texts of the settings to NEXT for COPY, unless that is NULL. Returns their size. That of
+ * a general key counts once for all ports. */
+static size_t copy_texts(const struct service *service, struct service *copy, char *next)
+{
+    size_t total_size = 0;
+
+    for (size_t i = 0; i < service->n_settings; i++) {
+        for (size_t k = 0; k < N_CHECK_TEXTS; k++) {
+            const char *text = service->settings[i].texts[k];
+            size_t first = find_first_user(service, i, k);
+            size_t size = text != NULL && first == i ? strlen(text) + 1 : 0;
+
+            total_size += size;
+            if (copy != NULL && text != NULL) {
+                copy->settings[i].texts[k] =
+                    first == i ? append(&next, text, size) : copy->settings[first].texts[k];
+            }
+        }
+    }
+    return total_size;
+}
+
 struct service *service_copy(const struct service *service)
 {
-    const char *path = service->settings.http_path;
-    size_t path_size = path == NULL ? 0 : strlen(path) + 1;
+    size_t settings_size = service->n_settings * sizeof *service->settings;
     size_t ports_size = service->n_ports * sizeof *service->ports;
     size_t checks_size = service->n_checks * sizeof *service->checks;
     size_t allowed_size = service->allowed.n_subnets * sizeof *service->allowed.subnets;
-    size_t size = sizeof *service + allowed_size + ports_size + checks_size + path_size;
+    size_t size = sizeof *service + allowed_size + ports_size + checks_size + settings_size +
+                  copy_texts(service, NULL, NULL);
     struct service *copy;
     char *next;
 
@@ -186,6 +215,7 @@ struct service *service_copy(const struct service *service)
     /* The parts are in the order of their alignment. */
     copy = append(&next, service, sizeof *service);
     copy->n_shares = 0;
+    copy->settings = append(&next, service->settings, settings_size);
     copy->ports = append(&next, service->ports, ports_size);
     for (size_t i = 0; i < service->n_ports; i++) {
         const struct service_port *port = &service->ports[i];
@@ -195,7 +225,7 @@ struct service *service_copy(const struct service *service)
     }
     copy->allowed.subnets = append(&next, service->allowed.subnets, allowed_size);
     copy->checks = append(&next, service->checks, checks_size);
-    copy->settings.http_path = path == NULL ? NULL : append(&next, path, path_size);
+    copy_texts(service, copy, next);
     return copy;
 }
 
@@ -290,13 +320,21 @@ static void add_target(struct builder *b, struct destination *d, const struct se
             d->offset = 0;
         }
     }
-    buffer_append(&b->targets, &target, sizeof target);
-    if (b->is_checked) {
-        struct service_check check = {target.address, run->protocol, range->first, range->last,
-                                      CHECK_UNKNOWN};
+    target.check = SERVICE_NO_CHECK;
+    if (b->check != NULL) {
+        uint16_t port = b->service.settings[b->check->settings].port;
+        struct service_check check = *b->check;
 
+        check.address = target.address;
+        check.first = range->first;
+        check.last = range->last;
+        check.is_elsewhere |= port != 0 && (port < range->first || port > range->last);
+        b->service.has_blind_port |= check.is_elsewhere;
+        target.check = (uint32_t)(b->checks.size / sizeof check);
         buffer_append(&b->checks, &check, sizeof check);
     }
+    b->service.has_blind_port |= b->check == NULL;
+    buffer_append(&b->targets, &target, sizeof target);
     b->n_targets++;
 }
 
@@ -353,21 +391,26 @@ static int add_ports(struct builder *b, const char *protocol, const char *listen
 static int index_checks(struct builder *b, struct target *targets, struct error *error)
 {
     const struct service_check *of_target = (void *)b->checks.data;
+    size_t n = b->checks.size / sizeof *of_target;
     struct service *service = &b->service;
 
     service->checks = (void *)arena_memdup(&b->arena, of_target, b->checks.size);
     if (service->checks == NULL) {
         return error_no_memory(error);
     }
-    qsort(service->checks, b->n_targets, sizeof *service->checks, compare_checks);
+    qsort(service->checks, n, sizeof *service->checks, compare_checks);
     service->n_checks = 1;
-    for (size_t i = 1; i < b->n_targets; i++) {
+    for (size_t i = 1; i < n; i++) {
         if (compare_checks(&service->checks[i], &service->checks[service->n_checks - 1]) != 0) {
             service->checks[service->n_checks++] = service->checks[i];
         }
     }
     for (size_t i = 0; i < b->n_targets; i++) {
-        targets[i].check = (uint32_t)(service_find_check(service, &of_target[i]) - service->checks);
+        if (targets[i].check != SERVICE_NO_CHECK) {
+            targets[i].check =
+                (uint32_t)(service_find_check(service, &of_target[targets[i].check]) -
+                           service->checks);
+        }
     }
     return ERROR_NONE;
 }
@@ -434,8 +477,7 @@ static int finish(struct builder *b, struct service **ret_service, struct error 
 static int builder_init(struct builder *b, const char *address, const struct lbstate_pair *config,
                         size_t n_config, struct error *error)
 {
-    *b = (struct builder){.service.settings = {INTERVAL_S * 1000, TIMEOUT_S * 1000, N_SUCCESSES,
-                                               N_FAILURES, NULL, 0}};
+    *b = (struct builder){0};
     b->service.source_keys = source_read(service_config_get(config, n_config, SOURCE_KEY),
                                          service_config_get(config, n_config, SOURCE_PRESERVE_KEY));
     b->service.source = source_resolve(b->service.source_keys, SOURCE_LISTEN);
@@ -454,43 +496,41 @@ static void builder_close(struct builder *b)
     arena_close(&b->arena);
 }
 
-/* Sets *VALUE to the number of KEY times UNIT, unless the key is missing or 0. */
-static void read_setting(const struct lbstate_load_balancer *record, const char *key, uint32_t unit,
-                         uint32_t *value)
-{
-    uint64_t n;
-
-    if (config_parse_uint(service_config_get(record->config, record->n_config, key), UINT32_MAX,
-                          &n) &&
-        n > 0) {
-        *value = (uint32_t)MIN(n * unit, UINT32_MAX);
-    }
-}
-
 static void read_config(struct builder *b, const struct lbstate_load_balancer *record)
 {
-    const char *path =
-        service_config_get(record->config, record->n_config, "healthcheck.http_path");
-    struct check_settings *settings = &b->service.settings;
-    uint32_t timeout_ms = 0;
-
     b->service.has_affinity =
         config_is_true(service_config_get(record->config, record->n_config, "traffic.affinity"));
     b->service.closes_offline = config_is_true(
         service_config_get(record->config, record->n_config, "traffic.close_offline"));
-    b->is_checked =
-        config_is_true(service_config_get(record->config, record->n_config, "healthcheck"));
-    read_setting(record, "healthcheck.interval", 1000, &settings->interval_ms);
-    read_setting(record, "healthcheck.timeout", 1000, &timeout_ms);
-    if (timeout_ms > 0) {
-        settings->timeout_ms = timeout_ms;
-    } else {
-        /* The probe of a silent target ends before its next turn. */
-        settings->connect_ms = settings->interval_ms - settings->interval_ms / 10;
+}
+
+/* The service has room for the settings of the general keys, and for those of each port in CONFIG.
+ * Makes those of PORT, and returns what its checks have in common in *CHECK. NULL: it has none. */
+static const struct service_check *read_check(struct service *service,
+                                              const struct check_config *config,
+                                              const struct lbstate_load_balancer_port *port,
+                                              struct service_check *check)
+{
+    const struct check_keys *own =
+        check_config_find(config, port->protocol, port->listen_port, NULL);
+    uint8_t protocol = strcmp(port->protocol, "tcp") == 0 ? IPPROTO_TCP : IPPROTO_UDP;
+    uint8_t index = own == NULL ? 0 : (uint8_t)(own - config->ports + 1);
+    struct check_settings settings;
+
+    if (!check_config_is_on(config, own)) {
+        return NULL;
     }
-    read_setting(record, "healthcheck.success_count", 1, &settings->n_successes);
-    read_setting(record, "healthcheck.failure_count", 1, &settings->n_failures);
-    settings->http_path = *path == '\0' ? NULL : path;
+    settings = check_config_read(config, own);
+    service->settings[index] = settings;
+    service->n_settings = (uint8_t)(config->n_ports + 1);
+    *check = (struct service_check){
+        .protocol = protocol,
+        .listen_port = own == NULL ? 0 : own->listen_port,
+        .settings = index,
+        .starts_offline = settings.starts_offline,
+        .is_elsewhere = check_settings_resolve(&settings, protocol) != protocol,
+    };
+    return check;
 }
 
 enum target_state service_backend_state(const struct lbstate_backend *backend)
@@ -569,22 +609,32 @@ static int add_load_balancer(struct builder *b, const struct lbstate_load_balanc
 {
     struct destination *backends = arena_calloc(&b->arena, record->n_backends, sizeof *backends);
     struct destination *chosen = arena_calloc(&b->arena, record->n_backends, sizeof *chosen);
+    struct check_config checks;
+    struct service_check check;
     int rv;
 
-    if (backends == NULL || chosen == NULL) {
+    check_config_init(&checks);
+    for (size_t i = 0; i < record->n_config; i++) {
+        check_config_add(&checks, record->config[i].key, record->config[i].value);
+    }
+    b->service.settings = arena_calloc(&b->arena, checks.n_ports + 1, sizeof *b->service.settings);
+    if (backends == NULL || chosen == NULL || b->service.settings == NULL) {
         return error_no_memory(error);
     }
     read_config(b, record);
-    rv = read_backends(b, record, backends, error);
+    rv = check_config_check_limits(&checks, error);
+    rv = rv != ERROR_NONE ? rv : read_backends(b, record, backends, error);
     for (size_t i = 0; i < record->n_ports && rv == ERROR_NONE; i++) {
         const struct lbstate_load_balancer_port *port = &record->ports[i];
         size_t n_chosen = 0;
 
         rv = choose_backends(record, port, backends, chosen, &n_chosen, error);
         if (rv == ERROR_NONE) {
+            b->check = read_check(&b->service, &checks, port, &check);
             rv = add_ports(b, port->protocol, port->listen_port, chosen, n_chosen, error);
         }
     }
+    b->check = NULL;
     return rv;
 }
 

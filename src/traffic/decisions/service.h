@@ -6,11 +6,14 @@
 #include "base/error.h"
 #include "lbstate/records.h"
 #include "rules/allow.h"
+#include "rules/check.h"
 #include "rules/ip.h"
 #include "rules/source.h"
 
 /* Ports and targets of one service. Each port of a range that maps to other ports counts. */
 #define SERVICE_TARGETS_MAX 65536
+
+#define SERVICE_NO_CHECK UINT32_MAX
 
 #define SERVICE_PARENT_SIZE 16 /* The name of an interface, with the NUL. */
 
@@ -26,7 +29,7 @@ struct target {
     uint16_t weight;   /* 1 to 1000. */
     enum target_state state;
     uint32_t backend; /* Its index in the record's backends. */
-    uint32_t check;   /* Its index in the service's checks, if there are any. */
+    uint32_t check;   /* For service_check_of(). */
     bool is_backup;
 };
 
@@ -43,22 +46,20 @@ struct service_port {
 
 enum check_status { CHECK_UNKNOWN, CHECK_ONLINE, CHECK_OFFLINE };
 
-/* A range of target ports of one address. FIRST is probed. */
+/* A range of target ports of one address, with one check. FIRST is probed. */
 struct service_check {
     struct ip address;
     uint8_t protocol;
     uint16_t first;
     uint16_t last;
+    /* That in the keys of its port entry; 0: the entry has the general keys. Two entries may lead to
+     * one port, and check it differently. */
+    uint16_t listen_port;
     enum check_status status; /* The owner of the service sets it. */
-};
 
-struct check_settings {
-    uint32_t interval_ms; /* All are at least 1. */
-    uint32_t timeout_ms;
-    uint32_t n_successes;  /* In a row, to come online again. */
-    uint32_t n_failures;   /* In a row, to go offline. */
-    const char *http_path; /* NULL: TCP targets are only connected to. */
-    size_t connect_ms;     /* Limits connecting further, unless it is 0. So wide against padding. */
+    uint8_t settings;    /* Its index in the service's settings. */
+    bool starts_offline; /* As there. */
+    bool is_elsewhere;   /* Its probes have another port or protocol. */
 };
 
 struct service {
@@ -75,7 +76,9 @@ struct service {
     size_t n_ports;
     struct service_check *checks; /* Ordered, each once. None unless the record asks for them. */
     size_t n_checks;
-    struct check_settings settings;
+    struct check_settings *settings;
+    uint8_t n_settings;
+    bool has_blind_port;              /* A target is unchecked, or its check is elsewhere. */
     char parent[SERVICE_PARENT_SIZE]; /* See service_set_parent(). Unused bytes are 0. */
     size_t n_shares;                  /* Owners beyond the first. */
 };
@@ -99,7 +102,7 @@ void service_release(struct service *service);
  * counts as "" if it is too long, or if nft couldn't list it safely. True: it has changed. */
 bool service_set_parent(struct service *service, const char *parent);
 
-/* Returns the check with the address, protocol and ports of KEY, or NULL. */
+/* Returns the check with the address, protocol, ports and listen port of KEY, or NULL. */
 struct service_check *service_find_check(const struct service *service,
                                          const struct service_check *key);
 
@@ -113,10 +116,37 @@ const char *service_state_name(enum target_state state);
 /* Returns the value of KEY in a record's config; "" if it isn't there. */
 const char *service_config_get(const struct lbstate_pair *config, size_t n_config, const char *key);
 
+/* NULL: TARGET isn't checked. The targets of one port all are, or none is. */
+static inline const struct service_check *service_check_of(const struct service *service,
+                                                           const struct target *target)
+{
+    return service->n_checks == 0 || target->check == SERVICE_NO_CHECK
+               ? NULL
+               : &service->checks[target->check];
+}
+
+static inline bool service_port_is_checked(const struct service *service,
+                                           const struct service_port *port)
+{
+    return port->n_targets > 0 && service_check_of(service, port->targets) != NULL;
+}
+
+static inline bool service_target_is_offline(const struct service *service,
+                                             const struct target *target)
+{
+    const struct service_check *check = service_check_of(service, target);
+
+    return check != NULL && check->status == CHECK_OFFLINE;
+}
+
+/* True: its check keeps new connections from TARGET. It is offline, or must pass a probe first. */
 static inline bool service_target_has_failed(const struct service *service,
                                              const struct target *target)
 {
-    return service->n_checks > 0 && service->checks[target->check].status == CHECK_OFFLINE;
+    const struct service_check *check = service_check_of(service, target);
+
+    return check != NULL && (check->status == CHECK_OFFLINE ||
+                             (check->status == CHECK_UNKNOWN && check->starts_offline));
 }
 
 static inline bool service_target_is_usable(const struct service *service,

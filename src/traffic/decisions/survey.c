@@ -90,10 +90,10 @@ static void name_gateway(struct survey *survey, int family, uint32_t listen_inte
 /* Where there are health checks, they find a dead link, and need a route for the node's own packets.
  * False: out of memory. */
 static bool find_way(struct survey *survey, const struct service *service, const struct ip *target,
-                     uint32_t listen_interface, uint8_t *ret_way)
+                     bool is_checked, uint32_t listen_interface, uint8_t *ret_way)
 {
     struct memo *memo =
-        look_up(survey, target, &service->address, service->n_checks > 0 ? 0 : listen_interface);
+        look_up(survey, target, &service->address, is_checked ? 0 : listen_interface);
 
     if (memo->way == WAY_USUAL && memo->interface == listen_interface) {
         link_expect_neighbour(survey->link, (int)listen_interface, &memo->next_hop);
@@ -103,7 +103,7 @@ static bool find_way(struct survey *survey, const struct service *service, const
         *ret_way = (uint8_t)memo->way;
         return true;
     }
-    if (service->n_checks > 0) {
+    if (is_checked) {
         *ret_way = WAY_OTHER_LINK;
         return true;
     }
@@ -133,11 +133,13 @@ static bool find_ways(struct survey *survey, struct surveyed *surveyed, bool *re
     for (size_t i = 0, at = 0; i < service->n_ports; i++) {
         for (size_t k = 0; k < service->ports[i].n_targets; k++) {
             has_memory &= find_way(survey, service, &service->ports[i].targets[k].address,
-                                   interface, &ways[at++]);
+                                   service_port_is_checked(service, &service->ports[i]), interface,
+                                   &ways[at++]);
         }
     }
     if (service->has_default) {
-        has_memory &= find_way(survey, service, &service->default_target, interface, &ways[n - 1]);
+        has_memory &=
+            find_way(survey, service, &service->default_target, false, interface, &ways[n - 1]);
     }
     name_gateway(survey, service->address.family, interface); /* Last, so that it is kept. */
     if (!has_memory) {

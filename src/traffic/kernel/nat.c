@@ -266,7 +266,7 @@ static bool port_keeps_flow(const struct service *service, const struct service_
             continue;
         }
         if ((!is_connection || service->closes_offline) &&
-            service_target_has_failed(service, target)) {
+            service_target_is_offline(service, target)) {
             return false;
         }
         is_known = true;
@@ -357,7 +357,7 @@ static bool port_loses_target(const struct service *before, const struct service
     for (size_t i = 0; i < old_port->n_targets; i++) {
         const struct target *target = &old_port->targets[i];
 
-        if (service_target_has_failed(before, target)) {
+        if (service_target_is_offline(before, target)) {
             continue;
         }
         while (n_left > 0 &&
@@ -365,7 +365,7 @@ static bool port_loses_target(const struct service *before, const struct service
             kept++;
             n_left--;
         }
-        if (n_left == 0 || service_target_has_failed(after, kept)) {
+        if (n_left == 0 || service_target_is_offline(after, kept)) {
             return true;
         }
     }

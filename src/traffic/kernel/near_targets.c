@@ -128,8 +128,10 @@ static void visit_site(struct round *round, struct site *site)
 
         for (size_t j = 0; j < port->n_targets; j++) {
             const struct examined *result = visit_target(round, port, &port->targets[j]);
+            const struct service_check *check = service_check_of(service, &port->targets[j]);
 
-            if (failing == NULL && result != NULL &&
+            /* A check of that very port takes the target out. */
+            if (failing == NULL && result != NULL && (check == NULL || check->is_elsewhere) &&
                 port->targets[j].is_backup == service_port_has_backups(&in_use)) {
                 failing = &result->target.address;
             }
@@ -140,7 +142,7 @@ static void visit_site(struct round *round, struct site *site)
 
         failing = other != NULL && other->is_held ? &other->address : NULL;
     }
-    if (failing != NULL && service->n_checks == 0) {
+    if (failing != NULL) {
         report(sites, site, failing);
     } else if (round->error.code == ERROR_NONE) {
         findings_clear(&sites->findings, &site->findings, FINDING_TRANSLATION);

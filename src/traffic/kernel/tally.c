@@ -45,7 +45,7 @@ struct tally *tally_backends(const struct service *service, size_t n_backends,
             const struct count *count = counts_find(counts, &key);
 
             assert(target->backend < n_backends);
-            if (service->n_checks > 0) {
+            if (service_check_of(service, target) != NULL) {
                 tallies[target->backend].is_checked = true;
                 tallies[target->backend].has_status[service->checks[target->check].status] = true;
             }

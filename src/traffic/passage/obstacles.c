@@ -433,7 +433,8 @@ bool obstacles_name_suspect(const struct service *service, const struct suspect 
         suspect->protocol == IPPROTO_TCP ? "TCP" : "UDP", suspect->port);
     SAY(ret_obstacle->remedy,
         "Check that it is up, listens on its target port, and has a way back%s",
-        service->n_checks == 0 && lane < service->n_ports && service->ports[lane].n_targets > 1
+        lane < service->n_ports && !service_port_is_checked(service, &service->ports[lane]) &&
+                service->ports[lane].n_targets > 1
             ? ". With healthcheck=true a dead backend gets no clients"
             : "");
     return true;

@@ -396,7 +396,8 @@ static void add_target_samples(struct passage *passage, struct passage_site *ent
             tell_of_refusal(passage, service, lane, key);
         }
         if (key->target.family == 0 ||
-            (service->n_checks > 0 && service->source != SOURCE_CLIENT) ||
+            (service->n_checks > 0 && !service->has_blind_port &&
+             service->source != SOURCE_CLIENT) ||
             (!is_single && !known_ports_update(&entry->known_ports, key, stages))) {
             continue;
         }

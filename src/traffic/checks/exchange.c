@@ -1,0 +1,322 @@
+#include "traffic/checks/exchange.h"
+
+#include <llhttp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <sys/param.h>
+
+#define DEFAULT_STATUSES "200-399"
+
+/* With the quotes, the dots of a truncated text and the NUL. */
+#define EXPECTED_SIZE 34
+#define RECEIVED_SIZE 60
+
+_Static_assert(RECEIVED_SIZE - 2 < sizeof PROBE_SOURCE_ADVICE, "A target can't forge the advice");
+
+#define DNS_HEADER_SIZE 12
+#define DNS_IS_RESPONSE 0x80 /* In the third byte. */
+#define DNS_RECURSES    0x01
+
+static const struct probe_result pending = {.verdict = PROBE_PENDING};
+static const struct probe_result passed = {.verdict = PROBE_PASSED};
+
+/* The body of an HTTP response, without the sizes of its chunks. */
+struct body {
+    bool is_complete;
+    size_t size;
+    char data[EXCHANGE_RESPONSE_MAX];
+};
+
+static const char *get_text(const struct exchange *exchange, enum check_text text,
+                            const char *fallback)
+{
+    return exchange->settings->texts[text] != NULL ? exchange->settings->texts[text] : fallback;
+}
+
+bool exchange_needs_response(const struct check_settings *settings)
+{
+    return (settings->type != CHECK_TCP && settings->type != CHECK_UDP) ||
+           settings->texts[CHECK_EXPECT] != NULL;
+}
+
+/* -- Requests -------------------------------------------------------------- */
+
+static bool write_http(const struct exchange *exchange, const struct probe_target *target,
+                       struct buffer *out)
+{
+    const char *path = get_text(exchange, CHECK_HTTP_PATH, "/");
+    const char *host = get_text(exchange, CHECK_HTTP_HOST, NULL);
+    char name[CHECK_NAME_MAX + 1];
+
+    buffer_printf(out, "GET %s HTTP/1.1\r\nHost: ", path);
+    if (host != NULL) {
+        buffer_append_string(out, host);
+    } else {
+        ip_format(&target->address, name);
+        buffer_printf(out, target->address.family == 6 ? "[%s]:%u" : "%s:%u", name, target->port);
+    }
+    buffer_append_string(out, "\r\nUser-Agent: lbtrafficd\r\nConnection: close\r\n\r\n");
+    return strlen(path) <= CHECK_PATH_MAX && (host == NULL || check_host_name(host, name));
+}
+
+/* It asks for an IPv4 address. A name that has none still gets NOERROR. */
+static bool write_dns(const struct exchange *exchange, struct buffer *out)
+{
+    static const uint8_t type_and_class[] = {0, 1, 0, 1};
+    const uint8_t header[DNS_HEADER_SIZE] = {
+        (uint8_t)(exchange->id >> 8), (uint8_t)exchange->id, DNS_RECURSES, 0, 0, 1};
+    uint8_t name[CHECK_DNS_NAME_SIZE];
+    size_t name_size = check_dns_name_encode(get_text(exchange, CHECK_DNS_NAME, "."), name);
+    const uint16_t size = htons((uint16_t)(sizeof header + name_size + sizeof type_and_class));
+
+    if (!exchange->is_datagram) {
+        buffer_append(out, &size, sizeof size);
+    }
+    buffer_append(out, header, sizeof header);
+    buffer_append(out, name, name_size);
+    buffer_append(out, type_and_class, sizeof type_and_class);
+    return name_size > 0;
+}
+
+bool exchange_write_request(const struct exchange *exchange, const struct probe_target *target,
+                            struct buffer *out)
+{
+    char bytes[CHECK_BYTES_MAX];
+    size_t size;
+
+    if (!check_bytes_decode(get_text(exchange, CHECK_EXPECT, ""), bytes, &size) ||
+        !check_bytes_decode(get_text(exchange, CHECK_SEND, ""), bytes, &size)) {
+        return false;
+    }
+    switch (exchange->settings->type) {
+    case CHECK_HTTP:
+    case CHECK_HTTPS:
+        return write_http(exchange, target, out);
+    case CHECK_DNS:
+        return write_dns(exchange, out);
+    default:
+        buffer_append(out, bytes, size);
+        return true;
+    }
+}
+
+/* -- Reasons --------------------------------------------------------------- */
+
+/* Writes DATA in quotes, as printable ASCII with the escapes of the keys. Returns OUT. */
+static const char *quote(const char *data, size_t size, char *out, size_t out_size)
+{
+    size_t at = 1;
+    size_t i = 0;
+
+    out[0] = '"';
+    for (; i < size; i++) {
+        unsigned char c = (unsigned char)data[i];
+        char piece[5] = {(char)c};
+        size_t piece_size;
+
+        if (c == '\r' || c == '\n' || c == '\\') {
+            snprintf(piece, sizeof piece, "\\%c", c == '\r' ? 'r' : c == '\n' ? 'n' : '\\');
+        } else if (c < ' ' || c > '~' || c == '"') {
+            snprintf(piece, sizeof piece, "\\x%02x", c);
+        }
+        piece_size = strlen(piece);
+        if (at + piece_size + sizeof "\"..." > out_size) {
+            break;
+        }
+        memcpy(out + at, piece, piece_size);
+        at += piece_size;
+    }
+    snprintf(out + at, out_size - at, "\"%s", i < size ? "..." : "");
+    return out;
+}
+
+__attribute__((format(printf, 1, 2))) static struct probe_result failure(const char *format, ...)
+{
+    struct probe_result result = {.verdict = PROBE_FAILED};
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(result.text, sizeof result.text, format, arguments);
+    va_end(arguments);
+    return result;
+}
+
+struct probe_result exchange_refuse(const char *what, const char *data, size_t size)
+{
+    char received[RECEIVED_SIZE];
+
+    return failure("%s: %s", what, quote(data, size, received, sizeof received));
+}
+
+/* The result of a response that lacks EXPECTED so far. */
+static struct probe_result miss(const char *expected, const char *data, size_t size,
+                                const char *end)
+{
+    char received[RECEIVED_SIZE];
+
+    if (end == NULL) {
+        return pending;
+    }
+    return failure("%s: expected %s, got %s", end, expected,
+                   size == 0 ? "nothing" : quote(data, size, received, sizeof received));
+}
+
+/* -- Responses ------------------------------------------------------------- */
+
+static struct probe_result search(const struct exchange *exchange, const char *data, size_t size,
+                                  const char *end)
+{
+    char bytes[CHECK_BYTES_MAX];
+    char expected[EXPECTED_SIZE];
+    size_t n = 0;
+
+    if (check_bytes_decode(get_text(exchange, CHECK_EXPECT, ""), bytes, &n) &&
+        memmem(data, size, bytes, n) != NULL) {
+        return passed;
+    }
+    return miss(quote(bytes, n, expected, sizeof expected), data, size, end);
+}
+
+static int on_body(llhttp_t *parser, const char *data, size_t size)
+{
+    struct body *body = parser->data;
+
+    memcpy(body->data + body->size, data, size);
+    body->size += size;
+    return 0;
+}
+
+static int on_message_complete(llhttp_t *parser)
+{
+    ((struct body *)parser->data)->is_complete = true;
+    return HPE_PAUSED;
+}
+
+/* DATA begins with the final response. */
+static struct probe_result search_body(const struct exchange *exchange, const char *data,
+                                       size_t size, const char *end)
+{
+    static const llhttp_settings_t callbacks = {.on_body = on_body,
+                                                .on_message_complete = on_message_complete};
+    struct probe_result result;
+    llhttp_errno_t status;
+    struct body body;
+    llhttp_t parser;
+
+    body.is_complete = false;
+    body.size = 0;
+    llhttp_init(&parser, HTTP_RESPONSE, &callbacks);
+    parser.data = &body;
+    status = llhttp_execute(&parser, data, size);
+    result = search(exchange, body.data, body.size, body.is_complete ? "Wrong body" : end);
+    if (result.verdict != PROBE_PASSED && status != HPE_OK && !body.is_complete) {
+        return failure("Invalid HTTP response: %s", llhttp_get_error_reason(&parser));
+    }
+    return result;
+}
+
+/* In the pattern, 0 stands for a digit, and _ for the end of the status. */
+static bool matches(char pattern, char c)
+{
+    if (pattern == '0') {
+        return c >= '0' && c <= '9';
+    }
+    return pattern == '_' ? c == ' ' || c == '\r' || c == '\n' : c == pattern;
+}
+
+/* llhttp reads only responses whose body counts. It would refuse the shell scripts that many health
+ * ports are, which end their lines without a CR, or send only a status. */
+static struct probe_result judge_http(const struct exchange *exchange, const char *data,
+                                      size_t size, const char *end)
+{
+    static const char pattern[] = "HTTP/1.0 000_";
+    const char *statuses = get_text(exchange, CHECK_HTTP_STATUS, DEFAULT_STATUSES);
+    const size_t pattern_size = sizeof pattern - 1;
+    unsigned status = 0;
+
+    for (;;) {
+        const char *head_end;
+
+        for (size_t i = 0; i < size && i < pattern_size; i++) {
+            if (!matches(pattern[i], data[i])) {
+                return exchange_refuse("Not HTTP", data, size);
+            }
+        }
+        if (size < pattern_size) {
+            return miss("an HTTP status", data, size, end);
+        }
+        if (data[pattern_size - 4] != '1') {
+            break;
+        }
+        head_end = memmem(data, size, "\r\n\r\n", 4); /* Of the interim response. */
+        if (head_end == NULL) {
+            return miss("a final HTTP status", data, size, end);
+        }
+        size -= (size_t)(head_end + 4 - data);
+        data = head_end + 4;
+    }
+    for (size_t i = pattern_size - 4; i < pattern_size - 1; i++) {
+        status = status * 10 + (unsigned)(data[i] - '0');
+    }
+    if (!check_statuses_have(statuses, status)) {
+        return failure("HTTP status %03u instead of %s", status, statuses);
+    }
+    return exchange->settings->texts[CHECK_EXPECT] == NULL ? passed
+                                                           : search_body(exchange, data, size, end);
+}
+
+static unsigned read_u16(const char *data)
+{
+    return (unsigned)(unsigned char)data[0] << 8 | (unsigned char)data[1];
+}
+
+static struct probe_result judge_dns(const struct exchange *exchange, const char *data, size_t size,
+                                     const char *end)
+{
+    static const char *const codes[16] = {
+        "NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN", "NOTIMP", "REFUSED", "6",  "7",
+        "8",       "NOTAUTH", "10",       "11",       "12",     "13",      "14", "15"};
+    const size_t prefix_size = exchange->is_datagram ? 0 : 2;
+    const char *name = get_text(exchange, CHECK_DNS_NAME, ".");
+    char quoted[RECEIVED_SIZE];
+    const char *message;
+    size_t message_size;
+
+    if (size < prefix_size + DNS_HEADER_SIZE) {
+        return miss("a DNS response", data, size, end);
+    }
+    message = data + prefix_size;
+    message_size = exchange->is_datagram ? size : read_u16(data);
+    if (message_size < DNS_HEADER_SIZE || read_u16(message) != exchange->id ||
+        (message[2] & DNS_IS_RESPONSE) == 0) {
+        return exchange_refuse("Not the response to the DNS query", data, size);
+    }
+    if ((message[3] & 15) != 0) {
+        return failure("DNS status %s instead of NOERROR for %s", codes[message[3] & 15],
+                       quote(name, strlen(name), quoted, sizeof quoted));
+    }
+    size -= prefix_size;
+    return search(exchange, message, MIN(size, message_size),
+                  size >= message_size ? "Wrong response" : end);
+}
+
+struct probe_result exchange_judge(const struct exchange *exchange, const char *data, size_t size,
+                                   const char *end)
+{
+    data = size == 0 ? "" : data;
+    if (end == NULL && exchange->is_datagram) {
+        end = "Wrong response";
+    } else if (size >= EXCHANGE_RESPONSE_MAX) {
+        end = "Gave up after 16 KiB";
+    }
+    size = MIN(size, EXCHANGE_RESPONSE_MAX);
+    switch (exchange->settings->type) {
+    case CHECK_HTTP:
+    case CHECK_HTTPS:
+        return judge_http(exchange, data, size, end);
+    case CHECK_DNS:
+        return judge_dns(exchange, data, size, end);
+    default:
+        return search(exchange, data, size, end);
+    }
+}

@@ -1,0 +1,33 @@
+/* exchange.h - what a probe sends, and what the response means. Pure functions. */
+#ifndef LBSTATE_TRAFFIC_EXCHANGE_H
+#define LBSTATE_TRAFFIC_EXCHANGE_H
+
+#include "base/buffer.h"
+#include "traffic/checks/probe_rules.h"
+#include "traffic/checks/probe_target.h"
+
+#define EXCHANGE_RESPONSE_MAX 16384 /* Bytes. A verdict must follow from these. */
+
+struct exchange {
+    const struct check_settings *settings; /* After check_settings_resolve(). */
+    bool is_datagram;
+    uint16_t id; /* Of a DNS query. */
+};
+
+/* True: a target must send something to pass. */
+bool exchange_needs_response(const struct check_settings *settings);
+
+/* Appends the request, which may be empty. False: a text is invalid, as only SQL can store it. */
+bool exchange_write_request(const struct exchange *exchange, const struct probe_target *target,
+                            struct buffer *out);
+
+/* Judges all that has come so far, or one datagram. END is NULL while more may follow, and otherwise
+ * says why nothing does, as "Timed out". With an END, a datagram or EXCHANGE_RESPONSE_MAX bytes the
+ * result isn't PROBE_PENDING. */
+struct probe_result exchange_judge(const struct exchange *exchange, const char *data, size_t size,
+                                   const char *end);
+
+/* Returns a failure with the text `WHAT: "DATA"`. DATA is escaped and truncated. */
+struct probe_result exchange_refuse(const char *what, const char *data, size_t size);
+
+#endif

@@ -1,0 +1,324 @@
+#include "traffic/checks/probe_connection.h"
+
+#include "base/clock.h"
+#include "traffic/checks/exchange.h"
+
+#include <errno.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define ENCRYPTED_MAX 65536 /* Bytes of the handshake and the response. */
+
+/* The first byte of a server's first TLS record. */
+#define TLS_ALERT     21
+#define TLS_HANDSHAKE 22
+
+struct probe_connection {
+    uv_poll_t poll;
+    int fd;
+    int events; /* That POLL waits for. */
+    void (*on_ready)(void *data);
+    void *data;
+    const struct probe_source *source; /* NULL: FLOW wasn't made. */
+    struct probe_flow flow;
+
+    struct exchange exchange;
+    bool is_established;
+    bool has_sent;
+    size_t received_size;
+    struct tls_session *tls; /* NULL: it has none. Otherwise it has the buffers. */
+    struct buffer to_send;
+    struct buffer response;
+};
+
+static const struct probe_result pending = {.verdict = PROBE_PENDING};
+static const struct probe_result passed = {.verdict = PROBE_PASSED};
+
+static void on_poll(uv_poll_t *poll, int status, int events)
+{
+    struct probe_connection *c = poll->data;
+
+    (void)events;
+    c->events = status < 0 ? 0 : c->events; /* libuv has stopped. The socket has the real error. */
+    c->on_ready(c->data);
+}
+
+/* Returns PROBE_PENDING. Without EVENTS it waits for none. */
+static struct probe_result wait_for(struct probe_connection *c, int events)
+{
+    if (events != c->events) {
+        c->events = events;
+        uv_poll_start(&c->poll, events, on_poll);
+    }
+    return pending;
+}
+
+static struct probe_result prepare_request(struct probe_connection *c,
+                                           const struct probe_connection_options *options)
+{
+    const char *host = options->settings->texts[CHECK_HTTP_HOST];
+    char name[CHECK_NAME_MAX + 1];
+
+    if (!exchange_write_request(&c->exchange, &options->target, &c->to_send)) {
+        return (struct probe_result){.verdict = PROBE_VOID, .text = PROBE_INVALID_KEY};
+    }
+    if (buffer_failed(&c->to_send)) {
+        return probe_result_of_errno(ENOMEM);
+    }
+    if (options->settings->type != CHECK_HTTPS) {
+        return pending;
+    }
+    if (host == NULL || !check_host_name(host, name)) {
+        ip_format(&options->target.address, name);
+    }
+    c->tls = tls_session_new(
+        options->tls_thread,
+        &(struct tls_options){options->trust, name, &c->to_send, c->on_ready, c->data});
+    return c->tls != NULL ? pending : probe_result_of_errno(ENOMEM);
+}
+
+/* The last step of the handshake waits for the request or the reset, unless the server speaks first. */
+static bool set_tcp_options(const struct probe_connection *c)
+{
+    const struct linger reset = {.l_onoff = 1, .l_linger = 0};
+    const int off = 0;
+    bool only_listens =
+        c->tls == NULL && c->to_send.size == 0 && exchange_needs_response(c->exchange.settings);
+
+    return setsockopt(c->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset) == 0 &&
+           (only_listens || setsockopt(c->fd, IPPROTO_TCP, TCP_QUICKACK, &off, sizeof off) == 0);
+}
+
+static struct probe_result open_socket(struct probe_connection *c, uv_loop_t *loop,
+                                       const struct probe_source *source)
+{
+    const union socket_address address = probe_target_to_socket(&c->flow.target);
+    const int type = c->exchange.is_datagram ? SOCK_DGRAM : SOCK_STREAM;
+    int status;
+
+    c->fd = socket(address.any.sa_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (c->fd < 0 || (type == SOCK_STREAM && !set_tcp_options(c)) || !probe_socket_mark(c->fd)) {
+        return probe_result_of_errno(errno);
+    }
+    if (source != NULL) {
+        struct probe_result result = probe_source_begin(source, c->fd, &c->flow);
+
+        if (result.verdict != PROBE_PENDING) {
+            return result;
+        }
+        c->source = source;
+    }
+    if (connect(c->fd, &address.any, sizeof address) != 0 && errno != EINPROGRESS) {
+        return probe_result_of_errno(errno);
+    }
+    status = uv_poll_init(loop, &c->poll, c->fd);
+    return status == 0 ? pending : probe_result_of_errno(-status);
+}
+
+/* The reset still needs the flow. */
+static void release(struct probe_connection *c)
+{
+    if (c->fd >= 0) {
+        close(c->fd);
+    }
+    if (c->source != NULL) {
+        probe_source_end(c->source, &c->flow);
+    }
+    tls_session_close(c->tls);
+    buffer_close(&c->to_send);
+    buffer_close(&c->response);
+}
+
+struct probe_result probe_connection_start(const struct probe_connection_options *options,
+                                           struct probe_connection **ret_connection)
+{
+    struct probe_connection *c = malloc(sizeof *c);
+    struct probe_result result;
+
+    if (c == NULL) {
+        return probe_result_of_errno(ENOMEM);
+    }
+    *c = (struct probe_connection){
+        .fd = -1,
+        .on_ready = options->on_ready,
+        .data = options->data,
+        .flow = {.protocol = options->protocol, .target = options->target},
+        .exchange = {options->settings, options->protocol == IPPROTO_UDP,
+                     (uint16_t)clock_monotonic_us()},
+    };
+    result = prepare_request(c, options);
+    if (result.verdict == PROBE_PENDING) {
+        result = open_socket(c, options->loop, options->source);
+    }
+    if (result.verdict != PROBE_PENDING) {
+        release(c);
+        free(c);
+        return result;
+    }
+    c->poll.data = c;
+    *ret_connection = c;
+    return wait_for(c, UV_WRITABLE);
+}
+
+static struct probe_result finish_connecting(struct probe_connection *c)
+{
+    struct pollfd ready = {.fd = c->fd, .events = POLLOUT};
+    socklen_t size = sizeof(int);
+    int errno_value = 0;
+
+    if (poll(&ready, 1, 0) <= 0) {
+        return pending;
+    }
+    if (ready.revents != POLLOUT &&
+        getsockopt(c->fd, SOL_SOCKET, SO_ERROR, &errno_value, &size) != 0) {
+        errno_value = errno;
+    }
+    /* Only an established connection is reset; a refused one has ECONNREFUSED. */
+    if (errno_value != 0 && errno_value != ECONNRESET && errno_value != EPIPE) {
+        return probe_result_of_errno(errno_value);
+    }
+    if (c->to_send.size == 0 && !exchange_needs_response(c->exchange.settings)) {
+        return passed;
+    }
+    c->is_established = true;
+    if (c->tls != NULL) {
+        tls_session_step(c->tls, "", 0);
+    }
+    return pending;
+}
+
+/* OUTPUT is that of its TLS session, or NULL. END is as for exchange_judge(). */
+static struct probe_result judge(const struct probe_connection *c, const struct tls_output *output,
+                                 const char *end)
+{
+    const struct buffer *response = output != NULL ? &output->response : &c->response;
+    struct probe_result result = {.verdict = PROBE_FAILED};
+
+    if (output != NULL && !output->has_shaken_hands && end != NULL) {
+        snprintf(result.text, sizeof result.text, "%s during the TLS handshake", end);
+        return result;
+    }
+    return exchange_judge(&c->exchange, response->data, response->size, end);
+}
+
+static struct probe_result decrypt(struct probe_connection *c, const char *data, size_t size)
+{
+    if (c->received_size == 0 && data[0] != TLS_HANDSHAKE && data[0] != TLS_ALERT) {
+        return exchange_refuse("Not TLS", data, size);
+    }
+    c->received_size += size;
+    if (c->received_size > ENCRYPTED_MAX) {
+        return judge(c, tls_session_output(c->tls), "Gave up after 64 KiB");
+    }
+    tls_session_step(c->tls, data, size);
+    return wait_for(c, 0);
+}
+
+/* It reads once, so that no target can keep the loop here. */
+static struct probe_result receive(struct probe_connection *c, const struct tls_output *output)
+{
+    char data[EXCHANGE_RESPONSE_MAX];
+    ssize_t n = recv(c->fd, data, sizeof data - c->response.size, 0);
+    struct probe_result result;
+
+    if (n < 0 && errno != ECONNRESET) {
+        return errno == EAGAIN ? wait_for(c, UV_READABLE) : probe_result_of_errno(errno);
+    }
+    if (n < 0 || (n == 0 && !c->exchange.is_datagram)) {
+        return judge(c, output, n < 0 ? "Reset" : "Closed");
+    }
+    if (output != NULL) {
+        return decrypt(c, data, (size_t)n);
+    }
+    buffer_append(&c->response, data, (size_t)n);
+    result = buffer_failed(&c->response) ? probe_result_of_errno(ENOMEM) : judge(c, NULL, NULL);
+    return result.verdict == PROBE_PENDING ? wait_for(c, UV_READABLE) : result;
+}
+
+/* A server may answer and close before it has the request. So its response still counts. */
+static struct probe_result talk(struct probe_connection *c, struct tls_output *output)
+{
+    struct buffer *to_send = output != NULL ? &output->to_send : &c->to_send;
+    bool needs_response = exchange_needs_response(c->exchange.settings);
+
+    if (to_send->size > 0 || (c->exchange.is_datagram && !c->has_sent)) {
+        ssize_t n =
+            send(c->fd, to_send->size > 0 ? to_send->data : "", to_send->size, MSG_NOSIGNAL);
+
+        if (n < 0 && errno == EAGAIN) {
+            return wait_for(c, UV_WRITABLE);
+        }
+        if (n < 0 && !(needs_response && (errno == EPIPE || errno == ECONNRESET))) {
+            return probe_result_of_errno(errno);
+        }
+        buffer_consume(to_send, n < 0 ? to_send->size : (size_t)n);
+        c->has_sent = true;
+    }
+    if (to_send->size > 0) {
+        return wait_for(c, UV_WRITABLE);
+    }
+    return needs_response ? receive(c, output) : passed;
+}
+
+struct probe_result probe_connection_advance(struct probe_connection *c)
+{
+    struct tls_output *output;
+    struct probe_result result;
+
+    if (!c->is_established && !c->exchange.is_datagram) {
+        result = finish_connecting(c);
+        if (!c->is_established) {
+            return result;
+        }
+    }
+    if (c->tls == NULL) {
+        return talk(c, NULL);
+    }
+    output = tls_session_output(c->tls);
+    if (output == NULL) {
+        return wait_for(c, 0);
+    }
+    result = judge(c, output, output->is_closed ? "Closed" : NULL);
+    result = result.verdict == PROBE_PENDING ? output->failure : result;
+    return result.verdict == PROBE_PENDING ? talk(c, output) : result;
+}
+
+struct probe_result probe_connection_time_out(struct probe_connection *c)
+{
+    const struct tls_output *output = c->tls == NULL ? NULL : tls_session_output(c->tls);
+
+    if ((!c->is_established && !c->exchange.is_datagram) || probe_connection_is_busy(c) ||
+        !exchange_needs_response(c->exchange.settings)) {
+        return (struct probe_result){.verdict = PROBE_FAILED, .text = "Timed out"};
+    }
+    return judge(c, output, "Timed out");
+}
+
+bool probe_connection_is_established(const struct probe_connection *c)
+{
+    return c->is_established;
+}
+
+bool probe_connection_is_busy(const struct probe_connection *c)
+{
+    return c->tls != NULL && tls_session_output(c->tls) == NULL;
+}
+
+uint64_t probe_connection_own_ms(const struct probe_connection *c)
+{
+    return c->tls == NULL ? 0 : tls_session_own_ms(c->tls);
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    free(handle->data);
+}
+
+void probe_connection_close(struct probe_connection *c)
+{
+    uv_close((uv_handle_t *)&c->poll, on_closed);
+    release(c);
+}

@@ -1,0 +1,216 @@
+#!/usr/bin/env -S python3 -B
+"""One node: each type of health check against real servers, and the keys of single ports."""
+import json
+import shutil
+
+from fixture import CHECKED, await_text, backend, case, run_cases, running_site
+from lab import LIMIT_S, Failure, wait_for
+from peers import UDP, Server, ask, await_outcomes
+from servers import dnsmasq, haproxy, make_certificate, require
+
+
+def create(site, hosts, ports, target_port, family="ipv4", **config):
+    """PORTS is like "tcp:80 udp:53". CONFIG has the keys after "healthcheck."."""
+    address = site.free_address(family)
+    site.write("POST", "networks/lan/load-balancers", {
+        "listen_address": address,
+        "config": CHECKED | {f"healthcheck.{key}": value for key, value in config.items()},
+        "backends": [backend(host, family, target_port) for host in hosts],
+        "ports": [{"protocol": port[:3], "listen_port": port[4:],
+                   "target_backend": [host.name for host in hosts]} for port in ports.split()]})
+    return address
+
+
+def set_keys(site, address, *pairs, stdin=""):
+    site.node.lbctl("lb", "set", "lan", address, *pairs, stdin=stdin)
+
+
+def await_reasons(site, address, *expected):
+    """EXPECTED has the beginning of each target's reason, or "online". They are ordered by address,
+    protocol and the listen port of their keys."""
+    def attempt():
+        seen = [target["reason"] or target["status"]
+                for target in site.node.records("health").get(address, {}).get("targets", [])]
+        if len(seen) != len(expected) or not all(map(str.startswith, seen, expected)):
+            raise Failure(str(seen))
+        return True
+    wait_for(f"{expected} at {address}", attempt)
+
+
+def backend_steps(site, address):
+    """Returns the result and the detail of `lb check` for each subject."""
+    report = json.loads(site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket,
+                                          "lb", "check", "lan", address, "--format", "json").stdout)
+    return {step["subject"]: (step["result"], step["detail"]) for step in report["steps"]
+            if step["step"] == "backend"}
+
+
+@case
+def https(site):
+    b1 = site.backends[0]
+    ca, stranger = make_certificate(b1, "ca"), make_certificate(b1, "stranger")
+    by_address = make_certificate(b1, "by-address", f"IP:{b1.ipv6}", ca)
+    by_name = make_certificate(b1, "by-name", "DNS:api.example", ca)
+    (site.lab.folder / "page").write_text("x" * 12000 + "ready")
+    server = (f"bind :::443 v4v6 ssl crt {by_address} crt {by_name}",
+              f"bind :::444 v4v6 ssl crt {by_address} ssl-max-ver TLSv1.2",
+              f"bind :::445 v4v6 ssl crt {by_address} verify required ca-file {ca}",
+              "http-request return status 403 unless { src 192.0.2.128/25 2001:db8::100/120 }",
+              "http-request return status 204 if { hdr(host) api.example:8443 }",
+              f"http-request return content-type text/plain file {site.lab.folder}/page")
+    with haproxy(b1, 445, *server):
+        address = create(site, [b1], "tcp:443", "443", type="https")
+        others = [create(site, [b1], "tcp:443", port, "ipv6", type="https", expect="ready",
+                         tls_ca=anchor.read_text())
+                  for port, anchor in (("443", ca), ("444", by_address), ("443", stranger),
+                                       ("445", ca), ("8080", ca))]
+        await_reasons(site, address, "online")
+        set_keys(site, address, "healthcheck.tls_ca=-", stdin=stranger.read_text() + ca.read_text())
+        await_reasons(site, address, f"The certificate isn't for {b1.ipv4};")
+        set_keys(site, address, "healthcheck.http_host=www.example")
+        await_reasons(site, address, "The certificate isn't for www.example;")
+        set_keys(site, address, "healthcheck.http_host=api.example:8443",
+                 "healthcheck.http_status=200,300-399")
+        await_reasons(site, address, "HTTP status 204 instead of 200,300-399")
+        assert backend_steps(site, address) == {f"b1 at {b1.ipv4} tcp/443": (
+            "warning", "It is offline, and gets no connections: HTTP status 204 instead of "
+                       "200,300-399")}
+        set_keys(site, address, "healthcheck.http_status=204")
+        await_reasons(site, address, "online")
+
+        await_reasons(site, others[0], "online")
+        await_reasons(site, others[1], "online")
+        await_reasons(site, others[2], "The certificate fails healthcheck.tls_ca: unable to get")
+        await_reasons(site, others[3], "TLS has failed: tlsv13 alert certificate required")
+        await_reasons(site, others[4], 'Not TLS: "b1 8080 2001:db8::')
+
+
+@case
+def dns(site):
+    b1, b2, b3 = site.backends
+    with dnsmasq(b1, "--host-record=www.example,192.0.2.7"), dnsmasq(b2, "--local=/example/"):
+        for family in ("ipv4", "ipv6"):
+            address = create(site, [b1, b2, b3], "tcp:53 udp:53", "53", family, type="dns",
+                             dns_name="www.example", expect=r"\xc0\x00\x02\x07")
+            await_reasons(site, address, *["online"] * 2,
+                          *['DNS status NXDOMAIN instead of NOERROR for "www.example"'] * 2,
+                          *["Connection refused"] * 2)
+
+
+@case
+def send_and_expect_have_the_source_of_the_traffic(site):
+    b1 = site.backends[0]
+    address = create(site, [b1], "tcp:80 udp:80", "8080", send=r"?\n", timeout="1")
+    set_keys(site, address, rf"healthcheck.expect= {address}\n")
+    site.await_backends(address, b1)
+    await_reasons(site, address, "online", "online")
+    set_keys(site, address, "traffic.source=node")
+    got = rf'expected " {address}\n", got "b1 8080 {site.node.ipv4}\n"'
+    await_reasons(site, address, f"Timed out: {got}", f"Wrong response: {got}")
+
+    set_keys(site, address, "traffic.source=listen", f"healthcheck.expect={site.node.ipv4}\\n",
+             "tcp.80.healthcheck=false")
+    await_text("the health", lambda: site.node.lbctl("lb", "info", "lan", address),
+               "only from the listen address")
+
+
+@case
+def two_ports_check_one_target_differently(site):
+    b1, b2, _ = site.backends
+    with Server(b1, 8008) as first, Server(b2, 8008) as second:
+        first.statuses, second.statuses = {"/primary": 200}, {"/replica": 200}
+        address = create(site, [b1, b2], "tcp:80 tcp:81 tcp:82 udp:80", "8080", port="8008",
+                         http_path="/primary", type="http")
+        set_keys(site, address, "tcp.81.healthcheck.http_path=/replica", "tcp.82.healthcheck=false")
+
+        def await_roles(primary, replica):
+            await_outcomes(site.client, address, 80, {primary.name})
+            await_outcomes(site.client, address, 80, {primary.name}, UDP)
+            await_outcomes(site.client, address, 81, {replica.name})
+            await_outcomes(site.client, address, 82, {"b1", "b2"})
+        await_roles(b1, b2)
+        refused = "Port 8008: HTTP status 404 instead of 200-399"
+        await_reasons(site, address, "online", refused, "online", refused, "online", refused)
+        info = site.node.lbctl("lb", "info", "lan", address)
+        assert "tcp/8080 for port 81: offline since" in info and refused in info, info
+        assert f"{b1.ipv4} tcp/8080 for port 81 since" in site.node.lbctl("status")
+        assert 'listen_port="81"' in site.node.lbctl("query", "--raw", "/1.0/metrics")
+        steps = backend_steps(site, address)
+        assert steps[f"b1 at {b1.ipv4} tcp/8080, check"][0] == "ok", steps
+        assert steps[f"b1 at {b1.ipv4} tcp/8080, check for port 81"][1].endswith(refused), steps
+
+        # Both states are stored, so a new process begins with them.
+        before = site.node.records("health")[address]
+        site.node.traffic.stop()
+        site.node.traffic.start()
+        site.lab.await_serving()
+        await_roles(b1, b2)
+        assert site.node.records("health")[address] == before
+
+        first.statuses, second.statuses = second.statuses, first.statuses
+        await_roles(b2, b1)
+
+        site.servers[1].close()
+        steps = backend_steps(site, address)
+        site.servers[1] = Server(b2, 8080)
+        assert steps[f"b2 at {b2.ipv4} tcp/8080"] == (
+            "failed", "It gets connections, but fails: Connection refused"), steps
+
+
+@case
+def a_new_target_waits_for_its_first_success(site):
+    b1, b2, _ = site.backends
+    with Server(b1, 8008), b2.make_socket(b2.ipv4) as slow:
+        slow.bind((b2.ipv4, 8008))
+        slow.listen()
+        slow.settimeout(LIMIT_S)
+        eager, waiting = (create(site, [b1, b2], "tcp:80", "8080", type="http", port="8008",
+                                 timeout="600", initial=initial)
+                          for initial in ("online", "offline"))
+        probes = [slow.accept()[0] for _ in range(2)]
+        await_reasons(site, waiting, "online")
+        site.await_backends(eager, b1, b2)
+        site.await_backends(waiting, b1)
+
+        # The first key of a port leaves its targets as they are, although no probe can pass now.
+        b1.run("nft", "table inet t { chain c { type filter hook input priority 0; "
+               "tcp dport 8008 drop; }; }")
+        set_keys(site, waiting, "tcp.80.healthcheck.success_count=5")
+        probes.append(slow.accept()[0])
+        assert {ask(site.client, waiting, 80).backend for _ in range(20)} == {"b1"}
+        b1.run("nft", "delete table inet t")
+
+        probes[-1].send(b"HTTP/1.0 200 OK\r\n\r\n")
+        site.await_backends(waiting, b1, b2)
+        for probe in probes:
+            probe.close()
+
+
+@case
+def clients_set_the_keys(site):
+    address = create(site, site.backends[:1], "tcp:80", "8080")
+
+    def lbctl(*pairs):
+        return site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket, "lb", "set",
+                                 "lan", address, *pairs).stderr
+    assert 'Invalid option "tcp.80.healthcheck.port": Expected a port' in lbctl(
+        "tcp.80.healthcheck.port=0")
+    assert "has no effect on a check of this type. Set healthcheck.type=dns" in lbctl(
+        "healthcheck.dns_name=a")
+    assert lbctl("healthcheck.dns_name=b", "tcp.80.healthcheck.type=dns", "healthcheck=",
+                 "tcp.80.healthcheck=true") == ""
+    assert "no effect without healthcheck=true" in lbctl("tcp.80.healthcheck=",
+                                                         "tcp.80.healthcheck.port=1")
+    if shutil.which("incus"):
+        command = ("network", "load-balancer")
+        site.incus(site.node, *command, "set", "lan", address, "tcp.80.healthcheck=true")
+        await_reasons(site, address, "Port 1: Connection refused")
+        assert "tcp/8080: offline" in site.incus(site.node, *command, "info", "lan", address)
+        site.incus(site.node, *command, "unset", "lan", address, "tcp.80.healthcheck")
+        await_reasons(site, address)
+
+
+require("haproxy", "dnsmasq", "openssl")
+with running_site(1) as shared:
+    shared.add_network()
+    run_cases(shared)

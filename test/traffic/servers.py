@@ -1,0 +1,53 @@
+"""Debian's servers on the hosts of a lab, and certificates for them."""
+import contextlib
+import shutil
+import sys
+
+from lab import LIMIT_S, SKIPPED, wait_for
+
+
+def require(*programs):
+    for program in programs:
+        if not shutil.which(program) and not shutil.which(program, path="/usr/sbin"):
+            print(f"skipped, because {program} is missing: contrib/setup installs it")
+            sys.exit(SKIPPED)
+
+
+@contextlib.contextmanager
+def running(host, label, port, *command):
+    """Yields the process once it listens on the TCP port, and ends it afterwards."""
+    process = host.spawn(label, *command)
+
+    def listens():
+        assert process.poll() is None, host.log(label).read_text()
+        return host.run("ss", "-Hltn", f"sport = {port}")
+    wait_for(f"{label} on {host}", listens)
+    try:
+        yield process
+    finally:
+        process.terminate()
+        process.wait(LIMIT_S)
+
+
+def make_certificate(host, name, names="DNS:ca.invalid", issuer=None):
+    """Returns the file of a certificate. Its key is beside it, where HAProxy looks for it."""
+    path = host.lab.folder / f"{name}.pem"
+    host.run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
+             "-nodes", "-subj", f"/CN={name}", "-addext", f"subjectAltName={names}",
+             "-out", path, "-keyout", f"{path}.key",
+             *(("-CA", issuer, "-CAkey", f"{issuer}.key") if issuer else ()))
+    return path
+
+
+def haproxy(host, port, *lines):
+    """An HTTP server with one frontend, which has LINES."""
+    path = host.lab.folder / f"{host}-haproxy-{port}.cfg"
+    path.write_text("\n".join(["global", "nbthread 1", "maxconn 100", "frontend web", "mode http",
+                               f"timeout client {LIMIT_S}s", *lines, ""]))
+    return running(host, "haproxy", port, "haproxy", "-db", "-f", path)
+
+
+def dnsmasq(host, *options):
+    """A name server without forwarders. With --no-daemon it keeps its user."""
+    return running(host, "dnsmasq", 53, "dnsmasq", "--no-daemon", "--conf-file=/dev/null",
+                   "--no-resolv", "--no-hosts", *options)

@@ -1,0 +1,254 @@
+#!/usr/bin/env -S python3 -B
+"""The recipes of doc/recipes.md, word for word, with Debian's servers. Each meets its failure."""
+import contextlib
+import ftplib
+import http.server
+import os
+import pathlib
+import re
+import ssl
+import struct
+import tempfile
+import threading
+
+from fixture import blocks, case, run_cases, running_site
+from lab import LIMIT_S, Failure, wait_for
+from peers import TCP, UDP, connect
+from servers import dnsmasq, haproxy, make_certificate, require, running
+
+ATTEMPT_S = 2
+NOBODY = 65534
+
+
+def recipe(heading, index=0):
+    return "\n".join(blocks("doc/recipes.md", heading)[index]) + "\n"
+
+
+def apply(site, text):
+    """Returns the listen address. A recipe must cause no warning."""
+    result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket, "apply", "-",
+                               stdin=text)
+    assert (result.returncode, result.stderr) == (0, ""), result
+    return re.search("listen_address: (.*)|$", text)[1]
+
+
+def await_answers(ask, *expected, n=20):
+    """Waits until N calls in a row have exactly the EXPECTED results."""
+    def attempt():
+        try:
+            seen = {ask() for _ in range(n)}
+        except (OSError, EOFError, ftplib.Error) as error:
+            raise Failure(repr(error)) from error
+        if seen != set(expected):
+            raise Failure(str(seen))
+        return True
+    wait_for(f"the answers {expected}", attempt, pause_s=0.3)
+
+
+def expect_reset(connection):
+    connection.settimeout(LIMIT_S)
+    with contextlib.suppress(ConnectionResetError):
+        raise AssertionError(f"got {connection.recv(100)} instead of a reset")
+
+
+class Postgres:
+    """A server, and an HTTP port that tells its role. PostgreSQL refuses to run as root."""
+
+    def __init__(self, stack, host, primary=None):
+        self.host = host
+        self.programs = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"))
+        data = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/tmp")))
+        try:
+            os.chown(data, NOBODY, NOBODY)
+            user = ("setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups",
+                    "--pdeathsig=KILL")
+        except OSError:  # The lab's user namespace has no other user.
+            user = ("unshare", "--map-user=1", "--map-group=1")
+        user += ("env", "--chdir=/")
+        if primary:
+            host.run(*user, self.programs / "pg_basebackup", "-h", primary.host.ipv4, "-U", "lab",
+                     "-D", data, "--write-recovery-conf", "--no-sync", "--checkpoint=fast",
+                     "--no-manifest")
+        else:
+            host.run(*user, self.programs / "initdb", "-U", "lab", "--no-sync", "--no-locale", data)
+            (data / "pg_hba.conf").write_text("host all,replication all all trust\n")
+        server = stack.enter_context(running(
+            host, "postgres", 5432, *user, self.programs / "postgres", "-D", data, "-h", "*",
+            "-k", "", "-F", "-c", "shared_buffers=1MB", "-c", f"cluster_name={host}"))
+        stack.callback(server.send_signal, 2)  # It doesn't wait for clients.
+        self.role = None
+        self.update_role()
+        with host.entered():
+            self.health = http.server.HTTPServer(("", 8008), self.make_handler(), False)
+        self.health.socket.bind(("", 8008))  # server_bind() would ask a name server.
+        self.health.server_activate()
+        stack.callback(self.health.server_close)
+        stack.callback(self.health.shutdown)
+        threading.Thread(target=self.health.serve_forever, args=(0.05,), daemon=True).start()
+
+    def make_handler(self):
+        postgres = self
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.send_response_only(200 if self.path == postgres.role else 503)
+                self.end_headers()
+        return Handler
+
+    def query(self, client, address, port, sql):
+        return client.run(self.programs / "psql", "-XAtc", sql, "-h", address, "-p", port,
+                          "-U", "lab", "postgres", env={"PGCONNECT_TIMEOUT": "5"}).strip()
+
+    def update_role(self, sql="SELECT pg_is_in_recovery()"):
+        answer = wait_for("PostgreSQL", lambda: self.query(self.host, "127.0.0.1", 5432, sql))
+        self.role = "/replica" if answer == "t" else "/primary"
+
+
+@case
+def postgresql(site):
+    with contextlib.ExitStack() as stack:
+        first = Postgres(stack, site.backends[0])
+        second = Postgres(stack, site.backends[1], first)
+        address = apply(site, recipe("PostgreSQL: the primary and the replicas"))
+
+        def await_server(port, expected):
+            await_answers(lambda: first.query(
+                site.client, address, port,
+                "SELECT current_setting('cluster_name'), pg_is_in_recovery()"), expected, n=6)
+        await_server(5000, "b1|f")
+        await_server(5001, "b2|t")
+
+        # The former primary goes on running, as it does until its manager has stopped it.
+        with connect(site.client, address, 5000) as session:
+            session.send(struct.pack("!II", 8, 80877103))  # It asks for TLS.
+            assert session.recv(1) == b"N"
+            first.role = None
+            second.update_role("SELECT NOT pg_promote()")
+            expect_reset(session)
+        await_server(5000, "b2|f")
+        assert "tcp/5001 has no usable backend" in wait_for("a problem", lambda: (
+            text := site.node.lbctl("status")).count("no usable backend") == 1 and text)
+
+
+@case
+def redis(site):
+    b1, b2, _ = site.backends
+
+    def start(host, *options):
+        return running(host, "redis", 6379, "redis-server", "--protected-mode", "no", "--save", "",
+                       "--dir", site.lab.folder, "--dbfilename", f"{host}.rdb",
+                       "--repl-diskless-sync-delay", "0", *options)
+
+    def command(connection, line):
+        connection.send(f"{line}\r\n".encode())
+        return connection.recv(1000).decode()
+
+    def ask(target, line="CONFIG GET dbfilename"):
+        with connect(site.client, target, 6379, timeout_s=ATTEMPT_S) as connection:
+            return command(connection, line).split()[-1]
+
+    with start(b1), start(b2, "--replicaof", b1.ipv4, 6379):
+        address = apply(site, recipe("Redis: the master"))
+        await_answers(lambda: ask(address), "b1.rdb")
+        wait_for("the reason", lambda: r'expected "role:master", got "$' in site.node.lbctl(
+            "lb", "info", "lan", address))
+        with connect(site.client, address, 6379) as session:
+            assert command(session, "SET a 1") == "+OK\r\n"
+            for host, master in ((b2, "NO ONE"), (b1, f"{b2.ipv4} 6379")):
+                with connect(site.client, host.ipv4, 6379) as direct:
+                    assert command(direct, f"REPLICAOF {master}") == "+OK\r\n"
+            expect_reset(session)
+        await_answers(lambda: ask(address), "b2.rdb")
+        await_answers(lambda: ask(address, "SET a 2"), "+OK", n=1)
+
+
+@case
+def api_on_the_nodes(site):
+    ca = make_certificate(site.node, "ca")
+    certificate = make_certificate(site.node, "api", "DNS:api.example", ca)
+    context = ssl.create_default_context(cafile=ca)
+
+    def start(host, readiness):
+        return haproxy(host, 6443, f"bind :6443 ssl crt {certificate}",
+                       f"http-request return status {readiness} if {{ path /readyz }}",
+                       f"http-request return hdr server {host} content-type text/plain string up")
+
+    def ask(client):
+        with context.wrap_socket(connect(client, address, 6443, timeout_s=ATTEMPT_S),
+                                 server_hostname="api.example") as connection:
+            connection.send(b"GET / HTTP/1.0\r\n\r\n")
+            return re.search("server: (n.)|$", connection.recv(1000).decode())[1]
+
+    # Only the first is a member, so that the address can't move.
+    n2, n3 = site.lab.add_host("n2", 12), site.lab.add_host("n3", 13)
+    with start(n2, 200), start(n3, 200):
+        with start(site.node, 200):
+            address = apply(site, re.sub(
+                r"    -----BEGIN.*-----\n", re.sub("(?m)^(?=.)", "    ", ca.read_text()),
+                recipe("An API on the nodes"), flags=re.DOTALL))
+            for client in (site.client, site.node):
+                await_answers(lambda: ask(client), "n1", "n2", "n3")
+        with start(site.node, 500):
+            wait_for("the reason", lambda: "offline" in site.node.lbctl("lb", "info", "lan", address))
+            for client in (site.client, site.node):
+                await_answers(lambda: ask(client), "n2", "n3")
+            assert "HTTP status 500 instead of 200" in wait_for(
+                "a check", lambda: site.node.lbctl("lb", "check", "lan", address))
+
+
+@case
+def name_servers(site):
+    b1, b2, _ = site.backends
+
+    def ask(kind):
+        """Returns the last byte of the address, or of the question."""
+        query = b"id\1\0\0\1\0\0\0\0\0\0\3www\7example\0\0\1\0\1"
+        with connect(site.client, address, 53, kind, timeout_s=ATTEMPT_S) as connection:
+            connection.send(query if kind == UDP else struct.pack("!H", len(query)) + query)
+            return connection.recv(1000)[-1]
+
+    with dnsmasq(b1, "--host-record=www.example,192.0.2.101"):
+        with dnsmasq(b2, "--host-record=www.example,192.0.2.102"):
+            address = apply(site, recipe("Name servers"))
+            for kind in (UDP, TCP):
+                await_answers(lambda: ask(kind), 101, 102)
+        with dnsmasq(b2):  # It has lost its forwarders.
+            for kind in (UDP, TCP):
+                await_answers(lambda: ask(kind), 101)
+            assert "DNS status REFUSED" in wait_for(
+                "a check", lambda: site.node.lbctl("lb", "check", "lan", address))
+
+
+@case
+def passive_ftp(site):
+    def start(host):
+        folder = site.lab.folder / f"{host}-ftp"
+        folder.mkdir()
+        (folder / "name").write_text(host.name)
+        (folder / "conf").write_text(
+            f"listen=YES\nrun_as_launching_user=YES\nanonymous_enable=YES\nftp_username=root\n"
+            f"anon_root={folder}\nseccomp_sandbox=NO\nisolate=NO\nisolate_network=NO\n"
+            f"{recipe('Passive FTP', 1)}")
+        return running(host, "vsftpd", 21, "vsftpd", folder / "conf")
+
+    def download(source):
+        lines = []
+        with site.client.entered(), ftplib.FTP(address, "anonymous", timeout=ATTEMPT_S,
+                                               source_address=(source, 0)) as ftp:
+            ftp.trust_server_pasv_ipv4_address = True
+            ftp.retrlines("RETR name", lines.append)
+        return "".join(lines)
+
+    sources = [f"192.0.2.{number}" for number in range(101, 121)]
+    site.client.ip(*(f"address add {source}/24 dev eth0" for source in sources))
+    with start(site.backends[0]):
+        with start(site.backends[1]):
+            address = apply(site, recipe("Passive FTP"))
+            await_answers(lambda: frozenset(map(download, sources)), frozenset({"b1", "b2"}), n=1)
+        await_answers(lambda: frozenset(map(download, sources)), frozenset({"b1"}), n=1)
+
+
+require("haproxy", "dnsmasq", "openssl", "pg_ctlcluster", "redis-server", "vsftpd")
+with running_site(1) as shared:
+    apply(shared, recipe("Recipes"))
+    run_cases(shared)

@@ -1,0 +1,169 @@
+/* The requests of health checks, and the verdicts on responses. */
+#include "test/lib/cmocka_all.h"
+#include "traffic/checks/exchange.h"
+
+#define BYTES(TEXT) TEXT, sizeof(TEXT) - 1
+#define PENDING     NULL
+#define PASSED      ""
+
+#define OK       "HTTP/1.1 200 OK\r\n"
+#define QUESTION "\0\1\0\0\0\0\0\0\3www\7example\0\0\1\0\1"
+
+static void expect_request(const struct check_settings *settings, bool is_datagram,
+                           const char *expected, size_t size)
+{
+    const struct exchange exchange = {settings, is_datagram, 0x4142};
+    struct probe_target target = {.port = 8008};
+    struct buffer request = {0};
+
+    assert_true(ip_parse("192.0.2.4", &target.address));
+    assert_true(exchange_write_request(&exchange, &target, &request));
+    assert_int_equal(request.size, size);
+    assert_memory_equal(request.data, expected, size);
+    buffer_close(&request);
+}
+
+static void requests(void **state)
+{
+    struct check_settings settings = {.type = CHECK_HTTPS};
+
+    (void)state;
+    expect_request(&settings, false,
+                   BYTES("GET / HTTP/1.1\r\nHost: 192.0.2.4:8008\r\nUser-Agent: lbtrafficd\r\n"
+                         "Connection: close\r\n\r\n"));
+    settings.texts[CHECK_HTTP_HOST] = "api.example:8443";
+    settings.texts[CHECK_HTTP_PATH] = "/readyz";
+    expect_request(&settings, false,
+                   BYTES("GET /readyz HTTP/1.1\r\nHost: api.example:8443\r\n"
+                         "User-Agent: lbtrafficd\r\nConnection: close\r\n\r\n"));
+    settings =
+        (struct check_settings){.type = CHECK_TCP, .texts[CHECK_SEND] = "a\\x00\\xFf0\\\\n\\r\\n"};
+    expect_request(&settings, false, BYTES("a\0\3770\\n\r\n"));
+    settings = (struct check_settings){.type = CHECK_DNS};
+    expect_request(&settings, true, BYTES("AB\1\0\0\1\0\0\0\0\0\0\0\0\1\0\1"));
+    settings.texts[CHECK_DNS_NAME] = "www.example.";
+    expect_request(&settings, true, BYTES("AB\1\0" QUESTION));
+    expect_request(&settings, false, BYTES("\0\035AB\1\0" QUESTION));
+}
+
+static void invalid_texts_make_no_request(void **state)
+{
+    static const struct check_settings invalid[] = {
+        {.type = CHECK_HTTP, .texts[CHECK_HTTP_HOST] = "a\r\nX: y"},
+        {.type = CHECK_TCP, .texts[CHECK_SEND] = "\\"},
+        {.type = CHECK_TCP, .texts[CHECK_EXPECT] = "\\q"},
+        {.type = CHECK_DNS, .texts[CHECK_DNS_NAME] = "a..b"},
+    };
+    struct buffer request = {0};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++) {
+        assert_false(exchange_write_request(&(struct exchange){.settings = &invalid[i]},
+                                            &(struct probe_target){.address.family = 4}, &request));
+    }
+    buffer_close(&request);
+}
+
+static void expect_reason(const struct check_settings *settings, bool is_datagram, const char *data,
+                          size_t size, const char *end, const char *reason)
+{
+    struct probe_result result =
+        exchange_judge(&(struct exchange){settings, is_datagram, 0x4142}, data, size, end);
+
+    assert_string_equal(result.text, reason == PENDING ? "" : reason);
+    assert_int_equal(result.verdict, reason == PENDING ? PROBE_PENDING
+                                     : *reason == '\0' ? PROBE_PASSED
+                                                       : PROBE_FAILED);
+}
+
+static void expected_bytes(void **state)
+{
+    const struct check_settings s = {.type = CHECK_TCP, .texts[CHECK_EXPECT] = "+\\x00K\\r\\n"};
+    char many[EXCHANGE_RESPONSE_MAX + 1];
+
+    (void)state;
+    expect_reason(&s, false, BYTES("x+\0K\r"), NULL, PENDING);
+    expect_reason(&s, false, BYTES("x+\0K\r\ny"), NULL, PASSED);
+    expect_reason(&s, false, NULL, 0, "Timed out",
+                  "Timed out: expected \"+\\x00K\\r\\n\", got nothing");
+    expect_reason(&s, false, BYTES("\033[2J\"\\\377\n"), "Closed",
+                  "Closed: expected \"+\\x00K\\r\\n\", got \"\\x1b[2J\\x22\\\\\\xff\\n\"");
+    expect_reason(&s, true, BYTES("no"), NULL,
+                  "Wrong response: expected \"+\\x00K\\r\\n\", got \"no\"");
+
+    memset(many, 0, sizeof many);
+    expect_reason(&s, false, many, EXCHANGE_RESPONSE_MAX - 1, NULL, PENDING);
+    memcpy(many + EXCHANGE_RESPONSE_MAX - 4, "+\0K\r\n", 5);
+    expect_reason(&s, false, many + 1, EXCHANGE_RESPONSE_MAX, NULL, PASSED);
+    expect_reason(
+        &s, false, many, sizeof many, NULL,
+        "Gave up after 16 KiB: expected \"+\\x00K\\r\\n\", got \"\\x00\\x00\\x00\\x00\\x00"
+        "\\x00\\x00\\x00\\x00\\x00\\x00\\x00\\x00\"...");
+}
+
+static void http_statuses(void **state)
+{
+    const struct check_settings s = {.type = CHECK_HTTP,
+                                     .texts[CHECK_HTTP_STATUS] = "204, 401-403"};
+
+    (void)state;
+    expect_reason(&s, false, BYTES("HTTP/1.1 204\n"), NULL, PASSED);
+    expect_reason(&s, false, BYTES("HTTP/1.1 100 \r\n\r\nHTTP/1.0 403 No"), NULL, PASSED);
+    expect_reason(&s, false, BYTES(OK), NULL, "HTTP status 200 instead of 204, 401-403");
+    expect_reason(&s, false, BYTES("HTTP/1.1 20"), "Closed",
+                  "Closed: expected an HTTP status, got \"HTTP/1.1 20\"");
+}
+
+static void http_bodies(void **state)
+{
+    const struct check_settings s = {.type = CHECK_HTTP, .texts[CHECK_EXPECT] = "OK"};
+
+    (void)state;
+    expect_reason(&s, false, BYTES(OK "Content-Length: 4\r\n\r\nbus"), NULL, PENDING);
+    expect_reason(&s, false, BYTES(OK "Content-Length: 4\r\n\r\nbusyOK"), NULL,
+                  "Wrong body: expected \"OK\", got \"busy\"");
+    expect_reason(&s, false, BYTES(OK "Transfer-Encoding: chunked\r\n\r\n1\r\nO\r\n1\r\nK"), NULL,
+                  PASSED);
+    expect_reason(&s, false, BYTES("HTTP/1.1 103 \r\n\r\n" OK "\r\nall OK"), NULL, PASSED);
+    expect_reason(&s, false, BYTES(OK "\r\nno"), "Closed", "Closed: expected \"OK\", got \"no\"");
+    expect_reason(&s, false, BYTES("HTTP/1.1 503 \r\n\r\nOK"), NULL,
+                  "HTTP status 503 instead of 200-399");
+    expect_reason(&s, false, BYTES(OK "Content-Length: x\r\n\r\nOK"), NULL,
+                  "Invalid HTTP response: Invalid character in Content-Length");
+}
+
+static void dns_responses(void **state)
+{
+    struct check_settings s = {.type = CHECK_DNS, .texts[CHECK_DNS_NAME] = "www.example"};
+
+    (void)state;
+    expect_reason(&s, true, BYTES("AB\201\200" QUESTION), NULL, PASSED);
+    expect_reason(&s, false, BYTES("\0\035AB\201\200" QUESTION), NULL, PASSED);
+    expect_reason(&s, false, BYTES("\0\035AB\201\200"), NULL, PENDING);
+    expect_reason(&s, true, BYTES("AB\201\202" QUESTION), NULL,
+                  "DNS status SERVFAIL instead of NOERROR for \"www.example\"");
+    expect_reason(&s, true, BYTES("AB"), NULL,
+                  "Wrong response: expected a DNS response, got \"AB\"");
+    expect_reason(&s, true, BYTES("AB an echo of the query"), NULL,
+                  "Not the response to the DNS query: \"AB an echo of the query\"");
+    expect_reason(&s, true, BYTES("AC\201\200of another"), NULL,
+                  "Not the response to the DNS query: \"AC\\x81\\x80of another\"");
+
+    s.texts[CHECK_EXPECT] = "\\xc0\\x00\\x02\\x07";
+    expect_reason(&s, true, BYTES("AB\201\200" QUESTION "\300\0\2\7"), NULL, PASSED);
+    expect_reason(&s, false, BYTES("\0\041AB\201\200" QUESTION), NULL, PENDING);
+    expect_reason(
+        &s, false, BYTES("\0\014AB\201\20012345678\300\0\2\7"), NULL,
+        "Wrong response: expected \"\\xc0\\x00\\x02\\x07\", got \"AB\\x81\\x8012345678\"");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(requests),       cmocka_unit_test(invalid_texts_make_no_request),
+        cmocka_unit_test(expected_bytes), cmocka_unit_test(http_statuses),
+        cmocka_unit_test(http_bodies),    cmocka_unit_test(dns_responses),
+    };
+
+    return cmocka_run_group_tests_name("traffic exchange", tests, NULL, NULL);
+}
