@@ -24,9 +24,13 @@ def start_thread(function, *arguments):
 
 
 class Server:
-    """Listens on one port: TCP and UDP, both families. It also speaks enough HTTP for curl."""
+    """Listens on one port: TCP and UDP, both families. It also speaks enough HTTP for curl.
 
-    def __init__(self, host, port):
+    With the context TLS, it uses that for clients that begin with a handshake.
+    """
+
+    def __init__(self, host, port, tls=None):
+        self.tls = tls
         self.name = host.name
         self.port = port
         self.statuses = {"/": 200}
@@ -71,6 +75,12 @@ class Server:
                 self.sockets[1].sendto(self.answer(peer), peer)
 
     def serve(self, connection, peer):
+        try:
+            if self.tls and connection.recv(1, socket.MSG_PEEK) == b"\x16":
+                connection = self.tls.wrap_socket(connection, server_side=True)
+        except OSError:
+            connection.close()
+            return
         self.connections.add(connection)
         with contextlib.suppress(OSError), connection, connection.makefile("rb") as lines:
             for line in lines:

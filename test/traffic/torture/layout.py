@@ -2,6 +2,7 @@
 import dataclasses
 
 SOURCES = ("listen", "node", "client")
+CHECKS = ("plain", "expect", "https")
 CHECKED = {"healthcheck": "true", "healthcheck.interval": "1", "healthcheck.timeout": "1",
            "healthcheck.failure_count": "2", "healthcheck.success_count": "1"}
 
@@ -21,6 +22,7 @@ class Layout:
     firewalled: tuple  # Nodes that forward only translated connections.
     rp_filter: int  # Of the nodes.
     sources: tuple  # The values of traffic.source that records may have.
+    checks: tuple  # Their kinds of health checks.
 
     def __str__(self):
         return "\n".join(f"  {name}: {value}" for name, value in vars(self).items())
@@ -39,6 +41,7 @@ class Record:
     backends: tuple
     resting: tuple = ()  # Pairs of a backend and its state, "drain" or "off".
     heavy: tuple = ()  # Backends with the weight 2.
+    check: str = "plain"  # One of CHECKS, if it is checked.
 
     @property
     def address(self):
@@ -67,7 +70,7 @@ class Record:
         backends = [f"{name} ({states[name]})" if name in states else name
                     for name in self.backends]
         return (f"{self.kind} {self.address} {'+'.join(self.protocols)}, "
-                f"{'checked' if self.is_checked else 'unchecked'}, source {self.source}, "
+                f"{self.check if self.is_checked else 'no'} check, source {self.source}, "
                 f"to port {self.target_port} of {', '.join(backends)}")
 
 
@@ -75,7 +78,7 @@ def some(rng, items, share):
     return tuple(item for item in items if rng.random() < share)
 
 
-def draw_layout(rng, sources):
+def draw_layout(rng, sources, checks):
     nodes = ("n1",) if rng.random() < 0.2 else ("n1", "n2", "n3")
     links = ("front", *some(rng, ["back"], 0.6), *some(rng, ["cluster"], 0.5))
     has_outside = rng.random() < 0.5
@@ -92,7 +95,7 @@ def draw_layout(rng, sources):
         published=some(rng, serving_nodes, rng.choice((0, 1))),
         bridges={node: rng.random() < 0.5 for node in some(rng, nodes, rng.choice((0, 0, 0.5, 1)))},
         firewalled=some(rng, nodes, rng.choice((0, 0, 1))), rp_filter=rng.choice((0, 1, 2)),
-        sources=tuple(sources))
+        sources=tuple(sources), checks=tuple(checks))
 
 
 def draw_record(rng, layout, number):
@@ -105,7 +108,8 @@ def draw_record(rng, layout, number):
                   protocols=rng.choice((("tcp",), ("udp",), ("tcp", "udp"), ("tcp", "udp"))),
                   is_checked=kind != "forward" and rng.random() < 0.7,
                   source=rng.choice(layout.sources),
-                  backends=tuple(sorted(rng.sample(names, n_backends))))
+                  backends=tuple(sorted(rng.sample(names, n_backends))),
+                  check=layout.checks[(number + n_backends) % len(layout.checks)])
 
 
 def draw_edit(rng, layout, record):
@@ -114,8 +118,8 @@ def draw_edit(rng, layout, record):
     if record.kind == "forward":
         changes = [{"backends": other.backends[:1]}]
     else:
-        changes = [{"backends": other.backends, "resting": (), "heavy": ()},
-                   {"is_checked": not record.is_checked},
+        changes = [{"backends": other.backends, "resting": (), "heavy": (), "check": other.check},
+                   {"is_checked": not record.is_checked, "check": other.check},
                    {"heavy": some(rng, record.backends, 0.5)}]
     changes += [{"source": other.source}, {"protocols": other.protocols}]
     return dataclasses.replace(record, **rng.choice(changes))

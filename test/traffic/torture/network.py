@@ -1,6 +1,7 @@
 """Builds a layout in the lab, and keeps its records, servers and firewalls as the model says."""
 import itertools
 import socket
+import ssl
 import struct
 
 from fixture import ROUTES
@@ -8,6 +9,7 @@ from lab import Failure, has_bridge_netfilter, wait_for
 from layout import CHECKED
 from model import Model
 from peers import Server
+from servers import make_certificate
 
 PUBLISHED_OFFSET = 1000  # From a published port to the one of its server.
 
@@ -30,6 +32,9 @@ class Network:
         self.add_nodes()
         self.add_hosts()
         self.add_routers()
+        self.certificate = make_certificate(lab.switch, "backend", "DNS:backend.example")
+        self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self.tls.load_cert_chain(self.certificate, f"{self.certificate}.key")
         for host in self.hosts.values():
             # A new namespace has the machine's values.
             for device in ("all", *(each.device for each in host.interfaces.values())):
@@ -108,6 +113,21 @@ class Network:
                 raise
         wait_for(f"{method} {target}", attempt, pause_s=0.2)
 
+    def check_keys(self, record):
+        """A server's thread may be slower than its kernel, so a response gets more time."""
+        if not record.is_checked:
+            return {}
+        if record.check == "https":
+            return CHECKED | {"healthcheck.type": "https", "healthcheck.timeout": "3",
+                              "healthcheck.http_host": "backend.example",
+                              "healthcheck.tls_ca": self.certificate.read_text()}
+        if record.check == "expect":
+            keys = CHECKED | {"healthcheck.send": r"?\n", "healthcheck.expect": r"\n",
+                              "healthcheck.initial": "offline", "healthcheck.timeout": "3"}
+            return {f"{protocol}.{record.listen_port}.{key}": value
+                    for protocol in record.protocols for key, value in keys.items()}
+        return CHECKED
+
     def body(self, record):
         # An lbtrafficd of release 0.2.0 knows the default and the older key, too.
         config = {"listen": {}, "node": {"traffic.source": "node"},
@@ -120,7 +140,7 @@ class Network:
             return {"config": config | {"target_address": targets[0]["target_address"]}}
         if record.kind == "forward":
             return {"config": config, "ports": [port | targets[0] for port in ports]}
-        return {"config": config | (CHECKED if record.is_checked else {}),
+        return {"config": config | self.check_keys(record),
                 "ports": [port | {"target_backend": record.backends} for port in ports],
                 "backends": [target | {"name": name, "weight": 1 + (name in record.heavy),
                                        "state": dict(record.resting).get(name, "active")}
@@ -169,7 +189,7 @@ class Network:
                 if (number, name) not in self.servers and self.model.works("server", number, name):
                     offset = PUBLISHED_OFFSET if name in self.layout.published else 0
                     self.servers[number, name] = Server(self.hosts[name],
-                                                        record.target_port + offset)
+                                                        record.target_port + offset, self.tls)
 
     def close_servers(self):
         self.records.clear()

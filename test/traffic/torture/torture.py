@@ -19,7 +19,7 @@ import clients  # noqa: E402
 import faults  # noqa: E402
 from judge import Judge, Violation  # noqa: E402
 from lab import Failure, running_lab  # noqa: E402
-from layout import SOURCES, draw_layout  # noqa: E402
+from layout import CHECKS, SOURCES, draw_layout  # noqa: E402
 from network import Network  # noqa: E402
 
 MAX_FAULTS = 2  # At a time.
@@ -36,7 +36,7 @@ class Trial:
         self.options = options
         self.index = index
         self.delays = delays
-        self.layout = draw_layout(self.random("layout"), options.sources)
+        self.layout = draw_layout(self.random("layout"), options.sources, options.checks)
         self.faults = []
         self.steps = []
 
@@ -162,6 +162,7 @@ def parse_options():
     parser.add_argument("--network", type=int, help="runs only this network, with all its steps")
     add_list_option(parser, "--faults", faults.kinds, "kinds")
     add_list_option(parser, "--sources", SOURCES, "values of traffic.source")
+    add_list_option(parser, "--checks", CHECKS, "kinds of health checks")
     parser.add_argument("--keep-going", action="store_true",
                         help="goes on with the next network after a failure")
     return parser.parse_args()
