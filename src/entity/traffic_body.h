@@ -11,6 +11,7 @@
 //
 //generate-database:mapper json -e lease_refusal *
 //generate-database:mapper json -e lease_silence *
+//generate-database:mapper json -e lease_stand_in *
 //generate-database:mapper json -e lease_finding *
 //generate-database:mapper json -e lease_link *
 //generate-database:mapper json -e lease_body *
@@ -37,6 +38,14 @@ struct lease_silence {
     int64_t kernel_silent_ms; //db: default=-1
     /* The same. 1: its last answer has said that its clients fail; 0: that they don't. */
     int64_t failing; //db: default=-1
+};
+
+/* A member that has addresses of a holder: the sender, or one that it hears. */
+struct lease_stand_in {
+    int64_t holder_id;
+    int64_t member_id;
+    int64_t addresses; /* For which it answers. */
+    bool failing;      /* It isn't the sender, and says that its clients fail. */
 };
 
 enum lease_neighbours {
@@ -85,6 +94,8 @@ struct lease_finding {
     enum finding_severity severity; //db: values=warning,unserved,unfit
     const char *cause;              //db: max=400
     const char *remedy;             //db: max=400
+    /* The node serves the address in place of its holder. */
+    bool stands_in;
 };
 
 struct lease_body {
@@ -99,13 +110,16 @@ struct lease_body {
 
     /* From level 1 on. */
     int64_t level;
+    struct lease_stand_in *stand_ins; //db: max=64
+    size_t n_stand_ins;
     struct lease_link *links; //db: max=256
     size_t n_links;
     struct lease_finding *findings; //db: max=256
     size_t n_findings;
     /* Findings of the severity unfit didn't fit into the lease. */
     bool omits_unfit;
-    /* How many of its addresses the node answers for, or has yielded. -1: it doesn't say. */
+    /* How many of its addresses the node answers for, or has yielded to a machine that isn't in
+     * STAND_INS. -1: it doesn't say. */
     int64_t answered; //db: default=-1
 };
 

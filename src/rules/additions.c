@@ -2,6 +2,7 @@
 
 #include "rules/allow.h"
 #include "rules/config_key.h"
+#include "rules/failover.h"
 #include "rules/source.h"
 #include "rules/ties.h"
 
@@ -72,6 +73,7 @@ static const struct addition additions[] = {
     {"udp.*", .misleads = always},
     {ALLOW_KEY, .misleads = always},
     {"traffic.close_offline", .misleads = if_true},
+    {.name = FAILOVER_KEY},
     {.name = TIES_PREFER_KEY},
     {.name = TIES_WITH_KEY},
     {SOURCE_KEY, .misleads = if_source_differs},

@@ -78,7 +78,7 @@ enum standing assignment_judge(const struct lease_table *table, const struct lea
         if (age_ms < LEASE_FRESH_MS) {
             return body->phase == LEASE_SERVING ? STANDING_SERVING : STANDING_KEEPING;
         }
-        may_be_silent = body->phase != LEASE_STOPPING || age_ms >= LEASE_STOPPING_MS ||
+        may_be_silent = body->phase != LEASE_STOPPING || age_ms >= FAILOVER_STOPPING_MS ||
                         is_silent(table, slot->member_id, true, now_us);
     }
     return age_ms >= LEASE_EXPIRY_MS ||
@@ -155,7 +155,8 @@ static struct assignment_member *find_preferred(struct assignment_member *member
                                                 const struct assignment_member *holder)
 {
     for (size_t i = 0; i < subject->preferred.n; i++) {
-        struct assignment_member *member = find_member(members, n_members, subject->preferred.ids[i]);
+        struct assignment_member *member =
+            find_member(members, n_members, subject->preferred.ids[i]);
 
         if (member != NULL &&
             (member == holder || ((holder == NULL || member->is_steady) && !member->is_evacuated &&
@@ -190,16 +191,33 @@ static struct assignment_member *find_taker(struct assignment_member *members, s
     return best;
 }
 
+/* NULL: HOLDER, which may be NULL, has none that may get its addresses. */
+static struct assignment_member *find_stand_in(struct assignment_member *members, size_t n_members,
+                                               const struct assignment_member *holder)
+{
+    struct assignment_member *stand_in =
+        holder == NULL ? NULL : find_member(members, n_members, holder->stand_in_id);
+
+    return stand_in != NULL && !stand_in->is_evacuated ? stand_in : NULL;
+}
+
 struct assignment assignment_decide(struct assignment_member *members, size_t n_members,
                                     const struct assignment_subject *subject,
                                     struct assignment current, bool rebalances)
 {
     const int64_t n_addresses = (int64_t)subject->n_addresses;
     struct assignment_member *holder = find_member(members, n_members, current.member_id);
+    struct assignment_member *stand_in = find_stand_in(members, n_members, holder);
     struct assignment_member *taker;
     bool must_move;
     bool should_move = false; /* But only to a member that is fit. */
 
+    /* Clients go to the stand-in already, so any other taker would reset their connections again. One
+     * that isn't ready has usually lost its watch with the leader. */
+    if (stand_in != NULL && stand_in->standing == STANDING_KEEPING &&
+        holder->standing == STANDING_LOST) {
+        return current;
+    }
     /* Only a lease shows that a stranded holder is back. */
     if (holder == NULL || holder->standing != STANDING_KEEPING || misreads(holder, subject)) {
         current.is_stranded = holder == NULL || !can_serve(holder, subject);
@@ -218,6 +236,10 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
     }
     should_move |= taker != NULL;
     taker = taker != NULL ? taker : find_taker(members, n_members, subject);
+    if (must_move && taker != NULL && stand_in != NULL && can_serve(stand_in, subject) &&
+        (is_fit(stand_in, subject) || !is_fit(taker, subject))) {
+        taker = stand_in;
+    }
     if (taker != NULL &&
         (must_move || (is_fit(taker, subject) &&
                        (should_move || taker->n_held + n_addresses < holder->n_held)))) {
@@ -266,7 +288,8 @@ static void choose_counting(const struct assignment_member *members, size_t n_me
     bool has_any = false;
 
     for (size_t i = 0; i < n_tied; i++) {
-        uint64_t left = n_tied == 1 ? 0 : narrow(members, n_members, candidates, &tied[i], holder_id);
+        uint64_t left =
+            n_tied == 1 ? 0 : narrow(members, n_members, candidates, &tied[i], holder_id);
 
         out_counts[i] = left != 0;
         candidates = left != 0 ? left : candidates;

@@ -3,14 +3,14 @@
 #ifndef LBSTATE_RULES_ASSIGNMENT_H
 #define LBSTATE_RULES_ASSIGNMENT_H
 
+#include "rules/failover.h"
 #include "rules/ties.h"
 #include "rules/traffic_body.h"
 
-#define LEASE_FRESH_MS    800   /* Also the silence on the link after which a holder is lost. */
-#define LEASE_FAILING_MS  3000  /* For a holder that says on the link that its clients fail. */
-#define LEASE_STOPPING_MS 5000  /* For a restart of lbtrafficd, unless its kernel falls silent. */
-#define LEASE_STEADY_MS 10000 /* Until addresses return to a member that they prefer. */
-#define LEASE_EXPIRY_MS   15000 /* Without evidence from the link. */
+#define LEASE_FRESH_MS   FAILOVER_SILENT_MS
+#define LEASE_FAILING_MS 3000  /* For a holder that says on the link that its clients fail. */
+#define LEASE_STEADY_MS  10000 /* Until addresses return to a member that they prefer. */
+#define LEASE_EXPIRY_MS  15000 /* Without evidence from the link. */
 
 /* A member's last lease at this leader. */
 struct lease_slot {
@@ -40,9 +40,10 @@ struct assignment_member {
     enum standing standing;
     bool is_evacuated;
     bool is_outdated;          /* Its last lease has the level 0. */
-    bool is_steady; /* It has offered the same for LEASE_STEADY_MS. */
+    bool is_steady;            /* It has offered the same for LEASE_STEADY_MS. */
     const struct lease *lease; /* Needed for STANDING_SERVING. Its texts aren't used. */
     int64_t n_held;
+    int64_t stand_in_id; /* The member that says that it stands in for this one; 0: none. */
 };
 
 /* The members of traffic.prefer, in its order. */

@@ -1,6 +1,7 @@
 #include "rules/network_rules.h"
 
 #include "rules/config_address.h"
+#include "rules/failover.h"
 #include "rules/source.h"
 
 #include <string.h>
@@ -34,6 +35,10 @@ static const struct config_rule lan_rules[] = {
     {.key = "ipv4.routes", .check = config_check_network_v4, .list = true},
     {.key = "ipv6.routes", .check = config_check_network_v6, .list = true},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
+    {.key = FAILOVER_KEY,
+     .check = config_check_range,
+     .low = FAILOVER_MIN_MS,
+     .high = FAILOVER_SILENT_MS},
     {0},
 };
 
@@ -73,6 +78,10 @@ static const struct config_rule ovn_rules[] = {
     {.key = "security.acls.default.ingress.logged", .check = config_check_bool},
     {.key = "security.acls.default.egress.logged", .check = config_check_bool},
     {.key = "traffic.serve", .check = config_check_bool},
+    {.key = FAILOVER_KEY,
+     .check = config_check_range,
+     .low = FAILOVER_MIN_MS,
+     .high = FAILOVER_SILENT_MS},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
     {.key = "volatile.network.ipv4.address", .check = config_check_address_v4},
     {.key = "volatile.network.ipv6.address", .check = config_check_address_v6},

@@ -97,6 +97,11 @@ static int check_lease(struct lease *lease, struct arena *arena, struct error *e
             return refuse("heard", i, "a silent_ms of at least 0", error);
         }
     }
+    for (size_t i = 0; i < body->n_stand_ins; i++) {
+        if (body->stand_ins[i].addresses < 0 || body->stand_ins[i].addresses > INT32_MAX) {
+            return refuse("stand_ins", i, "a number of addresses", error);
+        }
+    }
     if (body->n_links > 0) {
         qsort(body->links, body->n_links, sizeof *body->links, compare_links);
     }

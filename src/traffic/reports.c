@@ -8,22 +8,36 @@ static void write_address(struct json_writer *w, const char *key, const struct s
     json_write_member(w, key, address);
 }
 
+static void write_refusal(struct json_writer *w, const struct site *site, const char *reason)
+{
+    json_write_object_begin(w);
+    write_address(w, "address", site);
+    json_write_member(w, "reason", reason);
+    json_write_object_end(w);
+}
+
 /* Those that are assigned to this node come first, because the leader has to move them. */
 static void write_refused(const struct sites *sites, struct json_writer *w)
 {
     size_t n = 0;
 
     json_write_array_begin(w);
+    for (struct queue *i = sites->yielded.next; i != &sites->yielded && n < REPORTS_REFUSED_MAX;
+         i = i->next) {
+        const struct site *site = queue_object(i, struct site, in_yielded);
+
+        if (succession_hands_over(site)) {
+            write_refusal(w, site, "A stand-in has taken it");
+            n++;
+        }
+    }
     for (int pass = 0; pass < 2; pass++) {
         for (struct queue *i = sites->refused.next; i != &sites->refused && n < REPORTS_REFUSED_MAX;
              i = i->next) {
             const struct site *site = queue_object(i, struct site, in_refused);
 
             if (site->is_assigned == (pass == 0)) {
-                json_write_object_begin(w);
-                write_address(w, "address", site);
-                json_write_member(w, "reason", site->refusal);
-                json_write_object_end(w);
+                write_refusal(w, site, site->refusal);
                 n++;
             }
         }
@@ -31,11 +45,10 @@ static void write_refused(const struct sites *sites, struct json_writer *w)
     json_write_array_end(w);
 }
 
-/* A yielded address counts while its other holder serves. */
 static size_t count_answered(const struct sites *sites)
 {
-    return sites->n_answered +
-           (witness_hears_all_serve(&sites->successors, sites->link) ? sites->n_yielded : 0);
+    return sites->n_answered - sites->n_borrowed +
+           witness_count_yielded(&sites->witness, sites->link);
 }
 
 uint64_t reports_write_lease(struct sites *sites, const char *phase, struct buffer *body)
@@ -53,8 +66,8 @@ uint64_t reports_write_lease(struct sites *sites, const char *phase, struct buff
     json_write_member(&w, "failure", failure == NULL ? "" : failure);
     json_write_key(&w, "refused");
     write_refused(sites, &w);
-    json_write_key(&w, "heard");
-    left_ms = witness_write(&sites->witness, sites->link, sites->leader_level, &w);
+    left_ms =
+        witness_write(&sites->witness, sites->link, sites->member_id, sites->leader_level, &w);
     if (sites->leader_level >= 1) {
         json_write_key(&w, "level");
         json_write_integer(&w, LEASE_LEVEL);

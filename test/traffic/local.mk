@@ -2,6 +2,7 @@
 traffic_source_tests = test/traffic/upgrade.py test/traffic/failover.py test/traffic/manual.py
 traffic_code_tests = test/traffic/restarts.py test/traffic/status.py test/traffic/packets.py
 traffic_code_tests += test/traffic/links.py test/traffic/isolation.py
+traffic_code_tests += test/traffic/stand_ins.py
 traffic_code_tests += test/traffic/sources.py
 traffic_code_tests += test/traffic/allow.py test/traffic/backups.py test/traffic/ties.py
 traffic_code_tests += test/traffic/near_targets.py

@@ -109,8 +109,8 @@ def verdict_needs_no_majority(site):
         witness.store.start()
         await_verdict(witness, "served", f"{holder.name} answers on the link")
         holder.traffic.stop(signal.SIGKILL)
-        status = await_error(witness, "holder", address, "doesn't answer on the link")
-        assert status["unheld_addresses"] == 1, status
+        status = await_verdict(witness, "served", f"stands in for the holder, {holder.name}")
+        assert status["unheld_addresses"] == 0, status
         witness.traffic.stop(signal.SIGKILL)
         status = await_verdict(witness, "unknown", "It is unknown whether the holder")
         assert (status["unheld_addresses"], status["unknown_addresses"]) == (0, 1), status

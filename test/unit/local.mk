@@ -213,6 +213,7 @@ test_unit_test_traffic_firewall_SOURCES = test/unit/test_traffic_firewall.c \
 test_unit_test_traffic_firewall_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_firewall_OBJECTS): $(client_header)
 test_unit_test_traffic_losses_LDADD = $(traffic_test_libraries)
+test_unit_test_traffic_stand_ins_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_nat_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_forwarding_OBJECTS) $(test_unit_test_traffic_nat_OBJECTS): $(client_header)
 test_unit_test_traffic_sites_SOURCES = test/unit/test_traffic_sites.c test/unit/traffic_world.c \

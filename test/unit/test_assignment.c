@@ -405,6 +405,46 @@ static void an_outdated_member_holds_nothing_that_it_misreads(void **state)
     }
 }
 
+static void a_lost_holder_is_followed_by_its_stand_in(void **state)
+{
+    static const struct {
+        enum standing holder;
+        enum standing stand_in;
+        bool is_evacuated;
+        bool is_unfit;
+        int64_t expected;
+    } cases[] = {
+        {STANDING_LOST, STANDING_SERVING, false, false, 3},
+        {STANDING_LOST, STANDING_SERVING, true, false, 2},
+        {STANDING_LOST, STANDING_SERVING, false, true, 2},
+        {STANDING_LOST, STANDING_KEEPING, false, false, 1},
+        {STANDING_SERVING, STANDING_SERVING, false, false, 1},
+    };
+    struct ip_subnet route = {{4, {192, 0, 2, 80}}, 28};
+    struct ip any = {0};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct lease fit = {.body.n_routes = 1, .routes = &route};
+        const struct lease unfit = {
+            .body.n_routes = 1, .routes = &route, .unfit = &any, .n_unfit = 1};
+        struct assignment_member members[] = {
+            {.id = 1, .standing = cases[i].holder, .lease = &fit, .n_held = 1, .stand_in_id = 3},
+            {.id = 2, .standing = STANDING_SERVING, .lease = &fit},
+            {.id = 3,
+             .standing = cases[i].stand_in,
+             .is_evacuated = cases[i].is_evacuated,
+             .lease = cases[i].is_unfit ? &unfit : &fit,
+             .n_held = 9}};
+        const struct assignment_subject subject = {.addresses = &route.address, .n_addresses = 1};
+        struct assignment result =
+            assignment_decide(members, 3, &subject, (struct assignment){.member_id = 1}, false);
+
+        assert_int_equal(result.member_id, cases[i].expected);
+        assert_false(result.is_stranded);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -415,6 +455,7 @@ int main(void)
         cmocka_unit_test(only_necessary_moves_happen_once),
         cmocka_unit_test(an_unfit_holder_gives_way_only_to_a_fit_member),
         cmocka_unit_test(an_outdated_member_holds_nothing_that_it_misreads),
+        cmocka_unit_test(a_lost_holder_is_followed_by_its_stand_in),
         cmocka_unit_test(equal_members_get_equal_shares),
     };
 

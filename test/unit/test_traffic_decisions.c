@@ -46,7 +46,8 @@ static void begin(bool is_confirmed)
     claims = (struct claims){.send = record};
     claims_init(&claims);
     claims_confirm(&claims, is_confirmed ? CLOCK_NEVER_US : 0, now_us);
-    claims_add(&claims, held, false, now_us);
+    /* An unconfirmed one was adopted. */
+    claims_add(&claims, held, (struct claim_terms){.is_announced = !is_confirmed}, now_us);
 }
 
 /* Runs until END_MS, and checks what was sent since the last call. */
@@ -63,8 +64,8 @@ static void expect_until(uint64_t end_ms, const char *expected)
 
 static bool contest(enum frame_kind kind, struct mac sender)
 {
-    return claims_contest(&claims, held, &(struct frame){.kind = kind, .sender = sender}, &own,
-                          now_us);
+    return claims_contest(&claims, held, &(struct frame){.kind = kind, .sender = sender},
+                          &(struct contest){.own = own}, now_us);
 }
 
 static bool ask(enum frame_kind kind, bool is_unicast)
@@ -133,6 +134,44 @@ static void one_of_two_unconfirmed_holders_defends(void **state)
     expect_until(4020, "A4010");
 }
 
+static void begin_with(struct claim_terms terms, bool is_confirmed)
+{
+    begin(is_confirmed);
+    claims_remove(&claims, held);
+    claims_add(&claims, held, terms, now_us);
+}
+
+static void a_stand_in_announces_without_the_store(void **state)
+{
+    (void)state;
+    begin_with((struct claim_terms){.is_stand_in = true, .is_urgent = true}, false);
+    expect_until(100, "A0");
+    claims_confirm(&claims, CLOCK_NEVER_US,
+                   now_us); /* That concerns only the node's own addresses. */
+    assert_int_equal(claims_weigh(&claims, held, false, now_us), WEIGHT_STAND_IN);
+    assert_true(ask(FRAME_PROBE, false));
+    expect_until(33000, "C100 A200 A1200 A2200 C32200");
+    claims_set_stand_in(held, false);
+    assert_int_equal(claims_weigh(&claims, held, false, now_us), WEIGHT_CONFIRMED);
+
+    begin_with((struct claim_terms){.is_stand_in = true}, true);
+    assert_false(ask(FRAME_PROBE, false));
+    expect_until(500, "C0 C100 A251 A451");
+}
+
+static void an_announcer_that_tells_no_weight_wins(void **state)
+{
+    const struct frame announcement = {.kind = FRAME_CLAIM, .sender = high};
+    const struct contest contest = {.own = own, .tells_weight = true};
+
+    (void)state;
+    begin(false);
+    expect_until(1000, "C0 C100");
+    assert_true(claims_contest(&claims, held, &announcement, &contest, now_us));
+    expect_until(1200, "c1000");
+    assert_false(claims_contest(&claims, held, &announcement, &contest, now_us));
+}
+
 static void announcements_are_paced_and_not_lost(void **state)
 {
     (void)state;
@@ -142,7 +181,7 @@ static void announcements_are_paced_and_not_lost(void **state)
     can_send = true;
     expect_until(11, "A10");
     for (size_t i = 1; i < N_CLAIMS; i++) {
-        claims_add(&claims, &held[i], false, now_us);
+        claims_add(&claims, &held[i], (struct claim_terms){0}, now_us);
     }
     expect_until(12, "");
     assert_int_equal(n_sent, 1 + CLAIMS_BURST);
@@ -152,7 +191,7 @@ static void announcements_are_paced_and_not_lost(void **state)
     /* After a lapse, an address that has just moved here comes before the others. */
     claims_confirm(&claims, 0, now_us);
     claims_remove(&claims, held);
-    claims_add(&claims, held, false, now_us);
+    claims_add(&claims, held, (struct claim_terms){0}, now_us);
     claims_confirm(&claims, CLOCK_NEVER_US, now_us);
     expect_until(5001, "A5000");
 
@@ -224,7 +263,7 @@ static void arp_is_slow_unless_clients_wait(void **state)
     begin(false);
     claims.is_paced = true;
     for (size_t i = 1; i < 1000; i++) { /* They are adopted. */
-        claims_add(&claims, &held[i], true, now_us);
+        claims_add(&claims, &held[i], (struct claim_terms){.is_announced = true}, now_us);
     }
     assert_in_range(most_in_a_second(40), 1, 7);
     assert_true(ask(FRAME_REQUEST, false));
@@ -233,9 +272,9 @@ static void arp_is_slow_unless_clients_wait(void **state)
 
     /* Twelve addresses arrive, and a stale holder challenges one. */
     claims_remove(&claims, held);
-    claims_add(&claims, held, false, now_us);
+    claims_add(&claims, held, (struct claim_terms){0}, now_us);
     for (size_t i = 1000; i < 1011; i++) {
-        claims_add(&claims, &held[i], false, now_us);
+        claims_add(&claims, &held[i], (struct claim_terms){0}, now_us);
     }
     n_sent = 0;
     claims_run(&claims, now_us);
@@ -246,7 +285,7 @@ static void arp_is_slow_unless_clients_wait(void **state)
 
     /* A thousand are announced twice at once. */
     for (size_t i = 1011; i < 2011; i++) {
-        claims_add(&claims, &held[i], false, now_us);
+        claims_add(&claims, &held[i], (struct claim_terms){0}, now_us);
     }
     assert_in_range(most_in_a_second(1), 2000, 2020);
     assert_in_range(most_in_a_second(10), 4, 7);
@@ -260,10 +299,20 @@ static void private_frames_are_checked(void **state)
 
     (void)state;
     assert_true(ip_parse("2001:db8::80", &frame.address));
+    frame.speaker = (struct speaker){.member_id = INT64_MAX, .revision = 812, .is_stopping = true};
+    frame.weight = WEIGHT_CONFIRMED;
     assert_true(frame_parse(data, frame_write(&frame, data), &parsed));
+    assert_true(parsed.speaker.member_id == INT64_MAX && parsed.speaker.revision == 812 &&
+                parsed.speaker.is_stopping && !parsed.speaker.is_willing &&
+                parsed.weight == WEIGHT_CONFIRMED);
     assert_true(parsed.is_private && parsed.kind == FRAME_BLOCKED && !parsed.is_unicast);
     assert_int_equal(ip_compare(&parsed.address, &frame.address), 0);
-    assert_false(frame_parse(data, 41, &parsed));
+    assert_false(frame_parse(data, 59, &parsed));
+    for (size_t i = 43; i < 45; i++) { /* The weight and the member's id. */
+        data[i]++;
+        assert_false(frame_parse(data, 60, &parsed));
+        data[i]--;
+    }
     for (size_t i = 12; i < 20; i++) {
         data[i] ^= 0x10;
         assert_false(frame_parse(data, 60, &parsed));
@@ -441,6 +490,8 @@ int main(void)
         cmocka_unit_test(a_confirmed_holder_announces_and_defends),
         cmocka_unit_test(an_unconfirmed_holder_asks_first),
         cmocka_unit_test(one_of_two_unconfirmed_holders_defends),
+        cmocka_unit_test(a_stand_in_announces_without_the_store),
+        cmocka_unit_test(an_announcer_that_tells_no_weight_wins),
         cmocka_unit_test(announcements_are_paced_and_not_lost),
         cmocka_unit_test(a_foreign_claim_is_met_every_ten_seconds),
         cmocka_unit_test(neighbours_are_won_back_without_a_confirmation),

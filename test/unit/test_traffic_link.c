@@ -27,6 +27,7 @@ struct node {
     unsigned n_yielded;
     unsigned n_blocked;
     unsigned n_served;
+    struct pinged *pinged[8]; /* By the member's id. */
 
     /* What the switch has seen of it. */
     unsigned n_claims; /* For IPV4 and IPV6. */
@@ -78,9 +79,10 @@ static void on_interfaces(void *data)
     ((struct node *)data)->n_changes++;
 }
 
-static void on_yielded(void *data, const struct ip *address, const struct mac *successor)
+static void on_yielded(void *data, const struct frame *frame)
 {
-    (void)successor;
+    const struct ip *address = &frame->address;
+
     assert_int_equal(address->bytes[address->family == 4 ? 3 : 15], 0x80);
     ((struct node *)data)->n_yielded++;
 }
@@ -91,10 +93,15 @@ static void on_guarded(void *data, const struct ip *address)
     (void)address;
 }
 
-static void on_usage(void *data, const struct ip *address, bool is_served)
+static void on_usage(void *data, const struct frame *frame)
 {
-    ((struct node *)data)->n_blocked += !is_served;
-    ((struct node *)data)->n_served += is_served && address->family == 6;
+    ((struct node *)data)->n_blocked += frame->kind == FRAME_BLOCKED;
+    ((struct node *)data)->n_served += frame->kind == FRAME_CLAIM && frame->address.family == 6;
+}
+
+static void on_silence(void *data)
+{
+    (void)data;
 }
 
 static void add_addresses(const struct node *node, const char *name)
@@ -130,8 +137,8 @@ static bool works(const struct node *node)
 
 static void start_node(struct node *node, char letter)
 {
-    const struct link_options options = {&node->machine.loop, node,       on_interfaces,
-                                         on_yielded,          on_guarded, on_usage};
+    const struct link_options options = {&node->machine.loop, node,     on_interfaces, on_yielded,
+                                         on_guarded,          on_usage, on_silence};
 
     *node = (struct node){.letter = letter};
     wire_start(&node->machine);
@@ -180,22 +187,22 @@ static void hold(const struct node *node, bool is_confirmed)
     const struct ip both[] = {wire_ip(IPV4), wire_ip(IPV6)};
 
     link_confirm(node->link, is_confirmed ? CLOCK_NEVER_US : 0);
-    assert_int_equal(link_hold(node->link, &both[0], NULL, false, &error), 0);
-    assert_int_equal(link_hold(node->link, &both[1], NULL, false, &error), 0);
+    assert_int_equal(link_hold(node->link, &both[0], NULL, (struct claim_terms){0}, &error), 0);
+    assert_int_equal(link_hold(node->link, &both[1], NULL, (struct claim_terms){0}, &error), 0);
 }
 
-static void observe(const struct node *node, uint64_t member_id, const char *text)
+static void observe(struct node *node, uint64_t member_id, const char *text)
 {
-    const struct ip address = wire_ip(text);
+    const struct ping_order order = {.member_id = member_id, .address = wire_ip(text)};
 
-    assert_int_equal(link_observe(node->link, member_id, &address, NULL, &error), 0);
+    assert_int_equal(link_observe(node->link, &node->pinged[member_id], &order, &error), 0);
 }
 
 static uint64_t silence_ms(const struct node *node, uint64_t member_id)
 {
     struct silence silence = {0};
 
-    assert_true(link_get_silence(node->link, member_id, &silence));
+    assert_true(link_get_silence(node->link, node->pinged[member_id], &silence));
     return silence.daemon_ms;
 }
 
@@ -378,6 +385,7 @@ static void ignores_other_vlans_and_its_own_frames(void **state)
     hold(&a, false);
     claim.address = wire_ip(IPV4);
     claim.is_private = true;
+    claim.weight = WEIGHT_CONFIRMED;
     inject(&claim, 0);
     claim.sender.bytes[5] = 1;
     inject(&claim, 7);
@@ -399,7 +407,7 @@ static void counts_only_real_silence(void **state)
     uint64_t silent_ms;
 
     (void)state;
-    assert_false(link_get_silence(a.link, 4, &silence));
+    assert_false(link_get_silence(a.link, NULL, &silence));
     observe(&a, 4, IPV4);
     observe(&a, 6, IPV6);
     WIRE_WAIT(silence_ms(&a, 4) >= 200 && silence_ms(&a, 6) >= 200);
@@ -424,10 +432,10 @@ static void counts_only_real_silence(void **state)
 
     b.machine.is_frozen = false;
     WIRE_WAIT(silence_ms(&a, 4) == 0 && silence_ms(&a, 6) == 0);
-    assert_int_equal(link_observe(a.link, 6, NULL, NULL, &error), 0);
-    assert_false(link_get_silence(a.link, 6, &silence));
+    link_unobserve(a.pinged[6]);
+    assert_int_equal(link_get_heard_us(a.link, 6), 0);
     wire_do(&lan, "ip link set pa down");
-    WIRE_WAIT(!link_get_silence(a.link, 4, &silence));
+    WIRE_WAIT(!link_get_silence(a.link, a.pinged[4], &silence));
 }
 
 static void on_looked_up(struct lookup *lookup)
@@ -689,7 +697,7 @@ static void announces_thousands_of_addresses(void **state)
     (void)state;
     link_confirm(a.link, CLOCK_NEVER_US);
     for (unsigned i = 0; i < 2 * N_MANY; i++) {
-        assert_int_equal(link_hold(a.link, &both[i % 2], NULL, false, &error), 0);
+        assert_int_equal(link_hold(a.link, &both[i % 2], NULL, (struct claim_terms){0}, &error), 0);
         assert_true(ip_next(&both[i % 2], &both[i % 2]));
     }
     WIRE_WAIT(n_announced == 2 * N_MANY);

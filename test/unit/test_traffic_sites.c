@@ -1,4 +1,5 @@
 /* What lbtrafficd does and reports for the lines of a watch. This node is the member 1. */
+#include "base/clock.h"
 #include "base/log.h"
 #include "client/collector.h"
 #include "test/lib/cmocka_all.h"
@@ -321,10 +322,44 @@ static void test_a_new_address_is_translated_only_when_it_is_free(void **state)
     assert_lease_has("'findings':[]");
 }
 
+/* A private claim for VIP. */
+static struct frame frame_from(uint64_t member_id, enum weight weight)
+{
+    return (struct frame){.kind = FRAME_CLAIM,
+                          .address = world_ip(VIP),
+                          .sender.bytes[5] = 1,
+                          .is_private = true,
+                          .speaker.member_id = member_id,
+                          .weight = weight};
+}
+
+static void yield_to(uint64_t member_id, const char *transcript)
+{
+    const struct frame frame = frame_from(member_id, WEIGHT_STAND_IN);
+
+    world.link.on_yielded(&sites, &frame);
+    expect(transcript);
+}
+
+static void hear_claim(uint64_t member_id, enum weight weight, const char *transcript)
+{
+    const struct frame frame = frame_from(member_id, weight);
+
+    world.link.on_usage(&sites, &frame);
+    expect(transcript);
+}
+
+static void tick(struct silence silence, const char *transcript)
+{
+    world.silence = silence;
+    world.link.on_silence(&sites);
+    expect(transcript);
+}
+
 static void test_a_failover_is_probed_only_if_the_address_was_blocked(void **state)
 {
 #define TAKEN "guard " VIP "\ntranslate " VIP "\ncommit\nobserve 2 no more\n"
-    const struct ip address = world_ip(VIP);
+    struct frame frame = frame_from(2, WEIGHT_CONFIRMED);
 
     (void)state;
     world.shows_guards = true;
@@ -335,14 +370,16 @@ static void test_a_failover_is_probed_only_if_the_address_was_blocked(void **sta
 
     put("holder", THEIRS);
     deliver(NULL);
-    world.link.on_usage(&sites, &address, false);
+    frame.kind = FRAME_BLOCKED;
+    world.link.on_usage(&sites, &frame);
     put("holder", MINE);
     deliver("try " VIP "\nobserve 2 no more\n");
 
     put("holder", THEIRS);
     deliver("unguard " VIP "\nobserve 2 " VIP "\n");
     world.heard_us = 0;
-    world.link.on_usage(&sites, &address, true);
+    frame.kind = FRAME_CLAIM;
+    world.link.on_usage(&sites, &frame);
     put("holder", MINE);
     deliver(TAKEN);
 }
@@ -351,11 +388,8 @@ static void test_a_failover_is_probed_only_if_the_address_was_blocked(void **sta
 
 static void start_and_yield(void)
 {
-    const struct ip address = world_ip(VIP);
-
     start_as(MINE, PLAIN);
-    world.link.on_yielded(&sites, &address, &(struct mac){.bytes[5] = 1});
-    expect("pass " VIP "\ncommit\nobserve " SUCCESSOR " " VIP "\n");
+    yield_to(0, "pass " VIP "\ncommit\nobserve " SUCCESSOR " " VIP " anew\n");
     finish_commit(NULL, "");
     assert_int_equal(sites.n_answered, 0);
 }
@@ -390,15 +424,243 @@ static void test_a_yielded_address_follows_its_successor(void **state)
     expect_in_lease("Blocked", false);
     expect_in_lease("\"answered\":1,", true);
 
-    world.silent_ms = 4900;
-    expect("");
+    tick((struct silence){.daemon_ms = 4900}, "");
     expect_in_lease("\"answered\":0,", true);
 
-    world.silent_ms = 5000;
-    expect("translate " VIP "\ncommit\nobserve " SUCCESSOR " no more\n");
-    finish_commit(NULL, "answer " VIP "\ninherit " VIP "\n");
+    tick((struct silence){.daemon_ms = 5000},
+         "translate " VIP "\ncommit\nobserve " SUCCESSOR " no more\n");
+    finish_commit(NULL, "answer " VIP "\n");
     expect_in_lease("\"answered\":1,", true);
     expect_in_lease("Blocked", true);
+}
+
+#define QUICK_LAN                                                                                  \
+    "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28','traffic.failover_ms':'120'}"
+#define TRANSLATE "translate " VIP "\ncommit\n"
+#define PASS      "pass " VIP "\nrelease " VIP "\ncommit\n"
+
+/* Of a machine that has answered in every way until MS ago. */
+static struct silence gone_for(uint64_t ms)
+{
+    return (struct silence){
+        .daemon_ms = ms, .voice_ms = ms, .asks_kernel = true, .kernel_ms = ms, .is_private = true};
+}
+
+static void stand_in(void)
+{
+    start_as(THEIRS, PLAIN);
+    tick(gone_for(800), TRANSLATE);
+    finish_commit(NULL, "at once stand in " VIP "\n");
+    world.silence = gone_for(0);
+}
+
+static void test_silence_has_its_times(void **state)
+{
+    static const struct {
+        struct silence silence;
+        bool is_unfit;
+        uint64_t due_ms; /* With traffic.failover_ms=120. */
+    } cases[] = {
+        {{.is_private = true, .asks_kernel = true, .kernel_ms = 1, .voice_ms = 1}, false, 120},
+        {{.is_private = true, .asks_kernel = true, .voice_ms = 1}, false, 800},  /* It is frozen. */
+        {{.is_private = true, .asks_kernel = true, .kernel_ms = 1}, false, 800}, /* No rules. */
+        {{.is_private = true, .kernel_ms = 1, .voice_ms = 1}, false, 800},       /* A firewall. */
+        {{.is_private = true, .speaker.is_stopping = true, .asks_kernel = true, .voice_ms = 1},
+         false,
+         5000},
+        {{.is_private = true,
+          .speaker.is_stopping = true,
+          .asks_kernel = true,
+          .kernel_ms = 1,
+          .voice_ms = 1},
+         false,
+         120},
+        {{.voice_ms = 1}, false, 5000},
+        {{.is_private = true, .line = {.n_others = 3, .n_before = 2}}, false, 1800},
+        {{.is_private = true, .line = {.n_others = 3}}, true, 2300},
+        {{.is_private = true}, true, 800},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        for (uint64_t ms = cases[i].due_ms - 1; ms <= cases[i].due_ms; ms++) {
+            struct silence silence = cases[i].silence;
+
+            silence.daemon_ms = ms;
+            silence.voice_ms *= ms;
+            silence.kernel_ms *= ms;
+            assert_int_equal(succession_judge(&silence, 120, cases[i].is_unfit) != TAKEOVER_NONE,
+                             ms == cases[i].due_ms);
+        }
+    }
+}
+
+static void test_a_stand_in_becomes_the_holder_without_a_pause(void **state)
+{
+    (void)state;
+    start_as(THEIRS, CHECKED);
+    tick(gone_for(700), "");
+    network("lan", QUICK_LAN);
+    deliver("observe 2 " VIP " quickly\n");
+    tick(gone_for(100), "");
+    tick(gone_for(125), TRANSLATE);
+    assert_lease_has("'stand_ins':[{'holder_id':2,'member_id':1,'addresses':0,");
+    finish_commit(NULL, "at once stand in " VIP "\nprobe 10.0.0.1 ?\nprobe 10.0.0.2 ?\n");
+    assert_lease_has(
+        "'silent_ms':125,'kernel_silent_ms':125,'failing':0}],'stand_ins':[{'holder_id':2,"
+        "'member_id':1,'addresses':1,'failing':false}],'level':1,'answered':0,");
+    world_probe("10.0.0.1", CHECK_OFFLINE, "Refused");
+    world_probe("10.0.0.2", CHECK_OFFLINE, "Refused");
+    expect("set " VIP " --\ncommit\n");
+    assert_lease_has("'stands_in':true}");
+    assert_true(world.speaker.is_failing && queue_empty(&sites.reports));
+
+    put("holder", MINE);
+    deliver("answer " VIP "\nobserve 2 no more\n");
+    assert_lease_has("'stand_ins':[],'level':1,'answered':1,");
+    assert_report_has("'status':'offline'");
+}
+
+static void test_a_stand_in_gives_way(void **state)
+{
+    struct silence split = gone_for(3000);
+
+    (void)state;
+    stand_in();
+    yield_to(2, "pass " VIP "\ncommit\nobserve 2 " VIP " anew\n");
+    tick(gone_for(800), TRANSLATE);
+    hear_claim(3, WEIGHT_STAND_IN,
+               "pass " VIP "\ncommit\nobserve 3 " VIP " anew\nobserve 2 no more\n");
+    world.silence = gone_for(0);
+    assert_lease_has("'heard':[],'stand_ins':[{'holder_id':2,'member_id':3,'addresses':1,");
+
+    tick(gone_for(800), TRANSLATE "observe 2 " VIP "\nobserve 3 no more\n");
+    finish_commit(NULL, "at once stand in " VIP "\n");
+    split.line.is_split = true;
+    tick(split, PASS);
+    tick(split, "");
+
+    tick(gone_for(800), TRANSLATE);
+    finish_commit(NULL, NULL);
+    put("holder", "'member_id':3");
+    deliver(PASS "observe 3 " VIP "\nobserve 2 no more\n");
+
+    tick(gone_for(800), TRANSLATE);
+    finish_commit(NULL, NULL);
+    world.route_fault = "No carrier";
+    world.link.on_interfaces(&sites);
+    expect(PASS "observe 3 no more\n");
+    world.route_fault = NULL;
+    world.link.on_interfaces(&sites);
+    expect("observe 3 " VIP "\n");
+}
+
+static void test_some_nodes_wait_or_stand_back(void **state)
+{
+    struct silence silence = gone_for(800);
+
+    (void)state;
+    start_as(THEIRS, PLAIN);
+    assert_true(world.speaker.is_willing);
+    sites.is_evacuated = true;
+    tick(silence, "");
+    assert_false(world.speaker.is_willing);
+    sites.is_evacuated = false;
+    silence.line.is_behind = true;
+    tick(silence, "");
+
+    silence = gone_for(1299);
+    silence.line = (struct line){.n_others = 1, .n_before = 1};
+    tick(silence, "");
+    silence.daemon_ms++;
+    tick(silence, TRANSLATE);
+    finish_commit(NULL, "stand in " VIP "\n");
+}
+
+#define GATEWAY "10.0.0.254"
+
+/* The keys lead from VIP over an address that nobody holds to one on another link. */
+static void start_tied(void)
+{
+    start_as(THEIRS, "'config':{'traffic.with':'192.0.2.81'}," PLAIN);
+    line("load-balancer", "lan", "192.0.2.81", "'config':{'traffic.with':'" GATEWAY "'}," PLAIN);
+    network("back", "'type':'lan','config':{'ipv4.routes':'" GATEWAY "/32','parent':'eth1'}");
+    line("forward", "back", GATEWAY, "'ports':[]");
+    line("holder", "back", GATEWAY, THEIRS);
+    deliver(NULL);
+    finish_commit(NULL, NULL);
+    world.parent_silence = gone_for(0);
+}
+
+static void test_tied_addresses_are_taken_only_if_all_can_be_served(void **state)
+{
+    const struct ip gateway = world_ip(GATEWAY);
+
+    (void)state;
+    start_tied();
+    world.forwarding.on_refused(&sites, &gateway, "No room");
+    tick(gone_for(800), "");
+    world.forwarding.on_refused(&sites, &gateway, NULL);
+    tick(gone_for(800), TRANSLATE);
+}
+
+static void test_a_tied_address_follows_from_a_link_that_works(void **state)
+{
+    struct silence lonely = gone_for(3000);
+
+    (void)state;
+    start_tied();
+    tick(gone_for(800), TRANSLATE);
+    finish_commit(NULL, NULL);
+    tick(gone_for(2900), "");
+    lonely.line.is_lonely = true;
+    tick(lonely, "");
+    world.parent_silence.speaker.is_confirmed = true;
+    tick(gone_for(3000), "");
+    world.parent_silence.speaker.is_confirmed = false;
+    tick(gone_for(3000), "translate " GATEWAY "\ncommit\n");
+    finish_commit(NULL, "at once pulled stand in " GATEWAY " eth1\n");
+
+    yield_to(2, NULL);
+    tick(gone_for(0), "pass " GATEWAY "\nrelease " GATEWAY "\ncommit\n");
+}
+
+static void test_a_restarted_stand_in_goes_on(void **state)
+{
+    (void)state;
+    expect("answer " VIP "\n");
+    sites_set_member(&sites, 1);
+    network("lan", LAN);
+    put("load-balancer", PLAIN);
+    put("holder", THEIRS);
+    deliver("set " VIP "\ntranslate " VIP "\nstand in " VIP "\ncommit\nobserve 2 " VIP "\n");
+}
+
+static void test_a_holder_leaves_its_address_to_a_stand_in_with_a_lease(void **state)
+{
+    uint64_t until_us = clock_monotonic_us() + UINT64_C(3600000000);
+
+    (void)state;
+    world.shows_guards = true;
+    start_as(MINE, PLAIN);
+    world.shows_guards = false;
+    hear_claim(2, WEIGHT_HOLDER, "");
+    hear_claim(2, WEIGHT_LONELY_STAND_IN, "observe 2 " VIP " anew\n");
+    world.silence = gone_for(0);
+    world.silence.speaker = (struct speaker){.is_willing = true, .is_confirmed = true};
+    assert_lease_has(
+        "'refused':[],'heard':[],'stand_ins':[{'holder_id':1,'member_id':2,'addresses':1,");
+    sites_confirm(&sites, until_us);
+    expect("confirm\n");
+    assert_lease_has("'refused':[{'address':'" VIP "','reason':'A stand-in has taken it'}]");
+    world.silence.speaker.is_confirmed = false;
+    assert_lease_has("'refused':[]");
+
+    world.is_blocked = false;
+    sites_confirm(&sites, until_us + 2999999);
+    expect("confirm\n");
+    sites_confirm(&sites, until_us + 3000000);
+    expect("confirm\n" TRANSLATE "observe 2 no more\n");
 }
 
 static void test_what_the_kernel_refuses_is_released_and_reported(void **state)
@@ -515,8 +777,8 @@ static void test_each_other_holder_is_observed_by_one_address(void **state)
     line("holder", "lan", "192.0.2.81", THEIRS);
     deliver("set 192.0.2.81\ncommit\n");
     put("holder", THEIRS ",'stranded':true");
-    deliver("observe 2 192.0.2.81\n");
-    world.silent_ms = 770;
+    deliver("observe 2 " VIP "\nobserve 2 192.0.2.81\n"); /* No lease reports on the first. */
+    world.silence.daemon_ms = 770;
     assert_int_equal(reports_write_lease(&sites, "serving", &body), 30);
     assert_has(&body, "'heard':[{'member_id':2,'silent_ms':770}]");
 }
@@ -617,6 +879,14 @@ int main(void)
         TEST(test_a_failover_is_probed_only_if_the_address_was_blocked),
         TEST(test_a_yielded_address_returns_with_a_confirmation),
         TEST(test_a_yielded_address_follows_its_successor),
+        TEST(test_silence_has_its_times),
+        TEST(test_a_stand_in_becomes_the_holder_without_a_pause),
+        TEST(test_a_stand_in_gives_way),
+        TEST(test_some_nodes_wait_or_stand_back),
+        TEST(test_tied_addresses_are_taken_only_if_all_can_be_served),
+        TEST(test_a_tied_address_follows_from_a_link_that_works),
+        RESTART_TEST(test_a_restarted_stand_in_goes_on),
+        TEST(test_a_holder_leaves_its_address_to_a_stand_in_with_a_lease),
         TEST(test_what_the_kernel_refuses_is_released_and_reported),
         TEST(test_an_interface_that_is_down_keeps_the_flows),
         TEST(test_an_own_address_gets_no_rules),

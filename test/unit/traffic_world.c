@@ -14,6 +14,12 @@ struct probe {
     struct ip target;
 };
 
+struct pinged {
+    struct pinged *next;
+    uint64_t member_id;
+    bool has_parent;
+};
+
 struct ip world_ip(const char *text)
 {
     struct ip ip;
@@ -144,6 +150,12 @@ int link_open(const struct link_options *options, struct link **ret_link, struct
 void link_close(struct link *link, void (*closed)(void *data), void *data)
 {
     (void)link;
+    while (world.pinged != NULL) {
+        struct pinged *pinged = world.pinged;
+
+        world.pinged = pinged->next;
+        free(pinged);
+    }
     closed(data);
 }
 
@@ -164,6 +176,17 @@ const struct interface *link_find_interface(const struct link *link, const struc
     (void)route;
     (void)parent;
     return NULL;
+}
+
+const struct interface *link_find_place(const struct link *link, const struct ip *address,
+                                        const char *parent)
+{
+    static struct interface interface;
+
+    (void)link;
+    (void)address;
+    interface.index = (int)strlen(parent); /* That tells the tests' parents apart. */
+    return &interface;
 }
 
 bool link_is_own_address(const struct link *link, const struct ip *address)
@@ -222,25 +245,20 @@ uint64_t link_get_heard_us(const struct link *link, uint64_t member_id)
     return world.heard_us;
 }
 
-int link_hold(struct link *link, const struct ip *address, const char *parent, bool is_announced,
-              struct error *error)
+int link_hold(struct link *link, const struct ip *address, const char *parent,
+              struct claim_terms terms, struct error *error)
 {
-    (void)is_announced;
     (void)link;
     (void)error;
-    return note("answer", address, parent);
+    buffer_append_string(&world.transcript, terms.is_urgent ? "at once " : "");
+    buffer_append_string(&world.transcript, terms.is_pulled ? "pulled " : "");
+    return note(terms.is_stand_in ? "stand in" : "answer", address, parent);
 }
 
 void link_release(struct link *link, const struct ip *address)
 {
     (void)link;
     note("release", address, NULL);
-}
-
-void link_inherit(struct link *link, const struct ip *address)
-{
-    (void)link;
-    note("inherit", address, NULL);
 }
 
 void link_confirm(struct link *link, uint64_t until_us)
@@ -250,29 +268,42 @@ void link_confirm(struct link *link, uint64_t until_us)
     buffer_append_string(&world.transcript, "confirm\n");
 }
 
-void link_set_failing(struct link *link, bool is_failing)
+void link_set_speaker(struct link *link, const struct speaker *speaker)
 {
     (void)link;
-    (void)is_failing;
+    world.speaker = *speaker;
 }
 
-int link_observe(struct link *link, uint64_t member_id, const struct ip *address,
-                 const char *parent, struct error *error)
+int link_observe(struct link *link, struct pinged **pinged, const struct ping_order *order,
+                 struct error *error)
 {
     (void)link;
-    (void)parent;
     (void)error;
-    buffer_printf(&world.transcript, "observe %" PRIu64 " %s\n", member_id,
-                  address == NULL ? "no more" : text_of(address));
+    if (*pinged == NULL) {
+        *pinged = malloc(sizeof **pinged);
+        assert_non_null(*pinged);
+        **pinged = (struct pinged){world.pinged, order->member_id, order->parent != NULL};
+        world.pinged = *pinged;
+    }
+    buffer_printf(&world.transcript, "observe %" PRIu64 " %s%s%s\n", order->member_id,
+                  text_of(&order->address), order->is_quick ? " quickly" : "",
+                  order->restarts ? " anew" : "");
     return ERROR_NONE;
 }
 
-bool link_get_silence(const struct link *link, uint64_t member_id, struct silence *ret_silence)
+void link_unobserve(struct pinged *pinged)
+{
+    if (pinged != NULL) {
+        buffer_printf(&world.transcript, "observe %" PRIu64 " no more\n", pinged->member_id);
+    }
+}
+
+bool link_get_silence(const struct link *link, const struct pinged *pinged,
+                      struct silence *ret_silence)
 {
     (void)link;
-    (void)member_id;
-    *ret_silence = (struct silence){.daemon_ms = world.silent_ms};
-    return true;
+    *ret_silence = pinged != NULL && pinged->has_parent ? world.parent_silence : world.silence;
+    return pinged != NULL;
 }
 
 int prober_open(uv_loop_t *loop, struct prober **ret_prober, struct error *error)

@@ -12,8 +12,9 @@ struct traffic_world {
     /* Set by the test; NULL: none. */
     const char *adopted;
     const char *own_address;
-    const char *route_fault; /* Of all IPv4 routes. */
-    uint64_t silent_ms;
+    const char *route_fault;       /* Of all IPv4 routes. */
+    struct silence silence;        /* Of those that are observed without a parent, */
+    struct silence parent_silence; /* and with one. */
     uint64_t heard_us;
     bool shows_guards; /* In the transcript. A new address is then blocked at first. */
     bool is_blocked;
@@ -22,6 +23,8 @@ struct traffic_world {
     struct buffer transcript;
     struct forwarding_options forwarding; /* The test calls the callbacks. */
     struct link_options link;
+    struct speaker speaker;
+    struct pinged *pinged; /* A list of all that were observed. */
     uint64_t n_commits;
     int64_t last_tag;
     struct queue subscribers;

@@ -60,7 +60,7 @@ static bool serve_the_same(const struct lease *a, const struct lease *b)
 {
     return a->body.n_routes == b->body.n_routes && a->body.n_refused == b->body.n_refused &&
            a->n_unfit == b->n_unfit && a->body.omits_unfit == b->body.omits_unfit &&
-           a->body.level == b->body.level &&
+           a->body.level == b->body.level && a->body.n_stand_ins == b->body.n_stand_ins &&
            memcmp(a->unfit, b->unfit, a->n_unfit * sizeof *a->unfit) == 0 &&
            memcmp(a->routes, b->routes, a->body.n_routes * sizeof *a->routes) == 0 &&
            memcmp(a->refused, b->refused, a->body.n_refused * sizeof *a->refused) == 0;
@@ -184,6 +184,28 @@ static const struct lease *copy_lease(const struct lease *lease, struct arena *a
     return copy->routes != NULL && copy->refused != NULL && copy->unfit != NULL ? copy : NULL;
 }
 
+/* Returns the member that says that it has the most addresses of HOLDER_ID; 0: none does. */
+static int64_t find_stand_in(const struct leases *leases, int64_t holder_id)
+{
+    const struct lease_stand_in *best = NULL;
+
+    for (size_t i = 0; i < leases->n_entries; i++) {
+        const struct leases_entry *entry = &leases->entries[i];
+        bool counts = entry->has_lease && entry->standing <= STANDING_SERVING &&
+                      entry->lease.body.phase <= LEASE_SERVING;
+
+        for (size_t j = 0; counts && j < entry->lease.body.n_stand_ins; j++) {
+            const struct lease_stand_in *item = &entry->lease.body.stand_ins[j];
+
+            if (item->holder_id == holder_id && item->member_id == entry->member_id &&
+                (best == NULL || item->addresses > best->addresses)) {
+                best = item;
+            }
+        }
+    }
+    return best == NULL ? 0 : best->member_id;
+}
+
 struct assignment_member *leases_copy(const struct leases *leases, struct arena *arena)
 {
     struct assignment_member *members = arena_calloc(arena, leases->n_entries + 1, sizeof *members);
@@ -194,6 +216,7 @@ struct assignment_member *leases_copy(const struct leases *leases, struct arena 
         members[i].id = entry->member_id;
         members[i].standing = entry->standing;
         members[i].is_steady = entry->is_steady;
+        members[i].stand_in_id = find_stand_in(leases, entry->member_id);
         members[i].is_outdated = entry->has_lease && entry->lease.body.level == 0;
         if (entry->standing == STANDING_SERVING) {
             members[i].lease = copy_lease(&entry->lease, arena);

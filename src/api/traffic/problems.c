@@ -29,6 +29,15 @@ struct node {
     int64_t n_assigned;            /* With the stranded ones. */
     int64_t n_refused;             /* Of those. */
     bool is_explained;             /* A problem says why it doesn't answer for some. */
+
+    /* All zero unless it doesn't serve all its addresses itself. */
+    const struct node *stand_in; /* The one with the most of them. */
+    int64_t n_covered;           /* Those that stand-ins have. */
+    bool is_covered;             /* It answers for the others, */
+    bool is_idle;                /* of which there are none. */
+    bool has_failing_stand_in;   /* That sends no report, but says so on the link. */
+
+    bool replaces; /* It stands in for such a member. */
 };
 
 struct work {
@@ -116,6 +125,68 @@ static void listen_to(struct node *node, const struct node *witness)
     }
 }
 
+/* Returns for how many of the addresses of HOLDER the member STAND_IN answers. */
+static int64_t count_stood_in(const struct work *work, const struct node *holder,
+                              const struct node *stand_in, bool *ret_is_failing)
+{
+    int64_t n = 0;
+
+    *ret_is_failing = false;
+    for (size_t i = 0; i < work->n_nodes; i++) {
+        const struct node *witness = &work->nodes[i];
+
+        for (size_t j = 0; witness->is_running && j < witness->body->n_stand_ins; j++) {
+            const struct lease_stand_in *item = &witness->body->stand_ins[j];
+
+            if (item->holder_id == holder->stored->id && item->member_id == stand_in->stored->id) {
+                n = MAX(n, item->addresses);
+                *ret_is_failing |= item->failing && !stand_in->is_running;
+            }
+        }
+    }
+    return n;
+}
+
+/* Returns how many of its addresses NODE serves itself, as far as its link is concerned. */
+static int64_t count_own(const struct node *node)
+{
+    if (!node->is_running) {
+        return node->is_heard && !node->says_failing ? node->n_assigned : 0;
+    }
+    for (size_t i = 0; i < node->body->n_findings; i++) {
+        const struct lease_finding *finding = &node->body->findings[i];
+
+        if (finding->topic == FINDING_LINK && finding->severity != FINDING_WARNING) {
+            return 0;
+        }
+    }
+    if (node->body->failure[0] != '\0') {
+        return 0;
+    }
+    return node->body->answered < 0 ? node->n_assigned : node->body->answered;
+}
+
+/* A stand-in for a holder that serves is the one that is cut off, so it doesn't count. */
+static void find_stand_ins(struct work *work, struct node *holder)
+{
+    int64_t n_own = count_own(holder);
+    int64_t n_most = 0;
+
+    for (size_t i = 0; i < work->n_nodes && n_own < holder->n_assigned; i++) {
+        struct node *other = &work->nodes[i];
+        bool is_failing;
+        int64_t n = count_stood_in(work, holder, other, &is_failing);
+
+        holder->stand_in = n > n_most ? other : holder->stand_in;
+        n_most = MAX(n_most, n);
+        holder->n_covered = MIN(holder->n_covered + n, holder->n_assigned);
+        holder->has_failing_stand_in |= is_failing;
+        other->replaces |= n > 0;
+    }
+    holder->is_covered = n_most > 0 && holder->n_covered + n_own >= holder->n_assigned;
+    holder->is_idle = holder->is_covered && n_own == 0;
+}
+
 static void prepare_nodes(struct work *work)
 {
     const struct traffic_summary *summary = &work->request->summary.summary;
@@ -144,6 +215,9 @@ static void prepare_nodes(struct work *work)
                 listen_to(&work->nodes[i], &work->nodes[j]);
             }
         }
+    }
+    for (size_t i = 0; i < work->n_nodes; i++) {
+        find_stand_ins(work, &work->nodes[i]);
     }
 }
 
@@ -310,12 +384,12 @@ static void check_unassigned(struct work *work)
 
 /* -- One member ------------------------------------------------------------ */
 
-/* Adds a problem that concerns all addresses of NODE. Without any, it is a warning. */
+/* Adds a problem that concerns all addresses of NODE. If it serves none, it is a warning. */
 static void add_for_all(struct work *work, enum problem_severity severity, const char *topic,
                         struct node *node, const char *cause, const char *remedy)
 {
-    if (severity == PROBLEM_WARNING || node->n_assigned == 0) {
-        add(work, PROBLEM_WARNING, topic, node, cause, remedy);
+    if (severity == PROBLEM_WARNING || node->n_assigned == 0 || node->is_idle) {
+        add(work, node->replaces ? severity : PROBLEM_WARNING, topic, node, cause, remedy);
     } else {
         add_holdings(work, add(work, severity, topic, node, cause, remedy), node, false);
         node->is_explained = true;
@@ -334,10 +408,11 @@ static const char *start_remedy(struct work *work, const struct node *node)
 static bool check_presence(struct work *work, struct node *node)
 {
     struct traffic_problems *problems = &work->request->problems;
+    int64_t n_uncovered = node->n_assigned - node->n_covered;
     const char *cause;
 
     if (node->is_running && node->body->failure[0] != '\0') {
-        problems->n_unheld += node->n_assigned;
+        problems->n_unheld += n_uncovered;
         add_for_all(
             work, PROBLEM_ERROR, TOPIC_HOLDER, node,
             say(work, "%s can serve no address: %s", node->name, node->body->failure),
@@ -347,7 +422,7 @@ static bool check_presence(struct work *work, struct node *node)
     if (node->is_running || node->is_heard) {
         return true;
     }
-    if (node->n_assigned == 0) {
+    if (n_uncovered == 0) {
         if (node->seen->is_online && node->seen->is_lease_known) {
             add(work, PROBLEM_WARNING, TOPIC_MEMBER, node,
                 say(work, "lbtrafficd doesn't run on %s, which can't take addresses", node->name),
@@ -358,7 +433,7 @@ static bool check_presence(struct work *work, struct node *node)
         return false;
     }
     if (node->seen->is_new && !node->is_unheard) {
-        problems->n_unknown += node->n_assigned;
+        problems->n_unknown += n_uncovered;
         add_for_all(work, PROBLEM_UNKNOWN, "start", node,
                     say(work,
                         "lbstated on %s has just started, and has no report of lbtrafficd yet",
@@ -373,7 +448,7 @@ static bool check_presence(struct work *work, struct node *node)
     } else if (node->stored->n_held == 0) {
         cause = say(work, "The holder, %s, is lost, and no other member can take over", node->name);
     } else {
-        problems->n_unknown += node->n_assigned;
+        problems->n_unknown += n_uncovered;
         add_for_all(work, PROBLEM_UNKNOWN, TOPIC_HOLDER, node,
                     say(work,
                         "It is unknown whether the holder, %s, serves: it sends no report, and no "
@@ -382,7 +457,7 @@ static bool check_presence(struct work *work, struct node *node)
                     say(work, "Run `lbctl status` on %s", node->name));
         return false;
     }
-    problems->n_unheld += node->n_assigned;
+    problems->n_unheld += n_uncovered;
     add_for_all(work, PROBLEM_ERROR, TOPIC_HOLDER, node, cause, start_remedy(work, node));
     return false;
 }
@@ -409,7 +484,7 @@ static void check_refusals(struct work *work, struct node *node)
     for (size_t i = 0; i < node->body->n_refused; i++) {
         const struct lease_refusal *refusal = &node->body->refused[i];
         const struct traffic_holding *holding = find_named(work, refusal->address);
-        bool holds = holding != NULL && holding->member_id == node->stored->id;
+        bool holds = holding != NULL && holding->member_id == node->stored->id && !node->is_covered;
 
         if (holding != NULL) {
             problem_add_place(add(work, holds ? PROBLEM_ERROR : PROBLEM_WARNING, TOPIC_HOLDER, node,
@@ -419,6 +494,21 @@ static void check_refusals(struct work *work, struct node *node)
         node->n_refused += holds;
         node->is_explained |= holds;
     }
+}
+
+/* True: clients of HOLDING go to NODE, which has FINDING about it. */
+static bool gets_clients(const struct work *work, const struct node *node,
+                         const struct lease_finding *finding, const struct traffic_holding *holding)
+{
+    if (holding->member_id == node->stored->id) {
+        return !node->is_idle;
+    }
+    for (size_t i = 0; i < work->n_nodes && finding->stands_in; i++) {
+        if (work->nodes[i].stored->id == holding->member_id) {
+            return work->nodes[i].n_covered > 0;
+        }
+    }
+    return false;
 }
 
 static void check_findings(struct work *work, struct node *node)
@@ -433,7 +523,7 @@ static void check_findings(struct work *work, struct node *node)
             add_for_all(work, fails ? PROBLEM_ERROR : PROBLEM_WARNING, topic, node, finding->cause,
                         finding->remedy);
         } else if (holding != NULL) {
-            fails &= holding->member_id == node->stored->id;
+            fails &= gets_clients(work, node, finding, holding);
             problem_add_place(add(work, fails ? PROBLEM_ERROR : PROBLEM_WARNING, topic, node,
                                   finding->cause, finding->remedy),
                               &holding->place);
@@ -452,7 +542,8 @@ static void check_answers(struct work *work, struct node *node)
         node->is_running && node->body->answered >= 0 ? node->n_assigned - node->body->answered : 0;
     struct traffic_problem *problem;
 
-    work->request->problems.n_unheld += MAX(MAX(n_stranded, n_missing), node->n_refused);
+    work->request->problems.n_unheld +=
+        MAX(MAX(MAX(n_stranded, n_missing), node->n_refused) - node->n_covered, 0);
     if (node->is_explained) {
         return;
     }
@@ -477,8 +568,33 @@ static void check_answers(struct work *work, struct node *node)
     }
 }
 
+static void check_stand_ins(struct work *work, const struct node *node)
+{
+    const char *name = node->stand_in->name;
+    struct traffic_problem *problem =
+        node->has_failing_stand_in
+            ? add(work, PROBLEM_ERROR, TOPIC_HOLDER, node,
+                  say(work,
+                      "%s stands in for the holder, %s, and says on the link that clients of "
+                      "one of its addresses fail",
+                      name, node->name),
+                  say(work, "Run `lbctl status` on %s, or see its log", name))
+            : add(work, PROBLEM_WARNING, TOPIC_HOLDER, node,
+                  say(work, "%s stands in for the holder, %s", name, node->name),
+                  say(work, "Repair %s. A leader will record the move", node->name));
+
+    if (node->n_covered == node->n_assigned) {
+        add_holdings(work, problem, node, false);
+    } else if (problem != NULL) {
+        problem->n_addresses = node->n_covered;
+    }
+}
+
 static void check_lbtrafficd(struct work *work, struct node *node)
 {
+    if (node->stand_in != NULL) {
+        check_stand_ins(work, node);
+    }
     if (!check_presence(work, node)) {
         return;
     }
@@ -488,7 +604,9 @@ static void check_lbtrafficd(struct work *work, struct node *node)
             check_refusals(work, node);
             check_findings(work, node);
         }
-        check_answers(work, node);
+        if (!node->is_covered) {
+            check_answers(work, node);
+        }
     }
     if (!node->is_running && node->says_failing) {
         add_for_all(work, PROBLEM_ERROR, TOPIC_HOLDER, node,
@@ -539,7 +657,8 @@ static void check_stored_ports(struct work *work)
     for (size_t i = 0; i < work->n_nodes; i++) {
         const struct node *node = &work->nodes[i];
 
-        if (node->stored->n_held > 0 && (node->body == NULL || node->body->level < 1)) {
+        if (node->stored->n_held > 0 && !node->is_idle &&
+            (node->body == NULL || node->body->level < 1)) {
             ids = say(work, "%s%s%" PRId64, ids == NULL ? "" : ids, ids == NULL ? "" : ",",
                       node->stored->id);
         }
@@ -655,7 +774,7 @@ static void check_cluster(struct work *work)
         add(work, PROBLEM_WARNING, "cluster", NULL,
             say(work,
                 "No leader answered in time, and this member reaches %zu of %zu members. Without a "
-                "%s no address can move, and no record can change",
+                "%s no record can change, and only a silent holder's addresses move",
                 n_online, work->n_nodes, n_online < work->n_nodes ? "majority" : "leader"),
             n_online < work->n_nodes
                 ? "Start the missing members, or ask them for the status if they are only cut off. "

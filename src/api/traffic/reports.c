@@ -96,6 +96,7 @@ static void finish_lease(struct api_call *call, struct store_request *done)
     json_write_member(&response.json, "member", member->name);
     json_write_integer_member(&response.json, "revision", done->revision);
     json_write_integer_member(&response.json, "level", LEASE_LEVEL);
+    json_write_bool_member(&response.json, "evacuated", member->is_evacuated);
     write_verdicts(assigner_leases(call->api), member->id, &response.json);
     json_write_object_end(&response.json);
     response_send(&response, call, NULL, done->revision);

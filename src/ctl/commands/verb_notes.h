@@ -42,8 +42,8 @@
     "  traffic.close_offline         true: an offline backend loses its connections\n"             \
     "  traffic.source                what backends see: listen, node or client\n"                  \
     "  traffic.preserve_source       true is the same as traffic.source=client\n"                  \
-    "  traffic.with                  another address; both have one holder\n" \
-    "  traffic.prefer                members that should hold it, in order\n" \
+    "  traffic.with                  another address; both have one holder\n"                      \
+    "  traffic.prefer                members that should hold it, in order\n"                      \
     "  user.*                        for your own use"
 
 #define KEYS_OF_FORWARD                                                                            \
@@ -53,8 +53,8 @@
     "  traffic.allow                 subnets of the clients that are served\n"                     \
     "  traffic.source                what backends see: listen, node or client\n"                  \
     "  traffic.preserve_source       true is the same as traffic.source=client\n"                  \
-    "  traffic.with                  another address; both have one holder\n" \
-    "  traffic.prefer                members that should hold it, in order\n" \
+    "  traffic.with                  another address; both have one holder\n"                      \
+    "  traffic.prefer                members that should hold it, in order\n"                      \
     "  user.*                        for your own use"
 
 #define KEYS_OF_NETWORK                                                                            \
@@ -63,6 +63,7 @@
     "  ipv4.routes                   its listen addresses\n"                                       \
     "  parent                        an interface\n"                                               \
     "  traffic.source                the default of its records\n"                                 \
+    "  traffic.failover_ms           milliseconds, 100 to 800\n"                                   \
     "Keys of an uplink (physical) are the first two, and:\n"                                       \
     "  ipv4.gateway                  an address with a prefix length\n"                            \
     "  ipv4.ovn.ranges               addresses for its OVN networks\n"                             \
@@ -73,6 +74,7 @@
     "  ipv4.dhcp                     true or false\n"                                              \
     "  traffic.serve                 true or false\n"                                              \
     "  traffic.source                the default of its records\n"                                 \
+    "  traffic.failover_ms           milliseconds, 100 to 800\n"                                   \
     "The ipv4 keys also exist for ipv6. user.* is for your own use. lbctl(1) lists\n"              \
     "more keys."
 

@@ -2,7 +2,9 @@
 
 #include "base/buffer.h"
 #include "rules/config_key.h"
+#include "rules/failover.h"
 #include "rules/text.h"
+#include "rules/ties.h"
 
 #include <netinet/in.h>
 #include <stdio.h>
@@ -19,6 +21,7 @@ struct network {
     bool exists;
     enum lbstate_network_type type;
     enum service_source source;
+    uint16_t failover_ms;
     struct buffer uplink; /* The key of its uplink, if it is a served OVN network; else empty. */
     struct buffer routes; /* Of struct route. */
     char parent[ROUTE_PARENT_SIZE];
@@ -232,6 +235,7 @@ static struct network *get_network(struct catalog *catalog, const struct lbstate
         network = calloc(1, sizeof *network + key.size);
         if (network != NULL) {
             queue_init(&network->entries);
+            network->failover_ms = FAILOVER_SILENT_MS;
             memcpy(network->key, key.data, key.size);
             hash_table_add(&catalog->networks, &network->in_catalog, network->key, key.size);
         }
@@ -272,6 +276,16 @@ static const char *get(const struct lbstate_network *record, const char *key)
     return service_config_get(record->config, record->n_config, key);
 }
 
+/* Only SQL can store an invalid value. It counts as none. */
+static uint16_t read_failover_ms(const char *text)
+{
+    int64_t ms;
+
+    return config_parse_int(text, &ms) && ms >= FAILOVER_MIN_MS && ms <= FAILOVER_SILENT_MS
+               ? (uint16_t)ms
+               : FAILOVER_SILENT_MS;
+}
+
 /* False: out of memory. */
 static bool read_network(struct network *network, const struct lbstate_network *record)
 {
@@ -285,6 +299,7 @@ static bool read_network(struct network *network, const struct lbstate_network *
 
     network->type = record->type;
     network->source = source_read(get(record, SOURCE_KEY), "").source;
+    network->failover_ms = read_failover_ms(get(record, FAILOVER_KEY));
     if (record->type == LBSTATE_NETWORK_TYPE_OVN) {
         if (config_is_true(get(record, "traffic.serve"))) {
             write_key(&network->uplink, UPLINKS_PROJECT, get(record, "network"));
@@ -336,7 +351,10 @@ static bool change_network(struct catalog *catalog, struct network *network,
     is_done = record == NULL || read_network(network, record);
     catalog->routes_changed |= pool_of(catalog, network) != NULL;
     for (struct queue *i = network->entries.next; i != &network->entries; i = i->next) {
-        is_done &= resolve_source(catalog, queue_object(i, struct entry, in_network));
+        struct entry *entry = queue_object(i, struct entry, in_network);
+
+        entry->record.failover_ms = network->failover_ms;
+        is_done &= resolve_source(catalog, entry);
     }
     note_entries(catalog, network);
     if (network->type == LBSTATE_NETWORK_TYPE_OVN) {
@@ -393,6 +411,7 @@ static struct entry *add_entry(struct catalog *catalog, struct network *network,
     }
     entry->record.project = network->key;
     entry->record.network = network->key + strlen(network->key) + 1;
+    entry->record.failover_ms = network->failover_ms;
     entry->network = network;
     entry->listing = listing;
     queue_push(&network->entries, &entry->in_network);
@@ -433,6 +452,14 @@ static bool read_backends(struct catalog_record *record, const struct lbstate_lo
     return true;
 }
 
+static struct ip read_with(const struct lbstate_pair *config, size_t n_config)
+{
+    struct ip with;
+
+    return ip_parse(service_config_get(config, n_config, TIES_WITH_KEY), &with) ? with
+                                                                                : (struct ip){0};
+}
+
 static bool read_record(struct catalog *catalog, struct entry *entry,
                         const struct lbstate_change *change)
 {
@@ -445,9 +472,12 @@ static bool read_record(struct catalog *catalog, struct entry *entry,
     record->version = ++catalog->last_version;
     if (change->kind == LBSTATE_KIND_FORWARD) {
         record->revision = change->record.forward->revision;
+        record->with = read_with(change->record.forward->config, change->record.forward->n_config);
         rv = service_from_forward(change->record.forward, &record->service, &error);
     } else {
         record->revision = change->record.load_balancer->revision;
+        record->with =
+            read_with(change->record.load_balancer->config, change->record.load_balancer->n_config);
         rv =
             read_backends(record, change->record.load_balancer)
                 ? service_from_load_balancer(change->record.load_balancer, &record->service, &error)
@@ -512,6 +542,35 @@ static bool read_health(struct catalog_record *record, const struct lbstate_heal
     return true;
 }
 
+/* Returns CATALOG_MEMBERS_MAX if ID has no name. */
+static size_t index_of_member(const struct catalog *catalog, uint64_t id)
+{
+    size_t i = 0;
+
+    while (i < CATALOG_MEMBERS_MAX && catalog->members[i].id != id) {
+        i++;
+    }
+    return i;
+}
+
+const char *catalog_find_member(const struct catalog *catalog, uint64_t id)
+{
+    size_t i = index_of_member(catalog, id);
+
+    return i < CATALOG_MEMBERS_MAX && catalog->members[i].name[0] != '\0' ? catalog->members[i].name
+                                                                          : NULL;
+}
+
+static void name_member(struct catalog *catalog, uint64_t id, const char *name)
+{
+    size_t i = index_of_member(catalog, id);
+    struct catalog_member *member =
+        &catalog->members[i < CATALOG_MEMBERS_MAX ? i : catalog->n_named++ % CATALOG_MEMBERS_MAX];
+
+    member->id = id;
+    snprintf(member->name, sizeof member->name, "%s", name);
+}
+
 static bool change_entry(struct catalog *catalog, struct network *network,
                          const struct lbstate_change *change)
 {
@@ -543,6 +602,9 @@ static bool change_entry(struct catalog *catalog, struct network *network,
 
         entry->record.holder = holder == NULL ? 0 : (uint64_t)holder->member_id;
         entry->record.is_stranded = holder != NULL && holder->stranded;
+        if (holder != NULL && holder->member != NULL) {
+            name_member(catalog, entry->record.holder, holder->member);
+        }
     } else if (change->kind == LBSTATE_KIND_HEALTH) {
         free(entry->record.health);
         entry->record.health = NULL;
@@ -558,6 +620,7 @@ static bool change_entry(struct catalog *catalog, struct network *network,
 int catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *event,
                   struct error *error)
 {
+    catalog->revision = event->revision;
     if (event->type == LBSTATE_WATCH_ALL) {
         for (const struct network *network = next_network(catalog, NULL); network != NULL;
              network = next_network(catalog, network)) {

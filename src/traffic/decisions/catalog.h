@@ -51,10 +51,19 @@ struct catalog_record {
     char *fault;
     struct catalog_backend *backends; /* A forward has none. */
     size_t n_backends;
+    struct ip with; /* The key traffic.with. The family 0: none. */
 
     uint64_t holder; /* A member's id; 0: none. */
     bool is_stranded;
+    uint16_t failover_ms;         /* Of its network. */
     struct stored_health *health; /* NULL: none is stored. */
+};
+
+#define CATALOG_MEMBERS_MAX 64
+
+struct catalog_member {
+    uint64_t id;
+    char name[64]; /* Only for messages, so a longer one is cut. */
 };
 
 /* A zeroed catalog with ON_CHANGED is empty. */
@@ -65,11 +74,14 @@ struct catalog {
 
     bool is_loaded;      /* It has had all records. */
     bool routes_changed; /* For the owner to clear. */
+    int64_t revision;    /* Of the last event. */
 
     /* Private. */
     struct hash_table networks;
     struct hash_table listings;
     int64_t last_version;
+    struct catalog_member members[CATALOG_MEMBERS_MAX]; /* A new one replaces the oldest. */
+    size_t n_named;
 };
 
 void catalog_close(struct catalog *catalog);
@@ -83,6 +95,9 @@ MUST_CHECK int catalog_apply(struct catalog *catalog, const struct lbstate_watch
  * that has the address, or NULL. Both are valid until the next event. */
 const struct catalog_record *catalog_find(const struct catalog *catalog, const struct ip *address,
                                           const struct route **ret_route);
+
+/* Returns the name of a member that has held an address, or NULL. It is valid until the next event. */
+const char *catalog_find_member(const struct catalog *catalog, uint64_t id);
 
 /* Calls VISIT for the routes of all served networks, and then for the stray ones. A route may come
  * more than once. */

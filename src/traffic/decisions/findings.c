@@ -167,6 +167,9 @@ static void write_finding(struct json_writer *w, const struct finding *finding)
     json_write_member(w, "severity", finding_severity_name(finding->severity));
     json_write_member(w, "cause", finding->cause);
     json_write_member(w, "remedy", finding->remedy);
+    if (finding->owner->stands_in) {
+        json_write_bool_member(w, "stands_in", true);
+    }
     json_write_object_end(w);
 }
 

@@ -27,6 +27,7 @@ struct finding {
 struct address_findings {
     struct ip address;
     bool is_yielded; /* Set by the owner. Another machine serves it, so its findings aren't sent. */
+    bool stands_in;  /* Set by the owner. This node serves it in place of its holder. */
     bool is_assigned;                       /* Read-only, as is the next. */
     struct finding *topics[FINDING_TOPICS]; /* NULL: nothing is wrong. */
 };

@@ -10,14 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Then a yielded address is taken back. The leader gives a daemon that restarts the same time. */
-#define SUCCESSOR_LOST_MS 5000
-
 /* What is known of an address. */
 struct facts {
     const struct catalog_record *record; /* NULL: it isn't served. */
     const struct route *route;
     bool is_assigned; /* To this node. */
+    bool is_mine;     /* It is, and isn't yielded; or the node stands in for its holder. */
     bool has_rules;   /* The kernel should have its rules. */
     bool has_interface;
     const char *refusal; /* NULL: this node can serve it. */
@@ -47,6 +45,11 @@ static void enqueue(struct queue *queue, struct queue *link, bool is_wanted)
 static void mark(struct site *site)
 {
     enqueue(&site->sites->marked, &site->in_marked, true);
+}
+
+void sites_mark(struct site *site)
+{
+    mark(site);
 }
 
 static void on_site_changed(void *data)
@@ -98,7 +101,7 @@ static void remove_site(struct site *site)
     queue_remove(&site->in_reports);
     queue_remove(&site->in_waiting);
     reach_stop(&site->reach);
-    witness_remove(&site->witnessed);
+    witness_remove(&site->sites->witness, &site->witnessed);
     passage_forget(site);
     findings_forget(&site->sites->findings, &site->findings);
     hash_table_remove(&site->sites->table, &site->entry);
@@ -213,18 +216,23 @@ static void on_interfaces(void *data)
     mark_all(sites);
 }
 
-static void on_yielded(void *data, const struct ip *address, const struct mac *successor)
+static void note_release(struct site *site)
+{
+    site->sites->n_answered--;
+    site->sites->n_borrowed -= site->is_borrowed;
+    site->is_answered = false;
+    site->is_borrowed = false;
+}
+
+static void on_yielded(void *data, const struct frame *frame)
 {
     struct sites *sites = data;
-    struct site *site = sites_find(sites, address);
+    struct site *site = sites_find(sites, &frame->address);
 
     assert(site != NULL && site->is_answered);
-    log_site(LOG_LEVEL_WARNING, "Yielding an address to another machine", site, NULL);
-    site->is_answered = false;
-    sites->n_answered--;
+    note_release(site);
     forwarding_doubt_adopted(sites->forwarding);
-    site->successor = witness_id_of(successor);
-    enqueue(&sites->yielded, &site->in_yielded, true);
+    succession_on_yielded(site, frame);
     mark(site);
 }
 
@@ -233,13 +241,24 @@ static void on_guarded(void *data, const struct ip *address)
     touch(data, address);
 }
 
-static void on_usage(void *data, const struct ip *address, bool is_served)
+static void on_usage(void *data, const struct frame *frame)
 {
-    struct site *site = sites_find(data, address);
+    struct site *site = sites_find(data, &frame->address);
 
-    if (site != NULL && !site->is_assigned && !site->is_answered) {
-        site->clearance.usage = is_served ? USAGE_SERVED : USAGE_BLOCKED;
+    if (site == NULL) {
+        return;
     }
+    if (succession_on_usage(site, frame)) {
+        mark(site);
+    }
+    if (!site->is_answered && (!site->is_assigned || site->succession.successor != 0)) {
+        site->clearance.usage = frame->kind == FRAME_CLAIM ? USAGE_SERVED : USAGE_BLOCKED;
+    }
+}
+
+static void on_silence(void *data)
+{
+    ((struct sites *)data)->successions.has_silence = true;
 }
 
 static struct facts gather(const struct sites *sites, const struct site *site)
@@ -320,8 +339,7 @@ static int remove_rules(struct site *site, struct error *error)
 
 static int update_clearance(struct site *site, const struct facts *facts, struct error *error)
 {
-    bool is_wanted = facts->is_assigned && facts->has_rules && facts->has_interface &&
-                     queue_empty(&site->in_yielded);
+    bool is_wanted = facts->is_mine && facts->has_rules && facts->has_interface;
 
     if (!facts->is_assigned) {
         clearance_follow(&site->clearance, facts->record);
@@ -350,8 +368,7 @@ static bool note_own_target(struct service *service, const struct link *link)
 static int update_rules(struct site *site, const struct facts *facts, struct error *error)
 {
     struct sites *sites = site->sites;
-    bool is_held = facts->is_assigned && site->clearance.usage == USAGE_SERVED &&
-                   queue_empty(&site->in_yielded);
+    bool is_held = facts->is_mine && site->clearance.usage == USAGE_SERVED;
     bool is_probed = is_held && facts->has_interface &&
                      (site->is_answered || facts->record->service->n_checks == 0);
     int rv = update_health(site, facts->record, is_probed, error);
@@ -384,13 +401,16 @@ static int update_rules(struct site *site, const struct facts *facts, struct err
 static int update_link(struct site *site, const struct route *route, struct error *error)
 {
     struct sites *sites = site->sites;
+    const struct claim_terms terms = {.is_stand_in = site->succession.stands_in,
+                                      .is_announced = !sites->catalog.is_loaded,
+                                      .is_urgent = site->succession.is_urgent,
+                                      .is_pulled = site->succession.is_pulled};
 
     if (route == NULL) {
         if (site->is_answered) {
             log_site(LOG_LEVEL_DEBUG, "Releasing an address", site, NULL);
             link_release(sites->link, &site->address);
-            site->is_answered = false;
-            sites->n_answered--;
+            note_release(site);
         }
         return ERROR_NONE;
     }
@@ -398,12 +418,14 @@ static int update_link(struct site *site, const struct route *route, struct erro
         log_site(LOG_LEVEL_DEBUG, "Holding an address", site, NULL);
         site->is_answered = true;
         sites->n_answered++;
-    } else if (strcmp(site->parent, route->parent) == 0) {
+    } else if (strcmp(site->parent, route->parent) == 0 && site->is_borrowed == terms.is_stand_in) {
         return ERROR_NONE;
     }
+    sites->n_borrowed -= site->is_borrowed;
+    sites->n_borrowed += terms.is_stand_in;
+    site->is_borrowed = terms.is_stand_in;
     memcpy(site->parent, route->parent, sizeof site->parent);
-    return link_hold(sites->link, &site->address, route_parent(route), !sites->catalog.is_loaded,
-                     error);
+    return link_hold(sites->link, &site->address, route_parent(route), terms, error);
 }
 
 static void update_refusal(struct site *site, const struct facts *facts)
@@ -423,21 +445,23 @@ static void update_refusal(struct site *site, const struct facts *facts)
     enqueue(&sites->refused, &site->in_refused, site->refusal != NULL);
 }
 
-static int update_witness(struct site *site, const struct facts *facts, struct error *error)
+static void update_succession(struct site *site, struct facts *facts)
 {
-    const struct catalog_record *record = facts->record;
+    struct sites *sites = site->sites;
+    bool can_serve = facts->has_rules && facts->refusal == NULL && sites->failure[0] == '\0';
+    bool is_yielded;
 
-    if (site->findings.is_yielded && facts->has_interface) {
-        return witness_set(&site->sites->successors, &site->witnessed, site->successor,
-                           &site->address, facts->route, error);
-    }
-    if (site->sites->member_id == 0 || facts->is_assigned || !facts->has_rules ||
-        !facts->has_interface || record->holder == 0 || record->is_stranded) {
-        witness_remove(&site->witnessed);
-        return ERROR_NONE;
-    }
-    return witness_set(&site->sites->witness, &site->witnessed, record->holder, &site->address,
-                       facts->route, error);
+    ties_set(site, facts->record == NULL ? NULL : &facts->record->with);
+    facts->is_mine = succession_follow(site, facts->record, facts->is_assigned, can_serve);
+    is_yielded = facts->is_assigned && !facts->is_mine;
+    enqueue(&sites->yielded, &site->in_yielded, is_yielded);
+    sites->n_yielded -= site->findings.is_yielded;
+    sites->n_yielded += is_yielded;
+    site->findings.is_yielded = is_yielded;
+    site->findings.stands_in = site->succession.stands_in;
+    sites->n_assigned -= site->is_assigned;
+    sites->n_assigned += facts->is_assigned;
+    site->is_assigned = facts->is_assigned;
 }
 
 static int update_reach(struct site *site, const struct facts *facts, struct error *error)
@@ -469,37 +493,34 @@ static int update(struct site *site, struct error *error)
     struct sites *sites = site->sites;
     struct facts facts = gather(sites, site);
     bool was_answered = site->is_answered;
-    int rv = update_clearance(site, &facts, error);
-    bool is_yielded = facts.is_assigned && !queue_empty(&site->in_yielded);
     const struct service *held;
     bool is_answered;
+    int rv;
 
-    sites->n_yielded -= site->findings.is_yielded;
-    sites->n_yielded += is_yielded;
-    site->findings.is_yielded = is_yielded;
+    update_succession(site, &facts);
+    rv = update_clearance(site, &facts, error);
     if (rv == ERROR_NONE) {
         rv = facts.has_rules ? update_rules(site, &facts, error) : remove_rules(site, error);
     }
     is_answered =
         site->is_held && site->commit == 0 && facts.refusal == NULL && sites->failure[0] == '\0';
     rv = rv != ERROR_NONE ? rv : update_link(site, is_answered ? facts.route : NULL, error);
-    rv = rv != ERROR_NONE ? rv : update_witness(site, &facts, error);
+    rv = rv != ERROR_NONE
+             ? rv
+             : succession_watch(site, facts.record,
+                                facts.has_rules && facts.has_interface ? facts.route : NULL, error);
     rv = rv != ERROR_NONE ? rv : update_reach(site, &facts, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
-    if (site->is_taken_back && site->is_answered) {
-        link_inherit(sites->link, &site->address);
-    }
-    site->is_taken_back &= facts.is_assigned && !site->is_answered;
     update_refusal(site, &facts);
-    sites->n_assigned -= site->is_assigned;
-    sites->n_assigned += facts.is_assigned;
-    site->is_assigned = facts.is_assigned;
+    sites->n_missing -= site->is_missing;
+    site->is_missing = facts.is_mine && !site->is_answered;
+    sites->n_missing += site->is_missing;
     assert(!site->is_held || site->health != NULL);
     held = site->is_held ? site->health->service : NULL;
     open_ports_check(&sites->findings, &site->findings, held);
-    findings_assign(&sites->findings, &site->findings, facts.is_assigned && !is_yielded);
+    findings_assign(&sites->findings, &site->findings, facts.is_mine);
     if (facts.has_rules && facts.has_interface) {
         passage_follow(sites->passage, site, facts.route->parent);
     } else {
@@ -508,8 +529,8 @@ static int update(struct site *site, struct error *error)
     /* It may be in a batch that was written before this change. */
     queue_remove(&site->in_reports);
     enqueue(&sites->reports, &site->in_reports,
-            sites->member_id != 0 && site->health != NULL && site->health->prober != NULL &&
-                health_differs(site->health, facts.record));
+            sites->member_id != 0 && facts.is_assigned && site->health != NULL &&
+                site->health->prober != NULL && health_differs(site->health, facts.record));
     if (facts.record == NULL) {
         remove_site(site);
     } else if (site->is_answered != was_answered && held != NULL && held->n_checks > 0) {
@@ -545,40 +566,49 @@ static int check_routes(struct sites *sites, struct error *error)
     return rv;
 }
 
-/* If a further machine has such an address, it meets this node's challenges. */
-static void take_back(struct sites *sites)
+static int update_marked(struct sites *sites, struct error *error)
 {
-    struct witness_address *lost;
+    struct queue *link;
+    int rv = ERROR_NONE;
 
-    while ((lost = witness_find_lost(&sites->successors, sites->link, SUCCESSOR_LOST_MS)) != NULL) {
-        struct site *site = queue_object(lost, struct site, witnessed);
-
-        log_site(LOG_LEVEL_INFO, "Taking a yielded address back", site, NULL);
-        witness_remove(lost);
-        site->is_taken_back = true;
-        queue_remove(&site->in_yielded);
-        mark(site);
+    while (rv == ERROR_NONE && (link = queue_pop(&sites->marked)) != NULL) {
+        rv = update(queue_object(link, struct site, in_marked), error);
     }
+    return rv;
+}
+
+static void update_speaker(const struct sites *sites)
+{
+    const struct speaker speaker = {
+        .member_id = sites->member_id,
+        .revision = (uint64_t)sites->catalog.revision,
+        .is_failing = sites->n_missing > 0 || findings_fail_clients(&sites->findings),
+        .is_willing = sites_is_willing(sites),
+        .is_stopping = sites->is_stopping,
+    };
+
+    link_set_speaker(sites->link, &speaker);
 }
 
 int sites_settle(struct sites *sites, struct error *error)
 {
     size_t n_answered = sites->n_answered;
-    struct queue *link;
     int rv = ERROR_NONE;
 
     if (sites->lacks_memory || sites->findings.lacks_memory) {
         return error_no_memory(error);
     }
     if (!sites->catalog.is_loaded) {
+        update_speaker(sites);
         return ERROR_NONE;
     }
-    take_back(sites);
     if (sites->catalog.routes_changed) {
         rv = check_routes(sites, error);
     }
-    while (rv == ERROR_NONE && (link = queue_pop(&sites->marked)) != NULL) {
-        rv = update(queue_object(link, struct site, in_marked), error);
+    rv = rv != ERROR_NONE ? rv : update_marked(sites, error);
+    if (rv == ERROR_NONE) {
+        succession_take(sites);
+        rv = update_marked(sites, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
@@ -591,10 +621,8 @@ int sites_settle(struct sites *sites, struct error *error)
         log_event(LOG_LEVEL_INFO, "traffic", "Holding addresses",
                   LOG_INTEGER("addresses", sites->n_answered), LOG_INTEGER("before", n_answered));
     }
-    link_set_failing(sites->link, sites->n_answered + sites->n_yielded < sites->n_assigned ||
-                                      findings_fail_clients(&sites->findings));
-    rv = witness_settle(&sites->successors, sites->link, error);
-    return rv != ERROR_NONE ? rv : witness_settle(&sites->witness, sites->link, error);
+    update_speaker(sites);
+    return witness_settle(&sites->witness, sites->link, error);
 }
 
 void sites_set_member(struct sites *sites, uint64_t member_id)
@@ -611,9 +639,7 @@ void sites_confirm(struct sites *sites, uint64_t until_us)
 
     assert(sites->catalog.is_loaded && sites->member_id != 0 && queue_empty(&sites->marked));
     link_confirm(sites->link, until_us);
-    while ((link = queue_pop(&sites->yielded)) != NULL) {
-        mark(queue_object(link, struct site, in_yielded));
-    }
+    succession_confirm(sites, until_us);
     while ((link = queue_pop(&sites->waiting)) != NULL) {
         mark(queue_object(link, struct site, in_waiting));
     }
@@ -632,7 +658,8 @@ int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error)
                                       .on_interfaces = on_interfaces,
                                       .on_yielded = on_yielded,
                                       .on_guarded = on_guarded,
-                                      .on_usage = on_usage};
+                                      .on_usage = on_usage,
+                                      .on_silence = on_silence};
     int rv;
 
     /* The first commit removes what an earlier run has left, even if there are no records. */
@@ -682,7 +709,6 @@ void sites_close(struct sites *sites)
     hash_table_close(&sites->table);
     findings_forget(&sites->findings, &sites->findings.all);
     witness_close(&sites->witness);
-    witness_close(&sites->successors);
     routes_close(&sites->routes);
     catalog_close(&sites->catalog);
     survey_close(sites->survey);

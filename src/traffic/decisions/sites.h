@@ -13,6 +13,8 @@
 #include "traffic/decisions/health.h"
 #include "traffic/decisions/reach.h"
 #include "traffic/decisions/routes.h"
+#include "traffic/decisions/succession.h"
+#include "traffic/decisions/ties.h"
 #include "traffic/decisions/witness.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/passage/passage.h"
@@ -24,8 +26,10 @@ struct site {
 
     /* What is known, besides the catalog. */
     struct health *health; /* NULL: the kernel has no rules for it. */
-    bool is_adopted;       /* An earlier run held it. */
-    bool is_assigned;
+    bool is_adopted;       /* An earlier run held it. Only until the member's id is known. */
+    bool is_assigned;      /* To this node, by the store. */
+    struct succession succession;
+    struct site_tie tie;
     struct clearance clearance;
     char *kernel_refusal;
 
@@ -34,11 +38,11 @@ struct site {
     bool is_held;     /* The kernel was told to translate its packets, */
     uint64_t commit;  /* with this commit. 0: it does. UINT64_MAX: with the next one. */
     bool is_answered; /* On the link, */
-    char parent[ROUTE_PARENT_SIZE]; /* with this parent. */
+    char parent[ROUTE_PARENT_SIZE]; /* with this parent, */
+    bool is_borrowed;               /* and in place of its holder. */
+    bool is_missing;                /* The node should answer, and doesn't. */
     char *refusal;                  /* Why this node can't serve it. */
     struct witness_address witnessed;
-    uint64_t successor; /* While it is yielded: the machine that has it, by witness_id_of(). */
-    bool is_taken_back; /* From that machine, and not answered yet. */
     struct address_findings findings;
     struct reach reach;
     struct passage_site *passage; /* Owned by passage.c. */
@@ -62,14 +66,22 @@ struct sites {
     struct passage *passage;
     struct routes routes;
     struct witness witness;
-    struct witness successors;        /* The machines to which it has yielded addresses. */
+    struct successions successions;
     uint64_t member_id;               /* 0: unknown. */
     bool has_committed;               /* The kernel has taken or refused the first commit. */
     char failure[ERROR_MESSAGE_SIZE]; /* Why it refuses the table; "": it doesn't. */
     size_t n_assigned;
     size_t n_answered;
-    size_t n_yielded; /* Of the assigned ones. */
+    size_t n_borrowed; /* Of the answered ones. */
+    size_t n_yielded;  /* Of the assigned ones. */
+    size_t n_missing;
     size_t n_refused;
+    size_t n_tied; /* Their records have traffic.with. */
+
+    /* Set by the owner. */
+    bool is_evacuated;
+    bool is_stopping; /* The daemon expects to be back soon, */
+    bool is_leaving;  /* or it doesn't. */
 
     /* For reports.h. */
     struct findings findings;
@@ -77,15 +89,14 @@ struct sites {
     bool has_news;        /* The next lease differs from the last. */
     struct queue refused; /* Those that have a refusal. */
     struct queue reports; /* Their health differs from the stored one. */
+    struct queue yielded; /* They are assigned to this node, and have a successor. */
 
     /* Private. */
     struct hash_table table;
     struct queue marked;
     struct queue uncommitted; /* Held, and waiting for the next commit, */
     struct queue committed;   /* or for the kernel; oldest first. */
-    struct queue
-        yielded; /* To another machine, until that falls silent or the store confirms this node. */
-    struct queue waiting; /* For time to pass. Each confirmation marks them. */
+    struct queue waiting;     /* For time to pass. Each confirmation marks them. */
     bool needs_commit;
     bool lacks_memory;
 };
@@ -119,6 +130,16 @@ static inline const struct service *site_service(const struct site *site,
 {
     return site->health != NULL && site->health->version == record->version ? site->health->service
                                                                             : record->service;
+}
+
+/* Has SITE updated when the sites are settled. */
+void sites_mark(struct site *site);
+
+/* True: this node would stand in for a holder. */
+static inline bool sites_is_willing(const struct sites *sites)
+{
+    return sites->member_id != 0 && sites->has_committed && sites->failure[0] == '\0' &&
+           !sites->is_evacuated && !sites->is_stopping && !sites->is_leaving;
 }
 
 void sites_set_member(struct sites *sites, uint64_t member_id);

@@ -1,162 +1,301 @@
 #include "traffic/decisions/witness.h"
 
+#include "rules/failover.h"
+#include "rules/traffic_body.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
-struct witness_holder {
-    struct witness_holder *next;
-    uint64_t member_id;
-    struct queue addresses; /* The first is observed: the holder has had it for the longest time. */
-    struct route observed;
-};
+#define ITEMS_MAX 64 /* Of "heard" and of "stand_ins". */
 
 void witness_close(struct witness *witness)
 {
-    while (witness->holders != NULL) {
-        struct witness_holder *holder = witness->holders;
+    while (witness->groups != NULL) {
+        struct witness_group *group = witness->groups;
 
-        witness->holders = holder->next;
-        free(holder);
+        witness->groups = group->next;
+        free(group);
     }
 }
 
 /* The ids of members are positive as signed numbers. */
-uint64_t witness_id_of(const struct mac *mac)
+uint64_t witness_id_of(const struct frame *frame)
 {
     uint64_t id = UINT64_MAX;
 
     for (size_t i = 0; i < MAC_SIZE; i++) {
-        id = id << 8 | mac->bytes[i];
+        id = id << 8 | frame->sender.bytes[i];
     }
-    return id;
+    return frame->speaker.member_id != 0 ? frame->speaker.member_id : id;
 }
 
-void witness_remove(struct witness_address *entry)
+static void uncount(const struct witness_address *entry)
 {
-    if (entry->holder != NULL) {
-        queue_remove(&entry->in_holder);
-        entry->holder = NULL;
+    entry->group->n_addresses--;
+    entry->group->n_quick -= entry->facts.is_quick;
+    entry->group->n_taken -= entry->facts.is_taken;
+    entry->group->n_served -= entry->facts.is_served;
+}
+
+void witness_remove(struct witness *witness, struct witness_address *entry)
+{
+    if (entry->group != NULL) {
+        uncount(entry);
+        queue_remove(&entry->in_group);
+        entry->group = NULL;
+        witness->has_changed = true;
     }
 }
 
-int witness_set(struct witness *witness, struct witness_address *entry, uint64_t member_id,
-                const struct ip *address, const struct route *route, struct error *error)
+static bool has_key(const struct witness_group *group, const struct witness_key *key)
 {
-    struct witness_holder *holder = witness->holders;
+    return group->key.holder_id == key->holder_id && group->key.member_id == key->member_id &&
+           group->key.interface == key->interface && group->key.is_stranded == key->is_stranded;
+}
 
-    while (holder != NULL && holder->member_id != member_id) {
-        holder = holder->next;
+/* NULL: out of memory. */
+static struct witness_group *find_or_add(struct witness *witness, const struct witness_key *key)
+{
+    struct witness_group *group = witness->groups;
+
+    while (group != NULL && !has_key(group, key)) {
+        group = group->next;
     }
-    if (holder == NULL) {
-        holder = calloc(1, sizeof *holder);
-        if (holder == NULL) {
+    if (group == NULL && (group = calloc(1, sizeof *group)) != NULL) {
+        group->key = *key;
+        queue_init(&group->addresses);
+        group->next = witness->groups;
+        witness->groups = group;
+    }
+    return group;
+}
+
+/* Usually the holder has had the first address for the longest time, so it surely knows of it. */
+int witness_set(struct witness *witness, struct witness_address *entry,
+                const struct witness_facts *facts, bool has_spoken, struct error *error)
+{
+    struct witness_group *group = entry->group;
+
+    if (group != NULL && has_key(group, &facts->key) && !has_spoken) {
+        uncount(entry);
+    } else {
+        witness_remove(witness, entry);
+        group = find_or_add(witness, &facts->key);
+        if (group == NULL) {
             return error_no_memory(error);
         }
-        holder->member_id = member_id;
-        queue_init(&holder->addresses);
-        holder->next = witness->holders;
-        witness->holders = holder;
+        /* What is pushed to a link comes before it. */
+        queue_push(has_spoken ? group->addresses.next : &group->addresses, &entry->in_group);
+        group->restarts |= has_spoken;
     }
-    if (entry->holder != holder) {
-        witness_remove(entry);
-        entry->holder = holder;
-        queue_push(&holder->addresses, &entry->in_holder);
-    }
-    entry->route = *route;
-    entry->route.subnet.address = *address;
+    entry->group = group;
+    entry->facts = *facts;
+    group->n_addresses++;
+    group->n_quick += facts->is_quick;
+    group->n_taken += facts->is_taken;
+    group->n_served += facts->is_served;
+    witness->has_changed = true;
     return ERROR_NONE;
+}
+
+static int observe(struct witness_group *group, struct link *link, struct error *error)
+{
+    const struct route *first =
+        &queue_object(group->addresses.next, struct witness_address, in_group)->facts.route;
+    const struct ping_order order = {.member_id = group->key.member_id,
+                                     .address = first->subnet.address,
+                                     .parent = route_parent(first),
+                                     .is_quick = group->n_quick > 0,
+                                     .restarts = group->restarts};
+
+    if (memcmp(first, &group->observed, sizeof *first) == 0 && order.is_quick == group->is_quick &&
+        !order.restarts) {
+        return ERROR_NONE;
+    }
+    group->observed = *first;
+    group->is_quick = order.is_quick;
+    group->restarts = false;
+    return link_observe(link, &group->pinged, &order, error);
 }
 
 int witness_settle(struct witness *witness, struct link *link, struct error *error)
 {
-    struct witness_holder **at = &witness->holders;
+    struct witness_group **at = &witness->groups;
     int rv = ERROR_NONE;
 
-    while (*at != NULL && rv == ERROR_NONE) {
-        struct witness_holder *holder = *at;
-        const struct route *first;
+    while (witness->has_changed && *at != NULL && rv == ERROR_NONE) {
+        struct witness_group *group = *at;
 
-        if (queue_empty(&holder->addresses)) {
-            rv = link_observe(link, holder->member_id, NULL, NULL, error);
-            *at = holder->next;
-            free(holder);
-            continue;
+        if (group->n_addresses == 0) {
+            link_unobserve(group->pinged);
+            *at = group->next;
+            free(group);
+        } else {
+            rv = observe(group, link, error);
+            at = &group->next;
         }
-        first = &queue_object(holder->addresses.next, struct witness_address, in_holder)->route;
-        if (memcmp(first, &holder->observed, sizeof *first) != 0) {
-            holder->observed = *first;
-            rv = link_observe(link, holder->member_id, &first->subnet.address, route_parent(first),
-                              error);
-        }
-        at = &holder->next;
     }
+    witness->has_changed = false;
     return rv;
 }
 
-bool witness_hears_all_serve(const struct witness *witness, const struct link *link)
+/* True: GROUP has a successor that answers. */
+static bool hears_successor(const struct witness_group *group, const struct link *link,
+                            bool *ret_is_failing)
 {
-    for (const struct witness_holder *i = witness->holders; i != NULL; i = i->next) {
-        struct silence silence;
+    struct silence silence;
 
-        if (!link_get_silence(link, i->member_id, &silence) ||
-            silence.daemon_ms >= WITNESS_LOST_MS || silence.is_failing) {
-            return false;
-        }
+    if (group->key.member_id == group->key.holder_id ||
+        !link_get_silence(link, group->pinged, &silence) ||
+        silence.daemon_ms >= FAILOVER_SILENT_MS) {
+        return false;
     }
+    *ret_is_failing = silence.is_private && silence.speaker.is_failing;
     return true;
 }
 
-struct witness_address *witness_find_lost(const struct witness *witness, const struct link *link,
-                                          uint64_t silent_ms)
+/* Only a holder notes a successor that is no known member. */
+size_t witness_count_yielded(const struct witness *witness, const struct link *link)
 {
-    for (const struct witness_holder *i = witness->holders; i != NULL; i = i->next) {
-        struct silence silence;
+    size_t n = 0;
 
-        if (!queue_empty(&i->addresses) && link_get_silence(link, i->member_id, &silence) &&
-            silence.daemon_ms >= silent_ms) {
-            return queue_object(i->addresses.next, struct witness_address, in_holder);
+    for (const struct witness_group *i = witness->groups; i != NULL; i = i->next) {
+        bool is_failing;
+
+        if (!witness_is_member(i->key.member_id) && hears_successor(i, link, &is_failing) &&
+            !is_failing) {
+            n += i->n_addresses;
         }
     }
-    return NULL;
+    return n;
 }
 
-/* Returns the time until SILENT_MS reaches WITNESS_LOST_MS. */
-static uint64_t write_silence(struct json_writer *w, const char *key, uint64_t silent_ms)
-{
-    json_write_key(w, key);
-    json_write_integer(w, (int64_t)silent_ms);
-    return WITNESS_LOST_MS - (silent_ms < WITNESS_LOST_MS ? silent_ms : 0);
-}
+struct heard {
+    uint64_t member_id;
+    struct silence silence;
+};
 
-uint64_t witness_write(const struct witness *witness, const struct link *link, int64_t level,
-                       struct json_writer *w)
+/* Each holder counts with the link on which it was heard last. */
+static size_t gather_heard(const struct witness *witness, const struct link *link,
+                           struct heard all[ITEMS_MAX])
 {
-    uint64_t left_ms = WITNESS_LOST_MS;
+    size_t n = 0;
 
-    json_write_array_begin(w);
-    for (const struct witness_holder *i = witness->holders; i != NULL; i = i->next) {
+    for (const struct witness_group *i = witness->groups; i != NULL; i = i->next) {
         struct silence silence;
-        uint64_t own_left_ms;
+        size_t at = 0;
 
-        if (!link_get_silence(link, i->member_id, &silence)) {
+        if (i->key.member_id != i->key.holder_id || i->key.is_stranded ||
+            !link_get_silence(link, i->pinged, &silence)) {
             continue;
         }
-        json_write_object_begin(w);
-        json_write_key(w, "member_id");
-        json_write_integer(w, (int64_t)i->member_id);
-        own_left_ms = write_silence(w, "silent_ms", silence.daemon_ms);
-        left_ms = MIN(left_ms, own_left_ms);
-        if (level >= 1 && silence.asks_kernel) {
-            own_left_ms = write_silence(w, "kernel_silent_ms", silence.kernel_ms);
-            left_ms = MIN(left_ms, own_left_ms);
+        while (at < n && all[at].member_id != i->key.member_id) {
+            at++;
         }
-        if (level >= 1 && silence.tells_failing) {
-            json_write_key(w, "failing");
-            json_write_integer(w, silence.is_failing);
+        if (at == n ? n < ITEMS_MAX : silence.daemon_ms < all[at].silence.daemon_ms) {
+            all[at] = (struct heard){i->key.member_id, silence};
+            n += at == n;
+        }
+    }
+    return n;
+}
+
+/* Lowers *LEFT_MS to the time until SILENT_MS reaches FAILOVER_SILENT_MS. */
+static void write_silence(struct json_writer *w, const char *key, uint64_t silent_ms,
+                          uint64_t *left_ms)
+{
+    json_write_integer_member(w, key, (int64_t)silent_ms);
+    if (silent_ms < FAILOVER_SILENT_MS) {
+        *left_ms = MIN(*left_ms, FAILOVER_SILENT_MS - silent_ms);
+    }
+}
+
+static uint64_t write_heard(const struct witness *witness, const struct link *link, int64_t level,
+                            struct json_writer *w)
+{
+    struct heard all[ITEMS_MAX];
+    size_t n = gather_heard(witness, link, all);
+    uint64_t left_ms = FAILOVER_SILENT_MS;
+
+    json_write_array_begin(w);
+    for (size_t i = 0; i < n; i++) {
+        const struct silence *silence = &all[i].silence;
+
+        json_write_object_begin(w);
+        json_write_integer_member(w, "member_id", (int64_t)all[i].member_id);
+        write_silence(w, "silent_ms", silence->daemon_ms, &left_ms);
+        if (level >= 1 && silence->asks_kernel) {
+            write_silence(w, "kernel_silent_ms", silence->kernel_ms, &left_ms);
+        }
+        if (level >= 1 && silence->is_private) {
+            json_write_integer_member(w, "failing", silence->speaker.is_failing);
         }
         json_write_object_end(w);
     }
     json_write_array_end(w);
+    return left_ms;
+}
+
+struct stand_ins {
+    struct lease_stand_in all[ITEMS_MAX];
+    size_t n;
+};
+
+static void add_stand_in(struct stand_ins *list, uint64_t holder_id, uint64_t member_id,
+                         size_t n_addresses, bool is_failing)
+{
+    size_t at = 0;
+
+    while (at < list->n && (list->all[at].holder_id != (int64_t)holder_id ||
+                            list->all[at].member_id != (int64_t)member_id)) {
+        at++;
+    }
+    if (at < ITEMS_MAX) {
+        list->n += at == list->n;
+        list->all[at].holder_id = (int64_t)holder_id;
+        list->all[at].member_id = (int64_t)member_id;
+        list->all[at].addresses += (int64_t)n_addresses;
+        list->all[at].failing |= is_failing;
+    }
+}
+
+static void write_stand_ins(const struct witness *witness, const struct link *link, uint64_t own_id,
+                            struct json_writer *w)
+{
+    struct stand_ins list = {.n = 0};
+
+    for (const struct witness_group *i = witness->groups; i != NULL; i = i->next) {
+        bool is_failing;
+
+        if (i->n_taken > 0) {
+            add_stand_in(&list, i->key.holder_id, own_id, i->n_served, false);
+        } else if (witness_is_member(i->key.member_id) && hears_successor(i, link, &is_failing)) {
+            add_stand_in(&list, i->key.holder_id, i->key.member_id, i->n_addresses, is_failing);
+        }
+    }
+    json_write_array_begin(w);
+    for (size_t i = 0; i < list.n; i++) {
+        json_write_object_begin(w);
+        json_write_integer_member(w, "holder_id", list.all[i].holder_id);
+        json_write_integer_member(w, "member_id", list.all[i].member_id);
+        json_write_integer_member(w, "addresses", list.all[i].addresses);
+        json_write_bool_member(w, "failing", list.all[i].failing);
+        json_write_object_end(w);
+    }
+    json_write_array_end(w);
+}
+
+uint64_t witness_write(const struct witness *witness, const struct link *link, uint64_t own_id,
+                       int64_t level, struct json_writer *w)
+{
+    uint64_t left_ms;
+
+    json_write_key(w, "heard");
+    left_ms = write_heard(witness, link, level, w);
+    if (level >= 1) {
+        json_write_key(w, "stand_ins");
+        write_stand_ins(witness, link, own_id, w);
+    }
     return left_ms;
 }

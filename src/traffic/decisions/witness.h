@@ -1,5 +1,6 @@
-/* witness.h - listens on the link for the other holders, by one address of each. The leader needs
- * that to tell a dead holder from one whose lbstated is away. */
+/* witness.h - listens on each link for the other machines that have addresses, by one address of
+ * each. The leader needs that to tell a dead holder from one whose lbstated is away, and a stand-in
+ * to take over. */
 #ifndef LBSTATE_TRAFFIC_WITNESS_H
 #define LBSTATE_TRAFFIC_WITNESS_H
 
@@ -7,48 +8,81 @@
 #include "traffic/decisions/catalog.h"
 #include "traffic/link/link.h"
 
-/* The silence after which the leader may move a holder's addresses. */
-#define WITNESS_LOST_MS 800
-
 struct witness {
-    struct witness_holder *holders; /* Private. NULL: none. */
+    struct witness_group *groups; /* Read-only. NULL: none. */
+    bool has_changed;             /* Private. */
 };
 
-/* An address for which another member should answer. Embedded in its owner, and zeroed at first. */
-struct witness_address {
+/* What the addresses of a group share. */
+struct witness_key {
+    uint64_t holder_id; /* By the store. */
+    uint64_t member_id; /* Who is asked: the holder, or its successor by witness_id_of(). */
+    int interface;
+    bool is_stranded; /* A holder that lives may not answer for them. */
+};
+
+/* Read-only. */
+struct witness_group {
+    struct witness_group *next;
+    struct witness_key key;
+    struct queue addresses; /* The first is observed. */
+    size_t n_addresses;
+    size_t n_taken;  /* Those for which this node stands in, */
+    size_t n_served; /* and answers. */
+    struct pinged *pinged;
+    bool restarts; /* Its silence is over, but the link doesn't know before witness_settle(). */
+
     /* Private. */
-    struct witness_holder *holder;
-    struct queue in_holder;
-    struct route route; /* Its subnet's address is the address itself. */
+    size_t n_quick;
+    struct route observed;
+    bool is_quick;
 };
 
-/* The addresses needn't have been removed. */
+struct witness_facts {
+    struct witness_key key;
+    struct route route; /* Its subnet's address is the address itself. */
+    bool is_quick;      /* Its network shortens the failover. */
+    bool is_taken;
+    bool is_served;
+};
+
+/* An address for which another machine should answer. Embedded in its owner, and zeroed at first. */
+struct witness_address {
+    /* Read-only. */
+    struct witness_group *group; /* NULL: it isn't set. */
+    struct queue in_group;
+    struct witness_facts facts;
+};
+
+/* The addresses needn't have been removed. The link frees its part. */
 void witness_close(struct witness *witness);
 
-/* Notes that MEMBER_ID holds ADDRESS, which is in ROUTE. ERROR_NO_MEMORY. */
+/* HAS_SPOKEN: the member has just claimed the address, so it is asked for this one, and isn't silent.
+ * ERROR_NO_MEMORY. */
 MUST_CHECK int witness_set(struct witness *witness, struct witness_address *entry,
-                           uint64_t member_id, const struct ip *address, const struct route *route,
-                           struct error *error);
-
-/* Returns what stands for the member's id of a holder of which only MAC is known. */
-uint64_t witness_id_of(const struct mac *mac);
+                           const struct witness_facts *facts, bool has_spoken, struct error *error);
 
 /* Does nothing unless ENTRY is set. */
-void witness_remove(struct witness_address *entry);
+void witness_remove(struct witness *witness, struct witness_address *entry);
+
+/* Returns the member's id of the sender of FRAME. If that is unknown, its MAC address stands for it. */
+uint64_t witness_id_of(const struct frame *frame);
+
+static inline bool witness_is_member(uint64_t id)
+{
+    return id != 0 && id <= INT64_MAX;
+}
 
 /* Tells LINK what to ask for. ERROR_NO_MEMORY. */
 MUST_CHECK int witness_settle(struct witness *witness, struct link *link, struct error *error);
 
-/* True: each holder answers, and none says that its clients fail. */
-bool witness_hears_all_serve(const struct witness *witness, const struct link *link);
+/* Returns how many addresses are yielded to machines that serve them, and that no entry of
+ * "stand_ins" covers. */
+size_t witness_count_yielded(const struct witness *witness, const struct link *link);
 
-/* Returns an address whose holder has been silent for SILENT_MS. NULL: there is none. */
-struct witness_address *witness_find_lost(const struct witness *witness, const struct link *link,
-                                          uint64_t silent_ms);
-
-/* Writes the array "heard" of a lease of LEVEL. Returns the time until a holder that stays silent reaches
- * WITNESS_LOST_MS, in milliseconds. */
-uint64_t witness_write(const struct witness *witness, const struct link *link, int64_t level,
-                       struct json_writer *w);
+/* Writes the members "heard" and "stand_ins" of a lease of LEVEL, for the member OWN_ID. Returns the
+ * time until a holder that stays silent is lost, in milliseconds. */
+uint64_t witness_write(const struct witness *witness, const struct link *link, uint64_t own_id,
+                       int64_t level, struct json_writer *w);
 
 #endif

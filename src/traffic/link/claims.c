@@ -17,6 +17,13 @@
 #define REFRESH_GAP_US           SECOND
 #define REFRESH_GAP_PER_CLAIM_US (4 * MS)
 
+/* The same for rounds of private challenges. */
+#define ROUND_GAP_US           (200 * MS)
+#define ROUND_GAP_PER_CLAIM_US (MS / 4)
+
+/* An announcer that hasn't told its weight by then is of release 0.2.0 again. */
+#define WEIGHT_WAIT_US (150 * MS)
+
 /* Frames that may go ahead of the pace. A reaction may do so during a backlog, too. */
 #define BURST          3
 #define REACTION_BURST 4
@@ -50,6 +57,11 @@ static bool is_confirmed(const struct claims *claims, uint64_t now_us)
     return now_us < claims->confirmed_until_us;
 }
 
+static bool is_backed(const struct claims *claims, const struct claim *claim, uint64_t now_us)
+{
+    return !claim->is_stand_in && is_confirmed(claims, now_us);
+}
+
 bool claims_is_in_doubt(const struct claim *claim)
 {
     return claim->step == CLAIM_CHALLENGE || claim->step == CLAIM_CHALLENGE_AGAIN ||
@@ -66,6 +78,7 @@ static void schedule(struct claims *claims, struct claim *claim, enum claim_step
 {
     claim->step = step;
     claim->due_us = now_us + steps[step].delay_us;
+    claim->insists &= step != CLAIM_REST && !claims_is_in_doubt(claim);
     queue_remove(&claim->link);
     queue_push(&claims->steps[step], &claim->link);
 }
@@ -83,15 +96,22 @@ void claims_init(struct claims *claims)
     for (size_t step = 0; step < CLAIM_STEPS; step++) {
         queue_init(&claims->steps[step]);
     }
+    queue_init(&claims->round);
 }
 
-void claims_add(struct claims *claims, struct claim *claim, bool is_announced, uint64_t now_us)
+void claims_add(struct claims *claims, struct claim *claim, struct claim_terms terms,
+                uint64_t now_us)
 {
-    enum claim_step first = is_announced ? CLAIM_REFRESH : CLAIM_ANNOUNCE;
+    enum claim_step first = terms.is_announced ? CLAIM_REFRESH : CLAIM_ANNOUNCE;
 
-    *claim = (struct claim){.is_announced = is_announced};
+    *claim = (struct claim){.is_stand_in = terms.is_stand_in,
+                            .is_pulled = terms.is_pulled,
+                            .is_announced = terms.is_announced,
+                            .insists = terms.is_urgent};
     queue_init(&claim->link);
-    schedule(claims, claim, is_confirmed(claims, now_us) ? first : CLAIM_CHALLENGE, now_us);
+    queue_init(&claim->in_round);
+    schedule(claims, claim,
+             terms.is_urgent || is_backed(claims, claim, now_us) ? first : CLAIM_CHALLENGE, now_us);
     claims->n_claims++;
 }
 
@@ -99,7 +119,41 @@ void claims_remove(struct claims *claims, struct claim *claim)
 {
     assert(claims->n_claims > 0);
     queue_remove(&claim->link);
+    queue_remove(&claim->in_round);
     claims->n_claims--;
+}
+
+void claims_set_stand_in(struct claim *claim, bool is_stand_in)
+{
+    claim->is_stand_in = is_stand_in;
+}
+
+enum weight claims_weigh(const struct claims *claims, const struct claim *claim, bool is_lonely,
+                         uint64_t now_us)
+{
+    if (is_backed(claims, claim, now_us)) {
+        return WEIGHT_CONFIRMED;
+    }
+    if (claims_is_in_doubt(claim)) {
+        return claim->is_stand_in ? WEIGHT_DOUBTING_STAND_IN : WEIGHT_DOUBTING_HOLDER;
+    }
+    if (claim->is_stand_in && claim->is_pulled) {
+        return WEIGHT_PULLED;
+    }
+    if (is_lonely) {
+        return claim->is_stand_in ? WEIGHT_LONELY_STAND_IN : WEIGHT_LONELY_HOLDER;
+    }
+    return claim->is_stand_in ? WEIGHT_STAND_IN : WEIGHT_HOLDER;
+}
+
+void claims_compare(struct claims *claims)
+{
+    claims->wants_round = claims->n_claims > 0;
+}
+
+void claims_refresh(struct claims *claims)
+{
+    claims->wants_refresh = true;
 }
 
 void claims_confirm(struct claims *claims, uint64_t until_us, uint64_t now_us)
@@ -115,7 +169,12 @@ void claims_confirm(struct claims *claims, uint64_t until_us, uint64_t now_us)
     /* Clients wait for the addresses that have just moved here, so the others follow them. */
     take_all(claims, &all);
     while ((claim = first_of(&all)) != NULL) {
-        schedule(claims, claim, claim->is_announced ? CLAIM_REFRESH : CLAIM_ANNOUNCE, now_us);
+        if (claim->is_stand_in) {
+            queue_remove(&claim->link);
+            queue_push(&claims->steps[claim->step], &claim->link);
+        } else {
+            schedule(claims, claim, claim->is_announced ? CLAIM_REFRESH : CLAIM_ANNOUNCE, now_us);
+        }
     }
 }
 
@@ -134,11 +193,11 @@ void claims_doubt(struct claims *claims, uint64_t now_us)
 }
 
 /* The answer to a ping directs no traffic here. That to a probe would keep the rightful holder
- * from the address. */
+ * from the address, which only a stand-in should do. */
 bool claims_may_answer(const struct claims *claims, const struct claim *claim,
                        const struct frame *frame, uint64_t now_us)
 {
-    if (frame->kind == FRAME_PROBE) {
+    if (frame->kind == FRAME_PROBE && !claim->is_stand_in) {
         return is_confirmed(claims, now_us);
     }
     return frame->kind == FRAME_PING || !claims_is_in_doubt(claim);
@@ -175,7 +234,7 @@ void claims_answered(struct claims *claims, struct claim *claim, const struct fr
     if (frame->kind == FRAME_PING) {
         /* A member that pings all has lost touch with this node, and so may its neighbours. */
         claims->wants_refresh |= !frame->is_unicast;
-    } else if (!is_confirmed(claims, now_us) && now_us >= claim->next_challenge_us) {
+    } else if (!is_backed(claims, claim, now_us) && now_us >= claim->next_challenge_us) {
         /* Another holder can't see the answer. Its reaction to the challenge corrects it. */
         challenge(claims, claim, now_us);
     }
@@ -206,7 +265,7 @@ void claims_defend(struct claims *claims, struct claim *claim, uint64_t now_us)
 
 void claims_reclaim(struct claims *claims, struct claim *claim, uint64_t now_us)
 {
-    if (is_confirmed(claims, now_us)) {
+    if (is_backed(claims, claim, now_us)) {
         repeat(claims, claim, now_us);
     } else if (claim->next_foreign_defence_us != 0 || claim->step == CLAIM_DEFEND) {
         claim->next_foreign_defence_us = 0;
@@ -226,25 +285,71 @@ static void defend(struct claims *claims, struct claim *claim, uint64_t now_us)
     repeat(claims, claim, now_us);
 }
 
-void claims_inherit(struct claim *claim)
+/* Neighbours may have learnt the loser, so clients wait for the announcement. */
+static void win(struct claims *claims, struct claim *claim, enum weight loser, uint64_t now_us)
 {
-    claim->is_inherited = true;
+    claims->send(claims->data, claim, FRAME_CLAIM, true);
+    if (loser >= WEIGHT_LONELY_STAND_IN && claim->step != CLAIM_REPEAT_SOON) {
+        schedule(claims, claim, CLAIM_ANNOUNCE, now_us);
+        claim->insists = true;
+    }
+}
+
+/* Both daemons come to the same result. */
+static bool compare_weights(struct claims *claims, struct claim *claim, const struct frame *frame,
+                            const struct contest *contest, uint64_t now_us)
+{
+    enum weight own = claims_weigh(claims, claim, contest->is_lonely, now_us);
+
+    claim->asked_us = 0;
+    if (own == WEIGHT_CONFIRMED && frame->weight == WEIGHT_CONFIRMED) {
+        defend(claims, claim, now_us); /* The store is about to end that. */
+        return true;
+    }
+    if (own != frame->weight ? own > frame->weight
+                             : memcmp(&contest->own, &frame->sender, MAC_SIZE) < 0) {
+        win(claims, claim, frame->weight, now_us);
+        return true;
+    }
+    if (!claims_is_in_doubt(claim)) {
+        claims->send(claims->data, claim, FRAME_CHALLENGE, true); /* The winner may not know yet. */
+    }
+    return false;
+}
+
+/* An announcement has no weight. False: the node can't learn it, and yields. */
+static bool ask_for_weight(struct claims *claims, struct claim *claim,
+                           const struct contest *contest, uint64_t now_us)
+{
+    if (claims_is_in_doubt(claim) || !contest->tells_weight ||
+        (claim->asked_us != 0 && now_us - claim->asked_us >= WEIGHT_WAIT_US)) {
+        return false;
+    }
+    if (claim->asked_us == 0) {
+        claim->asked_us = now_us;
+    }
+    claims->send(claims->data, claim, FRAME_CHALLENGE, true);
+    return true;
 }
 
 bool claims_contest(struct claims *claims, struct claim *claim, const struct frame *frame,
-                    const struct mac *own, uint64_t now_us)
+                    const struct contest *contest, uint64_t now_us)
 {
     bool loses_tie;
 
-    if (is_confirmed(claims, now_us)) {
+    if (frame->is_private) {
+        return compare_weights(claims, claim, frame, contest, now_us);
+    }
+    if (is_backed(claims, claim, now_us)) {
         defend(claims, claim, now_us);
         return true;
     }
     if (frame->kind == FRAME_CLAIM) {
-        return false;
+        return ask_for_weight(claims, claim, contest, now_us);
     }
     /* Two holders that challenge each other must not both defend, because both would yield. */
-    loses_tie = now_us < claim->next_challenge_us && memcmp(&frame->sender, own, MAC_SIZE) < 0;
+    loses_tie =
+        now_us < claim->next_challenge_us && memcmp(&frame->sender, &contest->own, MAC_SIZE) < 0;
     if (!claims_is_in_doubt(claim) && !loses_tie) {
         defend(claims, claim, now_us);
     }
@@ -282,7 +387,7 @@ static bool take_step(struct claims *claims, struct claim *claim, uint64_t now_u
     if (claim->step == CLAIM_DEFEND) {
         is_done = send_public(claims, claim, FRAME_CLAIM, now_us);
         claim->next_foreign_defence_us = now_us + FOREIGN_DEFENCE_GAP_US;
-    } else if (is_confirmed(claims, now_us)) {
+    } else if (claim->insists || is_backed(claims, claim, now_us)) {
         is_done = send_public(claims, claim, FRAME_CLAIM, now_us);
         claim->is_announced |= is_done;
         if (is_done && claim->step == CLAIM_ANNOUNCE) {
@@ -291,9 +396,9 @@ static bool take_step(struct claims *claims, struct claim *claim, uint64_t now_u
     } else if (claim->step == CLAIM_CHALLENGE || claim->step == CLAIM_CHALLENGE_AGAIN ||
                claim->step == CLAIM_REST) {
         is_done = challenge(claims, claim, now_us);
-    } else if (claim->step == CLAIM_TRUST && claim->is_inherited) {
-        is_done = send_public(claims, claim, FRAME_CLAIM, now_us);
-        claim->is_inherited = !is_done;
+    } else if (claim->step == CLAIM_TRUST && !claim->is_announced) {
+        claim->insists = true;
+        next = CLAIM_ANNOUNCE;
     } else {
         next = claim->step == CLAIM_ANNOUNCE ? CLAIM_CHALLENGE : CLAIM_REST;
     }
@@ -331,6 +436,31 @@ static void refresh(struct claims *claims, uint64_t now_us)
     }
 }
 
+static void begin_round(struct claims *claims, uint64_t now_us)
+{
+    claims->wants_round = false;
+    claims->next_round_us = now_us + later(ROUND_GAP_US, claims->n_claims * ROUND_GAP_PER_CLAIM_US);
+    for (size_t step = 0; step < CLAIM_STEPS; step++) {
+        for (struct queue *i = claims->steps[step].next; i != &claims->steps[step]; i = i->next) {
+            struct claim *claim = queue_object(i, struct claim, link);
+
+            if (!is_backed(claims, claim, now_us) && queue_empty(&claim->in_round)) {
+                queue_push(&claims->round, &claim->in_round);
+            }
+        }
+    }
+}
+
+static void continue_round(struct claims *claims)
+{
+    struct queue *link;
+
+    for (unsigned n = 0; n < CLAIMS_BURST && (link = queue_pop(&claims->round)) != NULL; n++) {
+        claims->send(claims->data, queue_object(link, struct claim, in_round), FRAME_CHALLENGE,
+                     true);
+    }
+}
+
 void claims_run(struct claims *claims, uint64_t now_us)
 {
     unsigned n_taken = 0;
@@ -338,6 +468,10 @@ void claims_run(struct claims *claims, uint64_t now_us)
     if (claims->wants_refresh && now_us >= claims->next_refresh_us) {
         refresh(claims, now_us);
     }
+    if (claims->wants_round && now_us >= claims->next_round_us) {
+        begin_round(claims, now_us);
+    }
+    continue_round(claims);
     for (size_t step = 0; step < CLAIM_STEPS; step++) {
         while (n_taken < CLAIMS_BURST && step_due_us(claims, step) <= now_us) {
             n_taken++;
@@ -352,6 +486,12 @@ uint64_t claims_due_us(const struct claims *claims)
 {
     uint64_t due_us = claims->wants_refresh ? claims->next_refresh_us : CLOCK_NEVER_US;
 
+    if (!queue_empty(&claims->round)) {
+        return 0;
+    }
+    if (claims->wants_round && claims->next_round_us < due_us) {
+        due_us = claims->next_round_us;
+    }
     for (size_t step = 0; step < CLAIM_STEPS; step++) {
         uint64_t step_us = step_due_us(claims, step);
 

@@ -26,13 +26,25 @@ enum claim_step {
     CLAIM_STEPS
 };
 
+/* How a node comes to answer for an address. */
+struct claim_terms {
+    bool is_stand_in;  /* The store names another holder, so it doesn't confirm the claim. */
+    bool is_announced; /* The neighbours know this node as the holder, so no client waits. */
+    bool is_urgent;    /* The holder has just fallen silent, so nobody is challenged. */
+    bool is_pulled;    /* For a stand-in: see WEIGHT_PULLED. */
+};
+
 /* A held address that has a working interface. Embedded in its owner. All members are private. */
 struct claim {
     struct queue link;
+    struct queue in_round;
     enum claim_step step;
+    bool is_stand_in;
+    bool is_pulled;
     bool is_announced;
-    bool is_inherited;
+    bool insists; /* It is announced without a confirmation, until it rests. */
     uint64_t due_us;
+    uint64_t asked_us; /* When it asked an announcer for its weight. 0: it has got the answer. */
     uint64_t next_defence_us; /* The earliest time of each. */
     uint64_t next_foreign_defence_us;
     uint64_t next_challenge_us;
@@ -56,14 +68,37 @@ struct claims {
     uint64_t rush_start_us; /* Of the second in which */
     unsigned n_rushed;      /* so many frames were sent regardless of the pace. */
     uint64_t flood_until_us;
+    struct queue round; /* The claims that claims_compare() has yet to name. */
+    bool wants_round;
+    uint64_t next_round_us;
+};
+
+/* What a contest depends on, besides the frame. */
+struct contest {
+    struct mac own;    /* The address of the interface. */
+    bool is_lonely;    /* See segments_is_lonely(). */
+    bool tells_weight; /* The sender knows private frames. */
 };
 
 /* The caller has set the public members of CLAIMS, and zeroed the others. */
 void claims_init(struct claims *claims);
 
-/* IS_ANNOUNCED: the neighbours know this node as the holder, so no client waits for a frame. */
-void claims_add(struct claims *claims, struct claim *claim, bool is_announced, uint64_t now_us);
+void claims_add(struct claims *claims, struct claim *claim, struct claim_terms terms,
+                uint64_t now_us);
 void claims_remove(struct claims *claims, struct claim *claim);
+
+/* Changes that one of the terms of CLAIM. */
+void claims_set_stand_in(struct claim *claim, bool is_stand_in);
+
+enum weight claims_weigh(const struct claims *claims, const struct claim *claim, bool is_lonely,
+                         uint64_t now_us);
+
+/* Another daemon may have some of the addresses, too. Soon sends a private challenge for each that
+ * isn't confirmed. */
+void claims_compare(struct claims *claims);
+
+/* Neighbours may remember another holder. A confirmed one soon announces all addresses again. */
+void claims_refresh(struct claims *claims);
 
 /* See link_confirm(). */
 void claims_confirm(struct claims *claims, uint64_t until_us, uint64_t now_us);
@@ -88,14 +123,10 @@ void claims_defend(struct claims *claims, struct claim *claim, uint64_t now_us);
  * holder that isn't confirmed does so only if it has had to defend it. */
 void claims_reclaim(struct claims *claims, struct claim *claim, uint64_t now_us);
 
-/* Neighbours remember a holder that is lost. So CLAIM, which is new, is announced once if nobody meets
- * its challenges, although the node isn't confirmed. */
-void claims_inherit(struct claim *claim);
-
-/* Another lbtrafficd has sent FRAME, an announcement or a challenge, for the address of CLAIM. OWN is the
- * address of the interface. False: the node must yield, and remove CLAIM. */
+/* Another lbtrafficd has sent FRAME for the address of CLAIM: an announcement, a challenge, or a private
+ * answer. False: the node must yield, and remove CLAIM. */
 bool claims_contest(struct claims *claims, struct claim *claim, const struct frame *frame,
-                    const struct mac *own, uint64_t now_us);
+                    const struct contest *contest, uint64_t now_us);
 
 /* Sends what is due. Frames that are waiting should be read before. */
 void claims_run(struct claims *claims, uint64_t now_us);

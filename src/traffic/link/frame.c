@@ -1,6 +1,7 @@
 #include "traffic/link/frame.h"
 
 #include <assert.h>
+#include <endian.h>
 #include <net/ethernet.h>
 #include <net/if_arp.h>
 #include <netinet/icmp6.h>
@@ -47,8 +48,18 @@ enum {
     AT_PRIVATE_FAMILY = 19,
     AT_PRIVATE_SENDER = 20, /* A bond may replace the one in the header. */
     AT_PRIVATE_ADDRESS = 26,
-    AT_PRIVATE_FAILING = 42,
-    AT_PRIVATE_END = 43,
+    AT_PRIVATE_FLAGS = 42,
+    AT_PRIVATE_WEIGHT = 43,
+    AT_PRIVATE_MEMBER = 44,
+    AT_PRIVATE_REVISION = 52,
+    AT_PRIVATE_END = 60,
+};
+
+enum {
+    FLAG_FAILING = 1,
+    FLAG_WILLING = 2,
+    FLAG_STOPPING = 4,
+    FLAG_CONFIRMED = 8,
 };
 
 #define ND_HOP_LIMIT    255 /* No router has forwarded it. */
@@ -112,6 +123,20 @@ static void put_16(uint8_t *at, size_t value)
 {
     at[0] = (uint8_t)(value >> 8);
     at[1] = (uint8_t)value;
+}
+
+static uint64_t get_64(const uint8_t *at)
+{
+    uint64_t value;
+
+    memcpy(&value, at, sizeof value);
+    return be64toh(value);
+}
+
+static void put_64(uint8_t *at, uint64_t value)
+{
+    value = htobe64(value);
+    memcpy(at, &value, sizeof value);
 }
 
 static struct ip get_ip(const uint8_t *at, int family)
@@ -261,11 +286,20 @@ static bool parse_private(const uint8_t *data, size_t size, struct frame *frame)
         return false;
     }
     kind = memchr(private_kinds, data[AT_PRIVATE_KIND], sizeof private_kinds);
-    if (kind == NULL || *kind == 0) {
+    if (kind == NULL || *kind == 0 || data[AT_PRIVATE_WEIGHT] > WEIGHT_CONFIRMED ||
+        get_64(data + AT_PRIVATE_MEMBER) > INT64_MAX) {
         return false;
     }
     frame->is_private = true;
-    frame->is_failing = data[AT_PRIVATE_FAILING] != 0;
+    frame->speaker = (struct speaker){
+        .member_id = get_64(data + AT_PRIVATE_MEMBER),
+        .revision = get_64(data + AT_PRIVATE_REVISION),
+        .is_failing = (data[AT_PRIVATE_FLAGS] & FLAG_FAILING) != 0,
+        .is_willing = (data[AT_PRIVATE_FLAGS] & FLAG_WILLING) != 0,
+        .is_stopping = (data[AT_PRIVATE_FLAGS] & FLAG_STOPPING) != 0,
+        .is_confirmed = (data[AT_PRIVATE_FLAGS] & FLAG_CONFIRMED) != 0,
+    };
+    frame->weight = (enum weight)data[AT_PRIVATE_WEIGHT];
     frame->kind = (enum frame_kind)(kind - private_kinds);
     frame->address = get_ip(data + AT_PRIVATE_ADDRESS, data[AT_PRIVATE_FAMILY]);
     frame->asker.family = frame->address.family;
@@ -415,6 +449,8 @@ static size_t write_echo(const struct frame *frame, uint8_t *out)
 
 static size_t write_private(const struct frame *frame, uint8_t *out)
 {
+    const struct speaker *speaker = &frame->speaker;
+
     assert(frame->kind < sizeof private_kinds && private_kinds[frame->kind] != 0);
     memset(out + AT_RECEIVER, 0xff, MAC_SIZE);
     put_16(out + AT_TYPE, FRAME_PRIVATE_TYPE);
@@ -423,8 +459,14 @@ static size_t write_private(const struct frame *frame, uint8_t *out)
     out[AT_PRIVATE_FAMILY] = (uint8_t)frame->address.family;
     memcpy(out + AT_PRIVATE_SENDER, &frame->sender, MAC_SIZE);
     memcpy(out + AT_PRIVATE_ADDRESS, frame->address.bytes, 16);
-    out[AT_PRIVATE_FAILING] = frame->is_failing;
-    return ETH_ZLEN;
+    out[AT_PRIVATE_FLAGS] = (uint8_t)((speaker->is_failing ? FLAG_FAILING : 0) |
+                                      (speaker->is_willing ? FLAG_WILLING : 0) |
+                                      (speaker->is_stopping ? FLAG_STOPPING : 0) |
+                                      (speaker->is_confirmed ? FLAG_CONFIRMED : 0));
+    out[AT_PRIVATE_WEIGHT] = (uint8_t)frame->weight;
+    put_64(out + AT_PRIVATE_MEMBER, speaker->member_id);
+    put_64(out + AT_PRIVATE_REVISION, speaker->revision);
+    return AT_PRIVATE_END;
 }
 
 size_t frame_write(const struct frame *frame, uint8_t out[FRAME_SIZE_MAX])

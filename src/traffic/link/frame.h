@@ -38,17 +38,40 @@ enum frame_kind {
     FRAME_ECHO_REPLY,
 };
 
+/* How good a daemon's right to an address is. Of two daemons that have it, the lighter one yields. */
+enum weight {
+    WEIGHT_DOUBTING_STAND_IN, /* These two haven't answered a neighbour yet. */
+    WEIGHT_DOUBTING_HOLDER,
+    WEIGHT_LONELY_STAND_IN, /* Nobody has answered these two on the link lately. */
+    WEIGHT_LONELY_HOLDER,
+    WEIGHT_STAND_IN,
+    WEIGHT_HOLDER,
+    WEIGHT_PULLED, /* A stand-in that has an address to which this one is tied. */
+    WEIGHT_CONFIRMED,
+};
+
+/* What each private frame says of its sender. */
+struct speaker {
+    uint64_t member_id; /* 0: unknown. */
+    uint64_t revision;  /* Of its records. */
+    bool is_failing;    /* Clients of one of its addresses fail. */
+    bool is_willing;    /* It would stand in for a holder. */
+    bool is_stopping;   /* It expects to be back soon. */
+    bool is_confirmed;  /* By the store. */
+};
+
 struct frame {
     enum frame_kind kind;
     struct ip address; /* What is asked for, or claimed. */
     /* Who asks, or who is answered; of the same family. All zeros: one without an address. */
     struct ip asker;
     struct mac sender;
-    bool is_unicast;     /* A claim that isn't unicast is an announcement, and has no asker. */
-    struct mac receiver; /* Only if IS_UNICAST. */
-    bool is_private;     /* It has FRAME_PRIVATE_TYPE, and no asker. */
-    bool is_by_proxy;    /* A claim in IPv6 that gives way to any other. It is only parsed. */
-    bool is_failing;     /* Only private: clients of some address of the sender fail. */
+    bool is_unicast;        /* A claim that isn't unicast is an announcement, and has no asker. */
+    struct mac receiver;    /* Only if IS_UNICAST. */
+    bool is_private;        /* It has FRAME_PRIVATE_TYPE, and no asker. */
+    bool is_by_proxy;       /* A claim in IPv6 that gives way to any other. It is only parsed. */
+    struct speaker speaker; /* Only private. */
+    enum weight weight;     /* Only in a private claim or challenge. */
 };
 
 /* Parses an Ethernet frame without a VLAN tag. False: it is of another kind, or invalid. */

@@ -8,7 +8,7 @@ struct held {
     struct place place;
     struct claim claim;            /* In the claims while it has an interface. */
     struct membership *membership; /* IPv6: from its first frame on, which paces the joins. */
-    bool is_announced;             /* By an earlier run. Only for its first claim. */
+    struct claim_terms terms;      /* Of its next claim. */
 };
 
 static struct held *find(const struct holdings *holdings, const struct ip *address)
@@ -28,8 +28,17 @@ static struct claims *claims_of(struct holdings *holdings, const struct held *he
     return &holdings->claims[held->place.address.family == 6];
 }
 
-static bool send_frame(const struct holdings *holdings, const struct held *held, struct frame frame)
+static bool is_lonely(const struct holdings *holdings, const struct held *held)
 {
+    return segments_is_lonely(holdings->segments, held->place.interface->index);
+}
+
+static bool send_frame(struct holdings *holdings, const struct held *held, struct frame frame)
+{
+    if (frame.is_private) {
+        frame.weight = claims_weigh(claims_of(holdings, held), &held->claim,
+                                    is_lonely(holdings, held), holdings->now_us);
+    }
     return holdings->outlet.send(holdings->outlet.data, held->place.interface, &frame, false);
 }
 
@@ -92,13 +101,14 @@ static void locate(struct holdings *holdings, struct held *held,
         end_claim(holdings, held);
     }
     if (held->place.interface != NULL) {
-        claims_add(claims_of(holdings, held), &held->claim, held->is_announced, now_us);
-        held->is_announced = false;
+        claims_add(claims_of(holdings, held), &held->claim, held->terms, now_us);
+        held->terms = (struct claim_terms){.is_stand_in = held->terms.is_stand_in};
     }
 }
 
 bool holdings_add(struct holdings *holdings, const struct interfaces *interfaces,
-                  const struct ip *address, const char *parent, bool is_announced, uint64_t now_us)
+                  const struct ip *address, const char *parent, struct claim_terms terms,
+                  uint64_t now_us)
 {
     struct held *held = find(holdings, address);
 
@@ -108,9 +118,11 @@ bool holdings_add(struct holdings *holdings, const struct interfaces *interfaces
             return false;
         }
         held->place.address = *address;
-        held->is_announced = is_announced;
+        held->terms = terms;
         hash_table_add(&holdings->held, &held->entry, &held->place.address, sizeof *address);
     }
+    held->terms.is_stand_in = terms.is_stand_in;
+    claims_set_stand_in(&held->claim, terms.is_stand_in);
     place_set_parent(&held->place, parent);
     locate(holdings, held, interfaces, now_us);
     return true;
@@ -180,6 +192,7 @@ bool holdings_hear(struct holdings *holdings, const struct received_frame *recei
     bool is_announcement = frame->kind == FRAME_CLAIM && !frame->is_unicast && !frame->is_by_proxy;
     struct held *held = frame_has_asker(frame) ? find(holdings, &frame->asker) : NULL;
 
+    holdings->now_us = now_us;
     /* Neighbours learn from the sender of a request, too. */
     if (held != NULL && place_is_on(&held->place, received->interface)) {
         claims_defend(claims_of(holdings, held), &held->claim, now_us);
@@ -188,9 +201,17 @@ bool holdings_hear(struct holdings *holdings, const struct received_frame *recei
     if (held == NULL || !place_has_frame(&held->place, received)) {
         return true;
     }
-    if (frame->kind == FRAME_CHALLENGE || (is_announcement && is_from_daemon(held, sender))) {
-        if (!claims_contest(claims_of(holdings, held), &held->claim, frame,
-                            &held->place.interface->mac, now_us)) {
+    if (frame->kind == FRAME_CHALLENGE || (frame->kind == FRAME_CLAIM && frame->is_private) ||
+        (is_announcement && is_from_daemon(held, sender))) {
+        const struct contest contest = {.own = held->place.interface->mac,
+                                        .is_lonely = is_lonely(holdings, held),
+                                        .tells_weight = sender >= SENDER_PRIVATE};
+
+        /* What has caused one contest has usually caused others. */
+        if (frame->is_private) {
+            holdings_compare(holdings);
+        }
+        if (!claims_contest(claims_of(holdings, held), &held->claim, frame, &contest, now_us)) {
             holdings_remove(holdings, &frame->address);
             return false;
         }
@@ -212,13 +233,16 @@ void holdings_repeat(struct holdings *holdings, const struct ip *address, uint64
     }
 }
 
-void holdings_inherit(struct holdings *holdings, const struct ip *address)
+void holdings_compare(struct holdings *holdings)
 {
-    struct held *held = find(holdings, address);
+    claims_compare(&holdings->claims[0]);
+    claims_compare(&holdings->claims[1]);
+}
 
-    if (held != NULL && held->place.interface != NULL) {
-        claims_inherit(&held->claim);
-    }
+void holdings_refresh(struct holdings *holdings)
+{
+    claims_refresh(&holdings->claims[0]);
+    claims_refresh(&holdings->claims[1]);
 }
 
 void holdings_confirm(struct holdings *holdings, uint64_t until_us, uint64_t now_us)
@@ -235,6 +259,7 @@ void holdings_doubt(struct holdings *holdings, uint64_t now_us)
 
 void holdings_run(struct holdings *holdings, uint64_t now_us)
 {
+    holdings->now_us = now_us;
     claims_run(&holdings->claims[0], now_us);
     claims_run(&holdings->claims[1], now_us);
 }

@@ -5,10 +5,11 @@
 
 #include "traffic/link/claims.h"
 #include "traffic/link/multicast.h"
-#include "traffic/link/place.h"
+#include "traffic/link/segments.h"
 
 struct holdings {
     struct outlet outlet;
+    const struct segments *segments; /* Borrowed. */
     /* It gets the data of OUTLET. ERROR says why an address isn't in its multicast group. */
     void (*on_unjoined)(void *data, const struct error *error);
 
@@ -16,6 +17,7 @@ struct holdings {
     struct hash_table held;  /* By address. */
     struct claims claims[2]; /* For IPv4 and IPv6. */
     struct multicast multicast;
+    uint64_t now_us; /* Of the call that sends private frames. */
 };
 
 /* What is known of a machine that has sent a frame. */
@@ -23,7 +25,8 @@ enum sender {
     SENDER_UNKNOWN,
     SENDER_FOREIGN, /* It has the frame's address, and is no lbtrafficd. */
     SENDER_DAEMON,
-    SENDER_REACHED, /* A daemon that answers private frames. */
+    SENDER_PRIVATE, /* A daemon that has sent a private frame, */
+    SENDER_REACHED, /* and answers them. */
 };
 
 /* The caller has set the public members of HOLDINGS, and zeroed the others. */
@@ -32,7 +35,7 @@ void holdings_close(struct holdings *holdings);
 
 /* See link_hold(). False: out of memory. */
 MUST_CHECK bool holdings_add(struct holdings *holdings, const struct interfaces *interfaces,
-                             const struct ip *address, const char *parent, bool is_announced,
+                             const struct ip *address, const char *parent, struct claim_terms terms,
                              uint64_t now_us);
 void holdings_remove(struct holdings *holdings, const struct ip *address);
 
@@ -50,9 +53,8 @@ bool holdings_hear(struct holdings *holdings, const struct received_frame *recei
 
 /* See claims.h. */
 void holdings_repeat(struct holdings *holdings, const struct ip *address, uint64_t now_us);
-
-/* See claims_inherit(). */
-void holdings_inherit(struct holdings *holdings, const struct ip *address);
+void holdings_compare(struct holdings *holdings);
+void holdings_refresh(struct holdings *holdings);
 void holdings_confirm(struct holdings *holdings, uint64_t until_us, uint64_t now_us);
 void holdings_doubt(struct holdings *holdings, uint64_t now_us);
 void holdings_run(struct holdings *holdings, uint64_t now_us);

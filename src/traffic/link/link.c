@@ -11,7 +11,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#define FROZEN_US       UINT64_C(600000) /* The leader moves addresses after 0.8 s of silence. */
+#define FROZEN_US       UINT64_C(600000) /* Addresses move after 0.8 s of silence. */
 #define WARNING_GAP_US  UINT64_C(10000000)
 #define RELOAD_DELAY_MS 10 /* Notifications come in bursts. */
 #define RELOAD_RETRY_MS 200
@@ -37,7 +37,11 @@ struct link {
     struct pings pings;
     struct segments segments;
     struct queue lookups;
-    bool is_failing;
+    struct speaker speaker;
+
+    /* The timer ticks several times in a turn while pings are quick. */
+    unsigned turn_left_ms;
+    bool has_missed[N_FRAME_SOCKETS]; /* In this turn, a frame wasn't read in time. */
 
     uint64_t last_awake_us;
     uint64_t next_burst_us; /* The earliest time of each. */
@@ -74,7 +78,10 @@ static bool send_frame(void *data, const struct interface *interface, const stru
     struct error error;
     int code;
 
-    marked.is_failing = frame->is_private && link->is_failing;
+    if (frame->is_private) {
+        marked.speaker = link->speaker;
+        marked.speaker.is_confirmed = clock_monotonic_us() < link->conflicts.confirmed_until_us;
+    }
     if (is_paced && frame->address.family == 4) {
         uint64_t now_us = clock_monotonic_us();
 
@@ -118,13 +125,18 @@ static uint64_t wake_up(struct link *link)
     return now_us;
 }
 
-static enum sender identify(const struct link *link, const struct received_frame *received)
+/* Gives a public frame the member's id of its sender, if that is known. */
+static enum sender identify(const struct link *link, struct received_frame *received)
 {
     const struct mac *mac = &received->frame.sender;
+    const struct speaker *speaker =
+        segments_find_speaker(&link->segments, received->interface, mac);
     const struct guard *guard;
 
-    if (segments_reach_daemon(&link->segments, received->interface, mac)) {
-        return SENDER_REACHED;
+    if (speaker != NULL) {
+        received->frame.speaker.member_id = speaker->member_id;
+        return segments_reach_daemon(&link->segments, received->interface, mac) ? SENDER_REACHED
+                                                                                : SENDER_PRIVATE;
     }
     if (received->frame.is_private ||
         segments_know_daemon(&link->segments, received->interface, mac)) {
@@ -140,11 +152,23 @@ static void note_usage(struct link *link, const struct frame *frame)
 {
     if (frame->kind == FRAME_BLOCKED ||
         (frame->kind == FRAME_CLAIM && (frame->is_private || !frame->is_unicast))) {
-        link->options.on_usage(link->options.data, &frame->address, frame->kind == FRAME_CLAIM);
+        link->options.on_usage(link->options.data, frame);
     }
 }
 
-static void handle_frame(struct link *link, const struct received_frame *received, uint64_t now_us)
+/* The asker may not know yet that the address has left. It must not take this machine for dead. */
+static void excuse(struct link *link, const struct interface *interface, const struct frame *ping)
+{
+    const struct frame call = {
+        .kind = FRAME_CALL, .address = {.family = 4}, .sender = ping->sender, .is_private = true};
+    const struct frame answer = frame_answer(&call, &interface->mac);
+
+    if (!holdings_answer_for(&link->holdings, &ping->address)) {
+        send_frame(link, interface, &answer, false);
+    }
+}
+
+static void handle_frame(struct link *link, struct received_frame *received, uint64_t now_us)
 {
     const struct interface *interface = interfaces_get(link->interfaces, received->interface);
     const struct frame *frame = &received->frame;
@@ -155,7 +179,12 @@ static void handle_frame(struct link *link, const struct received_frame *receive
         if (interface == NULL || interfaces_have_mac(link->interfaces, &frame->sender)) {
             return;
         }
-        segments_hear(&link->segments, interface, frame, &link->holdings.outlet);
+        if (segments_hear(&link->segments, interface, frame, &link->holdings.outlet)) {
+            holdings_compare(&link->holdings);
+        }
+        if (frame->kind == FRAME_PING && frame->is_private && frame->is_unicast) {
+            excuse(link, interface, frame);
+        }
         sender = identify(link, received);
     }
     pings_hear(&link->pings, received, now_us);
@@ -165,7 +194,7 @@ static void handle_frame(struct link *link, const struct received_frame *receive
         note_usage(link, frame);
     }
     if (!holdings_hear(&link->holdings, received, sender, now_us)) {
-        link->options.on_yielded(link->options.data, &frame->address, &frame->sender);
+        link->options.on_yielded(link->options.data, frame);
     }
 }
 
@@ -245,32 +274,49 @@ static void on_frames(uv_poll_t *poll, int status, int events)
 }
 
 /* Those that come first get the pace first. */
-static void on_turn_due(uv_timer_t *timer)
+static void on_tick(uv_timer_t *timer)
 {
     struct link *link = timer->data;
     const struct outlet *outlet = &link->holdings.outlet;
+    bool ends_turn = link->turn_left_ms == 0;
     bool has_heard_all[N_FRAME_SOCKETS];
-    bool have_faults_changed;
+    bool have_faults_changed = false;
+    unsigned delay_ms;
 
     for (size_t i = 0; i < N_FRAME_SOCKETS; i++) {
         bool is_drained = receive(link, link->fds[i], BATCHES_BEFORE_TURN);
 
-        has_heard_all[i] =
-            !(i < N_PACKET_SOCKETS && frame_socket_has_dropped(link->fds[i])) && is_drained;
+        link->has_missed[i] |=
+            (i < N_PACKET_SOCKETS && frame_socket_has_dropped(link->fds[i])) || !is_drained;
+        has_heard_all[i] = !link->has_missed[i];
+        link->has_missed[i] &= !ends_turn;
     }
     if (link->is_closing) {
         return;
     }
-    have_faults_changed = segments_turn(&link->segments, has_heard_all, outlet);
-    pings_turn(&link->pings, &link->segments, has_heard_all, outlet);
-    conflicts_turn(&link->conflicts, clock_monotonic_us());
+    if (ends_turn) {
+        link->turn_left_ms = PINGS_INTERVAL_MS;
+        have_faults_changed = segments_turn(&link->segments, has_heard_all, outlet);
+    }
+    delay_ms = pings_tick(&link->pings, ends_turn, has_heard_all, outlet) ? PINGS_QUICK_MS
+                                                                          : link->turn_left_ms;
+    link->turn_left_ms -= delay_ms;
+    if (ends_turn) {
+        conflicts_turn(&link->conflicts, clock_monotonic_us());
+    }
+    if (have_faults_changed) {
+        holdings_refresh(&link->holdings); /* A stand-in that isn't heard here may have given up. */
+    }
     schedule_burst(link);
     uv_update_time(link->options.loop);
-    uv_timer_start(timer, on_turn_due, PINGS_INTERVAL_MS, 0);
+    uv_timer_start(timer, on_tick, delay_ms, 0);
+    link->options.on_silence(link->options.data);
     if (have_faults_changed) {
         link->options.on_interfaces(link->options.data);
     }
-    lookups_turn(&link->lookups, outlet);
+    if (ends_turn) {
+        lookups_turn(&link->lookups, outlet);
+    }
 }
 
 static void on_reload_due(uv_timer_t *timer)
@@ -372,7 +418,10 @@ int link_open(const struct link_options *options, struct link **ret_link, struct
     }
     link->options = *options;
     link->last_awake_us = clock_monotonic_us();
-    link->holdings = (struct holdings){.outlet = outlet, .on_unjoined = on_unjoined};
+    link->holdings = (struct holdings){
+        .outlet = outlet, .segments = &link->segments, .on_unjoined = on_unjoined};
+    link->pings = (struct pings){.segments = &link->segments, .own = &link->speaker};
+    pings_init(&link->pings);
     link->conflicts = (struct conflicts){
         .outlet = outlet, .segments = &link->segments, .on_changed = on_guard_changed};
     holdings_init(&link->holdings);
@@ -396,7 +445,7 @@ int link_open(const struct link_options *options, struct link **ret_link, struct
         link_close(link, NULL, NULL);
         return code;
     }
-    uv_timer_start(&link->turn_timer, on_turn_due, PINGS_INTERVAL_MS, 0);
+    uv_timer_start(&link->turn_timer, on_tick, PINGS_INTERVAL_MS, 0);
     *ret_link = link;
     return ERROR_NONE;
 }
@@ -538,10 +587,10 @@ void link_inspect(const struct link *link, const struct ip *address, struct link
     }
 }
 
-int link_hold(struct link *link, const struct ip *address, const char *parent, bool is_announced,
-              struct error *error)
+int link_hold(struct link *link, const struct ip *address, const char *parent,
+              struct claim_terms terms, struct error *error)
 {
-    if (!holdings_add(&link->holdings, link->interfaces, address, parent, is_announced,
+    if (!holdings_add(&link->holdings, link->interfaces, address, parent, terms,
                       clock_monotonic_us())) {
         return error_no_memory(error);
     }
@@ -554,11 +603,6 @@ void link_release(struct link *link, const struct ip *address)
     holdings_remove(&link->holdings, address);
 }
 
-void link_inherit(struct link *link, const struct ip *address)
-{
-    holdings_inherit(&link->holdings, address);
-}
-
 void link_confirm(struct link *link, uint64_t until_us)
 {
     link->conflicts.confirmed_until_us = until_us;
@@ -566,22 +610,32 @@ void link_confirm(struct link *link, uint64_t until_us)
     schedule_burst(link);
 }
 
-void link_set_failing(struct link *link, bool is_failing)
+void link_set_speaker(struct link *link, const struct speaker *speaker)
 {
-    link->is_failing = is_failing;
+    bool begins_stop = speaker->is_stopping && !link->speaker.is_stopping;
+
+    link->speaker = *speaker;
+    if (begins_stop) {
+        segments_call_all(&link->segments, &link->holdings.outlet);
+    }
 }
 
-int link_observe(struct link *link, uint64_t member_id, const struct ip *address,
-                 const char *parent, struct error *error)
+int link_observe(struct link *link, struct pinged **pinged, const struct ping_order *order,
+                 struct error *error)
 {
-    return pings_set(&link->pings, link->interfaces, member_id, address, parent)
-               ? ERROR_NONE
-               : error_no_memory(error);
+    return pings_set(&link->pings, link->interfaces, pinged, order) ? ERROR_NONE
+                                                                    : error_no_memory(error);
 }
 
-bool link_get_silence(const struct link *link, uint64_t member_id, struct silence *ret_silence)
+void link_unobserve(struct pinged *pinged)
 {
-    return pings_get_silence(&link->pings, member_id, ret_silence);
+    pings_remove(pinged);
+}
+
+bool link_get_silence(const struct link *link, const struct pinged *pinged,
+                      struct silence *ret_silence)
+{
+    return pings_get_silence(&link->pings, pinged, ret_silence);
 }
 
 uint64_t link_get_heard_us(const struct link *link, uint64_t member_id)

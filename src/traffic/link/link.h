@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "rules/ip.h"
+#include "traffic/link/claims.h"
 #include "traffic/link/lookups.h"
 #include "traffic/link/pings.h"
 #include "traffic/link/segments.h"
@@ -22,15 +23,19 @@ struct link_options {
      * differ now. */
     void (*on_interfaces)(void *data);
 
-    /* The lbtrafficd at SUCCESSOR claims ADDRESS, and this node isn't confirmed. It no longer holds
-     * it. */
-    void (*on_yielded)(void *data, const struct ip *address, const struct mac *successor);
+    /* Another lbtrafficd has the better right to the address of FRAME, and this node no longer holds
+     * it. Here and below, a public frame has the member's id too, if its sender is known. */
+    void (*on_yielded)(void *data, const struct frame *frame);
 
     /* link_inspect() has another result for ADDRESS. It may call no function of the link. */
     void (*on_guarded)(void *data, const struct ip *address);
 
-    /* Another lbtrafficd serves ADDRESS, or says that it may not. The address may be any. */
-    void (*on_usage)(void *data, const struct ip *address, bool is_served);
+    /* Another lbtrafficd serves the address of FRAME, which may be any. With FRAME_BLOCKED it says
+     * that it may not. */
+    void (*on_usage)(void *data, const struct frame *frame);
+
+    /* Pings were sent, so silences may have grown. */
+    void (*on_silence)(void *data);
 };
 
 struct link_report {
@@ -88,33 +93,33 @@ void link_unguard(struct link *link, const struct ip *address);
 void link_inspect(const struct link *link, const struct ip *address,
                   struct link_report *ret_report);
 
-/* Answers for ADDRESS from now on, whenever it has an interface. Announces it some times, as soon as
- * the node is confirmed. IS_ANNOUNCED: an earlier run has, so that isn't urgent. Calling it again changes only the parent. ERROR_NO_MEMORY. */
+/* Answers for ADDRESS from now on, whenever it has an interface, and announces it some times. Calling
+ * it again changes only the parent and IS_STAND_IN. ERROR_NO_MEMORY. */
 MUST_CHECK int link_hold(struct link *link, const struct ip *address, const char *parent,
-                         bool is_announced, struct error *error);
+                         struct claim_terms terms, struct error *error);
 void link_release(struct link *link, const struct ip *address);
-
-/* ADDRESS has just been taken from a lost holder: see claims_inherit(). */
-void link_inherit(struct link *link, const struct ip *address);
 
 /* The store confirms this node's addresses until UNTIL_US (monotonic). If it didn't just before,
  * they are announced again, because a neighbour may remember another holder. */
 void link_confirm(struct link *link, uint64_t until_us);
 
-/* Says whether clients of this node fail. The answers to pings carry that, for the time in which no
- * lease gets through. */
-void link_set_failing(struct link *link, bool is_failing);
+/* Sets what private frames say of this node, except for IS_CONFIRMED. */
+void link_set_speaker(struct link *link, const struct speaker *speaker);
 
-/* Asks for ADDRESS ten times a second, to learn whether the member MEMBER_ID is alive. It replaces
- * the member's earlier address; NULL ends it. ERROR_NO_MEMORY. */
-MUST_CHECK int link_observe(struct link *link, uint64_t member_id, const struct ip *address,
-                            const char *parent, struct error *error);
+/* Keeps asking for an address, to learn whether a member is alive. *PINGED is NULL at first; later
+ * calls change the address. The link owns it. ERROR_NO_MEMORY. */
+MUST_CHECK int link_observe(struct link *link, struct pinged **pinged,
+                            const struct ping_order *order, struct error *error);
 
-/* Gets for how long this node has asked for the member without an answer. Time in which it couldn't
- * ask doesn't count. False: it doesn't observe the member, or has no working interface for it. */
-bool link_get_silence(const struct link *link, uint64_t member_id, struct silence *ret_silence);
+/* Frees PINGED, which may be NULL. */
+void link_unobserve(struct pinged *pinged);
 
-/* Returns when the member has last answered (monotonic), also if it isn't observed now. 0: never. */
+/* Gets for how long this node has asked without an answer. Time in which it couldn't ask doesn't
+ * count. False: PINGED is NULL, or has no working interface. */
+bool link_get_silence(const struct link *link, const struct pinged *pinged,
+                      struct silence *ret_silence);
+
+/* Returns when the member has last answered (monotonic). 0: never, or it isn't observed. */
 uint64_t link_get_heard_us(const struct link *link, uint64_t member_id);
 
 /* Asks the link who has ADDRESS. LOOKUP's callback follows within 0.3 s, never from this call, and

@@ -1,22 +1,29 @@
 #include "traffic/link/pings.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
-/* In pings. */
-#define ASK_ALL_AFTER     5  /* Unanswered ones: the holder's MAC address may have changed. */
-#define PUBLIC_AFTER      2  /* Unanswered ones: the holder may not know private frames. */
-#define PUBLIC_GAP        10 /* Between two public ones to a holder that stays silent. */
-#define KERNEL_PROOF      8  /* Echoes in a row: more than a firewall's usual burst. */
-#define KERNEL_FILTERED   3  /* Unanswered echoes while the daemon answers. */
-#define KERNEL_RARE_AFTER 30 /* Unanswered echoes; a firewall may log each. */
-#define KERNEL_RARE_GAP   50
+/* Times without an answer. */
+#define PUBLIC_AFTER_MS      200 /* The holder may not know private frames. */
+#define ASK_ALL_AFTER_MS     500 /* Its MAC address may have changed. */
+#define QUICK_UNTIL_MS       800
+#define PUBLIC_GAP_MS        1000 /* Between two public pings to a holder that stays silent. */
+#define KERNEL_RARE_AFTER_MS 3000 /* A firewall may log each echo request. */
+#define KERNEL_RARE_GAP_MS   5000
+
+/* In echo requests. */
+#define KERNEL_PROOF    8 /* Answered in a row: more than a firewall's usual burst. */
+#define KERNEL_FILTERED 3 /* Unanswered while the daemon speaks. */
+
+#define KERNEL_LACKING 200 /* Answered quick pings without that proof. */
 
 /* For each holder. Its kernel checks the MAC addresses of all askers by ARP in the same second. */
 #define KERNEL_ASKERS 2
 
 struct question {
-    bool awaits_answer;
-    uint64_t n_unanswered; /* In a row. Each had a whole interval for its answer. */
+    unsigned awaited_ms; /* The time that the last request has for its answer. 0: there is none. */
+    uint64_t n_unanswered; /* In a row. */
+    uint64_t silent_ms;    /* The time that those had. */
 };
 
 enum way {
@@ -26,127 +33,149 @@ enum way {
 };
 
 struct pinged {
-    struct pinged *next;
+    struct queue link;
     uint64_t member_id;
-    uint64_t heard_us;
-    bool is_observed;
+    bool wants_quick;
     struct place place;
+    uint64_t heard_us;
     bool has_mac;
     struct mac mac;
 
     struct question daemon;
-    enum way way;    /* On which the daemon has last answered. */
-    bool is_failing; /* By that answer. */
+    struct question voice;  /* The same, but any private frame answers it. */
+    enum way way;           /* On which the daemon has last answered. */
+    struct speaker speaker; /* By that answer. */
     bool was_asked_publicly;
-    uint64_t next_public; /* The number of unanswered pings at which one is due. */
+    uint64_t next_public_ms; /* The silence at which a public ping is due. */
 
     struct question kernel;
-    bool is_translated; /* The daemon has said that it answers for the address. */
-    uint64_t n_echoes;  /* Replies in a row. */
-    uint64_t n_skipped; /* Turns since the last request. */
+    bool is_translated;  /* The daemon has said that it answers for the address. */
+    uint64_t n_echoes;   /* Replies in a row. */
+    uint64_t skipped_ms; /* Since the last request. */
+    unsigned n_unproven; /* Answered quick pings since the kernel last answered reliably. */
 };
+
+/* Returns the first one for NULL, and NULL after the last one. */
+static struct pinged *next(const struct pings *pings, const struct pinged *pinged)
+{
+    struct queue *link = pinged == NULL ? pings->all.next : pinged->link.next;
+
+    return link == &pings->all ? NULL : queue_object(link, struct pinged, link);
+}
+
+void pings_init(struct pings *pings)
+{
+    queue_init(&pings->all);
+}
 
 void pings_close(struct pings *pings)
 {
-    while (pings->first != NULL) {
-        struct pinged *pinged = pings->first;
+    struct queue *following;
 
-        pings->first = pinged->next;
-        free(pinged);
+    for (struct queue *i = pings->all.next; i != &pings->all; i = following) {
+        following = i->next;
+        free(queue_object(i, struct pinged, link));
     }
-}
-
-static struct pinged *find(const struct pings *pings, uint64_t member_id)
-{
-    struct pinged *pinged = pings->first;
-
-    while (pinged != NULL && pinged->member_id != member_id) {
-        pinged = pinged->next;
-    }
-    return pinged;
+    queue_init(&pings->all);
 }
 
 /* The new holder of a former address may have answered. */
 static void forget_answers(struct pinged *pinged)
 {
     pinged->has_mac = false;
-    pinged->daemon.awaits_answer = false;
+    pinged->daemon.awaited_ms = 0;
+    pinged->voice.awaited_ms = 0;
     pinged->kernel = (struct question){0};
     pinged->is_translated = false;
     pinged->n_echoes = 0;
 }
 
-static void locate(struct pinged *pinged, const struct interfaces *interfaces)
+static void restart(struct pinged *pinged)
 {
-    if (place_locate(&pinged->place, interfaces)) {
-        forget_answers(pinged);
-        pinged->daemon.n_unanswered = 0;
-        pinged->way = WAY_UNKNOWN;
-        pinged->was_asked_publicly = false;
-        pinged->next_public = 0;
-    }
+    forget_answers(pinged);
+    pinged->daemon = (struct question){0};
+    pinged->voice = (struct question){0};
+    pinged->way = WAY_UNKNOWN;
+    pinged->was_asked_publicly = false;
+    pinged->next_public_ms = 0;
 }
 
-bool pings_set(struct pings *pings, const struct interfaces *interfaces, uint64_t member_id,
-               const struct ip *address, const char *parent)
+bool pings_set(struct pings *pings, const struct interfaces *interfaces, struct pinged **pinged,
+               const struct ping_order *order)
 {
-    struct pinged *pinged = find(pings, member_id);
+    struct pinged *set = *pinged;
 
-    if (address == NULL) {
-        if (pinged != NULL) {
-            *pinged = (struct pinged){
-                .next = pinged->next, .member_id = member_id, .heard_us = pinged->heard_us};
-        }
-        return true;
-    }
-    if (pinged == NULL) {
-        pinged = calloc(1, sizeof *pinged);
-        if (pinged == NULL) {
+    if (set == NULL) {
+        set = calloc(1, sizeof *set);
+        if (set == NULL) {
             return false;
         }
-        pinged->member_id = member_id;
-        pinged->next = pings->first;
-        pings->first = pinged;
+        queue_push(&pings->all, &set->link);
+        *pinged = set;
     }
-    if (ip_compare(&pinged->place.address, address) != 0) {
-        pinged->place.address = *address;
-        forget_answers(pinged);
+    set->member_id = order->member_id;
+    set->wants_quick = order->is_quick;
+    if (ip_compare(&set->place.address, &order->address) != 0) {
+        set->place.address = order->address;
+        forget_answers(set);
     }
-    pinged->is_observed = true;
-    place_set_parent(&pinged->place, parent);
-    locate(pinged, interfaces);
+    place_set_parent(&set->place, order->parent);
+    if (place_locate(&set->place, interfaces) || order->restarts) {
+        restart(set);
+    }
     return true;
 }
 
-bool pings_get_silence(const struct pings *pings, uint64_t member_id, struct silence *ret_silence)
+void pings_remove(struct pinged *pinged)
 {
-    const struct pinged *pinged = find(pings, member_id);
+    if (pinged != NULL) {
+        queue_remove(&pinged->link);
+        free(pinged);
+    }
+}
 
+static struct line get_line(const struct pings *pings, const struct pinged *pinged)
+{
+    return segments_get_line(pings->segments, pinged->place.interface->index, pinged->member_id,
+                             pings->own);
+}
+
+bool pings_get_silence(const struct pings *pings, const struct pinged *pinged,
+                       struct silence *ret_silence)
+{
     if (pinged == NULL || pinged->place.interface == NULL) {
         return false;
     }
     *ret_silence = (struct silence){
-        .daemon_ms = pinged->daemon.n_unanswered * PINGS_INTERVAL_MS,
+        .daemon_ms = pinged->daemon.silent_ms,
+        .voice_ms = pinged->voice.silent_ms,
         .asks_kernel = pinged->n_echoes >= KERNEL_PROOF,
-        .kernel_ms = pinged->kernel.n_unanswered * PINGS_INTERVAL_MS,
-        .tells_failing = pinged->way == WAY_PRIVATE,
-        .is_failing = pinged->is_failing,
+        .kernel_ms = pinged->kernel.silent_ms,
+        .lacks_kernel = pinged->n_unproven >= KERNEL_LACKING,
+        .is_private = pinged->way == WAY_PRIVATE,
+        .speaker = pinged->speaker,
+        .line = get_line(pings, pinged),
     };
     return true;
 }
 
 uint64_t pings_get_heard_us(const struct pings *pings, uint64_t member_id)
 {
-    const struct pinged *pinged = find(pings, member_id);
+    uint64_t heard_us = 0;
 
-    return pinged == NULL ? 0 : pinged->heard_us;
+    for (const struct pinged *i = next(pings, NULL); i != NULL; i = next(pings, i)) {
+        if (i->member_id == member_id) {
+            heard_us = MAX(heard_us, i->heard_us);
+        }
+    }
+    return heard_us;
 }
 
 void pings_locate(struct pings *pings, const struct interfaces *interfaces)
 {
-    for (struct pinged *pinged = pings->first; pinged != NULL; pinged = pinged->next) {
-        if (pinged->is_observed) {
-            locate(pinged, interfaces);
+    for (struct pinged *i = next(pings, NULL); i != NULL; i = next(pings, i)) {
+        if (place_locate(&i->place, interfaces)) {
+            restart(i);
         }
     }
 }
@@ -157,26 +186,40 @@ static void hear_kernel(struct pinged *pinged)
     pinged->kernel = (struct question){0};
 }
 
+/* Only an answer ends a stop: a daemon that has just started sends other frames first. */
+static void hear_voice(struct pinged *pinged, const struct frame *frame)
+{
+    pinged->voice = (struct question){0};
+    pinged->speaker.is_stopping |= frame->speaker.is_stopping;
+    if (pinged->kernel.n_unanswered >= KERNEL_FILTERED) {
+        pinged->n_echoes = 0;
+    }
+}
+
 static void hear_daemon(struct pinged *pinged, const struct frame *frame, uint64_t now_us)
 {
-    /* A proxy, or a foreign owner of the address, must not hide that the holder is dead. */
-    if (!frame->is_private && pinged->way == WAY_PRIVATE &&
-        !mac_equal(&frame->sender, &pinged->mac)) {
+    uint64_t member_id = frame->speaker.member_id;
+
+    /* A stand-in, a proxy, or a foreign owner of the address must not hide that the holder is dead. */
+    if ((member_id != 0 && member_id != pinged->member_id && pinged->member_id <= INT64_MAX) ||
+        (!frame->is_private && pinged->way == WAY_PRIVATE &&
+         !mac_equal(&frame->sender, &pinged->mac))) {
         return;
     }
     if (!frame->is_private && !(frame->is_unicast && pinged->was_asked_publicly)) {
         return;
     }
+    hear_voice(pinged, frame);
     pinged->way = frame->is_private ? WAY_PRIVATE : WAY_PUBLIC;
-    pinged->is_failing = frame->is_failing;
+    pinged->speaker = frame->speaker;
     pinged->heard_us = now_us;
     pinged->has_mac = true;
     pinged->mac = frame->sender;
     pinged->daemon = (struct question){0};
     pinged->was_asked_publicly = !frame->is_private;
-    pinged->next_public = 0;
+    pinged->next_public_ms = 0;
     pinged->is_translated = frame->kind == FRAME_CLAIM;
-    if (pinged->kernel.n_unanswered >= KERNEL_FILTERED || !pinged->is_translated) {
+    if (!pinged->is_translated) {
         pinged->n_echoes = 0;
     }
 }
@@ -185,15 +228,19 @@ void pings_hear(struct pings *pings, const struct received_frame *received, uint
 {
     const struct frame *frame = &received->frame;
 
-    for (struct pinged *pinged = pings->first; pinged != NULL; pinged = pinged->next) {
-        if (!place_has_frame(&pinged->place, received)) {
+    for (struct pinged *i = next(pings, NULL); i != NULL; i = next(pings, i)) {
+        if (frame->is_private && frame->speaker.member_id == i->member_id &&
+            place_is_on(&i->place, received->interface)) {
+            hear_voice(i, frame);
+        }
+        if (!place_has_frame(&i->place, received)) {
             continue;
         }
         if (frame->kind == FRAME_ECHO_REPLY) {
-            hear_kernel(pinged);
+            hear_kernel(i);
         } else if ((frame->kind == FRAME_CLAIM && !frame->is_by_proxy) ||
                    frame->kind == FRAME_BLOCKED) {
-            hear_daemon(pinged, frame, now_us);
+            hear_daemon(i, frame, now_us);
         }
     }
 }
@@ -202,7 +249,7 @@ void pings_hear(struct pings *pings, const struct received_frame *received, uint
 static bool send_ping(const struct pinged *pinged, struct frame frame, bool is_paced,
                       const struct outlet *outlet)
 {
-    frame.is_unicast = pinged->has_mac && pinged->daemon.n_unanswered < ASK_ALL_AFTER &&
+    frame.is_unicast = pinged->has_mac && pinged->daemon.silent_ms < ASK_ALL_AFTER_MS &&
                        (!frame.is_private || pinged->way == WAY_PRIVATE);
     frame.receiver = pinged->mac;
     return outlet->send(outlet->data, pinged->place.interface, &frame, is_paced);
@@ -212,67 +259,100 @@ static bool send_ping(const struct pinged *pinged, struct frame frame, bool is_p
  * that rate. */
 static void ask_publicly(struct pinged *pinged, const struct outlet *outlet)
 {
-    uint64_t n_unanswered = pinged->daemon.n_unanswered;
-    bool is_usual = pinged->way == WAY_PUBLIC && n_unanswered < PUBLIC_GAP;
+    uint64_t silent_ms = pinged->daemon.silent_ms;
+    bool is_usual = pinged->way == WAY_PUBLIC && silent_ms < PUBLIC_GAP_MS;
     bool is_due =
-        n_unanswered >= pinged->next_public &&
-        (pinged->way == WAY_UNKNOWN ? pinged->daemon.awaits_answer : n_unanswered >= PUBLIC_AFTER);
+        silent_ms >= pinged->next_public_ms &&
+        (pinged->way == WAY_UNKNOWN ? pinged->daemon.awaited_ms > 0 : silent_ms >= PUBLIC_AFTER_MS);
 
     if ((is_usual || is_due) &&
         send_ping(pinged, place_make_frame(&pinged->place, FRAME_PING), !is_usual, outlet)) {
         pinged->was_asked_publicly = true;
-        pinged->next_public =
-            n_unanswered +
-            (pinged->way == WAY_UNKNOWN && n_unanswered < PUBLIC_GAP ? PUBLIC_AFTER : PUBLIC_GAP);
+        pinged->next_public_ms =
+            silent_ms + (pinged->way == WAY_UNKNOWN && silent_ms < PUBLIC_GAP_MS ? PUBLIC_AFTER_MS
+                                                                                 : PUBLIC_GAP_MS);
     }
 }
 
-static void ask_daemon(struct pinged *pinged, const bool *has_heard_all,
+/* The interval may have changed since the request. */
+static void count_silence(struct question *question, unsigned interval_ms)
+{
+    question->n_unanswered += question->awaited_ms > 0;
+    question->silent_ms += MIN(question->awaited_ms, interval_ms);
+}
+
+static void ask_daemon(struct pinged *pinged, unsigned interval_ms, const bool *has_heard_all,
                        const struct outlet *outlet)
 {
     enum socket_kind public = pinged->place.address.family == 4 ? SOCKET_ARP : SOCKET_ND;
+    bool is_sent;
 
     /* A holder that was never heard isn't silent before it was asked in both ways. */
-    if (pinged->daemon.awaits_answer && has_heard_all[SOCKET_PRIVATE] &&
+    if (has_heard_all[SOCKET_PRIVATE] &&
         (pinged->way == WAY_PRIVATE || (pinged->was_asked_publicly && has_heard_all[public]))) {
-        pinged->daemon.n_unanswered++;
+        count_silence(&pinged->daemon, interval_ms);
+        count_silence(&pinged->voice, interval_ms);
     }
     ask_publicly(pinged, outlet);
-    pinged->daemon.awaits_answer =
-        send_ping(pinged, place_make_private(&pinged->place, FRAME_PING), false, outlet);
+    is_sent = send_ping(pinged, place_make_private(&pinged->place, FRAME_PING), false, outlet);
+    pinged->daemon.awaited_ms = pinged->voice.awaited_ms = is_sent ? interval_ms : 0;
 }
 
-static void ask_kernel(struct pinged *pinged, const bool *has_heard_all,
+static void ask_kernel(struct pinged *pinged, unsigned interval_ms, const bool *has_heard_all,
                        const struct outlet *outlet)
 {
     struct question *kernel = &pinged->kernel;
 
-    if (kernel->awaits_answer &&
-        has_heard_all[pinged->place.address.family == 4 ? SOCKET_ECHO_IPV4 : SOCKET_ECHO_IPV6]) {
-        kernel->n_unanswered++;
+    if (has_heard_all[pinged->place.address.family == 4 ? SOCKET_ECHO_IPV4 : SOCKET_ECHO_IPV6]) {
+        count_silence(kernel, interval_ms);
     }
-    kernel->awaits_answer = false;
+    kernel->awaited_ms = 0;
+    pinged->skipped_ms += interval_ms;
     if (pinged->is_translated &&
-        (kernel->n_unanswered < KERNEL_RARE_AFTER || ++pinged->n_skipped >= KERNEL_RARE_GAP)) {
-        pinged->n_skipped = 0;
-        kernel->awaits_answer = place_send_echo(&pinged->place, &pinged->mac, outlet);
+        (kernel->silent_ms < KERNEL_RARE_AFTER_MS || pinged->skipped_ms >= KERNEL_RARE_GAP_MS)) {
+        pinged->skipped_ms = 0;
+        kernel->awaited_ms =
+            place_send_echo(&pinged->place, &pinged->mac, outlet) ? interval_ms : 0;
     }
 }
 
-void pings_turn(struct pings *pings, const struct segments *segments,
-                const bool has_heard_all[N_FRAME_SOCKETS], const struct outlet *outlet)
+static void note_proof(struct pinged *pinged, bool needs_proof)
 {
-    for (struct pinged *pinged = pings->first; pinged != NULL; pinged = pinged->next) {
-        if (pinged->place.interface == NULL) {
+    if (!needs_proof || pinged->n_echoes >= KERNEL_PROOF) {
+        pinged->n_unproven = 0;
+    } else if (pinged->is_translated && pinged->daemon.awaited_ms == 0) {
+        pinged->n_unproven = MIN(pinged->n_unproven + 1, KERNEL_LACKING);
+    }
+}
+
+bool pings_tick(struct pings *pings, bool is_turn, const bool has_heard_all[N_FRAME_SOCKETS],
+                const struct outlet *outlet)
+{
+    bool has_quick = false;
+
+    for (struct pinged *i = next(pings, NULL); i != NULL; i = next(pings, i)) {
+        bool asks_kernel;
+        bool is_quick;
+
+        if (i->place.interface == NULL || !(is_turn || i->wants_quick)) {
             continue;
         }
-        ask_daemon(pinged, has_heard_all, outlet);
-        if (segments_count_before(segments, pinged->place.interface, &pinged->mac) <
-            KERNEL_ASKERS) {
-            ask_kernel(pinged, has_heard_all, outlet);
-        } else {
-            pinged->kernel = (struct question){0};
-            pinged->n_echoes = 0;
+        asks_kernel = get_line(pings, i).n_before < KERNEL_ASKERS;
+        is_quick = i->wants_quick && asks_kernel && i->way == WAY_PRIVATE &&
+                   i->daemon.silent_ms < QUICK_UNTIL_MS;
+        has_quick |= is_quick;
+        if (is_turn || is_quick) {
+            unsigned interval_ms = is_quick ? PINGS_QUICK_MS : PINGS_INTERVAL_MS;
+
+            note_proof(i, is_quick);
+            ask_daemon(i, interval_ms, has_heard_all, outlet);
+            if (asks_kernel) {
+                ask_kernel(i, interval_ms, has_heard_all, outlet);
+            } else {
+                i->kernel = (struct question){0};
+                i->n_echoes = 0;
+            }
         }
     }
+    return has_quick;
 }

@@ -1,35 +1,58 @@
-/* pings.h - asks each other holder's daemon and kernel for one of its addresses, and measures their
+/* pings.h - asks other holders' daemons and kernels for one of their addresses, and measures their
  * silence. It has no socket and no clock.
  *
- * Silence is counted in pings, so time in which this process didn't run adds nothing to it. A zeroed
- * struct pings observes nobody. */
+ * Silence is counted in pings, so time in which this process didn't run adds nothing to it. */
 #ifndef LBSTATE_TRAFFIC_PINGS_H
 #define LBSTATE_TRAFFIC_PINGS_H
 
 #include "traffic/link/segments.h"
 
 #define PINGS_INTERVAL_MS 100
+#define PINGS_QUICK_MS    25 /* It divides the former. */
 
 struct pings {
-    struct pinged *first; /* Private. */
+    const struct segments *segments; /* Borrowed, as is the next. */
+    const struct speaker *own;
+
+    struct queue all; /* Private. */
+};
+
+/* One member on one link. */
+struct pinged;
+
+struct ping_order {
+    uint64_t member_id; /* Above INT64_MAX: whoever answers for the address. */
+    struct ip address;
+    const char *parent; /* May be NULL. */
+    bool is_quick;      /* The first stand-ins ask every PINGS_QUICK_MS. */
+    bool restarts;      /* The member has just claimed the address, so its silence is over. */
 };
 
 struct silence {
-    uint64_t daemon_ms;
+    uint64_t daemon_ms; /* It hasn't answered for the address, */
+    uint64_t voice_ms;  /* or sent any private frame. */
+
     /* The kernel has answered reliably, so its silence isn't that of a firewall. */
     bool asks_kernel;
     uint64_t kernel_ms; /* Only if ASKS_KERNEL. */
-    bool tells_failing; /* Its last answer was private, */
-    bool is_failing;    /* and has said that its clients fail. */
+    bool lacks_kernel;  /* For seconds, only the daemon has answered quick pings reliably. */
+
+    bool is_private;        /* Its last answer was, and came after the last loss of the carrier. */
+    struct speaker speaker; /* Only if IS_PRIVATE. */
+    struct line line;
 };
 
+/* The caller has set the public members of PINGS. */
+void pings_init(struct pings *pings);
 void pings_close(struct pings *pings);
 
-/* See link_observe(), link_get_silence() and link_get_heard_us(). False: out of memory, or it can't
- * ask. */
+/* See link_observe(), link_unobserve(), link_get_silence() and link_get_heard_us(). False: out of
+ * memory, or it can't ask. */
 MUST_CHECK bool pings_set(struct pings *pings, const struct interfaces *interfaces,
-                          uint64_t member_id, const struct ip *address, const char *parent);
-bool pings_get_silence(const struct pings *pings, uint64_t member_id, struct silence *ret_silence);
+                          struct pinged **pinged, const struct ping_order *order);
+void pings_remove(struct pinged *pinged);
+bool pings_get_silence(const struct pings *pings, const struct pinged *pinged,
+                       struct silence *ret_silence);
 uint64_t pings_get_heard_us(const struct pings *pings, uint64_t member_id);
 
 /* The interfaces have changed. */
@@ -37,9 +60,10 @@ void pings_locate(struct pings *pings, const struct interfaces *interfaces);
 
 void pings_hear(struct pings *pings, const struct received_frame *received, uint64_t now_us);
 
-/* Sends the next pings, at least PINGS_INTERVAL_MS after the last. HAS_HEARD_ALL says for each
- * socket that all its frames since then were passed to pings_hear(). */
-void pings_turn(struct pings *pings, const struct segments *segments,
-                const bool has_heard_all[N_FRAME_SOCKETS], const struct outlet *outlet);
+/* Sends the quick pings, and with IS_TURN all. Ticks are at least PINGS_QUICK_MS apart, and turns
+ * PINGS_INTERVAL_MS. HAS_HEARD_ALL says for each socket that all its frames since the last turn were
+ * passed to pings_hear(). False: it needs no tick before the next turn. */
+bool pings_tick(struct pings *pings, bool is_turn, const bool has_heard_all[N_FRAME_SOCKETS],
+                const struct outlet *outlet);
 
 #endif

@@ -11,9 +11,11 @@
 
 /* In turns. */
 #define CALL_GAP     2
-#define CALL_ALL_GAP 10
+#define CALL_ALL_GAP 4
 #define VERDICT_LIFE 20 /* Longer than an election. */
 #define ROUND_MIN    10 /* So that two members have seen the same second. */
+
+#define LONELY_TURNS UINT32_C(0x1ffffe0) /* A bit for each, from the 5th last to the 24th last. */
 
 /* In unanswered calls. */
 #define SILENT_AFTER 4
@@ -24,7 +26,8 @@
 
 struct daemon {
     struct mac mac;
-    bool is_private; /* It has sent a private frame. */
+    bool is_private;        /* It has sent a private frame. */
+    struct speaker speaker; /* By the last one. */
     bool awaits_answer;
     unsigned n_unanswered; /* In a row. */
 };
@@ -39,6 +42,8 @@ struct segment {
     const struct interface *interface;
     int index;
     uint64_t n_turns;
+    uint32_t
+        unanswered_turns; /* A bit for each in which nobody answered; the lowest is this one. */
 
     /* The first of its routes names it, on each member alike. IPv4 sorts first. */
     bool has_route;
@@ -244,11 +249,19 @@ static void remove_neighbour(struct segment *segment, const struct mac *mac)
     }
 }
 
+static void note_answer(struct segment *segment)
+{
+    segment->has_round_answer = true;
+    segment->unanswered_turns &= ~UINT32_C(1);
+}
+
 static void hear_neighbour(struct segment *segment, const struct frame *frame)
 {
     bool is_claim = frame->kind == FRAME_CLAIM;
 
-    segment->has_round_answer |= frame->is_unicast;
+    if (frame->is_unicast) {
+        note_answer(segment);
+    }
     if ((!is_claim && !frame_has_asker(frame)) ||
         (frame->address.family == 6 && !segment->interface->has_ipv6)) {
         return;
@@ -261,22 +274,28 @@ static void hear_neighbour(struct segment *segment, const struct frame *frame)
         (struct neighbour){frame->sender, is_claim ? frame->address : frame->asker};
 }
 
-static void hear_daemon(struct segment *segment, struct daemon *daemon, const struct frame *frame)
+/* True: DAEMON is reached again. */
+static bool hear_daemon(struct segment *segment, struct daemon *daemon, const struct frame *frame)
 {
+    bool has_returned = frame->kind == FRAME_PRESENT && !is_reached(daemon);
+
+    daemon->speaker = frame->speaker;
     if (!daemon->is_private) {
         daemon->is_private = true;
         remove_neighbour(segment, &daemon->mac);
     }
     if (frame->kind == FRAME_PRESENT) {
         /* The verdict was about a link that has changed since. */
-        if (!is_reached(daemon) && segment->verdict != SPLIT_ASK) {
+        if (has_returned && segment->verdict != SPLIT_ASK) {
             segment->verdict_life = 0;
         }
         daemon->awaits_answer = false;
         daemon->n_unanswered = 0;
+        segment->unanswered_turns &= ~UINT32_C(1);
     } else if (daemon->n_unanswered >= GONE_AFTER) {
         daemon->n_unanswered = SILENT_AFTER;
     }
+    return has_returned;
 }
 
 static bool is_from_expected(const struct segment *segment, const struct frame *frame)
@@ -290,7 +309,7 @@ static bool is_from_expected(const struct segment *segment, const struct frame *
 }
 
 /* Without memory a daemon stays unknown until its next frame. */
-void segments_hear(struct segments *segments, const struct interface *interface,
+bool segments_hear(struct segments *segments, const struct interface *interface,
                    const struct frame *frame, const struct outlet *outlet)
 {
     bool is_marked =
@@ -306,7 +325,7 @@ void segments_hear(struct segments *segments, const struct interface *interface,
         outlet->send(outlet->data, interface, &answer, false);
     }
     if (segment == NULL) {
-        return;
+        return false;
     }
     index = index_of_daemon(segment, &frame->sender);
     if (index < segment->n_daemons) {
@@ -315,12 +334,14 @@ void segments_hear(struct segments *segments, const struct interface *interface,
         daemon = add_daemon(segment, &frame->sender);
     }
     if (daemon != NULL && frame->is_private) {
-        hear_daemon(segment, daemon, frame);
-    } else if (daemon == NULL || !daemon->is_private) {
+        return hear_daemon(segment, daemon, frame);
+    }
+    if (daemon == NULL || !daemon->is_private) {
         hear_neighbour(segment, frame);
     } else if (is_from_expected(segment, frame)) {
-        segment->has_round_answer = true; /* A backend on a node whose lbtrafficd may be stopped. */
+        note_answer(segment); /* A backend on a node whose lbtrafficd may be stopped. */
     }
+    return false;
 }
 
 static const struct daemon *find_daemon(const struct segments *segments, int interface,
@@ -348,26 +369,43 @@ bool segments_reach_daemon(const struct segments *segments, int interface, const
     return daemon != NULL && is_reached(daemon);
 }
 
-static bool is_between(const struct mac *from, const struct mac *mac, const struct mac *to)
+const struct speaker *segments_find_speaker(const struct segments *segments, int interface,
+                                            const struct mac *mac)
 {
-    bool is_after = memcmp(from, mac, MAC_SIZE) < 0;
-    bool is_before = memcmp(mac, to, MAC_SIZE) < 0;
+    const struct daemon *daemon = find_daemon(segments, interface, mac);
 
-    return memcmp(from, to, MAC_SIZE) < 0 ? is_after && is_before : is_after || is_before;
+    return daemon != NULL && daemon->is_private ? &daemon->speaker : NULL;
 }
 
-size_t segments_count_before(const struct segments *segments, const struct interface *interface,
-                             const struct mac *mac)
+struct line segments_get_line(const struct segments *segments, int interface, uint64_t holder_id,
+                              const struct speaker *own)
 {
-    const struct segment *segment = find(segments, interface->index);
-    size_t n = 0;
+    const struct segment *segment = find(segments, interface);
+    struct line line = {.is_split = segment != NULL && segment->fault == SEGMENT_SPLIT,
+                        .is_lonely = segments_is_lonely(segments, interface)};
 
     for (size_t i = 0; segment != NULL && i < segment->n_daemons; i++) {
-        const struct daemon *daemon = &segment->daemons[i];
+        const struct speaker *other = &segment->daemons[i].speaker;
+        bool is_holder = other->member_id == holder_id;
 
-        n += is_reached(daemon) && is_between(mac, &daemon->mac, &interface->mac);
+        if (!is_reached(&segment->daemons[i]) || !(is_holder || other->is_willing)) {
+            continue;
+        }
+        line.is_behind |= other->revision > own->revision;
+        if (!is_holder) {
+            line.n_others++;
+            /* The differences wrap around, which closes the circle. */
+            line.n_before += other->member_id - holder_id < own->member_id - holder_id;
+        }
     }
-    return n;
+    return line;
+}
+
+bool segments_is_lonely(const struct segments *segments, int interface)
+{
+    const struct segment *segment = find(segments, interface);
+
+    return segment != NULL && (segment->unanswered_turns & LONELY_TURNS) == LONELY_TURNS;
 }
 
 void segments_judge(struct segments *segments, const char *name, enum split_verdict verdict,
@@ -382,12 +420,26 @@ void segments_judge(struct segments *segments, const char *name, enum split_verd
     }
 }
 
+static struct frame make_call(const struct segment *segment)
+{
+    return (struct frame){.kind = FRAME_CALL,
+                          .address = {.family = 4},
+                          .sender = segment->interface->mac,
+                          .is_private = true};
+}
+
+void segments_call_all(const struct segments *segments, const struct outlet *outlet)
+{
+    for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
+        const struct frame call = make_call(i);
+
+        outlet->send(outlet->data, i->interface, &call, false);
+    }
+}
+
 static void call_daemons(struct segment *segment, bool has_heard_all, const struct outlet *outlet)
 {
-    struct frame call = {.kind = FRAME_CALL,
-                         .address = {.family = 4},
-                         .sender = segment->interface->mac,
-                         .is_private = true};
+    struct frame call = make_call(segment);
     bool calls_all = segment->n_turns % CALL_ALL_GAP == 0;
     bool has_called = calls_all && outlet->send(outlet->data, segment->interface, &call, false);
 
@@ -540,6 +592,7 @@ bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_S
         if (is_watched(i) && i->n_turns % CALL_GAP == 0) {
             call_daemons(i, has_heard_all[SOCKET_PRIVATE], outlet);
         }
+        i->unanswered_turns = i->unanswered_turns << 1 | 1;
         i->n_turns = is_watched(i) ? i->n_turns + 1 : 0;
     }
     /* The links share the pace. */

@@ -17,6 +17,16 @@ enum segment_fault {
     SEGMENT_CUT_OFF,  /* Another member is better connected. */
 };
 
+/* This node among the daemons that could stand in for a holder on a link. */
+struct line {
+    unsigned n_others; /* Those that answer and are willing, without the holder. */
+    unsigned
+        n_before;   /* Of those: between the holder and this node, in the circle of member ids. */
+    bool is_behind; /* One of the others, or the holder, has newer records. */
+    bool is_split;  /* The link has the fault SEGMENT_SPLIT. */
+    bool is_lonely; /* See segments_is_lonely(). */
+};
+
 struct segments {
     struct queue all; /* Private. */
 };
@@ -43,27 +53,38 @@ void segments_expect(struct segments *segments, int index, const struct ip *addr
 /* The interfaces have changed. */
 void segments_locate(struct segments *segments, const struct interfaces *interfaces);
 
-/* FRAME is from another machine, and has arrived on INTERFACE. Answers a call. */
-void segments_hear(struct segments *segments, const struct interface *interface,
+/* FRAME is from another machine, and has arrived on INTERFACE. Answers a call. True: its sender is a
+ * daemon that answers again, or for the first time. */
+bool segments_hear(struct segments *segments, const struct interface *interface,
                    const struct frame *frame, const struct outlet *outlet);
 
 /* True: MAC has sent a frame that only lbtrafficd sends. */
 bool segments_know_daemon(const struct segments *segments, int interface, const struct mac *mac);
 
+/* Returns what the last private frame of MAC has said. NULL: it has sent none. */
+const struct speaker *segments_find_speaker(const struct segments *segments, int interface,
+                                            const struct mac *mac);
+
 /* True: the daemon with MAC answers private frames. */
 bool segments_reach_daemon(const struct segments *segments, int interface, const struct mac *mac);
 
-/* Returns how many of the daemons that answer on INTERFACE come after MAC and before this node, in
- * the circle of MAC addresses. */
-size_t segments_count_before(const struct segments *segments, const struct interface *interface,
-                             const struct mac *mac);
+/* OWN is this node. */
+struct line segments_get_line(const struct segments *segments, int interface, uint64_t holder_id,
+                              const struct speaker *own);
+
+/* True: nobody has answered on INTERFACE for two seconds. The last half second doesn't count, so
+ * after a repair it still tells whose link was dead. */
+bool segments_is_lonely(const struct segments *segments, int interface);
+
+/* Calls all daemons at once, so that they learn what private frames say of this node. */
+void segments_call_all(const struct segments *segments, const struct outlet *outlet);
 
 /* Takes the leader's verdict on the link with that NAME. It lapses unless it is repeated. HINT is
  * the address of another member's neighbour, or NULL. */
 void segments_judge(struct segments *segments, const char *name, enum split_verdict verdict,
                     const struct ip *hint);
 
-/* Call it every PINGS_INTERVAL_MS; see pings_turn(). True: a fault has changed. */
+/* Call it every PINGS_INTERVAL_MS; see pings_tick(). True: a fault has changed. */
 bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_SOCKETS],
                    const struct outlet *outlet);
 

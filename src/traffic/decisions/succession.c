@@ -1,0 +1,406 @@
+#include "traffic/decisions/succession.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "rules/failover.h"
+#include "traffic/decisions/sites.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/param.h>
+
+/* For each daemon that comes before this one. That may need a probe and its challenges. */
+#define TURN_MS 500
+
+/* After this silence of a holder, a node that isn't lonely has had an answer from somebody else. */
+#define PULL_AFTER_MS 3000
+
+/* A confirmed holder waits this long for the leader to give the next address to its stand-in. */
+#define HAND_OVER_US UINT64_C(3000000)
+
+#define LOGGED_MAX    200 /* Moves in the next time. Further ones have the level debug. */
+#define LOG_PERIOD_US UINT64_C(10000000)
+
+enum takeover succession_judge(const struct silence *silence, unsigned failover_ms, bool is_unfit)
+{
+    const struct line *line = &silence->line;
+    uint64_t wait_ms = TURN_MS * (uint64_t)(line->n_before + (is_unfit ? line->n_others : 0));
+    /* Release 0.2.0 doesn't say that it stops. One that wasn't heard may have said it. */
+    bool may_restart = !silence->is_private || silence->speaker.is_stopping;
+
+    if (silence->asks_kernel &&
+        MIN(silence->voice_ms, silence->kernel_ms) >= failover_ms + wait_ms) {
+        return TAKEOVER_MACHINE_SILENT;
+    }
+    return silence->daemon_ms >= (may_restart ? FAILOVER_STOPPING_MS : FAILOVER_SILENT_MS) + wait_ms
+               ? TAKEOVER_DAEMON_SILENT
+               : TAKEOVER_NONE;
+}
+
+/* Logs that SITE has moved from or to the machine with ID. */
+static void log_move(const struct site *site, const char *message, const char *key, uint64_t id,
+                     const char *reason)
+{
+    struct successions *all = &site->sites->successions;
+    const char *name = catalog_find_member(&site->sites->catalog, id);
+    uint64_t now_us = clock_monotonic_us();
+    char address[IP_TEXT_SIZE];
+    char text[32];
+
+    if (all->n_logged == 0 || now_us - all->log_period_us >= LOG_PERIOD_US) {
+        all->log_period_us = now_us;
+        all->n_logged = 0;
+    }
+    all->n_logged++;
+    if (witness_is_member(id)) {
+        snprintf(text, sizeof text, "member %" PRIu64, id);
+    } else {
+        struct mac mac;
+
+        for (size_t i = 0; i < MAC_SIZE; i++) {
+            mac.bytes[i] = (uint8_t)(id >> 8 * (MAC_SIZE - 1 - i));
+        }
+        mac_format(&mac, text);
+    }
+    ip_format(&site->address, address);
+    log_event(all->n_logged <= LOGGED_MAX ? LOG_LEVEL_WARNING : LOG_LEVEL_DEBUG, "traffic", message,
+              LOG_TEXT("address", address), LOG_TEXT(key, name != NULL ? name : text),
+              LOG_TEXT("reason", reason));
+}
+
+static void give_way(struct site *site, uint64_t successor)
+{
+    site->succession = (struct succession){
+        .holder = site->succession.holder, .successor = successor, .has_spoken = true};
+}
+
+static void stop_standing_in(struct site *site, const char *reason)
+{
+    log_move(site, "No longer standing in for an address", "holder", site->succession.holder,
+             reason);
+    site->succession = (struct succession){.holder = site->succession.holder};
+}
+
+bool succession_follow(struct site *site, const struct catalog_record *record, bool is_assigned,
+                       bool can_serve)
+{
+    struct succession *s = &site->succession;
+    uint64_t holder = record == NULL ? 0 : record->holder;
+
+    /* What was yielded before the records came stays so. */
+    if (holder != s->holder && s->holder != 0) {
+        if (s->stands_in && !is_assigned && holder != 0) {
+            stop_standing_in(site, "The leader has given it to another member");
+        }
+        *s = (struct succession){0};
+    }
+    s->holder = holder;
+    /* An earlier run may have stood in. If not, the holder meets the challenges. */
+    if (site->is_adopted && site->sites->member_id != 0) {
+        site->is_adopted = false;
+        s->stands_in = site->is_answered && !is_assigned && holder != 0;
+    }
+    if (s->stands_in && !can_serve) {
+        stop_standing_in(site, "This node can't serve it any more");
+    }
+    /* A machine without a known id may be the holder. */
+    if (s->successor == holder || (!is_assigned && !witness_is_member(s->successor))) {
+        s->successor = 0;
+    }
+    s->stands_in &= !is_assigned;
+    s->is_pulled &= s->stands_in;
+    s->is_urgent &= !site->is_answered;
+    return s->stands_in || (is_assigned && s->successor == 0);
+}
+
+int succession_watch(struct site *site, const struct catalog_record *record,
+                     const struct route *route, struct error *error)
+{
+    struct sites *sites = site->sites;
+    struct succession *s = &site->succession;
+    bool has_spoken = s->has_spoken;
+    const struct interface *interface;
+    struct witness_facts facts;
+
+    s->has_spoken = false;
+    if (route == NULL ||
+        (site->is_assigned ? s->successor == 0 : s->holder == 0 || sites->member_id == 0)) {
+        witness_remove(&sites->witness, &site->witnessed);
+        return ERROR_NONE;
+    }
+    interface = link_find_place(sites->link, &site->address, route->parent);
+    facts = (struct witness_facts){
+        .key = {.holder_id = s->holder,
+                .member_id = s->successor != 0 ? s->successor : s->holder,
+                .interface = interface == NULL ? 0 : interface->index,
+                .is_stranded = record->is_stranded && s->successor == 0},
+        .route = *route,
+        .is_quick = record->failover_ms < FAILOVER_SILENT_MS,
+        .is_taken = s->stands_in,
+        .is_served = s->stands_in && site->is_answered,
+    };
+    facts.route.subnet.address = site->address;
+    return witness_set(&sites->witness, &site->witnessed, &facts, has_spoken, error);
+}
+
+static const char *explain_defeat(const struct frame *frame)
+{
+    if (!frame->is_private) {
+        return "That one announces it, and the store doesn't confirm this node";
+    }
+    switch (frame->weight) {
+    case WEIGHT_CONFIRMED:
+        return "The store confirms that one";
+    case WEIGHT_PULLED:
+        return "That one stands in for an address to which this one is tied";
+    case WEIGHT_DOUBTING_STAND_IN:
+    case WEIGHT_LONELY_STAND_IN:
+    case WEIGHT_STAND_IN:
+        return "That one has stood in while this node was away";
+    default:
+        return "That one is the holder by its records, and is connected no worse";
+    }
+}
+
+void succession_on_yielded(struct site *site, const struct frame *frame)
+{
+    log_move(site, "Yielding an address to another machine", "to", witness_id_of(frame),
+             explain_defeat(frame));
+    give_way(site, witness_id_of(frame));
+}
+
+bool succession_on_usage(struct site *site, const struct frame *frame)
+{
+    const struct succession *s = &site->succession;
+    uint64_t id = witness_id_of(frame);
+    bool is_stand_in =
+        frame->is_private && frame->kind == FRAME_CLAIM &&
+        (frame->weight == WEIGHT_LONELY_STAND_IN || frame->weight == WEIGHT_STAND_IN);
+
+    if (site->is_answered || s->holder == 0) {
+        return false;
+    }
+    /* A holder that is about to answer gives way only to a stand-in that has met its probe. */
+    if (s->stands_in || (site->is_assigned && s->successor == 0)) {
+        if (!s->stands_in && !(is_stand_in && !site->is_held)) {
+            return false;
+        }
+        succession_on_yielded(site, frame);
+        return true;
+    }
+    if (!witness_is_member(id) || id == site->sites->member_id ||
+        id == (s->successor != 0 ? s->successor : s->holder)) {
+        return false;
+    }
+    give_way(site, id);
+    return true;
+}
+
+static bool is_unfit(const struct address_findings *of)
+{
+    for (size_t i = 0; i < FINDING_TOPICS; i++) {
+        if (of->topics[i] != NULL && of->topics[i]->severity == FINDING_UNFIT) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct tie_facts describe(const struct site *site)
+{
+    const struct witness_group *group = site->witnessed.group;
+    struct tie_facts facts = {
+        .is_refused = site->refusal != NULL,
+        .is_unfit = is_unfit(&site->findings) || is_unfit(&site->sites->findings.all),
+        .is_taken = site->succession.stands_in && !site->succession.is_pulled,
+    };
+    struct silence silence;
+
+    facts.pulls = facts.is_taken && site->sites->n_tied > 0 && group != NULL &&
+                  link_get_silence(site->sites->link, group->pinged, &silence) &&
+                  silence.daemon_ms >= PULL_AFTER_MS && !silence.line.is_lonely;
+    return facts;
+}
+
+/* Only the first in line announces without asking, and only if it has heard the machine go. */
+static void take(struct site *site, const struct silence *silence, enum takeover takeover)
+{
+    bool is_machine = takeover == TAKEOVER_MACHINE_SILENT;
+    char reason[80];
+
+    snprintf(reason, sizeof reason,
+             is_machine ? "That machine has been silent for %" PRIu64 " ms"
+                        : "Its lbtrafficd hasn't answered for %" PRIu64 " ms",
+             is_machine ? MIN(silence->voice_ms, silence->kernel_ms) : silence->daemon_ms);
+    log_move(site,
+             site->is_assigned ? "Taking a yielded address back" : "Standing in for an address",
+             "from", site->witnessed.group->key.member_id, reason);
+    site->succession = (struct succession){
+        .holder = site->succession.holder,
+        .stands_in = !site->is_assigned,
+        .is_urgent = silence->is_private && silence->line.n_before == 0 &&
+                     (is_machine || silence->voice_ms >= FAILOVER_SILENT_MS),
+    };
+    site->sites->has_news = true;
+    sites_mark(site);
+}
+
+/* On a split link the leader knows that both sides live, and the clients may reach both. Old records
+ * may have an address that is deleted, so the daemon with newer ones decides. */
+static void consider(struct sites *sites, const struct witness_group *group,
+                     const struct silence *silence)
+{
+    const struct line *line = &silence->line;
+    bool is_outdated =
+        line->is_behind && clock_monotonic_us() >= sites->successions.confirmed_until_us;
+    bool may_take = !line->is_split && !is_outdated;
+
+    for (struct queue *i = group->addresses.next; i != &group->addresses; i = i->next) {
+        struct site *site = queue_object(i, struct site, witnessed.in_group);
+        struct tie_facts facts = sites->n_tied > 0 ? ties_get(site) : describe(site);
+
+        if (site->succession.stands_in) {
+            if (line->is_split) {
+                stop_standing_in(site, "The link is split, and this side is connected no better");
+                sites_mark(site);
+            }
+        } else if (may_take && (site->is_assigned ? site->refusal == NULL
+                                                  : !facts.is_refused && sites_is_willing(sites))) {
+            const struct catalog_record *record =
+                catalog_find(&sites->catalog, &site->address, NULL);
+            enum takeover takeover = succession_judge(silence, record->failover_ms, facts.is_unfit);
+
+            if (takeover != TAKEOVER_NONE) {
+                take(site, silence, takeover);
+            }
+        }
+    }
+}
+
+/* The holder may still answer for a tied address on another link. If it has a leader, that moves both. */
+static void follow_ties(const struct witness_group *group, const struct silence *silence)
+{
+    bool may_pull = group->key.member_id == group->key.holder_id && silence->is_private &&
+                    !silence->speaker.is_confirmed && !silence->line.is_split;
+
+    for (struct queue *i = group->addresses.next; i != &group->addresses; i = i->next) {
+        struct site *site = queue_object(i, struct site, witnessed.in_group);
+        struct succession *s = &site->succession;
+        struct tie_facts facts = ties_get(site);
+
+        if (s->is_pulled && !facts.is_taken) {
+            stop_standing_in(site, "The address to which it is tied has left");
+            sites_mark(site);
+        } else if (!s->stands_in && may_pull && facts.pulls && !facts.is_refused) {
+            log_move(site, "Standing in for an address", "from", s->holder,
+                     "This node stands in for an address to which it is tied");
+            *s = (struct succession){
+                .holder = s->holder, .stands_in = true, .is_urgent = true, .is_pulled = true};
+            sites_mark(site);
+        }
+    }
+}
+
+static void report_lacking_kernel(struct sites *sites, const struct witness_group *group)
+{
+    const char *name =
+        group == NULL ? NULL : catalog_find_member(&sites->catalog, group->key.member_id);
+    char cause[FINDING_TEXT_MAX];
+
+    if (group == NULL) {
+        findings_clear(&sites->findings, &sites->findings.all, FINDING_LINK);
+        return;
+    }
+    snprintf(cause, sizeof cause,
+             "Echo requests to the listen addresses of %s get no regular replies, so " FAILOVER_KEY
+             " has no effect",
+             name != NULL ? name : "a stand-in");
+    findings_set(&sites->findings, &sites->findings.all, FINDING_LINK, FINDING_WARNING, cause,
+                 "Give each node an address of that family on the link, and let the firewalls pass "
+                 "40 echo requests a second between the nodes");
+}
+
+/* False: nothing can be judged by its silence now. */
+static bool get_silence(const struct sites *sites, const struct witness_group *group,
+                        struct silence *ret_silence)
+{
+    return !group->restarts && link_get_silence(sites->link, group->pinged, ret_silence);
+}
+
+static bool needs_look(const struct witness_group *group, const struct silence *silence)
+{
+    return (group->n_taken > 0 && silence->line.is_split) ||
+           (group->n_taken < group->n_addresses &&
+            succession_judge(silence, FAILOVER_MIN_MS, false) != TAKEOVER_NONE);
+}
+
+void succession_take(struct sites *sites)
+{
+    const struct witness_group *lacking = NULL;
+    bool has_work = false;
+    struct silence silence;
+
+    if (!sites->successions.has_silence) {
+        return;
+    }
+    sites->successions.has_silence = false;
+    for (const struct witness_group *i = sites->witness.groups; i != NULL; i = i->next) {
+        if (get_silence(sites, i, &silence)) {
+            lacking = silence.lacks_kernel ? i : lacking;
+            has_work |= i->n_taken > 0 || needs_look(i, &silence);
+        }
+    }
+    report_lacking_kernel(sites, lacking);
+    if (has_work && sites->n_tied > 0) {
+        ties_gather(sites, describe);
+    }
+    for (const struct witness_group *i = sites->witness.groups; i != NULL && has_work;
+         i = i->next) {
+        if (!get_silence(sites, i, &silence)) {
+            continue;
+        }
+        if (needs_look(i, &silence)) {
+            consider(sites, i, &silence);
+        }
+        if (sites->n_tied > 0) {
+            follow_ties(i, &silence);
+        }
+    }
+}
+
+/* A move back would reset the connections again. */
+bool succession_hands_over(const struct site *site)
+{
+    const struct sites *sites = site->sites;
+    const struct witness_group *group = site->witnessed.group;
+    struct silence silence;
+
+    return clock_monotonic_us() < sites->successions.confirmed_until_us && group != NULL &&
+           link_get_silence(sites->link, group->pinged, &silence) && silence.is_private &&
+           silence.speaker.is_confirmed && silence.speaker.is_willing &&
+           silence.daemon_ms < FAILOVER_SILENT_MS;
+}
+
+/* A lease has room for a few hundred refusals, so the wait lasts while addresses move. */
+void succession_confirm(struct sites *sites, uint64_t until_us)
+{
+    struct successions *all = &sites->successions;
+    uint64_t now_us = clock_monotonic_us();
+
+    if (now_us >= all->confirmed_until_us || sites->n_yielded != all->n_yielded) {
+        all->takes_back_us = until_us + HAND_OVER_US;
+    }
+    all->confirmed_until_us = until_us;
+    all->n_yielded = sites->n_yielded;
+    for (struct queue *i = sites->yielded.next; i != &sites->yielded; i = i->next) {
+        struct site *site = queue_object(i, struct site, in_yielded);
+        struct succession *s = &site->succession;
+
+        if (!witness_is_member(s->successor) || until_us >= all->takes_back_us) {
+            log_move(site, "Taking a yielded address back", "from", s->successor,
+                     "The store confirms this node");
+            *s = (struct succession){.holder = s->holder};
+            sites_mark(site);
+        }
+    }
+}

@@ -1,0 +1,69 @@
+/* succession.h - who has an address while the holder that the store names doesn't: when this node
+ * stands in, yields, and takes back (doc/development/traffic-protocol.md). A part of sites.h. */
+#ifndef LBSTATE_TRAFFIC_SUCCESSION_H
+#define LBSTATE_TRAFFIC_SUCCESSION_H
+
+#include "traffic/decisions/catalog.h"
+#include "traffic/link/link.h"
+
+struct site;
+struct sites;
+
+/* Embedded in a site, and zeroed at first. */
+struct succession {
+    /* Read-only. At most one of the first two is set. */
+    uint64_t successor; /* The other machine that has the address, by witness_id_of(). 0: none. */
+    bool stands_in;     /* This node has it. A holder that takes it back doesn't count. */
+    bool is_urgent;     /* See struct claim_terms, also for the next. */
+    bool is_pulled;
+
+    /* Private. */
+    uint64_t holder;
+    bool has_spoken; /* See witness_set(). */
+};
+
+/* Embedded in the sites, and zeroed at first. */
+struct successions {
+    bool has_silence; /* Set by the owner: see on_silence() of the link. */
+
+    /* Private. */
+    uint64_t confirmed_until_us;
+    size_t n_yielded;       /* At the last confirmation. */
+    uint64_t takes_back_us; /* The end of the wait for the leader. */
+    uint64_t log_period_us; /* The start of the time in which */
+    unsigned n_logged;      /* so many moves were logged. */
+};
+
+enum takeover {
+    TAKEOVER_NONE,
+    TAKEOVER_MACHINE_SILENT,
+    TAKEOVER_DAEMON_SILENT,
+};
+
+/* Decides whether this node takes an address of the machine with SILENCE now. Pure. */
+enum takeover succession_judge(const struct silence *silence, unsigned failover_ms, bool is_unfit);
+
+/* Follows the store. To be called first in each update of SITE. RECORD may be NULL. CAN_SERVE: the node
+ * has the rules and a working interface. Returns true if the node should have the address. */
+bool succession_follow(struct site *site, const struct catalog_record *record, bool is_assigned,
+                       bool can_serve);
+
+/* Has the witness listen for the machine that should answer for SITE, on the link of ROUTE. NULL: for
+ * none. ERROR_NO_MEMORY. */
+MUST_CHECK int succession_watch(struct site *site, const struct catalog_record *record,
+                                const struct route *route, struct error *error);
+
+/* For the link's callbacks with these names. The caller marks SITE if the second returns true. */
+void succession_on_yielded(struct site *site, const struct frame *frame);
+bool succession_on_usage(struct site *site, const struct frame *frame);
+
+/* Takes the addresses of silent machines, and marks their sites. No site may be marked before. */
+void succession_take(struct sites *sites);
+
+/* True: the leader should give SITE, which is yielded, to its successor. */
+bool succession_hands_over(const struct site *site);
+
+/* See sites_confirm(). */
+void succession_confirm(struct sites *sites, uint64_t until_us);
+
+#endif

@@ -1,0 +1,244 @@
+#!/usr/bin/env -S python3 -B
+"""Two nodes, and then three: addresses move without a majority, and end with one holder."""
+import contextlib
+import json
+import signal
+import time
+
+from fixture import CHECKED, FAMILIES, case, run_cases, running_site
+from lab import Failure, wait_for
+from peers import Connections, Server, await_answer
+
+TAKEN = "Standing in for an address"
+PAUSE_S = 0.2
+PROOF_S = 0.5  # For a stand-in to find out that the holder's kernel answers.
+
+
+def set_failover(site, value):
+    site.write("PATCH", "networks/lan", {"config": {"traffic.failover_ms": value}})
+
+
+def translates(node, address):
+    name = "held_ip6" if ":" in address else "held_ip"
+    listed = node.run("nft", "list", "set", "inet", "lbstate", name)
+    return address in listed.replace(",", " ").split()
+
+
+def await_only(site, addresses, among):
+    """Waits until one node of AMONG has all ADDRESSES, and the client goes there. Returns it."""
+    def attempt():
+        seen = {tuple(node for node in among if translates(node, each)) for each in addresses}
+        known = [site.client.run("ip", "neighbour", "show", each) for each in addresses]
+        if len(seen) > 1 or len(nodes := seen.pop()) != 1 or not all(
+                nodes[0].mac in line for line in known):
+            raise Failure(str(known))
+        return nodes[0]
+    node = wait_for(f"one holder of {addresses}", attempt, PAUSE_S)
+    for address in addresses:
+        await_answer(site.client, address, 80)
+    return node
+
+
+def check(node):
+    return node.attempt(node.lab.build / "lbctl", "--socket", node.socket, "status", "--check")
+
+
+def await_check(node, passes, *words):
+    def attempt():
+        result = check(node)
+        text = " ".join(result.stdout.split())
+        if (result.returncode == 0) != passes or not all(word in text for word in words):
+            raise Failure(text)
+        return True
+    wait_for(f"a check that {'passes' if passes else 'fails'} with {words}", attempt, PAUSE_S)
+
+
+def events(node, message):
+    return [event for event in map(json.loads, node.traffic.log.read_text().splitlines())
+            if message in event.values()]
+
+
+def gather(site, addresses):
+    """Returns the node that holds all ADDRESSES, which each node knows, and then the others."""
+    def attempt():
+        site.lab.await_serving()
+        for verb in ("evacuate", "restore"):
+            for node in others:
+                wait_for(verb, lambda: [holder.lbctl("cluster", verb, node.name)])
+        await_only(site, addresses, [holder])
+        time.sleep(PROOF_S)
+        return all(each["member"] == holder.name for node in site.nodes for each in node.request(
+            "GET", "/internal/traffic/status?consistency=local")["addresses"])
+
+    holder = site.holder(addresses[0])
+    others = [node for node in site.nodes if node is not holder]
+    wait_for("one holder of all addresses", attempt)
+    return holder, *others
+
+
+def await_recorded(site, addresses):
+    """Waits until the store names the one node that has ADDRESSES, and returns it."""
+    def attempt():
+        node = await_only(site, addresses, site.nodes)
+        return all(site.holder(address) is node for address in addresses) and node
+    site.lab.await_serving()
+    return wait_for("the store to name the holder", attempt)
+
+
+def serve_both_families(site, **options):
+    return [site.serve(site.backends[:1], family, **options) for family in FAMILIES]
+
+
+@case
+def values_are_checked(site):
+    for value in ("99", "801", "fast"):
+        result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket,
+                                   "network", "set", "lan", f"traffic.failover_ms={value}")
+        assert result.returncode != 0 and "traffic.failover_ms" in result.stderr, result
+    for value in ("100", "800", "120"):
+        set_failover(site, value)
+
+
+@case
+def second_machine_takes_over_and_keeps_the_addresses(site):
+    b1 = site.backends[0]
+
+    def scenario():
+        """False: a slow machine has let the holder have its lease before it asked the link."""
+        with contextlib.ExitStack() as stack:
+            server = stack.enter_context(Server(b1, 9000))
+            old, new = gather(site, addresses)
+            n_before = len(events(new, TAKEN))
+            old.pull_cable()
+            await_only(site, addresses, [new])
+            taken = events(new, TAKEN)[n_before:]
+            assert {(each["address"], each["from"]) for each in taken} == {
+                (address, old.name) for address in addresses}, taken
+            await_check(new, True, f"{new.name} stands in for the holder, {old.name}")
+
+            print("The stand-in checks the backends, and outlives a restart.")
+            server.close()
+            await_check(new, False, "all are offline")
+            stack.enter_context(Server(b1, 9000))
+            await_check(new, True)
+            connections = stack.enter_context(Connections(site.client, addresses, 80, 10))
+            new.traffic.stop()
+            new.traffic.start()
+            await_check(new, True, "stands in")
+            connections.check()
+
+            old.plug_in()
+            if await_recorded(site, addresses) is old:
+                return False
+            connections.check()
+            await_check(old, True)
+            return all("That machine has been silent" in each["reason"] for each in taken)
+
+    set_failover(site, "120")
+    with Server(b1, 9000):
+        addresses = serve_both_families(site, target_port="9000", config=CHECKED)
+    wait_for("a quick move, and none back", scenario)
+
+
+@case
+def node_that_was_cut_off_itself_takes_nothing_away(site):
+    def scenario():
+        holder, other = gather(site, addresses)
+        with Connections(site.client, addresses, 80, 10) as connections:
+            other.cut_off()
+            wait_for("a stand-in",
+                     lambda: all(translates(other, each) for each in addresses), PAUSE_S)
+            await_check(other, False, "nor a neighbour answers")
+            await_check(holder, True)
+            other.plug_in()
+            assert await_recorded(site, addresses) is holder
+            connections.check()
+
+    addresses = serve_both_families(site)
+    gather(site, addresses)
+    site.unless_moved(scenario)
+
+
+@case
+def evacuated_node_stands_back(site):
+    def scenario():
+        """False: it hadn't learnt of its evacuation yet."""
+        holder, other = gather(site, addresses)
+        wait_for("the evacuation", lambda: [holder.lbctl("cluster", "evacuate", other.name)])
+        time.sleep(PROOF_S)
+        holder.pull_cable()
+        wait_for("a verdict", lambda: translates(other, addresses[0]) or
+                 "doesn't answer on the link" in " ".join(check(other).stdout.split()), PAUSE_S)
+        stands_back = not translates(other, addresses[0])
+        holder.plug_in()
+        wait_for("the return", lambda: [holder.lbctl("cluster", "restore", other.name)])
+        return stands_back
+
+    addresses = [site.serve(site.backends[:1])]
+    wait_for("an address without a holder", scenario)
+
+
+@case
+def pauses_and_restarts_move_nothing(site):
+    def scenario():
+        """False: the machine was so slow that a move was right."""
+        holder, other = gather(site, addresses)
+        n_before = len(events(other, TAKEN))
+        for paused in ([holder], [other], [holder, other]):
+            daemons = [daemon for node in paused for daemon in (node.store, node.traffic)]
+            for daemon in daemons:
+                daemon.send(signal.SIGSTOP)
+            time.sleep(0.4)
+            for daemon in daemons:
+                daemon.send(signal.SIGCONT)
+            time.sleep(0.3)
+        holder.traffic.stop()
+        time.sleep(1.2)
+        holder.traffic.start()
+        site.lab.await_serving()
+        taken = events(other, TAKEN)[n_before:]
+        assert not any("machine" in each["reason"] for each in taken), taken
+        return not taken
+
+    set_failover(site, "120")
+    addresses = serve_both_families(site)
+    wait_for("a run without a move", scenario)
+
+
+@case
+def three_nodes_take_turns_without_a_store(site):
+    def lose(node):
+        node.cut_off()
+        running.remove(node)
+        return await_only(site, addresses, running)
+
+    set_failover(site, "")
+    site.lab.add_node().traffic.start()
+    site.nodes = site.lab.nodes
+    wait_for("three voters", lambda: site.lab.count_voters() == 3)
+    addresses = serve_both_families(site)
+    first, *others = gather(site, addresses)
+    running = list(site.nodes)
+    for node in site.nodes:
+        node.store.stop(signal.SIGKILL)
+    second = lose(first)
+    third = next(node for node in others if node is not second)
+    third.store.start()
+    await_check(third, True, f"{second.name} stands in for the holder, {first.name}")
+    assert lose(second) is third
+
+    print("Each of them has the addresses when the link heals.")
+    assert all(translates(node, addresses[0]) for node in site.nodes)
+    for node in (first, second):
+        node.plug_in()
+    await_only(site, addresses, site.nodes)
+    await_check(third, True)
+    for node in (first, second):
+        node.store.start()
+    await_recorded(site, addresses)
+
+
+with running_site(2) as shared:
+    shared.add_network()
+    shared.lab.await_serving()
+    run_cases(shared)

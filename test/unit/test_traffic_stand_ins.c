@@ -1,0 +1,254 @@
+/* Seeded runs of several daemons on a simulated link: who is next in line, and who keeps an address
+ * after a partition. Frames take up to 5 ms, and the sockets for public and private ones are read in
+ * any order. */
+#include "base/clock.h"
+#include "test/lib/cmocka_all.h"
+#include "traffic/link/claims.h"
+#include "traffic/link/segments.h"
+
+#include <assert.h>
+
+#define N_RUNS      400
+#define N_NODES_MAX 5
+#define N_FLIGHTS   1024
+#define MS          UINT64_C(1000)
+
+struct node {
+    struct claims claims;
+    struct claim claim;
+    struct contest contest;
+    bool holds;
+    uint64_t free_us[2]; /* When its last public and private frame arrive. */
+};
+
+struct flight {
+    struct frame frame;
+    struct node *to;
+    uint64_t due_us;
+};
+
+static struct node nodes[N_NODES_MAX];
+static unsigned n_nodes;
+static struct flight flights[N_FLIGHTS];
+static size_t n_flights;
+static uint64_t now_us;
+static bool is_healed;
+static const struct node *announced; /* What a neighbour believes. */
+static uint64_t seed = 0x9e3779b97f4a7c15;
+
+static unsigned draw(unsigned n)
+{
+    assert(n > 0);
+    seed ^= seed << 13;
+    seed ^= seed >> 7;
+    seed ^= seed << 17;
+    return (unsigned)(seed >> 33) % n;
+}
+
+static enum weight weigh(const struct node *node)
+{
+    return claims_weigh(&node->claims, &node->claim, node->contest.is_lonely, now_us);
+}
+
+static bool broadcast(void *data, struct claim *claim, enum frame_kind kind, bool is_private)
+{
+    const struct node *from = data;
+    const struct frame frame = {
+        .kind = kind, .sender = from->contest.own, .is_private = is_private, .weight = weigh(from)};
+
+    (void)claim;
+    if (is_healed && kind == FRAME_CLAIM && !is_private) {
+        announced = from;
+    }
+    for (struct node *to = nodes; is_healed && to < nodes + n_nodes; to++) {
+        uint64_t due_us = now_us + (1 + draw(5)) * MS;
+
+        if (to != from) {
+            assert_true(n_flights < N_FLIGHTS);
+            to->free_us[is_private] =
+                due_us > to->free_us[is_private] ? due_us : to->free_us[is_private];
+            flights[n_flights++] = (struct flight){frame, to, to->free_us[is_private]};
+        }
+    }
+    return true;
+}
+
+static void deliver(const struct flight *flight)
+{
+    struct node *node = flight->to;
+
+    if (node->holds && flight->frame.is_private) {
+        claims_compare(&node->claims);
+    }
+    if (node->holds &&
+        !claims_contest(&node->claims, &node->claim, &flight->frame, &node->contest, now_us)) {
+        claims_remove(&node->claims, &node->claim);
+        node->holds = false;
+    }
+}
+
+static void run_for(unsigned ms)
+{
+    for (uint64_t end_us = now_us + ms * MS; now_us < end_us; now_us += MS) {
+        size_t n_left = 0;
+
+        /* A delivery appends further frames. */
+        for (size_t i = 0; i < n_flights; i++) {
+            if (flights[i].due_us <= now_us) {
+                deliver(&flights[i]);
+            } else {
+                flights[n_left++] = flights[i];
+            }
+        }
+        n_flights = n_left;
+        for (struct node *node = nodes; node < nodes + n_nodes; node++) {
+            if (claims_due_us(&node->claims) <= now_us) {
+                claims_run(&node->claims, now_us);
+            }
+        }
+    }
+}
+
+/* Only the first one may be confirmed. */
+static void start(struct node *node)
+{
+    uint8_t index = (uint8_t)(node - nodes);
+    const struct claim_terms terms = {.is_stand_in = draw(3) > 0, .is_urgent = draw(2) > 0};
+
+    *node = (struct node){.claims = {.data = node, .send = broadcast, .is_paced = draw(2) > 0},
+                          .contest = {.own = {{2, 0, 0, 0, (uint8_t)draw(256), index}},
+                                      .is_lonely = draw(2) > 0,
+                                      .tells_weight = true},
+                          .holds = true};
+    claims_init(&node->claims);
+    claims_confirm(&node->claims, index == 0 && draw(2) > 0 ? CLOCK_NEVER_US : 0, now_us);
+    claims_add(&node->claims, &node->claim, terms, now_us);
+}
+
+static void the_heaviest_holder_is_left_after_a_partition(void **state)
+{
+    (void)state;
+    for (unsigned run = 0; run < N_RUNS; run++) {
+        enum weight heaviest = WEIGHT_DOUBTING_STAND_IN;
+        const struct node *left = NULL;
+        unsigned n_left = 0;
+
+        is_healed = false;
+        n_flights = 0;
+        n_nodes = 2 + draw(N_NODES_MAX - 1);
+        for (unsigned i = 0; i < n_nodes; i++) {
+            start(&nodes[i]);
+        }
+        run_for(260 + draw(3000));
+
+        /* The neighbour was on any side. Each daemon notices the others with its next call. */
+        is_healed = true;
+        announced = &nodes[draw(n_nodes)];
+        for (unsigned i = 0; i < n_nodes; i++) {
+            heaviest = weigh(&nodes[i]) > heaviest ? weigh(&nodes[i]) : heaviest;
+        }
+        for (unsigned i = 0; i < n_nodes; i++) {
+            claims_compare(&nodes[i].claims);
+            run_for(draw(2) * draw(400 / n_nodes));
+        }
+        run_for(600);
+        for (unsigned i = 0; i < n_nodes; i++) {
+            n_left += nodes[i].holds;
+            left = nodes[i].holds ? &nodes[i] : left;
+        }
+        if (n_left != 1 || weigh(left) != heaviest || announced != left) {
+            fail_msg("run %u leaves %u of %u holders, or the wrong one", run, n_left, n_nodes);
+        }
+    }
+}
+
+static bool send_nothing(void *data, const struct interface *interface, const struct frame *frame,
+                         bool is_paced)
+{
+    (void)data;
+    (void)interface;
+    (void)frame;
+    (void)is_paced;
+    return true;
+}
+
+static const struct interface interface = {.index = 2};
+static const struct outlet outlet = {NULL, send_nothing};
+
+static bool hear_answer(struct segments *segments, const struct speaker *speaker, uint8_t index)
+{
+    const struct frame frame = {.kind = FRAME_PRESENT,
+                                .sender = {{2, 0, 0, 0, 0, index}},
+                                .is_private = true,
+                                .speaker = *speaker};
+
+    return segments_hear(segments, &interface, &frame, &outlet);
+}
+
+static void each_willing_daemon_has_its_own_place_in_line(void **state)
+{
+    (void)state;
+    for (unsigned run = 0; run < N_RUNS; run++) {
+        struct speaker all[9];
+        uint64_t newest = 0;
+        unsigned n_willing = 0;
+        unsigned places = 0;
+
+        /* The first is the holder. */
+        for (uint8_t i = 0; i < 9; i++) {
+            all[i] = (struct speaker){.member_id = ((uint64_t)draw(1U << 30) << 33) + i + 1,
+                                      .revision = draw(3),
+                                      .is_willing = draw(3) > 0};
+            n_willing += i > 0 && all[i].is_willing;
+            newest = (i == 0 || all[i].is_willing) && all[i].revision > newest ? all[i].revision
+                                                                               : newest;
+        }
+        for (uint8_t own = 1; own < 9; own++) {
+            struct segments segments;
+            struct line line;
+
+            segments_init(&segments);
+            for (uint8_t i = 0; i < 9; i++) {
+                assert_true(i == own || hear_answer(&segments, &all[i], i));
+            }
+            line = segments_get_line(&segments, interface.index, all[0].member_id, &all[own]);
+            segments_close(&segments);
+            if (all[own].is_willing) {
+                assert_int_equal(line.n_others, n_willing - 1);
+                assert_int_equal(line.is_behind, all[own].revision < newest);
+                places |= 1U << line.n_before;
+            }
+        }
+        assert_int_equal(places, (1U << n_willing) - 1);
+    }
+}
+
+static void a_node_stays_lonely_for_a_moment_after_a_repair(void **state)
+{
+    const bool has_heard_all[N_FRAME_SOCKETS] = {true, true, true};
+    const struct speaker other = {.member_id = 2};
+    struct segments segments;
+
+    (void)state;
+    segments_init(&segments);
+    hear_answer(&segments, &other, 2);
+    for (unsigned turn = 1; turn <= 40; turn++) {
+        segments_turn(&segments, has_heard_all, &outlet);
+        if (turn >= 30) {
+            hear_answer(&segments, &other, 2);
+        }
+        assert_int_equal(segments_is_lonely(&segments, interface.index), turn >= 25 && turn < 35);
+    }
+    segments_close(&segments);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_heaviest_holder_is_left_after_a_partition),
+        cmocka_unit_test(each_willing_daemon_has_its_own_place_in_line),
+        cmocka_unit_test(a_node_stays_lonely_for_a_moment_after_a_repair),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
