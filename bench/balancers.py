@@ -257,9 +257,12 @@ class Lbtraffic(Balancer):
         return wait_for("addresses on all nodes", attempt)
 
 
-def start_cluster(lab: Lab) -> Lbtraffic:
-    """Three nodes that serve FEW load balancers."""
-    cluster = Lbtraffic(lab, len(NODES))
+def start_cluster(lab: Lab, n_nodes: int = len(NODES), failover_ms: int | None = None) -> Lbtraffic:
+    """Nodes that serve FEW load balancers."""
+    cluster = Lbtraffic(lab, n_nodes)
+    if failover_ms:
+        wait_for("the key", lambda: [cluster.nodes[0].lbctl(
+            "network", "set", "lan", f"traffic.failover_ms={failover_ms}")])
     for node in cluster.nodes:
         node.traffic.start()
     cluster.spread()

@@ -2,6 +2,7 @@
 import collections
 import concurrent.futures
 import contextlib
+import itertools
 import pathlib
 import re
 import select
@@ -28,7 +29,10 @@ START_SAMPLES = 100
 STEADY_PERIOD = 0.05
 STEADY_TIMEOUT = 1  # A lost SYN is repeated only after that.
 
-FAILOVER_GOAL = 0.5  # Of the time of keepalived with its defaults.
+QUICK_MS = 120  # For traffic.failover_ms.
+PAUSE_S = 0.4
+
+FAILOVER_GOAL = 0.5  # Of the time of keepalived: with its defaults, or tuned beside QUICK_MS.
 CHANGE_GOAL_MS = 10
 CREATE_GOAL_MS = 250  # A new address is probed for 200 ms.
 RATE_GOAL = 1.5  # Of HAProxy's.
@@ -91,16 +95,34 @@ def measure_failover(table: Table, lab_of: NewLab, turns: int) -> None:
             for phase in phases:
                 keepalived.settle()
                 times.append(pull_cable(keepalived, keepalived.nodes[0], 1, phase))
-    with lab_of() as lab:
-        cluster = start_cluster(lab)
-        for text, leads in (("a holder that doesn't lead", False), ("a holder that leads", True)):
-            times = []
-            for phase in phases:
-                held, leader = cluster.spread(), cluster.leader()
-                holder = next(node for node in cluster.nodes if (node is leader) == leads)
-                times.append(pull_cable(cluster, holder, held[holder], phase))
-            table.add(f"{text} loses its cable", "s", times, *peers, over=peers[0],
-                      most=FAILOVER_GOAL)
+    for failover_ms, n_nodes in itertools.product((None, QUICK_MS), (3, 2)):
+        setting = f"{n_nodes} machines"
+        setting += f", traffic.failover_ms={failover_ms}" if failover_ms else ""
+        with lab_of() as lab:
+            cluster = start_cluster(lab, n_nodes, failover_ms)
+            for text, leads in (("that doesn't lead", False), ("that leads", True)):
+                times = []
+                for phase in phases:
+                    held, leader = cluster.spread(), cluster.leader()
+                    holder = next(node for node in cluster.nodes if (node is leader) == leads)
+                    times.append(pull_cable(cluster, holder, held[holder], phase))
+                table.add(f"{setting}: a holder {text} loses its cable", "s", times, *peers,
+                          over=peers[bool(failover_ms)], most=FAILOVER_GOAL)
+            table.add(f"{setting}: moves while each node's daemons pause for {PAUSE_S} s, "
+                      f"{turns} times", "", [count_pause_moves(cluster, turns)], most=0)
+
+
+def count_pause_moves(cluster: Lbtraffic, turns: int) -> int:
+    cluster.spread()
+    log = follow_neighbours(cluster)
+    for _, node in itertools.product(range(turns), cluster.nodes):
+        time.sleep(0.5)
+        for how, seconds in ((signal.SIGSTOP, PAUSE_S), (signal.SIGCONT, 0)):
+            node.store.send(how)
+            node.traffic.send(how)
+            time.sleep(seconds)
+    time.sleep(0.5)
+    return count_moves(log.read_text())
 
 
 # -- Changes and rates ---------------------------------------------------------
@@ -257,6 +279,15 @@ def connect_until(lan: Balancer, end: threading.Event) -> collections.Counter[bo
     return outcomes
 
 
+def follow_neighbours(lan: Balancer) -> pathlib.Path:
+    """Returns a file with the client's neighbours, to which their changes are appended."""
+    lan.rate(FEW, 0)
+    log = lan.client.log("neighbours")
+    log.write_text(lan.client.run("ip", "neighbour"))
+    lan.client.spawn("neighbours", "ip", "monitor", "neigh")
+    return log
+
+
 def count_moves(neighbours: str) -> int:
     """How often a listen address changes its Ethernet address in the output of `ip neighbour`."""
     listen_addresses = {str(LISTEN[number]) for number in range(1, FEW + 1)}
@@ -275,9 +306,7 @@ def measure_steady(directory: str, build: str, seconds: int) -> str:
         labs = [stack.enter_context(new_lab(directory, build)) for _ in SYSTEMS]
         lans = [start_cluster(labs[0]), Keepalived(labs[1]), Keepalived(labs[2], is_tuned=True)]
         for lan in lans:
-            lan.rate(FEW, 0)
-            lan.client.log("neighbours").write_text(lan.client.run("ip", "neighbour"))
-            lan.client.spawn("neighbours", "ip", "monitor", "neigh")
+            follow_neighbours(lan)
         for _ in range(4 * PROCESSORS):
             lans[0].server.spawn("busy", "sh", "-c", "while :; do :; done")
         end = threading.Event()
