@@ -39,7 +39,7 @@ def find_complaints(network, attempts, check, limits):
         able = model.able_nodes(record)
         if not all(map(is_served, own)):
             failing.append(record)
-            if able:
+            if able := able or limits.with_records(model.able_stand_ins(record)):
                 complaints.append(f"clients of {record.address} fail, although "
                                   f"{' or '.join(able)} could serve them")
         elif able and (wrong := [each for each in own if not is_as_configured(network, each)]):

@@ -21,6 +21,7 @@ class Layout:
     firewalled: tuple  # Nodes that forward only translated connections.
     rp_filter: int  # Of the nodes.
     sources: tuple  # The values of traffic.source that records may have.
+    failover_ms: str  # The network's key; "" is the default.
 
     def __str__(self):
         return "\n".join(f"  {name}: {value}" for name, value in vars(self).items())
@@ -76,7 +77,8 @@ def some(rng, items, share):
 
 
 def draw_layout(rng, sources):
-    nodes = ("n1",) if rng.random() < 0.2 else ("n1", "n2", "n3")
+    size = rng.random()
+    nodes = ("n1", "n2", "n3")[:1 if size < 0.2 else 2 if size < 0.4 else 3]
     links = ("front", *some(rng, ["back"], 0.6), *some(rng, ["cluster"], 0.5))
     has_outside = rng.random() < 0.5
     places = ["front"] + ["back"] * 4 * ("back" in links) + ["outside"] * has_outside
@@ -92,7 +94,7 @@ def draw_layout(rng, sources):
         published=some(rng, serving_nodes, rng.choice((0, 1))),
         bridges={node: rng.random() < 0.5 for node in some(rng, nodes, rng.choice((0, 0, 0.5, 1)))},
         firewalled=some(rng, nodes, rng.choice((0, 0, 1))), rp_filter=rng.choice((0, 1, 2)),
-        sources=tuple(sources))
+        sources=tuple(sources), failover_ms=rng.choice(("", "120")))
 
 
 def draw_record(rng, layout, number):

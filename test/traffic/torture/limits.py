@@ -5,8 +5,22 @@ class Limits:
     def __init__(self, network):
         self.network = network
         self.informed = set()  # The processes of lbtrafficd that have heard the clients.
+        self.updated = set()  # Those that have all records.
+
+    def note_write(self):
+        self.updated.clear()
+
+    def with_records(self, names):
+        """Returns NAMES if the lbtrafficd of each has all records, and else none."""
+        hosts = self.network.hosts
+        return names if all(hosts[name].traffic.process in self.updated for name in names) else []
 
     def end_step(self):
+        model = self.network.model
+        # An address that no node can take may have no holder to stand in for.
+        if all(map(model.able_nodes, self.network.records.values())):
+            self.updated |= {self.network.hosts[name].traffic.process for name in model.majority()
+                             if model.works("lbtrafficd", name)}
         self.informed |= {node.traffic.process for node in self.network.lab.nodes
                           if self.network.model.works("port", node.name, "front") and
                           self.network.model.works("lbtrafficd", node.name)}

@@ -57,6 +57,9 @@ class Model:
                 self.works("silent", record.number, backend) and
                 self.is_wired(node, backend) and self.has_way_back(node, record, backend))
 
+    def is_present(self, node):
+        return self.works("port", node, "front") and self.works("lbtrafficd", node)
+
     def could_serve(self, node, record):
         reached = [self.reaches(node, record, backend) for backend in record.active]
         # No check can have a client's address. So none takes such a backend out, or shows that
@@ -65,14 +68,21 @@ class Model:
                                                  for backend in record.active
                                                  for holder in self.layout.nodes):
             return False
-        return (node in self.majority() and self.works("port", node, "front") and
-                all(self.works(part, node)
-                    for part in ("lbtrafficd", "forwarding", "firewall", "evacuated")) and
+        return (self.is_present(node) and
+                all(self.works(part, node) for part in ("forwarding", "firewall", "evacuated")) and
                 self.works("owner", record.number) and
                 any(reached) and (record.is_checked or all(reached)))
 
     def able_nodes(self, record):
-        return [node for node in self.layout.nodes if self.could_serve(node, record)]
+        """Those to which a leader could give RECORD."""
+        return [node for node in self.majority() if self.could_serve(node, record)]
+
+    def able_stand_ins(self, record):
+        """Without a majority, only silence moves an address. So all others must be able."""
+        present = [node for node in self.layout.nodes if self.is_present(node)]
+        if self.majority() or not all(self.could_serve(node, record) for node in present):
+            return []
+        return present
 
     def is_sound(self, record):
         """Whether each node could serve RECORD if nothing were broken, and all can answer it."""

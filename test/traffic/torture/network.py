@@ -41,7 +41,9 @@ class Network:
         for node in lab.nodes:
             self.load_firewall(node.name)
             node.traffic.start()
-        self.write("POST", "networks", {"name": "lan", "type": "lan", "config": ROUTES})
+        self.write("POST", "networks", {
+            "name": "lan", "type": "lan",
+            "config": ROUTES | {"traffic.failover_ms": layout.failover_ms}})
 
     def add_nodes(self):
         layout = self.layout

@@ -91,6 +91,8 @@ class Trial:
             self.note(kind, plan.text)
             self.network.lab.cleanup.callback(rest.close)
             model.broken |= set(plan.facts)
+            if plan.writes:
+                self.judge.limits.note_write()
             next(rest, None)
             if plan.facts:
                 self.faults.append(Fault(kind, plan, rest))
@@ -106,6 +108,8 @@ class Trial:
         self.note(f"end of {fault.kind}", fault.plan.text)
         self.faults.remove(fault)
         model.broken -= set(fault.plan.facts)
+        if fault.plan.writes:
+            self.judge.limits.note_write()
         next(fault.rest, None)
         return f"end of {fault.kind}"
 
