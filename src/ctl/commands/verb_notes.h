@@ -73,6 +73,7 @@
     "  ipv4.routes                   its listen addresses\n"                                       \
     "  parent                        an interface\n"                                               \
     "  traffic.source                the default of its records\n"                                 \
+    "  traffic.failover_ms           milliseconds, 100 to 800\n"                                   \
     "Keys of an uplink (physical) are the first two, and:\n"                                       \
     "  ipv4.gateway                  an address with a prefix length\n"                            \
     "  ipv4.ovn.ranges               addresses for its OVN networks\n"                             \
@@ -83,6 +84,7 @@
     "  ipv4.dhcp                     true or false\n"                                              \
     "  traffic.serve                 true or false\n"                                              \
     "  traffic.source                the default of its records\n"                                 \
+    "  traffic.failover_ms           milliseconds, 100 to 800\n"                                   \
     "The ipv4 keys also exist for ipv6. user.* is for your own use. lbctl(1) lists\n"              \
     "more keys."
 
