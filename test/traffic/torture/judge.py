@@ -46,7 +46,7 @@ def find_complaints(network, attempts, check, limits):
             complaints.append(f"{record.address} hasn't the holder of those that it is tied to")
         if not all(map(is_served, own)):
             failing.append(record)
-            if able := able or limits.with_records(model.able_stand_ins(record)):
+            if able := able or limits.with_records(model.able_stand_ins(network.group(record))):
                 complaints.append(f"clients of {record.address} fail, although "
                                   f"{' or '.join(able)} could serve them")
         elif able and (wrong := [each for each in own if not is_as_configured(network, each)]):

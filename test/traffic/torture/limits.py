@@ -18,7 +18,7 @@ class Limits:
     def end_step(self):
         model = self.network.model
         # An address that no node can take may have no holder to stand in for.
-        if all(map(model.able_nodes, self.network.records.values())):
+        if all(map(self.network.able_nodes, self.network.records.values())):
             self.updated |= {self.network.hosts[name].traffic.process for name in model.majority()
                              if model.works("lbtrafficd", name)}
         self.informed |= {node.traffic.process for node in self.network.lab.nodes
@@ -27,7 +27,8 @@ class Limits:
 
     def excuse(self, record):
         """Whether `status --check` may pass although clients of RECORD fail."""
-        return self.may_be_one_way(record) or self.knows_no_neighbour()
+        return (self.may_be_one_way(record) or self.may_be_closed_on_purpose(record) or
+                self.knows_no_neighbour())
 
     def hears_no_holder(self):
         """Whether `status --check` may fail, as unknown, although all clients are served."""
@@ -48,6 +49,15 @@ class Limits:
         return record.protocols == ("udp",) and any(
             is_silent(node, backend) for backend in record.active
             for node in model.layout.nodes if model.works("port", node, "front"))
+
+    def may_be_closed_on_purpose(self, record):
+        """The holder is a default target, and its own firewall closes one of the ports."""
+        network, target = self.network, record.backends[0]
+        # A single node has no name in the records, and a stand-in isn't in them.
+        may_hold = target in network.layout.nodes and (
+            network.holders.get(record.address, target) == target or not network.model.majority())
+        return (record.is_whole_address and may_hold and
+                not network.model.works("silent", record.number, target))
 
     def knows_no_neighbour(self):
         """The only running lbtrafficd has started behind a dead port, and has nobody to ask."""

@@ -80,14 +80,16 @@ class Model:
                 self.works("owner", record.number) and
                 any(reached) and (record.is_checked or all(reached)))
 
-    def able_nodes(self, record):
-        """Those to which a leader could give RECORD."""
-        return [node for node in self.majority() if self.could_serve(node, record)]
+    def able_nodes(self, group):
+        """Those to which a leader could give all records of GROUP."""
+        return [node for node in self.majority()
+                if all(self.could_serve(node, record) for record in group)]
 
-    def able_stand_ins(self, record):
+    def able_stand_ins(self, group):
         """Without a majority, only silence moves an address. So all others must be able."""
         present = [node for node in self.layout.nodes if self.is_present(node)]
-        if self.majority() or not all(self.could_serve(node, record) for node in present):
+        if self.majority() or not all(self.could_serve(node, record)
+                                      for node in present for record in group):
             return []
         return present
 

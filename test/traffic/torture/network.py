@@ -116,8 +116,7 @@ class Network:
         return [other for other in self.records.values() if other.number in numbers]
 
     def able_nodes(self, record):
-        return [node for node in self.layout.nodes
-                if all(self.model.could_serve(node, each) for each in self.group(record))]
+        return self.model.able_nodes(self.group(record))
 
     def keys_of(self, record):
         named = dataclasses.replace(record, number=record.tied_to,
