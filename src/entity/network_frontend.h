@@ -1,6 +1,6 @@
 /* network_frontend.h - frontends: records that listen on an address of a network's uplink. A load
- * balancer sends connections to backends, a forward to addresses in the network. The fields of
- * version 1.0 are those of Incus. */
+ * balancer sends connections to backends, a forward to addresses in the network. A floating address
+ * leaves them to the services of its holder. The fields of version 1.0 are those of Incus. */
 #ifndef LBSTATE_ENTITY_NETWORK_FRONTEND_H
 #define LBSTATE_ENTITY_NETWORK_FRONTEND_H
 
@@ -63,8 +63,26 @@
 //
 //generate-database:mapper json -e network_forward versions=1.0,2.0 first-2.0=listen_address description config ports *
 //generate-database:mapper client -e network_forward forward kind=4 in=network ignored=location
+//
+//generate-database:mapper stmt -e network_address objects-by-ID table=networks_addresses
+//generate-database:mapper stmt -e network_address objects-by-NetworkID-and-ListenAddress
+//generate-database:mapper stmt -e network_address names-by-NetworkID
+//generate-database:mapper stmt -e network_address id
+//generate-database:mapper stmt -e network_address create
+//generate-database:mapper stmt -e network_address update
+//generate-database:mapper stmt -e network_address delete-by-NetworkID-and-ListenAddress
+//
+//generate-database:mapper method -e network_address GetMany
+//generate-database:mapper method -e network_address GetNames-by-NetworkID
+//generate-database:mapper method -e network_address Exists
+//generate-database:mapper method -e network_address Create
+//generate-database:mapper method -e network_address Update
+//generate-database:mapper method -e network_address DeleteOne-by-NetworkID-and-ListenAddress
+//
+//generate-database:mapper json -e network_address versions=1.0,2.0 first-2.0=listen_address description config *
+//generate-database:mapper client -e network_address address kind=7 in=network ignored=location noun=floating_address
 
-/* The fields that both have. The revision isn't here, because the fields must have the order of the
+/* The fields that all have. The revision isn't here, because the fields must have the order of the
  * table's columns. */
 struct network_frontend {
     int64_t id;
@@ -136,6 +154,20 @@ struct network_forward {
 };
 
 struct network_forward_filter {
+    struct opt_i64 id;
+    struct opt_i64 network_id;
+    struct opt_str listen_address;
+};
+
+/* A floating address. */
+struct network_address {
+    struct network_frontend frontend; //db: embed=yes
+    int64_t revision;                 //db: since=2.0 readonly=yes
+    /* See records/owners.h. */
+    const char *owner; //db: ignore since=2.0 readonly=yes omitempty=yes
+};
+
+struct network_address_filter {
     struct opt_i64 id;
     struct opt_i64 network_id;
     struct opt_str listen_address;

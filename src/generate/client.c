@@ -42,13 +42,16 @@ static void read_parameter(struct generator *generator, const struct parameter *
     } else if (strcmp(parameter->name, "ignored") == 0) {
         type->ignored = value;
         is_valid = value[strspn(value, "abcdefghijklmnopqrstuvwxyz0123456789_,")] == '\0';
+    } else if (strcmp(parameter->name, "noun") == 0) {
+        is_valid = naming_is_snake(value);
+        type->noun = is_valid ? value : type->noun;
     }
     if (!is_valid) {
         report(&generator->diagnostics, parameter->at, "invalid parameter `%s=%s`", parameter->name,
                value);
         report_note(&generator->diagnostics,
                     "the parameters of client are kind=1 to kind=%d, in=project or in=network, "
-                    "calls=no, fixed=FIELD and ignored=NAME,NAME",
+                    "calls=no, fixed=FIELD, ignored=NAME,NAME and noun=SOME_WORDS",
                     KIND_MAX);
     }
 }
@@ -148,7 +151,7 @@ static void resolve_type(struct generator *generator, struct source *source,
         report_note(&generator->diagnostics, "list it in versions= of a json directive");
         return;
     }
-    type.name = directive->words[0].text;
+    type.name = type.noun = directive->words[0].text;
     type.plural = plural_of(&generator->arena, type.name);
     type.api_name = naming_replace(&generator->arena, type.name, '_', "-");
     type.collection = naming_replace(&generator->arena, type.plural, '_', "-");
@@ -162,6 +165,7 @@ static void resolve_type(struct generator *generator, struct source *source,
     for (size_t i = 0; i < directive->n_parameters; i++) {
         read_parameter(generator, &directive->parameters[i], &type);
     }
+    type.nouns = plural_of(&generator->arena, type.noun);
     collect_members(generator, client, &type);
     *MEMORY_APPEND(&generator->arena, client->types, client->n_types) = type;
 }

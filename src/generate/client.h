@@ -18,6 +18,8 @@ struct client_type {
     const char *plural;     /* "load_balancers". */
     const char *api_name;   /* "load-balancer". */
     const char *collection; /* "load-balancers". */
+    const char *noun;       /* In messages: "load_balancer". */
+    const char *nouns;      /* "load_balancers". */
     struct entity *entity;
     struct member **members; /* In the order of their declarations, so that new ones come last. */
     size_t n_members;

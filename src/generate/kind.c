@@ -161,16 +161,16 @@ static void add_declared(struct builder *b, const char *member, const char *verb
 static void add_words(struct builder *b)
 {
     struct arena *arena = &b->generator->arena;
-    const char *noun = naming_replace(arena, b->type->name, '_', " ");
+    const char *noun = naming_replace(arena, b->type->noun, '_', " ");
 
     buffer_printf(&b->out, "    .name = \"%s\",\n    .noun = \"%s\",\n    .title = \"%s\",\n",
-                  b->type->api_name, noun, naming_title(arena, b->type->name));
+                  b->type->api_name, noun, naming_title(arena, b->type->noun));
     if (b->type->is_only_watched) {
         buffer_append_string(&b->out, "    .is_only_watched = true,\n");
     } else {
         buffer_printf(
             &b->out, "    .collection = \"%s\",\n    .section = \"%s\",\n    .plural = \"%s\",\n",
-            b->type->collection, b->type->plural, naming_replace(arena, b->type->plural, '_', " "));
+            b->type->collection, b->type->plural, naming_replace(arena, b->type->nouns, '_', " "));
     }
     buffer_printf(&b->out, "    .name_field = \"%s\",\n    .n_parents = %u,\n",
                   member_json_name(b->key), b->type->n_parents);

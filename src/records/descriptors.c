@@ -8,9 +8,12 @@
 #include "entity/traffic.mapper.h"
 #include "records/external_address.h"
 #include "rules/body.h"
+#include "rules/floating.h"
 #include "rules/forward.h"
+#include "rules/frontend.h"
 #include "rules/load_balancer.h"
 #include "rules/load_balancer_rules.h"
+#include "store/schema.h"
 
 static const struct record_descriptor project = {.entity = &project_kind};
 static const struct record_descriptor network = {.entity = &network_kind};
@@ -76,6 +79,33 @@ static const struct record_descriptor forward = {
             .validate = validate_forward,
             .knows_key = forward_knows_key,
             .uplink_offset = offsetof(struct external_address, network_forward_id),
+        },
+};
+
+/* -- Floating addresses ---------------------------------------------------- */
+
+static int normalise_floating(const void *current, void *record, struct arena *arena,
+                             struct error *error)
+{
+    (void)current;
+    return frontend_normalise(record, arena) ? ERROR_NONE : error_no_memory(error);
+}
+
+static int validate_floating(const void *current, const void *record, const struct ip *listen,
+                            const struct network *parent, struct error *error)
+{
+    (void)parent;
+    return floating_validate(current, record, listen, error);
+}
+
+static const struct record_descriptor address = {
+    .entity = &network_address_kind,
+    .schema = SCHEMA_WITH_FLOATING,
+    .frontend =
+        &(const struct frontend_rules){
+            .normalise = normalise_floating,
+            .validate = validate_floating,
+            .knows_key = floating_knows_key,
         },
 };
 

@@ -58,8 +58,15 @@ static bool has_backup(enum record_kind kind, const struct network_frontend *rec
     return false;
 }
 
+static bool is_floating(enum record_kind kind, const struct network_frontend *record)
+{
+    (void)record;
+    return kind == RECORD_ADDRESS;
+}
+
 static const struct addition additions[] = {
     {"backup backends", .is_used = has_backup},
+    {"floating addresses", .is_used = is_floating},
     {"healthcheck.dns_name", .misleads = if_checked},
     {"healthcheck.expect", .misleads = if_checked},
     {"healthcheck.http_host", .misleads = if_checked},

@@ -123,6 +123,18 @@ CREATE TABLE networks_forwards (
     FOREIGN KEY (network_id) REFERENCES networks (id)
 );
 
+-- Floating addresses. Only lan networks have them.
+CREATE TABLE networks_addresses (
+    id INTEGER PRIMARY KEY NOT NULL,
+    network_id INTEGER NOT NULL,
+    listen_address TEXT NOT NULL,
+    description TEXT NOT NULL,
+    config TEXT NOT NULL DEFAULT '{}',
+    revision INTEGER NOT NULL,
+    UNIQUE (network_id, listen_address),
+    FOREIGN KEY (network_id) REFERENCES networks (id)
+);
+
 -- The addresses in use on each uplink. Each is held by a load balancer or forward that listens on
 -- it, or by a network as its own address. The primary key ensures that an address has one holder.
 -- The index has only the networks' own addresses, so that a load balancer writes one page here.
@@ -259,6 +271,9 @@ CREATE TRIGGER networks_load_balancers_served_delete AFTER DELETE ON networks_lo
     WHERE address = OLD.listen_address AND network_id = OLD.network_id AND NOT EXISTS (
         SELECT 1 FROM networks_forwards
         WHERE network_id = OLD.network_id AND listen_address = OLD.listen_address
+    ) AND NOT EXISTS (
+        SELECT 1 FROM networks_addresses
+        WHERE network_id = OLD.network_id AND listen_address = OLD.listen_address
     );
 END;
 
@@ -280,6 +295,33 @@ CREATE TRIGGER networks_forwards_served_delete AFTER DELETE ON networks_forwards
     DELETE FROM networks_served_addresses
     WHERE address = OLD.listen_address AND network_id = OLD.network_id AND NOT EXISTS (
         SELECT 1 FROM networks_load_balancers
+        WHERE network_id = OLD.network_id AND listen_address = OLD.listen_address
+    ) AND NOT EXISTS (
+        SELECT 1 FROM networks_addresses
+        WHERE network_id = OLD.network_id AND listen_address = OLD.listen_address
+    );
+END;
+
+-- These need no condition on the network, which is a lan network.
+CREATE TRIGGER networks_addresses_served_insert AFTER INSERT ON networks_addresses BEGIN
+    INSERT INTO networks_served_addresses VALUES (NEW.listen_address, NEW.network_id)
+    ON CONFLICT DO NOTHING;
+END;
+
+CREATE TRIGGER networks_addresses_served_update
+AFTER UPDATE OF network_id, listen_address ON networks_addresses
+WHEN NEW.network_id <> OLD.network_id OR NEW.listen_address <> OLD.listen_address BEGIN
+    INSERT INTO networks_served_addresses VALUES (NEW.listen_address, NEW.network_id)
+    ON CONFLICT DO NOTHING;
+END;
+
+CREATE TRIGGER networks_addresses_served_delete AFTER DELETE ON networks_addresses BEGIN
+    DELETE FROM networks_served_addresses
+    WHERE address = OLD.listen_address AND network_id = OLD.network_id AND NOT EXISTS (
+        SELECT 1 FROM networks_load_balancers
+        WHERE network_id = OLD.network_id AND listen_address = OLD.listen_address
+    ) AND NOT EXISTS (
+        SELECT 1 FROM networks_forwards
         WHERE network_id = OLD.network_id AND listen_address = OLD.listen_address
     );
 END;
@@ -349,6 +391,13 @@ CREATE TABLE networks_forwards_owners (
     FOREIGN KEY (id) REFERENCES networks_forwards (id) ON DELETE CASCADE ON UPDATE CASCADE
 );
 CREATE INDEX networks_forwards_owners_owner ON networks_forwards_owners (owner);
+
+CREATE TABLE networks_addresses_owners (
+    id INTEGER PRIMARY KEY NOT NULL,
+    owner TEXT NOT NULL,
+    FOREIGN KEY (id) REFERENCES networks_addresses (id) ON DELETE CASCADE ON UPDATE CASCADE
+);
+CREATE INDEX networks_addresses_owners_owner ON networks_addresses_owners (owner);
 
 -- The holders of listen addresses, and the health of load balancers (doc/development/traffic-protocol.md). They
 -- have no foreign keys, so they restrict no SQL on records or members: the leader deletes the rows

@@ -71,6 +71,9 @@ CREATE TRIGGER networks_load_balancers_served_delete AFTER DELETE ON networks_lo
     WHERE address = OLD.listen_address AND network_id = OLD.network_id AND NOT EXISTS (
         SELECT 1 FROM networks_forwards
         WHERE network_id = OLD.network_id AND listen_address = OLD.listen_address
+    ) AND NOT EXISTS (
+        SELECT 1 FROM networks_addresses
+        WHERE network_id = OLD.network_id AND listen_address = OLD.listen_address
     );
 END;
 
@@ -92,6 +95,9 @@ CREATE TRIGGER networks_forwards_served_delete AFTER DELETE ON networks_forwards
     DELETE FROM networks_served_addresses
     WHERE address = OLD.listen_address AND network_id = OLD.network_id AND NOT EXISTS (
         SELECT 1 FROM networks_load_balancers
+        WHERE network_id = OLD.network_id AND listen_address = OLD.listen_address
+    ) AND NOT EXISTS (
+        SELECT 1 FROM networks_addresses
         WHERE network_id = OLD.network_id AND listen_address = OLD.listen_address
     );
 END;
@@ -123,3 +129,44 @@ END;
 CREATE INDEX networks_uplinks ON networks (project_id) WHERE type IN (0, 4);
 CREATE INDEX projects_config_subnets ON projects_config (key, value, project_id)
     WHERE key = 'restricted.networks.subnets';
+
+CREATE TABLE networks_addresses (
+    id INTEGER PRIMARY KEY NOT NULL,
+    network_id INTEGER NOT NULL,
+    listen_address TEXT NOT NULL,
+    description TEXT NOT NULL,
+    config TEXT NOT NULL DEFAULT '{}',
+    revision INTEGER NOT NULL,
+    UNIQUE (network_id, listen_address),
+    FOREIGN KEY (network_id) REFERENCES networks (id)
+);
+
+CREATE TABLE networks_addresses_owners (
+    id INTEGER PRIMARY KEY NOT NULL,
+    owner TEXT NOT NULL,
+    FOREIGN KEY (id) REFERENCES networks_addresses (id) ON DELETE CASCADE ON UPDATE CASCADE
+);
+CREATE INDEX networks_addresses_owners_owner ON networks_addresses_owners (owner);
+
+CREATE TRIGGER networks_addresses_served_insert AFTER INSERT ON networks_addresses BEGIN
+    INSERT INTO networks_served_addresses VALUES (NEW.listen_address, NEW.network_id)
+    ON CONFLICT DO NOTHING;
+END;
+
+CREATE TRIGGER networks_addresses_served_update
+AFTER UPDATE OF network_id, listen_address ON networks_addresses
+WHEN NEW.network_id <> OLD.network_id OR NEW.listen_address <> OLD.listen_address BEGIN
+    INSERT INTO networks_served_addresses VALUES (NEW.listen_address, NEW.network_id)
+    ON CONFLICT DO NOTHING;
+END;
+
+CREATE TRIGGER networks_addresses_served_delete AFTER DELETE ON networks_addresses BEGIN
+    DELETE FROM networks_served_addresses
+    WHERE address = OLD.listen_address AND network_id = OLD.network_id AND NOT EXISTS (
+        SELECT 1 FROM networks_load_balancers
+        WHERE network_id = OLD.network_id AND listen_address = OLD.listen_address
+    ) AND NOT EXISTS (
+        SELECT 1 FROM networks_forwards
+        WHERE network_id = OLD.network_id AND listen_address = OLD.listen_address
+    );
+END;

@@ -17,7 +17,9 @@ KINDS = {
     "project": ("/2.0/projects/every", {"name": "every"}, {}),
     "network": ("/2.0/networks/every", ovn("every"), {}),
     "load-balancer": (f"{LBS}/198.18.6.1", load_balancer("198.18.6.1"), {"network": "ovn0"}),
-    "forward": (f"{FORWARDS}/198.18.6.2", {"listen_address": "198.18.6.2"}, {"network": "ovn0"})}
+    "forward": (f"{FORWARDS}/198.18.6.2", {"listen_address": "198.18.6.2"}, {"network": "ovn0"}),
+    "address": ("/2.0/networks/floats/addresses/100.64.6.3", {"listen_address": "100.64.6.3"},
+                {"network": "floats"})}
 
 
 def explain(member, operations):
@@ -343,6 +345,8 @@ def owners_have_a_syntax(member):
 def every_kind_works(member):
     names = re.findall(r" X\(\w+, (\w+)\)", pathlib.Path("src/entity/kinds.mapper.h").read_text())
     equal(list(KINDS), ["server", "cluster-group"] + [name.replace("_", "-") for name in names])
+    expect(201, member, "POST", "/2.0/networks",
+           {"name": "floats", "type": "lan", "config": {"ipv4.routes": "100.64.6.0/24"}})
     for kind, (path, record, where) in KINDS.items():
         for verb in "apply", "restore":
             mark = {"user.mark": f"{verb} of {kind}"}
@@ -367,8 +371,8 @@ def owners_are_restored(member):
                   (get(member, path), owner.get("owner")))
         refuse(member, 400, "record.owner",
                op("restore", kind, record={**record, "owner": "a b"}, **where))
-    equal(member.lbctl("export").count('"owner":"one"'), 4)
-    equal((len(owned(member, "one")), owned(member, "two")), (4, []))
+    equal(member.lbctl("export").count('"owner":"one"'), 5)
+    equal((len(owned(member, "one")), owned(member, "two")), (5, []))
     [result] = converge(member, [lb_op("restore", record={"listen_address": "203.0.113.1"})])
     assert "routes" in result["warnings"][0], result
 

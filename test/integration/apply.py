@@ -585,12 +585,14 @@ def every_kind_takes_every_path(server):
                      {"name": "b", "target_address": "10.10.10.3"}],
            ports=[{"protocol": "udp", "listen_port": "53", "target_backend": ["a"]}]),
         {**lb("net", "198.18.0.2", project="p"), "kind": "forward", "ports": [
-            {"protocol": "tcp", "listen_port": "22", "target_address": "10.10.10.4"}]}]
+            {"protocol": "tcp", "listen_port": "22", "target_address": "10.10.10.4"}]},
+        {"kind": "address", "network": "floats", "listen_address": "100.64.0.1",
+         "config": {"healthcheck": "true", "healthcheck.port": "443"}}]
     kinds = ["server", "cluster-group"] + [name.replace("_", "-") for name in re.findall(
         r" X\(\w+, (\w+)\)", pathlib.Path("src/entity/kinds.mapper.h").read_text())]
     equal([record["kind"] for record in records], kinds)
     equal(lbctl(0, server, "export", "--format", "yaml"), "")
-    converges(server, [uplink("up", "198.18.0.0/15")])
+    converges(server, [uplink("up", "198.18.0.0/15"), lan("floats", "100.64.0.0/24")])
     since = revision(server)
     plan = json.loads(apply(server, records, "-qf", "json", verb="diff", status=DIFFERS))
     equal([change["kind"] for change in plan["changes"]], kinds)

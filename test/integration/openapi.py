@@ -24,8 +24,10 @@ BALANCER = {
     "ports": [{"protocol": "tcp", "listen_port": "80", "target_backend": ["b1"]}]}
 FORWARD = {"listen_address": "198.18.0.2", "ports": [
     {"protocol": "udp", "listen_port": "53", "target_address": "10.0.0.6"}]}
+LAN = {"name": "lan", "type": "lan", "config": {"ipv4.routes": "100.64.0.0/24"}}
 RECORDS = [("/2.0/projects", {"name": "p1"}), ("/2.0/networks", UPLINK), ("/2.0/networks", NETWORK),
-           (BALANCERS, BALANCER), ("/2.0/networks/ovn0/forwards", FORWARD)]
+           (BALANCERS, BALANCER), ("/2.0/networks/ovn0/forwards", FORWARD), ("/2.0/networks", LAN),
+           ("/2.0/networks/lan/addresses", {"listen_address": "100.64.0.1"})]
 
 
 def objects_in(value):
@@ -252,7 +254,8 @@ def check_refusals(api):
 
 
 def check_watch(api, urls):
-    target = "/2.0/watch?since=0&kind=project&kind=network&kind=load-balancer&kind=forward"
+    target = ("/2.0/watch?since=0&kind=project&kind=network&kind=load-balancer&kind=forward"
+              "&kind=address")
     api.check_request("/2.0/watch", "get", target, None, {})
     seen = set()
     with api.server.send("GET", target) as response:

@@ -52,6 +52,10 @@ SLOT(lbstate_forward, n_config, 3);
 SLOT(lbstate_forward, n_ports, 5);
 SLOT(lbstate_forward, revision, 6);
 SLOT(lbstate_forward, owner, 7);
+SLOT(lbstate_address, description, 1);
+SLOT(lbstate_address, n_config, 3);
+SLOT(lbstate_address, revision, 4);
+SLOT(lbstate_address, owner, 5);
 SLOT(lbstate_holder, stranded, 3);
 SLOT(lbstate_holder, revision, 4);
 SLOT(lbstate_health_target, status, 4);
@@ -64,7 +68,7 @@ SLOT(lbstate_watch_options, with_json, 8);
 SLOT(lbstate_watch_options, is_local, 9);
 static_assert(LBSTATE_KIND_PROJECT == 1 && LBSTATE_KIND_NETWORK == 2 &&
                   LBSTATE_KIND_LOAD_BALANCER == 3 && LBSTATE_KIND_FORWARD == 4 &&
-                  LBSTATE_KIND_HOLDER == 5 && LBSTATE_KIND_HEALTH == 6,
+                  LBSTATE_KIND_HOLDER == 5 && LBSTATE_KIND_HEALTH == 6 && LBSTATE_KIND_ADDRESS == 7,
               "kinds");
 static_assert(LBSTATE_NETWORK_TYPE_BRIDGE == 1 && LBSTATE_NETWORK_TYPE_OVN == 2 &&
                   LBSTATE_NETWORK_TYPE_PHYSICAL == 3 && LBSTATE_NETWORK_TYPE_LAN == 4,

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Beside a member of 0.2.0, served addresses stay unique. Owners, new keys and backups wait."""
+"""Beside a member of 0.2.0, served addresses stay unique. New keys, fields and kinds wait."""
 from checks import await_program_schema, await_refusal
 from cluster import CURRENT, build_release, running_cluster, step, wait_for
 
@@ -24,6 +24,10 @@ WITH_ADDITIONS = [
     ("POST", "/2.0/networks/a/forwards", {**FREE, "config": {"traffic.allow": "10.0.0.0/8"}}),
     ("POST", "/2.0/networks/a/load-balancers",
      {**FREE, "backends": [{"name": "b", "target_address": "10.0.0.1", "backup": True}]}),
+    ("POST", "/2.0/networks/a/addresses", FREE),
+    ("POST", "/1.0/networks/a/addresses", {"listen_address": "198.18.0.201"}),
+    ("POST", "/2.0/transactions", {"operations": [
+        {"op": "create", "kind": "address", "network": "a", "record": FREE}]}),
     ("POST", "/2.0/transactions", {"operations": [
         {"op": "create", "kind": "forward", "network": "a", "record": {**FREE, **NODE}}]})]
 taken = []

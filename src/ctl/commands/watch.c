@@ -118,6 +118,8 @@ static const char *description_of(const struct lbstate_change *change)
         return change->record.load_balancer->description;
     case LBSTATE_KIND_FORWARD:
         return change->record.forward->description;
+    case LBSTATE_KIND_ADDRESS:
+        return change->record.address->description;
     case LBSTATE_KIND_HOLDER:
         return change->record.holder->member;
     case LBSTATE_KIND_HEALTH:

@@ -1,0 +1,61 @@
+#include "rules/floating.h"
+
+#include "entity/network_frontend.mapper.h"
+#include "rules/check.h"
+#include "rules/frontend.h"
+#include "rules/record_size.h"
+#include "rules/ties.h"
+
+#define PORT_KEY "healthcheck.port"
+
+static const struct config_rule rules[] = {
+    CHECK_RULES,
+    /* frontend_check_config() checks these. */
+    {.key = TIES_PREFER_KEY},
+    {.key = TIES_WITH_KEY},
+    {0},
+};
+
+bool floating_knows_key(const char *key)
+{
+    return config_rule_find(rules, key) != NULL;
+}
+
+/* frontend_check_config() would accept the keys of ports, and omits the name of an older key. */
+static int check_key(const struct string_pair *pair, struct error *error)
+{
+    const struct config_rule *rule = config_rule_find(rules, pair->key);
+    int rv = ERROR_NONE;
+
+    if (rule != NULL) {
+        rv = config_rule_check(rule, pair->value, error);
+    } else if (check_key_general(pair->key) != pair->key) {
+        rv = error_set(error, ERROR_INVALID,
+                       "A floating address has no ports. Its one check has the keys healthcheck.*");
+    }
+    return rv == ERROR_INVALID ? check_key_blame(pair->key, error) : rv;
+}
+
+int floating_validate(const struct network_address *current, const struct network_address *address,
+                      const struct ip *listen, struct error *error)
+{
+    const struct string_map *config = &address->frontend.config;
+    int rv = ERROR_NONE;
+
+    for (size_t i = 0; rv == ERROR_NONE && i < config->n_pairs; i++) {
+        rv = check_key(&config->pairs[i], error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = frontend_check_config(config, rules, listen, error);
+    }
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (config_is_true(string_map_get(config, "healthcheck")) &&
+        *string_map_get_or_empty(config, PORT_KEY) == '\0') {
+        error_set(error, ERROR_INVALID,
+                  "healthcheck=true needs " PORT_KEY ": the port of the service on the nodes");
+        return error_in_field(error, "config." PORT_KEY);
+    }
+    return record_check_size(&network_address_json, current, address, error);
+}
