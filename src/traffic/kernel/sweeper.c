@@ -21,7 +21,9 @@
  * connections come first. */
 #define START_DELAY_MS 8
 
-#define LATER_DELAY_MS 250 /* For SWEEP_LATER. */
+/* For SWEEP_LATER. Clients repeat a SYN at most once a second, so more sweeps would help few. */
+#define LATER_DELAY_MS  250
+#define LATER_PERIOD_MS 1000
 
 #define NEVER_MS UINT64_MAX
 
@@ -56,7 +58,8 @@ struct sweeper {
     struct hash_table tasks;
     uv_timer_t timer;
     uint64_t rested_ms; /* The loop's time before which no sweep starts. */
-    uint64_t news_ms; /* The latest start for the tasks that have become due since the last one. */
+    uint64_t news_ms;  /* The latest start for the tasks that have become due since the last one. */
+    uint64_t later_ms; /* The time of the next sweep for SWEEP_LATER, or of the last one. */
     bool has_failed;
 
     /* The running sweep. The thread owns these, except for the flags in the items. */
@@ -178,6 +181,17 @@ static void note_news(struct sweeper *sweeper, uint64_t delay_ms)
     }
 }
 
+/* Returns the delay in ms. */
+static uint64_t plan_later_sweep(struct sweeper *sweeper)
+{
+    uint64_t now_ms = uv_now(sweeper->options.loop);
+
+    if (sweeper->later_ms <= now_ms) {
+        sweeper->later_ms = MAX(now_ms + LATER_DELAY_MS, sweeper->later_ms + LATER_PERIOD_MS);
+    }
+    return sweeper->later_ms - now_ms;
+}
+
 /* Returns the awaited backends of SHARED, without those that TASK has reported for its tag. */
 static bool *new_awaited(const struct task *task, const struct shared_service *shared,
                          size_t n_backends)
@@ -237,7 +251,7 @@ int sweeper_resume(struct sweeper *sweeper, const struct ip *address, struct sha
     task->n_backends = n_backends;
     task->is_awaited = is_awaited;
     /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the table has the task. */
-    note_news(sweeper, task->is_urgent ? START_DELAY_MS : LATER_DELAY_MS);
+    note_news(sweeper, task->is_urgent ? START_DELAY_MS : plan_later_sweep(sweeper));
     return ERROR_NONE;
 }
 

@@ -16,7 +16,7 @@ struct sweeper;
 
 enum sweep_need {
     SWEEP_NONE,
-    SWEEP_LATER, /* After a quarter of a second, so that many changes share a sweep. */
+    SWEEP_LATER, /* After a quarter of a second, and at most once a second: changes share it. */
     SWEEP_URGENT,
 };
 
