@@ -156,6 +156,7 @@ class Keepalived(Balancer):
     def __init__(self, lab: Lab, is_tuned: bool = False) -> None:
         super().__init__(lab)
         self.nodes = [lab.add_host(f"n{node + 1}", node + 11) for node in NODES]
+        self.parents: dict[Host, int] = {}
         haproxy = lab.folder / "haproxy.cfg"
         haproxy.write_text(self.haproxy_configuration())
         for node, priority in zip(self.nodes, (200, 150, 100)):
@@ -167,6 +168,7 @@ class Keepalived(Balancer):
             keepalived = node.spawn(
                 "keepalived", "keepalived", "--vrrp", "--dont-fork", "--log-console", "--no-syslog",
                 f"--use-file={base}.conf", f"--pid={base}.pid", f"--vrrp_pid={base}-vrrp.pid")
+            self.parents[node] = keepalived.pid
             lab.cleanup.callback(keepalived.wait)  # It waits for its child.
             lab.cleanup.callback(keepalived.terminate)
         self.settle()
@@ -191,6 +193,9 @@ class Keepalived(Balancer):
 
     def settle(self) -> None:
         wait_for("the first node to hold the addresses", lambda: self.holder(1) is self.nodes[0])
+
+    def daemons(self, node: Host) -> list[int]:
+        return [self.parents[node], int((self.lab.folder / f"{node.name}-vrrp.pid").read_text())]
 
 
 class Lbtraffic(Balancer):
@@ -229,6 +234,10 @@ class Lbtraffic(Balancer):
         self.transact([{"op": "create", "record": self.record(number, is_checked=is_checked)}
                        for number in range(self.size + 1, size + 1)])
         self.size = size
+
+    def daemons(self, node: Host) -> list[int]:
+        return [daemon.process.pid for daemon in self.lab.daemons
+                if daemon.host is node and daemon.process]
 
     def leader(self) -> Node:
         def find() -> Node | None:

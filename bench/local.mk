@@ -2,7 +2,8 @@
 EXTRA_DIST += bench/README.md bench/balancers.py bench/baseline.py bench/cells.py \
 	bench/change_log.py bench/elections.py bench/failover.py bench/files.py bench/goals.py \
 	bench/growth.py bench/lab.py bench/report.py bench/results bench/run bench/stalls.py \
-	bench/systems.py bench/traffic.py bench/traffic_baseline.py bench/checks.py
+	bench/systems.py bench/traffic.py bench/traffic_baseline.py bench/traffic_failover.py \
+	bench/checks.py
 
 bench_common = \
 	bench/load.h \

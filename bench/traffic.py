@@ -2,7 +2,6 @@
 import collections
 import concurrent.futures
 import contextlib
-import itertools
 import pathlib
 import re
 import select
@@ -15,7 +14,7 @@ from collections.abc import Callable
 
 from balancers import (FEW, LISTEN, PROCESSORS, RECORDS, Balancer, Keepalived, Lan, Lbtraffic,
                        backends, listen_address, new_lab, start_cluster)
-from lab import Host, Lab, Node, wait_for
+from lab import Lab, Node, wait_for
 from report import markdown, median_with_spread, number
 from systems import BenchError
 
@@ -29,10 +28,6 @@ START_SAMPLES = 100
 STEADY_PERIOD = 0.05
 STEADY_TIMEOUT = 1  # A lost SYN is repeated only after that.
 
-QUICK_MS = 120  # For traffic.failover_ms.
-PAUSE_S = 0.4
-
-FAILOVER_GOAL = 0.5  # Of the time of keepalived: with its defaults, or tuned beside QUICK_MS.
 CHANGE_GOAL_MS = 10
 CREATE_GOAL_MS = 250  # A new address is probed for 200 ms.
 RATE_GOAL = 1.5  # Of HAProxy's.
@@ -70,59 +65,6 @@ def check_machine() -> None:
     if limit.exists() and int(limit.read_text()) < NEIGHBOURS:
         raise BenchError(f"the part traffic needs room for the neighbours of {MANY:,} addresses: "
                          f"sysctl net.ipv4.neigh.default.gc_thresh3={NEIGHBOURS}")
-
-
-# -- The holder loses its cable ------------------------------------------------
-
-
-def pull_cable(lan: Balancer, holder: Host, held: int, phase: float) -> float:
-    """Seconds until load balancer HELD answers again. PHASE spreads the turns over a second."""
-    time.sleep(1 + phase)
-    if lan.holder(held) is not holder:
-        raise BenchError(f"{listen_address(held)} has moved without a fault")
-    holder.pull_cable()
-    seconds = lan.await_answer(held, period=0.005)
-    holder.plug_in()
-    return seconds
-
-
-def measure_failover(table: Table, lab_of: NewLab, turns: int) -> None:
-    phases = [(turn + 0.5) / turns for turn in range(turns)]
-    peers: list[list[float]] = [[], []]
-    for times, is_tuned in zip(peers, (False, True)):
-        with lab_of() as lab:
-            keepalived = Keepalived(lab, is_tuned)
-            for phase in phases:
-                keepalived.settle()
-                times.append(pull_cable(keepalived, keepalived.nodes[0], 1, phase))
-    for failover_ms, n_nodes in itertools.product((None, QUICK_MS), (3, 2)):
-        setting = f"{n_nodes} machines"
-        setting += f", traffic.failover_ms={failover_ms}" if failover_ms else ""
-        with lab_of() as lab:
-            cluster = start_cluster(lab, n_nodes, failover_ms)
-            for text, leads in (("that doesn't lead", False), ("that leads", True)):
-                times = []
-                for phase in phases:
-                    held, leader = cluster.spread(), cluster.leader()
-                    holder = next(node for node in cluster.nodes if (node is leader) == leads)
-                    times.append(pull_cable(cluster, holder, held[holder], phase))
-                table.add(f"{setting}: a holder {text} loses its cable", "s", times, *peers,
-                          over=peers[bool(failover_ms)], most=FAILOVER_GOAL)
-            table.add(f"{setting}: moves while each node's daemons pause for {PAUSE_S} s, "
-                      f"{turns} times", "", [count_pause_moves(cluster, turns)], most=0)
-
-
-def count_pause_moves(cluster: Lbtraffic, turns: int) -> int:
-    cluster.spread()
-    log = follow_neighbours(cluster)
-    for _, node in itertools.product(range(turns), cluster.nodes):
-        time.sleep(0.5)
-        for how, seconds in ((signal.SIGSTOP, PAUSE_S), (signal.SIGCONT, 0)):
-            node.store.send(how)
-            node.traffic.send(how)
-            time.sleep(seconds)
-    time.sleep(0.5)
-    return count_moves(log.read_text())
 
 
 # -- Changes and rates ---------------------------------------------------------
@@ -259,7 +201,6 @@ def measure(directory: str, build: str, rounds: int, seconds: int) -> str:
         return new_lab(directory, build)
 
     table = Table()
-    measure_failover(table, lab_of, 2 * rounds - 1)
     measure_clusters(table, lab_of, rounds * seconds)
     measure_start(table, lab_of, rounds, rounds)
     return f"## Traffic beside keepalived with HAProxy\n\n{markdown(table.rows)}"
