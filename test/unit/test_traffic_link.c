@@ -660,12 +660,17 @@ static void addresses_that_awaited_the_link_dont_await_the_pace(void **state)
     interfaces_close(interfaces);
 }
 
+static unsigned n_old_pings;
+static unsigned n_old_pings_to_all;
+
 /* Release 0.2.0 knows no private frames. */
 static void imitate_old_holder(const struct frame *frame)
 {
     if (frame->kind == FRAME_PING) {
         const struct frame answer = frame_answer(frame, &(struct mac){{2, 0, 0, 0, 0, 1}});
 
+        n_old_pings++;
+        n_old_pings_to_all += !frame->is_unicast;
         inject(&answer, 0);
     }
 }
@@ -688,6 +693,21 @@ static void hears_a_holder_that_knows_only_public_pings(void **state)
     b.machine.is_frozen = true;
     WIRE_WAIT(silence_ms(&a, 4) >= 500 && silence_ms(&a, 6) >= 500);
     b.machine.is_frozen = false;
+}
+
+/* Only a ping to all makes such a holder announce its addresses, to which the stand-in yields. */
+static void a_stand_in_pings_all_for_an_old_holder(void **state)
+{
+    const struct ping_order order = {.member_id = 4, .address = wire_ip(IPV4), .is_taken = true};
+
+    (void)state;
+    n_old_pings = n_old_pings_to_all = 0;
+    imitate = imitate_old_holder;
+    assert_int_equal(link_observe(a.link, &a.pinged[4], &order, &error), 0);
+    WIRE_WAIT(n_old_pings >= 5);
+    assert_int_equal(n_old_pings_to_all, n_old_pings);
+    observe(&a, 4, IPV4);
+    WIRE_WAIT(n_old_pings > n_old_pings_to_all);
 }
 
 static void announces_thousands_of_addresses(void **state)
@@ -728,6 +748,7 @@ int main(void)
         TEST(probes_cope_with_a_dead_link),
         TEST(addresses_that_awaited_the_link_dont_await_the_pace),
         TEST(hears_a_holder_that_knows_only_public_pings),
+        TEST(a_stand_in_pings_all_for_an_old_holder),
         TEST(announces_thousands_of_addresses),
     };
 

@@ -527,7 +527,9 @@ static void test_a_stand_in_gives_way(void **state)
 
     (void)state;
     stand_in();
+    assert_true(world.pings_all);
     yield_to(2, "pass " VIP "\ncommit\nobserve 2 " VIP " anew\n");
+    assert_false(world.pings_all);
     tick(gone_for(800), TRANSLATE);
     hear_claim(3, WEIGHT_STAND_IN,
                "pass " VIP "\ncommit\nobserve 3 " VIP " anew\nobserve 2 no more\n");

@@ -18,6 +18,7 @@ struct pinged {
     struct pinged *next;
     uint64_t member_id;
     bool has_parent;
+    bool is_taken;
 };
 
 struct ip world_ip(const char *text)
@@ -282,8 +283,16 @@ int link_observe(struct link *link, struct pinged **pinged, const struct ping_or
     if (*pinged == NULL) {
         *pinged = malloc(sizeof **pinged);
         assert_non_null(*pinged);
-        **pinged = (struct pinged){world.pinged, order->member_id, order->parent != NULL};
+        **pinged =
+            (struct pinged){world.pinged, order->member_id, order->parent != NULL, order->is_taken};
         world.pinged = *pinged;
+    }
+    world.pings_all = order->is_taken;
+    if ((*pinged)->is_taken != order->is_taken) {
+        (*pinged)->is_taken = order->is_taken;
+        if (!order->restarts) {
+            return ERROR_NONE; /* The transcript shows the takeover itself. */
+        }
     }
     buffer_printf(&world.transcript, "observe %" PRIu64 " %s%s%s\n", order->member_id,
                   text_of(&order->address), order->is_quick ? " quickly" : "",

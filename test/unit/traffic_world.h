@@ -14,6 +14,7 @@ struct traffic_world {
     const char *own_address;
     const char *route_fault;       /* Of all IPv4 routes. */
     struct silence silence;        /* Of those that are observed without a parent, */
+    bool pings_all;                /* IS_TAKEN of the last order. */
     struct silence parent_silence; /* and with one. */
     uint64_t heard_us;
     bool shows_guards; /* In the transcript. A new address is then blocked at first. */

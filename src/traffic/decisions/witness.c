@@ -107,14 +107,16 @@ static int observe(struct witness_group *group, struct link *link, struct error 
                                      .address = first->subnet.address,
                                      .parent = route_parent(first),
                                      .is_quick = group->n_quick > 0,
+                                     .is_taken = group->n_taken > 0,
                                      .restarts = group->restarts};
 
     if (memcmp(first, &group->observed, sizeof *first) == 0 && order.is_quick == group->is_quick &&
-        !order.restarts) {
+        order.is_taken == group->is_taken && !order.restarts) {
         return ERROR_NONE;
     }
     group->observed = *first;
     group->is_quick = order.is_quick;
+    group->is_taken = order.is_taken;
     group->restarts = false;
     return link_observe(link, &group->pinged, &order, error);
 }

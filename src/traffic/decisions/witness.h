@@ -36,6 +36,7 @@ struct witness_group {
     size_t n_quick;
     struct route observed;
     bool is_quick;
+    bool is_taken;
 };
 
 struct witness_facts {

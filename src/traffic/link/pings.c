@@ -36,6 +36,7 @@ struct pinged {
     struct queue link;
     uint64_t member_id;
     bool wants_quick;
+    bool is_taken;
     struct place place;
     uint64_t heard_us;
     bool has_mac;
@@ -115,6 +116,7 @@ bool pings_set(struct pings *pings, const struct interfaces *interfaces, struct 
     }
     set->member_id = order->member_id;
     set->wants_quick = order->is_quick;
+    set->is_taken = order->is_taken;
     if (ip_compare(&set->place.address, &order->address) != 0) {
         set->place.address = order->address;
         forget_answers(set);
@@ -245,12 +247,13 @@ void pings_hear(struct pings *pings, const struct received_frame *received, uint
     }
 }
 
-/* The machine that answers public pings may not be the holder, which must get a private one. */
+/* The machine that answers public pings may not be the holder, which must get a private one. A
+ * holder without private frames tells its stand-in that it is back only after a ping to all. */
 static bool send_ping(const struct pinged *pinged, struct frame frame, bool is_paced,
                       const struct outlet *outlet)
 {
     frame.is_unicast = pinged->has_mac && pinged->daemon.silent_ms < ASK_ALL_AFTER_MS &&
-                       (!frame.is_private || pinged->way == WAY_PRIVATE);
+                       (frame.is_private ? pinged->way == WAY_PRIVATE : !pinged->is_taken);
     frame.receiver = pinged->mac;
     return outlet->send(outlet->data, pinged->place.interface, &frame, is_paced);
 }

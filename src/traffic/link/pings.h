@@ -25,6 +25,7 @@ struct ping_order {
     struct ip address;
     const char *parent; /* May be NULL. */
     bool is_quick;      /* The first stand-ins ask every PINGS_QUICK_MS. */
+    bool is_taken;      /* This node stands in for some of the member's addresses. */
     bool restarts;      /* The member has just claimed the address, so its silence is over. */
 };
 
