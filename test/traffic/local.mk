@@ -17,7 +17,7 @@ CODE_TESTS += $(traffic_code_tests)
 dist_check_SCRIPTS += $(traffic_source_tests) $(traffic_code_tests)
 EXTRA_DIST += test/traffic/docker.rules
 EXTRA_DIST += test/traffic/README.md test/traffic/fixture.py test/traffic/peers.py
-EXTRA_DIST += test/traffic/conntrackd.py test/traffic/servers.py
+EXTRA_DIST += test/traffic/conntrackd.py test/traffic/servers.py test/traffic/holders.py
 EXTRA_DIST += \
 	test/traffic/torture/README.md \
 	test/traffic/torture/clients.py \

@@ -1,42 +1,19 @@
 #!/usr/bin/env -S python3 -B
 """Two nodes, and then three: addresses move without a majority, and end with one holder."""
 import contextlib
-import json
 import signal
 import time
 
-from fixture import CHECKED, FAMILIES, case, run_cases, running_site
+from fixture import CHECKED, FAMILIES, await_text, case, run_cases, running_site
+from holders import PAUSE_S, TAKEN, await_only, await_recorded, events, translates
 from lab import Failure, wait_for
-from peers import Connections, Server, await_answer
+from peers import Connections, Server
 
-TAKEN = "Standing in for an address"
-PAUSE_S = 0.2
 PROOF_S = 0.5  # For a stand-in to find out that the holder's kernel answers.
 
 
 def set_failover(site, value):
     site.write("PATCH", "networks/lan", {"config": {"traffic.failover_ms": value}})
-
-
-def translates(node, address):
-    name = "held_ip6" if ":" in address else "held_ip"
-    listed = node.run("nft", "list", "set", "inet", "lbstate", name)
-    return address in listed.replace(",", " ").split()
-
-
-def await_only(site, addresses, among):
-    """Waits until one node of AMONG has all ADDRESSES, and the client goes there. Returns it."""
-    def attempt():
-        seen = {tuple(node for node in among if translates(node, each)) for each in addresses}
-        known = [site.client.run("ip", "neighbour", "show", each) for each in addresses]
-        if len(seen) > 1 or len(nodes := seen.pop()) != 1 or not all(
-                nodes[0].mac in line for line in known):
-            raise Failure(str(known))
-        return nodes[0]
-    node = wait_for(f"one holder of {addresses}", attempt, PAUSE_S)
-    for address in addresses:
-        await_answer(site.client, address, 80)
-    return node
 
 
 def check(node):
@@ -51,11 +28,6 @@ def await_check(node, passes, *words):
             raise Failure(text)
         return True
     wait_for(f"a check that {'passes' if passes else 'fails'} with {words}", attempt, PAUSE_S)
-
-
-def events(node, message):
-    return [event for event in map(json.loads, node.traffic.log.read_text().splitlines())
-            if message in event.values()]
 
 
 def gather(site, addresses):
@@ -74,15 +46,6 @@ def gather(site, addresses):
     others = [node for node in site.nodes if node is not holder]
     wait_for("one holder of all addresses", attempt)
     return holder, *others
-
-
-def await_recorded(site, addresses):
-    """Waits until the store names the one node that has ADDRESSES, and returns it."""
-    def attempt():
-        node = await_only(site, addresses, site.nodes)
-        return all(site.holder(address) is node for address in addresses) and node
-    site.lab.await_serving()
-    return wait_for("the store to name the holder", attempt)
 
 
 def serve_both_families(site, **options):
@@ -114,7 +77,10 @@ def second_machine_takes_over_and_keeps_the_addresses(site):
             taken = events(new, TAKEN)[n_before:]
             assert {(each["address"], each["from"]) for each in taken} == {
                 (address, old.name) for address in addresses}, taken
-            await_check(new, True, f"{new.name} stands in for the holder, {old.name}")
+            await_check(new, True, f"{new.name} stands in for the holder, {old.name}",
+                        f"{new.name} online running")
+            await_text("lb check", lambda: new.lbctl("lb", "check", "lan", addresses[0]),
+                       f"holder ({new.name}): It stands in", f"tcp/9000 ({new.name}): It answers")
 
             print("The stand-in checks the backends, and outlives a restart.")
             server.close()
@@ -157,6 +123,37 @@ def node_that_was_cut_off_itself_takes_nothing_away(site):
     addresses = serve_both_families(site)
     gather(site, addresses)
     site.unless_moved(scenario)
+
+
+@case
+def both_machines_reboot_without_a_majority(site):
+    def power_off(node):
+        node.pull_cable()
+        for daemon in (node.traffic, node.store):
+            daemon.stop(signal.SIGKILL)
+        node.run("nft", "flush", "ruleset")
+
+    def boot(node):
+        node.plug_in()
+        node.store.start()
+        node.traffic.start()
+
+    addresses = serve_both_families(site)
+    old, new = gather(site, addresses)
+    for node in (old, new):
+        power_off(node)
+    boot(new)
+    await_only(site, addresses, [new])
+    await_check(new, True, f"{new.name} stands in for the holder, {old.name}")
+
+    print("The holder returns with only its own copy of the records.")
+    new.store.stop()
+    boot(old)
+    wait_for("the holder to yield", lambda: set(addresses) <= {
+        each["address"] for each in events(old, "Yielding an address to another machine")}, PAUSE_S)
+    assert await_only(site, addresses, site.nodes) is new
+    new.store.start()
+    await_recorded(site, addresses)
 
 
 @case

@@ -19,7 +19,8 @@ static const char *name_of(const json_t *member)
     return member_is(member, "name", "none") ? "this server" : member_text(member, "name");
 }
 
-static void describe_lease(const json_t *lease, char *out, size_t size)
+/* The phase `starting` also stands for a watch that has lost the leader. */
+static void describe_lease(const json_t *lease, bool is_own_view, char *out, size_t size)
 {
     if (lease == NULL) {
         snprintf(out, size, "unknown");
@@ -27,16 +28,19 @@ static void describe_lease(const json_t *lease, char *out, size_t size)
         snprintf(out, size, "not running");
     } else if (!member_flag(lease, "fresh")) {
         snprintf(out, size, "silent for %.1fs", (double)member_integer(lease, "age_ms") / 1000);
+    } else if (member_text(lease, "failure")[0] != '\0') {
+        snprintf(out, size, "failing");
+    } else if (is_own_view && member_is(lease, "phase", "starting")) {
+        snprintf(out, size, "running");
     } else {
-        snprintf(out, size, "%s",
-                 member_text(lease, "failure")[0] != '\0' ? "failing"
-                                                          : member_text(lease, "phase"));
+        snprintf(out, size, "%s", member_text(lease, "phase"));
     }
 }
 
-static int print_members(struct ctl *ctl, const json_t *members, struct lbstate_error *error)
+static int print_members(struct ctl *ctl, const json_t *status, struct lbstate_error *error)
 {
     static const char *const headers[] = {"MEMBER", "LBSTATED", "LBTRAFFICD", "ADDRESSES"};
+    const json_t *members = json_object_get(status, "members");
     struct table table;
 
     format_table_init(ctl, &table, headers, sizeof headers / sizeof headers[0]);
@@ -52,7 +56,8 @@ static int print_members(struct ctl *ctl, const json_t *members, struct lbstate_
                  json_object_get(member, "online") == NULL ? "unknown" : contact,
                  member_flag(member, "leads") ? ", leader" : "",
                  member_flag(member, "evacuated") ? ", evacuated" : "");
-        describe_lease(json_object_get(member, "lease"), lease, sizeof lease);
+        describe_lease(json_object_get(member, "lease"), member_flag(status, "own_view"), lease,
+                       sizeof lease);
         snprintf(held, sizeof held, "%" JSON_INTEGER_FORMAT,
                  member_integer(member, "held_addresses"));
         if (!table_add(&table, (const char *const[]){name_of(member), state, lease, held})) {
@@ -168,7 +173,7 @@ static int print_status(struct ctl *ctl, const json_t *status, struct lbstate_er
     status_problems_append(&problems, status);
     rv = traffic_text_print(ctl, &problems, error);
     if (rv == LBSTATE_OK) {
-        rv = print_members(ctl, json_object_get(status, "members"), error);
+        rv = print_members(ctl, status, error);
     }
     return rv != LBSTATE_OK ? rv : print_traffic(ctl, status, error);
 }

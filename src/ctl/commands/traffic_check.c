@@ -21,7 +21,8 @@
 struct check {
     struct traffic_reader reader;
     json_t *record;
-    json_t *members; /* Names. */
+    json_t *members;      /* Names. */
+    const char *stand_in; /* One of them, which is asked in place of the holder. NULL: none. */
 
     /* Of one round. */
     json_t *traffic;
@@ -74,17 +75,20 @@ static int run_round(struct check *check, struct lbstate_error *error)
 {
     int rv = traffic_read_holder(&check->reader, &check->traffic, error);
     const char *holder = member_text(json_object_get(check->traffic, "holder"), "member");
+    const char *tested;
     struct lbstate_error later;
     int waited;
 
     if (rv != LBSTATE_OK || holder[0] == '\0') {
         return rv;
     }
-    rv = ask(check, holder, INQUIRY_CHECK, error);
+    tested = check->stand_in != NULL ? check->stand_in : holder;
+    rv = ask(check, tested, INQUIRY_CHECK, error);
     for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(check->members); i++) {
         const char *member = json_string_value(json_array_get(check->members, i));
 
-        if (member != NULL && strcmp(member, holder) != 0 && check->n_questions <= VISITORS_MAX) {
+        if (member != NULL && strcmp(member, holder) != 0 && strcmp(member, tested) != 0 &&
+            check->n_questions <= VISITORS_MAX) {
             rv = ask(check, member, INQUIRY_VISIT, error);
         }
     }
@@ -108,12 +112,23 @@ static bool holder_lags(const struct check *check)
                                                member_integer(check->record, "revision");
 }
 
+/* NULL: the holder serves the address itself, or no member stands in. */
+static const char *find_stand_in(const struct check *check)
+{
+    for (size_t i = 1; i < check->n_questions && !member_flag(holder_answer(check), "ready"); i++) {
+        if (member_flag(check->questions[i].answer, "stands_in")) {
+            return check->questions[i].member;
+        }
+    }
+    return NULL;
+}
+
 static bool may_settle(const struct check *check)
 {
     if (check->n_questions == 0) {
         return member_flag(check->traffic, "served");
     }
-    return holder_lags(check) ||
+    return holder_lags(check) || find_stand_in(check) != NULL ||
            (holder_answer(check) != NULL && !member_flag(holder_answer(check), "ready"));
 }
 
@@ -126,6 +141,7 @@ static int run_rounds(struct check *check, struct lbstate_error *error)
     for (bool is_last = false; rv == LBSTATE_OK && !is_last && may_settle(check);) {
         poll(NULL, 0, PAUSE_MS);
         is_last = clock_monotonic_us() >= end_us;
+        check->stand_in = find_stand_in(check);
         forget_round(check);
         rv = run_round(check, error);
     }
@@ -163,6 +179,10 @@ static void add_holder(struct check *check)
         step.remedy = "Use a network of the type lan, or set traffic.serve=true";
     } else if (!json_is_object(holder)) {
         step.detail = "No member holds the address";
+    } else if (check->stand_in != NULL && strcmp(check->stand_in, step.member) != 0) {
+        step.member = check->stand_in;
+        step.result = "warning";
+        step.detail = "It stands in for the holder";
     } else if (member_flag(holder, "stranded") && !member_flag(holder_answer(check), "ready")) {
         step.detail = "It doesn't serve the address, and no other member can take it";
     } else if (holder_answer(check) == NULL) {

@@ -29,6 +29,7 @@ struct examination {
     uint64_t started_us;
     bool is_looked_up;
     bool was_ready;
+    bool stood_in;
     size_t n_pending; /* Attempts, the lookup and the timer. */
     size_t n_attempts;
     struct attempt attempts[TRIALS_MAX];
@@ -40,6 +41,7 @@ static void write_answer(const struct examination *e)
 
     if (e->options.kind == EXAMINATION_VISIT) {
         json_write_bool_member(w, "reached", trials_have_answer(&e->trials));
+        json_write_bool_member(w, "stands_in", e->stood_in);
     } else {
         json_write_integer_member(w, "revision", e->revision);
         json_write_bool_member(w, "ready", e->was_ready);
@@ -192,6 +194,7 @@ int examination_start(const struct examination_options *options,
     e->options = *options;
     e->revision = record == NULL ? 0 : record->revision;
     e->was_ready = site != NULL && site->is_answered;
+    e->stood_in = site != NULL && site->is_borrowed;
     e->started_us = clock_monotonic_us();
     e->n_pending = 1;
     uv_timer_init(options->loop, &e->timer);

@@ -150,7 +150,7 @@ void steps_write_holder(struct json_writer *w, const struct sites *sites, const 
     struct error error;
 
     if (catalog_find(&sites->catalog, address, &route) == NULL || site == NULL ||
-        !site->is_assigned) {
+        !(site->is_assigned || site->succession.stands_in)) {
         say(&(struct step){w, "holder", NULL}, FAILED, "See `lbctl status`",
             "Its lbtrafficd doesn't know that it holds the address");
         return;

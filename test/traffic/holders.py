@@ -1,0 +1,43 @@
+"""Which node really has an address. The store doesn't know that while another one stands in."""
+import json
+
+from lab import Failure, wait_for
+from peers import await_answer
+
+TAKEN = "Standing in for an address"
+PAUSE_S = 0.2
+
+
+def translates(node, address):
+    name = "held_ip6" if ":" in address else "held_ip"
+    listed = node.run("nft", "list", "set", "inet", "lbstate", name)
+    return address in listed.replace(",", " ").split()
+
+
+def await_only(site, addresses, among):
+    """Waits until one node of AMONG has all ADDRESSES, and the client goes there. Returns it."""
+    def attempt():
+        seen = {tuple(node for node in among if translates(node, each)) for each in addresses}
+        known = [site.client.run("ip", "neighbour", "show", each) for each in addresses]
+        if len(seen) > 1 or len(nodes := seen.pop()) != 1 or not all(
+                nodes[0].mac in line for line in known):
+            raise Failure(str(known))
+        return nodes[0]
+    node = wait_for(f"one holder of {addresses}", attempt, PAUSE_S)
+    for address in addresses:
+        await_answer(site.client, address, 80)
+    return node
+
+
+def await_recorded(site, addresses):
+    """Waits until the store names the one node that has ADDRESSES, and returns it."""
+    def attempt():
+        node = await_only(site, addresses, site.nodes)
+        return all(site.holder(address) is node for address in addresses) and node
+    site.lab.await_serving()
+    return wait_for("the store to name the holder", attempt)
+
+
+def events(node, message):
+    return [event for event in map(json.loads, node.traffic.log.read_text().splitlines())
+            if message in event.values()]
