@@ -3,6 +3,7 @@ import dataclasses
 import os
 import pathlib
 import time
+import unittest.mock
 from collections.abc import Iterable
 
 from balancers import BACKENDS, PORT, RECORDS, Lan, Lbtraffic, listen_address, new_lab
@@ -13,6 +14,7 @@ from systems import NODES
 TARGETS = [str(BACKENDS[number]) for number in range(1, 1001)]
 TLS_PORT = 8443
 NAME = "backend.example"
+RATE_MIN = 950  # Probes a second. With fewer, the targets aren't checked each second.
 
 
 @dataclasses.dataclass
@@ -82,10 +84,11 @@ def measure_ours(lab: Lab, seconds: int) -> Figures:
     logs = [node.traffic.log for node in lan.nodes]
     figures.offline = count_in(logs, "A target is offline")
     figures.moves = count_in(logs, '"Holding addresses","addresses":1,') - 1
+    assert figures.moves >= 0, "no log names a holder"
     return figures
 
 
-def measure_haproxy(lab: Lab, seconds: int, options: str) -> Figures:
+def measure_haproxy(lab: Lab, seconds: int) -> Figures:
     lan = Lan(lab)
     certificate = start_server(lan)
     node = lab.add_host("n1", 11)
@@ -95,7 +98,7 @@ def measure_haproxy(lab: Lab, seconds: int, options: str) -> Figures:
         "global", "maxconn 4096", "listen lb", "mode tcp", f"bind :{PORT}", "timeout connect 5s",
         "timeout client 50s", "timeout server 50s", "timeout check 30s", "option httpchk",
         f"default-server check check-ssl inter 1s check-sni {NAME} verify required "
-        f"ca-file {certificate} {options}",
+        f"ca-file {certificate}",
         *(f"server {target} {target}:{TLS_PORT}" for target in TARGETS), ""]))
     figures = observe(lan, node.spawn("haproxy", "haproxy", "-db", "-f", config), seconds)
     figures.offline = count_in([node.log("haproxy")], " is DOWN")
@@ -104,19 +107,21 @@ def measure_haproxy(lab: Lab, seconds: int, options: str) -> Figures:
 
 def measure(directory: str, build: str, seconds: int) -> str:
     """One system runs at a time. Returns Markdown."""
-    with new_lab(directory, build) as lab:
-        ours = measure_ours(lab, seconds)
-    systems = [ours]
-    for options in ("no-ssl-reuse", ""):
+    # The key exchange that a machine's openssl.cnf prefers can cost nine times as much.
+    with unittest.mock.patch.dict(os.environ, OPENSSL_CONF=os.devnull):
         with new_lab(directory, build) as lab:
-            systems.append(measure_haproxy(lab, seconds, options))
-    rows = [["", "lbstate", "HAProxy, full handshakes", "HAProxy", "goal", "reached"],
-            ["probes a second", *(f"{of.probes:,.0f}" for of in systems), "", ""],
+            ours = measure_ours(lab, seconds)
+        with new_lab(directory, build) as lab:
+            systems = [ours, measure_haproxy(lab, seconds)]
+    rows = [["", "lbstate", "HAProxy", "goal", "reached"],
+            ["probes a second", *(f"{of.probes:,.0f}" for of in systems), f"at least {RATE_MIN}",
+             "yes" if ours.probes >= RATE_MIN else "no"],
             ["processors used", *(f"{of.cpu:.2f}" for of in systems), "", ""],
             ["CPU time of a probe", *(f"{1000 * of.cpu / of.probes:.2f} ms" for of in systems),
              "", ""],
             ["targets taken offline", *(str(of.offline) for of in systems), "0",
              "no" if ours.offline else "yes"],
-            ["moves of the address", str(ours.moves), "-", "-", "0", "no" if ours.moves else "yes"]]
+            ["moves of the address", str(ours.moves), "-", "0", "no" if ours.moves else "yes"]]
     return (f"## {len(TARGETS):,} targets with an HTTPS check each second, for {seconds} s\n\n"
+            "All processes have OpenSSL's built-in defaults, not the machine's openssl.cnf.\n\n"
             f"{markdown(rows)}")

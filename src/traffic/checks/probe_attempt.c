@@ -121,6 +121,14 @@ static bool needs_control(const struct probe_attempt *attempt)
 static void start_connection(struct probe_attempt *attempt, const struct probe_source *source,
                              const struct check_settings *settings, uint32_t limit_ms);
 
+static void start_probe(struct probe_attempt *attempt)
+{
+    const struct probe_subject *subject = attempt->subject;
+
+    start_connection(attempt, subject->sender == NULL ? NULL : &subject->sender->source,
+                     &subject->key.settings, probe_connect_ms(&subject->key.settings));
+}
+
 static void end_connection(struct probe_attempt *attempt, struct probe_result result)
 {
     static const struct check_settings only_connects = {.type = CHECK_TCP};
@@ -150,15 +158,22 @@ static void end_connection(struct probe_attempt *attempt, struct probe_result re
     }
 }
 
-/* True: the connection has ended. */
+/* True: the connection has ended. Another may have begun. */
 static bool advance_connection(struct probe_attempt *attempt)
 {
     struct probe_result result = probe_connection_advance(attempt->connection);
 
-    if (result.verdict != PROBE_PENDING) {
+    if (result.verdict == PROBE_PENDING) {
+        return false;
+    }
+    if (probe_connection_conclude(attempt->connection, &result)) {
+        probe_connection_close(attempt->connection);
+        attempt->connection = NULL;
+        start_probe(attempt);
+    } else {
         end_connection(attempt, result);
     }
-    return result.verdict != PROBE_PENDING;
+    return true;
 }
 
 static void on_connection_ready(void *data)
@@ -238,13 +253,15 @@ static bool prepare_tls(struct probe_tools *tools, struct probe_connection_optio
 static void start_connection(struct probe_attempt *attempt, const struct probe_source *source,
                              const struct check_settings *settings, uint32_t limit_ms)
 {
-    const struct probe_subject *subject = attempt->subject;
+    struct probe_subject *subject = attempt->subject;
+    bool resumes = !attempt->has_control && settings->interval_ms < TLS_RESUMPTION_MS;
     struct probe_connection_options options = {
         .loop = subject->tools->loop,
         .target = subject->key.target,
         .protocol = (uint8_t)subject->key.protocol,
         .source = source,
         .settings = settings,
+        .ticket = resumes ? &subject->ticket : NULL,
         .on_ready = on_connection_ready,
         .data = attempt,
     };
@@ -372,8 +389,7 @@ bool probe_attempt_start(struct probe_subject *subject, bool explains)
         udp_probe_start(subject->datagrams->probe);
         set_timer(attempt, on_unanswered, head_start_ms(key));
     } else {
-        start_connection(attempt, subject->sender == NULL ? NULL : &subject->sender->source,
-                         &key->settings, probe_connect_ms(&key->settings));
+        start_probe(attempt);
     }
     return true;
 }
@@ -488,6 +504,7 @@ void probe_subject_close(struct probe_subject *subject)
         }
         free(datagrams);
     }
+    tls_ticket_close(&subject->ticket);
     release_sender(subject->tools, subject->sender);
     probe_texts_release(&subject->tools->texts, &subject->key.settings);
 }

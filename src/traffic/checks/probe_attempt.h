@@ -53,6 +53,7 @@ struct probe_subject {
     /* Private. */
     struct probe_sender *sender;
     struct probe_datagrams *datagrams;
+    struct tls_ticket ticket;
 };
 
 /* False: out of memory; TOOLS needn't be closed then. */

@@ -74,9 +74,9 @@ static struct probe_result prepare_request(struct probe_connection *c,
     if (host == NULL || !check_host_name(host, name)) {
         ip_format(&options->target.address, name);
     }
-    c->tls = tls_session_new(
-        options->tls_thread,
-        &(struct tls_options){options->trust, name, &c->to_send, c->on_ready, c->data});
+    c->tls = tls_session_new(options->tls_thread,
+                             &(struct tls_options){options->trust, options->ticket, name,
+                                                   &c->to_send, c->on_ready, c->data});
     return c->tls != NULL ? pending : probe_result_of_errno(ENOMEM);
 }
 
@@ -284,6 +284,14 @@ struct probe_result probe_connection_advance(struct probe_connection *c)
     result = judge(c, output, output->is_closed ? "Closed" : NULL);
     result = result.verdict == PROBE_PENDING ? output->failure : result;
     return result.verdict == PROBE_PENDING ? talk(c, output) : result;
+}
+
+bool probe_connection_conclude(struct probe_connection *c, const struct probe_result *result)
+{
+    if (c->tls != NULL && result->verdict == PROBE_PASSED) {
+        tls_session_note_success(c->tls);
+    }
+    return c->tls != NULL && result->verdict == PROBE_FAILED && tls_session_note_failure(c->tls);
 }
 
 struct probe_result probe_connection_time_out(struct probe_connection *c)

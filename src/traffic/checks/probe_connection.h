@@ -21,6 +21,7 @@ struct probe_connection_options {
     const struct check_settings *settings; /* After check_settings_resolve(). */
     struct tls_thread *tls_thread;         /* Only for CHECK_HTTPS, */
     struct tls_trust *trust;               /* which takes any certificate if this is NULL. */
+    struct tls_ticket *ticket;             /* NULL: the handshake is a full one. */
 
     void (*on_ready)(void *data); /* probe_connection_advance() has work. */
     void *data;
@@ -32,6 +33,10 @@ struct probe_result probe_connection_start(const struct probe_connection_options
 
 /* Does what the socket allows now. After another result than PROBE_PENDING, only close it. */
 struct probe_result probe_connection_advance(struct probe_connection *c);
+
+/* RESULT is the last one of probe_connection_advance(). True: it doesn't count, because the ticket may
+ * have caused it. That won't happen to the next connection. */
+bool probe_connection_conclude(struct probe_connection *c, const struct probe_result *result);
 
 /* Returns the failure of a connection that gets no more time. */
 struct probe_result probe_connection_time_out(struct probe_connection *c);

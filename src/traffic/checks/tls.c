@@ -12,6 +12,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#define RESUMPTION_US (TLS_RESUMPTION_MS * UINT64_C(1000))
+#define PAUSE_US      (30 * RESUMPTION_US) /* Without tickets, after one may have caused a failure. */
+
 struct tls_thread {
     uv_async_t async;
     pthread_t id;
@@ -42,10 +45,13 @@ struct tls_session {
     bool is_busy;
     uint64_t step_started_us;
     uint64_t own_us;
+    struct tls_ticket *ticket; /* Borrowed until it is closed, or NULL. */
+    uint64_t created_us;
 
     /* These belong to the thread while IS_BUSY. */
     struct tls_trust *trust;
-    SSL *ssl; /* NULL before the first step. */
+    SSL_SESSION *offer; /* NULL: it resumes nothing. */
+    SSL *ssl;           /* NULL before the first step. */
     struct buffer input;
     struct buffer request;
     struct tls_output output;
@@ -54,14 +60,14 @@ struct tls_session {
 
 /* -- On the thread --------------------------------------------------------- */
 
-/* Sessions aren't resumed, so each probe sees the target's present certificate. NULL: no memory. */
+/* NULL: out of memory. */
 static SSL_CTX *new_context(void)
 {
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
 
     if (context != NULL) {
         SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
-        SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
+        SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
         SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     }
     return context;
@@ -123,7 +129,8 @@ static bool begin(struct tls_session *s)
     SSL_set0_rbio(s->ssl, BIO_new(BIO_s_mem()));
     SSL_set0_wbio(s->ssl, BIO_new(BIO_s_mem()));
     SSL_set_connect_state(s->ssl);
-    return SSL_get_rbio(s->ssl) != NULL && SSL_get_wbio(s->ssl) != NULL && set_checks(s);
+    return SSL_get_rbio(s->ssl) != NULL && SSL_get_wbio(s->ssl) != NULL && set_checks(s) &&
+           (s->offer == NULL || SSL_set_session(s->ssl, s->offer) == 1);
 }
 
 /* The texts are OpenSSL's own, so they have no bytes of the target. */
@@ -245,9 +252,16 @@ void tls_trust_release(struct tls_trust *trust)
     }
 }
 
+void tls_ticket_close(struct tls_ticket *ticket)
+{
+    SSL_SESSION_free(ticket->state);
+    ticket->state = NULL;
+}
+
 static void free_session(struct tls_session *session)
 {
     SSL_free(session->ssl);
+    SSL_SESSION_free(session->offer);
     tls_trust_release(session->trust);
     buffer_close(&session->input);
     buffer_close(&session->request);
@@ -326,6 +340,17 @@ void tls_thread_stop(struct tls_thread *thread)
     uv_close((uv_handle_t *)&thread->async, on_closed);
 }
 
+static void take_ticket(struct tls_session *session, struct tls_ticket *ticket)
+{
+    session->ticket = ticket;
+    session->created_us = clock_monotonic_us();
+    if (session->created_us < ticket->expires_us) {
+        session->offer = ticket->state;
+        ticket->state = NULL;
+    }
+    tls_ticket_close(ticket);
+}
+
 struct tls_session *tls_session_new(struct tls_thread *thread, const struct tls_options *options)
 {
     size_t name_size = strlen(options->name) + 1;
@@ -340,6 +365,9 @@ struct tls_session *tls_session_new(struct tls_thread *thread, const struct tls_
     session->trust = options->trust;
     if (session->trust != NULL) {
         session->trust->n_users++;
+    }
+    if (options->ticket != NULL) {
+        take_ticket(session, options->ticket);
     }
     session->request = *options->request;
     buffer_init(options->request);
@@ -382,6 +410,34 @@ void tls_session_step(struct tls_session *session, const void *data, size_t size
 struct tls_output *tls_session_output(struct tls_session *session)
 {
     return session->is_busy ? NULL : &session->output;
+}
+
+void tls_session_note_success(struct tls_session *session)
+{
+    struct tls_ticket *ticket = session->ticket;
+
+    assert(!session->is_busy && session->output.has_shaken_hands);
+    if (ticket == NULL || session->created_us < ticket->paused_until_us ||
+        !SSL_SESSION_is_resumable(SSL_get0_session(session->ssl))) {
+        return;
+    }
+    /* Without this, SSL_free() would void the state. It sends nothing. */
+    SSL_set_shutdown(session->ssl, SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN);
+    assert(ticket->state == NULL);
+    ticket->state = SSL_get1_session(session->ssl);
+    if (!SSL_session_reused(session->ssl)) {
+        ticket->expires_us = session->created_us + RESUMPTION_US;
+    }
+}
+
+bool tls_session_note_failure(struct tls_session *session)
+{
+    assert(!session->is_busy);
+    if (session->offer == NULL || session->ssl == NULL || session->output.has_shaken_hands) {
+        return false;
+    }
+    session->ticket->paused_until_us = session->created_us + PAUSE_US;
+    return true;
 }
 
 uint64_t tls_session_own_ms(const struct tls_session *session)
