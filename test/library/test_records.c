@@ -56,7 +56,8 @@ static void a_load_balancer_from_creation_to_deletion(void **state)
          .target_address = "10.10.10.12",
          .target_port = "8080",
          .weight = 7,
-         .state = LBSTATE_BACKEND_STATE_DRAIN},
+         .state = LBSTATE_BACKEND_STATE_DRAIN,
+         .backup = true},
     };
     struct lbstate_load_balancer_port port = {.protocol = "tcp",
                                               .listen_port = "80",
@@ -87,6 +88,8 @@ static void a_load_balancer_from_creation_to_deletion(void **state)
     assert_int_equal(read->backends[0].state, LBSTATE_BACKEND_STATE_ACTIVE);
     assert_int_equal(read->backends[1].weight, 7);
     assert_int_equal(read->backends[1].state, LBSTATE_BACKEND_STATE_DRAIN);
+    assert_false(read->backends[0].backup);
+    assert_true(read->backends[1].backup);
     assert_string_equal(read->ports[0].target_backend[1], "b2");
 
     read->description = "web";
@@ -95,8 +98,14 @@ static void a_load_balancer_from_creation_to_deletion(void **state)
                    LBSTATE_REFUSED, 400, "backends[0].weight", -1);
     assert_non_null(strstr(problem.error.message, "1001"));
     read->backends[0].weight = 2;
+    read->config = &(struct lbstate_pair){"tcp.80.healthcheck.send", "\\t"};
+    assert_problem(lbstate_v2_load_balancer_update(client, NULL, "ovn0", read, NULL, &problem),
+                   LBSTATE_REFUSED, 400, "config.tcp.80.healthcheck.send", -1);
+    read->config = &(struct lbstate_pair){"tcp.80.healthcheck.send", "PING\\r\\n"};
     assert_ok(lbstate_v2_load_balancer_update(client, NULL, "ovn0", read, &updated, &problem));
     assert_string_equal(updated->description, "web");
+    assert_string_equal(updated->config[0].value, "PING\\r\\n");
+    assert_true(updated->backends[1].backup);
     assert_true(updated->revision > read->revision);
     assert_int_equal(lbstate_v2_load_balancer_update(client, NULL, "ovn0", created, NULL, &problem),
                      LBSTATE_REFUSED);

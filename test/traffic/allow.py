@@ -5,7 +5,7 @@ import ipaddress
 import json
 import re
 
-from fixture import FAMILIES, await_text, case, run_cases, running_site
+from fixture import CHECKED, FAMILIES, await_text, case, run_cases, running_site
 from lab import wait_for
 from peers import (TCP, UDP, ask, await_answer, await_flow, await_outcomes, connect, exchange,
                    outcome)
@@ -102,13 +102,18 @@ def a_listing_can_be_loaded(site):
 
 @case
 def denied_clients_neither_cause_nor_hide_a_loss(site):
-    """A firewall drops the allowed client of one address. Both would be certain at one time."""
+    """A firewall drops the allowed client of two addresses. All would be certain at one time.
+
+    The packets to a checked address are traced without their targets.
+    """
     node, b1 = site.node, site.backends[0]
     config = allow(site.client.ipv4, site.client.ipv6)
     idle = [site.serve([b1], family, config=config) for family in FAMILIES]
-    blocked = site.serve([b1], config=config)
+    idle.append(site.serve([b1], config=config | CHECKED))
+    blocked = {site.serve([b1], config=config | checks) for checks in ({}, CHECKED)}
     node.run("nft", "-f", "-", stdin="table inet wall { chain forward { type filter hook forward "
-             f"priority 0; ct original ip daddr {blocked} meta length > 1 drop; }}; }}\n")
+             f"priority 0; ct original ip daddr {{ {', '.join(blocked)} }} meta length > 1 drop; "
+             "}; }\n")
 
     def knock(host, address, kind):
         with host.make_socket(address, kind) as client, contextlib.suppress(OSError):
@@ -117,14 +122,16 @@ def denied_clients_neither_cause_nor_hide_a_loss(site):
             client.send(b"?\n")
 
     def attempt():
-        for address in (*idle, blocked):
+        for address in (*idle, *blocked):
             for kind in (TCP, UDP):
                 knock(site.other, address, kind)
-        knock(site.client, blocked, TCP)
+        for address in blocked:
+            knock(site.client, address, TCP)
         problems = node.request("GET", "/internal/traffic/status")["problems"]
         named = {place["listen_address"] for problem in problems for place in problem["places"]}
-        assert named <= {blocked}, problems
-        return any(problem["severity"] == "error" for problem in problems)
+        assert named <= blocked, problems
+        return blocked == {place["listen_address"] for problem in problems
+                           if problem["severity"] == "error" for place in problem["places"]}
 
     wait_for("the loss of the allowed client", attempt, pause_s=0.25)
     node.run("nft", "delete table inet wall")

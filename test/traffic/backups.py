@@ -143,6 +143,70 @@ def close_offline_needs_no_udp_port(site):
         await_reset(client)
 
 
+@case
+def a_backup_serves_until_a_new_backend_has_passed(site):
+    """A target without a result is neither usable nor offline, so close_offline ends nothing."""
+    node = site.node
+    b1, b2, _ = site.backends
+    with Server(b2, 8008), b1.make_socket(b1.ipv4) as slow:
+        slow.bind((b1.ipv4, 8008))
+        slow.listen()
+        slow.settimeout(LIMIT_S)
+        address = site.serve([b1])
+        with connect(site.client, address, 80) as earlier:
+            assert exchange(earlier).backend == "b1"
+            site.write("PATCH", f"networks/lan/load-balancers/{address}", {
+                **site.targets([backend(b1), backend(b2, backup=True)]),
+                "config": CLOSING | {"healthcheck.type": "http", "healthcheck.port": "8008",
+                                     "healthcheck.timeout": "600", "healthcheck.interval": "600",
+                                     "healthcheck.initial": "offline"}})
+            with slow.accept()[0] as probe:
+                await_outcomes(site.client, address, 80, {"b2"})
+                await_text("the status", lambda: squeezed(node, "status", "--check"),
+                           "Port tcp/80 is served by its backups")
+                with connect(site.client, address, 80) as spare:
+                    assert (exchange(earlier).backend, exchange(spare).backend) == ("b1", "b2")
+                    probe.send(b"HTTP/1.0 200 OK\r\n\r\n")
+                    await_reset(spare)
+            await_outcomes(site.client, address, 80, {"b1"})
+            assert exchange(earlier).backend == "b1"
+
+
+@case
+def each_port_falls_back_by_its_own_check(site):
+    """b1 is a database's primary, and the backup of the port of its replica b2."""
+    node = site.node
+    b1, b2, _ = site.backends
+    address = site.free_address()
+    with Server(b1, 8008) as primary, Server(b2, 8008) as replica:
+        primary.statuses = {"/write": 200, "/read": 200}
+        replica.statuses = {"/read": 200}
+        site.write("POST", "networks/lan/load-balancers", {
+            "listen_address": address,
+            "config": CLOSING | {"healthcheck.port": "8008", "healthcheck.initial": "offline",
+                                 "tcp.80.healthcheck.http_path": "/write",
+                                 "tcp.81.healthcheck.http_path": "/read"},
+            "backends": [backend(b1), backend(b2), backend(b1, name="spare", backup=True)],
+            "ports": [{"protocol": "tcp", "listen_port": port, "target_backend": ["b2", other]}
+                      for port, other in (("80", "b1"), ("81", "spare"))]})
+        await_outcomes(site.client, address, 80, {"b1"})
+        await_outcomes(site.client, address, 81, {"b2"})
+        with connect(site.client, address, 80) as writer, \
+                connect(site.client, address, 81) as reader:
+            assert (exchange(writer).backend, exchange(reader).backend) == ("b1", "b2")
+            replica.statuses = {}
+            await_reset(reader)
+            await_outcomes(site.client, address, 81, {"b1"})
+            for command in (["status", "--check"], ["lb", "check", "lan", address]):
+                await_text(command[0], lambda: squeezed(node, *command),
+                           "Port tcp/81 is served by its backups")
+            with connect(site.client, address, 81) as spare:
+                assert exchange(spare).backend == "b1"
+                replica.statuses = {"/read": 200}
+                await_reset(spare)
+            assert exchange(writer).backend == "b1"
+
+
 with running_site(1) as shared:
     shared.node.traffic.stop(signal.SIGKILL)
     shared.node.traffic.start("--metrics-address", f"127.0.0.1:{METRICS_PORT}")

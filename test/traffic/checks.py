@@ -1,12 +1,50 @@
 #!/usr/bin/env -S python3 -B
 """One node: each type of health check against real servers, and the keys of single ports."""
+import contextlib
 import json
 import shutil
+import socket
+import ssl
+import threading
 
 from fixture import CHECKED, await_text, backend, case, run_cases, running_site
 from lab import LIMIT_S, Failure, wait_for
 from peers import UDP, Server, ask, await_outcomes
 from servers import dnsmasq, haproxy, make_certificate, require
+
+
+class TlsServer(Server):
+    """RESUMED says of each handshake whether it was resumed; None: it was ended for its ticket."""
+
+    def __init__(self, host, port, certificate, version, takes_tickets=True):
+        self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self.context.maximum_version = version
+        self.lock = threading.Lock()
+        self.present(certificate)
+        self.takes_tickets = takes_tickets
+        self.first_hello = None
+        self.resumed = []
+        super().__init__(host, port)
+
+    def present(self, certificate):
+        """The tickets stay valid."""
+        with self.lock:
+            self.context.load_cert_chain(certificate, f"{certificate}.key")
+
+    def serve(self, connection, peer):
+        with contextlib.suppress(OSError), connection:
+            hello = connection.recv(4096, socket.MSG_PEEK)
+            self.first_hello = self.first_hello or hello
+            if not self.takes_tickets and len(hello) != len(self.first_hello):
+                self.resumed.append(None)
+                return
+            with self.lock:
+                secured = self.context.wrap_socket(connection, server_side=True,
+                                                   do_handshake_on_connect=False)
+            with secured:
+                secured.do_handshake()
+                self.resumed.append(secured.session_reused)
+                super().serve(secured, peer)
 
 
 def create(site, hosts, ports, target_port, family="ipv4", **config):
@@ -83,6 +121,29 @@ def https(site):
         await_reasons(site, others[2], "The certificate fails healthcheck.tls_ca: unable to get")
         await_reasons(site, others[3], "TLS has failed: tlsv13 alert certificate required")
         await_reasons(site, others[4], 'Not TLS: "b1 8080 2001:db8::')
+
+
+@case
+def resumption_hides_no_certificate_and_fails_no_server(site):
+    b1, b2, b3 = site.backends
+    good, bad = (make_certificate(b1, name, "DNS:api.example") for name in ("good", "bad"))
+    with TlsServer(b1, 443, good, ssl.TLSVersion.TLSv1_3) as new, \
+            TlsServer(b2, 443, good, ssl.TLSVersion.TLSv1_2) as old, \
+            TlsServer(b3, 443, good, ssl.TLSVersion.TLSv1_3, takes_tickets=False) as broken:
+        address = create(site, site.backends, "tcp:443", "443", type="https",
+                         http_host="api.example", tls_ca=good.read_text())
+        wait_for("resumed sessions", lambda: True in new.resumed and True in old.resumed)
+        for server in (new, old):
+            server.present(bad)
+        refused = "The certificate fails healthcheck.tls_ca"
+        assert refused in backend_steps(site, address)[f"b1 at {b1.ipv4} tcp/443"][1]
+        await_reasons(site, address, refused, refused, "online")
+        wait_for("probes after the refused ticket", lambda: broken.resumed[-2:] == [False] * 2
+                 and None in broken.resumed)
+        assert broken.resumed.count(None) == 1, broken.resumed
+        assert f'"A target is offline","address":"{address}","target":"{b3.ipv4}"' not in (
+            log := site.node.traffic.log.read_text())
+        assert f'"A target is offline","address":"{address}","target":"{b1.ipv4}"' in log
 
 
 @case
@@ -208,6 +269,41 @@ def clients_set_the_keys(site):
         assert "tcp/8080: offline" in site.incus(site.node, *command, "info", "lan", address)
         site.incus(site.node, *command, "unset", "lan", address, "tcp.80.healthcheck")
         await_reasons(site, address)
+
+
+@case
+def every_key_survives_every_client(site):
+    general = {"healthcheck": "true", **{f"healthcheck.{key}": value for key, value in {
+        "type": "https", "port": "8443", "initial": "offline", "http_path": "/a?b=c",
+        "http_host": "[2001:db8::1]:443", "http_status": "200,301-302", "send": r"a: 'b'\r\n\x00",
+        "expect": "220 ", "dns_name": "www.example.", "interval": "600", "timeout": "5",
+        "failure_count": "2", "success_count": "2",
+        "tls_ca": make_certificate(site.node, "anchor").read_text()}.items()}}
+    config = {**general, **{f"tcp.80.{key}": value for key, value in general.items()},
+              "traffic.close_offline": "true", "traffic.allow": "192.0.2.0/24,198.51.100.7"}
+    pairs = [f"{key}={value}" for key, value in config.items()]
+    address = site.create([])
+    path = f"networks/lan/load-balancers/{address}"
+
+    def expect_all():
+        record = site.write("GET", path)
+        assert record["config"] == config, record
+        assert [each.get("backup") for each in record["backends"]] == [None, True], record
+
+    site.set_backends(address, backend(site.backends[0]), backend(site.backends[1], backup=True))
+    set_keys(site, address, *pairs)
+    expect_all()
+    file = site.lab.folder / "export.yaml"
+    site.node.lbctl("export", "--format", "yaml", file)
+    site.delete(address)
+    site.node.lbctl("apply", file)
+    expect_all()
+    if shutil.which("incus"):
+        command = ("network", "load-balancer", "set", "lan", address)
+        site.write("PATCH", path, {"config": dict.fromkeys(config, "")})
+        assert site.write("GET", path)["config"] == {}
+        site.incus(site.node, *command, *pairs)
+        expect_all()
 
 
 require("haproxy", "dnsmasq", "openssl")

@@ -5,9 +5,9 @@ import re
 import subprocess
 import sys
 
-from fixture import FAMILIES, TOP, await_text, running_site
+from fixture import CHECKED, FAMILIES, TOP, await_text, running_site
 from lab import wait_for
-from peers import TCP, UDP, Connections, ask, connect, exchange, outcome
+from peers import TCP, UDP, Connections, ask, await_outcomes, connect, exchange, outcome
 
 built = subprocess.run([TOP / "test/upgrade/build-release", "91ce0af9"], stdout=subprocess.PIPE,
                        text=True, check=False)
@@ -89,6 +89,12 @@ def old_daemon_holds_nothing_that_it_misreads(site):
     spare = site.serve(site.backends, config={"traffic.close_offline": "false"})
     old.lbctl("lb", "backend", "backup", "lan", spare, "b3", "true")
     await_release(spare, "backup backends")
+    checked = site.create(site.backends, config=CHECKED | {"healthcheck.expect": "b1",
+                                                           "healthcheck.send": r"?\n"})
+    await_release(checked, "healthcheck.expect")
+    await_release(site.create(site.backends, config={"tcp.80.healthcheck": "true"}), "tcp.*")
+    await_release(site.create(site.backends, config={"traffic.close_offline": "true"}),
+                  "traffic.close_offline")
     set_source("networks/lan", "node")
     for address in (edited, inherits):
         await_release(address, "traffic.source")
@@ -100,6 +106,7 @@ def old_daemon_holds_nothing_that_it_misreads(site):
         assert ask(site.client, address, 80).source == new.ipv4
     site.await_backends(guarded, *site.backends)
     site.await_backends(spare, *site.backends[:2])
+    await_outcomes(site.client, checked, 80, {"b1"}, UDP)
     assert outcome(ask, site.backends[0], guarded, 80) == "refused"
 
 

@@ -1,6 +1,9 @@
 /* What the previous release doesn't know. */
 #include "rules/additions.h"
+#include "rules/check.h"
 #include "test/lib/cmocka_all.h"
+
+#include <string.h>
 
 static struct string_map config_of(struct string_pair *pairs)
 {
@@ -49,6 +52,26 @@ static void only_keys_with_an_effect_mislead(void **state)
     }
 }
 
+static void each_new_key_of_checks_misleads(void **state)
+{
+    static const struct config_rule rules[] = {CHECK_RULES};
+    static const char released[] = "healthcheck.failure_count healthcheck.http_path "
+                                   "healthcheck.interval healthcheck.success_count "
+                                   "healthcheck.timeout";
+    const struct string_map none = {0};
+
+    (void)state;
+    for (size_t i = 1; i < sizeof rules / sizeof rules[0]; i++) {
+        struct string_pair pairs[3] = {{"healthcheck", "true"}, {rules[i].key, "1"}};
+        const struct network_load_balancer lb = {.frontend.config = config_of(pairs)};
+        bool is_new = strstr(released, rules[i].key) == NULL;
+
+        assert_int_equal(additions_in_config(&lb.frontend.config), is_new);
+        assert_int_equal(additions_find_misread(RECORD_LOAD_BALANCER, &lb.frontend, &none) != NULL,
+                         is_new);
+    }
+}
+
 static void a_backup_misleads(void **state)
 {
     struct network_load_balancer_backend backends[2] = {{.name = "a"}, {.name = "b"}};
@@ -68,6 +91,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_keys_with_an_effect_mislead),
+        cmocka_unit_test(each_new_key_of_checks_misleads),
         cmocka_unit_test(a_backup_misleads),
     };
 
