@@ -63,7 +63,7 @@ _lbctl_placeholder() {
 _lbctl_values() {
     case $1 in
     --format | -f) printf '%s\n' table compact csv markdown json yaml ;;
-    --kind) printf '%s\n' project network load-balancer forward holder health ;;
+    --kind) printf '%s\n' project network load-balancer forward address holder health ;;
     --network) lbctl "${connection[@]}" network list --format csv --columns n 2>/dev/null ;;
     --type | -t) printf '%s\n' lan ovn physical bridge ;;
     --request | -X) printf '%s\n' GET POST PUT PATCH DELETE ;;
@@ -93,7 +93,7 @@ _lbctl_records() {
     # The commands of the record, such as `network forward`, and the arguments that name it.
     local kind=("${path[@]:1}") names=("${arguments[@]:0:2}")
 
-    while ((${#kind[@]} > 0)) && [[ ${kind[-1]} != @(load-balancer|lb|forward|fwd) ]]; do
+    while ((${#kind[@]} > 0)) && [[ ${kind[-1]} != @(load-balancer|lb|forward|fwd|address) ]]; do
         unset 'kind[-1]'
     done
     if ((${#kind[@]} == 0)); then

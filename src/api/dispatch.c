@@ -114,8 +114,8 @@ static const char *find_refusal(const struct api_call *call, const struct route 
     case CALLER_MEMBER:
         return route == NULL ? NULL : "Only members of the cluster can send this request";
     case CALLER_READER:
-        return "This socket can only be used to read and watch projects, networks, load balancers "
-               "and forwards";
+        return "This socket can only be used to read and watch projects, networks, load balancers, "
+               "forwards and floating addresses";
     case CALLER_TOKEN:
         break;
     }

@@ -75,6 +75,7 @@ void handle_traffic_rebalance_post(struct api_call *call);
 void handle_traffic_status_get(struct api_call *call);
 void handle_traffic_load_balancer_get(struct api_call *call);
 void handle_traffic_forward_get(struct api_call *call);
+void handle_traffic_address_get(struct api_call *call);
 
 /* traffic/inquiries.c */
 void handle_traffic_inquiries_post(struct api_call *call);

@@ -34,6 +34,8 @@ static const struct {
     {404, NULL, "load balancer not found",
      "To list the load balancers, run `lbctl load-balancer list @%`"},
     {404, NULL, "forward not found", "To list the forwards, run `lbctl network forward list @%`"},
+    {404, NULL, "floating address not found",
+     "To list the floating addresses, run `lbctl address list @%`"},
     {404, NULL, "Network not found",
      "To list the networks, run `lbctl network list --all-projects`"},
     {409, NULL, "or NIC: ", "An address can be used only once on an uplink: choose another one"},
@@ -45,6 +47,7 @@ static const struct {
      "Another client changed the record in the meantime. Check it with the command show, then "
      "repeat the change"},
     {400, NULL, "Did you mean", NULL},
+    {400, NULL, "does not support floating", "Only a network of the type lan has them"},
     {400, NULL, "Invalid value for a boolean", "Use true or false"},
     {400, NULL, "Unknown driver", "The types are lan, ovn, physical and bridge"},
     {400, "set", "option \"description\"", "The description is no key: set it with --property"},

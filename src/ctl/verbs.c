@@ -41,8 +41,8 @@ const struct option_info option_table[OPTION_MAX] = {
     [OPTION_REQUEST] = {"request", 'X', "METHOD", "GET (the default), POST, PUT, PATCH or DELETE"},
     [OPTION_DATA] = {"data", 'd', "JSON", "The body of the request"},
     [OPTION_KIND] = {"kind", '\0', "KIND",
-                     "Only project, network, load-balancer, forward, holder\n"
-                     "or health, or several with commas"},
+                     "Only project, network, load-balancer, forward, address,\n"
+                     "holder or health, or several with commas"},
     [OPTION_NETWORK] = {"network", '\0', "NETWORK", "Only this network and the records in it"},
     [OPTION_SINCE] = {"since", '\0', "REVISION", "Begin after this revision; 0: with all records"},
     [OPTION_HISTORY] = {"history", '\0', "HISTORY", "The history that --since belongs to"},

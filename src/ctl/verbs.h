@@ -100,6 +100,7 @@ extern const struct verb verb_root;
 #define HELP_VERB "help"
 
 /* The verbs of each kind; see verbs_load_balancer.c and others. */
+extern const struct verb verbs_address[];
 extern const struct verb verbs_cluster[];
 extern const struct verb verbs_config[];
 extern const struct verb verbs_forward[];
@@ -178,6 +179,18 @@ int verb_network_delete(struct ctl *ctl, struct lbstate_error *error);
 /* network_info.c */
 int verb_network_info(struct ctl *ctl, struct lbstate_error *error);
 int verb_network_list_leases(struct ctl *ctl, struct lbstate_error *error);
+
+/* address.c, address_info.c, traffic_check.c */
+int verb_address_list(struct ctl *ctl, struct lbstate_error *error);
+int verb_address_show(struct ctl *ctl, struct lbstate_error *error);
+int verb_address_get(struct ctl *ctl, struct lbstate_error *error);
+int verb_address_create(struct ctl *ctl, struct lbstate_error *error);
+int verb_address_set(struct ctl *ctl, struct lbstate_error *error);
+int verb_address_unset(struct ctl *ctl, struct lbstate_error *error);
+int verb_address_edit(struct ctl *ctl, struct lbstate_error *error);
+int verb_address_delete(struct ctl *ctl, struct lbstate_error *error);
+int verb_address_info(struct ctl *ctl, struct lbstate_error *error);
+int verb_address_check(struct ctl *ctl, struct lbstate_error *error);
 
 /* forward.c */
 int verb_forward_list(struct ctl *ctl, struct lbstate_error *error);

@@ -4,6 +4,10 @@
 #include "ctl/verbs.h"
 
 static const struct verb root_verbs[] = {
+    {.name = "address",
+     .summary = "Manage floating addresses",
+     .verbs = verbs_address,
+     .example = "lbctl address list lan"},
     {.name = "apply",
      .summary = "Make the records match files",
      .run = verb_apply_files,

@@ -85,17 +85,31 @@ static const struct record_descriptor forward = {
 /* -- Floating addresses ---------------------------------------------------- */
 
 static int normalise_floating(const void *current, void *record, struct arena *arena,
-                             struct error *error)
+                              struct error *error)
 {
     (void)current;
     return frontend_normalise(record, arena) ? ERROR_NONE : error_no_memory(error);
 }
 
 static int validate_floating(const void *current, const void *record, const struct ip *listen,
-                            const struct network *parent, struct error *error)
+                             const struct network *parent, struct error *error)
 {
     (void)parent;
     return floating_validate(current, record, listen, error);
+}
+
+static int check_room_for_floating(struct store_tx *tx, struct error *error)
+{
+    static const struct db_stmt count = {"network_address.count_all",
+                                         "SELECT count(*) FROM networks_addresses", 0, 1};
+    struct db_rows rows;
+    int rv = db_query(tx->db, &count, NULL, tx->arena, &rows, error);
+
+    if (rv == ERROR_NONE && rows.values[0].integer >= FLOATING_ADDRESSES_MAX) {
+        rv = error_set(error, ERROR_INVALID, "A cluster can have at most %d floating addresses",
+                       FLOATING_ADDRESSES_MAX);
+    }
+    return rv;
 }
 
 static const struct record_descriptor address = {
@@ -106,6 +120,7 @@ static const struct record_descriptor address = {
             .normalise = normalise_floating,
             .validate = validate_floating,
             .knows_key = floating_knows_key,
+            .check_room = check_room_for_floating,
         },
 };
 

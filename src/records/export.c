@@ -24,6 +24,7 @@ struct exporter {
     struct buffer piece; /* The text that hasn't been passed on yet. */
     struct json_writer w;
     enum record_kind kind; /* Of the records that are being written. */
+    bool is_in_section;    /* For write_new_section(). */
 };
 
 static int flush(struct exporter *e, struct error *error)
@@ -350,6 +351,38 @@ static int write_records_of(struct exporter *e, const struct db_value *network, 
     return write_records(e, network[COLUMN_ID], error);
 }
 
+/* Begins the section before its first network, and omits networks without records. */
+static int write_any_records_of(struct exporter *e, const struct db_value *network,
+                                struct error *error)
+{
+    const struct mapper_kind *entity = record_entity(e->kind);
+    const struct db_value params[] = {network[COLUMN_ID], db_integer(1)};
+    struct db_rows rows;
+    int rv = db_query(e->tx->db, entity->count, params, e->tx->arena, &rows, error);
+
+    if (rv != ERROR_NONE || rows.values[0].integer == 0) {
+        return rv;
+    }
+    if (!e->is_in_section) {
+        json_write_key(&e->w, entity->section);
+        json_write_object_begin(&e->w);
+        e->is_in_section = true;
+    }
+    return write_records_of(e, network, error);
+}
+
+/* For a kind that released programs don't know. They can import a document without its records. */
+static int write_new_section(struct exporter *e, struct error *error)
+{
+    int rv = write_rows(e, &next_networks, selected_project(e), write_any_records_of, error);
+
+    if (e->is_in_section) {
+        json_write_object_end(&e->w);
+        e->is_in_section = false;
+    }
+    return rv;
+}
+
 /* -- The document ---------------------------------------------------------- */
 
 static bool has_section(const struct exporter *e)
@@ -363,6 +396,9 @@ static int write_section(struct exporter *e, struct error *error)
 {
     int rv;
 
+    if (record_kind_is_frontend(e->kind) && record_describe(e->kind)->schema != 0) {
+        return write_new_section(e, error);
+    }
     json_write_key(&e->w, record_entity(e->kind)->section);
     if (e->kind == RECORD_PROJECT) {
         return write_projects(e, error);

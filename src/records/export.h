@@ -5,7 +5,8 @@
  * members and tokens aren't exported. The same records give the same bytes.
  *
  * Released versions of `lbctl import` reject unknown members of the document, but ignore unknown
- * members of a record. So newer data is in members of records:
+ * members of a record. So "addresses" is there only if it has a record, and other newer data is in
+ * members of records:
  *   "exact"   Of projects and networks: the import must not fill in defaults.
  *   "owner"   Of a record that has one.
  *   "server"  Of the project "default": "config" has the server's settings, "cluster_groups" the

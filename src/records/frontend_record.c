@@ -49,8 +49,12 @@ int frontend_record_delete(struct store_tx *tx, const struct frontend_record *re
 int frontend_record_create(struct store_tx *tx, struct frontend_record *record, int64_t *ret_id,
                            struct error *error)
 {
-    int rv = store_tx_revision(tx, record_revision(record->kind, &record->frontend), error);
+    const struct frontend_rules *rules = record_describe(record->kind)->frontend;
+    int rv = rules->check_room != NULL ? rules->check_room(tx, error) : ERROR_NONE;
 
+    if (rv == ERROR_NONE) {
+        rv = store_tx_revision(tx, record_revision(record->kind, &record->frontend), error);
+    }
     if (rv == ERROR_NONE) {
         rv = mapper_create(tx->db, entity_of(record)->mapper, &record->frontend, ret_id, error);
     }

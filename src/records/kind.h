@@ -26,6 +26,8 @@ struct frontend_rules {
     /* For an apply: copies to RECORD what operators have set in CURRENT, unless BODY names it. May
      * be NULL. */
     void (*keep)(const void *current, void *record, const struct frontend_body *body);
+    /* Refuses a new record if the cluster has too many: ERROR_INVALID. May be NULL. */
+    int (*check_room)(struct store_tx *tx, struct error *error);
     /* The offset of the field of struct external_address that refers to a record. 0: there is none,
      * so only lan networks have the kind. */
     size_t uplink_offset;

@@ -7,7 +7,7 @@
 #include "store/schema.h"
 
 #define RECORDS_OF_NETWORK                                                                         \
-    "({SELECT listen_address FROM $T WHERE network_id = ?1; UNION ALL }) AS r"                     \
+    "({SELECT listen_address, '$T' AS source FROM $T WHERE network_id = ?1; UNION ALL }) AS r"     \
     " LEFT JOIN traffic_holders AS h ON h.network_id = ?1 AND h.listen_address = r.listen_address"
 
 /* Avoids reading the networks that can't be served; network_is_served() decides. */
@@ -23,12 +23,12 @@ static struct frontend_stmt count_addresses = {
                  1, 2}};
 
 static struct frontend_stmt list_addresses = {
-    .template = {
-        "traffic_summary.addresses",
-        "SELECT CAST(r.listen_address AS TEXT), CAST(coalesce(h.member, '') AS TEXT),"
-        " CAST(coalesce(h.since, 0) AS INTEGER), h.stranded IS TRUE FROM " RECORDS_OF_NETWORK
-        " WHERE (h.stranded IS NOT 0) = ?2 LIMIT ?3",
-        3, 4}};
+    .template = {"traffic_summary.addresses",
+                 "SELECT CAST(r.listen_address AS TEXT), CAST(coalesce(h.member, '') AS TEXT),"
+                 " CAST(coalesce(h.since, 0) AS INTEGER), h.stranded IS TRUE,"
+                 " r.source = 'networks_addresses' FROM " RECORDS_OF_NETWORK
+                 " WHERE (h.stranded IS NOT 0) = ?2 LIMIT ?3",
+                 3, 5}};
 
 static const struct db_stmt count_offline = {
     "traffic_summary.count_offline",
@@ -56,7 +56,8 @@ static int add_addresses(struct store_tx *tx, const struct network *network, boo
             .place = {network->project_name, network->name, row[0].bytes.data},
             .member = row[1].bytes.data,
             .since = row[2].integer,
-            .is_stranded = row[3].integer};
+            .is_stranded = row[3].integer,
+            .is_floating = row[4].integer};
     }
     return rv;
 }

@@ -1,4 +1,4 @@
-/* traffic_summary.h - holders and failed targets of all load balancers, for the status and the
+/* traffic_summary.h - holders and failed targets of all frontends, for the status and the
  * metrics. Its size doesn't grow with their number. */
 #ifndef LBSTATE_RECORDS_TRAFFIC_SUMMARY_H
 #define LBSTATE_RECORDS_TRAFFIC_SUMMARY_H
@@ -19,6 +19,7 @@ struct traffic_listed_address {
     const char *member; /* "": it has no holder. */
     int64_t since;
     bool is_stranded;
+    bool is_floating;
 };
 
 struct traffic_listed_target {

@@ -7,6 +7,10 @@
 #include "entity/network_frontend.h"
 #include "rules/ip.h"
 
+/* In a cluster. A node may have to refuse each in its lease, and renews each that it holds in the
+ * kernel. */
+#define FLOATING_ADDRESSES_MAX 256
+
 /* Checks the config of the normalised ADDRESS, whose listen address is LISTEN. CURRENT is the record
  * that it replaces, or NULL. ERROR_INVALID, whose message names the key. ERROR_TOO_LARGE: see
  * record_size.h. ERROR_NO_MEMORY. */

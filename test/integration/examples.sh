@@ -28,6 +28,17 @@ make_records() {
     lbctl export backup.json
 } </dev/null >/dev/null 2>&1
 
+# The example in the file $1 either needs the network lan and its floating address, or creates them.
+prepare_lan() {
+    lbctl address delete lan 192.0.2.82
+    if grep -q 'network create lan' "$1"; then
+        lbctl network delete lan
+    elif grep -q 'lbctl address' "$1"; then
+        lbctl network create lan --type lan ipv4.routes=192.0.2.80/28
+        grep -q 'address create' "$1" || lbctl address create lan 192.0.2.82
+    fi
+} </dev/null >/dev/null 2>&1
+
 # Prints the file names of the examples of the command WORD... and those below it, each once.
 collect() {
     local help command example
@@ -52,6 +63,7 @@ collect
 n=0
 n_failed=0
 for example in examples/*; do
+    prepare_lan "$example"
     make_records
     n=$((n + 1))
     # What `project switch` chooses counts for one example only.

@@ -50,7 +50,8 @@ check_PROGRAMS += test/integration/test_both_clients
 SOURCE_TESTS += $(integration_source_scripts) test/integration/test_both_clients
 
 api_v2_tests = test/integration/api_v2.py test/integration/api_v2_cluster.py \
-	test/integration/api_v2_files.py test/integration/apply.py test/integration/lan.py
+	test/integration/api_v2_files.py test/integration/apply.py test/integration/lan.py \
+	test/integration/floating.py
 CODE_TESTS += $(api_v2_tests)
 dist_check_SCRIPTS += $(api_v2_tests)
 EXTRA_DIST += test/integration/api_v2_common.py

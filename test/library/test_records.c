@@ -126,6 +126,34 @@ static void a_load_balancer_from_creation_to_deletion(void **state)
     lbstate_v2_load_balancer_free(updated);
 }
 
+static void a_floating_address_from_creation_to_deletion(void **state)
+{
+    const struct lbstate_network lan = {.name = "lan",
+                                        .type = LBSTATE_NETWORK_TYPE_LAN,
+                                        .config =
+                                            &(struct lbstate_pair){"ipv4.routes", "100.64.0.8/30"},
+                                        .n_config = 1};
+    const struct lbstate_address wanted = {.listen_address = "0.0.0.0"};
+    struct lbstate_address **all;
+    struct lbstate_address *created;
+    size_t n;
+
+    (void)state;
+    assert_ok(lbstate_v2_network_create(client, NULL, &lan, NULL, &problem));
+    assert_ok(lbstate_v2_address_create(client, NULL, "lan", &wanted, &created, &problem));
+    created->description = "proxy";
+    assert_ok(lbstate_v2_address_update(client, NULL, "lan", created, NULL, &problem));
+    lbstate_v2_address_free(created);
+    assert_ok(lbstate_v2_address_list(client, NULL, "lan", &all, &n, &problem));
+    assert_int_equal(n, 1);
+    assert_string_equal(all[0]->listen_address, "100.64.0.8");
+    assert_string_equal(all[0]->description, "proxy");
+    assert_ok(
+        lbstate_v2_address_delete(client, NULL, "lan", "100.64.0.8", all[0]->revision, &problem));
+    lbstate_v2_address_list_free(all, n);
+    assert_ok(lbstate_v2_network_delete(client, NULL, "lan", 0, &problem));
+}
+
 static void projects_networks_and_forwards(void **state)
 {
     const struct lbstate_project wanted = {
@@ -459,6 +487,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_load_balancer_from_creation_to_deletion),
+        cmocka_unit_test(a_floating_address_from_creation_to_deletion),
         cmocka_unit_test(projects_networks_and_forwards),
         cmocka_unit_test(invalid_arguments_send_nothing),
         cmocka_unit_test(a_transaction_is_applied_whole_or_not_at_all),

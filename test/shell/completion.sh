@@ -35,6 +35,7 @@ lbctl_of_test='lbctl() {
         ;;
     *" project list "*) printf "%s\n" "default (current)" web ;;
     *" network list "*) printf "%s\n" ovn0 UPLINK ;;
+    *" address list ovn0 "*) printf "%s\n" 198.18.0.8 ;;
     *" forward list ovn0 "* | *" net fwd list ovn0 "*) printf "%s\n" 198.18.0.7 ;;
     *" load-balancer list ovn0 "* | *" lb list ovn0 "*) printf "%s\n" 192.0.2.1 2001:db8::1 ;;
     *" lb show ovn0 192.0.2.1 " | *" load-balancer show ovn0 192.0.2.1 ")
@@ -125,6 +126,8 @@ expect "network" lbctl n
 expect "network" lbctl help n
 expect "list list-leases load-balancer" lbctl help network l
 expect "ovn0 UPLINK" lbctl lb list ""
+expect "198.18.0.8" lbctl address info ovn0 ""
+expect "healthcheck.port=" lbctl network address set ovn0 198.18.0.8 healthcheck.p
 expect "198.18.0.7" lbctl forward show ovn0 ""
 expect "ovn0 UPLINK" lbctl network show ""
 expect "ovn0" lbctl lb show o

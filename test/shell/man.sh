@@ -38,6 +38,7 @@ check_verb() {
         # It is written once for both ways to say it.
         path=$*
         path=${path/#network load-balancer/load-balancer}
+        path=${path/#network address/address}
         path=${path/#forward/network forward}
         [[ $'\n'$verbs$'\n' == *$'\n'"$path"$'\n'* ]] || fail "lbctl.1: $* isn't there"
     fi

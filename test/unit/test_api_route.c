@@ -91,17 +91,18 @@ static bool is_for_readers(const char *pattern)
     regex_t regex;
     bool matches;
 
-    assert_int_equal(regcomp(&regex,
-                             "^/internal/traffic/networks/[{][}]/(load-balancers|addresses)/[{][}]$|"
-                             "^/internal/traffic/members/[{][}]/addresses/[{][}]/backends$|"
-                             "^/$|^/internal/ready$|^/2\\.0/(watch|openapi\\.json|owners/[{][}])$|"
-                             "^/[12]\\.0("
-                             "|/projects(/[{][}](/state)?)?"
-                             "|/networks(/[{][}](/state|/leases)?)?"
-                             "|/networks/[{][}]/(load-balancers|forwards|addresses)"
-                             "(/[{][}](/state)?)?)$",
-                             REG_EXTENDED | REG_NOSUB),
-                     0);
+    assert_int_equal(
+        regcomp(&regex,
+                "^/internal/traffic/networks/[{][}]/(load-balancers|addresses)/[{][}]$|"
+                "^/internal/traffic/members/[{][}]/addresses/[{][}]/backends$|"
+                "^/$|^/internal/ready$|^/2\\.0/(watch|openapi\\.json|owners/[{][}])$|"
+                "^/[12]\\.0("
+                "|/projects(/[{][}](/state)?)?"
+                "|/networks(/[{][}](/state|/leases)?)?"
+                "|/networks/[{][}]/(load-balancers|forwards|addresses)"
+                "(/[{][}](/state)?)?)$",
+                REG_EXTENDED | REG_NOSUB),
+        0);
     matches = regexec(&regex, pattern, 0, NULL, 0) == 0;
     regfree(&regex);
     return matches;

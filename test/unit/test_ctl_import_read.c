@@ -27,7 +27,8 @@ static void malformed_files_send_nothing(void **state)
         {"[{\"name\":\"n\",\"type\":\"ovn\",\"project\":1}]", ":1: project: expected the name of"},
         {"[{\"listen_address\":\"192.0.2.1\"}]", ": $[0]: load balancers and forwards must be in "
                                                  "an object with keys of the form PROJECT/NETWORK"},
-        {"{\"p\":[]}", ":1: p: expected projects, networks, load_balancers, forwards, or a key of"},
+        {"{\"p\":[]}",
+         ":1: p: expected projects, networks, load_balancers, forwards, addresses, or a"},
         {"{\"/n\":[]}", ": $[\"/n\"]: expected a key of the form PROJECT/NETWORK"},
         {"{\"a/b/c\":[]}", ": $[\"a/b/c\"]: expected a key of the form PROJECT/NETWORK"},
         {"{\"p/n\":{}}", ": $[\"p/n\"]: expected an array"},

@@ -1,5 +1,8 @@
 #!/usr/bin/env -S python3 -B
 """Beside a member of 0.2.0, served addresses stay unique. New keys, fields and kinds wait."""
+import json
+import subprocess
+
 from checks import await_program_schema, await_refusal
 from cluster import CURRENT, build_release, running_cluster, step, wait_for
 
@@ -83,3 +86,20 @@ with running_cluster(RELEASED, RELEASED) as cluster:
     for request in WITH_ADDITIONS:
         status, answer = new.request(*request)
         assert status in (200, 201), answer
+
+    step("The released lbctl and library beside floating addresses")
+    client = [RELEASED.lbctl, "--socket", new.socket]
+    with subprocess.Popen([*client, "watch", "--since", "0"], stdout=subprocess.PIPE,
+                          text=True) as watch:
+        try:
+            watch.stdout.readline()
+            floating = post(new, "/2.0/networks/a/addresses", FREE)[1]["listen_address"]
+            last = post(new, "/2.0/networks/a/forwards", FREE)[1]["listen_address"]
+            while not (line := watch.stdout.readline()).endswith(f"/{last}\n"):
+                assert line and not line.endswith(f"/{floating}\n"), line
+        finally:
+            watch.terminate()
+    for record in new.request("GET", "/2.0/networks/a/addresses")[1]["items"]:
+        new.lbctl("address", "delete", "a", record["listen_address"])
+    assert set(json.loads(new.lbctl("export"))) == {"projects", "networks", "load_balancers",
+                                                    "forwards"}

@@ -140,7 +140,7 @@ static int run_delete(struct store_request *request, struct store_tx *tx, struct
     if (rv == ERROR_TOO_LARGE) {
         return error_set(error, ERROR_TOO_LARGE,
                          "The project is too large to be deleted at once: first delete some of its "
-                         "load balancers, forwards or networks");
+                         "load balancers, forwards, floating addresses or networks");
     }
     return rv != ERROR_NONE ? rv : store_project_delete(request, tx, error);
 }

@@ -140,7 +140,9 @@ static int check_parents(const struct record_op *op, bool names_project, struct 
     }
     if (ref->network != NULL && !record_kind_is_frontend(op->collection->kind) &&
         !(kind == RECORD_NETWORK && text_equal(ref->network, ref->name))) {
-        return refuse("network", "only load balancers and forwards are in a network", error);
+        return refuse("network",
+                      "only load balancers, forwards and floating addresses are in a network",
+                      error);
     }
     return ERROR_NONE;
 }

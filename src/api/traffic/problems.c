@@ -15,6 +15,9 @@
 
 #define SEE_LOG "See `journalctl -u lbtrafficd` on %s"
 
+#define REPAIR_SERVICE                                                                             \
+    "Start or repair the service on a member; `lbctl address info` has each member's reason"
+
 /* What is known of one member's lbtrafficd. */
 struct node {
     const struct traffic_member *stored;
@@ -46,6 +49,7 @@ struct work {
     struct node nodes[MEMBERS_MAX];
     size_t n_nodes;
     struct traffic_holdings named; /* The addresses that leases name. */
+    struct traffic_holdings floating;
 
     /* The first failure. The work goes on after it, and its result is dropped. */
     int rv;
@@ -277,6 +281,11 @@ static const struct traffic_holding *find_named(const struct work *work, const c
     return canonicalize(text, address) ? traffic_places_find(&work->named, address) : NULL;
 }
 
+static bool is_floating(const struct work *work, const char *address)
+{
+    return traffic_places_find(&work->floating, address) != NULL;
+}
+
 /* -- Addresses without a holder -------------------------------------------- */
 
 /* Returns why NODE, which runs, doesn't take ADDRESS; NULL: nothing speaks against it. */
@@ -338,8 +347,9 @@ static struct traffic_problem *explain_no_holder(struct work *work,
 
         if (obstacle != NULL) {
             cause = say(work, "No member can take the address. On %s: %s", node->name, obstacle);
-            remedy = node->stored->is_evacuated
-                         ? "Run `lbctl cluster restore` for a member"
+            remedy = node->stored->is_evacuated ? "Run `lbctl cluster restore` for a member"
+                     : is_floating(work, address) && obstacle != node->body->failure
+                         ? REPAIR_SERVICE
                          : "Correct that; `lbtrafficd --check` tests the host";
         } else if (misread != NULL) {
             cause =
@@ -485,10 +495,13 @@ static void check_refusals(struct work *work, struct node *node)
         const struct lease_refusal *refusal = &node->body->refused[i];
         const struct traffic_holding *holding = find_named(work, refusal->address);
         bool holds = holding != NULL && holding->member_id == node->stored->id && !node->is_covered;
+        bool floats = holding != NULL && is_floating(work, holding->place.address);
 
-        if (holding != NULL) {
+        /* A service may be meant to pass on only one member, as a database's primary does. */
+        if (holding != NULL && (holds || !floats)) {
             problem_add_place(add(work, holds ? PROBLEM_ERROR : PROBLEM_WARNING, TOPIC_HOLDER, node,
-                                  describe_refusal(work, node, refusal), remedy),
+                                  describe_refusal(work, node, refusal),
+                                  floats ? REPAIR_SERVICE : remedy),
                               &holding->place);
         }
         node->n_refused += holds;
@@ -837,6 +850,9 @@ int problems_find(struct store_request *request, struct store_tx *tx, struct err
     /* Without served records, a cluster needs no lbtrafficd. */
     if (r->summary.summary.n_addresses > 0) {
         prepare_named(&work);
+        if (work.rv == ERROR_NONE) {
+            work.rv = traffic_places_floating(tx, &work.floating, error);
+        }
         check_unassigned(&work);
         for (size_t i = 0; i < work.n_nodes; i++) {
             check_lbtrafficd(&work, &work.nodes[i]);

@@ -1,4 +1,4 @@
-/* status.c - GET /internal/traffic/status, and the holder and health of one load balancer. */
+/* status.c - GET /internal/traffic/status, and the holder and health of one frontend. */
 #include "api/handlers.h"
 
 #include "api/relay/relay.h"
@@ -14,6 +14,8 @@
 #include "rules/assignment.h"
 #include "rules/network.h"
 #include "store/schema.h"
+
+#include <sys/param.h>
 
 /* -- The status ------------------------------------------------------------ */
 
@@ -76,6 +78,9 @@ static void write_lists(struct json_writer *w, const struct traffic_summary *sum
         json_write_member(w, "member", address->member);
         json_write_integer_member(w, "since", address->since);
         json_write_bool_member(w, "stranded", address->is_stranded);
+        if (address->is_floating) {
+            json_write_bool_member(w, "floating", true);
+        }
         json_write_object_end(w);
     }
     json_write_array_end(w);
@@ -235,7 +240,7 @@ void handle_traffic_status_get(struct api_call *call)
     }
 }
 
-/* -- One load balancer or forward ------------------------------------------ */
+/* -- One frontend ---------------------------------------------------------- */
 
 static void write_optional(struct json_writer *w, enum record_kind kind, const void *record,
                            bool exists)
@@ -289,7 +294,7 @@ static void get_frontend(struct api_call *call, enum record_kind kind)
         r->project = call->project;
         r->network = call->params[0];
         r->listen_address = call->params[1];
-        call->min_schema = SCHEMA_WITH_TRAFFIC;
+        call->min_schema = MAX(SCHEMA_WITH_TRAFFIC, record_describe(kind)->schema);
         api_submit(call, &r->base, "traffic_load_balancer", &type);
     }
 }
@@ -302,4 +307,9 @@ void handle_traffic_load_balancer_get(struct api_call *call)
 void handle_traffic_forward_get(struct api_call *call)
 {
     get_frontend(call, RECORD_FORWARD);
+}
+
+void handle_traffic_address_get(struct api_call *call)
+{
+    get_frontend(call, RECORD_ADDRESS);
 }

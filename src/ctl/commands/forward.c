@@ -35,11 +35,6 @@ static int forwards_path(struct ctl *ctl, char **ret_path, struct lbstate_error 
                         NULL);
 }
 
-static void write_address(struct buffer *out, const json_t *forward)
-{
-    buffer_append_string(out, member_text(forward, "listen_address"));
-}
-
 static void write_target(struct buffer *out, const json_t *forward)
 {
     buffer_append_string(out, member_text(json_object_get(forward, "config"), "target_address"));
@@ -58,7 +53,7 @@ static void write_location(struct buffer *out, const json_t *forward)
 static const struct list_column columns[] = {
     {'e', "PROJECT", list_write_project},
     {'n', "NETWORK", list_write_network},
-    {'l', "LISTEN ADDRESS", write_address},
+    {'l', "LISTEN ADDRESS", list_write_listen_address},
     {'d', "DESCRIPTION", list_write_description},
     {'D', "DEFAULT TARGET ADDRESS", write_target},
     {'p', "PORTS", write_ports},

@@ -44,7 +44,7 @@ int list_print_source(struct ctl *ctl, const struct list_source *source,
                       struct lbstate_error *error);
 
 /* Prints the records of the collection KIND ("forwards") of the network in the first word. Without
- * that word, prints those of all OVN networks of the project, or with --all-projects of all
+ * that word, prints those of all networks of the project, or with --all-projects of all
  * projects; these records have the additional members "network" and "project", for which COLUMNS
  * begins with two columns. DEFAULTS has the other columns. */
 int list_of_networks(struct ctl *ctl, const char *kind, const struct list_column *columns,
@@ -67,6 +67,7 @@ void list_write_count(struct buffer *out, const json_t *record, const char *memb
 void list_write_project(struct buffer *out, const json_t *record);
 void list_write_network(struct buffer *out, const json_t *record);
 void list_write_name(struct buffer *out, const json_t *record);
+void list_write_listen_address(struct buffer *out, const json_t *record);
 void list_write_description(struct buffer *out, const json_t *record);
 void list_write_used_by(struct buffer *out, const json_t *record);
 

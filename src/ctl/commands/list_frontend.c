@@ -40,6 +40,11 @@ static void write_target(struct buffer *out, const json_t *target)
     }
 }
 
+void list_write_listen_address(struct buffer *out, const json_t *record)
+{
+    buffer_append_string(out, member_text(record, "listen_address"));
+}
+
 void list_write_listen_ports(struct buffer *out, const json_t *record)
 {
     write_items(out, json_object_get(record, "ports"), write_port);

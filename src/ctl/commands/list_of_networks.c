@@ -183,6 +183,12 @@ static int append(struct ctl *ctl, const char *kind, const json_t *network, stru
     return rv == LBSTATE_REFUSED && error->http_status == 404 ? LBSTATE_OK : rv;
 }
 
+static bool has_collection(const json_t *network, const char *kind)
+{
+    return member_is(network, "type", "lan") ||
+           (member_is(network, "type", "ovn") && strcmp(kind, "addresses") != 0);
+}
+
 static int get_all(struct ctl *ctl, const char *kind, struct parts *parts,
                    struct lbstate_error *error)
 {
@@ -197,8 +203,7 @@ static int get_all(struct ctl *ctl, const char *kind, struct parts *parts,
 
     json_array_foreach(networks, i, network)
     {
-        if (rv == LBSTATE_OK &&
-            (member_is(network, "type", "ovn") || member_is(network, "type", "lan"))) {
+        if (rv == LBSTATE_OK && has_collection(network, kind)) {
             rv = append(ctl, kind, network, parts, error);
         }
     }

@@ -30,11 +30,6 @@ static const char edit_notes[] =
     "###\n"
     "### listen_address and location can't be changed.\n";
 
-static void write_address(struct buffer *out, const json_t *lb)
-{
-    buffer_append_string(out, member_text(lb, "listen_address"));
-}
-
 static void write_ports(struct buffer *out, const json_t *lb)
 {
     list_write_count(out, lb, "ports");
@@ -48,7 +43,7 @@ static void write_location(struct buffer *out, const json_t *lb)
 static const struct list_column columns[] = {
     {'e', "PROJECT", list_write_project},
     {'n', "NETWORK", list_write_network},
-    {'l', "LISTEN ADDRESS", write_address},
+    {'l', "LISTEN ADDRESS", list_write_listen_address},
     {'d', "DESCRIPTION", list_write_description},
     {'p', "PORTS", write_ports},
     {'P', "LISTEN PORTS", list_write_listen_ports},

@@ -84,17 +84,10 @@ static void append_backend(struct buffer *out, const char *name, const json_t *b
 
 static int print_holder(struct ctl *ctl, const json_t *info, struct lbstate_error *error)
 {
-    const json_t *holder = json_object_get(info, "holder");
     struct buffer text = {0};
     int rv;
 
-    buffer_append_string(&text, "Holder: ");
-    if (json_is_object(holder)) {
-        traffic_text_holder(&text, holder);
-    } else {
-        buffer_append_string(&text, "none; see `lbctl status`");
-    }
-    buffer_append_char(&text, '\n');
+    traffic_text_holder_line(&text, json_object_get(info, "holder"));
     rv = traffic_text_print(ctl, &text, error);
     return rv != LBSTATE_OK ? rv : backend_figures_print(ctl, info, error);
 }

@@ -38,14 +38,17 @@ static bool is_changed_by_others(int code, const struct lbstate_error *error)
     return code == LBSTATE_REFUSED && error->http_status == 412;
 }
 
-/* Returns the kind of RECORD if it is a load balancer or a forward; else NULL. */
+/* Returns the kind of RECORD if it has a listen address; else NULL. */
 static const struct file_kind *frontend_kind_of(const json_t *record)
 {
     if (json_object_get(record, "listen_address") == NULL) {
         return NULL;
     }
-    return &file_kinds[json_object_get(record, "backends") != NULL ? FILE_KIND_LOAD_BALANCER
-                                                                   : FILE_KIND_FORWARD];
+    if (json_object_get(record, "backends") != NULL) {
+        return &file_kinds[FILE_KIND_LOAD_BALANCER];
+    }
+    return &file_kinds[json_object_get(record, "ports") != NULL ? FILE_KIND_FORWARD
+                                                                : FILE_KIND_ADDRESS];
 }
 
 /* Puts RECORD, which was BEFORE until it was changed. */

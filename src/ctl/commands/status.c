@@ -72,6 +72,7 @@ static void append_address(struct buffer *out, const json_t *address)
 {
     buffer_append_string(out, "  ");
     traffic_text_place(out, address);
+    buffer_append_string(out, member_flag(address, "floating") ? " (floating)" : "");
     if (member_text(address, "member")[0] == '\0') {
         buffer_append_string(out, ": no holder");
     } else {

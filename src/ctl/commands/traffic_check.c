@@ -1,5 +1,5 @@
-/* lbctl load-balancer check, and forward check. The holder tests itself and the targets, while the
- * other members connect as clients. This file puts their steps together. */
+/* `check` of load balancers, forwards and floating addresses. The holder tests itself and the
+ * targets, while the other members connect as clients. This file puts their steps together. */
 #include "base/clock.h"
 #include "base/inquiry.h"
 #include "ctl/commands/record.h"
@@ -248,8 +248,8 @@ static void add_answer(struct check *check, const struct traffic_question *quest
 /* Orders the steps as a packet meets them. Those of a newer lbtrafficd come last. */
 static void sort_steps(struct check *check)
 {
-    static const char *const order[] = {"holder",  "link", "rules",     "forwarding",
-                                        "backend", "port", "connection"};
+    static const char *const order[] = {"holder",     "link",    "address", "service",   "rules",
+                                        "forwarding", "backend", "port",    "connection"};
     const size_t n = sizeof order / sizeof order[0];
     json_t *sorted = json_array();
 
@@ -403,4 +403,9 @@ int verb_load_balancer_check(struct ctl *ctl, struct lbstate_error *error)
 int verb_forward_check(struct ctl *ctl, struct lbstate_error *error)
 {
     return run(ctl, "forwards", error);
+}
+
+int verb_address_check(struct ctl *ctl, struct lbstate_error *error)
+{
+    return run(ctl, "addresses", error);
 }

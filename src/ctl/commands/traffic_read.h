@@ -11,7 +11,7 @@ int traffic_read_status(struct ctl *ctl, json_t **ret_status, struct lbstate_err
 
 struct traffic_reader {
     struct ctl *ctl;
-    const char *collection; /* "load-balancers" or "forwards". */
+    const char *collection; /* Such as "load-balancers". */
     bool is_own_view;       /* No leader has answered in time. Later reads don't wait for one. */
 };
 

@@ -68,6 +68,17 @@ void traffic_text_holder(struct buffer *out, const json_t *holder)
     }
 }
 
+void traffic_text_holder_line(struct buffer *out, const json_t *holder)
+{
+    buffer_append_string(out, "Holder: ");
+    if (json_is_object(holder)) {
+        traffic_text_holder(out, holder);
+    } else {
+        buffer_append_string(out, "none; see `lbctl status`");
+    }
+    buffer_append_char(out, '\n');
+}
+
 int traffic_text_print(struct ctl *ctl, struct buffer *text, struct lbstate_error *error)
 {
     int rv = LBSTATE_OK;

@@ -1,4 +1,4 @@
-/* traffic_text.h - the parts of a line that lbctl status and lbctl load-balancer info share. */
+/* traffic_text.h - the parts of a line that `lbctl status` and the commands `info` share. */
 #ifndef LBSTATE_CTL_TRAFFIC_TEXT_H
 #define LBSTATE_CTL_TRAFFIC_TEXT_H
 
@@ -21,6 +21,9 @@ void traffic_text_transition(struct buffer *out, const json_t *target);
 
 /* Appends the member of HOLDER and its time, or that it is stranded. */
 void traffic_text_holder(struct buffer *out, const json_t *holder);
+
+/* Appends the line "Holder: ...". HOLDER is no object if there is none. */
+void traffic_text_holder_line(struct buffer *out, const json_t *holder);
 
 /* Prints and closes TEXT, which is escaped already. */
 int traffic_text_print(struct ctl *ctl, struct buffer *text, struct lbstate_error *error);

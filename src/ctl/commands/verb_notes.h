@@ -28,6 +28,15 @@
 
 /* The most important keys. The completion of shells reads them from the lines that begin with two
  * blanks. */
+#define KEYS_OF_PROBES                                                                             \
+    "  healthcheck.send              such as PING\\r\\n\n"                                         \
+    "  healthcheck.expect            what the response must contain\n"                             \
+    "  healthcheck.dns_name          the name to ask for\n"                                        \
+    "  healthcheck.tls_ca            PEM text; without it https doesn't verify\n"                  \
+    "  healthcheck.http_host         the Host header and the name for TLS\n"                       \
+    "  healthcheck.http_status       such as 200,301-302\n"                                        \
+    "  healthcheck.http_path         such as /health\n"
+
 #define KEYS_OF_LOAD_BALANCER                                                                      \
     "\n"                                                                                           \
     "Keys:\n"                                                                                      \
@@ -38,14 +47,7 @@
     "  healthcheck.failure_count     failed probes until it is offline\n"                          \
     "  healthcheck.initial           offline: a new backend must pass a probe first\n"             \
     "  healthcheck.type              tcp, http, https, udp or dns\n"                               \
-    "  healthcheck.port              instead of the target port\n"                                 \
-    "  healthcheck.send              such as PING\\r\\n\n"                                         \
-    "  healthcheck.expect            what the response must contain\n"                             \
-    "  healthcheck.dns_name          the name to ask for\n"                                        \
-    "  healthcheck.tls_ca            PEM text; without it https doesn't verify\n"                  \
-    "  healthcheck.http_host         the Host header and the name for TLS\n"                       \
-    "  healthcheck.http_status       such as 200,301-302\n"                                        \
-    "  healthcheck.http_path         such as /health\n"                                            \
+    "  healthcheck.port              instead of the target port\n" KEYS_OF_PROBES                  \
     "  traffic.affinity              true or false\n"                                              \
     "  traffic.allow                 subnets of the clients that are served\n"                     \
     "  traffic.close_offline         true: an offline backend loses its connections\n"             \
@@ -63,6 +65,20 @@
     "  traffic.allow                 subnets of the clients that are served\n"                     \
     "  traffic.source                what backends see: listen, node or client\n"                  \
     "  traffic.preserve_source       true is the same as traffic.source=client\n"                  \
+    "  traffic.with                  another address; both have one holder\n"                      \
+    "  traffic.prefer                members that should hold it, in order\n"                      \
+    "  user.*                        for your own use"
+
+#define KEYS_OF_ADDRESS                                                                            \
+    "\n"                                                                                           \
+    "Keys:\n"                                                                                      \
+    "  healthcheck                   true: only a node whose service passes holds it\n"            \
+    "  healthcheck.port              of that service; the check needs it\n"                        \
+    "  healthcheck.interval          seconds\n"                                                    \
+    "  healthcheck.timeout           seconds\n"                                                    \
+    "  healthcheck.success_count     good probes until a service passes\n"                         \
+    "  healthcheck.failure_count     failed probes until it fails\n"                               \
+    "  healthcheck.type              tcp, http, https, udp or dns\n" KEYS_OF_PROBES                \
     "  traffic.with                  another address; both have one holder\n"                      \
     "  traffic.prefer                members that should hold it, in order\n"                      \
     "  user.*                        for your own use"

@@ -3,6 +3,10 @@
 #include "ctl/verbs.h"
 
 const struct verb verbs_network[] = {
+    {.name = "address",
+     .summary = "Manage floating addresses",
+     .verbs = verbs_address,
+     .example = "lbctl address list lan"},
     {.name = "create",
      .alias = "add",
      .summary = "Create a network",

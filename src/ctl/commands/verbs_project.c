@@ -23,7 +23,7 @@ const struct verb verbs_project[] = {
      .n_words_max = SIZE_MAX,
      .options = OPTION_BIT(OPTION_FORCE),
      .shares_f = true,
-     .notes = "--force also deletes its networks, load balancers and forwards. Before the name\n"
+     .notes = "--force also deletes its networks with all their records. Before the name\n"
               "of a format, such as json, -f is --format. Before another word, -f deletes\n"
               "nothing unless all projects exist.\n" NOTES_OF_DELETE,
      .example = "lbctl project delete web"},

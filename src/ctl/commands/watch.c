@@ -4,6 +4,7 @@
 #include "client/call.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
+#include "entity/kinds.mapper.h"
 
 #include <inttypes.h>
 #include <poll.h>
@@ -54,8 +55,7 @@ static int parse_kinds(const char *text, unsigned *ret_kinds, struct lbstate_err
         } while (name != NULL && (strlen(name) != size || memcmp(name, word, size) != 0));
         if (name == NULL) {
             return client_fail(error, LBSTATE_INVALID,
-                               "--kind must be project, network, load-balancer, forward, holder or "
-                               "health, or several with commas, not \"%s\"",
+                               "--kind must be " KINDS_TEXT ", or several with commas, not \"%s\"",
                                text);
         }
         kinds |= 1U << kind;

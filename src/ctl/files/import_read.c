@@ -238,8 +238,8 @@ static int refuse_member(const struct import_walk *walk, const struct reader_ite
         snprintf(what, sizeof what, "%s",
                  strcmp(item->key, "kind") == 0
                      ? "a file with this field is for `lbctl apply`"
-                     : "expected projects, networks, load_balancers, forwards, or a key of the "
-                       "form PROJECT/NETWORK");
+                     : "expected projects, networks, load_balancers, forwards, addresses, or a key "
+                       "of the form PROJECT/NETWORK");
     }
     return wrong(walk, item->line, item->key, what, error);
 }

@@ -257,6 +257,12 @@ int import_report_success(struct import_report *report, const struct step *step,
     return report->dry_run ? list_change(report, step, label, error) : LBSTATE_OK;
 }
 
+/* True: few files have the kind of ROW, so a report without such records omits it. */
+static bool is_optional(unsigned row)
+{
+    return row == FILE_KIND_CLUSTER_GROUP || row == FILE_KIND_ADDRESS;
+}
+
 static int print_json(const struct import_report *report, struct lbstate_error *error)
 {
     json_t *root = json_object();
@@ -268,7 +274,7 @@ static int print_json(const struct import_report *report, struct lbstate_error *
         const struct import_counts *counts = &report->counts[row];
 
         failed =
-            (row != FILE_KIND_CLUSTER_GROUP || counts->n_total > 0) &&
+            (!is_optional(row) || counts->n_total > 0) &&
             json_object_set_new(
                 root, member_of(row),
                 json_pack("{s:I, s:I, s:I, s:I, s:I}", "created", (json_int_t)counts->n_created,
@@ -297,8 +303,8 @@ static void print_text(const struct import_report *report)
         const unsigned row = row_at(i);
         const struct import_counts *counts = &report->counts[row];
 
-        if (row < FILE_KIND_PROJECT && counts->n_total == 0) {
-            continue; /* Only backups have these kinds. */
+        if ((is_optional(row) || row == FILE_KIND_SERVER) && counts->n_total == 0) {
+            continue;
         }
         fprintf(err,
                 report->dry_run ? "%-15s %zu to create, %zu unchanged, %zu to update, %zu different"

@@ -3,9 +3,9 @@
 #define LBSTATE_CTL_TRANSFER_NOTES_H
 
 #define NOTES_OF_EXPORT                                                                            \
-    "Saves all projects, networks, load balancers, forwards, cluster groups and the server's\n"    \
-    "settings, as of one moment, for `lbctl import`. An existing FILE is replaced once the new\n"  \
-    "one is complete. Without FILE, or with -, writes to standard output.\n"                       \
+    "Saves all projects, networks, load balancers, forwards, floating addresses, cluster groups\n" \
+    "and the server's settings, as of one moment, for `lbctl import`. An existing FILE is\n"       \
+    "replaced once the new one is complete. Without FILE, or with -, writes to standard output.\n" \
     "\n"                                                                                           \
     "--format yaml writes documents for `lbctl apply` instead. They are no exact backup.\n"        \
     "--project saves only that project, its networks with their records, and their uplinks.\n"     \
@@ -17,7 +17,7 @@
     "Incus, or what Incus' API returns: an array of projects, an array of networks, an\n"          \
     "object whose keys are PROJECT/NETWORK and whose values are arrays of load balancers,\n"       \
     "or one object with any of these as \"projects\", \"networks\" and \"load_balancers\",\n"      \
-    "and forwards in the form of load balancers as \"forwards\".\n"                                \
+    "and in the form of load balancers \"forwards\" and floating \"addresses\".\n"                 \
     "\n"                                                                                           \
     "With --incus-dump, a FILE is the output of `incus admin sql global .dump` or of `lbctl\n"     \
     "sql .dump`. A dump of Incus may not be exact for text with several line ends; the\n"          \

@@ -1,0 +1,152 @@
+/* lbctl address info: the holder of a floating address, and what each member reports about it. */
+#include "ctl/commands/record.h"
+#include "ctl/commands/traffic_read.h"
+#include "ctl/commands/traffic_text.h"
+#include "ctl/io/text.h"
+
+#include <string.h>
+
+static json_t *new_report(const json_t *member, const char *state, const char *cause)
+{
+    return json_pack("{ss ss ss}", "name", member_text(member, "name"), "state", state, "cause",
+                     cause);
+}
+
+/* Returns why the member with the fresh LEASE can't serve ADDRESS, or NULL. */
+static const char *find_fault(const json_t *lease, const char *address)
+{
+    const json_t *refused = json_object_get(lease, "refused");
+    const json_t *findings = json_object_get(lease, "findings");
+
+    if (member_text(lease, "failure")[0] != '\0') {
+        return member_text(lease, "failure");
+    }
+    if (member_integer(lease, "level") == 0) {
+        return "Its lbtrafficd is too old for floating addresses";
+    }
+    for (size_t i = 0; i < json_array_size(refused); i++) {
+        if (member_is(json_array_get(refused, i), "address", address)) {
+            return member_text(json_array_get(refused, i), "reason");
+        }
+    }
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        const json_t *finding = json_array_get(findings, i);
+
+        if (!member_is(finding, "severity", "warning") &&
+            (member_is(finding, "address", address) || member_is(finding, "address", ""))) {
+            return member_text(finding, "cause");
+        }
+    }
+    return NULL;
+}
+
+/* MEMBER is one of the status. NULL: no memory. */
+static json_t *judge_member(const json_t *member, const char *address)
+{
+    const json_t *lease = json_object_get(member, "lease");
+    const char *fault;
+
+    if (!member_flag(lease, "fresh")) {
+        return new_report(member, "unknown", "Its lbtrafficd sends no report");
+    }
+    fault = find_fault(lease, address);
+    if (fault != NULL) {
+        return new_report(member, "failing", fault);
+    }
+    if (member_flag(lease, "omits_unfit")) {
+        return new_report(member, "unknown", "It has more faults than fit into its report");
+    }
+    return new_report(member, "ok", "");
+}
+
+/* Adds "members" to INFO, unless the socket is the one for readers, which has no status. */
+static int add_members(struct ctl *ctl, const char *address, json_t *info,
+                       struct lbstate_error *error)
+{
+    json_t *status = NULL;
+    const json_t *members;
+    json_t *reports;
+    bool failed;
+    int rv = traffic_read_status(ctl, &status, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv == LBSTATE_REFUSED && error->http_status == 403 ? LBSTATE_OK : rv;
+    }
+    members = json_object_get(status, "members");
+    reports = json_array();
+    failed = json_object_set_new(info, "members", reports) != 0;
+    for (size_t i = 0; !failed && i < json_array_size(members); i++) {
+        failed =
+            json_array_append_new(reports, judge_member(json_array_get(members, i), address)) != 0;
+    }
+    json_decref(status);
+    return failed ? client_no_memory(error) : LBSTATE_OK;
+}
+
+static void append_report(struct buffer *out, const json_t *report)
+{
+    const char *name = traffic_member_name(member_text(report, "name"));
+
+    buffer_append_string(out, "  ");
+    text_escape(out, name, strlen(name));
+    if (member_is(report, "state", "ok")) {
+        buffer_append_string(out, ": reports no fault\n");
+    } else {
+        buffer_printf(out, ": %s: ", member_text(report, "state"));
+        traffic_text_member(out, report, "cause");
+        buffer_append_char(out, '\n');
+    }
+}
+
+static int print_text(struct ctl *ctl, const json_t *info, const json_t *record,
+                      struct lbstate_error *error)
+{
+    const json_t *config = json_object_get(record, "config");
+    const json_t *members = json_object_get(info, "members");
+    struct buffer text = {0};
+
+    traffic_text_holder_line(&text, json_object_get(info, "holder"));
+    if (member_is_true(config, "healthcheck")) {
+        buffer_append_string(&text, "Service: each member checks its own port ");
+        traffic_text_member(&text, config, "healthcheck.port");
+        buffer_append_char(&text, '\n');
+    } else {
+        buffer_append_string(&text, "Service: not checked without healthcheck=true\n");
+    }
+    buffer_append_string(&text, members != NULL ? "Members:\n" : "");
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        append_report(&text, json_array_get(members, i));
+    }
+    if (member_flag(info, "own_view")) {
+        buffer_append_string(&text,
+                             "No leader answered in time. This is only this member's own view.\n");
+    }
+    return traffic_text_print(ctl, &text, error);
+}
+
+int verb_address_info(struct ctl *ctl, struct lbstate_error *error)
+{
+    struct traffic_reader reader = {.ctl = ctl, .collection = "addresses"};
+    json_t *record = NULL;
+    json_t *info = NULL;
+    int rv = format_record_check(ctl->arguments, error);
+
+    rv = rv != LBSTATE_OK ? rv : traffic_read_record(&reader, &record, error);
+    rv = rv != LBSTATE_OK ? rv : traffic_read_holder(&reader, &info, error);
+    /* The record has the spelling that leases have. */
+    rv = rv != LBSTATE_OK ? rv
+                          : add_members(ctl, member_text(record, "listen_address"), info, error);
+    if (rv == LBSTATE_OK) {
+        json_object_del(info, "health"); /* Only load balancers have it. */
+        if (json_object_set_new(info, "own_view", json_boolean(reader.is_own_view)) != 0) {
+            rv = client_no_memory(error);
+        }
+    }
+    if (rv == LBSTATE_OK) {
+        rv = ctl->arguments->format == FORMAT_DEFAULT ? print_text(ctl, info, record, error)
+                                                      : format_record(ctl, info, error);
+    }
+    json_decref(info);
+    json_decref(record);
+    return rv;
+}

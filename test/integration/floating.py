@@ -1,0 +1,229 @@
+#!/usr/bin/env -S python3 -B
+"""Floating addresses in lbstated and lbctl. The test plays the lbtrafficds."""
+import json
+import subprocess
+
+from api_v2_common import (CURRENT, equal, expect, get, make_networks, op, refused, running_cluster,
+                           step, transact, wait_for)
+from backup_common import contains
+from leases import Node, await_verdict
+
+LAN = "/2.0/networks/lan"
+ADDRESSES = f"{LAN}/addresses"
+FIRST = "198.18.200.2"
+CHECK = {"healthcheck": "true", "healthcheck.port": "443"}
+REFUSAL = [{"address": FIRST, "reason": "Its service fails"}]
+
+
+def at(address, **config):
+    return {"listen_address": address, "config": config}
+
+
+def lbctl(member, line, code=0, text=""):
+    """Runs the command once. Returns its output and its errors."""
+    result = subprocess.run([CURRENT.lbctl, "--socket", member.socket, *line.split()],
+                            capture_output=True, text=True, input=text)
+    assert result.returncode == code, (line, result)
+    return result.stdout + result.stderr
+
+
+def add_lan(member):
+    member.lbctl("network", "create", "lan", "--type", "lan", "ipv4.routes=198.18.200.0/23",
+                 "ipv6.routes=2001:db8::80/124")
+
+
+def commands_change_it(server):
+    def config():
+        return get(server, f"{ADDRESSES}/{FIRST}")["config"]
+
+    equal(lbctl(server, f"address create lan {FIRST} healthcheck=true healthcheck.port=443 "
+                        "--description proxy"), f"Floating address {FIRST} created\n")
+    equal(config(), CHECK)
+    lbctl(server, f"address set lan {FIRST} traffic.prefer=n1 healthcheck.interval=1 user.a=b")
+    equal(lbctl(server, f"address get lan {FIRST} user.a"), "b\n")
+    equal(lbctl(server, "address list --format csv"), f"lan,{FIRST},proxy,tcp:443,,n1\n")
+    lbctl(server, f"network address unset lan {FIRST} traffic.prefer healthcheck.interval")
+    shown = lbctl(server, f"address show lan {FIRST}")
+    lbctl(server, f"address edit lan {FIRST}", text=shown.replace("user.a", "user.c"))
+    equal(config(), {**CHECK, "user.c": "b"})
+    contains(lbctl(server, f"address unset lan {FIRST} healthcheck.port", 1),
+             "needs healthcheck.port")
+    contains(lbctl(server, f"address set lan {FIRST} healthcheck.timeout=x", 1),
+             '"healthcheck.timeout"')
+    contains(lbctl(server, f"address check lan {FIRST}", 1), "No member holds the address")
+    contains(lbctl(server, "address create ovn0 198.18.0.1", 1),
+             "does not support floating addresses", "type lan")
+
+    lbctl(server, "address create lan 2001:DB8:0::81")
+    equal(lbctl(server, "address list lan --format csv --columns l"), f"{FIRST}\n2001:db8::81\n")
+    lbctl(server, "address delete lan 2001:db8::0:81")
+    contains(lbctl(server, "address show lan 2001:db8::81", 1), "floating address not found",
+             "`lbctl address list lan`")
+
+    with subprocess.Popen([CURRENT.lbctl, "--socket", server.socket, "watch", "--since", "0",
+                           "--kind", "address"], stdout=subprocess.PIPE, text=True) as watch:
+        line = watch.stdout.readline()
+        watch.terminate()
+    contains(line, f' create address default/lan/{FIRST} "proxy"\n')
+
+
+def keys_are_checked(server):
+    for key, value in [("traffic.source", "node"), ("traffic.allow", "10.0.0.0/8"),
+                       ("traffic.affinity", "true"), ("traffic.close_offline", "true"),
+                       ("traffic.preserve_source", "true"), ("target_address", "10.0.0.1"),
+                       ("tcp.443.healthcheck", "true"), ("udp.53.healthcheck.type", "dns"),
+                       ("healthcheck", "maybe"), ("healthcheck.port", "65536"),
+                       ("healthcheck.interval", "-1"), ("healthcheck.type", "icmp"),
+                       ("healthcheck.tls_ca", "x"), ("traffic.with", "198.18.200.9"),
+                       ("traffic.prefer", "a,a")]:
+        problem = refused(400, f"config.{key}", server, "POST", ADDRESSES,
+                          at("198.18.200.9", **{key: value}))
+        contains(problem["detail"], key)
+    refused(400, "config.healthcheck.port", server, "POST", ADDRESSES,
+            at("198.18.200.9", healthcheck="true"))
+    refused(400, "ports", server, "POST", ADDRESSES, {**at("198.18.200.9"), "ports": []})
+
+
+def it_shares_the_routes(server):
+    def take_free(collection):
+        return expect(201, server, "POST", f"{LAN}/{collection}",
+                      at("0.0.0.0")).body["listen_address"]
+
+    equal([take_free(name) for name in ("addresses", "forwards", "load-balancers", "addresses")],
+          [f"198.18.200.{i}" for i in (0, 1, 3, 4)])
+    for collection, last in [("addresses", 1), ("addresses", 2), ("addresses", 3), ("forwards", 2),
+                             ("load-balancers", 2)]:
+        refused(409, "listen_address", server, "POST", f"{LAN}/{collection}",
+                at(f"198.18.200.{last}"))
+    refused(400, "listen_address", server, "POST", ADDRESSES, at("198.18.202.1"))
+    lbctl(server, "lb delete lan 198.18.200.3")
+    lbctl(server, "forward delete lan 198.18.200.1")
+
+    lbctl(server, "network create other --type lan ipv4.routes=198.18.200.0/24")
+    refused(409, "listen_address", server, "POST", "/2.0/networks/other/forwards", at(FIRST))
+    contains(lbctl(server, "network set lan ipv4.routes=198.18.200.0/30", 1),
+             'floating address "198.18.200.4"')
+    contains(lbctl(server, "network delete lan", 1), "in use")
+    contains(lbctl(server, "network rename lan new", 1), "in use")
+    assert f"/1.0/networks/lan/addresses/{FIRST}" in server.get("/1.0/networks/lan")["used_by"]
+    lbctl(server, "address delete lan 198.18.200.0 198.18.200.4")
+    lbctl(server, "forward create other 198.18.200.4")
+    lbctl(server, "forward delete other 198.18.200.4")
+
+    lbctl(server, "project create guest restricted=true restricted.networks.access=lan "
+                  "restricted.networks.uplinks=lan restricted.networks.subnets=lan:198.18.201.0/24")
+    expect(400, server, "POST", f"{ADDRESSES}?project=guest", at("198.18.200.9"))
+    expect(400, server, "DELETE", f"{ADDRESSES}/{FIRST}?project=guest")
+
+    lbctl(server, "project create own features.networks=true")
+    lbctl(server, "network create mine --type lan ipv4.routes=100.64.0.0/24 --project own")
+    lbctl(server, "address create mine 100.64.0.1 --project own")
+    lbctl(server, "project delete own --force", text="yes\n")
+    equal(lbctl(server, "address list --all-projects --format csv --columns l"), f"{FIRST}\n")
+
+
+def backups_have_it(server):
+    def addresses(member):
+        return json.loads(member.lbctl("export")).get("addresses")
+
+    saved = addresses(server)
+    equal([(name, [record["config"] for record in records]) for name, records in saved.items()],
+          [("default/lan", [{**CHECK, "user.c": "b"}])])
+    with running_cluster(CURRENT) as cluster:
+        other = cluster.members[0]
+        for options, text in [("", server.lbctl("export")),
+                              ("--incus-dump", server.lbctl("sql", ".dump"))]:
+            equal(addresses(other), None)
+            contains(lbctl(other, f"import {options} -", text=text), "addresses:      1 created")
+            equal(addresses(other), saved)
+            lbctl(other, f"address delete lan {FIRST}")
+
+
+def there_are_at_most_256(server):
+    names = [f"198.18.201.{i}" for i in range(255)]
+    transact(server, [op("create", "address", record=at(name), network="lan") for name in names])
+    for verb in "create", "apply", "restore":
+        operation = op(verb, "address", record=at("198.18.200.9"), network="other")
+        problem = expect(400, server, "POST", "/2.0/transactions", {"operations": [operation]}).body
+        contains(problem["detail"], "at most 256 floating addresses")
+    lbctl(server, f"address set lan {FIRST} user.d=e")
+    transact(server, [op("delete", "address", name, network="lan") for name in names])
+
+
+def it_follows_the_service(cluster):
+    first, second = cluster.members
+
+    def holder(collection="addresses", address=FIRST):
+        found = first.get(f"/internal/traffic/networks/lan/{collection}/{address}")["holder"]
+        return found and found["member"]
+
+    def await_holder(member):
+        wait_for(f"the holder {member.name}",
+                 lambda: holder() == holder("forwards", "198.18.200.1") == member.name)
+
+    def await_states(*wanted):
+        def attempt():
+            info = json.loads(second.lbctl("address", "info", "lan", FIRST, "--format", "json"))
+            return tuple(member["state"] for member in info["members"]) == wanted
+        wait_for(f"the states {wanted}", attempt)
+
+    step("an lbtrafficd of 0.2.0 doesn't get it")
+    nodes = [Node(first)]
+    await_verdict(first, "unserved", "too old for floating addresses")
+    await_states("failing", "unknown")
+    equal(holder(), None)
+
+    step("no service passes")
+    nodes[0].set(level=1, refused=REFUSAL)
+    nodes.append(Node(second, level=1, refused=REFUSAL))
+    status = await_verdict(first, "unserved", "No member can take the address", "Its service fails")
+    contains(str(status["problems"]), "Start or repair the service")
+    equal(holder(), None)
+
+    step("one passes, and a tied forward goes with it")
+    nodes[1].set(refused=[])
+    wait_for("a holder", lambda: holder() == second.name)
+    first.lbctl("forward", "create", "lan", "198.18.200.1", f"traffic.with={FIRST}")
+    await_holder(second)
+    status = await_verdict(first, "served")
+    assert "Its service fails" not in str(status["problems"]), status
+    equal({item["listen_address"]: item.get("floating") for item in status["addresses"]},
+          {FIRST: True, "198.18.200.1": None})
+    contains(first.lbctl("status"), f"lan {FIRST} (floating): {second.name} since")
+    await_states("failing", "ok")
+    contains(first.lbctl("address", "info", "lan", FIRST), f"Holder: {second.name} since",
+             "port 443", f"{first.name}: failing: Its service fails")
+
+    step("it stays while none passes")
+    nodes[1].set(findings=[{"address": FIRST, "topic": "backends", "severity": "unfit",
+                            "cause": "The service has stopped", "remedy": "Start it"}])
+    await_verdict(first, "unserved", "The service has stopped")
+    await_states("failing", "failing")
+    equal(holder(), second.name)
+    nodes[0].set(refused=[])
+    await_holder(first)
+
+    step("its own key ties it, too")
+    first.lbctl("forward", "unset", "lan", "198.18.200.1", "traffic.with")
+    first.lbctl("address", "set", "lan", FIRST, "traffic.with=198.18.200.1")
+    nodes[1].set(findings=[])
+    nodes[0].set(refused=[{"address": "198.18.200.1", "reason": "No rules"}])
+    await_holder(second)
+    for node in nodes:
+        node.stop()
+    first.lbctl("address", "delete", "lan", FIRST)
+    equal(first.count(f"SELECT count(*) FROM traffic_holders WHERE listen_address = '{FIRST}'"), 0)
+
+
+with running_cluster(CURRENT) as single:
+    make_networks(single.members[0])
+    add_lan(single.members[0])
+    for test in (commands_change_it, keys_are_checked, it_shares_the_routes, backups_have_it,
+                 there_are_at_most_256):
+        step(test.__name__)
+        test(single.members[0])
+
+with running_cluster(CURRENT, CURRENT) as pair:
+    add_lan(pair.members[0])
+    expect(201, pair.members[0], "POST", ADDRESSES, at(FIRST, **CHECK))
+    it_follows_the_service(pair)
