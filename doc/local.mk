@@ -18,6 +18,7 @@ EXTRA_DIST += \
 	doc/failover.md \
 	doc/files.md \
 	doc/firewalls.md \
+	doc/floating.md \
 	doc/glossary.md \
 	doc/incus-compatibility.md \
 	doc/install.md \

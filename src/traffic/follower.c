@@ -41,10 +41,8 @@ int follower_open(struct follower *follower, const struct follower_options *opti
                   struct error *error)
 {
     const struct lbstate_options agent = {.user_agent = "lbtrafficd/" PACKAGE_VERSION};
-    const struct lbstate_watch_options watch = {
-        .kinds = 1U << LBSTATE_KIND_NETWORK | 1U << LBSTATE_KIND_LOAD_BALANCER |
-                 1U << LBSTATE_KIND_FORWARD | 1U << LBSTATE_KIND_HOLDER | 1U << LBSTATE_KIND_HEALTH,
-        .is_local = options->is_local};
+    /* All kinds, because an lbstated of release 0.2.0 refuses the name of a newer one. */
+    const struct lbstate_watch_options watch = {.is_local = options->is_local};
     struct lbstate_client *client;
     struct lbstate_problem problem;
     int rv = lbstate_open(options->socket, &agent, &client, &problem.error);

@@ -1,5 +1,6 @@
 /* The two functions of forwarding.h that work without the module: the check and the clean-up. */
 #include "traffic/firewall_check.h"
+#include "traffic/kernel/addresses.h"
 #include "traffic/kernel/flows.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/kernel/ruleset.h"
@@ -110,6 +111,19 @@ static bool is_foreign_flow(void *data, const struct flow *flow)
     return !flow->is_translated || !elements_have_address(data, &flow->address);
 }
 
+static int remove_floating_addresses(struct error *error)
+{
+    struct buffer all = {0};
+    int code = addresses_list(&all, error);
+    const struct placed_address *found = (const void *)all.data;
+
+    for (size_t i = 0; code == ERROR_NONE && i < all.size / sizeof *found; i++) {
+        code = addresses_remove(&found[i], error);
+    }
+    buffer_close(&all);
+    return code;
+}
+
 int forwarding_clean_up(struct error *error)
 {
     struct elements services = {0};
@@ -128,5 +142,5 @@ int forwarding_clean_up(struct error *error)
     }
     elements_close(&services);
     nfnetlink_close(socket);
-    return code;
+    return code != ERROR_NONE ? code : remove_floating_addresses(error);
 }

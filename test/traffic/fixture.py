@@ -104,7 +104,7 @@ class Site:
         self.write("DELETE", f"networks/lan/load-balancers/{address}")
 
     def delete_all(self):
-        for kind in ("load-balancers", "forwards"):
+        for kind in ("load-balancers", "forwards", "addresses"):
             for record in self.write("GET", f"networks/lan/{kind}")["items"]:
                 self.write("DELETE", f"networks/lan/{kind}/{record['listen_address']}")
 

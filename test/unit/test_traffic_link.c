@@ -135,10 +135,17 @@ static bool works(const struct node *node)
     return check(node, IPV4 "/28", NULL)[0] == '\0' && check(node, IPV6 "/124", NULL)[0] == '\0';
 }
 
+static void on_announcing(void *data, const struct ip *address)
+{
+    (void)data;
+    (void)address;
+}
+
 static void start_node(struct node *node, char letter)
 {
-    const struct link_options options = {&node->machine.loop, node,     on_interfaces, on_yielded,
-                                         on_guarded,          on_usage, on_silence};
+    const struct link_options options = {&node->machine.loop, node,         on_interfaces,
+                                         on_yielded,          on_guarded,   on_usage,
+                                         on_silence,          on_announcing};
 
     *node = (struct node){.letter = letter};
     wire_start(&node->machine);

@@ -199,6 +199,69 @@ bool link_is_own_address(const struct link *link, const struct ip *address)
            ip_compare(&own, address) == 0;
 }
 
+const struct interface *link_get_interface(const struct link *link, int index)
+{
+    (void)link;
+    (void)index;
+    return NULL;
+}
+
+struct ip link_find_own_address(const struct link *link, const struct ip *address,
+                                const char *parent)
+{
+    (void)link;
+    (void)address;
+    (void)parent;
+    return world_ip(WORLD_NODE_ADDRESS);
+}
+
+bool link_is_in_doubt(struct link *link, const struct ip *address)
+{
+    (void)link;
+    (void)address;
+    return world.is_in_doubt;
+}
+
+bool link_offer(struct link *link, const struct ip *address, int index)
+{
+    (void)link;
+    (void)index;
+    return note("offer", address, NULL) == ERROR_NONE;
+}
+
+int addresses_list(struct buffer *all, struct error *error)
+{
+    (void)error;
+    if (world.floating.interface != 0) {
+        buffer_append(all, &world.floating, sizeof world.floating);
+    }
+    return ERROR_NONE;
+}
+
+int addresses_add(const struct placed_address *address, unsigned lifetime_s, struct error *error)
+{
+    (void)lifetime_s;
+    (void)error;
+    world.floating = *address;
+    return note("add", &address->ip, NULL);
+}
+
+/* The clock decides when, so it isn't in the transcript. */
+int addresses_renew(const struct placed_address *address, unsigned lifetime_s, struct error *error)
+{
+    (void)address;
+    (void)lifetime_s;
+    (void)error;
+    return ERROR_NONE;
+}
+
+int addresses_remove(const struct placed_address *address, struct error *error)
+{
+    (void)error;
+    world.floating = (struct placed_address){0};
+    return note("take off", &address->ip, NULL);
+}
+
 void link_forget_routes(struct link *link)
 {
     (void)link;

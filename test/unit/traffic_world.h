@@ -5,8 +5,11 @@
 
 #include "traffic/checks/prober.h"
 #include "traffic/decisions/survey.h"
+#include "traffic/kernel/addresses.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/link/link.h"
+
+#define WORLD_NODE_ADDRESS "192.0.2.11"
 
 struct traffic_world {
     /* Set by the test; NULL: none. */
@@ -19,6 +22,8 @@ struct traffic_world {
     uint64_t heard_us;
     bool shows_guards; /* In the transcript. A new address is then blocked at first. */
     bool is_blocked;
+    bool is_in_doubt;
+    struct placed_address floating; /* The one that the kernel has. The interface 0: none. */
     struct link_report report;
 
     struct buffer transcript;

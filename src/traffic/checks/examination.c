@@ -30,6 +30,7 @@ struct examination {
     bool is_looked_up;
     bool was_ready;
     bool stood_in;
+    bool is_floating;
     size_t n_pending; /* Attempts, the lookup and the timer. */
     size_t n_attempts;
     struct attempt attempts[TRIALS_MAX];
@@ -48,7 +49,13 @@ static void write_answer(const struct examination *e)
     }
     json_write_key(w, "steps");
     json_write_array_begin(w);
-    if (e->options.kind == EXAMINATION_VISIT) {
+    if (e->is_floating && e->options.kind == EXAMINATION_VISIT) {
+        steps_write_floating_visit(w, e->options.sites, &e->options.address, &e->lookup,
+                                   &e->trials);
+    } else if (e->is_floating) {
+        steps_write_floating_holder(w, e->options.sites, &e->options.address, &e->lookup,
+                                    &e->trials);
+    } else if (e->options.kind == EXAMINATION_VISIT) {
         steps_write_visit(w, &e->lookup, &e->trials,
                           passage_lacks_route(e->options.sites->passage, &e->options.address));
     } else {
@@ -80,7 +87,7 @@ static void on_looked_up(struct lookup *lookup)
 /* The link needs about a second to tell whether a machine that has answered is only a proxy. */
 static bool are_findings_current(const struct examination *e, const struct site *site)
 {
-    return passage_catch_up(site, e->started_us) && e->is_looked_up &&
+    return (e->is_floating || passage_catch_up(site, e->started_us)) && e->is_looked_up &&
            (e->lookup.n_macs == 0 || site->findings.topics[FINDING_CONFLICT] != NULL);
 }
 
@@ -106,18 +113,16 @@ static void on_probed(void *data, enum probe_outcome outcome, const char *reason
     release(attempt->examination);
 }
 
-static int start_attempts(struct examination *e, struct trial *trial, const struct service *service,
-                          struct error *error)
+static int start_attempts(struct examination *e, struct trial *trial, const struct ip *source,
+                          const struct check_settings *settings, struct error *error)
 {
-    bool is_check = e->options.kind == EXAMINATION_CHECK;
-    struct probe_once_options options = {
-        .address = trial->address,
-        .protocol = trial->protocol,
-        .port = trial->port,
-        .source = is_check && service->source == SOURCE_LISTEN ? &service->address : NULL,
-        .settings = trial->check == NULL ? NULL : &service->settings[trial->check->settings],
-        .timeout_ms = PROBE_MS,
-        .done = on_probed};
+    struct probe_once_options options = {.address = trial->address,
+                                         .protocol = trial->protocol,
+                                         .port = trial->port,
+                                         .source = source,
+                                         .settings = settings,
+                                         .timeout_ms = PROBE_MS,
+                                         .done = on_probed};
     int rv = ERROR_NONE;
 
     for (unsigned i = 0; i < trial->n_attempts && rv == ERROR_NONE; i++) {
@@ -177,6 +182,50 @@ static int prepare_visit(struct trials *trials, const struct service *service, s
     return trials_prepare_visit(trials, service, error);
 }
 
+static int probe_service(struct examination *e, const struct service *service,
+                         const struct catalog_record *record, struct error *error)
+{
+    bool is_check = e->options.kind == EXAMINATION_CHECK;
+    int rv = is_check ? trials_prepare_targets(&e->trials, service, record->backends, error)
+                      : prepare_visit(&e->trials, service, error);
+
+    for (size_t i = 0; i < e->trials.n && rv == ERROR_NONE; i++) {
+        struct trial *trial = &e->trials.all[i];
+
+        rv = start_attempts(
+            e, trial, is_check && service->source == SOURCE_LISTEN ? &service->address : NULL,
+            trial->check == NULL ? NULL : &service->settings[trial->check->settings], error);
+    }
+    return rv;
+}
+
+/* Only the holder can probe a socket that is bound to the floating address alone. */
+static int probe_floating(struct examination *e, const struct site *site,
+                          const struct catalog_record *record, struct error *error)
+{
+    const struct own_service *service = &site->floating->service;
+    bool visits = e->options.kind == EXAMINATION_VISIT && !site->is_answered &&
+                  !passage_lacks_route(e->options.sites->passage, &site->address);
+    const struct ip *own = &service->check.address;
+    struct check_settings settings;
+    int rv;
+
+    if (record->own_check == NULL || own->family == 0) {
+        return ERROR_NONE;
+    }
+    if (service->has_socket) {
+        own = site->floating->is_added ? &site->address : NULL;
+    }
+    settings = *record->own_check;
+    settings.port = 0;
+    rv = trials_prepare_floating(&e->trials, &service->check, own, visits ? &site->address : NULL,
+                                 error);
+    for (size_t i = 0; i < e->trials.n && rv == ERROR_NONE; i++) {
+        rv = start_attempts(e, &e->trials.all[i], NULL, &settings, error);
+    }
+    return rv;
+}
+
 int examination_start(const struct examination_options *options,
                       struct examination **ret_examination, struct error *error)
 {
@@ -195,6 +244,7 @@ int examination_start(const struct examination_options *options,
     e->revision = record == NULL ? 0 : record->revision;
     e->was_ready = site != NULL && site->is_answered;
     e->stood_in = site != NULL && site->is_borrowed;
+    e->is_floating = record != NULL && record->is_floating;
     e->started_us = clock_monotonic_us();
     e->n_pending = 1;
     uv_timer_init(options->loop, &e->timer);
@@ -208,12 +258,9 @@ int examination_start(const struct examination_options *options,
                  route == NULL ? NULL : route_parent(route));
     service = choose_service(e, site, record);
     if (service != NULL) {
-        rv = options->kind == EXAMINATION_CHECK
-                 ? trials_prepare_targets(&e->trials, service, record->backends, error)
-                 : prepare_visit(&e->trials, service, error);
-    }
-    for (size_t i = 0; i < e->trials.n && rv == ERROR_NONE; i++) {
-        rv = start_attempts(e, &e->trials.all[i], service, error);
+        rv = probe_service(e, service, record, error);
+    } else if (e->is_floating && site != NULL && site->floating != NULL) {
+        rv = probe_floating(e, site, record, error);
     }
     if (rv != ERROR_NONE) {
         examination_cancel(e);

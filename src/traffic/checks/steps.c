@@ -140,25 +140,40 @@ static void write_forwarding(struct json_writer *w, const struct site *site,
     }
 }
 
-void steps_write_holder(struct json_writer *w, const struct sites *sites, const struct ip *address,
-                        const struct lookup *lookup)
+/* Returns NULL after a step that says why. *RET_FAULT gets that of the interface, in ERROR, or NULL. */
+static const struct site *find_held(struct json_writer *w, const struct sites *sites,
+                                    const struct ip *address, const char **ret_fault,
+                                    struct error *error)
 {
     const struct site *site = sites_find(sites, address);
-    const struct finding *of_ports = site == NULL ? NULL : site->findings.topics[FINDING_PORT];
-    const char *fault = NULL;
     const struct route *route;
-    struct error error;
 
+    *ret_fault = NULL;
     if (catalog_find(&sites->catalog, address, &route) == NULL || site == NULL ||
         !(site->is_assigned || site->succession.stands_in)) {
         say(&(struct step){w, "holder", NULL}, FAILED, "See `lbctl status`",
             "Its lbtrafficd doesn't know that it holds the address");
-        return;
+        return NULL;
     }
     if (route != NULL &&
-        link_check_route(sites->link, &route->subnet, route_parent(route), &error) != ERROR_NONE) {
-        fault = error.message;
+        link_check_route(sites->link, &route->subnet, route_parent(route), error) != ERROR_NONE) {
+        *ret_fault = error->message;
     }
+    return site;
+}
+
+void steps_write_holder(struct json_writer *w, const struct sites *sites, const struct ip *address,
+                        const struct lookup *lookup)
+{
+    const struct finding *of_ports;
+    const char *fault;
+    struct error error;
+    const struct site *site = find_held(w, sites, address, &fault, &error);
+
+    if (site == NULL) {
+        return;
+    }
+    of_ports = site->findings.topics[FINDING_PORT];
     write_link(w, site, lookup, fault);
     write_rules(w, site, fault == NULL);
     write_forwarding(w, site, lookup, fault);
@@ -370,4 +385,119 @@ void steps_write_visit(struct json_writer *w, const struct lookup *lookup,
     if (trials->has_more) {
         say(&all, UNKNOWN, NULL, "Only the first %d ports are tried", TRIALS_PORTS_MAX);
     }
+}
+
+/* -- A floating address ---------------------------------------------------- */
+
+/* NULL: there is no such trial. */
+static const struct trial *find_trial(const struct trials *trials, bool is_own,
+                                      char subject[SUBJECT_SIZE])
+{
+    for (size_t i = 0; i < trials->n; i++) {
+        const struct trial *trial = &trials->all[i];
+        char address[IP_TEXT_SIZE];
+
+        if (trial->is_checked == is_own) {
+            ip_format(&trial->address, address);
+            snprintf(subject, SUBJECT_SIZE, "%s %s/%u", address, protocol_name(trial->protocol),
+                     trial->port);
+            return trial;
+        }
+    }
+    return NULL;
+}
+
+/* A failure concerns clients only on the holder. */
+static void write_service(struct json_writer *w, const struct site *site,
+                          const struct trials *trials, bool is_holder)
+{
+    const struct own_service *service = &site->floating->service;
+    char subject[SUBJECT_SIZE];
+    const struct trial *trial = find_trial(trials, true, subject);
+    const struct step step = {w, "service", trial == NULL ? NULL : subject};
+
+    if (trial == NULL && service->has_socket) {
+        say(&step, OK, NULL, "It listens at the floating address");
+    } else if (trial == NULL && is_holder) {
+        say(&step, UNKNOWN, "Set healthcheck=true and healthcheck.port", "No service is checked");
+    } else if (trial == NULL) {
+        return;
+    } else if (trial->n_outcomes[PROBE_DOWN] > 0) {
+        say(&step, is_holder ? FAILED : WARNING, FLOATS_REMEDY, "It fails the health check%s: %s",
+            is_holder ? "" : ", so this member can't take the address", trial->reason);
+    } else if (trial->n_outcomes[PROBE_UNKNOWN] > 0) {
+        say(&step, UNKNOWN, "Try again", "It couldn't be probed: %s", trial->reason);
+    } else if (own_service_status(service) != CHECK_ONLINE) {
+        say(&step, WARNING, "Wait for healthcheck.success_count",
+            "It passes the health check now, but not for long enough");
+    } else if (!service->is_deaf || !say_finding(&step, site->findings.topics[FINDING_BACKENDS])) {
+        say(&step, OK, NULL, "It passes the health check");
+    }
+}
+
+void steps_write_floating_holder(struct json_writer *w, const struct sites *sites,
+                                 const struct ip *address, const struct lookup *lookup,
+                                 const struct trials *trials)
+{
+    const struct step step = {w, "address", NULL};
+    const char *fault;
+    struct error error;
+    const struct site *site = find_held(w, sites, address, &fault, &error);
+
+    if (site == NULL) {
+        return;
+    }
+    write_link(w, site, lookup, fault);
+    if (site->floating != NULL && site->floating->is_added) {
+        say(&step, OK, NULL, "It has the address on %s", lookup->interface);
+    } else if (sites->failure[0] != '\0') {
+        say(&step, FAILED, "Run `lbtrafficd --check` there", "The kernel refuses the rules: %s",
+            sites->failure);
+    } else {
+        say(&step, FAILED, "Correct what this and the other steps name", "It lacks the address%s%s",
+            site->refusal == NULL ? "" : ": ", site->refusal == NULL ? "" : site->refusal);
+    }
+    if (site->floating != NULL && fault == NULL) {
+        write_service(w, site, trials, true);
+    }
+}
+
+/* The checked port needn't be one for clients. */
+static void write_floating_connection(struct json_writer *w, const struct trials *trials)
+{
+    char subject[SUBJECT_SIZE];
+    const struct trial *trial = find_trial(trials, false, subject);
+    const struct step step = {w, "connection", trial == NULL ? NULL : subject};
+
+    if (trial == NULL) {
+        say(&step, UNKNOWN, NULL, "It tries no port: that takes a health check, and a route");
+    } else if (has_failed_with(trial, ECONNREFUSED)) {
+        say(&step, WARNING, "If clients use that port, see the holder's service and firewall",
+            "The holder refuses the port of the health check");
+    } else if (trial->n_outcomes[PROBE_DOWN] > 0) {
+        say(&step, FAILED, "If no other step fails, let the holder's firewall admit that port",
+            "The health check fails at the floating address: %s", trial->reason);
+    } else if (trial->n_outcomes[PROBE_ANSWERED] > 0) {
+        say(&step, OK, NULL, "The service answers at the floating address");
+    } else if (trial->n_outcomes[PROBE_SILENT] > 0) {
+        say(&step, UNKNOWN, NULL, "The datagram got neither an answer nor an error");
+    } else {
+        say(&step, UNKNOWN, "Try again", "It couldn't connect: %s", trial->reason);
+    }
+}
+
+void steps_write_floating_visit(struct json_writer *w, const struct sites *sites,
+                                const struct ip *address, const struct lookup *lookup,
+                                const struct trials *trials)
+{
+    const struct site *site = sites_find(sites, address);
+
+    if (site == NULL || site->floating == NULL || site->is_answered || !lookup_has_link(lookup)) {
+        say(&(struct step){w, "connection", NULL}, UNKNOWN, "See `lbctl status`",
+            "It can't be a client: it lacks a working link, or has the address");
+        return;
+    }
+    write_heard(w, lookup, trials_have_answer(trials));
+    write_service(w, site, trials, false);
+    write_floating_connection(w, trials);
 }

@@ -17,4 +17,12 @@ void steps_write_targets(struct json_writer *w, const struct trials *trials);
 void steps_write_visit(struct json_writer *w, const struct lookup *lookup,
                        const struct trials *trials, bool lacks_route);
 
+/* All steps of a floating address, for its holder and for another member. TRIALS may be zeroed. */
+void steps_write_floating_holder(struct json_writer *w, const struct sites *sites,
+                                 const struct ip *address, const struct lookup *lookup,
+                                 const struct trials *trials);
+void steps_write_floating_visit(struct json_writer *w, const struct sites *sites,
+                                const struct ip *address, const struct lookup *lookup,
+                                const struct trials *trials);
+
 #endif

@@ -145,6 +145,27 @@ int trials_prepare_visit(struct trials *trials, const struct service *service, s
     return rv;
 }
 
+int trials_prepare_floating(struct trials *trials, const struct service_check *check,
+                            const struct ip *own, const struct ip *visited, struct error *error)
+{
+    const struct ip *addresses[] = {own, visited};
+
+    *trials = (struct trials){.all = calloc(2, sizeof *trials->all)};
+    if (trials->all == NULL) {
+        return error_no_memory(error);
+    }
+    for (size_t i = 0; i < 2; i++) {
+        if (addresses[i] != NULL) {
+            trials->all[trials->n++] = (struct trial){.address = *addresses[i],
+                                                      .protocol = check->protocol,
+                                                      .port = check->first,
+                                                      .n_attempts = 1,
+                                                      .is_checked = i == 0};
+        }
+    }
+    return ERROR_NONE;
+}
+
 void trial_note(struct trial *trial, enum probe_outcome outcome, const char *reason,
                 uint64_t duration_ms)
 {
@@ -158,7 +179,7 @@ void trial_note(struct trial *trial, enum probe_outcome outcome, const char *rea
 bool trials_have_answer(const struct trials *trials)
 {
     for (size_t i = 0; i < trials->n; i++) {
-        if (trials->all[i].n_outcomes[PROBE_ANSWERED] > 0) {
+        if (!trials->all[i].is_checked && trials->all[i].n_outcomes[PROBE_ANSWERED] > 0) {
             return true;
         }
     }

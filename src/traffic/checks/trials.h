@@ -64,10 +64,16 @@ MUST_CHECK int trials_prepare_targets(struct trials *trials, const struct servic
 MUST_CHECK int trials_prepare_visit(struct trials *trials, const struct service *service,
                                     struct error *error);
 
+/* Prepares the check of a floating address: a trial of OWN, which IS_CHECKED, and one of VISITED. Either
+ * may be NULL. ERROR_NO_MEMORY. */
+MUST_CHECK int trials_prepare_floating(struct trials *trials, const struct service_check *check,
+                                       const struct ip *own, const struct ip *visited,
+                                       struct error *error);
+
 void trial_note(struct trial *trial, enum probe_outcome outcome, const char *reason,
                 uint64_t duration_ms);
 
-/* True: an attempt was answered. */
+/* True: an attempt of a visit was answered at the listen address. */
 bool trials_have_answer(const struct trials *trials);
 
 #endif

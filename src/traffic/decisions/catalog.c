@@ -125,7 +125,7 @@ const struct catalog_record *catalog_find(const struct catalog *catalog, const s
         for (size_t i = 0; i < n && *ret_route == NULL; i++) {
             *ret_route = ip_subnet_contains(&routes[i].subnet, address) ? &routes[i] : NULL;
         }
-        if (*ret_route == NULL && best->record.service != NULL &&
+        if (*ret_route == NULL && best->record.fault == NULL &&
             best->network->type == LBSTATE_NETWORK_TYPE_LAN) {
             listing->stray = (struct route){.subnet = {*address, address->family == 4 ? 32 : 128},
                                             .is_stray = 1};
@@ -173,10 +173,12 @@ static void clear_service(struct catalog_record *record)
 {
     free(record->backends);
     free(record->fault);
+    free(record->own_check);
     service_release(record->service);
     record->n_backends = 0;
     record->backends = NULL;
     record->fault = NULL;
+    record->own_check = NULL;
     record->service = NULL;
 }
 
@@ -460,6 +462,42 @@ static struct ip read_with(const struct lbstate_pair *config, size_t n_config)
                                                                                 : (struct ip){0};
 }
 
+/* ERROR_INVALID, ERROR_NO_MEMORY. */
+static int read_own_check(struct catalog_record *record, const struct lbstate_address *address,
+                          struct error *error)
+{
+    struct check_settings settings;
+    struct check_config config;
+    size_t size = sizeof settings;
+    char *next;
+
+    check_config_init(&config);
+    for (size_t i = 0; i < address->n_config; i++) {
+        check_config_add(&config, address->config[i].key, address->config[i].value);
+    }
+    if (!check_config_is_on(&config, NULL)) {
+        return ERROR_NONE;
+    }
+    settings = check_config_read(&config, NULL);
+    if (settings.port == 0) {
+        return error_set(error, ERROR_INVALID, "Its health check has no valid healthcheck.port");
+    }
+    for (size_t i = 0; i < N_CHECK_TEXTS; i++) {
+        size += settings.texts[i] == NULL ? 0 : strlen(settings.texts[i]) + 1;
+    }
+    record->own_check = malloc(size);
+    if (record->own_check == NULL) {
+        return error_no_memory(error);
+    }
+    next = (char *)(record->own_check + 1);
+    for (size_t i = 0; i < N_CHECK_TEXTS; i++) {
+        settings.texts[i] =
+            settings.texts[i] == NULL ? NULL : append_text(&next, settings.texts[i]);
+    }
+    *record->own_check = settings;
+    return ERROR_NONE;
+}
+
 static bool read_record(struct catalog *catalog, struct entry *entry,
                         const struct lbstate_change *change)
 {
@@ -470,7 +508,12 @@ static bool read_record(struct catalog *catalog, struct entry *entry,
     clear_service(record);
     entry->kind = change->kind;
     record->version = ++catalog->last_version;
-    if (change->kind == LBSTATE_KIND_FORWARD) {
+    record->is_floating = change->kind == LBSTATE_KIND_ADDRESS;
+    if (record->is_floating) {
+        record->revision = change->record.address->revision;
+        record->with = read_with(change->record.address->config, change->record.address->n_config);
+        rv = read_own_check(record, change->record.address, &error);
+    } else if (change->kind == LBSTATE_KIND_FORWARD) {
         record->revision = change->record.forward->revision;
         record->with = read_with(change->record.forward->config, change->record.forward->n_config);
         rv = service_from_forward(change->record.forward, &record->service, &error);
@@ -572,11 +615,14 @@ static void name_member(struct catalog *catalog, uint64_t id, const char *name)
     snprintf(member->name, sizeof member->name, "%s", name);
 }
 
+static bool is_about_record(const struct lbstate_change *change)
+{
+    return change->kind == LBSTATE_KIND_HOLDER || change->kind == LBSTATE_KIND_HEALTH;
+}
+
 static bool change_entry(struct catalog *catalog, struct network *network,
                          const struct lbstate_change *change)
 {
-    bool is_record =
-        change->kind == LBSTATE_KIND_LOAD_BALANCER || change->kind == LBSTATE_KIND_FORWARD;
     struct entry *entry;
     struct ip address;
 
@@ -586,7 +632,7 @@ static bool change_entry(struct catalog *catalog, struct network *network,
     }
     catalog->on_changed(catalog->data, &address);
     entry = find_entry(catalog, network, &address);
-    if (is_record && change->record.any != NULL) {
+    if (!is_about_record(change) && change->record.any != NULL) {
         entry = entry != NULL ? entry : add_entry(catalog, network, &address);
         catalog->routes_changed |= find_stray_route(catalog, &address) != NULL;
         if (entry == NULL || !read_record(catalog, entry, change)) {
@@ -618,6 +664,25 @@ static bool change_entry(struct catalog *catalog, struct network *network,
     return true;
 }
 
+static bool apply_change(struct catalog *catalog, const struct lbstate_change *change)
+{
+    struct network *network;
+
+    if (change->kind == LBSTATE_KIND_PROJECT || change->kind == LBSTATE_KIND_UNKNOWN) {
+        return true;
+    }
+    network = get_network(catalog, change);
+    if (network == NULL || !(change->kind == LBSTATE_KIND_NETWORK
+                                 ? change_network(catalog, network, change->record.network)
+                                 : change_entry(catalog, network, change))) {
+        return false;
+    }
+    if (!network->exists && queue_empty(&network->entries)) {
+        remove_network(catalog, network);
+    }
+    return true;
+}
+
 int catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *event,
                   struct error *error)
 {
@@ -631,17 +696,13 @@ int catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *eve
         catalog->is_loaded = true;
         catalog->routes_changed = true;
     }
-    for (size_t i = 0; i < event->n_changes; i++) {
-        const struct lbstate_change *change = event->changes[i];
-        struct network *network = get_network(catalog, change);
-
-        if (network == NULL || !(change->kind == LBSTATE_KIND_NETWORK
-                                     ? change_network(catalog, network, change->record.network)
-                                     : change_entry(catalog, network, change))) {
-            return error_no_memory(error);
-        }
-        if (!network->exists && queue_empty(&network->entries)) {
-            remove_network(catalog, network);
+    /* A holder may come before its record. */
+    for (int pass = 0; pass < 2; pass++) {
+        for (size_t i = 0; i < event->n_changes; i++) {
+            if (is_about_record(event->changes[i]) == (pass == 1) &&
+                !apply_change(catalog, event->changes[i])) {
+                return error_no_memory(error);
+            }
         }
     }
     return ERROR_NONE;

@@ -40,15 +40,17 @@ struct stored_health {
     size_t n_drained;
 };
 
-/* A load balancer or forward. */
+/* A load balancer, forward or floating address. */
 struct catalog_record {
     const char *project;
     const char *network;
     int64_t revision;
     int64_t version; /* Differs whenever SERVICE may differ; SQL keeps the revision. */
 
-    struct service *service; /* NULL: the record can't be served, because of FAULT. */
-    char *fault;
+    struct service *service; /* NULL: the address floats, or there is a FAULT. */
+    char *fault;             /* Why the record can't be served. */
+    bool is_floating;
+    struct check_settings *own_check; /* Of a floating address, with its texts. NULL: none. */
     struct catalog_backend *backends; /* A forward has none. */
     size_t n_backends;
     struct ip with; /* The key traffic.with. The family 0: none. */

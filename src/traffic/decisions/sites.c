@@ -17,6 +17,8 @@ struct facts {
     bool is_assigned; /* To this node. */
     bool is_mine;     /* It is, and isn't yielded; or the node stands in for its holder. */
     bool has_rules;   /* The kernel should have its rules. */
+    bool is_floating; /* It has none, and goes on the interface instead. */
+    bool is_valid;    /* One of those two is set. */
     bool has_interface;
     const char *refusal; /* NULL: this node can serve it. */
 };
@@ -103,6 +105,7 @@ static void remove_site(struct site *site)
     reach_stop(&site->reach);
     witness_remove(&site->sites->witness, &site->witnessed);
     passage_forget(site);
+    floats_forget(site);
     findings_forget(&site->sites->findings, &site->findings);
     hash_table_remove(&site->sites->table, &site->entry);
     health_free(site->health);
@@ -148,15 +151,21 @@ static void on_health_changed(void *data)
     mark(site);
 }
 
-static void on_adopted(void *data, const struct ip *address, const char *parent)
+static struct site *adopt(struct sites *sites, const struct ip *address, const char *parent)
 {
-    struct site *site = touch(data, address);
+    struct site *site = touch(sites, address);
 
     if (site != NULL) {
         site->is_adopted = true;
         snprintf(site->parent, sizeof site->parent, "%s", parent);
         site->clearance.usage = USAGE_SERVED;
     }
+    return site;
+}
+
+static void on_adopted(void *data, const struct ip *address, const char *parent)
+{
+    adopt(data, address, parent);
 }
 
 static void on_committed(void *data, uint64_t number, const char *failure)
@@ -222,6 +231,7 @@ static void note_release(struct site *site)
     site->sites->n_borrowed -= site->is_borrowed;
     site->is_answered = false;
     site->is_borrowed = false;
+    floats_release(site);
 }
 
 static void on_yielded(void *data, const struct frame *frame)
@@ -241,6 +251,11 @@ static void on_guarded(void *data, const struct ip *address)
     touch(data, address);
 }
 
+static void on_announcing(void *data, const struct ip *address)
+{
+    floats_on_announcing(sites_find(data, address));
+}
+
 static void on_usage(void *data, const struct frame *frame)
 {
     struct site *site = sites_find(data, &frame->address);
@@ -248,7 +263,18 @@ static void on_usage(void *data, const struct frame *frame)
     if (site == NULL) {
         return;
     }
-    if (succession_on_usage(site, frame)) {
+    if (frame->kind == FRAME_OFFER) {
+        succession_on_offer(site, frame);
+        return;
+    }
+    if (frame->kind == FRAME_CLAIM && !frame->is_private && floats_is_offered(site)) {
+        if (site->is_answered) {
+            link_release(site->sites->link, &site->address);
+            note_release(site);
+        }
+        succession_on_offer_taken(site, frame);
+        mark(site);
+    } else if (succession_on_usage(site, frame)) {
         mark(site);
     }
     if (!site->is_answered && (!site->is_assigned || site->succession.successor != 0)) {
@@ -279,8 +305,10 @@ static struct facts gather(const struct sites *sites, const struct site *site)
     facts.is_assigned =
         sites->member_id == 0 ? site->is_adopted : facts.record->holder == sites->member_id;
     facts.has_rules = facts.record->service != NULL && !is_own;
+    facts.is_floating = facts.record->is_floating && facts.record->fault == NULL && !is_own;
+    facts.is_valid = facts.has_rules || facts.is_floating;
     facts.has_interface = fault == NULL;
-    if (!facts.has_rules) {
+    if (!facts.is_valid) {
         facts.refusal = is_own ? "It is an address of this node" : facts.record->fault;
     } else {
         facts.refusal = fault != NULL ? fault : site->kernel_refusal;
@@ -339,7 +367,7 @@ static int remove_rules(struct site *site, struct error *error)
 
 static int update_clearance(struct site *site, const struct facts *facts, struct error *error)
 {
-    bool is_wanted = facts->is_mine && facts->has_rules && facts->has_interface;
+    bool is_wanted = facts->is_mine && facts->is_valid && facts->has_interface;
 
     if (!facts->is_assigned) {
         clearance_follow(&site->clearance, facts->record);
@@ -435,9 +463,9 @@ static void update_refusal(struct site *site, const struct facts *facts)
     sites->n_refused -= site->refusal != NULL;
     if (set_text(sites, &site->refusal, facts->refusal)) {
         sites->has_news = true;
-        /* The fault of a route is logged once for all its addresses. */
-        if (facts->refusal != NULL &&
-            (facts->has_interface || !facts->has_rules || facts->route == NULL)) {
+        /* The fault of a route is logged once for all its addresses, and a check as a finding. */
+        if (facts->refusal != NULL && (!facts->is_floating || site->floating->is_refused) &&
+            (facts->has_interface || !facts->is_valid || facts->route == NULL)) {
             log_site(LOG_LEVEL_WARNING, "Can't serve an address", site, facts->refusal);
         }
     }
@@ -448,7 +476,7 @@ static void update_refusal(struct site *site, const struct facts *facts)
 static void update_succession(struct site *site, struct facts *facts)
 {
     struct sites *sites = site->sites;
-    bool can_serve = facts->has_rules && facts->refusal == NULL && sites->failure[0] == '\0';
+    bool can_serve = facts->is_valid && facts->refusal == NULL && sites->failure[0] == '\0';
     bool is_yielded;
 
     ties_set(site, facts->record == NULL ? NULL : &facts->record->with);
@@ -488,32 +516,65 @@ static int update_reach(struct site *site, const struct facts *facts, struct err
     return rv;
 }
 
+static int update_floating(struct site *site, struct facts *facts, struct error *error)
+{
+    int rv;
+
+    if (!facts->is_floating) {
+        floats_forget(site);
+        return ERROR_NONE;
+    }
+    rv = floats_follow(site, facts->record, facts->has_interface ? facts->route : NULL, error);
+    if (rv == ERROR_NONE && facts->has_interface) {
+        facts->refusal =
+            floats_get_refusal(site, facts->record->holder != 0 && !facts->is_assigned);
+    }
+    return rv;
+}
+
+static bool is_ready(const struct site *site, const struct facts *facts)
+{
+    if (facts->is_floating) {
+        return facts->is_mine && site->clearance.usage == USAGE_SERVED && floats_is_ready(site);
+    }
+    return site->is_held && site->commit == 0;
+}
+
 static int update(struct site *site, struct error *error)
 {
     struct sites *sites = site->sites;
     struct facts facts = gather(sites, site);
     bool was_answered = site->is_answered;
+    bool had_rules = site->health != NULL;
     const struct service *held;
     bool is_answered;
-    int rv;
+    int rv = update_floating(site, &facts, error);
 
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
     update_succession(site, &facts);
     rv = update_clearance(site, &facts, error);
     if (rv == ERROR_NONE) {
         rv = facts.has_rules ? update_rules(site, &facts, error) : remove_rules(site, error);
     }
-    is_answered =
-        site->is_held && site->commit == 0 && facts.refusal == NULL && sites->failure[0] == '\0';
+    is_answered = is_ready(site, &facts) && facts.refusal == NULL && sites->failure[0] == '\0';
     rv = rv != ERROR_NONE ? rv : update_link(site, is_answered ? facts.route : NULL, error);
     rv = rv != ERROR_NONE
              ? rv
              : succession_watch(site, facts.record,
-                                facts.has_rules && facts.has_interface ? facts.route : NULL, error);
-    rv = rv != ERROR_NONE ? rv : update_reach(site, &facts, error);
+                                facts.is_valid && facts.has_interface ? facts.route : NULL, error);
+    /* A floating address has its own finding of that topic. */
+    if (rv == ERROR_NONE && (!facts.is_floating || had_rules)) {
+        rv = update_reach(site, &facts, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }
     update_refusal(site, &facts);
+    if (facts.is_floating) {
+        floats_update(site, facts.is_mine && facts.has_interface ? facts.route : NULL);
+    }
     sites->n_missing -= site->is_missing;
     site->is_missing = facts.is_mine && !site->is_answered;
     sites->n_missing += site->is_missing;
@@ -599,6 +660,7 @@ int sites_settle(struct sites *sites, struct error *error)
         return error_no_memory(error);
     }
     if (!sites->catalog.is_loaded) {
+        floats_settle(sites);
         update_speaker(sites);
         return ERROR_NONE;
     }
@@ -608,6 +670,10 @@ int sites_settle(struct sites *sites, struct error *error)
     rv = rv != ERROR_NONE ? rv : update_marked(sites, error);
     if (rv == ERROR_NONE) {
         succession_take(sites);
+        rv = update_marked(sites, error);
+    }
+    if (rv == ERROR_NONE) {
+        floats_settle(sites);
         rv = update_marked(sites, error);
     }
     if (rv != ERROR_NONE) {
@@ -659,7 +725,8 @@ int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error)
                                       .on_yielded = on_yielded,
                                       .on_guarded = on_guarded,
                                       .on_usage = on_usage,
-                                      .on_silence = on_silence};
+                                      .on_silence = on_silence,
+                                      .on_announcing = on_announcing};
     int rv;
 
     /* The first commit removes what an earlier run has left, even if there are no records. */
@@ -667,6 +734,7 @@ int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error)
                             .leader_level = LEASE_LEVEL,
                             .needs_commit = true};
     findings_init(&sites->findings);
+    floats_init(&sites->floats);
     queue_init(&sites->refused);
     queue_init(&sites->reports);
     queue_init(&sites->marked);
@@ -676,6 +744,7 @@ int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error)
     queue_init(&sites->waiting);
     rv = forwarding_open(&forwarding, &sites->forwarding, error);
     rv = rv != ERROR_NONE ? rv : link_open(&link, &sites->link, error);
+    rv = rv != ERROR_NONE ? rv : floats_adopt(sites, adopt, error);
     rv = rv != ERROR_NONE ? rv : prober_open(loop, &sites->prober, error);
     rv = rv != ERROR_NONE ? rv
                           : survey_open(loop, sites->link, sites->prober, &sites->survey, error);
@@ -702,6 +771,7 @@ void sites_close(struct sites *sites)
 {
     struct site *following;
 
+    floats_part(sites);
     for (struct site *site = next(sites, NULL); site != NULL; site = following) {
         following = next(sites, site);
         remove_site(site);

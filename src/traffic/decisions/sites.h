@@ -10,6 +10,7 @@
 #include "traffic/decisions/catalog.h"
 #include "traffic/decisions/clearance.h"
 #include "traffic/decisions/findings.h"
+#include "traffic/decisions/floats.h"
 #include "traffic/decisions/health.h"
 #include "traffic/decisions/reach.h"
 #include "traffic/decisions/routes.h"
@@ -32,6 +33,7 @@ struct site {
     struct site_tie tie;
     struct clearance clearance;
     char *kernel_refusal;
+    struct floating *floating; /* NULL: it is no floating address. One has no rules. */
 
     /* What was done. */
     bool are_rules_stale;
@@ -67,6 +69,7 @@ struct sites {
     struct routes routes;
     struct witness witness;
     struct successions successions;
+    struct floats floats;
     uint64_t member_id;               /* 0: unknown. */
     bool has_committed;               /* The kernel has taken or refused the first commit. */
     char failure[ERROR_MESSAGE_SIZE]; /* Why it refuses the table; "": it doesn't. */
@@ -102,7 +105,7 @@ struct sites {
 };
 
 /* Answers at once for the addresses that an earlier run held. SITES must be closed after an error,
- * too. The errors are those of forwarding_open(), link_open(), prober_open() and survey_open(). */
+ * too. The errors are those of forwarding_open(), link_open(), floats_adopt(), prober_open() and survey_open(). */
 MUST_CHECK int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error);
 
 /* Leaves the rules in the kernel. The loop must run afterwards, to free all memory. */

@@ -133,9 +133,10 @@ int succession_watch(struct site *site, const struct catalog_record *record,
         .key = {.holder_id = s->holder,
                 .member_id = s->successor != 0 ? s->successor : s->holder,
                 .interface = interface == NULL ? 0 : interface->index,
-                .is_stranded = record->is_stranded && s->successor == 0},
+                .is_stranded = (record->is_stranded || s->was_offered) && s->successor == 0},
         .route = *route,
         .is_quick = record->failover_ms < FAILOVER_SILENT_MS,
+        .is_floating = record->is_floating,
         .is_taken = s->stands_in,
         .is_served = s->stands_in && site->is_answered,
     };
@@ -243,6 +244,43 @@ static void take(struct site *site, const struct silence *silence, enum takeover
     };
     site->sites->has_news = true;
     sites_mark(site);
+}
+
+/* If several nodes take it, their contest leaves one. */
+void succession_on_offer(struct site *site, const struct frame *frame)
+{
+    struct sites *sites = site->sites;
+    struct succession *s = &site->succession;
+
+    /* Only a node that doesn't have the address watches it. */
+    if (site->floating == NULL || site->witnessed.group == NULL || s->stands_in ||
+        site->refusal != NULL || !floats_is_ready(site) || !sites_is_willing(sites) ||
+        frame->speaker.revision > (uint64_t)sites->catalog.revision) {
+        return;
+    }
+    if (sites->n_tied > 0) {
+        ties_gather(sites, describe);
+        if (ties_get(site).is_refused) {
+            return;
+        }
+    }
+    log_move(site,
+             site->is_assigned ? "Taking a yielded address back" : "Standing in for an address",
+             "from", witness_id_of(frame), "Its service fails the health check");
+    *s = (struct succession){.holder = s->holder,
+                             .stands_in = !site->is_assigned,
+                             .is_urgent = true,
+                             .was_offered = !site->is_assigned};
+    site->clearance.usage = USAGE_SERVED;
+    sites->has_news = true;
+    sites_mark(site);
+}
+
+void succession_on_offer_taken(struct site *site, const struct frame *frame)
+{
+    log_move(site, "Yielding an address to another machine", "to", witness_id_of(frame),
+             "The service of this node fails the health check");
+    give_way(site, witness_id_of(frame));
 }
 
 /* On a split link the leader knows that both sides live, and the clients may reach both. Old records

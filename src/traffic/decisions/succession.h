@@ -19,7 +19,8 @@ struct succession {
 
     /* Private. */
     uint64_t holder;
-    bool has_spoken; /* See witness_set(). */
+    bool was_offered; /* So a holder that lives doesn't answer for it. */
+    bool has_spoken;  /* See witness_set(). */
 };
 
 /* Embedded in the sites, and zeroed at first. */
@@ -56,6 +57,12 @@ MUST_CHECK int succession_watch(struct site *site, const struct catalog_record *
 /* For the link's callbacks with these names. The caller marks SITE if the second returns true. */
 void succession_on_yielded(struct site *site, const struct frame *frame);
 bool succession_on_usage(struct site *site, const struct frame *frame);
+
+/* Another daemon offers the floating address of SITE in FRAME. If this node takes it, SITE is marked. */
+void succession_on_offer(struct site *site, const struct frame *frame);
+
+/* FRAME announces the address that this node has offered, and no longer answers for. */
+void succession_on_offer_taken(struct site *site, const struct frame *frame);
 
 /* Takes the addresses of silent machines, and marks their sites. No site may be marked before. */
 void succession_take(struct sites *sites);

@@ -101,22 +101,26 @@ int witness_set(struct witness *witness, struct witness_address *entry,
 
 static int observe(struct witness_group *group, struct link *link, struct error *error)
 {
-    const struct route *first =
-        &queue_object(group->addresses.next, struct witness_address, in_group)->facts.route;
+    const struct witness_facts *facts =
+        &queue_object(group->addresses.next, struct witness_address, in_group)->facts;
+    const struct route *first = &facts->route;
     const struct ping_order order = {.member_id = group->key.member_id,
                                      .address = first->subnet.address,
                                      .parent = route_parent(first),
                                      .is_quick = group->n_quick > 0,
                                      .is_taken = group->n_taken > 0,
-                                     .restarts = group->restarts};
+                                     .restarts = group->restarts,
+                                     .is_floating = facts->is_floating};
 
     if (memcmp(first, &group->observed, sizeof *first) == 0 && order.is_quick == group->is_quick &&
-        order.is_taken == group->is_taken && !order.restarts) {
+        order.is_taken == group->is_taken && order.is_floating == group->is_floating &&
+        !order.restarts) {
         return ERROR_NONE;
     }
     group->observed = *first;
     group->is_quick = order.is_quick;
     group->is_taken = order.is_taken;
+    group->is_floating = order.is_floating;
     group->restarts = false;
     return link_observe(link, &group->pinged, &order, error);
 }

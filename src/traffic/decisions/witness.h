@@ -37,12 +37,14 @@ struct witness_group {
     struct route observed;
     bool is_quick;
     bool is_taken;
+    bool is_floating;
 };
 
 struct witness_facts {
     struct witness_key key;
     struct route route; /* Its subnet's address is the address itself. */
     bool is_quick;      /* Its network shortens the failover. */
+    bool is_floating;
     bool is_taken;
     bool is_served;
 };

@@ -56,6 +56,9 @@ static bool send_for_claim(void *data, struct claim *claim, enum frame_kind kind
             holdings->on_unjoined(holdings->outlet.data, &error);
         }
     }
+    if (kind == FRAME_CLAIM && !is_private) {
+        holdings->on_announcing(holdings->outlet.data, &held->place.address);
+    }
     return send_frame(holdings, held,
                       is_private ? place_make_private(&held->place, kind)
                                  : place_make_frame(&held->place, kind));
@@ -147,6 +150,13 @@ bool holdings_answer_for(const struct holdings *holdings, const struct ip *addre
     const struct held *held = find(holdings, address);
 
     return held != NULL && held->place.interface != NULL;
+}
+
+bool holdings_is_in_doubt(const struct holdings *holdings, const struct ip *address)
+{
+    const struct held *held = find(holdings, address);
+
+    return held == NULL || held->place.interface == NULL || claims_is_in_doubt(&held->claim);
 }
 
 void holdings_locate(struct holdings *holdings, const struct interfaces *interfaces,

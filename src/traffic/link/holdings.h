@@ -12,6 +12,8 @@ struct holdings {
     const struct segments *segments; /* Borrowed. */
     /* It gets the data of OUTLET. ERROR says why an address isn't in its multicast group. */
     void (*on_unjoined)(void *data, const struct error *error);
+    /* The same. ADDRESS is about to be announced. */
+    void (*on_announcing)(void *data, const struct ip *address);
 
     /* Private. */
     struct hash_table held;  /* By address. */
@@ -41,6 +43,9 @@ void holdings_remove(struct holdings *holdings, const struct ip *address);
 
 /* True: ADDRESS is held, and has a working interface. */
 bool holdings_answer_for(const struct holdings *holdings, const struct ip *address);
+
+/* True: ADDRESS isn't answered for, or its claim is in doubt. */
+bool holdings_is_in_doubt(const struct holdings *holdings, const struct ip *address);
 
 /* The interfaces have changed. */
 void holdings_locate(struct holdings *holdings, const struct interfaces *interfaces,

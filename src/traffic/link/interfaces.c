@@ -1,5 +1,7 @@
 #include "traffic/link/interfaces.h"
 
+#include "traffic/kernel/addresses.h"
+
 #include <errno.h>
 #include <libmnl/libmnl.h>
 #include <linux/if.h>
@@ -33,6 +35,7 @@ struct interfaces {
     struct mnl_socket *notifications;
     struct inventory now;
     uint64_t last_epoch;
+    bool has_news; /* In the notifications that are being read. */
 };
 
 union message_buffer {
@@ -170,6 +173,7 @@ static int add_address(const struct nlmsghdr *message, void *data)
     struct interface_address *address;
 
     if ((header->ifa_family != AF_INET && header->ifa_family != AF_INET6) || interface == NULL ||
+        addresses_is_floating(message) ||
         !get_value(attribute_of(message, sizeof *header, IFA_ADDRESS), ip.bytes, size)) {
         return MNL_CB_OK;
     }
@@ -376,13 +380,15 @@ int interfaces_fd(const struct interfaces *interfaces)
     return mnl_socket_get_fd(interfaces->notifications);
 }
 
-/* An interface may be up again before the next dump. */
-static int note_down(const struct nlmsghdr *message, void *data)
+/* An interface may be up again before the next dump. Each renewal of a floating address is notified. */
+static int note_change(const struct nlmsghdr *message, void *data)
 {
+    struct interfaces *interfaces = data;
     const struct ifinfomsg *header = mnl_nlmsg_get_payload(message);
 
+    interfaces->has_news |= !addresses_is_floating(message);
     if (message->nlmsg_type == RTM_NEWLINK && (header->ifi_flags & IFF_UP) == 0) {
-        struct interface *interface = find_index(data, header->ifi_index);
+        struct interface *interface = find_index(&interfaces->now, header->ifi_index);
 
         if (interface != NULL) {
             interface->was_down = true;
@@ -391,24 +397,28 @@ static int note_down(const struct nlmsghdr *message, void *data)
     return MNL_CB_OK;
 }
 
-void interfaces_read_notifications(struct interfaces *interfaces)
+bool interfaces_read_notifications(struct interfaces *interfaces)
 {
     struct inventory *now = &interfaces->now;
     union message_buffer buffer;
 
+    interfaces->has_news = false;
     for (unsigned n = 0; n < NOTIFICATIONS_MAX; n++) {
         ssize_t size = mnl_socket_recvfrom(interfaces->notifications, &buffer, sizeof buffer);
 
         if (size < 0 && errno == EAGAIN) {
-            return;
+            break;
         }
-        if (size < 0 || mnl_cb_run(&buffer, (size_t)size, 0, 0, note_down, now) == MNL_CB_ERROR) {
+        if (size < 0 ||
+            mnl_cb_run(&buffer, (size_t)size, 0, 0, note_change, interfaces) == MNL_CB_ERROR) {
             /* Notifications are lost. */
+            interfaces->has_news = true;
             for (size_t i = 0; i < now->n_interfaces; i++) {
                 now->interfaces[i].was_down = true;
             }
         }
     }
+    return interfaces->has_news;
 }
 
 /* Returns the end of a sentence about the interface. NULL: it can exchange frames. */
@@ -522,6 +532,29 @@ const struct ip_subnet *interfaces_get_subnet(const struct interfaces *interface
         }
     }
     return NULL;
+}
+
+/* Of several IPv4 addresses, the first one is the machine's usual one. */
+struct ip interfaces_find_own(const struct interfaces *interfaces,
+                              const struct interface *interface, const struct ip *near)
+{
+    static const struct ip_subnet link_local = {{6, {0xfe, 0x80}}, 10};
+    struct ip best =
+        near->family == 4 ? (struct ip){4, {127, 0, 0, 1}} : (struct ip){6, {[15] = 1}};
+    int best_rank = -1;
+
+    for (size_t i = 0; interface != NULL && i < interfaces->now.n_addresses; i++) {
+        const struct interface_address *address = &interfaces->now.addresses[i];
+        int rank = 2 * ip_subnet_contains(&address->subnet, near) +
+                   (ip_compare(&address->own, &interface->ipv4) == 0);
+
+        if (address->interface == interface->index && address->own.family == near->family &&
+            !ip_subnet_contains(&link_local, &address->own) && rank > best_rank) {
+            best = address->own;
+            best_rank = rank;
+        }
+    }
+    return best;
 }
 
 bool interfaces_have_address(const struct interfaces *interfaces, const struct ip *address)

@@ -1,4 +1,5 @@
-/* interfaces.h - the network interfaces of this machine and their addresses, from rtnetlink. */
+/* interfaces.h - the network interfaces of this machine and their addresses, from rtnetlink.
+ * Floating addresses aren't among them. */
 #ifndef LBSTATE_TRAFFIC_INTERFACES_H
 #define LBSTATE_TRAFFIC_INTERFACES_H
 
@@ -38,9 +39,9 @@ MUST_CHECK int interfaces_open(struct interfaces **ret_interfaces, struct error 
 void interfaces_close(struct interfaces *interfaces);
 
 /* The descriptor is readable, or has an error, when there are notifications. Then call
- * interfaces_read_notifications(), and soon after it interfaces_reload(). */
+ * interfaces_read_notifications(), and if that returns true, soon interfaces_reload(). */
 int interfaces_fd(const struct interfaces *interfaces);
-void interfaces_read_notifications(struct interfaces *interfaces);
+bool interfaces_read_notifications(struct interfaces *interfaces);
 
 /* Reads the interfaces again. Pointers to the former ones stay valid only if it fails, or if
  * nothing has changed. ERROR_UNAVAILABLE: they changed meanwhile. ERROR_IO, ERROR_NO_MEMORY. */
@@ -62,6 +63,11 @@ const struct interface *interfaces_get(const struct interfaces *interfaces, int 
 
 /* Returns the lowest address of the interface with INDEX, IPv4 first, with its prefix. NULL: it has none. */
 const struct ip_subnet *interfaces_get_subnet(const struct interfaces *interfaces, int index);
+
+/* Returns an address of INTERFACE, which may be NULL, with the family of NEAR: one in its subnet, or else
+ * any that needs no scope, or else the loopback address. */
+struct ip interfaces_find_own(const struct interfaces *interfaces,
+                              const struct interface *interface, const struct ip *near);
 
 bool interfaces_have_address(const struct interfaces *interfaces, const struct ip *address);
 bool interfaces_have_mac(const struct interfaces *interfaces, const struct mac *mac);

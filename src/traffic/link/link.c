@@ -103,6 +103,13 @@ static void on_unjoined(void *data, const struct error *error)
     warn(data, "Neighbours may not find an address", LOG_TEXT("error", error->message));
 }
 
+static void on_announcing(void *data, const struct ip *address)
+{
+    struct link *link = data;
+
+    link->options.on_announcing(link->options.data, address);
+}
+
 static void on_guard_changed(void *data, const struct guard *guard)
 {
     struct link *link = data;
@@ -150,7 +157,7 @@ static enum sender identify(const struct link *link, struct received_frame *rece
 /* A unicast answer may be that of the kernel of the daemon's machine. */
 static void note_usage(struct link *link, const struct frame *frame)
 {
-    if (frame->kind == FRAME_BLOCKED ||
+    if (frame->kind == FRAME_BLOCKED || frame->kind == FRAME_OFFER ||
         (frame->kind == FRAME_CLAIM && (frame->is_private || !frame->is_unicast))) {
         link->options.on_usage(link->options.data, frame);
     }
@@ -354,8 +361,8 @@ static void on_notifications(uv_poll_t *poll, int status, int events)
     if (status < 0) {
         uv_poll_start(poll, UV_READABLE, on_notifications); /* The queue has overflowed. */
     }
-    interfaces_read_notifications(link->interfaces);
-    if (!uv_is_active((uv_handle_t *)&link->reload_timer)) {
+    if (interfaces_read_notifications(link->interfaces) &&
+        !uv_is_active((uv_handle_t *)&link->reload_timer)) {
         uv_timer_start(&link->reload_timer, on_reload_due, RELOAD_DELAY_MS, 0);
     }
 }
@@ -418,8 +425,10 @@ int link_open(const struct link_options *options, struct link **ret_link, struct
     }
     link->options = *options;
     link->last_awake_us = clock_monotonic_us();
-    link->holdings = (struct holdings){
-        .outlet = outlet, .segments = &link->segments, .on_unjoined = on_unjoined};
+    link->holdings = (struct holdings){.outlet = outlet,
+                                       .segments = &link->segments,
+                                       .on_unjoined = on_unjoined,
+                                       .on_announcing = on_announcing};
     link->pings = (struct pings){.segments = &link->segments, .own = &link->speaker};
     pings_init(&link->pings);
     link->conflicts = (struct conflicts){
@@ -551,6 +560,17 @@ void link_expect_neighbour(struct link *link, int index, const struct ip *addres
     segments_expect(&link->segments, index, address);
 }
 
+const struct interface *link_get_interface(const struct link *link, int index)
+{
+    return interfaces_get(link->interfaces, index);
+}
+
+struct ip link_find_own_address(const struct link *link, const struct ip *address,
+                                const char *parent)
+{
+    return interfaces_find_own(link->interfaces, link_find_place(link, address, parent), address);
+}
+
 bool link_is_own_address(const struct link *link, const struct ip *address)
 {
     return interfaces_have_address(link->interfaces, address);
@@ -601,6 +621,25 @@ int link_hold(struct link *link, const struct ip *address, const char *parent,
 void link_release(struct link *link, const struct ip *address)
 {
     holdings_remove(&link->holdings, address);
+}
+
+bool link_is_in_doubt(struct link *link, const struct ip *address)
+{
+    wake_up(link);
+    return holdings_is_in_doubt(&link->holdings, address);
+}
+
+bool link_offer(struct link *link, const struct ip *address, int index)
+{
+    const struct place place = {.address = *address,
+                                .interface = interfaces_get(link->interfaces, index)};
+    struct frame frame;
+
+    if (place.interface == NULL || clock_monotonic_us() < link->conflicts.confirmed_until_us) {
+        return false;
+    }
+    frame = place_make_private(&place, FRAME_OFFER);
+    return send_frame(link, place.interface, &frame, false);
 }
 
 void link_confirm(struct link *link, uint64_t until_us)

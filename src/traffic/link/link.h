@@ -31,11 +31,14 @@ struct link_options {
     void (*on_guarded)(void *data, const struct ip *address);
 
     /* Another lbtrafficd serves the address of FRAME, which may be any. With FRAME_BLOCKED it says
-     * that it may not. */
+     * that it may not, and with FRAME_OFFER that its service fails. It may call link_release(). */
     void (*on_usage)(void *data, const struct frame *frame);
 
     /* Pings were sent, so silences may have grown. */
     void (*on_silence)(void *data);
+
+    /* The held ADDRESS is about to be announced. It may call no function of the link. */
+    void (*on_announcing)(void *data, const struct ip *address);
 };
 
 struct link_report {
@@ -80,7 +83,14 @@ const struct interface *link_find_place(const struct link *link, const struct ip
 /* See segments_expect(). */
 void link_expect_neighbour(struct link *link, int index, const struct ip *address);
 
-/* True: ADDRESS is on an interface of this machine. */
+/* NULL: there is none with INDEX. It is valid until the loop goes on. */
+const struct interface *link_get_interface(const struct link *link, int index);
+
+/* Returns this node's own address on the link of ADDRESS; see interfaces_find_own(). PARENT may be "". */
+struct ip link_find_own_address(const struct link *link, const struct ip *address,
+                                const char *parent);
+
+/* True: ADDRESS is on an interface of this machine, and not as a floating address. */
 bool link_is_own_address(const struct link *link, const struct ip *address);
 
 /* Watches for foreign machines that have ADDRESS. With IS_NEW it isn't free before a probe of 0.2 s
@@ -98,6 +108,13 @@ void link_inspect(const struct link *link, const struct ip *address,
 MUST_CHECK int link_hold(struct link *link, const struct ip *address, const char *parent,
                          struct claim_terms terms, struct error *error);
 void link_release(struct link *link, const struct ip *address);
+
+/* True: the node doesn't answer neighbours for ADDRESS now, because another one may have it. */
+bool link_is_in_doubt(struct link *link, const struct ip *address);
+
+/* Sends a FRAME_OFFER on the interface with INDEX. False: it wasn't sent, as while the store confirms this
+ * node, whose leader then moves ADDRESS. */
+bool link_offer(struct link *link, const struct ip *address, int index);
 
 /* The store confirms this node's addresses until UNTIL_US (monotonic). If it didn't just before,
  * they are announced again, because a neighbour may remember another holder. */

@@ -37,6 +37,7 @@ struct pinged {
     uint64_t member_id;
     bool wants_quick;
     bool is_taken;
+    bool is_floating;
     struct place place;
     uint64_t heard_us;
     bool has_mac;
@@ -117,6 +118,7 @@ bool pings_set(struct pings *pings, const struct interfaces *interfaces, struct 
     set->member_id = order->member_id;
     set->wants_quick = order->is_quick;
     set->is_taken = order->is_taken;
+    set->is_floating = order->is_floating;
     if (ip_compare(&set->place.address, &order->address) != 0) {
         set->place.address = order->address;
         forget_answers(set);
@@ -268,7 +270,7 @@ static void ask_publicly(struct pinged *pinged, const struct outlet *outlet)
         silent_ms >= pinged->next_public_ms &&
         (pinged->way == WAY_UNKNOWN ? pinged->daemon.awaited_ms > 0 : silent_ms >= PUBLIC_AFTER_MS);
 
-    if ((is_usual || is_due) &&
+    if ((is_usual || is_due) && !(pinged->is_floating && pinged->way == WAY_PRIVATE) &&
         send_ping(pinged, place_make_frame(&pinged->place, FRAME_PING), !is_usual, outlet)) {
         pinged->was_asked_publicly = true;
         pinged->next_public_ms =

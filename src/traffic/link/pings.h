@@ -27,6 +27,7 @@ struct ping_order {
     bool is_quick;      /* The first stand-ins ask every PINGS_QUICK_MS. */
     bool is_taken;      /* This node stands in for some of the member's addresses. */
     bool restarts;      /* The member has just claimed the address, so its silence is over. */
+    bool is_floating;   /* The member's kernel answers public pings, even without its daemon. */
 };
 
 struct silence {

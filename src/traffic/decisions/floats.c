@@ -1,0 +1,368 @@
+#include "traffic/decisions/floats.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "rules/failover.h"
+#include "traffic/decisions/sites.h"
+#include "traffic/kernel/addresses.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* The kernel counts whole seconds. An address outlasts any silence that causes no move, and is gone
+ * before the last announcement of its next holder. */
+#define LIFETIME_S 2
+#define RENEWAL_US UINT64_C(500000)
+
+#define RETRY_US       UINT64_C(5000000)
+#define WARNING_GAP_US UINT64_C(10000000)
+
+#define LIST_ATTEMPTS 3
+
+/* Returns the first one for NULL, and NULL after the last one. */
+static struct floating *next(const struct floats *floats, const struct floating *floating)
+{
+    struct queue *link = floating == NULL ? floats->all.next : floating->link.next;
+
+    return link == &floats->all ? NULL : queue_object(link, struct floating, link);
+}
+
+static void warn(struct floats *floats, const struct error *error)
+{
+    uint64_t now_us = clock_monotonic_us();
+
+    if (now_us >= floats->next_warning_us) {
+        floats->next_warning_us = now_us + WARNING_GAP_US;
+        log_event(LOG_LEVEL_WARNING, "traffic", "Could not maintain the floating addresses",
+                  LOG_TEXT("error", error->message));
+    }
+}
+
+void floats_init(struct floats *floats)
+{
+    *floats = (struct floats){0};
+    queue_init(&floats->all);
+}
+
+static void on_service_changed(void *data)
+{
+    sites_mark(data);
+}
+
+/* NULL: out of memory. */
+static struct floating *get(struct site *site)
+{
+    if (site->floating == NULL && (site->floating = calloc(1, sizeof *site->floating)) != NULL) {
+        site->floating->site = site;
+        site->floating->service = (struct own_service){
+            .floating = site->address, .data = site, .on_changed = on_service_changed};
+        queue_push(&site->sites->floats.all, &site->floating->link);
+    }
+    return site->floating;
+}
+
+void floats_forget(struct site *site)
+{
+    if (site->floating != NULL) {
+        site->sites->floats.has_changed |= site->floating->interface != 0;
+        own_service_stop(&site->floating->service);
+        queue_remove(&site->floating->link);
+        free(site->floating);
+        site->floating = NULL;
+    }
+}
+
+/* Other programs change addresses, too, which interrupts a list. */
+static int list(struct buffer *all, struct error *error)
+{
+    int rv = ERROR_UNAVAILABLE;
+
+    for (unsigned n = 0; n < LIST_ATTEMPTS && rv == ERROR_UNAVAILABLE; n++) {
+        buffer_reset(all);
+        rv = addresses_list(all, error);
+    }
+    return rv;
+}
+
+int floats_adopt(struct sites *sites,
+                 struct site *(*adopt)(struct sites *sites, const struct ip *address,
+                                       const char *parent),
+                 struct error *error)
+{
+    struct buffer all = {0};
+    int rv = list(&all, error);
+    const struct placed_address *found = (const void *)all.data;
+
+    for (size_t i = 0; rv == ERROR_NONE && i < all.size / sizeof *found; i++) {
+        const struct interface *interface = link_get_interface(sites->link, found[i].interface);
+        struct site *site = adopt(sites, &found[i].ip, interface == NULL ? "" : interface->name);
+
+        if (site == NULL || get(site) == NULL) {
+            rv = error_no_memory(error);
+        } else {
+            site->floating->interface = found[i].interface;
+        }
+    }
+    buffer_close(&all);
+    return rv;
+}
+
+static void look(struct floating *floating)
+{
+    struct error error;
+
+    if (own_service_look(&floating->service, floating->is_added, &error) != ERROR_NONE) {
+        warn(&floating->site->sites->floats, &error);
+    }
+}
+
+static bool fails(const struct floating *floating)
+{
+    return own_service_status(&floating->service) == CHECK_OFFLINE;
+}
+
+static void describe(struct floating *floating)
+{
+    const struct own_service *service = &floating->service;
+    char own[IP_TEXT_SIZE];
+
+    floating->cause[0] = '\0';
+    if (fails(floating)) {
+        ip_format(&service->check.address, own);
+        snprintf(floating->cause, sizeof floating->cause,
+                 "Its service at %.50s port %u fails the health check: %s", own,
+                 service->check.first, service->reason);
+    } else if (service->is_deaf) {
+        ip_format(&service->check.address, own);
+        snprintf(floating->cause, sizeof floating->cause,
+                 "Its service listens at %.50s port %u, but not at the floating address", own,
+                 service->check.first);
+    }
+}
+
+int floats_follow(struct site *site, const struct catalog_record *record, const struct route *route,
+                  struct error *error)
+{
+    struct floating *floating = get(site);
+    int rv = ERROR_NONE;
+
+    if (floating == NULL) {
+        return error_no_memory(error);
+    }
+    if (route == NULL) {
+        own_service_stop(&floating->service);
+    } else {
+        const struct ip own =
+            link_find_own_address(site->sites->link, &site->address, route->parent);
+
+        rv = own_service_follow(&floating->service, site->sites->prober, record, &own, error);
+        look(floating);
+    }
+    describe(floating);
+    return rv;
+}
+
+bool floats_is_ready(const struct site *site)
+{
+    return site->floating->interface != 0 ||
+           own_service_status(&site->floating->service) == CHECK_ONLINE;
+}
+
+/* The first result takes a moment. A refusal meanwhile would move a new address, and those tied to it. */
+const char *floats_get_refusal(const struct site *site, bool has_other_holder)
+{
+    const struct floating *floating = site->floating;
+
+    if (floating->is_refused) {
+        return floating->kernel_refusal;
+    }
+    if (floats_is_ready(site)) {
+        return NULL;
+    }
+    if (fails(floating)) {
+        return floating->cause;
+    }
+    return has_other_holder ? "The health check of its service has no result yet" : NULL;
+}
+
+static void report(struct site *site)
+{
+    const struct floating *floating = site->floating;
+    struct findings *findings = &site->sites->findings;
+
+    if (floating->cause[0] == '\0') {
+        findings_clear(findings, &site->findings, FINDING_BACKENDS);
+    } else if (fails(floating)) {
+        findings_set(findings, &site->findings, FINDING_BACKENDS, FINDING_UNFIT, floating->cause,
+                     FLOATS_REMEDY);
+    } else {
+        findings_set(findings, &site->findings, FINDING_BACKENDS, FINDING_WARNING, floating->cause,
+                     "If clients use that port, let the service listen on all addresses");
+    }
+}
+
+static void set_interface(struct floating *floating, int interface)
+{
+    if (interface != floating->interface) {
+        floating->interface = interface;
+        floating->is_added = false;
+        floating->site->sites->floats.has_changed = true;
+    }
+}
+
+void floats_release(struct site *site)
+{
+    if (site->floating != NULL) {
+        set_interface(site->floating, 0);
+        sites_mark(site); /* It may have a refusal now. */
+    }
+}
+
+void floats_update(struct site *site, const struct route *route)
+{
+    struct floating *floating = site->floating;
+    const struct interface *found =
+        route == NULL ? NULL : link_find_place(site->sites->link, &site->address, route->parent);
+    int index = found == NULL ? 0 : found->index;
+
+    set_interface(floating, site->is_answered ? index : 0);
+    floating->offers_on = fails(floating) && site->clearance.usage == USAGE_SERVED ? index : 0;
+    report(site);
+}
+
+/* An address that the interface has already is recognised by the next list. */
+static void add(struct floating *floating)
+{
+    const struct placed_address address = {floating->site->address, floating->interface};
+    struct error error;
+    int rv = addresses_add(&address, LIFETIME_S, &error);
+
+    floating->is_added = rv == ERROR_NONE;
+    if (rv != ERROR_NONE && rv != ERROR_CONFLICT) {
+        snprintf(floating->kernel_refusal, sizeof floating->kernel_refusal, "%.*s",
+                 FINDING_TEXT_MAX - 1, error.message);
+        floating->is_refused = true;
+        floating->retry_us = clock_monotonic_us() + RETRY_US;
+        sites_mark(floating->site);
+    }
+}
+
+void floats_on_announcing(struct site *site)
+{
+    if (site->floating != NULL && site->floating->interface != 0 && !site->floating->is_added) {
+        add(site->floating);
+    }
+}
+
+bool floats_is_offered(const struct site *site)
+{
+    const struct floating *floating = site->floating;
+
+    return floating != NULL && floating->offers_on != 0 && floating->offered_us != 0 &&
+           clock_monotonic_us() - floating->offered_us < 2 * RENEWAL_US;
+}
+
+/* Removes the addresses that the node shouldn't have, and renews the others unless LIFETIME_S is 0.
+ * Only what the kernel has just listed is touched, because an administrator may have replaced one. */
+static int review(struct sites *sites, unsigned lifetime_s, struct error *error)
+{
+    struct floats *floats = &sites->floats;
+    struct buffer all = {0};
+    int rv = list(&all, error);
+    const struct placed_address *found = (const void *)all.data;
+
+    for (struct floating *i = next(floats, NULL); i != NULL; i = next(floats, i)) {
+        i->is_added &= rv != ERROR_NONE;
+    }
+    for (size_t i = 0; rv == ERROR_NONE && i < all.size / sizeof *found; i++) {
+        const struct site *site = sites_find(sites, &found[i].ip);
+        struct floating *floating = site == NULL ? NULL : site->floating;
+        int result = ERROR_NONE;
+
+        if (floating == NULL || floating->interface != found[i].interface) {
+            result = addresses_remove(&found[i], error);
+        } else {
+            floating->is_added = true;
+            result = lifetime_s == 0 ? ERROR_NONE : addresses_renew(&found[i], lifetime_s, error);
+        }
+        if (result != ERROR_NONE) {
+            warn(floats, error);
+        }
+    }
+    buffer_close(&all);
+    return rv;
+}
+
+/* A kernel answers at once, so an address in doubt stays off the interface. */
+static void add_missing(struct sites *sites)
+{
+    for (struct floating *i = next(&sites->floats, NULL); i != NULL; i = next(&sites->floats, i)) {
+        if (i->interface != 0 && !i->is_added &&
+            !link_is_in_doubt(sites->link, &i->site->address)) {
+            add(i);
+        }
+    }
+}
+
+static void take_turn(struct floating *floating, uint64_t now_us)
+{
+    struct site *site = floating->site;
+
+    look(floating);
+    if (floating->is_refused && now_us >= floating->retry_us) {
+        floating->is_refused = false;
+        sites_mark(site);
+    }
+    if (floating->offers_on != 0 &&
+        link_offer(site->sites->link, &site->address, floating->offers_on)) {
+        floating->offered_us = now_us;
+    }
+}
+
+static bool has_any(const struct floats *floats)
+{
+    const struct floating *floating = next(floats, NULL);
+
+    while (floating != NULL && floating->interface == 0) {
+        floating = next(floats, floating);
+    }
+    return floating != NULL;
+}
+
+void floats_settle(struct sites *sites)
+{
+    struct floats *floats = &sites->floats;
+    uint64_t now_us = clock_monotonic_us();
+    bool is_due = now_us >= floats->renewal_us;
+    struct error error;
+
+    if (floats->has_changed || (is_due && has_any(floats))) {
+        floats->has_changed = false;
+        if (review(sites, is_due ? LIFETIME_S : 0, &error) != ERROR_NONE) {
+            warn(floats, &error);
+        }
+        add_missing(sites);
+    }
+    if (is_due) {
+        floats->renewal_us = now_us + RENEWAL_US;
+        for (struct floating *i = next(floats, NULL); i != NULL; i = next(floats, i)) {
+            take_turn(i, now_us);
+        }
+    }
+}
+
+void floats_part(struct sites *sites)
+{
+    struct floats *floats = &sites->floats;
+    struct error error;
+
+    if (!(sites->is_stopping || sites->is_leaving) || !has_any(floats)) {
+        return;
+    }
+    for (struct floating *i = next(floats, NULL); i != NULL; i = next(floats, i)) {
+        i->interface = sites->is_leaving ? 0 : i->interface;
+    }
+    if (review(sites, FAILOVER_STOPPING_MS / 1000, &error) != ERROR_NONE) {
+        warn(floats, &error);
+    }
+}

@@ -1,0 +1,87 @@
+/* floats.h - the floating addresses of this node (doc/development/traffic-protocol.md). A part of
+ * sites.h.
+ *
+ * The link treats one as any listen address. Instead of rules, its holder has it on the interface.
+ * There it expires unless it is renewed, because a kernel would answer for it without a daemon. */
+#ifndef LBSTATE_TRAFFIC_FLOATS_H
+#define LBSTATE_TRAFFIC_FLOATS_H
+
+#include "traffic/decisions/findings.h"
+#include "traffic/decisions/own_service.h"
+
+#define FLOATS_REMEDY "Start or repair the service, and let it listen on all addresses"
+
+struct site;
+struct sites;
+
+/* What a site has while its address floats. */
+struct floating {
+    /* Read-only. */
+    struct own_service service;
+    int interface;   /* That should have the address; 0: none. */
+    bool is_added;   /* It has. */
+    bool is_refused; /* By the kernel. */
+
+    /* Private. */
+    struct site *site;
+    struct queue link;
+    int offers_on; /* The interface on which it may be offered; 0: none. */
+    uint64_t offered_us;
+    uint64_t retry_us; /* The end of IS_REFUSED. */
+    char kernel_refusal[FINDING_TEXT_MAX];
+    char cause[FINDING_TEXT_MAX];
+};
+
+/* Embedded in the sites. All members are private. */
+struct floats {
+    struct queue all;
+    uint64_t renewal_us;
+    bool has_changed; /* An address has come or gone. */
+    uint64_t next_warning_us;
+};
+
+void floats_init(struct floats *floats);
+
+/* Takes the addresses that an earlier run has left. ADOPT returns the site of each, or NULL without
+ * memory. ERROR_IO, ERROR_NO_MEMORY. */
+MUST_CHECK int floats_adopt(struct sites *sites,
+                            struct site *(*adopt)(struct sites *sites, const struct ip *address,
+                                                  const char *parent),
+                            struct error *error);
+
+/* To be called first in each update of SITE, whose RECORD floats. ROUTE is NULL while the node has no
+ * interface for it. ERROR_NO_MEMORY. */
+MUST_CHECK int floats_follow(struct site *site, const struct catalog_record *record,
+                             const struct route *route, struct error *error);
+
+/* The address of SITE doesn't float, or no longer. */
+void floats_forget(struct site *site);
+
+/* Returns why this node takes the address of SITE from nobody, or NULL. A node that has it keeps it
+ * whatever its service does. */
+const char *floats_get_refusal(const struct site *site, bool has_other_holder);
+
+/* False: the node must not answer for SITE, even without a refusal. */
+bool floats_is_ready(const struct site *site);
+
+/* To be called last in each update of SITE. The address gets an interface if the site is answered. ROUTE
+ * is NULL unless the node should have it. Sets the finding of the topic `backends`. */
+void floats_update(struct site *site, const struct route *route);
+
+/* The node no longer answers for SITE. It may be any site, as for the next two functions. */
+void floats_release(struct site *site);
+
+/* Neighbours are about to learn that this node has the address of SITE. */
+void floats_on_announcing(struct site *site);
+
+/* True: the node has just offered the address of SITE to the other daemons. */
+bool floats_is_offered(const struct site *site);
+
+/* Changes the interfaces, and renews the addresses if that is due. Call it at least ten times a second.
+ * It may mark sites. */
+void floats_settle(struct sites *sites);
+
+/* The daemon ends. The addresses stay for its restart, unless it is leaving. */
+void floats_part(struct sites *sites);
+
+#endif

@@ -1,0 +1,136 @@
+#include "traffic/decisions/own_service.h"
+
+#include "base/clock.h"
+#include "traffic/kernel/sockets.h"
+
+#include <stdio.h>
+#include <sys/param.h>
+
+/* Some services open a socket for each address, soon after it appears. */
+#define DEAF_AFTER_US UINT64_C(2000000)
+
+static bool is_probed(const struct own_service *service)
+{
+    return service->check.address.family != 0;
+}
+
+/* After an error, *RET_AT_OWN and *RET_AT_FLOATING are undefined. */
+static int find_sockets(const struct own_service *service, bool *ret_at_own, bool *ret_at_floating,
+                        struct error *error)
+{
+    const struct service_check *check = &service->check;
+    const struct probe_target own = {check->address, check->first};
+    const struct probe_target floating = {service->floating, check->first};
+    int rv = sockets_find_server(check->protocol, &own, ret_at_own, error);
+
+    return rv != ERROR_NONE
+               ? rv
+               : sockets_find_server(check->protocol, &floating, ret_at_floating, error);
+}
+
+/* No probe reaches a service that is bound to the floating address alone. But a probe that only
+ * connects would pass if, and only if, that socket listens. */
+int own_service_look(struct own_service *service, bool has_address, struct error *error)
+{
+    uint64_t now_us = clock_monotonic_us();
+    bool had_socket = service->has_socket;
+    bool was_deaf = service->is_deaf;
+    bool at_own = false;
+    bool at_floating = false;
+    int rv = is_probed(service) ? find_sockets(service, &at_own, &at_floating, error) : ERROR_NONE;
+
+    if (rv != ERROR_NONE) {
+        at_own = at_floating = false;
+    }
+    if (service->only_connects && at_floating && !at_own) {
+        service->listens_us = now_us + service->patience_us + 1;
+    }
+    service->has_socket = now_us < service->listens_us;
+    if (!has_address || !at_own || at_floating) {
+        service->deaf_since_us = 0;
+    } else if (service->deaf_since_us == 0) {
+        service->deaf_since_us = now_us;
+    }
+    service->is_deaf =
+        service->deaf_since_us != 0 && now_us - service->deaf_since_us >= DEAF_AFTER_US;
+    if (service->has_socket != had_socket || service->is_deaf != was_deaf) {
+        service->on_changed(service->data);
+    }
+    return rv;
+}
+
+static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
+{
+    struct own_service *service = subscriber->data;
+
+    if (reason[0] != '\0') {
+        snprintf(service->reason, sizeof service->reason, "%s", reason);
+        service->on_changed(service->data);
+    }
+}
+
+static void on_status(struct probe_subscriber *subscriber, enum check_status status,
+                      const char *reason)
+{
+    struct own_service *service = subscriber->data;
+
+    service->check.status = status;
+    snprintf(service->reason, sizeof service->reason, "%s", reason);
+    service->on_changed(service->data);
+}
+
+int own_service_follow(struct own_service *service, struct prober *prober,
+                       const struct catalog_record *record, const struct ip *own,
+                       struct error *error)
+{
+    struct probe_subscriber *next = &service->subscribers[!service->current];
+    struct service_check check = {.address = *own, .status = service->check.status};
+    struct check_settings settings;
+    int rv;
+
+    if (record->own_check == NULL) {
+        own_service_stop(service);
+        return ERROR_NONE;
+    }
+    if (service->version == record->version && ip_compare(&service->check.address, own) == 0) {
+        return ERROR_NONE;
+    }
+    settings = *record->own_check;
+    check.protocol =
+        check_settings_resolve(&settings, settings.type == CHECK_DNS ? IPPROTO_UDP : IPPROTO_TCP);
+    check.first = check.last = settings.port;
+    settings.port = 0; /* Reasons would begin with it. */
+    *next = (struct probe_subscriber){
+        .data = service, .on_status = on_status, .on_outcome = on_outcome};
+    rv = prober_add(prober, next, &check, &settings, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (is_probed(service)) {
+        prober_remove(prober, &service->subscribers[service->current]);
+    }
+    service->current = !service->current;
+    service->check = check;
+    service->prober = prober;
+    service->version = record->version;
+    service->only_connects = settings.type == CHECK_TCP && settings.texts[CHECK_SEND] == NULL &&
+                             settings.texts[CHECK_EXPECT] == NULL;
+    /* At most a day, so that it can't overflow. */
+    service->patience_us =
+        1000 * MIN((uint64_t)(settings.n_failures - 1) * settings.interval_ms, UINT64_C(86400000));
+    return ERROR_NONE;
+}
+
+void own_service_stop(struct own_service *service)
+{
+    if (is_probed(service)) {
+        prober_remove(service->prober, &service->subscribers[service->current]);
+    }
+    *service = (struct own_service){
+        .floating = service->floating, .data = service->data, .on_changed = service->on_changed};
+}
+
+enum check_status own_service_status(const struct own_service *service)
+{
+    return !is_probed(service) || service->has_socket ? CHECK_ONLINE : service->check.status;
+}

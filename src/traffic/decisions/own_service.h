@@ -1,0 +1,50 @@
+/* own_service.h - checks this node's service behind a floating address. On the loop.
+ *
+ * Only the holder has that address, so the probes go to the node's own one on the same link. Thus all
+ * nodes are judged alike, and a move changes no result. */
+#ifndef LBSTATE_TRAFFIC_OWN_SERVICE_H
+#define LBSTATE_TRAFFIC_OWN_SERVICE_H
+
+#include "traffic/checks/prober.h"
+#include "traffic/decisions/catalog.h"
+
+/* Embedded in its owner, who zeroes it and sets the first three members. */
+struct own_service {
+    struct ip floating;
+    void *data;
+    void (*on_changed)(void *data); /* The status or the reason may have changed. */
+
+    /* Read-only. */
+    struct service_check check;     /* Its family is 0 while nothing is probed. */
+    char reason[PROBE_REASON_SIZE]; /* Of CHECK_OFFLINE. */
+    bool has_socket; /* It passes, because a socket listens at the floating address alone. */
+    bool is_deaf;    /* For some seconds, the port has been open only at the node's own address. */
+
+    /* Private. */
+    struct probe_subscriber subscribers[2]; /* The next one is added before the last is removed. */
+    unsigned current;
+    struct prober *prober;
+    int64_t version;
+    bool only_connects;
+    uint64_t patience_us;   /* The time that the failures in a row take. */
+    uint64_t listens_us;    /* Until then a socket at the floating address counts. */
+    uint64_t deaf_since_us; /* 0: the port is open at both addresses, or at none. */
+};
+
+/* Probes OWN as RECORD says, whose address floats. The status survives a change of either.
+ * ERROR_NO_MEMORY. */
+MUST_CHECK int own_service_follow(struct own_service *service, struct prober *prober,
+                                  const struct catalog_record *record, const struct ip *own,
+                                  struct error *error);
+
+/* Ends the probes, and forgets their results. */
+void own_service_stop(struct own_service *service);
+
+/* Looks at the sockets of the port; call it about twice a second. HAS_ADDRESS: the node has the floating
+ * address. ERROR_IO. */
+MUST_CHECK int own_service_look(struct own_service *service, bool has_address, struct error *error);
+
+/* CHECK_ONLINE if nothing is probed. */
+enum check_status own_service_status(const struct own_service *service);
+
+#endif

@@ -1,0 +1,264 @@
+#!/usr/bin/env -S python3 -B
+"""Floating addresses on two nodes, whose service listens on port 80."""
+import contextlib
+import json
+import signal
+import time
+
+from fixture import CHECKED, FAMILIES, await_text, case, run_cases, running_site
+from lab import Failure, wait_for
+from peers import UDP, Connections, Server, ask, connect
+
+CHECK = CHECKED | {"healthcheck.port": "80"}
+PAUSE_S = 0.1
+LIFETIME_S = 2
+
+
+def create(site, family="ipv4", config=CHECK, address=None):
+    address = address or site.free_address(family)
+    site.write("POST", "networks/lan/addresses", {"listen_address": address, "config": config})
+    return address
+
+
+def entries(node, address):
+    """Returns what the kernel says of ADDRESS on each interface that has it."""
+    return [entry for interface in json.loads(node.run("ip", "-json", "address"))
+            for entry in interface["addr_info"] if entry["local"] == address]
+
+
+def await_only(site, addresses, among):
+    """Waits until one node has all ADDRESSES, and no other any. It must be AMONG those."""
+    def attempt():
+        seen = {tuple(node for node in site.nodes if entries(node, each)) for each in addresses}
+        for node in among:
+            if seen == {(node,)}:
+                return node
+        raise Failure(str(seen))
+    return wait_for(f"one of {among} to have {addresses}", attempt, PAUSE_S)
+
+
+def await_none(site, addresses):
+    wait_for(f"no node to have {addresses}", lambda: not any(
+        entries(node, each) for node in site.nodes for each in addresses), PAUSE_S)
+
+
+def await_served(site, addresses, among):
+    """The same, and its service answers the client there."""
+    def attempt():
+        node = await_only(site, addresses, among)
+        try:
+            answers = [ask(site.client, each, 80, timeout_s=0.5) for each in addresses]
+        except OSError as error:
+            raise Failure(repr(error)) from error
+        return {answer.backend for answer in answers} == {node.name} and node
+    return wait_for(f"one of {among} to serve {addresses}", attempt)
+
+
+def other(site, node):
+    return next(each for each in site.nodes if each is not node)
+
+
+def lbctl(node, *arguments):
+    """Returns the exit code and the output, in one line."""
+    result = node.attempt(node.lab.build / "lbctl", "--socket", node.socket, *arguments)
+    return " ".join([f"exit={result.returncode}", *(result.stdout + result.stderr).split()])
+
+
+def await_status(node, *words):
+    return await_text("the status", lambda: lbctl(node, "status", "--check"), *words)
+
+
+def await_check(node, address, *words):
+    return await_text("the check", lambda: lbctl(node, "address", "check", "lan", address), *words)
+
+
+class Services(contextlib.ExitStack):
+    """One on each node."""
+
+    def __init__(self, site):
+        super().__init__()
+        self.servers = {}
+        for node in site.nodes:
+            self.start(node)
+        self.callback(lambda: [server.close() for server in self.servers.values()])
+
+    def start(self, node):
+        self.servers[node] = Server(node, 80)
+
+    def stop(self, node):
+        self.servers.pop(node).close()
+
+
+def create_pair(site):
+    """Returns an address of each family, with one holder."""
+    first = create(site)
+    return [first, create(site, "ipv6", CHECK | {"traffic.with": first})]
+
+
+@case
+def follows_the_service(site):
+    def routes(node):
+        return [node.run("ip", option, "route") for option in ("-4", "-6")]
+
+    before = {node: routes(node) for node in site.nodes}
+    with Services(site) as services:
+        addresses = create_pair(site)
+        old = await_served(site, addresses, site.nodes)
+        await_status(old, "exit=0")
+        services.stop(old)
+        new = await_served(site, addresses, [other(site, old)])
+        for family, address in zip(FAMILIES, addresses):
+            assert ask(site.client, address, 80).source == getattr(site.client, family)
+            entry, = entries(new, address)
+            assert not entry.get("tentative") and not entry.get("dadfailed"), entry
+            # IPv6 prefers the source with the longest common prefix.
+            with connect(new, site.free_address(family), 9, UDP) as own:
+                assert own.getsockname()[0] == getattr(new, family)
+        assert {node: routes(node) for node in site.nodes} == before
+        await_check(new, addresses[0], "exit=0", "It has the address on eth0",
+                    "The service answers at the floating address", "can't take the address")
+
+        print("If no service passes, the address stays.")
+        services.stop(new)
+        await_status(new, "exit=1", f"Its service at {new.ipv4} port 80 fails the health check")
+        await_check(new, addresses[0], "exit=1", "It fails the health check: Connection refused")
+        assert not any(entries(old, address) for address in addresses)
+        site.unless_moved(lambda: await_only(site, addresses, [new]))
+        services.start(old)
+        await_served(site, addresses, [old])
+        await_status(old, "exit=0")
+    for address in addresses:
+        site.write("DELETE", f"networks/lan/addresses/{address}")
+    await_none(site, addresses)
+
+
+@case
+def leaves_a_dead_daemon(site):
+    def survives_restarts_and_pauses():
+        holder = await_served(site, addresses, site.nodes)
+        with Connections(site.client, addresses, 80, 2) as connections:
+            holder.traffic.send(signal.SIGSTOP)
+            time.sleep(0.4)
+            holder.traffic.send(signal.SIGCONT)
+            holder.traffic.stop()
+            time.sleep(LIFETIME_S + 0.5)
+            assert all(entries(holder, address) for address in addresses)
+            holder.traffic.start()
+            site.lab.await_serving()
+            connections.check()
+        return holder
+
+    with Services(site):
+        addresses = create_pair(site)
+        await_served(site, addresses, site.nodes)
+        first = site.unless_moved(survives_restarts_and_pauses)
+        second = other(site, first)
+        first.traffic.send(signal.SIGSTOP)
+        await_served(site, addresses, [second])
+        first.traffic.send(signal.SIGCONT)
+        site.lab.await_serving()
+        holder = await_served(site, addresses, site.nodes)
+        holder.traffic.stop(signal.SIGKILL)
+        last = await_served(site, addresses, [other(site, holder)])
+        holder.traffic.start()
+        site.lab.await_serving()
+
+        print("A node that leaves takes them off at once.")
+        last.traffic.send(signal.SIGUSR1)
+        last.traffic.reap()
+        assert not any(entries(last, address) for address in addresses)
+        await_served(site, addresses, [holder])
+        holder.traffic.stop()
+        holder.run(site.lab.build / "lbtrafficd", "--cleanup", "--socket", holder.socket)
+        assert not any(entries(holder, address) for address in addresses)
+        for node in site.nodes:
+            node.traffic.start()
+        await_served(site, addresses, site.nodes)
+
+
+@case
+def follows_the_service_without_a_store(site):
+    with Services(site) as services:
+        addresses = [create(site)]
+        await_served(site, addresses, site.nodes)
+        site.lab.await_serving()
+        await_check(site.node, addresses[0], "exit=0", "The service answers")
+        for node in site.nodes:
+            node.store.stop(signal.SIGKILL)
+        first = await_served(site, addresses, site.nodes)
+        second = other(site, first)
+        for failing, passing in ((first, second), (second, first), (first, second)):
+            services.stop(failing)
+            await_served(site, addresses, [passing])
+            services.start(failing)
+        for node in site.nodes:
+            node.store.start()
+        site.lab.await_serving()
+        wait_for("the store to name the holder", lambda: site.holder(addresses[0]) is await_served(
+            site, addresses, site.nodes))
+
+
+@case
+def leaves_the_addresses_of_the_host_alone(site):
+    """One has another length, and one replaces the floating address."""
+    with Services(site):
+        for family, length in (("ipv4", 24), ("ipv6", 128)):
+            address = create(site, family)
+            owner = await_served(site, [address], site.nodes)
+            owner.ip(f"address replace {address}/{length} dev eth0 nodad")
+            wait_for("a refusal", lambda: "It is an address of this node" in
+                     owner.traffic.log.read_text().split(address)[-1])
+            site.write("DELETE", f"networks/lan/addresses/{address}")
+            wait_for("only the host's address", lambda: [
+                (entry["prefixlen"], entry.get("dynamic", False))
+                for node in site.nodes for entry in entries(node, address)] == [(length, False)])
+            owner.traffic.stop()
+            owner.run(site.lab.build / "lbtrafficd", "--cleanup", "--socket", owner.socket)
+            owner.traffic.start()
+            owner.ip(f"address delete {address}/{length} dev eth0")
+            site.lab.await_serving()
+
+
+@case
+def service_with_one_address(site):
+    def listen(node, at):
+        node.sysctl("net.ipv4.ip_nonlocal_bind", 1)
+        listener = stack.enter_context(node.make_socket(at))
+        listener.bind((at, 81))
+        listener.listen(1000)
+        return listener
+
+    n1, n2 = site.nodes
+    address = create(site, config=CHECK | {"healthcheck.port": "81"})
+    await_status(n1, "exit=1", "Connection refused")
+    await_none(site, [address])
+    with contextlib.ExitStack() as stack:
+        first = listen(n1, address)
+        await_only(site, [address], [n1])
+        connect(site.client, address, 81).close()
+        await_check(n1, address, "exit=0", "It passes the health check")
+        listen(n2, n2.ipv4)
+        first.close()
+        await_only(site, [address], [n2])
+        await_status(n1, "exit=0", f"listens at {n2.ipv4} port 81, but not at the floating address")
+
+
+@case
+def replaces_a_load_balancer(site):
+    b1 = site.backends[0]
+    address = site.serve([b1])
+    with Services(site):
+        site.delete(address)
+        create(site, config={}, address=address)
+        await_served(site, [address], site.nodes)
+        site.write("DELETE", f"networks/lan/addresses/{address}")
+        site.serve([b1], address=address)
+        await_none(site, [address])
+
+
+with running_site(2) as shared:
+    for each in shared.nodes:
+        each.sysctl("net.ipv6.conf.eth0.accept_dad", 1)
+    shared.add_network()
+    shared.lab.await_serving()
+    run_cases(shared)
