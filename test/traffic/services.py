@@ -11,38 +11,13 @@ import struct
 import tempfile
 import threading
 
-from fixture import blocks, case, run_cases, running_site
-from lab import LIMIT_S, Failure, wait_for
+from fixture import case, run_cases, running_site
+from lab import LIMIT_S, wait_for
 from peers import TCP, UDP, connect
+from recipe_files import ATTEMPT_S, apply, await_answers, recipe
 from servers import dnsmasq, haproxy, make_certificate, require, running
 
-ATTEMPT_S = 2
 NOBODY = 65534
-
-
-def recipe(heading, index=0):
-    return "\n".join(blocks("doc/recipes.md", heading)[index]) + "\n"
-
-
-def apply(site, text):
-    """Returns the listen address. A recipe must cause no warning."""
-    result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket, "apply", "-",
-                               stdin=text)
-    assert (result.returncode, result.stderr) == (0, ""), result
-    return re.search("listen_address: (.*)|$", text)[1]
-
-
-def await_answers(ask, *expected, n=20):
-    """Waits until N calls in a row have exactly the EXPECTED results."""
-    def attempt():
-        try:
-            seen = {ask() for _ in range(n)}
-        except (OSError, EOFError, ftplib.Error) as error:
-            raise Failure(repr(error)) from error
-        if seen != set(expected):
-            raise Failure(str(seen))
-        return True
-    wait_for(f"the answers {expected}", attempt, pause_s=0.3)
 
 
 def expect_reset(connection):
