@@ -342,7 +342,7 @@ def keys(network, rng):
 @kind
 def drain(network, rng):
     record = pick_record(network, rng)
-    if record.kind != "forward":
+    if record.kind == "load-balancer":
         resting = tuple((name, rng.choice(("drain", "off"))) for name in record.backends
                         if rng.random() < 0.5)
         yield from replace(network, record, dataclasses.replace(record, resting=resting))

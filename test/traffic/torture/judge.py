@@ -36,6 +36,11 @@ def find_complaints(network, attempts, check, limits):
     model = network.model
     complaints = []
     failing = []
+    floating = {record.address for record in network.records.values() if record.is_floating}
+    for address, nodes in network.find_floating().items():
+        # Without a majority, a node may not know yet that the record is gone.
+        if len(nodes) > 1 or (address not in floating and nodes[0] in model.majority()):
+            complaints.append(f"{address} is on the interface of {' and '.join(nodes)}")
     for record in network.records.values():
         everybody = [each for each in attempts if each.record is record]
         own = [each for each in everybody if each.client is not network.outsider]

@@ -3,6 +3,7 @@ import dataclasses
 
 SOURCES = ("listen", "node", "client")
 KEYS = ("backups", "closes_offline", "is_guarded", "tied_to", "preferred")
+KINDS = {"load-balancer": 3, "forward": 1, "address": 1}  # With their shares.
 CHECKS = ("plain", "expect", "https")
 CHECKED = {"healthcheck": "true", "healthcheck.interval": "1", "healthcheck.timeout": "1",
            "healthcheck.failure_count": "2", "healthcheck.success_count": "1"}
@@ -24,6 +25,7 @@ class Layout:
     rp_filter: int  # Of the nodes.
     sources: tuple  # The values of traffic.source that records may have.
     checks: tuple  # Their kinds of health checks.
+    kinds: tuple  # Of records, each as often as its share.
     failover_ms: str  # The network's key; "" is the default.
 
     def __str__(self):
@@ -32,7 +34,10 @@ class Layout:
 
 @dataclasses.dataclass(frozen=True)
 class Record:
-    """A load balancer or forward. Each has a target port of its own."""
+    """A load balancer, forward or floating address. Each has a target port of its own.
+
+    The backends of a floating address are the nodes, and only the holder's gets clients.
+    """
 
     number: int
     family: str
@@ -61,12 +66,20 @@ class Record:
         return 8000 + self.number
 
     @property
+    def is_floating(self):
+        return self.kind == "address"
+
+    @property
+    def path(self):
+        return f"networks/lan/{self.kind}{'es' if self.is_floating else 's'}"
+
+    @property
     def is_whole_address(self):
         return self.kind == "forward" and self.number % 2 == 1
 
     @property
     def listen_port(self):
-        return self.target_port if self.is_whole_address else 80
+        return self.target_port if self.is_whole_address or self.is_floating else 80
 
     @property
     def active(self):
@@ -86,7 +99,7 @@ def some(rng, items, share):
     return tuple(item for item in items if rng.random() < share)
 
 
-def draw_layout(rng, sources, checks):
+def draw_layout(rng, sources, checks, kinds):
     size = rng.random()
     nodes = ("n1", "n2", "n3")[:1 if size < 0.2 else 2 if size < 0.4 else 3]
     links = ("front", *some(rng, ["back"], 0.6), *some(rng, ["cluster"], 0.5))
@@ -104,22 +117,28 @@ def draw_layout(rng, sources, checks):
         published=some(rng, serving_nodes, rng.choice((0, 1))),
         bridges={node: rng.random() < 0.5 for node in some(rng, nodes, rng.choice((0, 0, 0.5, 1)))},
         firewalled=some(rng, nodes, rng.choice((0, 0, 1))), rp_filter=rng.choice((0, 1, 2)),
-        sources=tuple(sources), checks=tuple(checks), failover_ms=rng.choice(("", "120")))
+        sources=tuple(sources), checks=tuple(checks), failover_ms=rng.choice(("", "120")),
+        kinds=tuple(kind for kind in kinds for _ in range(KINDS[kind])))
 
 
 def draw_keys(rng, layout, record):
     """Returns RECORD with other values for KEYS."""
-    is_balancer = record.kind != "forward"
+    is_balancer = record.kind == "load-balancer"
     earlier = range(max(1, record.number - 3), record.number)
     return dataclasses.replace(
         record, backups=some(rng, record.backends, 0.3 * is_balancer),
-        closes_offline=is_balancer and rng.random() < 0.4, is_guarded=rng.random() < 0.4,
+        closes_offline=is_balancer and rng.random() < 0.4,
+        is_guarded=rng.random() < 0.4 and not record.is_floating,
         tied_to=rng.choice(earlier) if earlier and rng.random() < 0.3 else 0,
         preferred=tuple(rng.sample(layout.nodes, len(layout.nodes))[:rng.choice((0, 0, 0, 1, 2))]))
 
 
-def draw_record(rng, layout, number):
-    kind = "forward" if rng.random() < 0.2 else "load-balancer"
+def draw_record(rng, layout, number, kind=None):
+    kind = kind or rng.choice(layout.kinds)
+    if kind == "address":  # The servers don't answer UDP from the address that was asked.
+        return Record(number=number, family=rng.choice(("ipv4", "ipv6")), kind=kind,
+                      protocols=("tcp",), is_checked=True, source="client", backends=layout.nodes,
+                      check=rng.choice(layout.checks))
     names = list(layout.backends)
     if layout.nodes[0] in names and rng.random() < 0.5:
         names = layout.nodes
@@ -134,7 +153,9 @@ def draw_record(rng, layout, number):
 
 def draw_edit(rng, layout, record):
     """Returns RECORD with one change, which may be none."""
-    other = draw_record(rng, layout, record.number)
+    other = draw_record(rng, layout, record.number, record.kind)
+    if record.is_floating:
+        return dataclasses.replace(record, check=other.check)
     if record.kind == "forward":
         changes = [{"backends": other.backends[:1]}]
     else:

@@ -64,7 +64,7 @@ class Limits:
         model = self.network.model
         running = [node for node in self.network.lab.nodes if model.works("lbtrafficd", node.name)]
         expected = {backend for record in self.network.records.values() for backend in record.active
-                    if model.layout.backends[backend] == "front"}
+                    if model.layout.backends.get(backend) == "front"}
         return (len(running) == 1 and not model.works("port", running[0].name, "front") and
                 not model.layout.has_outside and expected <= {running[0].name} and
                 running[0].traffic.process not in self.informed)

@@ -36,8 +36,8 @@ class Model:
         return joined if 2 * len(joined) > len(self.layout.nodes) else []
 
     def has_way_back(self, node, record, backend):
-        link = self.layout.backends[backend]
-        if record.source == "node" or backend == node:
+        link = self.layout.backends.get(backend)
+        if record.source == "node" or backend == node or record.is_floating:
             return True
         if record.source == "client":  # See Network.route_answers().
             return backend not in self.layout.nodes and (
@@ -50,12 +50,16 @@ class Model:
         return (self.works("port", backend, link) and
                 self.works("port", node, "front" if link == "outside" else link))
 
+    def passes(self, record, backend):
+        return all(self.works(part, record.number, backend) for part in ("server", "silent"))
+
     def reaches(self, node, record, backend):
+        if record.is_floating:
+            return backend == node and self.passes(record, backend)
         if backend == node and node in self.layout.published:
             return False  # The kernel translates a connection's destination only once.
-        return (self.works("server", record.number, backend) and
-                self.works("silent", record.number, backend) and
-                self.is_wired(node, backend) and self.has_way_back(node, record, backend))
+        return (self.passes(record, backend) and self.is_wired(node, backend) and
+                self.has_way_back(node, record, backend))
 
     def in_use(self, node, record):
         """The backends among which NODE would choose: the backups only if no other is usable."""
@@ -86,8 +90,12 @@ class Model:
                 if all(self.could_serve(node, record) for record in group)]
 
     def able_stand_ins(self, group):
-        """Without a majority, only silence moves an address. So all others must be able."""
-        present = [node for node in self.layout.nodes if self.is_present(node)]
+        """Without a majority, only silence moves an address. So all others must be able.
+
+        But a floating address leaves a node whose service fails, and goes to no such node.
+        """
+        present = [node for node in self.layout.nodes if self.is_present(node) and
+                   (len(group) > 1 or not group[0].is_floating or self.passes(group[0], node))]
         if self.majority() or not all(self.could_serve(node, record)
                                       for node in present for record in group):
             return []

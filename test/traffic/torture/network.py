@@ -1,7 +1,9 @@
 """Builds a layout in the lab, and keeps its records, servers and firewalls as the model says."""
+import collections
 import dataclasses
 import ipaddress
 import itertools
+import re
 import socket
 import ssl
 import struct
@@ -118,6 +120,16 @@ class Network:
     def able_nodes(self, record):
         return self.model.able_nodes(self.group(record))
 
+    def find_floating(self):
+        """Returns the nodes on the clients' link that have each floating address, also a former."""
+        found = collections.defaultdict(list)
+        for name in self.layout.nodes:
+            if self.model.works("port", name, "front"):
+                listed = self.hosts[name].run("ip", "-oneline", "address")
+                for address in re.findall(r"inet6? (\S+)/(?:32|128) .*dynamic", listed):
+                    found[address].append(name)
+        return found
+
     def keys_of(self, record):
         named = dataclasses.replace(record, number=record.tied_to,
                                     family=self.families.get(record.tied_to))
@@ -154,11 +166,16 @@ class Network:
         if record.check == "expect":
             keys = CHECKED | {"healthcheck.send": r"?\n", "healthcheck.expect": r"\n",
                               "healthcheck.initial": "offline", "healthcheck.timeout": "3"}
+            if record.is_floating:
+                return keys
             return {f"{protocol}.{record.listen_port}.{key}": value
                     for protocol in record.protocols for key, value in keys.items()}
         return CHECKED
 
     def body(self, record):
+        if record.is_floating:
+            return {"config": self.keys_of(record) | self.check_keys(record) |
+                    {"healthcheck.port": str(record.target_port)}}
         # An lbtrafficd of release 0.2.0 knows the default and the older key, too.
         config = {"listen": {}, "node": {"traffic.source": "node"},
                   "client": {"traffic.preserve_source": "true"}}[record.source]
@@ -180,7 +197,6 @@ class Network:
 
     def put(self, record):
         """Creates or replaces a record."""
-        path = f"networks/lan/{record.kind}s"
         is_new = record.number not in self.records
         if record.tied_to not in self.families:  # That record was drawn, but never created.
             record = dataclasses.replace(record, tied_to=0)
@@ -188,13 +204,14 @@ class Network:
         self.families[record.number] = record.family
         self.update_servers()
         if is_new:
-            self.route_answers(record)
-            self.write("POST", path, self.body(record) | {"listen_address": record.address})
+            if not record.is_floating:
+                self.route_answers(record)
+            self.write("POST", record.path, self.body(record) | {"listen_address": record.address})
         else:
-            self.write("PUT", f"{path}/{record.address}", self.body(record))
+            self.write("PUT", f"{record.path}/{record.address}", self.body(record))
 
     def delete(self, record):
-        self.write("DELETE", f"networks/lan/{record.kind}s/{record.address}")
+        self.write("DELETE", f"{record.path}/{record.address}")
         del self.records[record.number]
         self.update_servers()
 
@@ -222,7 +239,8 @@ class Network:
         for number, record in self.records.items():
             for name in record.backends:
                 if (number, name) not in self.servers and self.model.works("server", number, name):
-                    offset = PUBLISHED_OFFSET if name in self.layout.published else 0
+                    is_published = name in self.layout.published and not record.is_floating
+                    offset = PUBLISHED_OFFSET if is_published else 0
                     self.servers[number, name] = Server(self.hosts[name],
                                                         record.target_port + offset, self.tls)
 

@@ -19,7 +19,7 @@ import clients  # noqa: E402
 import faults  # noqa: E402
 from judge import Judge, Violation  # noqa: E402
 from lab import Failure, running_lab  # noqa: E402
-from layout import CHECKS, SOURCES, draw_layout  # noqa: E402
+from layout import CHECKS, KINDS, SOURCES, draw_layout  # noqa: E402
 from network import Network  # noqa: E402
 
 MAX_FAULTS = 2  # At a time.
@@ -36,7 +36,8 @@ class Trial:
         self.options = options
         self.index = index
         self.delays = delays
-        self.layout = draw_layout(self.random("layout"), options.sources, options.checks)
+        self.layout = draw_layout(self.random("layout"), options.sources, options.checks,
+                                  options.kinds)
         self.faults = []
         self.steps = []
 
@@ -165,6 +166,7 @@ def parse_options():
                             help=f"{text} (default: {default})")
     parser.add_argument("--network", type=int, help="runs only this network, with all its steps")
     add_list_option(parser, "--faults", faults.kinds, "kinds")
+    add_list_option(parser, "--kinds", KINDS, "kinds of records")
     add_list_option(parser, "--sources", SOURCES, "values of traffic.source")
     add_list_option(parser, "--checks", CHECKS, "kinds of health checks")
     parser.add_argument("--keep-going", action="store_true",
