@@ -112,8 +112,8 @@ static void report(struct sites *sites, struct site *site, const struct ip *targ
              is_own ? "a port that the node publishes for a container"
                     : "a listen address that the node holds");
     findings_set(&sites->findings, &site->findings, FINDING_TRANSLATION, FINDING_UNFIT, cause,
-                 "Name the hosts behind it as backends, or set healthcheck=true so that the holder "
-                 "leaves it out");
+                 "Name the hosts behind it as backends, or check that port with healthcheck=true "
+                 "so that the holder leaves it out");
 }
 
 static void visit_site(struct round *round, struct site *site)
@@ -132,6 +132,7 @@ static void visit_site(struct round *round, struct site *site)
 
             /* A check of that very port takes the target out. */
             if (failing == NULL && result != NULL && (check == NULL || check->is_elsewhere) &&
+                !service_target_has_failed(service, &port->targets[j]) &&
                 port->targets[j].is_backup == service_port_has_backups(&in_use)) {
                 failing = &result->target.address;
             }
