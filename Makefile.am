@@ -105,9 +105,10 @@ include doc/local.mk
 CLANG_TIDY = clang-tidy
 TIDY_FILES = $$(find $(srcdir)/src -name '*.c' ! -name 'llhttp_*' ! -name '*.mapper.c' ! -name schema_sql.c)
 TIDY_CHECKS =
+TIDY_CFLAGS =
 tidy_paths = $$(grep -hoE -e '-D[A-Z_]+=.?"' $(srcdir)/test/*/local.mk | sed 's/=.*/="path"/')
 tidy: $(BUILT_SOURCES)
 	printf '%s\n' $(TIDY_FILES) | xargs -P "$$(nproc)" -I {} \
 		$(CLANG_TIDY) --quiet --config-file=$(srcdir)/.clang-tidy --checks='$(TIDY_CHECKS)' {} -- \
-		-std=gnu11 -fno-caret-diagnostics $(AM_CPPFLAGS) $(CPPFLAGS) $(tidy_paths)
+		-std=gnu11 -fno-caret-diagnostics $(AM_CPPFLAGS) $(CPPFLAGS) $(TIDY_CFLAGS) $(tidy_paths)
 .PHONY: tidy
