@@ -29,6 +29,7 @@ enum lease_phase {
 struct lease_refusal {
     const char *address; //db: max=64
     const char *reason;  //db: max=1024
+    bool by_check;       /* Only the check of a floating address' service speaks against it. */
 };
 
 struct lease_silence {

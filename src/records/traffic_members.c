@@ -68,7 +68,8 @@ const struct traffic_member *traffic_members_find(const struct traffic_members *
     return NULL;
 }
 
-const struct traffic_member *traffic_members_find_name(const struct traffic_members *members, const char *name)
+const struct traffic_member *traffic_members_find_name(const struct traffic_members *members,
+                                                       const char *name)
 {
     for (size_t i = 0; i < members->n; i++) {
         if (strcmp(members->all[i].name, name) == 0) {

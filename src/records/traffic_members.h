@@ -30,7 +30,8 @@ MUST_CHECK int traffic_members_count(struct store_tx *tx, bool with_stranded,
 /* NULL: there is no such member. */
 const struct traffic_member *traffic_members_find(const struct traffic_members *members,
                                                   int64_t id);
-const struct traffic_member *traffic_members_find_name(const struct traffic_members *members, const char *name);
+const struct traffic_member *traffic_members_find_name(const struct traffic_members *members,
+                                                       const char *name);
 
 /* True: A and B differ at most in n_held. */
 bool traffic_members_equal(const struct traffic_members *a, const struct traffic_members *b);

@@ -3,7 +3,6 @@
 #include "entity/network_frontend.mapper.h"
 #include "records/traffic_health.h"
 #include "rules/health.h"
-#include "store/schema.h"
 
 #include <stdlib.h>
 
@@ -25,12 +24,6 @@ static const struct db_stmt of_addresses = {
 static const struct db_stmt of_member = {
     "traffic_places.member",
     HOLDINGS NAMES " WHERE h.member_id = ? AND (h.stranded IS TRUE) >= ? LIMIT ?", 3, N_COLUMNS};
-
-static const struct db_stmt floating = {
-    "traffic_places.floating",
-    "SELECT CAST(p.name AS TEXT), CAST(n.name AS TEXT), CAST(h.listen_address AS TEXT), 0, 0, n.id"
-    " FROM networks_addresses AS h" NAMES,
-    0, N_COLUMNS};
 
 /* A port can lack a backend only if one is offline, has a state (marked_backends.c), or if its list
  * is empty. A user's text can't match, because its quotes are escaped. */
@@ -102,14 +95,6 @@ int traffic_places_of_member(struct store_tx *tx, int64_t member_id, bool only_s
                                       db_integer((int64_t)limit)};
 
     return query(tx, &of_member, params, ret_holdings, error);
-}
-
-int traffic_places_floating(struct store_tx *tx, struct traffic_holdings *ret_holdings,
-                            struct error *error)
-{
-    *ret_holdings = (struct traffic_holdings){0};
-    return tx->schema < SCHEMA_WITH_FLOATING ? ERROR_NONE
-                                             : query(tx, &floating, NULL, ret_holdings, error);
 }
 
 const struct traffic_holding *traffic_places_find(const struct traffic_holdings *holdings,

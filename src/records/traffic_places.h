@@ -30,10 +30,6 @@ MUST_CHECK int traffic_places_of_member(struct store_tx *tx, int64_t member_id, 
                                         size_t limit, struct traffic_holdings *ret_holdings,
                                         struct error *error);
 
-/* Gets the places of all floating addresses, without their holders. */
-MUST_CHECK int traffic_places_floating(struct store_tx *tx, struct traffic_holdings *ret_holdings,
-                                       struct error *error);
-
 /* NULL: HOLDINGS lacks the canonical ADDRESS. */
 const struct traffic_holding *traffic_places_find(const struct traffic_holdings *holdings,
                                                   const char *address);

@@ -51,7 +51,8 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
     prometheus_single(&out, "lbtraffic_held_addresses", PROMETHEUS_GAUGE,
                       "Listen addresses for which this node answers.", sites->n_answered);
     prometheus_single(&out, "lbtraffic_refused_records", PROMETHEUS_GAUGE,
-                      "Load balancers and forwards that this node can't serve.", sites->n_refused);
+                      "Records that this node can't serve, other than for a failed check.",
+                      sites->n_refused);
     prometheus_single(&out, "lbtraffic_rules_applied", PROMETHEUS_GAUGE,
                       "1 if the kernel has the rules of the records that this node knows.",
                       sites->has_committed && sites->failure[0] == '\0');

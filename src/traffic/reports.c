@@ -13,6 +13,10 @@ static void write_refusal(struct json_writer *w, const struct site *site, const 
     json_write_object_begin(w);
     write_address(w, "address", site);
     json_write_member(w, "reason", reason);
+    /* Only a cluster without lbstated of 0.2.0 has floating addresses. */
+    if (reason == site->refusal && site->is_refused_by_check) {
+        json_write_bool_member(w, "by_check", true);
+    }
     json_write_object_end(w);
 }
 

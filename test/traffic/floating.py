@@ -12,6 +12,7 @@ from peers import UDP, Connections, Server, ask, connect
 CHECK = CHECKED | {"healthcheck.port": "80"}
 PAUSE_S = 0.1
 LIFETIME_S = 2
+METRICS_AT = "127.0.0.1:9181"
 
 
 def create(site, family="ipv4", config=CHECK, address=None):
@@ -117,6 +118,8 @@ def follows_the_service(site):
         assert {node: routes(node) for node in site.nodes} == before
         await_check(new, addresses[0], "exit=0", "It has the address on eth0",
                     "The service answers at the floating address", "can't take the address")
+        assert f"{old.name} refuses" not in lbctl(new, "status")
+        assert "\nlbtraffic_refused_records 0\n" in old.run("curl", "-s", f"{METRICS_AT}/metrics")
 
         print("If no service passes, the address stays.")
         services.stop(new)
@@ -259,6 +262,8 @@ def replaces_a_load_balancer(site):
 with running_site(2) as shared:
     for each in shared.nodes:
         each.sysctl("net.ipv6.conf.eth0.accept_dad", 1)
+        each.traffic.stop(signal.SIGKILL)
+        each.traffic.start("--metrics-address", METRICS_AT)
     shared.add_network()
     shared.lab.await_serving()
     run_cases(shared)

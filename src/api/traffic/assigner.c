@@ -69,9 +69,9 @@ struct assigner {
     struct store_assign_request request;
     struct arena inputs;
     struct traffic_members members; /* As the last write left them. */
-    struct ties ties; /* The same, in TIES_ARENA. */
+    struct ties ties;               /* The same, in TIES_ARENA. */
     struct arena ties_arena;
-    bool has_failed;                /* The last write has. Only a tick starts the next one. */
+    bool has_failed; /* The last write has. Only a tick starts the next one. */
 
     bool is_timer_closed;
     void (*closed)(void *data);

@@ -12,8 +12,8 @@ struct leases_entry {
     struct arena arena;
     uint64_t renewed_us;
     enum standing standing; /* At the last leases_judge(). */
-    uint64_t unsteady_us; /* When it last didn't serve, or changed what it can serve. */
-    bool is_steady; /* At the last leases_judge_steady(). */
+    uint64_t unsteady_us;   /* When it last didn't serve, or changed what it can serve. */
+    bool is_steady;         /* At the last leases_judge_steady(). */
 };
 
 /* Valid when zeroed. The fields are read-only. */

@@ -49,7 +49,6 @@ struct work {
     struct node nodes[MEMBERS_MAX];
     size_t n_nodes;
     struct traffic_holdings named; /* The addresses that leases name. */
-    struct traffic_holdings floating;
 
     /* The first failure. The work goes on after it, and its result is dropped. */
     int rv;
@@ -281,27 +280,23 @@ static const struct traffic_holding *find_named(const struct work *work, const c
     return canonicalize(text, address) ? traffic_places_find(&work->named, address) : NULL;
 }
 
-static bool is_floating(const struct work *work, const char *address)
-{
-    return traffic_places_find(&work->floating, address) != NULL;
-}
-
 /* -- Addresses without a holder -------------------------------------------- */
 
-/* Returns why NODE, which runs, doesn't take ADDRESS; NULL: nothing speaks against it. */
-static const char *find_obstacle(const struct node *node, const char *address)
+/* Returns why NODE, which runs, doesn't take ADDRESS. The reason is NULL if nothing speaks against
+ * it. */
+static struct lease_refusal find_obstacle(const struct node *node, const char *address)
 {
     struct ip ip;
 
     if (node->body->failure[0] != '\0') {
-        return node->body->failure;
+        return (struct lease_refusal){.reason = node->body->failure};
     }
     for (size_t i = 0; i < node->body->n_refused && ip_parse(address, &ip); i++) {
         if (ip_compare(&node->seen->lease->refused[i], &ip) == 0) {
-            return node->body->refused[i].reason;
+            return node->body->refused[i];
         }
     }
-    return node->stored->is_evacuated ? "It is evacuated" : NULL;
+    return (struct lease_refusal){.reason = node->stored->is_evacuated ? "It is evacuated" : NULL};
 }
 
 /* Returns what an lbtrafficd of the level 0 would misread at PLACE. NULL: nothing. */
@@ -340,17 +335,18 @@ static struct traffic_problem *explain_no_holder(struct work *work,
     }
     for (size_t i = 0; i < work->n_nodes; i++) {
         const struct node *node = &work->nodes[i];
-        const char *obstacle = node->is_running ? find_obstacle(node, address) : NULL;
+        const struct lease_refusal obstacle =
+            node->is_running ? find_obstacle(node, address) : (struct lease_refusal){0};
         const char *misread = place != NULL && node->is_running && node->body->level == 0
                                   ? find_misread(work, place)
                                   : NULL;
 
-        if (obstacle != NULL) {
-            cause = say(work, "No member can take the address. On %s: %s", node->name, obstacle);
+        if (obstacle.reason != NULL) {
+            cause =
+                say(work, "No member can take the address. On %s: %s", node->name, obstacle.reason);
             remedy = node->stored->is_evacuated ? "Run `lbctl cluster restore` for a member"
-                     : is_floating(work, address) && obstacle != node->body->failure
-                         ? REPAIR_SERVICE
-                         : "Correct that; `lbtrafficd --check` tests the host";
+                     : obstacle.by_check        ? REPAIR_SERVICE
+                                         : "Correct that; `lbtrafficd --check` tests the host";
         } else if (misread != NULL) {
             cause =
                 say(work, "No member can take the address. The lbtrafficd of %s is too old for %s",
@@ -495,13 +491,12 @@ static void check_refusals(struct work *work, struct node *node)
         const struct lease_refusal *refusal = &node->body->refused[i];
         const struct traffic_holding *holding = find_named(work, refusal->address);
         bool holds = holding != NULL && holding->member_id == node->stored->id && !node->is_covered;
-        bool floats = holding != NULL && is_floating(work, holding->place.address);
 
-        /* A service may be meant to pass on only one member, as a database's primary does. */
-        if (holding != NULL && (holds || !floats)) {
+        /* A service that fails also has a finding. */
+        if (holding != NULL && (holds || !refusal->by_check)) {
             problem_add_place(add(work, holds ? PROBLEM_ERROR : PROBLEM_WARNING, TOPIC_HOLDER, node,
                                   describe_refusal(work, node, refusal),
-                                  floats ? REPAIR_SERVICE : remedy),
+                                  refusal->by_check ? REPAIR_SERVICE : remedy),
                               &holding->place);
         }
         node->n_refused += holds;
@@ -850,9 +845,6 @@ int problems_find(struct store_request *request, struct store_tx *tx, struct err
     /* Without served records, a cluster needs no lbtrafficd. */
     if (r->summary.summary.n_addresses > 0) {
         prepare_named(&work);
-        if (work.rv == ERROR_NONE) {
-            work.rv = traffic_places_floating(tx, &work.floating, error);
-        }
         check_unassigned(&work);
         for (size_t i = 0; i < work.n_nodes; i++) {
             check_lbtrafficd(&work, &work.nodes[i]);

@@ -460,7 +460,9 @@ static void update_refusal(struct site *site, const struct facts *facts)
 {
     struct sites *sites = site->sites;
 
-    sites->n_refused -= site->refusal != NULL;
+    sites->n_refused -= site->refusal != NULL && !site->is_refused_by_check;
+    site->is_refused_by_check = facts->refusal != NULL && facts->is_floating &&
+                                facts->has_interface && !site->floating->is_refused;
     if (set_text(sites, &site->refusal, facts->refusal)) {
         sites->has_news = true;
         /* The fault of a route is logged once for all its addresses, and a check as a finding. */
@@ -469,7 +471,7 @@ static void update_refusal(struct site *site, const struct facts *facts)
             log_site(LOG_LEVEL_WARNING, "Can't serve an address", site, facts->refusal);
         }
     }
-    sites->n_refused += site->refusal != NULL;
+    sites->n_refused += site->refusal != NULL && !site->is_refused_by_check;
     enqueue(&sites->refused, &site->in_refused, site->refusal != NULL);
 }
 

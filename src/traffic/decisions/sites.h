@@ -44,6 +44,7 @@ struct site {
     bool is_borrowed;               /* and in place of its holder. */
     bool is_missing;                /* The node should answer, and doesn't. */
     char *refusal;                  /* Why this node can't serve it. */
+    bool is_refused_by_check;       /* That is the check of a floating address' service. */
     struct witness_address witnessed;
     struct address_findings findings;
     struct reach reach;
@@ -78,8 +79,8 @@ struct sites {
     size_t n_borrowed; /* Of the answered ones. */
     size_t n_yielded;  /* Of the assigned ones. */
     size_t n_missing;
-    size_t n_refused;
-    size_t n_tied; /* Their records have traffic.with. */
+    size_t n_refused; /* Without those that only a check refuses. */
+    size_t n_tied;    /* Their records have traffic.with. */
 
     /* Set by the owner. */
     bool is_evacuated;
