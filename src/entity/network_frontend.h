@@ -64,7 +64,7 @@
 //generate-database:mapper json -e network_forward versions=1.0,2.0 first-2.0=listen_address description config ports *
 //generate-database:mapper client -e network_forward forward kind=4 in=network ignored=location
 //
-//generate-database:mapper stmt -e network_address objects-by-ID table=networks_addresses
+//generate-database:mapper stmt -e network_address objects-by-ID table=networks_addresses "label=Network floating address"
 //generate-database:mapper stmt -e network_address objects-by-NetworkID-and-ListenAddress
 //generate-database:mapper stmt -e network_address names-by-NetworkID
 //generate-database:mapper stmt -e network_address id

@@ -113,10 +113,15 @@ static const char *find_field(enum record_kind kind, const struct network_fronte
     return NULL;
 }
 
+bool additions_have_key(const char *key)
+{
+    return find_key(key) != NULL;
+}
+
 bool additions_in_config(const struct string_map *config)
 {
     for (size_t i = 0; i < config->n_pairs; i++) {
-        if (find_key(config->pairs[i].key) != NULL) {
+        if (additions_have_key(config->pairs[i].key)) {
             return true;
         }
     }

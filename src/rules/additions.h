@@ -1,7 +1,8 @@
 /* additions.h - the keys and fields that the previous release doesn't know. Each is one row in
- * additions.c, with two effects:
+ * additions.c, with these effects:
  *
  * - A request that has it gets 503 until the cluster has SCHEMA_WITH_ADDITIONS.
+ * - The message about an invalid value of a frontend's key names the key.
  * - An lbtrafficd of the level 0 doesn't hold an address whose record it would misread.
  *
  * Pure functions. */
@@ -10,6 +11,8 @@
 
 #include "entity/network_frontend.h"
 #include "rules/record_kind.h"
+
+bool additions_have_key(const char *key);
 
 /* True: CONFIG, of a network or a frontend, has such a key, even if its value is "". */
 bool additions_in_config(const struct string_map *config);

@@ -30,24 +30,23 @@ _Static_assert(sizeof(struct check_settings) == 24 + N_CHECK_TEXTS * sizeof(char
 
 static const struct {
     const char *suffix; /* After STEM. */
-    bool is_new;
-    unsigned types; /* Only for a text: a bit for each type that uses it. */
+    unsigned types;     /* Only for a text: a bit for each type that uses it. */
 } known_keys[N_KEYS] = {
-    [CHECK_HTTP_PATH] = {".http_path", false, OF_HTTP},
-    [CHECK_HTTP_HOST] = {".http_host", true, OF_HTTP},
-    [CHECK_HTTP_STATUS] = {".http_status", true, OF_HTTP},
-    [CHECK_TLS_CA] = {".tls_ca", true, 1U << CHECK_HTTPS},
-    [CHECK_SEND] = {".send", true, OF_BYTES},
-    [CHECK_EXPECT] = {".expect", true, OF_BYTES | OF_HTTP | 1U << CHECK_DNS},
-    [CHECK_DNS_NAME] = {".dns_name", true, 1U << CHECK_DNS},
-    [IS_ON] = {"", false, 0},
-    [INTERVAL] = {".interval", false, 0},
-    [TIMEOUT] = {".timeout", false, 0},
-    [SUCCESSES] = {".success_count", false, 0},
-    [FAILURES] = {".failure_count", false, 0},
-    [TYPE] = {".type", true, 0},
-    [PORT] = {".port", true, 0},
-    [INITIAL] = {".initial", true, 0},
+    [CHECK_HTTP_PATH] = {".http_path", OF_HTTP},
+    [CHECK_HTTP_HOST] = {".http_host", OF_HTTP},
+    [CHECK_HTTP_STATUS] = {".http_status", OF_HTTP},
+    [CHECK_TLS_CA] = {".tls_ca", 1U << CHECK_HTTPS},
+    [CHECK_SEND] = {".send", OF_BYTES},
+    [CHECK_EXPECT] = {".expect", OF_BYTES | OF_HTTP | 1U << CHECK_DNS},
+    [CHECK_DNS_NAME] = {".dns_name", 1U << CHECK_DNS},
+    [IS_ON] = {"", 0},
+    [INTERVAL] = {".interval", 0},
+    [TIMEOUT] = {".timeout", 0},
+    [SUCCESSES] = {".success_count", 0},
+    [FAILURES] = {".failure_count", 0},
+    [TYPE] = {".type", 0},
+    [PORT] = {".port", 0},
+    [INITIAL] = {".initial", 0},
 };
 
 /* A port has one spelling, so that no two keys mean the same. */
@@ -72,14 +71,6 @@ static size_t find_key(const char *general)
         i++;
     }
     return i;
-}
-
-bool check_key_is_new(const char *key)
-{
-    const char *general = check_key_general(key);
-    size_t i = find_key(general);
-
-    return i < N_KEYS && (general != key || known_keys[i].is_new);
 }
 
 void check_config_init(struct check_config *config)
@@ -220,7 +211,7 @@ struct check_settings check_config_read(const struct check_config *config,
 
 int check_key_blame(const char *key, struct error *error)
 {
-    error_prefix(error, "Invalid option %s: ", TEXT_QUOTED(key));
+    error_prefix(error, "Option %s: ", TEXT_QUOTED(key));
     return error_in_field(error, "config.%s", key);
 }
 

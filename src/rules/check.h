@@ -92,9 +92,6 @@ struct check_config {
 /* Returns the general key of a port form, and any other KEY as it is. */
 const char *check_key_general(const char *key);
 
-/* True: KEY is a key of checks that release 0.2.0 doesn't have. */
-bool check_key_is_new(const char *key);
-
 void check_config_init(struct check_config *config);
 
 /* Ignores other keys than those of checks, and empty values. */
@@ -116,7 +113,7 @@ struct check_settings check_config_read(const struct check_config *config,
 /* Checks CHECK_PORTS_MAX and CHECK_CAS_MAX, but no value. ERROR_INVALID. */
 MUST_CHECK int check_config_check_limits(const struct check_config *config, struct error *error);
 
-/* Puts `Invalid option "KEY": ` before the message of an ERROR_INVALID, and sets its field. */
+/* Puts `Option "KEY": ` before the message of an ERROR_INVALID, and sets its field. */
 int check_key_blame(const char *key, struct error *error);
 
 /* For a target with PROTOCOL, replaces CHECK_DEFAULT and removes the texts that the type doesn't

@@ -1,5 +1,6 @@
 #include "rules/frontend.h"
 
+#include "rules/additions.h"
 #include "rules/allow.h"
 #include "rules/cause.h"
 #include "rules/check.h"
@@ -86,7 +87,7 @@ int frontend_check_config(const struct string_map *config, const struct config_r
         rv = config_rule_check(rule, pair->value, error);
         if (rv != ERROR_NONE) {
             /* The messages about older keys stay as they are. */
-            return rv == ERROR_INVALID && check_key_is_new(pair->key)
+            return rv == ERROR_INVALID && additions_have_key(pair->key)
                        ? check_key_blame(pair->key, error)
                        : cause_config(rv, pair->key, error);
         }

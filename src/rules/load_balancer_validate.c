@@ -56,7 +56,8 @@ bool load_balancer_may_unset(const char *key)
 {
     const struct config_rule *rule = load_balancer_rule(key);
 
-    return config_is_user_key(key) || (rule != NULL && (!rule->required || check_key_is_new(key)));
+    return config_is_user_key(key) ||
+           (rule != NULL && (!rule->required || check_key_general(key) != key));
 }
 
 /* Returns the index of NAME, or the index to insert it at. */

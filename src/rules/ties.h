@@ -22,10 +22,10 @@ struct tie {
     const char *network;
 
     /* Set by ties_connect(). */
-    bool is_ignored;         /* WITH is, because the group would be too large. */
-    struct tie *first;       /* Of its group. Addresses without WITH come first, then lower ones. */
-    struct tie *next;        /* In the group. */
-    size_t n_group;          /* Only in FIRST, as is the next field. */
+    bool is_ignored;   /* WITH is, because the group would be too large. */
+    struct tie *first; /* Of its group. Addresses without WITH come first, then lower ones. */
+    struct tie *next;  /* In the group. */
+    size_t n_group;    /* Only in FIRST, as is the next field. */
     const char *group_prefer; /* The first PREFER in the group that isn't "". */
 };
 

@@ -164,6 +164,10 @@ def waiting_ends_with_the_holders_report(server):
         equal((waiter.stdout.read(), waiter.wait()), ("Backend 192.0.2.5 is drained\n", 0))
     lbctl(server, wait)
 
+    # A later move would change the revision, which other tests compare.
+    server.call("POST", "/internal/traffic/lease", {"phase": "leaving"})
+    wait_for("no holder", lambda: server.count("SELECT count(*) FROM traffic_holders") == 0)
+
 
 def concurrent_commands_lose_no_change(server):
     hosts = [f"192.0.2.{i}" for i in range(20, 28)]
@@ -223,6 +227,9 @@ def bad_records_are_refused(server):
     for key in "traffic.affinity", "traffic.close_offline", "traffic.preserve_source":
         refused(400, f"config.{key}", server, "PATCH", WEB, {"config": {key: "maybe"}})
         expect(200, server, "PATCH", WEB, {"config": {key: "true"}})
+    for key in "traffic.close_offline", "traffic.source":
+        answer = expect(400, server, "PATCH", WEB.replace("2.0", "1.0", 1), {"config": {key: "x"}})
+        assert key in answer.body["error"], answer
     for subnets in ("lan", "10.0.0.1/8", "10.0.0.0/33", "10.0.0.0/8,", "fd00::/8",
                     ",".join(["10.0.0.1"] * 1025)):
         refused(400, "config.traffic.allow", server, "PATCH", WEB,

@@ -254,7 +254,7 @@ def clients_set_the_keys(site):
     def lbctl(*pairs):
         return site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket, "lb", "set",
                                  "lan", address, *pairs).stderr
-    assert 'Invalid option "tcp.80.healthcheck.port": Expected a port' in lbctl(
+    assert 'Option "tcp.80.healthcheck.port": Expected a port' in lbctl(
         "tcp.80.healthcheck.port=0")
     assert "has no effect on a check of this type. Set healthcheck.type=dns" in lbctl(
         "healthcheck.dns_name=a")

@@ -74,8 +74,8 @@ static void expect(const char *key, const char *words)
         assert_int_equal(rv, ERROR_NONE);
         return;
     }
-    snprintf(text, sizeof text, "Invalid option \"%s\"", key);
-    if (strncmp(error.message, text, strlen(text)) != 0 || strstr(error.message, words) == NULL) {
+    snprintf(text, sizeof text, "\"%s\"", key);
+    if (strstr(error.message, text) == NULL || strstr(error.message, words) == NULL) {
         fail_msg("%s: expected \"%s\" in \"%s\"", key, words, error.message);
     }
     snprintf(text, sizeof text, "config.%s", key);
