@@ -14,7 +14,7 @@ from backup_keys import KEYS, MEMBER_SETTINGS
 
 DATA = pathlib.Path(__file__).resolve().parents[1] / "data"
 REAL = [DATA / "real" / f"{name}.json" for name in ("projects", "networks", "load-balancers")]
-FRONTENDS = {"load-balancer": "load-balancers", "forward": "forwards"}
+FRONTENDS = {"load-balancer": "load-balancers", "forward": "forwards", "address": "addresses"}
 
 # NUMBER is that of the name, or of a frontend's network. BODY is what /1.0 shows.
 Record = collections.namedtuple("Record", "kind path project number body")
@@ -44,7 +44,7 @@ def list_records(member, kinds=tuple(KEYS)):
         if network["type"] in kinds:
             yield Record(network["type"], path, *place, network)
         for kind in FRONTENDS if network["type"] in ("ovn", "lan") else ():
-            if kind in kinds:
+            if kind in kinds and (kind != "address" or network["type"] == "lan"):
                 collection = f"{path}/{FRONTENDS[kind]}"
                 # A project's restrictions may hide the network.
                 body = send(member, "GET", f"{collection}?recursion=1&project={place[0]}").body

@@ -13,6 +13,15 @@ MTU = ("1400", "9000")
 INTERFACE = ("eth0", "eth1")
 NUMBER = ("1", "3", "20")
 ALLOW = ("allow", "block")
+CERTIFICATE = ("-----BEGIN CERTIFICATE-----\n"
+               "MIIBLDCB36ADAgECAhQO2oqYHpa+KY+LRCM8oxTnXpUviTAFBgMrZXAwDDEKMAgG\n"
+               "A1UEAwwBYTAeFw0yNjEyMjYyMTIyNTRaFw0yNjEyMjcyMTIyNTRaMAwxCjAIBgNV\n"
+               "BAMMAWEwKjAFBgMrZXADIQB0O5lvbdSUIxXeE//LPNEjkFSoZePh3ONYPrB9Fos9\n"
+               "zaNTMFEwHQYDVR0OBBYEFE/PO3OohjIeSSyi0IhjmJfZV59/MB8GA1UdIwQYMBaA\n"
+               "FE/PO3OohjIeSSyi0IhjmJfZV59/MA8GA1UdEwEB/wQFMAMBAf8wBQYDK2VwA0EA\n"
+               "KFJs54VlpL+U4Xy1GwqgCRtJgRZeWm/goCGtF4QnOGZ8AWtyNxJdAtVhGB5qPiRi\n"
+               "IA4HfGZh1ajD0qdpoceCCw==\n"
+               "-----END CERTIFICATE-----\n")
 
 
 def keys(*groups):
@@ -71,14 +80,15 @@ BRIDGE = ROUTES | address_keys("10.20.{n}", "fd20:{n}") | keys(
     ("ipv6.ovn.ranges", ("fd20:{n}::100-fd20:{n}::200",)), ("raw.dnsmasq", TEXT))
 
 SOURCE = keys(("traffic.source", ("listen", "node", "client")))
+SERVED = SOURCE | keys(("traffic.failover_ms", ("100", "800")))
 
-OVN = address_keys("10.10.{n}", "fd10:{n}") | SOURCE | keys(
+OVN = address_keys("10.10.{n}", "fd10:{n}") | SERVED | keys(
     ("bridge.multicast_relay ipv4.l3only ipv6.l3only traffic.serve", BOOL),
     ("network", ("up0", "up1") * 6 + ("br2", "none")),
     ("volatile.network.ipv4.address", ("192.0.0.15{n}", "192.0.1.15{n}")),
     ("volatile.network.ipv6.address", ("2001:db8::15{n}", "2001:db8:1::15{n}")))
 
-LAN = ROUTES | SOURCE | keys(("parent", INTERFACE))
+LAN = ROUTES | SERVED | keys(("parent", INTERFACE))
 
 PROJECT = keys(
     ("features.profiles features.images features.storage.volumes features.storage.buckets "
@@ -105,15 +115,21 @@ PROJECT = keys(
     ("restricted.networks.uplinks", ("up0", "up0,up1")),
     ("restricted.networks.subnets", ("up0:198.18.0.0/24", "up0:198.18.0.0/28")))
 
-FRONTEND = SOURCE | keys(("traffic.allow", ("10.0.0.0/8, 2001:db8::1", "0.0.0.0/0,::/0")),
-                         ("traffic.with", ("192.0.2.9", "2001:DB8::9")),
-                         ("traffic.prefer", ("n1", "n2, n1")))
+TIES = keys(("traffic.with", ("192.0.2.9", "2001:DB8::9")), ("traffic.prefer", ("n1", "n2, n1")))
+FRONTEND = SOURCE | TIES | keys(("traffic.allow", ("10.0.0.0/8, 2001:db8::1", "0.0.0.0/0,::/0")))
 
-LOAD_BALANCER = FRONTEND | keys(
-    ("healthcheck traffic.affinity traffic.close_offline traffic.preserve_source", BOOL),
+CHECK = keys(
+    ("healthcheck", BOOL),
     ("healthcheck.failure_count healthcheck.interval healthcheck.success_count "
-     "healthcheck.timeout", NUMBER),
+     "healthcheck.timeout healthcheck.port", NUMBER),
+    ("healthcheck.type", ("https", "dns")), ("healthcheck.initial", ("online", "offline")),
+    ("healthcheck.send healthcheck.expect", (r"PING\r\n\x00\\", "two\nlines", " blanks ")),
+    ("healthcheck.dns_name healthcheck.http_host", ("example.org.",)),
+    ("healthcheck.http_status", ("200, 301-302",)), ("healthcheck.tls_ca", (CERTIFICATE,)),
     ("healthcheck.http_path", ("/", "/health?a=b")))
+
+LOAD_BALANCER = FRONTEND | CHECK | keys(
+    ("traffic.affinity traffic.close_offline traffic.preserve_source", BOOL))
 
 FORWARD = FRONTEND | keys(("target_address", ("10.10.{n}.9", "fd10:{n}::9")),
                           ("traffic.preserve_source", BOOL))
@@ -139,8 +155,9 @@ KEYS = {
     "bridge": BRIDGE | PEER | prefixed("tunnel.t.", TUNNEL) | VOLATILE | USER,
     "ovn": OVN | prefixed("tunnel.t.", TUNNEL) | VOLATILE | USER,
     "lan": LAN | USER,
-    "load-balancer": LOAD_BALANCER | USER,
+    "load-balancer": LOAD_BALANCER | USER | {"tcp.80.healthcheck.port": NUMBER},
     "forward": FORWARD | USER,
+    "address": CHECK | TIES | USER,
 }
 
 # A record can't be without these.
@@ -149,6 +166,7 @@ REQUIRED = {("physical", "parent"), ("ovn", "network")}
 # The keys that stand for each `struct config_rule` table of src/rules.
 TABLES = {
     "cluster_member.c:config_rules": MEMBER_KEYS,
+    "floating.c:rules": CHECK | TIES,
     "forward_validate.c:config_rules": FORWARD,
     "load_balancer_validate.c:rules": LOAD_BALANCER,
     "network_rules.c:bgp_peer_rules": BGP_PEER,
@@ -167,10 +185,12 @@ def product_tables():
     """Returns the keys of each table in the sources."""
     headers = "".join(path.read_text() for path in RULES.glob("*.h"))
     macros = dict(re.findall(r'#define (\w+) +(".*")', headers))
+    check_rules = re.search(r"#define CHECK_RULES.*?\n\n", headers, re.DOTALL)[0]
     tables = {}
     for path in RULES.parent.rglob("*.c"):
         for name, rows in re.findall(r"struct config_rule (\w+)\[\] = \{(.*?)\n\};",
                                      path.read_text(), re.DOTALL):
+            rows = rows.replace("CHECK_RULES", check_rules)
             tables[f"{path.name}:{name}"] = {macros.get(key, key).strip('"')
                                              for key in re.findall(r"\.key = ([^,}]+)", rows)}
     return tables

@@ -83,7 +83,8 @@ class History:
         self.write("create", "POST", path, project, body)
 
     def create_frontend(self, kind):
-        network = self.pick("ovn", "lan", condition=lambda record: record.body["name"] != "l6")
+        types = ("lan",) if kind == "address" else ("ovn", "lan")
+        network = self.pick(*types, condition=lambda record: record.body["name"] != "l6")
         if network is None:
             return
         route = number_of(network.body["config"].get("network", network.body["name"]))

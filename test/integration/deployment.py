@@ -38,7 +38,7 @@ def fill_project(name):
     member.call("POST", f"/1.0/networks?project={name}",
                 {"name": "lan", "type": "lan", "config": {"ipv4.routes": "203.0.113.0/28"}})
     for path, address in [("ovn0/load-balancers", "198.18.0.1"), ("ovn0/forwards", "198.18.0.2"),
-                          ("lan/load-balancers", "203.0.113.1")]:
+                          ("lan/load-balancers", "203.0.113.1"), ("lan/addresses", "203.0.113.2")]:
         member.call("POST", f"/1.0/networks/{path}?project={name}", {"listen_address": address})
 
 
@@ -71,6 +71,7 @@ def metrics_are_announced():
 
 def force_deletes_all_of_a_project():
     fill_project("web")
+    assert "lan,lan,YES,,,,2,CREATED" in incus("network list --project web -f csv")
     refused("Only empty projects", "project delete web")
     before = revision()
     incus("project delete --force web", stdin="yes\n")
@@ -83,14 +84,14 @@ def force_deletes_all_of_a_project():
                 changes.add((line["kind"], line["name"]))
     expect(changes, {("project", "web"), ("network", "ovn0"), ("network", "lan"),
                      ("load-balancer", "198.18.0.1"), ("forward", "198.18.0.2"),
-                     ("load-balancer", "203.0.113.1")})
+                     ("load-balancer", "203.0.113.1"), ("address", "203.0.113.2")})
 
     step("the addresses are free, and each record has an event")
     fill_project("web")
     series = 'lbstate_events_published_total{type="lifecycle"} '
     n_events = metric(series)
     member.lbctl("project", "delete", "--force", "web")
-    expect(metric(series), n_events + 6)
+    expect(metric(series), n_events + 7)
 
     step("a project without networks of its own leaves those of default")
     member.call("POST", "/1.0/networks/ovn0/forwards?project=new", {"listen_address": "198.18.0.9"})

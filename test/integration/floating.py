@@ -1,18 +1,21 @@
 #!/usr/bin/env -S python3 -B
 """Floating addresses in lbstated and lbctl. The test plays the lbtrafficds."""
 import json
+import os
+import re
 import subprocess
 
 from api_v2_common import (CURRENT, equal, expect, get, make_networks, op, refused, running_cluster,
                            step, transact, wait_for)
 from backup_common import contains
 from leases import Node, await_verdict
+from subscriber import Subscriber
 
 LAN = "/2.0/networks/lan"
 ADDRESSES = f"{LAN}/addresses"
 FIRST = "198.18.200.2"
 CHECK = {"healthcheck": "true", "healthcheck.port": "443"}
-REFUSAL = [{"address": FIRST, "reason": "Its service fails"}]
+REFUSAL = [{"address": FIRST, "reason": "Its service fails", "by_check": True}]
 
 
 def at(address, **config):
@@ -32,10 +35,19 @@ def add_lan(member):
                  "ipv6.routes=2001:db8::80/124")
 
 
+def metrics(member):
+    """Returns the numbers of errors and of unheld addresses, which the alerts use."""
+    with member.send("GET", "/1.0/metrics") as response:
+        return [int(value) for value in re.findall(
+            r'^lbstate_traffic_(?:problems{severity="error"}|unheld_addresses) (\d+)$',
+            response.read().decode(), re.MULTILINE)]
+
+
 def commands_change_it(server):
     def config():
         return get(server, f"{ADDRESSES}/{FIRST}")["config"]
 
+    subscriber = Subscriber(server)
     equal(lbctl(server, f"address create lan {FIRST} healthcheck=true healthcheck.port=443 "
                         "--description proxy"), f"Floating address {FIRST} created\n")
     equal(config(), CHECK)
@@ -48,8 +60,9 @@ def commands_change_it(server):
     equal(config(), {**CHECK, "user.c": "b"})
     contains(lbctl(server, f"address unset lan {FIRST} healthcheck.port", 1),
              "needs healthcheck.port")
-    contains(lbctl(server, f"address set lan {FIRST} healthcheck.timeout=x", 1),
-             '"healthcheck.timeout"')
+    equal(lbctl(server, f"address set lan {FIRST} healthcheck.port=0", 1),
+          'Error: Failed updating floating address: Option "healthcheck.port": Expected a port '
+          'from 1 to 65535, not "0"\n')
     contains(lbctl(server, f"address check lan {FIRST}", 1), "No member holds the address")
     contains(lbctl(server, "address create ovn0 198.18.0.1", 1),
              "does not support floating addresses", "type lan")
@@ -59,6 +72,8 @@ def commands_change_it(server):
     lbctl(server, "address delete lan 2001:db8::0:81")
     contains(lbctl(server, "address show lan 2001:db8::81", 1), "floating address not found",
              "`lbctl address list lan`")
+    for action, address in ("created", FIRST), ("updated", FIRST), ("deleted", "2001:db8::81"):
+        subscriber.await_events(f"network-address-{action}", [address])
 
     with subprocess.Popen([CURRENT.lbctl, "--socket", server.socket, "watch", "--since", "0",
                            "--kind", "address"], stdout=subprocess.PIPE, text=True) as watch:
@@ -179,6 +194,7 @@ def it_follows_the_service(cluster):
     status = await_verdict(first, "unserved", "No member can take the address", "Its service fails")
     contains(str(status["problems"]), "Start or repair the service")
     equal(holder(), None)
+    wait_for("the metrics", lambda: metrics(second) == [1, 1])
 
     step("one passes, and a tied forward goes with it")
     nodes[1].set(refused=[])
@@ -193,6 +209,13 @@ def it_follows_the_service(cluster):
     await_states("failing", "ok")
     contains(first.lbctl("address", "info", "lan", FIRST), f"Holder: {second.name} since",
              "port 443", f"{first.name}: failing: Its service fails")
+    wait_for("the metrics", lambda: metrics(second) == [0, 0])
+
+    step("a refusal for another reason is a warning")
+    nodes[0].set(refused=[{"address": FIRST, "reason": "It is an address of this node"}])
+    status = await_verdict(first, "served", f"{first.name} refuses {FIRST}: It is an address")
+    contains(str(status["problems"]), "lbtrafficd --check")
+    nodes[0].set(refused=REFUSAL)
 
     step("it stays while none passes")
     nodes[1].set(findings=[{"address": FIRST, "topic": "backends", "severity": "unfit",
@@ -200,6 +223,7 @@ def it_follows_the_service(cluster):
     await_verdict(first, "unserved", "The service has stopped")
     await_states("failing", "failing")
     equal(holder(), second.name)
+    wait_for("the metrics", lambda: metrics(first) == [1, 0])
     nodes[0].set(refused=[])
     await_holder(first)
 
@@ -215,6 +239,22 @@ def it_follows_the_service(cluster):
     equal(first.count(f"SELECT count(*) FROM traffic_holders WHERE listen_address = '{FIRST}'"), 0)
 
 
+def a_recovery_keeps_it(cluster):
+    survivor = cluster.members[0]
+    saved = expect(201, survivor, "POST", ADDRESSES, at(FIRST, **CHECK)).body
+    contains(survivor.lbctl("cluster", "verify"), "All copies are intact and equal")
+    for member in cluster.members:
+        member.stop()
+    # test/lsan.supp knows dqlite's leak in a recovery only by its whole stack.
+    unwind = f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')}:fast_unwind_on_malloc=0"
+    contains(subprocess.check_output(["env", unwind, CURRENT.lbstated, "--state-dir",
+                                      survivor.state, "--recover", "--yes"], text=True),
+             "1 forwards, 1 floating addresses")
+    survivor.start(CURRENT)
+    equal(get(survivor, f"{ADDRESSES}/{FIRST}"), saved)
+    refused(409, "listen_address", survivor, "POST", f"{LAN}/forwards", at(FIRST))
+
+
 with running_cluster(CURRENT) as single:
     make_networks(single.members[0])
     add_lan(single.members[0])
@@ -227,3 +267,4 @@ with running_cluster(CURRENT, CURRENT) as pair:
     add_lan(pair.members[0])
     expect(201, pair.members[0], "POST", ADDRESSES, at(FIRST, **CHECK))
     it_follows_the_service(pair)
+    a_recovery_keeps_it(pair)
