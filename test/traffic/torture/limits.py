@@ -34,7 +34,7 @@ class Limits:
         """Whether `status --check` may fail, as unknown, although all clients are served."""
         model = self.network.model
         return not model.majority() and not all(
-            model.works("lbtrafficd", node.name) for node in self.network.asked_nodes())
+            model.is_present(node.name) for node in self.network.asked_nodes())
 
     def may_be_one_way(self, record):
         """UDP needs no answer, so silence alone proves nothing."""
