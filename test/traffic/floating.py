@@ -223,6 +223,25 @@ def leaves_the_addresses_of_the_host_alone(site):
 
 
 @case
+def needs_an_ipv4_address_of_the_host(site):
+    """The kernel deletes the routes of an interface with its last IPv4 address."""
+    node, address = site.node, "198.51.100.130"
+    node.ip("link add bare up type veth peer name bare-peer", "link set bare-peer up",
+            "route add 198.51.100.0/24 dev bare")
+    site.write("POST", "networks", {"name": "bare", "type": "lan", "config": {
+        "ipv4.routes": "198.51.100.128/25", "parent": "bare"}})
+    site.write("POST", "networks/bare/addresses", {"listen_address": address})
+    await_status(node, "exit=1", "The interface bare has no IPv4 address of its own")
+    node.ip("address add 10.9.9.9/32 dev bare")
+    await_only(site, [address], [node])
+    site.write("DELETE", f"networks/bare/addresses/{address}")
+    await_none(site, [address])
+    assert node.run("ip", "route", "show", "198.51.100.0/24")
+    site.write("DELETE", "networks/bare")
+    node.ip("link delete bare")
+
+
+@case
 def service_with_one_address(site):
     def listen(node, at):
         node.sysctl("net.ipv4.ip_nonlocal_bind", 1)

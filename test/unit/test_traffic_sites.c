@@ -1,129 +1,23 @@
-/* What lbtrafficd does and reports for the lines of a watch. This node is the member 1. */
+/* What lbtrafficd does and reports for the lines of a watch. */
 #include "base/clock.h"
 #include "base/log.h"
-#include "client/collector.h"
 #include "test/lib/cmocka_all.h"
-#include "test/unit/traffic_world.h"
+#include "test/unit/traffic_watch.h"
 #include "traffic/reports.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define VIP "192.0.2.80"
-
-/* In JSON, an apostrophe stands for a quotation mark. */
 #define LAN     "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28'}"
 #define A       "{'name':'a','target_address':'10.0.0.1','target_port':'8080'}"
 #define B       "{'name':'b','target_address':'10.0.0.2','target_port':'8080'}"
 #define PORT_80 "'ports':[{'protocol':'tcp','listen_port':'80','target_backend':['a','b']}]"
 #define PLAIN   "'backends':[" A "," B "]," PORT_80
 #define CHECKED "'config':{'healthcheck':'true'}," PLAIN
-#define MINE    "'member_id':1"
-#define THEIRS  "'member_id':2"
 #define A_FAILED                                                                                   \
     "'targets':[{'address':'10.0.0.1','protocol':'tcp','port':8080,'last_port':8080,"              \
     "'status':'offline','reason':'Refused','since':0}]"
-
-static struct sites sites;
-static struct collector collector;
-static int revision;
-
-static void append_json(struct buffer *to, const char *text)
-{
-    for (; *text != '\0'; text++) {
-        buffer_append_char(to, *text == '\'' ? '"' : *text);
-    }
-}
-
-/* Adds a line to the next revision. FIELDS are the record's; NULL deletes it. */
-static void line(const char *kind, const char *network, const char *name, const char *fields)
-{
-    struct buffer text = {0};
-
-    buffer_printf(&text,
-                  "{'revision':%d,'type':'%s','kind':'%s','project':'default','network':'%s',"
-                  "'name':'%s'",
-                  revision, fields == NULL ? "delete" : "create", kind, network, name);
-    if (fields != NULL) {
-        buffer_printf(&text, ",'record':{'listen_address':'%s',%s}", name, fields);
-    }
-    buffer_append_string(&text, "}\n");
-    append_json(&collector.input, buffer_string(&text));
-    buffer_close(&text);
-}
-
-static void network(const char *name, const char *fields)
-{
-    line("network", name, name, fields);
-}
-
-static void put(const char *kind, const char *fields)
-{
-    line(kind, "lan", VIP, fields);
-}
-
-static void mark(const char *type)
-{
-    buffer_printf(&collector.input, "{\"revision\":%d,\"type\":\"%s\"}\n", revision, type);
-}
-
-/* Settles the sites, and compares what they have done. NULL: anything. */
-static void expect(const char *transcript)
-{
-    struct error error;
-
-    assert_int_equal(sites_settle(&sites, &error), ERROR_NONE);
-    if (transcript != NULL) {
-        assert_string_equal(buffer_string(&world.transcript), transcript);
-    }
-    buffer_reset(&world.transcript);
-}
-
-static void deliver(const char *transcript)
-{
-    struct lbstate_watch_event event;
-
-    mark("progress");
-    revision++;
-    do {
-        struct lbstate_error failure;
-        struct error error;
-
-        memset(&event, 0, sizeof event);
-        if (collector_next(&collector, &event, &failure) != LBSTATE_OK) {
-            fail_msg("%s", failure.message);
-        }
-        assert_int_equal(catalog_apply(&sites.catalog, &event, &error), ERROR_NONE);
-    } while (event.type != 0);
-    expect(transcript);
-}
-
-static void finish_commit(const char *failure, const char *transcript)
-{
-    world.forwarding.on_committed(&sites, world.n_commits, failure);
-    expect(transcript);
-}
-
-static void assert_has(struct buffer *body, const char *part)
-{
-    struct buffer wanted = {0};
-
-    append_json(&wanted, part);
-    if (strstr(buffer_string(body), buffer_string(&wanted)) == NULL) {
-        fail_msg("%s lacks %s", body->data, wanted.data);
-    }
-    buffer_close(&wanted);
-    buffer_close(body);
-}
-
-static void assert_lease_has(const char *part)
-{
-    struct buffer body = {0};
-
-    reports_write_lease(&sites, "serving", &body);
-    assert_has(&body, part);
-}
 
 static void assert_report_has(const char *part)
 {
@@ -135,27 +29,6 @@ static void assert_report_has(const char *part)
     assert_non_null(queue_pop(&sent));
     assert_true(queue_empty(&sent));
     assert_has(&body, part);
-}
-
-static int set_up(void **state)
-{
-    struct error error;
-
-    world = (struct traffic_world){.adopted = *state};
-    collector = (struct collector){.needs_all = true, .size_max = SIZE_MAX};
-    collector_begin(&collector);
-    strcpy(collector.stream_history, "h");
-    revision = 1;
-    return sites_open(&sites, NULL, &error);
-}
-
-static int tear_down(void **state)
-{
-    (void)state;
-    sites_close(&sites);
-    collector_close(&collector);
-    buffer_close(&world.transcript);
-    return 0;
 }
 
 static void start_as(const char *holder, const char *record)
@@ -323,36 +196,11 @@ static void test_a_new_address_is_translated_only_when_it_is_free(void **state)
 }
 
 /* A private claim for VIP. */
-static struct frame frame_from(uint64_t member_id, enum weight weight)
-{
-    return (struct frame){.kind = FRAME_CLAIM,
-                          .address = world_ip(VIP),
-                          .sender.bytes[5] = 1,
-                          .is_private = true,
-                          .speaker.member_id = member_id,
-                          .weight = weight};
-}
-
-static void yield_to(uint64_t member_id, const char *transcript)
-{
-    const struct frame frame = frame_from(member_id, WEIGHT_STAND_IN);
-
-    world.link.on_yielded(&sites, &frame);
-    expect(transcript);
-}
-
 static void hear_claim(uint64_t member_id, enum weight weight, const char *transcript)
 {
     const struct frame frame = frame_from(member_id, weight);
 
     world.link.on_usage(&sites, &frame);
-    expect(transcript);
-}
-
-static void tick(struct silence silence, const char *transcript)
-{
-    world.silence = silence;
-    world.link.on_silence(&sites);
     expect(transcript);
 }
 
@@ -440,12 +288,6 @@ static void test_a_yielded_address_follows_its_successor(void **state)
 #define PASS      "pass " VIP "\nrelease " VIP "\ncommit\n"
 
 /* Of a machine that has answered in every way until MS ago. */
-static struct silence gone_for(uint64_t ms)
-{
-    return (struct silence){
-        .daemon_ms = ms, .voice_ms = ms, .asks_kernel = true, .kernel_ms = ms, .is_private = true};
-}
-
 static void stand_in(void)
 {
     start_as(THEIRS, PLAIN);

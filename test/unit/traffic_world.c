@@ -1,6 +1,7 @@
 #include "test/unit/traffic_world.h"
 
 #include "test/lib/cmocka_all.h"
+#include "traffic/kernel/sockets.h"
 #include "traffic/passage/passage.h"
 
 #include <inttypes.h>
@@ -182,11 +183,12 @@ const struct interface *link_find_interface(const struct link *link, const struc
 const struct interface *link_find_place(const struct link *link, const struct ip *address,
                                         const char *parent)
 {
-    static struct interface interface;
+    static struct interface interface = {.name = "eth0"};
 
     (void)link;
     (void)address;
     interface.index = (int)strlen(parent); /* That tells the tests' parents apart. */
+    interface.ipv4 = world.lacks_ipv4 ? (struct ip){0} : world_ip(WORLD_NODE_ADDRESS);
     return &interface;
 }
 
@@ -240,9 +242,11 @@ int addresses_list(struct buffer *all, struct error *error)
 
 int addresses_add(const struct placed_address *address, unsigned lifetime_s, struct error *error)
 {
-    (void)lifetime_s;
-    (void)error;
+    if (world.refuses_addresses) {
+        return error_set(error, ERROR_IO, "No room");
+    }
     world.floating = *address;
+    world.lifetime_s = lifetime_s;
     return note("add", &address->ip, NULL);
 }
 
@@ -250,8 +254,8 @@ int addresses_add(const struct placed_address *address, unsigned lifetime_s, str
 int addresses_renew(const struct placed_address *address, unsigned lifetime_s, struct error *error)
 {
     (void)address;
-    (void)lifetime_s;
     (void)error;
+    world.lifetime_s = lifetime_s;
     return ERROR_NONE;
 }
 
@@ -260,6 +264,17 @@ int addresses_remove(const struct placed_address *address, struct error *error)
     (void)error;
     world.floating = (struct placed_address){0};
     return note("take off", &address->ip, NULL);
+}
+
+int sockets_find_server(uint8_t protocol, const struct probe_target *target, bool *ret_is_found,
+                        struct error *error)
+{
+    (void)protocol;
+    (void)error;
+    *ret_is_found =
+        world.listener != NULL && (strcmp(world.listener, "*") == 0 ||
+                                   strcmp(world.listener, text_of(&target->address)) == 0);
+    return ERROR_NONE;
 }
 
 void link_forget_routes(struct link *link)

@@ -24,6 +24,10 @@ struct traffic_world {
     bool is_blocked;
     bool is_in_doubt;
     struct placed_address floating; /* The one that the kernel has. The interface 0: none. */
+    unsigned lifetime_s;            /* Its last one. */
+    bool refuses_addresses;         /* The kernel. */
+    bool lacks_ipv4;                /* The interface. */
+    const char *listener;           /* The address of the only socket; "*": all. */
     struct link_report report;
 
     struct buffer transcript;

@@ -14,10 +14,12 @@
 #define LIFETIME_S 2
 #define RENEWAL_US UINT64_C(500000)
 
+/* Services often fail on all nodes at once. The holder may then have let the address go already, for a
+ * node that the leader took for fit. If that one refused, no node would have it. */
+#define GRACE_US UINT64_C(2000000)
+
 #define RETRY_US       UINT64_C(5000000)
 #define WARNING_GAP_US UINT64_C(10000000)
-
-#define LIST_ATTEMPTS 3
 
 /* Returns the first one for NULL, and NULL after the last one. */
 static struct floating *next(const struct floats *floats, const struct floating *floating)
@@ -72,25 +74,13 @@ void floats_forget(struct site *site)
     }
 }
 
-/* Other programs change addresses, too, which interrupts a list. */
-static int list(struct buffer *all, struct error *error)
-{
-    int rv = ERROR_UNAVAILABLE;
-
-    for (unsigned n = 0; n < LIST_ATTEMPTS && rv == ERROR_UNAVAILABLE; n++) {
-        buffer_reset(all);
-        rv = addresses_list(all, error);
-    }
-    return rv;
-}
-
 int floats_adopt(struct sites *sites,
                  struct site *(*adopt)(struct sites *sites, const struct ip *address,
                                        const char *parent),
                  struct error *error)
 {
     struct buffer all = {0};
-    int rv = list(&all, error);
+    int rv = addresses_list(&all, error);
     const struct placed_address *found = (const void *)all.data;
 
     for (size_t i = 0; rv == ERROR_NONE && i < all.size / sizeof *found; i++) {
@@ -140,6 +130,33 @@ static void describe(struct floating *floating)
     }
 }
 
+static const struct interface *find_interface(const struct site *site, const struct route *route)
+{
+    return route == NULL ? NULL : link_find_place(site->sites->link, &site->address, route->parent);
+}
+
+/* With the last IPv4 address of an interface, the kernel deletes all its IPv4 routes. */
+static void judge_interface(struct floating *floating, const struct interface *interface)
+{
+    floating->is_refused =
+        floating->site->address.family == 4 && interface != NULL && interface->ipv4.family == 0;
+    if (floating->is_refused) {
+        snprintf(
+            floating->refusal, sizeof floating->refusal,
+            "The interface %s has no IPv4 address of its own, so it would lose its routes with "
+            "the floating one: add any address",
+            interface->name);
+    }
+}
+
+static void note_result(struct floating *floating, bool passes)
+{
+    if (passes != floating->passes) {
+        floating->passes = passes;
+        floating->grace_end_us = passes ? 0 : clock_monotonic_us() + GRACE_US;
+    }
+}
+
 int floats_follow(struct site *site, const struct catalog_record *record, const struct route *route,
                   struct error *error)
 {
@@ -158,14 +175,24 @@ int floats_follow(struct site *site, const struct catalog_record *record, const 
         rv = own_service_follow(&floating->service, site->sites->prober, record, &own, error);
         look(floating);
     }
+    if (floating->retry_us == 0) {
+        judge_interface(floating, find_interface(site, route));
+    }
+    note_result(floating, route != NULL && own_service_status(&floating->service) == CHECK_ONLINE);
     describe(floating);
     return rv;
 }
 
 bool floats_is_ready(const struct site *site)
 {
-    return site->floating->interface != 0 ||
-           own_service_status(&site->floating->service) == CHECK_ONLINE;
+    const struct floating *floating = site->floating;
+
+    return floating->interface != 0 || floating->passes || floating->grace_end_us != 0;
+}
+
+bool floats_passes(const struct site *site)
+{
+    return site->floating->passes;
 }
 
 /* The first result takes a moment. A refusal meanwhile would move a new address, and those tied to it. */
@@ -174,7 +201,7 @@ const char *floats_get_refusal(const struct site *site, bool has_other_holder)
     const struct floating *floating = site->floating;
 
     if (floating->is_refused) {
-        return floating->kernel_refusal;
+        return floating->refusal;
     }
     if (floats_is_ready(site)) {
         return NULL;
@@ -221,8 +248,7 @@ void floats_release(struct site *site)
 void floats_update(struct site *site, const struct route *route)
 {
     struct floating *floating = site->floating;
-    const struct interface *found =
-        route == NULL ? NULL : link_find_place(site->sites->link, &site->address, route->parent);
+    const struct interface *found = find_interface(site, route);
     int index = found == NULL ? 0 : found->index;
 
     set_interface(floating, site->is_answered ? index : 0);
@@ -239,8 +265,8 @@ static void add(struct floating *floating)
 
     floating->is_added = rv == ERROR_NONE;
     if (rv != ERROR_NONE && rv != ERROR_CONFLICT) {
-        snprintf(floating->kernel_refusal, sizeof floating->kernel_refusal, "%.*s",
-                 FINDING_TEXT_MAX - 1, error.message);
+        snprintf(floating->refusal, sizeof floating->refusal, "%.*s", FINDING_TEXT_MAX - 1,
+                 error.message);
         floating->is_refused = true;
         floating->retry_us = clock_monotonic_us() + RETRY_US;
         sites_mark(floating->site);
@@ -268,7 +294,7 @@ static int review(struct sites *sites, unsigned lifetime_s, struct error *error)
 {
     struct floats *floats = &sites->floats;
     struct buffer all = {0};
-    int rv = list(&all, error);
+    int rv = addresses_list(&all, error);
     const struct placed_address *found = (const void *)all.data;
 
     for (struct floating *i = next(floats, NULL); i != NULL; i = next(floats, i)) {
@@ -304,16 +330,22 @@ static void add_missing(struct sites *sites)
     }
 }
 
+static void expire(struct floating *floating, uint64_t *end_us, uint64_t now_us)
+{
+    if (*end_us != 0 && now_us >= *end_us) {
+        *end_us = 0;
+        sites_mark(floating->site);
+    }
+}
+
 static void take_turn(struct floating *floating, uint64_t now_us)
 {
     struct site *site = floating->site;
 
     look(floating);
-    if (floating->is_refused && now_us >= floating->retry_us) {
-        floating->is_refused = false;
-        sites_mark(site);
-    }
-    if (floating->offers_on != 0 &&
+    expire(floating, &floating->retry_us, now_us);
+    expire(floating, &floating->grace_end_us, now_us);
+    if (floating->offers_on != 0 && fails(floating) &&
         link_offer(site->sites->link, &site->address, floating->offers_on)) {
         floating->offered_us = now_us;
     }

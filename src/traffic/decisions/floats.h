@@ -20,15 +20,17 @@ struct floating {
     struct own_service service;
     int interface;   /* That should have the address; 0: none. */
     bool is_added;   /* It has. */
-    bool is_refused; /* By the kernel. */
+    bool is_refused; /* For another cause than the check. */
 
     /* Private. */
     struct site *site;
     struct queue link;
     int offers_on; /* The interface on which it may be offered; 0: none. */
     uint64_t offered_us;
-    uint64_t retry_us; /* The end of IS_REFUSED. */
-    char kernel_refusal[FINDING_TEXT_MAX];
+    bool passes;
+    uint64_t grace_end_us; /* Until then it still takes the address. 0: it has no such time. */
+    uint64_t retry_us;     /* Until then the kernel's refusal stands. 0: there is none. */
+    char refusal[FINDING_TEXT_MAX];
     char cause[FINDING_TEXT_MAX];
 };
 
@@ -43,7 +45,7 @@ struct floats {
 void floats_init(struct floats *floats);
 
 /* Takes the addresses that an earlier run has left. ADOPT returns the site of each, or NULL without
- * memory. ERROR_IO, ERROR_NO_MEMORY. */
+ * memory. The errors are those of addresses_list(). */
 MUST_CHECK int floats_adopt(struct sites *sites,
                             struct site *(*adopt)(struct sites *sites, const struct ip *address,
                                                   const char *parent),
@@ -58,11 +60,14 @@ MUST_CHECK int floats_follow(struct site *site, const struct catalog_record *rec
 void floats_forget(struct site *site);
 
 /* Returns why this node takes the address of SITE from nobody, or NULL. A node that has it keeps it
- * whatever its service does. */
+ * whatever its service does, and one whose service has just failed still takes it. */
 const char *floats_get_refusal(const struct site *site, bool has_other_holder);
 
 /* False: the node must not answer for SITE, even without a refusal. */
 bool floats_is_ready(const struct site *site);
+
+/* True: the node has an interface for SITE, and its service passes now. */
+bool floats_passes(const struct site *site);
 
 /* To be called last in each update of SITE. The address gets an interface if the site is answered. ROUTE
  * is NULL unless the node should have it. Sets the finding of the topic `backends`. */

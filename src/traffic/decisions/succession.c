@@ -254,7 +254,7 @@ void succession_on_offer(struct site *site, const struct frame *frame)
 
     /* Only a node that doesn't have the address watches it. */
     if (site->floating == NULL || site->witnessed.group == NULL || s->stands_in ||
-        site->refusal != NULL || !floats_is_ready(site) || !sites_is_willing(sites) ||
+        site->refusal != NULL || !floats_passes(site) || !sites_is_willing(sites) ||
         frame->speaker.revision > (uint64_t)sites->catalog.revision) {
         return;
     }

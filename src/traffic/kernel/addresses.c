@@ -10,6 +10,8 @@
 
 #define MESSAGE_BUFFER_SIZE 32768 /* The most that the kernel puts into one part of a dump. */
 
+#define LIST_ATTEMPTS 5 /* Other programs change addresses, too, which interrupts a dump. */
+
 union message_buffer {
     struct nlmsghdr header;
     char bytes[MESSAGE_BUFFER_SIZE];
@@ -99,10 +101,13 @@ static int collect(const struct nlmsghdr *message, void *data)
 int addresses_list(struct buffer *all, struct error *error)
 {
     union message_buffer buffer;
-    int errno_value;
+    int errno_value = EINTR;
 
-    begin(&buffer, RTM_GETADDR, NLM_F_DUMP);
-    errno_value = ask(&buffer, collect, all);
+    for (unsigned n = 0; n < LIST_ATTEMPTS && errno_value == EINTR; n++) {
+        buffer_reset(all);
+        begin(&buffer, RTM_GETADDR, NLM_F_DUMP);
+        errno_value = ask(&buffer, collect, all);
+    }
     if (errno_value != 0) {
         return error_errno(error, errno_value == EINTR ? ERROR_UNAVAILABLE : ERROR_IO, errno_value,
                            "Cannot list the floating addresses");

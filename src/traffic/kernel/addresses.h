@@ -20,8 +20,8 @@ struct placed_address {
 /* True: MESSAGE describes a floating address. It may be any message of rtnetlink. */
 bool addresses_is_floating(const struct nlmsghdr *message);
 
-/* Appends a struct placed_address for each to ALL. ERROR_UNAVAILABLE: addresses changed meanwhile.
- * ERROR_IO, ERROR_NO_MEMORY. */
+/* Replaces the content of ALL by a struct placed_address for each. ERROR_UNAVAILABLE: addresses have
+ * changed during several attempts. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int addresses_list(struct buffer *all, struct error *error);
 
 /* ERROR_CONFLICT: the interface has it already, as a floating address or not. ERROR_IO. */

@@ -1,0 +1,333 @@
+/* When a floating address is on the interface, and what the lease says of it. */
+#include "base/log.h"
+#include "test/lib/cmocka_all.h"
+#include "test/unit/traffic_watch.h"
+
+#define OWN     WORLD_NODE_ADDRESS
+#define LAN     "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28','parent':'eth0'}"
+#define KEYS    "'healthcheck':'true','healthcheck.port':'80','healthcheck.interval':'1'"
+#define CHECKED "'config':{" KEYS "}"
+#define PLAIN   "'config':{}"
+#define CAUSE   "Its service at " OWN " port 80 fails the health check: Refused"
+
+#define UNFIT      "'topic':'backends','severity':'unfit','cause':'" CAUSE "'"
+#define REFUSAL    "'refused':[{'address':'" VIP "','reason':'"
+#define NO_REFUSAL "'refused':[],"
+#define NO_FINDING "'findings':[]"
+
+#define ANSWER   "answer " VIP " eth0\n"
+#define ADD      "add " VIP "\n"
+#define RELEASE  "release " VIP "\n"
+#define TAKE_OFF "take off " VIP "\n"
+#define OFFER    "offer " VIP "\n"
+
+static uint64_t now_us = 1;
+
+uint64_t __wrap_clock_monotonic_us(void);
+uint64_t __wrap_clock_monotonic_us(void)
+{
+    return now_us;
+}
+
+static void after_ms(uint64_t ms, const char *transcript)
+{
+    now_us += ms * 1000;
+    expect(transcript);
+}
+
+static void pass(const char *transcript)
+{
+    world_probe(OWN, CHECK_ONLINE, "");
+    expect(transcript);
+}
+
+static void fail_check(const char *transcript)
+{
+    world_probe(OWN, CHECK_OFFLINE, "Refused");
+    expect(transcript);
+}
+
+static void start_as(const char *holder, const char *record)
+{
+    sites_set_member(&sites, 1);
+    network("lan", LAN);
+    put("address", record);
+    put("holder", holder);
+    deliver(NULL);
+    finish_commit(NULL, NULL);
+}
+
+static void hold(void)
+{
+    start_as(MINE, CHECKED);
+    pass(ANSWER ADD);
+}
+
+static void hear(enum frame_kind kind, const char *transcript)
+{
+    struct frame frame = frame_from(2, WEIGHT_HOLDER);
+
+    frame.kind = kind;
+    frame.is_private = kind != FRAME_CLAIM;
+    world.link.on_usage(&sites, &frame);
+    expect(transcript);
+}
+
+static void lose_holder(const char *transcript)
+{
+    world.parent_silence = gone_for(800);
+    tick(world.silence, transcript);
+}
+
+static void restart(void)
+{
+    const struct placed_address left = {world_ip(VIP), 4};
+    struct error error;
+
+    sites_close(&sites);
+    world.floating = left;
+    assert_int_equal(sites_open(&sites, NULL, &error), ERROR_NONE);
+}
+
+static void test_a_new_address_waits_for_a_success(void **state)
+{
+    (void)state;
+    start_as(MINE, CHECKED);
+    assert_int_equal(world.floating.interface, 0);
+    assert_lease_has(NO_REFUSAL);
+    fail_check("");
+    assert_lease_has(REFUSAL CAUSE "','by_check':true}");
+    pass(ANSWER ADD);
+    assert_lease_has(NO_REFUSAL);
+    assert_lease_has("'answered':1,");
+    put("address", NULL);
+    deliver("unprobe " OWN "\n" RELEASE TAKE_OFF);
+}
+
+static void test_the_holder_keeps_it_while_its_service_fails(void **state)
+{
+    (void)state;
+    hold();
+    fail_check("");
+    after_ms(10000, OFFER);
+    assert_lease_has(NO_REFUSAL);
+    assert_lease_has(UNFIT);
+    put("holder", THEIRS);
+    deliver(RELEASE TAKE_OFF "observe 2 " VIP "\n");
+    assert_lease_has(REFUSAL CAUSE);
+}
+
+static void test_a_node_takes_what_was_sent_before_its_service_failed(void **state)
+{
+    (void)state;
+    start_as(THEIRS, CHECKED);
+    assert_lease_has(REFUSAL "The health check of its service has no result yet");
+    pass("");
+    fail_check("");
+    after_ms(1500, "");
+    assert_lease_has(NO_REFUSAL);
+    assert_lease_has(UNFIT);
+    hear(FRAME_OFFER, ""); /* Two that fail would pass it back and forth. */
+    put("holder", MINE);
+    deliver(ANSWER ADD "observe 2 no more\n");
+    after_ms(10000, OFFER);
+    assert_lease_has(NO_REFUSAL);
+}
+
+static void test_a_node_whose_service_has_failed_for_longer_takes_nothing(void **state)
+{
+    (void)state;
+    start_as(THEIRS, CHECKED);
+    pass("");
+    fail_check("");
+    after_ms(2000, "");
+    assert_lease_has(REFUSAL CAUSE);
+    lose_holder("");
+    put("holder", MINE);
+    deliver("observe 2 no more\n");
+}
+
+static void test_an_offer_moves_it_without_the_store(void **state)
+{
+    (void)state;
+    hold();
+    fail_check("");
+    hear(FRAME_CLAIM, "");
+    after_ms(500, OFFER);
+    hear(FRAME_CLAIM, RELEASE TAKE_OFF "observe 2 " VIP " anew\n");
+    after_ms(500, "");
+    hear(FRAME_OFFER, "");
+    pass("");
+    hear(FRAME_OFFER, "at once " ANSWER ADD "observe 2 no more\n");
+}
+
+static void test_an_address_in_doubt_is_added_for_its_announcement(void **state)
+{
+    const struct ip address = world_ip(VIP);
+
+    (void)state;
+    start_as(THEIRS, PLAIN);
+    world.is_in_doubt = true;
+    lose_holder("at once stand in " VIP " eth0\n");
+    after_ms(500, "");
+    world.link.on_announcing(&sites, &address);
+    expect(ADD);
+    yield_to(2, TAKE_OFF "observe 2 " VIP " anew\n");
+}
+
+static void test_it_is_renewed_and_restored(void **state)
+{
+    (void)state;
+    hold();
+    world.lifetime_s = 0;
+    after_ms(499, "");
+    assert_int_equal(world.lifetime_s, 0);
+    after_ms(1, "");
+    assert_int_equal(world.lifetime_s, 2);
+    world.floating = (struct placed_address){0};
+    after_ms(500, ADD);
+}
+
+static void test_a_restart_keeps_it_even_if_the_service_fails(void **state)
+{
+    (void)state;
+    restart();
+    expect("answer " VIP "\n");
+    assert_int_equal(world.lifetime_s, 2);
+    start_as(MINE, CHECKED);
+    fail_check("");
+    after_ms(10000, OFFER);
+    assert_int_equal(world.floating.interface, 4);
+
+    sites.is_stopping = true;
+    restart();
+    assert_int_equal(world.lifetime_s, 5);
+}
+
+static void test_an_adopted_address_without_a_record_is_taken_off(void **state)
+{
+    (void)state;
+    restart();
+    expect(NULL);
+    network("lan", LAN);
+    deliver(RELEASE TAKE_OFF "commit\n");
+}
+
+static void test_a_refusal_of_the_kernel_is_tried_again(void **state)
+{
+    (void)state;
+    start_as(MINE, CHECKED);
+    world.refuses_addresses = true;
+    pass(ANSWER RELEASE);
+    assert_lease_has(REFUSAL "No room'}");
+    world.refuses_addresses = false;
+    after_ms(4500, "");
+    after_ms(500, ANSWER);
+    expect(ADD);
+    assert_lease_has(NO_REFUSAL);
+}
+
+static void test_it_is_never_the_only_ipv4_address(void **state)
+{
+    (void)state;
+    world.lacks_ipv4 = true;
+    start_as(MINE, PLAIN);
+    assert_int_equal(world.floating.interface, 0);
+    assert_lease_has(REFUSAL "The interface eth0 has no IPv4 address of its own");
+    assert_int_equal(sites.n_refused, 1);
+    world.lacks_ipv4 = false;
+    world.link.on_interfaces(&sites);
+    expect(ANSWER ADD);
+}
+
+static void test_the_kind_changes_in_one_revision(void **state)
+{
+    (void)state;
+    hold();
+    fail_check("");
+    put("forward", "'ports':[]");
+    put("address", NULL);
+    deliver("unprobe " OWN "\nset " VIP "\ntranslate " VIP "\n" TAKE_OFF "commit\n");
+    assert_lease_has(NO_FINDING);
+    put("address", PLAIN);
+    put("forward", NULL);
+    deliver("remove " VIP "\n" ADD "commit\n");
+    assert_lease_has("'answered':1,");
+}
+
+static void test_an_edit_keeps_the_result(void **state)
+{
+    (void)state;
+    start_as(THEIRS, CHECKED);
+    pass("");
+    put("address", "'config':{" KEYS ",'healthcheck.type':'http'}");
+    deliver("probe " OWN " +\nunprobe " OWN "\n");
+    assert_lease_has(NO_REFUSAL);
+    put("address", "'config':{'healthcheck':'true'}");
+    deliver("unprobe " OWN "\nobserve 2 no more\n");
+    assert_lease_has(REFUSAL "Its health check has no valid healthcheck.port'}");
+}
+
+static void test_a_socket_at_the_floating_address_passes_a_check_that_only_connects(void **state)
+{
+    (void)state;
+    start_as(MINE, CHECKED);
+    fail_check("");
+    world.listener = VIP;
+    after_ms(500, ANSWER);
+    expect(ADD);
+    assert_lease_has(NO_FINDING);
+
+    world.listener = NULL; /* Three failures in a row take two seconds. */
+    after_ms(2000, "");
+    assert_lease_has(NO_FINDING);
+    after_ms(500, "");
+    assert_lease_has(UNFIT);
+
+    world.listener = VIP;
+    put("address", "'config':{" KEYS ",'healthcheck.type':'http'}");
+    deliver(NULL);
+    after_ms(500, OFFER);
+    assert_lease_has(UNFIT);
+}
+
+static void test_a_service_that_misses_the_floating_address_causes_a_warning(void **state)
+{
+    (void)state;
+    world.listener = OWN;
+    hold();
+    after_ms(500, "");
+    after_ms(1500, "");
+    assert_lease_has(NO_FINDING);
+    after_ms(500, "");
+    assert_lease_has("'severity':'warning','cause':'Its service listens at " OWN " port 80, but");
+    world.listener = "*";
+    after_ms(500, "");
+    assert_lease_has(NO_FINDING);
+}
+
+#define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(test_a_new_address_waits_for_a_success),
+        TEST(test_the_holder_keeps_it_while_its_service_fails),
+        TEST(test_a_node_takes_what_was_sent_before_its_service_failed),
+        TEST(test_a_node_whose_service_has_failed_for_longer_takes_nothing),
+        TEST(test_an_offer_moves_it_without_the_store),
+        TEST(test_an_address_in_doubt_is_added_for_its_announcement),
+        TEST(test_it_is_renewed_and_restored),
+        TEST(test_a_restart_keeps_it_even_if_the_service_fails),
+        TEST(test_an_adopted_address_without_a_record_is_taken_off),
+        TEST(test_a_refusal_of_the_kernel_is_tried_again),
+        TEST(test_it_is_never_the_only_ipv4_address),
+        TEST(test_the_kind_changes_in_one_revision),
+        TEST(test_an_edit_keeps_the_result),
+        TEST(test_a_socket_at_the_floating_address_passes_a_check_that_only_connects),
+        TEST(test_a_service_that_misses_the_floating_address_causes_a_warning),
+    };
+
+    log_configure(LOG_LEVEL_ERROR, LOG_TARGET_STDERR, LOG_FORMAT_TEXT);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
