@@ -23,17 +23,6 @@ struct facts {
     const char *refusal; /* NULL: this node can serve it. */
 };
 
-static struct site *next(const struct sites *sites, const struct site *site)
-{
-    return hash_table_object(hash_table_next(&sites->table, site == NULL ? NULL : &site->entry),
-                             struct site, entry);
-}
-
-struct site *sites_next(const struct sites *sites, const struct site *site)
-{
-    return next(sites, site);
-}
-
 /* Has LINK in QUEUE, or in none. It keeps its place. */
 static void enqueue(struct queue *queue, struct queue *link, bool is_wanted)
 {
@@ -44,25 +33,16 @@ static void enqueue(struct queue *queue, struct queue *link, bool is_wanted)
     }
 }
 
-static void mark(struct site *site)
-{
-    enqueue(&site->sites->marked, &site->in_marked, true);
-}
-
-void sites_mark(struct site *site)
-{
-    mark(site);
-}
-
 static void on_site_changed(void *data)
 {
-    mark(data);
+    sites_mark(data);
 }
 
 static void mark_all(struct sites *sites)
 {
-    for (struct site *site = next(sites, NULL); site != NULL; site = next(sites, site)) {
-        mark(site);
+    for (struct site *site = sites_next(sites, NULL); site != NULL;
+         site = sites_next(sites, site)) {
+        sites_mark(site);
     }
 }
 
@@ -90,7 +70,7 @@ static struct site *touch(struct sites *sites, const struct ip *address)
         queue_init(&site->in_waiting);
         hash_table_add(&sites->table, &site->entry, &site->address, sizeof *address);
     }
-    mark(site);
+    sites_mark(site);
     return site;
 }
 
@@ -148,7 +128,7 @@ static void on_health_changed(void *data)
     struct site *site = data;
 
     site->are_rules_stale = true;
-    mark(site);
+    sites_mark(site);
 }
 
 static struct site *adopt(struct sites *sites, const struct ip *address, const char *parent)
@@ -193,7 +173,7 @@ static void on_committed(void *data, uint64_t number, const char *failure)
         }
         site->commit = 0;
         queue_remove(&site->in_commit);
-        mark(site);
+        sites_mark(site);
     }
 }
 
@@ -202,7 +182,7 @@ static void on_refused(void *data, const struct ip *address, const char *reason)
     struct site *site = sites_find(data, address);
 
     if (site != NULL && set_text(data, &site->kernel_refusal, reason)) {
-        mark(site);
+        sites_mark(site);
     }
 }
 
@@ -212,7 +192,7 @@ static void on_drained(void *data, const struct ip *address, int64_t tag, size_t
 
     if (site != NULL && site->health != NULL && site->health->version == tag) {
         health_set_drained(site->health, backend);
-        mark(site);
+        sites_mark(site);
     }
 }
 
@@ -243,7 +223,7 @@ static void on_yielded(void *data, const struct frame *frame)
     note_release(site);
     forwarding_doubt_adopted(sites->forwarding);
     succession_on_yielded(site, frame);
-    mark(site);
+    sites_mark(site);
 }
 
 static void on_guarded(void *data, const struct ip *address)
@@ -273,9 +253,9 @@ static void on_usage(void *data, const struct frame *frame)
             note_release(site);
         }
         succession_on_offer_taken(site, frame);
-        mark(site);
+        sites_mark(site);
     } else if (succession_on_usage(site, frame)) {
-        mark(site);
+        sites_mark(site);
     }
     if (!site->is_answered && (!site->is_assigned || site->succession.successor != 0)) {
         site->clearance.usage = frame->kind == FRAME_CLAIM ? USAGE_SERVED : USAGE_BLOCKED;
@@ -597,7 +577,7 @@ static int update(struct site *site, struct error *error)
     if (facts.record == NULL) {
         remove_site(site);
     } else if (site->is_answered != was_answered && held != NULL && held->n_checks > 0) {
-        mark(site); /* To start or stop its probes. */
+        sites_mark(site); /* To start or stop its probes. */
     }
     return ERROR_NONE;
 }
@@ -709,7 +689,7 @@ void sites_confirm(struct sites *sites, uint64_t until_us)
     link_confirm(sites->link, until_us);
     succession_confirm(sites, until_us);
     while ((link = queue_pop(&sites->waiting)) != NULL) {
-        mark(queue_object(link, struct site, in_waiting));
+        sites_mark(queue_object(link, struct site, in_waiting));
     }
 }
 
@@ -751,8 +731,8 @@ int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error)
     rv = rv != ERROR_NONE ? rv
                           : survey_open(loop, sites->link, sites->prober, &sites->survey, error);
     rv = rv != ERROR_NONE ? rv : passage_open(loop, sites, &sites->passage, error);
-    for (struct site *site = next(sites, NULL); site != NULL && rv == ERROR_NONE;
-         site = next(sites, site)) {
+    for (struct site *site = sites_next(sites, NULL); site != NULL && rv == ERROR_NONE;
+         site = sites_next(sites, site)) {
         struct route route = {0};
 
         memcpy(route.parent, site->parent, sizeof route.parent);
@@ -774,8 +754,8 @@ void sites_close(struct sites *sites)
     struct site *following;
 
     floats_part(sites);
-    for (struct site *site = next(sites, NULL); site != NULL; site = following) {
-        following = next(sites, site);
+    for (struct site *site = sites_next(sites, NULL); site != NULL; site = following) {
+        following = sites_next(sites, site);
         remove_site(site);
     }
     hash_table_close(&sites->table);

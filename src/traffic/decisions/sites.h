@@ -125,7 +125,11 @@ static inline struct site *sites_find(const struct sites *sites, const struct ip
 }
 
 /* Returns the site after SITE, or the first one for NULL, in no order. NULL: there is none. */
-struct site *sites_next(const struct sites *sites, const struct site *site);
+static inline struct site *sites_next(const struct sites *sites, const struct site *site)
+{
+    return hash_table_object(hash_table_next(&sites->table, site == NULL ? NULL : &site->entry),
+                             struct site, entry);
+}
 
 /* Returns the service of RECORD, which is that of SITE, with the statuses of its checks if they are
  * known yet. NULL: the record can't be served. */
@@ -137,7 +141,12 @@ static inline const struct service *site_service(const struct site *site,
 }
 
 /* Has SITE updated when the sites are settled. */
-void sites_mark(struct site *site);
+static inline void sites_mark(struct site *site)
+{
+    if (queue_empty(&site->in_marked)) {
+        queue_push(&site->sites->marked, &site->in_marked);
+    }
+}
 
 /* True: this node would stand in for a holder. */
 static inline bool sites_is_willing(const struct sites *sites)
