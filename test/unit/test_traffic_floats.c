@@ -8,7 +8,7 @@
 #define KEYS    "'healthcheck':'true','healthcheck.port':'80','healthcheck.interval':'1'"
 #define CHECKED "'config':{" KEYS "}"
 #define PLAIN   "'config':{}"
-#define CAUSE   "Its service at " OWN " port 80 fails the health check: Refused"
+#define CAUSE   "Its service at " OWN " port 80 fails the health check: Connection refused"
 
 #define UNFIT      "'topic':'backends','severity':'unfit','cause':'" CAUSE "'"
 #define REFUSAL    "'refused':[{'address':'" VIP "','reason':'"
@@ -43,7 +43,7 @@ static void pass(const char *transcript)
 
 static void fail_check(const char *transcript)
 {
-    world_probe(OWN, CHECK_OFFLINE, "Refused");
+    world_probe(OWN, CHECK_OFFLINE, "Connection refused");
     expect(transcript);
 }
 
@@ -111,10 +111,13 @@ static void test_the_holder_keeps_it_while_its_service_fails(void **state)
     fail_check("");
     after_ms(10000, OFFER);
     assert_lease_has(NO_REFUSAL);
-    assert_lease_has(UNFIT);
+    assert_lease_has(UNFIT ",'remedy':'Start or repair the service, and let it listen on all");
     put("holder", THEIRS);
     deliver(RELEASE TAKE_OFF "observe 2 " VIP "\n");
     assert_lease_has(REFUSAL CAUSE);
+    world_probe(OWN, CHECK_OFFLINE, "Timed out");
+    expect("");
+    assert_lease_has("Timed out','remedy':'Repair the service, or correct the healthcheck keys'");
 }
 
 static void test_a_node_takes_what_was_sent_before_its_service_failed(void **state)

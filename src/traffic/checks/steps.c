@@ -423,7 +423,8 @@ static void write_service(struct json_writer *w, const struct site *site,
     } else if (trial == NULL) {
         return;
     } else if (trial->n_outcomes[PROBE_DOWN] > 0) {
-        say(&step, is_holder ? FAILED : WARNING, FLOATS_REMEDY, "It fails the health check%s: %s",
+        say(&step, is_holder ? FAILED : WARNING, own_service_remedy(trial->reason),
+            "It fails the health check%s: %s",
             is_holder ? "" : ", so this member can't take the address", trial->reason);
     } else if (trial->n_outcomes[PROBE_UNKNOWN] > 0) {
         say(&step, UNKNOWN, "Try again", "It couldn't be probed: %s", trial->reason);

@@ -221,7 +221,7 @@ static void report(struct site *site)
         findings_clear(findings, &site->findings, FINDING_BACKENDS);
     } else if (fails(floating)) {
         findings_set(findings, &site->findings, FINDING_BACKENDS, FINDING_UNFIT, floating->cause,
-                     FLOATS_REMEDY);
+                     own_service_remedy(floating->service.reason));
     } else {
         findings_set(findings, &site->findings, FINDING_BACKENDS, FINDING_WARNING, floating->cause,
                      "If clients use that port, let the service listen on all addresses");

@@ -9,8 +9,6 @@
 #include "traffic/decisions/findings.h"
 #include "traffic/decisions/own_service.h"
 
-#define FLOATS_REMEDY "Start or repair the service, and let it listen on all addresses"
-
 struct site;
 struct sites;
 

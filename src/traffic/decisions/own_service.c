@@ -4,6 +4,7 @@
 #include "traffic/kernel/sockets.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <sys/param.h>
 
 /* Some services open a socket for each address, soon after it appears. */
@@ -133,4 +134,11 @@ void own_service_stop(struct own_service *service)
 enum check_status own_service_status(const struct own_service *service)
 {
     return !is_probed(service) || service->has_socket ? CHECK_ONLINE : service->check.status;
+}
+
+const char *own_service_remedy(const char *reason)
+{
+    return strcmp(reason, "Connection refused") == 0
+               ? "Start or repair the service, and let it listen on all addresses"
+               : "Repair the service, or correct the healthcheck keys";
 }

@@ -47,4 +47,7 @@ MUST_CHECK int own_service_look(struct own_service *service, bool has_address, s
 /* CHECK_ONLINE if nothing is probed. */
 enum check_status own_service_status(const struct own_service *service);
 
+/* Returns the next step for a check that fails with REASON. */
+const char *own_service_remedy(const char *reason);
+
 #endif
