@@ -47,6 +47,7 @@ static const struct {
      "Another client changed the record in the meantime. Check it with the command show, then "
      "repeat the change"},
     {400, NULL, "Did you mean", NULL},
+    {400, NULL, "Invalid floating address listen", "It is one IP address, without a prefix length"},
     {400, NULL, "does not support floating", "Only a network of the type lan has them"},
     {400, NULL, "Invalid value for a boolean", "Use true or false"},
     {400, NULL, "Unknown driver", "The types are lan, ovn, physical and bridge"},

@@ -136,6 +136,12 @@ static bool is_fit(const struct assignment_member *member, const struct assignme
     return !member->lease->body.omits_unfit && !says_unfit(member->lease, subject);
 }
 
+bool assignment_has_fault(const struct assignment_member *member, const struct ip *address)
+{
+    return member->standing == STANDING_SERVING &&
+           (!takes_address(member->lease, address) || lease_is_unfit(member->lease, address));
+}
+
 /* NULL: the member was removed, or ID is 0. */
 static struct assignment_member *find_member(struct assignment_member *members, size_t n_members,
                                              int64_t id)

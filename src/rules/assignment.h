@@ -71,6 +71,9 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
                                     const struct assignment_subject *subject,
                                     struct assignment current, bool rebalances);
 
+/* True: MEMBER serves, but its lease says that clients of ADDRESS would fail there. */
+bool assignment_has_fault(const struct assignment_member *member, const struct ip *address);
+
 /* An address of a group (ties.h). */
 struct assignment_tied {
     struct ip address;

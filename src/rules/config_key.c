@@ -34,18 +34,37 @@ static const char *find_longer_key(const struct config_rule *rules, const char *
     return NULL;
 }
 
+/* Returns the first key of RULES that has one more word before the last one of KEY, as
+ * "healthcheck.http_path" for "healthcheck.path"; or NULL. */
+static const char *find_fuller_key(const struct config_rule *rules, const char *key)
+{
+    const char *dot = strrchr(key, '.');
+
+    for (; dot != NULL && rules->key != NULL; rules++) {
+        const char *mark = strrchr(rules->key, '_');
+
+        if (mark != NULL && strcmp(mark + 1, dot + 1) == 0 &&
+            strncmp(rules->key, key, (size_t)(dot + 1 - key)) == 0) {
+            return rules->key;
+        }
+    }
+    return NULL;
+}
+
 int config_suggest_key(const struct config_rule *rules, const char *key, struct error *error)
 {
     struct guess guess = {.word = key, .size = strlen(key)};
     char message[ERROR_MESSAGE_SIZE];
-    const char *meant;
+    const char *meant = find_fuller_key(rules, key);
 
     for (const struct config_rule *rule = rules; rule->key != NULL; rule++) {
         guess_try(&guess, rule->key, strlen(rule->key));
     }
-    meant = guess.best[0] != '\0' && guess.distance <= WRONG_LETTERS_MAX
-                ? guess.best
-                : find_longer_key(rules, key);
+    if (meant == NULL) {
+        meant = guess.best[0] != '\0' && guess.distance <= WRONG_LETTERS_MAX
+                    ? guess.best
+                    : find_longer_key(rules, key);
+    }
     if (meant == NULL) {
         return (int)error->code;
     }

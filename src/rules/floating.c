@@ -9,6 +9,8 @@
 #define PORT_KEY "healthcheck.port"
 
 static const struct config_rule rules[] = {
+    /* The first row counts. A node never takes the address before its first success. */
+    {.key = "healthcheck.initial", .words = "offline"},
     CHECK_RULES,
     /* frontend_check_config() checks these. */
     {.key = TIES_PREFER_KEY},

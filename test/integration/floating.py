@@ -64,6 +64,7 @@ def commands_change_it(server):
           'Error: Failed updating floating address: Option "healthcheck.port": Expected a port '
           'from 1 to 65535, not "0"\n')
     contains(lbctl(server, f"address check lan {FIRST}", 1), "No member holds the address")
+    contains(lbctl(server, "address create lan 198.18.200.9/24", 1), "without a prefix length")
     contains(lbctl(server, "address create ovn0 198.18.0.1", 1),
              "does not support floating addresses", "type lan")
 
@@ -90,7 +91,7 @@ def keys_are_checked(server):
                        ("healthcheck", "maybe"), ("healthcheck.port", "65536"),
                        ("healthcheck.interval", "-1"), ("healthcheck.type", "icmp"),
                        ("healthcheck.tls_ca", "x"), ("traffic.with", "198.18.200.9"),
-                       ("traffic.prefer", "a,a")]:
+                       ("traffic.prefer", "a,a"), ("healthcheck.initial", "online")]:
         problem = refused(400, f"config.{key}", server, "POST", ADDRESSES,
                           at("198.18.200.9", **{key: value}))
         contains(problem["detail"], key)
@@ -224,15 +225,25 @@ def it_follows_the_service(cluster):
     await_states("failing", "failing")
     equal(holder(), second.name)
     wait_for("the metrics", lambda: metrics(first) == [1, 0])
+    nodes[1].set(refused=REFUSAL)
+    wait_for("one error for the finding and the refusal", lambda: metrics(first) == [1, 1])
     nodes[0].set(refused=[])
     await_holder(first)
 
     step("its own key ties it, too")
     first.lbctl("forward", "unset", "lan", "198.18.200.1", "traffic.with")
     first.lbctl("address", "set", "lan", FIRST, "traffic.with=198.18.200.1")
-    nodes[1].set(findings=[])
+    nodes[1].set(findings=[], refused=[])
     nodes[0].set(refused=[{"address": "198.18.200.1", "reason": "No rules"}])
     await_holder(second)
+
+    step("the log doesn't blame the tie for a fault")
+    nodes[0].set(refused=[])
+    nodes[1].set(routes=[])
+    await_holder(first)
+    wait_for("the reason", lambda: re.search(
+        f'"address":"{FIRST}".*"from":"{second.name}".*can\'t serve the address',
+        first.log.read_text() + second.log.read_text()))
     for node in nodes:
         node.stop()
     first.lbctl("address", "delete", "lan", FIRST)

@@ -231,6 +231,7 @@ static void a_key_names_one_port_entry(void **state)
         {"udp.80.healthcheck", "no listen port udp/80"},
         {"tcp.81.healthcheck", "no listen port tcp/81"},
         {"tcp.80.healthcheck", "The listen ports 449 and 80 are in one"},
+        {"tcp.449.healthcheck.path", "Did you mean \"healthcheck.http_path\"?"},
         {"tcp.449.healthcheck.tipe", "Did you mean \"healthcheck.type\"?"},
         {"tcp.080.healthcheck", ""},
         {"tcp.0.healthcheck", ""},

@@ -2,14 +2,16 @@
 
 #include "base/log.h"
 
-static enum standing standing_of(const struct store_assign_request *done, int64_t member_id)
+/* Returns the member as the write has seen it. */
+static struct assignment_member find_standing(const struct store_assign_request *done,
+                                              int64_t member_id)
 {
     for (size_t i = 0; i < done->n_standings; i++) {
         if (done->standings[i].id == member_id) {
-            return done->standings[i].standing;
+            return done->standings[i];
         }
     }
-    return STANDING_KEEPING;
+    return (struct assignment_member){.standing = STANDING_KEEPING};
 }
 
 /* NULL: LEASE has no refusal of ADDRESS, and no finding that makes its node unfit. */
@@ -39,16 +41,16 @@ static const char *find_reason(const struct traffic_move *move,
     const struct traffic_member *from = traffic_members_find(&done->members, move->from_id);
     const struct leases_entry *entry = leases_find(leases, move->from_id);
     const struct lease *lease = entry != NULL && entry->has_lease ? &entry->lease : NULL;
-    enum standing standing = standing_of(done, move->from_id);
+    const struct assignment_member seen = find_standing(done, move->from_id);
     const char *fault;
 
     if (from == NULL) {
         return "The member was removed";
     }
-    if (standing == STANDING_LEAVING) {
+    if (seen.standing == STANDING_LEAVING) {
         return "Its lbtrafficd has given its addresses up";
     }
-    if (standing == STANDING_LOST) {
+    if (seen.standing == STANDING_LOST) {
         return lease != NULL && lease->body.failure[0] != '\0' ? lease->body.failure
                                                                : "Its lbtrafficd is silent";
     }
@@ -62,7 +64,7 @@ static const char *find_reason(const struct traffic_move *move,
     if (from->is_evacuated) {
         return "The member is evacuated";
     }
-    if (move->is_tied && move->to[0] != '\0') {
+    if (move->is_tied && move->to[0] != '\0' && !assignment_has_fault(&seen, &move->ip)) {
         return "It follows " TIES_WITH_KEY " or " TIES_PREFER_KEY;
     }
     return done->rebalances && move->to[0] != '\0' ? "The addresses are rebalanced"

@@ -492,8 +492,10 @@ static void check_refusals(struct work *work, struct node *node)
         const struct traffic_holding *holding = find_named(work, refusal->address);
         bool holds = holding != NULL && holding->member_id == node->stored->id && !node->is_covered;
 
-        /* A service that fails also has a finding. */
-        if (holding != NULL && (holds || !refusal->by_check)) {
+        /* A service that fails also has a finding, unless that didn't fit into the lease. */
+        if (holding != NULL &&
+            (!refusal->by_check ||
+             (holds && !lease_is_unfit(node->seen->lease, &node->seen->lease->refused[i])))) {
             problem_add_place(add(work, holds ? PROBLEM_ERROR : PROBLEM_WARNING, TOPIC_HOLDER, node,
                                   describe_refusal(work, node, refusal),
                                   refusal->by_check ? REPAIR_SERVICE : remedy),
