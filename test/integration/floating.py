@@ -218,6 +218,11 @@ def it_follows_the_service(cluster):
     contains(str(status["problems"]), "lbtrafficd --check")
     nodes[0].set(refused=REFUSAL)
 
+    nodes[1].set(findings=[{"address": FIRST, "topic": "backends", "severity": "warning",
+                            "cause": "It listens elsewhere", "remedy": ""}])
+    wait_for("the warning", lambda: f"{second.name}: warning: It listens elsewhere" in first.lbctl(
+        "address", "info", "lan", FIRST))
+
     step("it stays while none passes")
     nodes[1].set(findings=[{"address": FIRST, "topic": "backends", "severity": "unfit",
                             "cause": "The service has stopped", "remedy": "Start it"}])

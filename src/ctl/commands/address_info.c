@@ -40,6 +40,19 @@ static const char *find_fault(const json_t *lease, const char *address)
     return NULL;
 }
 
+/* Returns the cause of the first finding about ADDRESS in LEASE, or "". */
+static const char *find_warning(const json_t *lease, const char *address)
+{
+    const json_t *findings = json_object_get(lease, "findings");
+
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        if (member_is(json_array_get(findings, i), "address", address)) {
+            return member_text(json_array_get(findings, i), "cause");
+        }
+    }
+    return "";
+}
+
 /* MEMBER is one of the status. NULL: no memory. */
 static json_t *judge_member(const json_t *member, const char *address)
 {
@@ -56,7 +69,7 @@ static json_t *judge_member(const json_t *member, const char *address)
     if (member_flag(lease, "omits_unfit")) {
         return new_report(member, "unknown", "It has more faults than fit into its report");
     }
-    return new_report(member, "ok", "");
+    return new_report(member, "ok", find_warning(lease, address));
 }
 
 /* Adds "members" to INFO, unless the socket is the one for readers, which has no status. */
@@ -86,13 +99,14 @@ static int add_members(struct ctl *ctl, const char *address, json_t *info,
 static void append_report(struct buffer *out, const json_t *report)
 {
     const char *name = traffic_member_name(member_text(report, "name"));
+    bool is_ok = member_is(report, "state", "ok");
 
     buffer_append_string(out, "  ");
     text_escape(out, name, strlen(name));
-    if (member_is(report, "state", "ok")) {
+    if (is_ok && member_is(report, "cause", "")) {
         buffer_append_string(out, ": reports no fault\n");
     } else {
-        buffer_printf(out, ": %s: ", member_text(report, "state"));
+        buffer_printf(out, ": %s: ", is_ok ? "warning" : member_text(report, "state"));
         traffic_text_member(out, report, "cause");
         buffer_append_char(out, '\n');
     }

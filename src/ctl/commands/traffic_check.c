@@ -278,6 +278,18 @@ static bool has_step(const struct check *check, const char *result)
     return has;
 }
 
+static bool has_connected(const struct check *check)
+{
+    bool has = false;
+
+    for (size_t i = 0; i < json_array_size(check->steps); i++) {
+        const json_t *step = json_array_get(check->steps, i);
+
+        has |= member_is(step, "step", "connection") && has_result(step, "ok");
+    }
+    return has;
+}
+
 /* Makes the steps, and returns the result of all. */
 static const char *judge(struct check *check)
 {
@@ -337,8 +349,10 @@ static int print_text(const struct check *check, const char *result, struct lbst
         append_step(&text, json_array_get(check->steps, i));
     }
     if (strcmp(result, "ok") == 0 || strcmp(result, "warning") == 0) {
+        bool is_proven = has_connected(check) && !has_step(check, "unknown");
+
         buffer_printf(&text, "\nClients are served%s.\n",
-                      has_step(check, "unknown") ? ", as far as could be tested" : "");
+                      is_proven ? "" : ", as far as could be tested");
     }
     return traffic_text_print(check->reader.ctl, &text, error);
 }
