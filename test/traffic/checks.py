@@ -252,8 +252,8 @@ def clients_set_the_keys(site):
     address = create(site, site.backends[:1], "tcp:80", "8080")
 
     def lbctl(*pairs):
-        return site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket, "lb", "set",
-                                 "lan", address, *pairs).stderr
+        return site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket,
+                                 "lb", "set", "lan", address, *pairs).stderr
     assert 'Option "tcp.80.healthcheck.port": Expected a port' in lbctl(
         "tcp.80.healthcheck.port=0")
     assert "has no effect on a check of this type. Set healthcheck.type=dns" in lbctl(

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""The recipes of doc/recipes.md with floating addresses, on two machines. Each meets its failure."""
+"""The recipes with floating addresses, on two machines. Each meets its failure."""
 import contextlib
 import re
 import signal

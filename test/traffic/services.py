@@ -164,7 +164,8 @@ def api_on_the_nodes(site):
             for client in (site.client, site.node):
                 await_answers(lambda: ask(client), "n1", "n2", "n3")
         with start(site.node, 500):
-            wait_for("the reason", lambda: "offline" in site.node.lbctl("lb", "info", "lan", address))
+            wait_for("the reason",
+                     lambda: "offline" in site.node.lbctl("lb", "info", "lan", address))
             for client in (site.client, site.node):
                 await_answers(lambda: ask(client), "n2", "n3")
             assert "HTTP status 500 instead of 200" in wait_for(

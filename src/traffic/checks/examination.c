@@ -259,7 +259,7 @@ int examination_start(const struct examination_options *options,
     service = choose_service(e, site, record);
     if (service != NULL) {
         rv = probe_service(e, service, record, error);
-    } else if (e->is_floating && site != NULL && site->floating != NULL) {
+    } else if (record != NULL && record->is_floating && site != NULL && site->floating != NULL) {
         rv = probe_floating(e, site, record, error);
     }
     if (rv != ERROR_NONE) {

@@ -84,7 +84,7 @@ class Judge:
         self.attempts = clients.try_all(network)
         self.check = None
         if nodes := network.asked_nodes():
-            node = nodes[next(self.turns) % len(nodes)]
+            node = self.limits.asked = nodes[next(self.turns) % len(nodes)]
             self.check = node.attempt(network.lab.build / "lbctl", "--socket", node.socket,
                                       "status", "--check")
         return find_complaints(network, self.attempts, self.check, self.limits)

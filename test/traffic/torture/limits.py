@@ -4,6 +4,7 @@
 class Limits:
     def __init__(self, network):
         self.network = network
+        self.asked = None  # The node that has run the last `status --check`.
         self.informed = set()  # The processes of lbtrafficd that have heard the clients.
         self.updated = set()  # Those that have all records.
 
@@ -33,8 +34,7 @@ class Limits:
     def hears_no_holder(self):
         """Whether `status --check` may fail, as unknown, although all clients are served."""
         model = self.network.model
-        return not model.majority() and not all(
-            model.is_present(node.name) for node in self.network.asked_nodes())
+        return not model.majority() and not model.is_present(self.asked.name)
 
     def may_be_one_way(self, record):
         """UDP needs no answer, so silence alone proves nothing."""
