@@ -6,7 +6,7 @@ import time
 
 from fixture import CHECKED, FAMILIES, await_text, case, run_cases, running_site
 from holders import PAUSE_S, TAKEN, await_only, await_recorded, events, translates
-from lab import Failure, wait_for
+from lab import Failure, Node, wait_for
 from peers import Connections, Server
 
 PROOF_S = 0.5  # For a stand-in to find out that the holder's kernel answers.
@@ -60,6 +60,32 @@ def values_are_checked(site):
         assert result.returncode != 0 and "traffic.failover_ms" in result.stderr, result
     for value in ("100", "800", "120"):
         set_failover(site, value)
+
+
+@case
+def another_cluster_on_the_link_holds_up_nothing(site):
+    """Its records have a higher revision, and its member's id is one of ours."""
+    def revision(node):
+        return node.request("GET", "/2.0")["revision"]
+
+    addresses = [site.serve(site.backends[:1])]
+    old, new = gather(site, addresses)
+    stranger = Node(site.lab, "stranger", 50)
+    stranger.store.start()
+    stranger.await_ready()
+    stranger.traffic.start()
+    stranger.lbctl("network", "create", "lan", "--type", "lan", "ipv4.routes=192.0.2.64/28")
+    while (number := revision(stranger)) < revision(new) + 10:
+        stranger.request("PATCH", "/2.0/networks/lan", {"description": str(number)})
+    wait_for("the nodes to hear it", lambda: stranger.mac in str(
+        new.request("GET", "/internal/traffic/lease")), PAUSE_S)
+    old.pull_cable()
+    await_only(site, addresses, [new])
+    old.plug_in()
+    for daemon in (stranger.traffic, stranger.store):
+        daemon.stop()
+    stranger.pull_cable()
+    await_recorded(site, addresses)
 
 
 @case

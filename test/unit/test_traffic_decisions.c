@@ -299,23 +299,24 @@ static void private_frames_are_checked(void **state)
 
     (void)state;
     assert_true(ip_parse("2001:db8::80", &frame.address));
-    frame.speaker = (struct speaker){.member_id = INT64_MAX, .revision = 812, .is_stopping = true};
+    frame.speaker = (struct speaker){
+        .history = 7, .member_id = INT64_MAX, .revision = 812, .is_stopping = true};
     frame.weight = WEIGHT_CONFIRMED;
     assert_true(frame_parse(data, frame_write(&frame, data), &parsed));
-    assert_true(parsed.speaker.member_id == INT64_MAX && parsed.speaker.revision == 812 &&
-                parsed.speaker.is_stopping && !parsed.speaker.is_willing &&
-                parsed.weight == WEIGHT_CONFIRMED);
+    assert_true(parsed.speaker.history == 7 && parsed.speaker.member_id == INT64_MAX &&
+                parsed.speaker.revision == 812 && parsed.speaker.is_stopping &&
+                !parsed.speaker.is_willing && parsed.weight == WEIGHT_CONFIRMED);
     assert_true(parsed.is_private && parsed.kind == FRAME_BLOCKED && !parsed.is_unicast);
     assert_int_equal(ip_compare(&parsed.address, &frame.address), 0);
-    assert_false(frame_parse(data, 59, &parsed));
+    assert_false(frame_parse(data, 67, &parsed));
     for (size_t i = 43; i < 45; i++) { /* The weight and the member's id. */
         data[i]++;
-        assert_false(frame_parse(data, 60, &parsed));
+        assert_false(frame_parse(data, 68, &parsed));
         data[i]--;
     }
     for (size_t i = 12; i < 20; i++) {
         data[i] ^= 0x10;
-        assert_false(frame_parse(data, 60, &parsed));
+        assert_false(frame_parse(data, 68, &parsed));
         data[i] ^= 0x10;
     }
     frame.kind = FRAME_CALL; /* It has no address. */

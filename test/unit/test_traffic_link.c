@@ -717,6 +717,28 @@ static void a_stand_in_pings_all_for_an_old_holder(void **state)
     WIRE_WAIT(n_old_pings > n_old_pings_to_all);
 }
 
+static bool is_behind(void)
+{
+    struct silence silence = {0};
+
+    assert_true(link_get_silence(a.link, a.pinged[4], &silence));
+    return silence.line.is_behind;
+}
+
+/* It was recovered, and this node has missed that. */
+static void a_holder_with_another_history_has_newer_records(void **state)
+{
+    (void)state;
+    link_set_speaker(a.link, &(struct speaker){.history = 1, .member_id = 1, .revision = 9});
+    link_set_speaker(b.link, &(struct speaker){.history = 2, .member_id = 4, .revision = 1});
+    assert_string_equal(check(&a, IPV4 "/32", NULL), "");
+    hold(&b, true);
+    observe(&a, 4, IPV4);
+    WIRE_WAIT(is_behind());
+    link_set_speaker(b.link, &(struct speaker){.member_id = 4});
+    WIRE_WAIT(!is_behind());
+}
+
 static void announces_thousands_of_addresses(void **state)
 {
     struct ip both[] = {wire_ip("198.18.16.0"), wire_ip("2001:db8::1000")};
@@ -756,6 +778,7 @@ int main(void)
         TEST(addresses_that_awaited_the_link_dont_await_the_pace),
         TEST(hears_a_holder_that_knows_only_public_pings),
         TEST(a_stand_in_pings_all_for_an_old_holder),
+        TEST(a_holder_with_another_history_has_newer_records),
         TEST(announces_thousands_of_addresses),
     };
 

@@ -187,6 +187,8 @@ static bool hear_answer(struct segments *segments, const struct speaker *speaker
 
 static void each_willing_daemon_has_its_own_place_in_line(void **state)
 {
+    const struct speaker stranger = {.history = 1, .revision = 9, .is_willing = true};
+
     (void)state;
     for (unsigned run = 0; run < N_RUNS; run++) {
         struct speaker all[9];
@@ -211,6 +213,7 @@ static void each_willing_daemon_has_its_own_place_in_line(void **state)
             for (uint8_t i = 0; i < 9; i++) {
                 assert_true(i == own || hear_answer(&segments, &all[i], i));
             }
+            assert_true(hear_answer(&segments, &stranger, 9));
             line = segments_get_line(&segments, interface.index, all[0].member_id, &all[own]);
             segments_close(&segments);
             if (all[own].is_willing) {

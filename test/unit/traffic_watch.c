@@ -73,6 +73,7 @@ void deliver(const char *transcript)
         if (collector_next(&collector, &event, &failure) != LBSTATE_OK) {
             fail_msg("%s", failure.message);
         }
+        event.history = collector.history;
         assert_int_equal(catalog_apply(&sites.catalog, &event, &error), ERROR_NONE);
     } while (event.type != 0);
     expect(transcript);

@@ -1,6 +1,7 @@
 #include "traffic/decisions/catalog.h"
 
 #include "base/buffer.h"
+#include "base/fnv.h"
 #include "rules/config_key.h"
 #include "rules/failover.h"
 #include "rules/text.h"
@@ -694,6 +695,7 @@ int catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *eve
         }
         catalog_close(catalog);
         catalog->is_loaded = true;
+        catalog->history = fnv_add_text(FNV_START, event->history);
         catalog->routes_changed = true;
     }
     /* A holder may come before its record. */

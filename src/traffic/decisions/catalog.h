@@ -77,6 +77,7 @@ struct catalog {
     bool is_loaded;      /* It has had all records. */
     bool routes_changed; /* For the owner to clear. */
     int64_t revision;    /* Of the last event. */
+    uint64_t history;    /* A hash of the one that the records are from. 0: it isn't loaded. */
 
     /* Private. */
     struct hash_table networks;

@@ -623,6 +623,7 @@ static int update_marked(struct sites *sites, struct error *error)
 static void update_speaker(const struct sites *sites)
 {
     const struct speaker speaker = {
+        .history = sites->catalog.history,
         .member_id = sites->member_id,
         .revision = (uint64_t)sites->catalog.revision,
         .is_failing = sites->n_missing > 0 || findings_fail_clients(&sites->findings),

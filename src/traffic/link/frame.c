@@ -52,7 +52,8 @@ enum {
     AT_PRIVATE_WEIGHT = 43,
     AT_PRIVATE_MEMBER = 44,
     AT_PRIVATE_REVISION = 52,
-    AT_PRIVATE_END = 60,
+    AT_PRIVATE_HISTORY = 60,
+    AT_PRIVATE_END = 68,
 };
 
 enum {
@@ -292,6 +293,7 @@ static bool parse_private(const uint8_t *data, size_t size, struct frame *frame)
     }
     frame->is_private = true;
     frame->speaker = (struct speaker){
+        .history = get_64(data + AT_PRIVATE_HISTORY),
         .member_id = get_64(data + AT_PRIVATE_MEMBER),
         .revision = get_64(data + AT_PRIVATE_REVISION),
         .is_failing = (data[AT_PRIVATE_FLAGS] & FLAG_FAILING) != 0,
@@ -466,6 +468,7 @@ static size_t write_private(const struct frame *frame, uint8_t *out)
     out[AT_PRIVATE_WEIGHT] = (uint8_t)frame->weight;
     put_64(out + AT_PRIVATE_MEMBER, speaker->member_id);
     put_64(out + AT_PRIVATE_REVISION, speaker->revision);
+    put_64(out + AT_PRIVATE_HISTORY, speaker->history);
     return AT_PRIVATE_END;
 }
 

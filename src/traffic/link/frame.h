@@ -51,8 +51,10 @@ enum weight {
     WEIGHT_CONFIRMED,
 };
 
-/* What each private frame says of its sender. */
+/* What each private frame says of its sender. Clusters may share a link, so ids and revisions mean
+ * something only within one history. */
 struct speaker {
+    uint64_t history;   /* A hash of that of its records. 0: it has no records. */
     uint64_t member_id; /* 0: unknown. */
     uint64_t revision;  /* Of its records. */
     bool is_failing;    /* Clients of one of its addresses fail. */

@@ -138,10 +138,19 @@ void pings_remove(struct pinged *pinged)
     }
 }
 
+/* A holder that has begun another history was recovered or restored. */
 static struct line get_line(const struct pings *pings, const struct pinged *pinged)
 {
-    return segments_get_line(pings->segments, pinged->place.interface->index, pinged->member_id,
-                             pings->own);
+    int index = pinged->place.interface->index;
+    struct line line = segments_get_line(pings->segments, index, pinged->member_id, pings->own);
+    const struct speaker *holder =
+        pinged->has_mac && segments_reach_daemon(pings->segments, index, &pinged->mac)
+            ? segments_find_speaker(pings->segments, index, &pinged->mac)
+            : NULL;
+
+    line.is_behind |=
+        holder != NULL && holder->history != 0 && holder->history != pings->own->history;
+    return line;
 }
 
 bool pings_get_silence(const struct pings *pings, const struct pinged *pinged,
@@ -233,7 +242,8 @@ void pings_hear(struct pings *pings, const struct received_frame *received, uint
     const struct frame *frame = &received->frame;
 
     for (struct pinged *i = next(pings, NULL); i != NULL; i = next(pings, i)) {
-        if (frame->is_private && frame->speaker.member_id == i->member_id &&
+        if (frame->is_private && frame->speaker.history == pings->own->history &&
+            frame->speaker.member_id == i->member_id &&
             place_is_on(&i->place, received->interface)) {
             hear_voice(i, frame);
         }

@@ -388,7 +388,8 @@ struct line segments_get_line(const struct segments *segments, int interface, ui
         const struct speaker *other = &segment->daemons[i].speaker;
         bool is_holder = other->member_id == holder_id;
 
-        if (!is_reached(&segment->daemons[i]) || !(is_holder || other->is_willing)) {
+        if (!is_reached(&segment->daemons[i]) || other->history != own->history ||
+            !(is_holder || other->is_willing)) {
             continue;
         }
         line.is_behind |= other->revision > own->revision;

@@ -68,7 +68,7 @@ const struct speaker *segments_find_speaker(const struct segments *segments, int
 /* True: the daemon with MAC answers private frames. */
 bool segments_reach_daemon(const struct segments *segments, int interface, const struct mac *mac);
 
-/* OWN is this node. */
+/* OWN is this node. Only daemons with its history count. */
 struct line segments_get_line(const struct segments *segments, int interface, uint64_t holder_id,
                               const struct speaker *own);
 
