@@ -144,6 +144,7 @@ def node_that_was_cut_off_itself_takes_nothing_away(site):
             await_check(holder, True)
             other.plug_in()
             assert await_recorded(site, addresses) is holder
+            assert events(other, "Holding addresses")[-1]["addresses"] == 0
             connections.check()
 
     addresses = serve_both_families(site)

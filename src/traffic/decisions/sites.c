@@ -636,7 +636,6 @@ static void update_speaker(const struct sites *sites)
 
 int sites_settle(struct sites *sites, struct error *error)
 {
-    size_t n_answered = sites->n_answered;
     int rv = ERROR_NONE;
 
     if (sites->lacks_memory || sites->findings.lacks_memory) {
@@ -665,10 +664,12 @@ int sites_settle(struct sites *sites, struct error *error)
     if (sites->needs_commit) {
         commit(sites);
     }
-    if (sites->n_answered != n_answered) {
+    if (sites->n_answered != sites->n_logged) {
         sites->has_news = true;
         log_event(LOG_LEVEL_INFO, "traffic", "Holding addresses",
-                  LOG_INTEGER("addresses", sites->n_answered), LOG_INTEGER("before", n_answered));
+                  LOG_INTEGER("addresses", sites->n_answered),
+                  LOG_INTEGER("before", sites->n_logged));
+        sites->n_logged = sites->n_answered;
     }
     update_speaker(sites);
     return witness_settle(&sites->witness, sites->link, error);
@@ -741,6 +742,7 @@ int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error)
                               &site->findings, error);
         rv = rv != ERROR_NONE ? rv : update_link(site, &route, error);
     }
+    sites->n_logged = sites->n_answered;
     return rv;
 }
 

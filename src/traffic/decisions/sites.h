@@ -76,6 +76,7 @@ struct sites {
     char failure[ERROR_MESSAGE_SIZE]; /* Why it refuses the table; "": it doesn't. */
     size_t n_assigned;
     size_t n_answered;
+    size_t n_logged;   /* N_ANSWERED as the log has last said it. */
     size_t n_borrowed; /* Of the answered ones. */
     size_t n_yielded;  /* Of the assigned ones. */
     size_t n_missing;
