@@ -249,6 +249,8 @@ def it_follows_the_service(cluster):
     wait_for("the reason", lambda: re.search(
         f'"address":"{FIRST}".*"from":"{second.name}".*can\'t serve the address',
         first.log.read_text() + second.log.read_text()))
+    first.lbctl("cluster", "evacuate", second.name)
+    await_states("ok", "evacuated")
     for node in nodes:
         node.stop()
     first.lbctl("address", "delete", "lan", FIRST)

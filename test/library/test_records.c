@@ -151,7 +151,7 @@ static void a_floating_address_from_creation_to_deletion(void **state)
     assert_ok(
         lbstate_v2_address_delete(client, NULL, "lan", "100.64.0.8", all[0]->revision, &problem));
     lbstate_v2_address_list_free(all, n);
-    assert_ok(lbstate_v2_network_delete(client, NULL, "lan", 0, &problem));
+    assert_ok(lbstate_v2_network_delete(client, NULL, "lan", LBSTATE_ANY_REVISION, &problem));
 }
 
 static void projects_networks_and_forwards(void **state)

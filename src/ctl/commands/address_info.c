@@ -66,6 +66,9 @@ static json_t *judge_member(const json_t *member, const char *address)
     if (fault != NULL) {
         return new_report(member, "failing", fault);
     }
+    if (member_flag(member, "evacuated")) {
+        return new_report(member, "evacuated", "It takes no address until `lbctl cluster restore`");
+    }
     if (member_flag(lease, "omits_unfit")) {
         return new_report(member, "unknown", "It has more faults than fit into its report");
     }
