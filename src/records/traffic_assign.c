@@ -64,6 +64,7 @@ struct item {
     const struct db_value *row;
     struct network network;
     const char *misread; /* See traffic_records_find_misread(). */
+    bool is_tied;
 };
 
 struct work {
@@ -152,10 +153,11 @@ static int write_holder(struct work *work, const struct db_value *row, struct as
     return traffic_records_delete_health(work->tx, &work->network, holder.listen_address, error);
 }
 
-/* Notes that the address IP of ROW has left its holder for TAKER_ID, which may be 0. */
-static int note_move(struct work *work, const struct db_value *row, const struct ip *ip,
-                     const char *misread, int64_t taker_id, struct error *error)
+/* Notes that the address IP of ITEM has left its holder for TAKER_ID, which may be 0. */
+static int note_move(struct work *work, const struct item *item, const struct ip *ip,
+                     int64_t taker_id, struct error *error)
 {
+    const struct db_value *row = item->row;
     const struct traffic_member *taker = traffic_members_find(&work->request->members, taker_id);
     struct traffic_move *move = arena_alloc(work->tx->arena, sizeof *move);
 
@@ -168,10 +170,10 @@ static int note_move(struct work *work, const struct db_value *row, const struct
         .from_id = row[COLUMN_MEMBER_ID].integer,
         .from = row[COLUMN_MEMBER].bytes.data,
         .to = taker != NULL ? taker->name : "",
-        .is_tied = ties_find(&work->request->ties, ip) != NULL};
+        .is_tied = item->is_tied};
     for (size_t i = 0; i < work->request->members.n; i++) {
         if (work->members[i].id == move->from_id && work->members[i].is_outdated) {
-            move->misread = misread;
+            move->misread = item->misread;
         }
     }
     *work->moves_end = move;
@@ -224,9 +226,9 @@ static int write_item(struct work *work, const struct item *item,
     work->network = item->network;
     work->is_damaged = false;
     if (holder_id != 0 && wanted.member_id != holder_id) {
-        rv = note_move(work, row, &tied->address, item->misread, wanted.member_id, error);
+        rv = note_move(work, item, &tied->address, wanted.member_id, error);
     } else if (holder_id != 0 && wanted.is_stranded && !row[COLUMN_STRANDED].integer) {
-        rv = note_move(work, row, &tied->address, item->misread, 0, error);
+        rv = note_move(work, item, &tied->address, 0, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
@@ -314,7 +316,7 @@ static int assign_group(struct work *work, const struct tie *first, bool rebalan
         rv = find_row(work, &tie->address, &row, error);
         if (rv == ERROR_NONE && row != NULL) {
             rv = read_item(work, row, &tie->address, &items[n], &tied[n], error);
-            n++;
+            items[n++].is_tied = true;
         }
     }
     if (rv != ERROR_NONE || n == 0) {
@@ -325,7 +327,8 @@ static int assign_group(struct work *work, const struct tie *first, bool rebalan
         rv = write_item(work, &items[i], &tied[i], error);
     }
     /* A forced move may have passed a preferred member over. */
-    r->needs_sweep |= preferred.n > 0 && work->moves_end != moves_end;
+    r->needs_sweep |=
+        preferred.n > 0 && work->moves_end != moves_end && tied[0].assignment.member_id != ids[0];
     return rv;
 }
 
@@ -373,11 +376,22 @@ static int prepare_ties(struct work *work, bool reads, struct error *error)
     return rv == ERROR_NONE && work->is_decided == NULL ? error_no_memory(error) : rv;
 }
 
+/* KNOWN may be NULL. */
+static bool has_same_keys(const struct tie *known, const struct tie *stored)
+{
+    if (known == NULL) {
+        return stored->with.family == 0 && stored->prefer[0] == '\0';
+    }
+    return ip_compare(&known->with, &stored->with) == 0 &&
+           strcmp(known->prefer, stored->prefer) == 0;
+}
+
 static int assign_created(struct work *work, const struct change *change, struct error *error)
 {
     struct store_assign_request *r = work->request;
     const struct db_value *row = NULL;
-    bool are_current = true;
+    struct tie stored[2] = {{.prefer = ""}}; /* ties_connect() wants room for two. */
+    const struct tie *known;
     int64_t network_id;
     struct ip ip;
     int rv = traffic_records_find_network(work->tx, change->project, change->network, &network_id,
@@ -386,11 +400,18 @@ static int assign_created(struct work *work, const struct change *change, struct
     if (rv != ERROR_NONE) {
         return rv == ERROR_NOT_FOUND ? ERROR_NONE : rv;
     }
-    rv = traffic_ties_are_current(work->tx, r->known_ties, network_id, change->name, &are_current,
-                                  error);
-    if (rv == ERROR_NONE && !are_current) {
+    known = ip_parse(change->name, &ip) ? ties_find(r->known_ties, &ip) : NULL;
+    rv = traffic_ties_read_one(work->tx, network_id, change->name, stored, error);
+    if (rv == ERROR_NONE && !has_same_keys(known, stored)) {
+        /* An address that only prefers members is its own group, so the others needn't be read. The
+         * known ties may lack it until the next sweep reads them: no sweep is under way, and
+         * HAS_PREFER is set already. */
+        if (known == NULL && stored->with.family == 0 && r->known_ties->has_prefer &&
+            r->cursor == NULL && !r->has_read_ties) {
+            return assign_group(work, ties_connect(stored, 1).all, false, error);
+        }
         /* The group that it has left may have better members now. */
-        r->needs_sweep |= ip_parse(change->name, &ip) && ties_find(r->known_ties, &ip) != NULL;
+        r->needs_sweep |= known != NULL;
         rv = r->has_read_ties ? ERROR_NONE : prepare_ties(work, true, error);
     }
     rv = rv != ERROR_NONE ? rv : read_row(work, network_id, change->name, &row, error);

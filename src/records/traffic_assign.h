@@ -45,7 +45,7 @@ struct store_assign_request {
     const struct traffic_members *known; /* MEMBERS of the previous request. */
     bool recounts;                       /* The counts of KNOWN are outdated. */
     /* TIES of an earlier request. They are read anew for the first page, and if a record of CREATED has
-     * other keys. */
+     * other keys, unless that is a new group of one. */
     const struct ties *known_ties;
 
     /* Outputs. */

@@ -69,31 +69,19 @@ int traffic_ties_read(struct store_tx *tx, struct ties *ret_ties, struct error *
     return ERROR_NONE;
 }
 
-int traffic_ties_are_current(struct store_tx *tx, const struct ties *ties, int64_t network_id,
-                             const char *address, bool *ret_are_current, struct error *error)
+int traffic_ties_read_one(struct store_tx *tx, int64_t network_id, const char *address,
+                          struct tie *ret_tie, struct error *error)
 {
     const struct db_value params[] = {db_integer(network_id), db_text(address)};
     struct db_rows rows = {.n_rows = 0};
-    const struct tie *known = NULL;
-    struct tie stored;
-    struct ip ip;
     int rv = tx->schema < SCHEMA_WITH_ADDITIONS
                  ? ERROR_NONE
                  : frontend_query(tx->db, tx->schema, &read_one, params, tx->arena, &rows, error);
 
-    if (rv != ERROR_NONE) {
-        return rv;
+    if (rv == ERROR_NONE && (rows.n_rows == 0 || !read_tie(rows.values, ret_tie))) {
+        *ret_tie = (struct tie){.prefer = ""};
     }
-    if (ip_parse(address, &ip)) {
-        known = ties_find(ties, &ip);
-    }
-    if (rows.n_rows > 0 && read_tie(rows.values, &stored)) {
-        *ret_are_current = known != NULL && ip_compare(&known->with, &stored.with) == 0 &&
-                           strcmp(known->prefer, stored.prefer) == 0;
-    } else {
-        *ret_are_current = known == NULL || known->network == NULL;
-    }
-    return ERROR_NONE;
+    return rv;
 }
 
 int traffic_ties_find_networks(struct store_tx *tx, const struct ip *address,
@@ -110,8 +98,12 @@ int traffic_ties_find_networks(struct store_tx *tx, const struct ip *address,
 bool traffic_ties_are_concerned(const struct ties *ties, const struct change *change)
 {
     struct ip ip;
+    const struct tie *tie =
+        ties->n > 0 && ip_parse(change->name, &ip) ? ties_find(ties, &ip) : NULL;
 
-    return strstr(change->record, "\"" TIES_WITH_KEY "\"") != NULL ||
-           strstr(change->record, "\"" TIES_PREFER_KEY "\"") != NULL ||
-           (ties->n > 0 && ip_parse(change->name, &ip) && ties_find(ties, &ip) != NULL);
+    if (change->type == CHANGE_DELETE) {
+        return tie != NULL && tie->first->n_group > 1;
+    }
+    return tie != NULL || strstr(change->record, "\"" TIES_WITH_KEY "\"") != NULL ||
+           strstr(change->record, "\"" TIES_PREFER_KEY "\"") != NULL;
 }

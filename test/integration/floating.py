@@ -35,12 +35,20 @@ def add_lan(member):
                  "ipv6.routes=2001:db8::80/124")
 
 
+def samples(member, pattern):
+    with member.send("GET", "/1.0/metrics") as response:
+        return [int(value) for value in re.findall(rf"^lbstate_{pattern} (\d+)$",
+                                                   response.read().decode(), re.MULTILINE)]
+
+
 def metrics(member):
     """Returns the numbers of errors and of unheld addresses, which the alerts use."""
-    with member.send("GET", "/1.0/metrics") as response:
-        return [int(value) for value in re.findall(
-            r'^lbstate_traffic_(?:problems{severity="error"}|unheld_addresses) (\d+)$',
-            response.read().decode(), re.MULTILINE)]
+    return samples(member, 'traffic_(?:problems{severity="error"}|unheld_addresses)')
+
+
+def count_searches(cluster):
+    return sum(sum(samples(member, 'statements_total{statement="traffic_ties.all".*}'))
+               for member in cluster.members)
 
 
 def commands_change_it(server):
@@ -241,6 +249,16 @@ def it_follows_the_service(cluster):
     nodes[1].set(findings=[], refused=[])
     nodes[0].set(refused=[{"address": "198.18.200.1", "reason": "No rules"}])
     await_holder(second)
+
+    step("an address that only prefers members costs no search for all ties")
+    n_before = count_searches(cluster)
+    names = [f"198.18.201.{i}" for i in range(30)]
+    for name in names:
+        expect(201, first, "POST", ADDRESSES, at(name, **{"traffic.prefer": second.name}))
+        wait_for("the preferred holder", lambda: holder(address=name) == second.name)
+    for name in names:
+        expect(204, first, "DELETE", f"{ADDRESSES}/{name}")
+    assert 1 <= count_searches(cluster) - n_before < len(names)  # A late lease causes one, too.
 
     step("the log doesn't blame the tie for a fault")
     nodes[0].set(refused=[])
