@@ -10,6 +10,8 @@ from lab import Failure, Node, wait_for
 from peers import Connections, Server
 
 PROOF_S = 0.5  # For a stand-in to find out that the holder's kernel answers.
+ANNOUNCEMENTS_S = 2.2
+YIELDED = "Yielding an address to another machine"
 
 
 def set_failover(site, value):
@@ -153,6 +155,29 @@ def node_that_was_cut_off_itself_takes_nothing_away(site):
 
 
 @case
+def node_that_only_sends_takes_nothing_away(site):
+    def scenario():
+        """False: a slow holder hadn't noticed yet that the other node ignores its calls."""
+        holder, other = gather(site, addresses)
+        n_before = len(events(holder, YIELDED))
+        site.lab.switch.run("nft", "add table bridge t; add chain bridge t c { type filter hook "
+                            f"postrouting priority 0; }}; add rule bridge t c oif {other.port} drop")
+        wait_for("a stand-in", lambda: translates(other, addresses[0]), PAUSE_S)
+        time.sleep(ANNOUNCEMENTS_S)
+        stays = not events(holder, YIELDED)[n_before:]
+        if stays:
+            await_only(site, addresses, [holder])
+        site.lab.switch.run("nft", "delete table bridge t")
+        await_recorded(site, addresses)
+        return stays
+
+    set_failover(site, "")
+    addresses = [site.serve(site.backends[:1])]
+    wait_for("a run without a move", scenario)
+    set_failover(site, "120")
+
+
+@case
 def both_machines_reboot_without_a_majority(site):
     def power_off(node):
         node.pull_cable()
@@ -177,7 +202,7 @@ def both_machines_reboot_without_a_majority(site):
     new.store.stop()
     boot(old)
     wait_for("the holder to yield", lambda: set(addresses) <= {
-        each["address"] for each in events(old, "Yielding an address to another machine")}, PAUSE_S)
+        each["address"] for each in events(old, YIELDED)}, PAUSE_S)
     assert await_only(site, addresses, site.nodes) is new
     new.store.start()
     await_recorded(site, addresses)

@@ -340,6 +340,13 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
     if (frame->is_private) {
         return compare_weights(claims, claim, frame, contest, now_us);
     }
+    /* It takes this node for dead, and may hear no client either. If this node is the mute one, its
+     * announcements do no harm. */
+    if (frame->kind == FRAME_CLAIM && contest->deaf != NULL && !claims_is_in_doubt(claim) &&
+        (!contest->deaf->is_confirmed || is_backed(claims, claim, now_us))) {
+        win(claims, claim, WEIGHT_STAND_IN, now_us);
+        return true;
+    }
     if (is_backed(claims, claim, now_us)) {
         defend(claims, claim, now_us);
         return true;

@@ -75,9 +75,10 @@ struct claims {
 
 /* What a contest depends on, besides the frame. */
 struct contest {
-    struct mac own;    /* The address of the interface. */
-    bool is_lonely;    /* See segments_is_lonely(). */
-    bool tells_weight; /* The sender knows private frames. */
+    struct mac own;             /* The address of the interface. */
+    bool is_lonely;             /* See segments_is_lonely(). */
+    bool tells_weight;          /* The sender knows private frames. */
+    const struct speaker *deaf; /* The sender, if it doesn't hear this node. */
 };
 
 /* The caller has set the public members of CLAIMS, and zeroed the others. */

@@ -213,9 +213,11 @@ bool holdings_hear(struct holdings *holdings, const struct received_frame *recei
     }
     if (frame->kind == FRAME_CHALLENGE || (frame->kind == FRAME_CLAIM && frame->is_private) ||
         (is_announcement && is_from_daemon(held, sender))) {
-        const struct contest contest = {.own = held->place.interface->mac,
-                                        .is_lonely = is_lonely(holdings, held),
-                                        .tells_weight = sender >= SENDER_PRIVATE};
+        const struct contest contest = {
+            .own = held->place.interface->mac,
+            .is_lonely = is_lonely(holdings, held),
+            .tells_weight = sender >= SENDER_PRIVATE,
+            .deaf = segments_find_deaf(holdings->segments, received->interface, &frame->sender)};
 
         /* What has caused one contest has usually caused others. */
         if (frame->is_private) {

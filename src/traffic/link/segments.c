@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define NEIGHBOURS_MAX 8
 #define EXPECTED_MAX   4
@@ -18,6 +19,7 @@
 #define LONELY_TURNS UINT32_C(0x1ffffe0) /* A bit for each, from the 5th last to the 24th last. */
 
 /* In unanswered calls. */
+#define DEAF_AFTER   2 /* The repair of a link may fall between one call and the next frame. */
 #define SILENT_AFTER 4
 #define GONE_AFTER   50 /* Then only the calls to all reach it. */
 
@@ -30,6 +32,8 @@ struct daemon {
     struct speaker speaker; /* By the last one. */
     bool awaits_answer;
     unsigned n_unanswered; /* In a row. */
+    bool has_spoken;       /* Privately, since the last call. */
+    unsigned n_ignored;    /* The last calls that it hasn't answered, although it has spoken. */
 };
 
 struct neighbour {
@@ -280,6 +284,7 @@ static bool hear_daemon(struct segment *segment, struct daemon *daemon, const st
     bool has_returned = frame->kind == FRAME_PRESENT && !is_reached(daemon);
 
     daemon->speaker = frame->speaker;
+    daemon->has_spoken = true;
     if (!daemon->is_private) {
         daemon->is_private = true;
         remove_neighbour(segment, &daemon->mac);
@@ -291,6 +296,7 @@ static bool hear_daemon(struct segment *segment, struct daemon *daemon, const st
         }
         daemon->awaits_answer = false;
         daemon->n_unanswered = 0;
+        daemon->n_ignored = 0;
         segment->unanswered_turns &= ~UINT32_C(1);
     } else if (daemon->n_unanswered >= GONE_AFTER) {
         daemon->n_unanswered = SILENT_AFTER;
@@ -367,6 +373,14 @@ bool segments_reach_daemon(const struct segments *segments, int interface, const
     const struct daemon *daemon = find_daemon(segments, interface, mac);
 
     return daemon != NULL && is_reached(daemon);
+}
+
+const struct speaker *segments_find_deaf(const struct segments *segments, int interface,
+                                         const struct mac *mac)
+{
+    const struct daemon *daemon = find_daemon(segments, interface, mac);
+
+    return daemon != NULL && daemon->n_ignored == DEAF_AFTER ? &daemon->speaker : NULL;
 }
 
 const struct speaker *segments_find_speaker(const struct segments *segments, int interface,
@@ -451,6 +465,10 @@ static void call_daemons(struct segment *segment, bool has_heard_all, const stru
         if (daemon->awaits_answer && has_heard_all && daemon->n_unanswered < UINT_MAX) {
             daemon->n_unanswered++;
         }
+        daemon->n_ignored = daemon->awaits_answer && has_heard_all && daemon->has_spoken
+                                ? MIN(daemon->n_ignored + 1, DEAF_AFTER)
+                                : 0;
+        daemon->has_spoken = false;
         call.receiver = daemon->mac;
         daemon->awaits_answer =
             calls_all ? has_called
