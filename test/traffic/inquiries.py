@@ -14,15 +14,15 @@ METRICS_PORT = 9181
 
 
 def await_check(node, address, code, *expected, kind="lb", wait_s=100):
-    """Waits for the exit CODE, and for a line that matches each of EXPECTED."""
+    """Waits for the exit CODE, and for a line that matches each of EXPECTED. Returns all."""
     def attempt():
         result = node.attempt(node.lab.build / "lbctl", "--socket", node.socket, kind, "check",
                               "lan", address, "--timeout", wait_s)
         if result.returncode != code or not all(
                 re.search(f"^{pattern}", result.stdout, re.MULTILINE) for pattern in expected):
             raise Failure(f"exit code {result.returncode}:\n{result.stdout}{result.stderr}")
-        return True
-    wait_for(f"the exit code {code} and {expected}", attempt)
+        return result.stdout
+    return wait_for(f"the exit code {code} and {expected}", attempt)
 
 
 def await_info(node, address, *words):
@@ -252,9 +252,11 @@ def other_members_connect_as_clients(site):
         await_check(site.nodes[2], address, 0, r"ok +link \(n.\): It hears the address at 02:",
                     r"ok +connection tcp/80 \(n.\): 8 of 8", "ok +connection udp/80",
                     r"Clients are served\.")
-    many = site.create(site.backends[:1], listen_port=",".join(map(str, range(1, 35, 2))))
+    many = site.create(site.backends[:1], listen_port=",".join(map(str, range(16, 33))))
     await_check(site.node, many, 0, "ok +connection tcp/31 ",
                 "unknown +connection .*first 16 ports")
+    ranged = site.create(site.backends[:1], listen_port="1-20", target_port="8080-8099")
+    assert "tcp/2 " not in await_check(site.node, ranged, 0, "ok +connection tcp/1 ")
 
     # The holder's own probes don't pass this chain.
     for node in site.nodes:

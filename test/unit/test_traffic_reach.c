@@ -99,7 +99,7 @@ static int set_up(void **state)
         uint16_t port = (uint16_t)(80 + i);
 
         targets[i] = (struct target){.address = address, .port = 8080, .weight = 1, .check = i};
-        ports[i] = (struct service_port){IPPROTO_TCP, port, port, &targets[i], 1};
+        ports[i] = (struct service_port){IPPROTO_TCP, port, port, false, &targets[i], 1};
         checks[i] = (struct service_check){
             .address = address, .protocol = IPPROTO_TCP, .first = 8080, .last = 8080};
     }

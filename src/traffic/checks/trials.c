@@ -114,12 +114,6 @@ int trials_prepare_targets(struct trials *trials, const struct service *service,
     return rv;
 }
 
-/* True: PORT may be the next one of a range that leads to other ports. */
-static bool continues(const struct service_port *before, const struct service_port *port)
-{
-    return before->protocol == port->protocol && before->last + 1 == port->first;
-}
-
 int trials_prepare_visit(struct trials *trials, const struct service *service, struct error *error)
 {
     int rv = begin(trials, service, TRIALS_PORTS_MAX, error);
@@ -129,7 +123,7 @@ int trials_prepare_visit(struct trials *trials, const struct service *service, s
         size_t n = count_usable(service, port);
         bool is_spread = n > 1 && port->protocol == IPPROTO_TCP && !service->has_affinity;
 
-        if (n == 0 || (i > 0 && continues(port - 1, port))) {
+        if (n == 0 || port->continues) {
             continue;
         }
         trials->has_more = trials->n == TRIALS_PORTS_MAX;

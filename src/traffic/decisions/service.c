@@ -375,6 +375,7 @@ static int add_ports(struct builder *b, const char *protocol, const char *listen
                                  "unless it leads to a range of other ports",
                                  SERVICE_TARGETS_MAX);
             }
+            run.continues = port != range->first;
             run.first = (uint16_t)port;
             run.last = (uint16_t)(port + n - 1);
             buffer_append(&b->ports, &run, sizeof run);

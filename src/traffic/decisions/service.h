@@ -38,6 +38,7 @@ struct service_port {
     uint8_t protocol; /* IPPROTO_TCP or IPPROTO_UDP. */
     uint16_t first;
     uint16_t last;
+    bool continues; /* The range of the one before, which leads to other target ports. */
     /* Backups come last. Each part is ordered by address and port, so that the record's order is
      * irrelevant. */
     struct target *targets;
