@@ -160,8 +160,8 @@ def node_that_only_sends_takes_nothing_away(site):
         """False: a slow holder hadn't noticed yet that the other node ignores its calls."""
         holder, other = gather(site, addresses)
         n_before = len(events(holder, YIELDED))
-        site.lab.switch.run("nft", "add table bridge t; add chain bridge t c { type filter hook "
-                            f"postrouting priority 0; }}; add rule bridge t c oif {other.port} drop")
+        site.lab.switch.run("nft", "-f", "-", stdin="table bridge t { chain c { type filter hook "
+                            f'postrouting priority 0; oifname "{other.port}" drop; }}; }}')
         wait_for("a stand-in", lambda: translates(other, addresses[0]), PAUSE_S)
         time.sleep(ANNOUNCEMENTS_S)
         stays = not events(holder, YIELDED)[n_before:]

@@ -245,11 +245,36 @@ static void a_node_stays_lonely_for_a_moment_after_a_repair(void **state)
     segments_close(&segments);
 }
 
+/* A call is sent in every other turn. */
+static void a_daemon_is_deaf_while_it_speaks_and_ignores_calls(void **state)
+{
+    const bool has_heard_all[N_FRAME_SOCKETS] = {true, true, true};
+    const struct ip_subnet route = {{4, {192, 0, 2}}, 24};
+    const struct frame call = {
+        .kind = FRAME_CALL, .sender = {{2, 0, 0, 0, 0, 2}}, .is_private = true};
+    struct segments segments;
+
+    (void)state;
+    segments_init(&segments);
+    assert_true(segments_add_route(&segments, &interface, &route, ""));
+    hear_answer(&segments, &call.speaker, 2);
+    for (unsigned turn = 0; turn < 30; turn++) {
+        if (turn > 10 && turn <= 20) {
+            segments_hear(&segments, &interface, &call, &outlet);
+        }
+        segments_turn(&segments, has_heard_all, &outlet);
+        assert_int_equal(segments_find_deaf(&segments, interface.index, &call.sender) != NULL,
+                         turn >= 14 && turn < 22);
+    }
+    segments_close(&segments);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_heaviest_holder_is_left_after_a_partition),
         cmocka_unit_test(each_willing_daemon_has_its_own_place_in_line),
+        cmocka_unit_test(a_daemon_is_deaf_while_it_speaks_and_ignores_calls),
         cmocka_unit_test(a_node_stays_lonely_for_a_moment_after_a_repair),
     };
 
