@@ -15,7 +15,7 @@
 #define LATENESS_MAX_MS 250  /* A timer that is later shows that this process didn't run. */
 
 _Static_assert(sizeof(struct probe_key) == sizeof(struct probe_target) + sizeof(struct ip) +
-                                               sizeof(uint32_t) + sizeof(struct check_settings),
+                                               sizeof(uint32_t) + sizeof(void *),
                "A key has no padding");
 
 /* A listen address as a source. It has its own UDP sockets, because a flow has only one source. */
@@ -101,7 +101,7 @@ static void on_end(uv_timer_t *timer)
     result.lacks_way_back =
         result.verdict == PROBE_FAILED && attempt->control.verdict == PROBE_PASSED;
     result.has_detour = result.verdict == PROBE_FAILED && attempt->explains && has_detour(subject);
-    result.port = subject->key.settings.port;
+    result.port = subject->key.settings->port;
     probe_attempt_stop(subject);
     subject->done(subject, &result);
 }
@@ -126,7 +126,7 @@ static void start_probe(struct probe_attempt *attempt)
     const struct probe_subject *subject = attempt->subject;
 
     start_connection(attempt, subject->sender == NULL ? NULL : &subject->sender->source,
-                     &subject->key.settings, probe_connect_ms(&subject->key.settings));
+                     subject->key.settings, probe_connect_ms(subject->key.settings));
 }
 
 static void end_connection(struct probe_attempt *attempt, struct probe_result result)
@@ -151,7 +151,7 @@ static void end_connection(struct probe_attempt *attempt, struct probe_result re
         /* It goes as far as the probe came, so a slow page doesn't hide a missing way back. */
         attempt->has_control = true;
         start_connection(attempt, NULL,
-                         is_established || !is_tcp ? &subject->key.settings : &only_connects,
+                         is_established || !is_tcp ? subject->key.settings : &only_connects,
                          CONTROL_MS);
     } else {
         end_soon(attempt);
@@ -205,7 +205,7 @@ uint64_t probe_attempt_own_ms(const struct probe_subject *subject)
 /* The time that TLS takes on this node isn't the target's. */
 static uint64_t connection_end_ms(const struct probe_attempt *attempt)
 {
-    const struct check_settings *settings = &attempt->subject->key.settings;
+    const struct check_settings *settings = attempt->subject->key.settings;
     uint32_t limit_ms = probe_connection_is_established(attempt->connection)
                             ? settings->timeout_ms
                             : probe_connect_ms(settings);
@@ -245,7 +245,7 @@ static bool prepare_tls(struct probe_tools *tools, struct probe_connection_optio
         tools->tls_thread = tls_thread_start(tools->loop);
     }
     options->tls_thread = tools->tls_thread;
-    options->trust = ca == NULL ? NULL : probe_texts_trust(ca);
+    options->trust = ca == NULL ? NULL : probe_settings_trust(ca);
     return options->tls_thread != NULL && (ca == NULL || options->trust != NULL);
 }
 
@@ -281,7 +281,7 @@ static void start_connection(struct probe_attempt *attempt, const struct probe_s
 
 static uint32_t silence_ms(const struct probe_key *key)
 {
-    return MIN(probe_connect_ms(&key->settings), SILENCE_MAX_MS);
+    return MIN(probe_connect_ms(key->settings), SILENCE_MAX_MS);
 }
 
 /* The time that a datagram has for itself, and the least that a ping and a control have. */
@@ -437,7 +437,7 @@ static bool add_datagrams(struct probe_subject *subject)
 {
     struct probe_datagrams *datagrams = calloc(1, sizeof *datagrams);
     const struct probe_target *target = &subject->key.target;
-    const char *payload = subject->key.settings.texts[CHECK_SEND];
+    const char *payload = subject->key.settings->texts[CHECK_SEND];
     struct probe_tools *tools = subject->tools;
 
     if (datagrams == NULL) {
@@ -456,22 +456,23 @@ static bool add_datagrams(struct probe_subject *subject)
            (subject->sender == NULL || datagrams->control != NULL);
 }
 
-struct probe_key probe_key_of(const struct probe_target *target, uint8_t protocol,
-                              const struct ip *source, const struct check_settings *settings)
+bool probe_key_init(struct probe_key *key, struct probe_tools *tools,
+                    const struct probe_target *target, uint8_t protocol, const struct ip *source,
+                    const struct check_settings *settings)
 {
-    struct probe_key key = {
-        .target = {target->address, settings->port != 0 ? settings->port : target->port},
-        .source = source == NULL ? (struct ip){0} : *source,
-        .settings = *settings,
-    };
+    struct check_settings resolved = *settings;
 
-    key.protocol = check_settings_resolve(&key.settings, protocol);
-    return key;
+    key->target = *target;
+    key->target.port = settings->port != 0 ? settings->port : target->port;
+    key->source = source == NULL ? (struct ip){0} : *source;
+    key->protocol = check_settings_resolve(&resolved, protocol);
+    key->settings = probe_settings_take(&tools->settings, &resolved);
+    return key->settings != NULL;
 }
 
 bool probe_subject_connects(const struct probe_subject *subject)
 {
-    return subject->key.protocol == IPPROTO_TCP || exchange_needs_response(&subject->key.settings);
+    return subject->key.protocol == IPPROTO_TCP || exchange_needs_response(subject->key.settings);
 }
 
 bool probe_subject_init(struct probe_subject *subject, struct probe_tools *tools)
@@ -479,9 +480,6 @@ bool probe_subject_init(struct probe_subject *subject, struct probe_tools *tools
     bool has_source = subject->key.source.family != 0;
 
     subject->tools = tools;
-    if (!probe_texts_take(&tools->texts, &subject->key.settings)) {
-        return false;
-    }
     subject->sender = has_source ? take_sender(tools, &subject->key.source) : NULL;
     if ((has_source && subject->sender == NULL) ||
         (!probe_subject_connects(subject) && !add_datagrams(subject))) {
@@ -506,7 +504,7 @@ void probe_subject_close(struct probe_subject *subject)
     }
     tls_ticket_close(&subject->ticket);
     release_sender(subject->tools, subject->sender);
-    probe_texts_release(&subject->tools->texts, &subject->key.settings);
+    probe_settings_release(&subject->tools->settings, subject->key.settings);
 }
 
 bool probe_tools_init(struct probe_tools *tools, uv_loop_t *loop)
@@ -524,7 +522,7 @@ void probe_tools_close(struct probe_tools *tools)
     assert(tools->senders.n_entries == 0);
     hash_table_close(&tools->senders);
     tls_thread_stop(tools->tls_thread);
-    probe_texts_close(&tools->texts);
+    probe_settings_close(&tools->settings);
     udp_prober_free(tools->udp);
     probe_hosts_free(tools->hosts);
     probe_translator_close(&tools->translator);

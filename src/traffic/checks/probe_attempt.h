@@ -8,7 +8,7 @@
 
 #include "base/hash_table.h"
 #include "traffic/checks/probe_source.h"
-#include "traffic/checks/probe_texts.h"
+#include "traffic/checks/probe_settings.h"
 #include "traffic/kernel/detours.h"
 
 #include <uv.h>
@@ -18,7 +18,7 @@ struct probe_tools {
     uv_loop_t *loop;
     struct hash_table senders; /* Read-only: one entry for each listen address that is a source. */
     struct udp_prober *udp;    /* For probes from the node's address. */
-    struct probe_texts texts;
+    struct probe_settings settings;
 
     /* Private. */
     struct tls_thread *tls_thread; /* NULL until it is needed. */
@@ -32,12 +32,14 @@ struct probe_key {
     struct probe_target target;
     struct ip source; /* A listen address. All zeros: the node's own. */
     uint32_t protocol;
-    struct check_settings settings;
+    const struct check_settings *settings; /* In the tools' settings. */
 };
 
-/* Returns the key for a target with PROTOCOL. SOURCE may be NULL. The texts are those of SETTINGS. */
-struct probe_key probe_key_of(const struct probe_target *target, uint8_t protocol,
-                              const struct ip *source, const struct check_settings *settings);
+/* Makes the key for a target with PROTOCOL. SOURCE may be NULL. The caller releases the key's settings,
+ * or passes the key to a subject. False: out of memory. */
+bool probe_key_init(struct probe_key *key, struct probe_tools *tools,
+                    const struct probe_target *target, uint8_t protocol, const struct ip *source,
+                    const struct check_settings *settings);
 
 /* What the attempts at one target share. Embedded in its owner. */
 struct probe_subject {
@@ -62,7 +64,8 @@ bool probe_tools_init(struct probe_tools *tools, uv_loop_t *loop);
 /* There must be no subject. The loop frees the memory. */
 void probe_tools_close(struct probe_tools *tools);
 
-/* The other members of SUBJECT are zero. It replaces the texts of the key by stored ones. False: out of memory; it needn't be closed then. */
+/* The other members of SUBJECT are zero. It takes over the settings of the key, also if it fails.
+ * False: out of memory; it needn't be closed then. */
 bool probe_subject_init(struct probe_subject *subject, struct probe_tools *tools);
 void probe_subject_close(struct probe_subject *subject);
 

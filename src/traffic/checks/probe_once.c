@@ -27,6 +27,8 @@ int probe_once_start(struct prober *prober, const struct probe_once_options *opt
 {
     struct check_settings settings =
         options->settings != NULL ? *options->settings : (struct check_settings){0};
+    const struct probe_target target = {options->address, options->port};
+    struct probe_tools *tools = prober_get_tools(prober);
     struct probe_once *probe = calloc(1, sizeof *probe);
 
     if (probe == NULL) {
@@ -37,9 +39,9 @@ int probe_once_start(struct prober *prober, const struct probe_once_options *opt
     probe->subject.done = on_done;
     settings.timeout_ms = options->timeout_ms;
     settings.connect_ms = 0;
-    probe->subject.key = probe_key_of(&(struct probe_target){options->address, options->port},
-                                      options->protocol, options->source, &settings);
-    if (!probe_subject_init(&probe->subject, prober_get_tools(prober))) {
+    if (!probe_key_init(&probe->subject.key, tools, &target, options->protocol, options->source,
+                        &settings) ||
+        !probe_subject_init(&probe->subject, tools)) {
         free(probe);
         return error_no_memory(error);
     }

@@ -2,6 +2,7 @@
 
 #include "base/hash_table.h"
 #include "base/log.h"
+#include "traffic/checks/alarms.h"
 #include "traffic/checks/probe_attempt.h"
 #include "traffic/checks/probe_udp.h"
 
@@ -55,7 +56,7 @@ struct probe {
 
     enum lane_kind lane;
     struct queue lane_link; /* While it waits for its lane. */
-    uv_timer_t timer;       /* For its next turn, or for the patience with its attempt. */
+    struct alarm alarm;     /* For its next turn, or for the patience with its attempt. */
     uint64_t started_ms;
     uint64_t next_hurry_ms; /* The earliest time. */
 };
@@ -69,10 +70,12 @@ struct prober {
     struct lane lanes[LANES];
     struct queue news; /* Probes with a result that a new subscriber lacks. */
     uv_timer_t timer;  /* For the lanes and the news. */
+    struct alarms alarms;
     uint64_t next_warning_ms;
 
     void (*closed)(void *data);
     void *closed_data;
+    unsigned n_closing; /* Of its timers. */
 };
 
 static void on_work(uv_timer_t *timer);
@@ -84,9 +87,21 @@ static void want_work(struct prober *prober)
     }
 }
 
-static void on_turn(uv_timer_t *timer)
+static struct probe *probe_of(struct alarm *alarm)
 {
-    struct probe *probe = timer->data;
+    return (struct probe *)(void *)((char *)alarm - offsetof(struct probe, alarm));
+}
+
+static void wake_after(struct probe *probe, uint64_t delay_ms, void (*ring)(struct alarm *alarm))
+{
+    struct prober *prober = probe->prober;
+
+    alarm_set(&prober->alarms, &probe->alarm, uv_now(prober->loop) + delay_ms, ring);
+}
+
+static void on_turn(struct alarm *alarm)
+{
+    struct probe *probe = probe_of(alarm);
 
     queue_push(&probe->prober->lanes[probe->lane].waiting, &probe->lane_link);
     want_work(probe->prober);
@@ -96,7 +111,7 @@ static void wait_for_turn(struct probe *probe, uint64_t turn_ms)
 {
     uint64_t now_ms = uv_now(probe->prober->loop);
 
-    uv_timer_start(&probe->timer, on_turn, turn_ms > now_ms ? turn_ms - now_ms : 1, 0);
+    wake_after(probe, turn_ms > now_ms ? turn_ms - now_ms : 1, on_turn);
 }
 
 static void tell_subscribers(struct probe *probe)
@@ -143,7 +158,7 @@ static void count_void(struct probe *probe, const struct probe_result *result)
     struct prober *prober = probe->prober;
     char reason[PROBE_REASON_SIZE];
 
-    uv_timer_start(&probe->timer, on_turn, VOID_RETRY_MS, 0);
+    wake_after(probe, VOID_RETRY_MS, on_turn);
     if (uv_now(prober->loop) >= prober->next_warning_ms) {
         prober->next_warning_ms = uv_now(prober->loop) + WARNING_GAP_MS;
         probe_result_format(result, reason, sizeof reason);
@@ -171,7 +186,7 @@ static bool may_have_recovered(const struct probe *probe)
 
 static void count_result(struct probe *probe, const struct probe_result *result)
 {
-    const struct check_settings *settings = &probe->subject.key.settings;
+    const struct check_settings *settings = probe->subject.key.settings;
     enum probe_outcome outcome = probe_result_outcome(result);
     bool has_passed = result->verdict == PROBE_PASSED;
     bool has_changed;
@@ -184,7 +199,7 @@ static void count_result(struct probe *probe, const struct probe_result *result)
     probe->is_repeated =
         outcome == PROBE_NO_WAY_BACK && (is_learning(probe) || may_have_recovered(probe));
     if (probe->is_repeated) {
-        uv_timer_start(&probe->timer, on_turn, REPEAT_MS, 0);
+        wake_after(probe, REPEAT_MS, on_turn);
         return;
     }
     if (!has_passed && !keep_reason(probe, result)) {
@@ -205,7 +220,7 @@ static enum lane_kind first_lane(const struct probe *probe)
     if (!probe_subject_connects(&probe->subject)) {
         return LANE_UDP;
     }
-    return probe->subject.key.settings.type == CHECK_HTTPS ? LANE_TLS : LANE_QUICK;
+    return probe->subject.key.settings->type == CHECK_HTTPS ? LANE_TLS : LANE_QUICK;
 }
 
 static void leave_lane(struct probe *probe)
@@ -230,17 +245,18 @@ static void on_done(struct probe_subject *subject, const struct probe_result *re
 }
 
 /* The connection moves to the slow lane. If that is full, it ends and begins anew there. */
-static void on_patience_lost(uv_timer_t *timer)
+static void on_patience_lost(struct alarm *alarm)
 {
-    struct probe *probe = timer->data;
+    struct probe *probe = probe_of(alarm);
+    uint64_t now_ms = uv_now(probe->prober->loop);
     struct lane *slow = &probe->prober->lanes[LANE_SLOW];
     uint64_t end_ms = probe->started_ms + PATIENCE_MS + probe_attempt_own_ms(&probe->subject);
 
     if (probe_attempt_has_ended(&probe->subject)) {
         return;
     }
-    if (uv_now(timer->loop) < end_ms) {
-        uv_timer_start(timer, on_patience_lost, end_ms - uv_now(timer->loop), 0);
+    if (now_ms < end_ms) {
+        wake_after(probe, end_ms - now_ms, on_patience_lost);
         return;
     }
     leave_lane(probe);
@@ -249,7 +265,7 @@ static void on_patience_lost(uv_timer_t *timer)
         slow->n_running++;
     } else {
         probe_attempt_stop(&probe->subject);
-        on_turn(timer);
+        on_turn(alarm);
     }
 }
 
@@ -257,7 +273,7 @@ static void on_patience_lost(uv_timer_t *timer)
 static bool needs_explanation(const struct probe *probe)
 {
     return probe->count.status != CHECK_ONLINE || is_learning(probe) ||
-           probe->count.n_against + 1 >= probe->subject.key.settings.n_failures;
+           probe->count.n_against + 1 >= probe->subject.key.settings->n_failures;
 }
 
 /* Returns its share of a burst. */
@@ -272,7 +288,7 @@ static unsigned start(struct probe *probe)
     probe->started_ms = uv_now(probe->prober->loop);
     probe->prober->lanes[probe->lane].n_running++;
     if (probe->lane == LANE_QUICK || probe->lane == LANE_TLS) {
-        uv_timer_start(&probe->timer, on_patience_lost, PATIENCE_MS, 0);
+        wake_after(probe, PATIENCE_MS, on_patience_lost);
     }
     return probe->lane == LANE_UDP && has_source(probe) ? SOURCE_DATAGRAM_WEIGHT : 1;
 }
@@ -301,13 +317,14 @@ static void on_work(uv_timer_t *timer)
     }
 }
 
-/* NULL: out of memory. */
+/* Takes over the settings of KEY. NULL: out of memory. */
 static struct probe *probe_new(struct prober *prober, const struct probe_key *key,
                                enum check_status status)
 {
     struct probe *probe = malloc(sizeof *probe);
 
     if (probe == NULL) {
+        probe_settings_release(&prober->tools.settings, key->settings);
         return NULL;
     }
     *probe = (struct probe){
@@ -324,14 +341,12 @@ static struct probe *probe_new(struct prober *prober, const struct probe_key *ke
     queue_init(&probe->subscribers);
     queue_init(&probe->news_link);
     queue_init(&probe->lane_link);
-    uv_timer_init(prober->loop, &probe->timer);
-    probe->timer.data = probe;
     hash_table_add(&prober->probes, &probe->entry, &probe->subject.key, sizeof *key);
     if (status == CHECK_UNKNOWN) {
-        on_turn(&probe->timer);
+        on_turn(&probe->alarm);
     } else {
         wait_for_turn(
-            probe, probe_turn_ms(probe->serial, key->settings.interval_ms, uv_now(prober->loop)));
+            probe, probe_turn_ms(probe->serial, key->settings->interval_ms, uv_now(prober->loop)));
     }
     return probe;
 }
@@ -352,8 +367,8 @@ void prober_hurry(struct prober *prober)
 
         if (probe->count.status == CHECK_ONLINE && now_ms >= probe->next_hurry_ms &&
             probe->subject.attempt == NULL && queue_empty(&probe->lane_link)) {
-            probe->next_hurry_ms = now_ms + probe->subject.key.settings.interval_ms;
-            uv_timer_start(&probe->timer, on_turn, 0, 0);
+            probe->next_hurry_ms = now_ms + probe->subject.key.settings->interval_ms;
+            wake_after(probe, 0, on_turn);
         }
     }
 }
@@ -372,19 +387,21 @@ int prober_add(struct prober *prober, struct probe_subscriber *subscriber,
                const struct service_check *check, const struct check_settings *settings,
                struct error *error)
 {
-    struct probe_key key = probe_key_of(&(struct probe_target){check->address, check->first},
-                                        check->protocol, subscriber->source, settings);
+    const struct probe_target target = {check->address, check->first};
+    struct probe_key key;
     struct probe *probe;
 
-    if (!probe_texts_take(&prober->tools.texts, &key.settings)) {
+    if (!probe_key_init(&key, &prober->tools, &target, check->protocol, subscriber->source,
+                        settings)) {
         return error_no_memory(error);
     }
     probe =
         hash_table_object(hash_table_find(&prober->probes, &key, sizeof key), struct probe, entry);
     if (probe == NULL) {
         probe = probe_new(prober, &key, subscriber->doubts_status ? CHECK_UNKNOWN : check->status);
+    } else {
+        probe_settings_release(&prober->tools.settings, key.settings);
     }
-    probe_texts_release(&prober->tools.texts, &key.settings);
     if (probe == NULL) {
         return error_no_memory(error);
     }
@@ -399,11 +416,6 @@ int prober_add(struct prober *prober, struct probe_subscriber *subscriber,
         want_work(prober);
     }
     return ERROR_NONE;
-}
-
-static void on_probe_closed(uv_handle_t *handle)
-{
-    free(handle->data);
 }
 
 void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
@@ -422,8 +434,9 @@ void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
     queue_remove(&probe->news_link);
     queue_remove(&probe->lane_link);
     hash_table_remove(&prober->probes, &probe->entry);
+    alarm_cancel(&probe->alarm);
     free(probe->reason);
-    uv_close((uv_handle_t *)&probe->timer, on_probe_closed);
+    free(probe);
 }
 
 static size_t connections_limit(void)
@@ -456,6 +469,8 @@ int prober_open(uv_loop_t *loop, struct prober **ret_prober, struct error *error
     queue_init(&prober->news);
     uv_timer_init(loop, &prober->timer);
     prober->timer.data = prober;
+    alarms_init(&prober->alarms, loop);
+    prober->alarms.timer.data = prober;
     *ret_prober = prober;
     return ERROR_NONE;
 }
@@ -466,6 +481,9 @@ static void on_closed(uv_handle_t *handle)
     void (*closed)(void *data) = prober->closed;
     void *data = prober->closed_data;
 
+    if (--prober->n_closing > 0) {
+        return;
+    }
     free(prober);
     if (closed != NULL) {
         closed(data);
@@ -479,5 +497,7 @@ void prober_close(struct prober *prober, void (*closed)(void *data), void *data)
     prober->closed_data = data;
     hash_table_close(&prober->probes);
     probe_tools_close(&prober->tools);
+    prober->n_closing = 2;
     uv_close((uv_handle_t *)&prober->timer, on_closed);
+    uv_close((uv_handle_t *)&prober->alarms.timer, on_closed);
 }
