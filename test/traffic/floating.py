@@ -7,11 +7,12 @@ import time
 
 from fixture import CHECKED, FAMILIES, await_text, case, run_cases, running_site
 from lab import Failure, wait_for
-from peers import UDP, Connections, Server, ask, connect
+from peers import TCP, UDP, Connections, Server, ask, connect
 
 CHECK = CHECKED | {"healthcheck.port": "80"}
 PAUSE_S = 0.1
 LIFETIME_S = 2
+UNCLEAR = "meta length > 1"  # It is always true, and lbtrafficd doesn't know that.
 METRICS_AT = "127.0.0.1:9181"
 
 
@@ -133,6 +134,128 @@ def follows_the_service(site):
     for address in addresses:
         site.write("DELETE", f"networks/lan/addresses/{address}")
     await_none(site, addresses)
+
+
+def load_firewall(node, *rules, raw=""):
+    """It admits the members and neighbour discovery, and what RULES accept."""
+    node.run("nft", "-f", "-", stdin=f"""
+        table inet wall {{}}
+        delete table inet wall
+        table inet wall {{
+            chain raw {{ type filter hook prerouting priority raw; {raw}
+            }}
+            chain input {{
+                type filter hook input priority 0; policy drop
+                ct state established,related accept; ct status dnat accept; iif lo accept
+                meta l4proto {{ 1, 58 }} accept; tcp dport 8443 accept; {"; ".join(rules)}
+            }}
+        }}\n""")
+
+
+@contextlib.contextmanager
+def firewalls(site):
+    yield
+    for node in site.nodes:
+        node.run("nft", "add table inet wall; delete table inet wall")
+
+
+def knock(host, addresses, port=80, kind=TCP):
+    """Sends the first packet of a new flow to each address."""
+    for address in addresses:
+        with host.make_socket(address, kind) as client, contextlib.suppress(OSError):
+            client.setblocking(False)
+            client.connect((address, port))
+            client.send(b"?\n")
+
+
+def await_findings(site, expected, meanwhile=lambda: None):
+    """EXPECTED maps the node and address of each finding about the passage to words of it."""
+    def attempt():
+        meanwhile()
+        found = {(problem["member"], place["listen_address"]):
+                 f"{problem['severity']}: {problem['cause']}. {problem['remedy']}"
+                 for problem in site.node.request("GET", "/internal/traffic/status")["problems"]
+                 if problem["topic"] == "passage" for place in problem["places"]}
+        if found.keys() != {(node.name, address) for node, address in expected} or not all(
+                words in found[node.name, address] for (node, address), words in expected.items()):
+            raise Failure(str(found))
+        return True
+    wait_for(f"the findings {expected}", attempt, 0.25)
+
+
+@case
+def leaves_a_firewall(site):
+    def on(node, words):
+        return {(node, address): words for address in addresses}
+
+    def keep_knocking():
+        for _ in range(8):
+            knock(site.client, addresses)
+            time.sleep(0.25)
+
+    def count_rules(node):
+        return node.run("nft", "list", "table", "inet", "lbstate").count("@floating_")
+
+    with Services(site), firewalls(site):
+        addresses = create_pair(site)
+        first = await_served(site, addresses, site.nodes)
+        second = other(site, first)
+        load_firewall(first)
+        await_findings(site, on(first, 'TCP port 80, in the chain "inet wall input"'))
+        await_served(site, addresses, [second])
+        await_status(first, "exit=0")
+
+        print("Only packets show this fault. No node is fit, so the addresses stay.")
+        load_firewall(second, f"{UNCLEAR} reject", "accept")
+        await_findings(site, on(first, ", in the chain") | on(second, "probably in the chain"),
+                       lambda: knock(site.client, addresses))
+        await_status(first, "exit=1", "The firewall drops the clients'", "ufw allow 80/tcp")
+        await_check(first, addresses[1], "exit=1", "failed firewall", "inet wall input")
+        site.unless_moved(keep_knocking)
+
+        print("They go to the first node that is mended. The other remembers its fault.")
+        load_firewall(first, "ct state untracked accept", raw="tcp dport 80 notrack")
+        await_served(site, addresses, [first])
+        await_findings(site, on(second, "warning: The firewall drops"))
+        load_firewall(second, "tcp dport 80 accept")
+        await_findings(site, {})
+        assert count_rules(first) > 0
+    site.delete_all()
+    wait_for("no rule for floating addresses", lambda: not any(map(count_rules, site.nodes)))
+
+
+@case
+def stays_behind_a_firewall_that_serves_some(site):
+    """The finding of the last address shows that the others have had enough samples."""
+    client, stranger = site.client, site.backends[0]
+
+    def use_all():
+        for address in selective + untracked:
+            knock(stranger, [address])
+            knock(client, [address])
+            knock(client, [address], 81)
+        knock(client, datagrams, kind=UDP)
+        knock(stranger, [unused])
+
+    def scenario():
+        holder = await_served(site, selective + untracked, site.nodes)
+        for node in site.nodes:
+            load_firewall(node, f"ip saddr {client.ipv4} tcp dport 80 accept",
+                          f"ip6 saddr {client.ipv6} tcp dport 80 accept",
+                          f"ip daddr {datagrams[0]} accept", f"ip6 daddr {datagrams[1]} accept",
+                          raw=f"ip daddr {untracked[0]} notrack")
+        await_findings(site, {(holder, unused): "warning: The node has lost all"}, use_all)
+        await_status(holder, "exit=0")
+        await_only(site, [*selective, *untracked, *datagrams, unused], [holder])
+
+    with Services(site), firewalls(site):
+        selective = create_pair(site)
+        tied = CHECK | {"traffic.with": selective[0]}
+        untracked, unused = [create(site, config=tied)], create(site, config=tied)
+        datagrams = [create(site, family, tied | {"healthcheck.type": "udp"})
+                     for family in FAMILIES]
+        await_only(site, [*selective, *untracked, *datagrams, unused], site.nodes)
+        site.unless_moved(scenario)
 
 
 @case

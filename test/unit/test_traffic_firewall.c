@@ -135,6 +135,26 @@ static void a_local_target_meets_input_and_output(void **state)
     expect_of_nft(examples, N_OF(examples));
 }
 
+static void a_floating_address_needs_no_translation_or_tracking(void **state)
+{
+#define INPUT(rules)   CHAIN("input priority 0", "policy drop; " rules)
+#define UNTRACK(rules) "chain r { type filter hook prerouting priority raw; " rules "; }; "
+    static const struct example examples[] = {
+        {INPUT("ct status dnat accept; ct state established,untracked accept"), BLOCKS, PASSES},
+        {INPUT("ip daddr 192.0.2.80 tcp dport 80 ct state new accept"), PASSES, PASSES},
+        {UNTRACK("tcp dport 80 notrack"), PASSES, PASSES},
+        {UNTRACK("tcp dport 80 notrack accept") INPUT("ct state untracked accept"), MAY_BLOCK,
+         PASSES},
+        {UNTRACK("udp dport 53 notrack") INPUT("ct state established accept"), BLOCKS, PASSES},
+    };
+
+    (void)state;
+    way.is_local = way.is_floating = true;
+    way.target = way.listen;
+    way.target_port = way.listen_port;
+    expect_of_nft(examples, N_OF(examples));
+}
+
 static void ingress_concerns_its_devices(void **state)
 {
     static const struct example examples[] = {
@@ -253,6 +273,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(rules_of_nftables_are_followed, set_up),
         cmocka_unit_test_setup(a_local_target_meets_input_and_output, set_up),
+        cmocka_unit_test_setup(a_floating_address_needs_no_translation_or_tracking, set_up),
         cmocka_unit_test_setup(ingress_concerns_its_devices, set_up),
         cmocka_unit_test_setup(a_mark_can_single_out_clients, set_up),
         cmocka_unit_test_setup(a_subnet_without_clients_admits_none, set_up),

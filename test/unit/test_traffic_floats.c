@@ -101,7 +101,7 @@ static void test_a_new_address_waits_for_a_success(void **state)
     assert_lease_has(NO_REFUSAL);
     assert_lease_has("'answered':1,");
     put("address", NULL);
-    deliver("unprobe " OWN "\n" RELEASE TAKE_OFF);
+    deliver("unprobe " OWN "\nremove " VIP "\n" RELEASE TAKE_OFF "commit\n");
 }
 
 static void test_the_holder_keeps_it_while_its_service_fails(void **state)
@@ -264,10 +264,10 @@ static void test_an_edit_keeps_the_result(void **state)
     start_as(THEIRS, CHECKED);
     pass("");
     put("address", "'config':{" KEYS ",'healthcheck.type':'http'}");
-    deliver("probe " OWN " +\nunprobe " OWN "\n");
+    deliver("probe " OWN " +\nunprobe " OWN "\nset " VIP "\ncommit\n");
     assert_lease_has(NO_REFUSAL);
     put("address", "'config':{'healthcheck':'true'}");
-    deliver("unprobe " OWN "\nobserve 2 no more\n");
+    deliver("unprobe " OWN "\nremove " VIP "\ncommit\nobserve 2 no more\n");
     assert_lease_has(REFUSAL "Its health check has no valid healthcheck.port'}");
 }
 

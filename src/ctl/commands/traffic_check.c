@@ -248,8 +248,8 @@ static void add_answer(struct check *check, const struct traffic_question *quest
 /* Orders the steps as a packet meets them. Those of a newer lbtrafficd come last. */
 static void sort_steps(struct check *check)
 {
-    static const char *const order[] = {"holder",     "link",    "address", "service",   "rules",
-                                        "forwarding", "backend", "port",    "connection"};
+    static const char *const order[] = {"holder", "link",       "address", "service", "firewall",
+                                        "rules",  "forwarding", "backend", "port",    "connection"};
     const size_t n = sizeof order / sizeof order[0];
     json_t *sorted = json_array();
 

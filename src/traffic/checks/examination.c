@@ -87,7 +87,7 @@ static void on_looked_up(struct lookup *lookup)
 /* The link needs about a second to tell whether a machine that has answered is only a proxy. */
 static bool are_findings_current(const struct examination *e, const struct site *site)
 {
-    return (e->is_floating || passage_catch_up(site, e->started_us)) && e->is_looked_up &&
+    return passage_catch_up(site, e->started_us) && e->is_looked_up &&
            (e->lookup.n_macs == 0 || site->findings.topics[FINDING_CONFLICT] != NULL);
 }
 

@@ -460,10 +460,11 @@ void steps_write_floating_holder(struct json_writer *w, const struct sites *site
     }
     if (site->floating != NULL && fault == NULL) {
         write_service(w, site, trials, true);
+        say_finding(&(struct step){w, "firewall", NULL}, passage_get_verdict(site));
     }
 }
 
-/* The checked port needn't be one for clients. */
+/* The service needn't listen for clients at the checked port. */
 static void write_floating_connection(struct json_writer *w, const struct trials *trials)
 {
     char subject[SUBJECT_SIZE];

@@ -1,7 +1,7 @@
 /* floats.h - the floating addresses of this node (doc/development/traffic-protocol.md). A part of
  * sites.h.
  *
- * The link treats one as any listen address. Instead of rules, its holder has it on the interface.
+ * The link treats one as any listen address. Instead of translation, its holder has it on the interface.
  * There it expires unless it is renewed, because a kernel would answer for it without a daemon. */
 #ifndef LBSTATE_TRAFFIC_FLOATS_H
 #define LBSTATE_TRAFFIC_FLOATS_H

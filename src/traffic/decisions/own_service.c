@@ -80,6 +80,19 @@ static void on_status(struct probe_subscriber *subscriber, enum check_status sta
     service->on_changed(service->data);
 }
 
+static uint8_t resolve(struct check_settings *settings)
+{
+    return check_settings_resolve(settings,
+                                  settings->type == CHECK_DNS ? IPPROTO_UDP : IPPROTO_TCP);
+}
+
+uint8_t own_service_protocol(const struct catalog_record *record)
+{
+    struct check_settings settings = *record->own_check;
+
+    return resolve(&settings);
+}
+
 int own_service_follow(struct own_service *service, struct prober *prober,
                        const struct catalog_record *record, const struct ip *own,
                        struct error *error)
@@ -97,8 +110,7 @@ int own_service_follow(struct own_service *service, struct prober *prober,
         return ERROR_NONE;
     }
     settings = *record->own_check;
-    check.protocol =
-        check_settings_resolve(&settings, settings.type == CHECK_DNS ? IPPROTO_UDP : IPPROTO_TCP);
+    check.protocol = resolve(&settings);
     check.first = check.last = settings.port;
     settings.port = 0; /* Reasons would begin with it. */
     *next = (struct probe_subscriber){

@@ -31,6 +31,9 @@ struct own_service {
     uint64_t deaf_since_us; /* 0: the port is open at both addresses, or at none. */
 };
 
+/* Returns the protocol of the probes for RECORD, which must have a check of its own. */
+uint8_t own_service_protocol(const struct catalog_record *record);
+
 /* Probes OWN as RECORD says, whose address floats. The status survives a change of either.
  * ERROR_NO_MEMORY. */
 MUST_CHECK int own_service_follow(struct own_service *service, struct prober *prober,

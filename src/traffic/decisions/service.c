@@ -229,6 +229,19 @@ struct service *service_copy(const struct service *service)
     return copy;
 }
 
+struct service *service_from_floating(const struct ip *address, uint8_t protocol, uint16_t port)
+{
+    struct target target = {.address = *address, .weight = 1, .check = SERVICE_NO_CHECK};
+    struct service_port only = {
+        .protocol = protocol, .first = port, .last = port, .targets = &target, .n_targets = 1};
+
+    return service_copy(&(struct service){.address = *address,
+                                          .is_floating = true,
+                                          .source = SOURCE_LISTEN,
+                                          .ports = &only,
+                                          .n_ports = 1});
+}
+
 struct service *service_share(struct service *service)
 {
     service->n_shares++;

@@ -65,6 +65,7 @@ struct service_check {
 
 struct service {
     struct ip address;
+    bool is_floating;               /* See service_from_floating(). */
     enum service_source source;     /* The catalog applies the network's default. */
     struct source_keys source_keys; /* Of the record itself. */
     bool has_own_target; /* A port's target is this node. The owner of the service sets it. */
@@ -90,6 +91,10 @@ MUST_CHECK int service_from_load_balancer(const struct lbstate_load_balancer *re
                                           struct service **ret_service, struct error *error);
 MUST_CHECK int service_from_forward(const struct lbstate_forward *record,
                                     struct service **ret_service, struct error *error);
+
+/* Describes the checked port of a floating address, whose one target is that address. Nothing translates
+ * it: it is only traced, and must never be held. For free(). NULL: out of memory. */
+struct service *service_from_floating(const struct ip *address, uint8_t protocol, uint16_t port);
 
 /* Returns a copy in one block of memory. NULL: out of memory. */
 struct service *service_copy(const struct service *service);

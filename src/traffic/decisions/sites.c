@@ -89,6 +89,7 @@ static void remove_site(struct site *site)
     findings_forget(&site->sites->findings, &site->findings);
     hash_table_remove(&site->sites->table, &site->entry);
     health_free(site->health);
+    free(site->traced);
     free(site->kernel_refusal);
     free(site->refusal);
     free(site);
@@ -405,6 +406,32 @@ static int update_rules(struct site *site, const struct facts *facts, struct err
     return rv;
 }
 
+/* Has the kernel trace the checked port of a floating address. It must follow the update of the rules,
+ * because the address may have had rules until now, or have them from now on. */
+static int update_traced(struct site *site, const struct facts *facts, struct error *error)
+{
+    const struct catalog_record *record = facts->record;
+    struct sites *sites = site->sites;
+    int64_t version = facts->is_floating && record->own_check != NULL ? record->version : 0;
+
+    if (version == site->traced_version) {
+        return ERROR_NONE;
+    }
+    site->traced_version = version;
+    free(site->traced);
+    site->traced = NULL;
+    sites->needs_commit = true;
+    if (version == 0) {
+        set_text(sites, &site->kernel_refusal, NULL);
+        return facts->has_rules ? ERROR_NONE
+                                : forwarding_remove(sites->forwarding, &site->address, error);
+    }
+    site->traced = service_from_floating(&site->address, own_service_protocol(record),
+                                         record->own_check->port);
+    return site->traced == NULL ? error_no_memory(error)
+                                : forwarding_set(sites->forwarding, site->traced, version, error);
+}
+
 /* Answers for SITE on the link of ROUTE. NULL: doesn't answer. */
 static int update_link(struct site *site, const struct route *route, struct error *error)
 {
@@ -540,6 +567,7 @@ static int update(struct site *site, struct error *error)
     if (rv == ERROR_NONE) {
         rv = facts.has_rules ? update_rules(site, &facts, error) : remove_rules(site, error);
     }
+    rv = rv != ERROR_NONE ? rv : update_traced(site, &facts, error);
     is_answered = is_ready(site, &facts) && facts.refusal == NULL && sites->failure[0] == '\0';
     rv = rv != ERROR_NONE ? rv : update_link(site, is_answered ? facts.route : NULL, error);
     rv = rv != ERROR_NONE
@@ -564,7 +592,7 @@ static int update(struct site *site, struct error *error)
     held = site->is_held ? site->health->service : NULL;
     open_ports_check(&sites->findings, &site->findings, held);
     findings_assign(&sites->findings, &site->findings, facts.is_mine);
-    if (facts.has_rules && facts.has_interface) {
+    if ((facts.has_rules || site->traced != NULL) && facts.has_interface) {
         passage_follow(sites->passage, site, facts.route->parent);
     } else {
         passage_forget(site);

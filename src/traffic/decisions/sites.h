@@ -33,9 +33,11 @@ struct site {
     struct site_tie tie;
     struct clearance clearance;
     char *kernel_refusal;
-    struct floating *floating; /* NULL: it is no floating address. One has no rules. */
+    struct floating *floating; /* NULL: it is no floating address. One has no HEALTH. */
 
     /* What was done. */
+    struct service *traced; /* The checked port of a floating address. NULL: there is none. */
+    int64_t traced_version; /* Of its record; 0 without one. */
     bool are_rules_stale;
     bool is_held;     /* The kernel was told to translate its packets, */
     uint64_t commit;  /* with this commit. 0: it does. UINT64_MAX: with the next one. */

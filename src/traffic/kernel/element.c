@@ -62,6 +62,10 @@ const struct set_layout set_layouts[SET_ID_MAX] = {
                         {FIELD_NONE}},
     [SET_UNCHECKED] = {"unchecked", "type ~;", {FIELD_ADDRESS}, {FIELD_NONE}},
     [SET_PARENTS] = {"parents", "type ~ : ifname;", {FIELD_ADDRESS}, {FIELD_PARENT}},
+    [SET_FLOATING] = {"floating",
+                      "type ~ . inet_proto . inet_service;",
+                      {FIELD_ADDRESS, FIELD_PROTOCOL, FIELD_PORT},
+                      {FIELD_NONE}},
 };
 
 void elements_add(struct elements *elements, const struct element *element)

@@ -29,6 +29,7 @@ enum set_id {
     SET_SENT_HOSTS,
     SET_UNCHECKED, /* Held addresses without service_trusts_checks(), for trace.h. */
     SET_PARENTS,   /* No rule uses it. It tells the next run on which interface to answer. */
+    SET_FLOATING,  /* The checked ports of floating addresses, for trace.h. */
     SET_ID_MAX
 };
 

@@ -43,7 +43,7 @@ struct job {
     bool rebuilds;
     bool keeps_alive;
     struct bridges bridges;
-    bool has_own_targets;
+    struct ruleset_extras extras;
     struct load_change *changes;
     size_t n_changes;
     struct error error;
@@ -66,6 +66,7 @@ struct forwarding {
     struct bridges bridges;
     bool lacks_bridges;
     bool has_own_targets; /* A service has had one. */
+    size_t n_floating;    /* Of the noted services. */
     bool needs_rebuild;
     bool may_rebuild; /* Once a tick, so that two programs can't fight at full speed. */
     bool needs_keep_alive;
@@ -318,6 +319,26 @@ void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data),
     sweeper_close(forwarding->sweeper, release, forwarding);
 }
 
+static bool is_floating(const struct shared_service *shared)
+{
+    return shared != NULL && shared->service->is_floating;
+}
+
+/* The first floating address brings the rules that trace it, and the last one takes them away. */
+static void note(struct forwarding *forwarding, struct frontend *frontend, struct state state)
+{
+    bool had_floating = forwarding->n_floating > 0;
+
+    forwarding->n_floating -= is_floating(frontend->noted.shared);
+    forwarding->n_floating += is_floating(state.shared);
+    if (had_floating != (forwarding->n_floating > 0)) {
+        forwarding->needs_rebuild = true;
+        forwarding->may_rebuild = true;
+    }
+    assign(&frontend->noted, state);
+    enqueue(&forwarding->noted, &frontend->noted_link);
+}
+
 int forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag,
                    struct error *error)
 {
@@ -325,8 +346,7 @@ int forwarding_set(struct forwarding *forwarding, const struct service *service,
     struct frontend *frontend = shared == NULL ? NULL : get_frontend(forwarding, &service->address);
 
     if (frontend != NULL) {
-        assign(&frontend->noted, (struct state){shared, frontend->noted.is_held});
-        enqueue(&forwarding->noted, &frontend->noted_link);
+        note(forwarding, frontend, (struct state){shared, frontend->noted.is_held});
     }
     if (service->has_own_target && !forwarding->has_own_targets) {
         forwarding->has_own_targets = true;
@@ -356,8 +376,7 @@ int forwarding_remove(struct forwarding *forwarding, const struct ip *address, s
 
     (void)error;
     if (frontend != NULL) {
-        assign(&frontend->noted, (struct state){0});
-        enqueue(&forwarding->noted, &frontend->noted_link);
+        note(forwarding, frontend, (struct state){0});
     }
     return ERROR_NONE;
 }
@@ -403,8 +422,8 @@ static void run_job(uv_work_t *work)
         return;
     }
     code = job->rebuilds
-               ? loader_rebuild(forwarding->loader, &job->bridges, job->has_own_targets,
-                                job->changes, job->n_changes, &job->error)
+               ? loader_rebuild(forwarding->loader, &job->bridges, job->extras, job->changes,
+                                job->n_changes, &job->error)
                : loader_change(forwarding->loader, job->changes, job->n_changes, &job->error);
     if (code == ERROR_NONE && job->keeps_alive) {
         code = loader_keep_alive(forwarding->loader, &job->error);
@@ -412,13 +431,19 @@ static void run_job(uv_work_t *work)
     assert(code == (int)job->error.code);
 }
 
+/* For the flows, a floating address is one without a record. */
+static struct shared_service *get_translated(const struct state *state)
+{
+    return is_floating(state->shared) ? NULL : state->shared;
+}
+
 /* A sweep reads all flows of the node. It is skipped where only TCP's targets have changed. If one
  * of them is lost, the sweep can wait: it only concerns clients that repeat their SYN, which takes
  * them a second. The sweeper itself knows about backends that aren't active. */
 static enum sweep_need get_sweep_need(const struct frontend *frontend, bool is_rebuilt)
 {
-    const struct service *old = shared_service_get(frontend->loaded.shared);
-    const struct service *new = shared_service_get(frontend->loading.shared);
+    const struct service *old = shared_service_get(get_translated(&frontend->loaded));
+    const struct service *new = shared_service_get(get_translated(&frontend->loading));
     bool is_held = frontend->loading.is_held;
 
     if (frontend->loaded.is_held != is_held) {
@@ -452,8 +477,8 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
         /* Its flows are left alone, because another node may take them over. */
         frontend->loading.is_held = false;
     }
-    code = sweeper_resume(forwarding->sweeper, &frontend->address, frontend->loading.shared,
-                          frontend->loading.is_held,
+    code = sweeper_resume(forwarding->sweeper, &frontend->address,
+                          get_translated(&frontend->loading), frontend->loading.is_held,
                           get_sweep_need(frontend, forwarding->job.rebuilds), error);
     if (code == ERROR_NONE && frontend->loading.is_held && !frontend->loaded.is_held) {
         sweeper_note_takeover(forwarding->sweeper, &frontend->address);
@@ -566,7 +591,7 @@ static void start_job(struct forwarding *forwarding)
         .number = forwarding->last_number,
         .rebuilds = rebuilds,
         .bridges = forwarding->bridges,
-        .has_own_targets = forwarding->has_own_targets,
+        .extras = {forwarding->has_own_targets, forwarding->n_floating > 0},
         .keeps_alive = forwarding->needs_keep_alive && !rebuilds,
         .changes =
             calloc((rebuilds ? forwarding->frontends.n_entries : n) + 1, sizeof(*job->changes)),

@@ -29,8 +29,8 @@ struct loader {
     struct ruleset *ruleset;
     uint32_t generation; /* Of all tables, before this loader's current transaction. */
     bool is_in_doubt;
-    bool has_own_targets;      /* Of the last rebuild. */
-    struct elements postponed; /* The loaded services lack these. */
+    struct ruleset_extras extras; /* Of the last rebuild. */
+    struct elements postponed;    /* The loaded services lack these. */
     struct error bridges_error;
 };
 
@@ -145,8 +145,8 @@ static int run_ruleset(struct loader *loader, bool replaces, const struct bridge
     if (code != ERROR_NONE) {
         return code;
     }
-    code = (replaces ? ruleset_replace : ruleset_load)(loader->ruleset, bridges,
-                                                       loader->has_own_targets, error);
+    code = (replaces ? ruleset_replace : ruleset_load)(loader->ruleset, bridges, loader->extras,
+                                                       error);
     return end_transaction(loader, code);
 }
 
@@ -411,15 +411,16 @@ static int load_rules(struct loader *loader, const struct bridges *bridges, stru
     return code != ERROR_NONE ? code : loader_keep_alive(loader, error);
 }
 
-int loader_rebuild(struct loader *loader, const struct bridges *bridges, bool has_own_targets,
-                   struct load_change *changes, size_t n_changes, struct error *error)
+int loader_rebuild(struct loader *loader, const struct bridges *bridges,
+                   struct ruleset_extras extras, struct load_change *changes, size_t n_changes,
+                   struct error *error)
 {
     struct elements found = {0};
     struct load load = {.loader = loader, .found = &found};
     int code;
 
     loader->is_in_doubt = false;
-    loader->has_own_targets = has_own_targets;
+    loader->extras = extras;
     elements_close(&loader->postponed);
     code = load_rules(loader, bridges, error);
     for (enum set_id set = 0; code == ERROR_NONE && set < SET_ID_MAX; set++) {

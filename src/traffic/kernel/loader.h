@@ -6,6 +6,7 @@
 #include "traffic/decisions/service.h"
 #include "traffic/kernel/bridges.h"
 #include "traffic/kernel/element.h"
+#include "traffic/kernel/ruleset.h"
 
 struct loader;
 
@@ -36,11 +37,11 @@ MUST_CHECK int loader_change(struct loader *loader, struct load_change *changes,
                              struct error *error);
 
 /* Makes the table have the rules, and only the new services of CHANGES, whatever it had before.
- * Elements that are right stay in place, with their counters. BRIDGES and HAS_OWN_TARGETS are for
+ * Elements that are right stay in place, with their counters. BRIDGES and EXTRAS are for
  * ruleset_load(). */
 MUST_CHECK int loader_rebuild(struct loader *loader, const struct bridges *bridges,
-                              bool has_own_targets, struct load_change *changes, size_t n_changes,
-                              struct error *error);
+                              struct ruleset_extras extras, struct load_change *changes,
+                              size_t n_changes, struct error *error);
 
 /* Returns why the last rebuild has left out the rules for bridges; NULL if it hasn't. */
 const char *loader_get_bridges_failure(const struct loader *loader);

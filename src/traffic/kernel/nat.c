@@ -166,6 +166,14 @@ void nat_elements(const struct service *service, bool is_held, struct elements *
     if (service == NULL) {
         return;
     }
+    if (service->is_floating) {
+        assert(!is_held);
+        elements_add(out, &(struct element){.address = service->address,
+                                            .set = SET_FLOATING,
+                                            .protocol = service->ports->protocol,
+                                            .port = service->ports->first});
+        return;
+    }
     add_address(service, SET_CONNECTIONS, NULL, out);
     add_address(service, SET_REFUSED, NULL, out);
     add_counters(service, out);

@@ -343,7 +343,8 @@ static void write_family(struct buffer *text, const struct family *family)
     expand(text, family, apart_chains);
 }
 
-static void write_table(struct buffer *text, const struct bridges *bridges, bool has_own_targets)
+static void write_table(struct buffer *text, const struct bridges *bridges,
+                        struct ruleset_extras extras)
 {
     buffer_append_string(text, "table inet " RULESET_TABLE " {\n");
     buffer_printf(text, "set %s { type nf_proto; flags timeout; timeout %ds; }\n",
@@ -351,8 +352,8 @@ static void write_table(struct buffer *text, const struct bridges *bridges, bool
     write_family(text, &families[0]);
     write_family(text, &families[1]);
     buffer_append_string(text, shared_chains);
-    trace_write_rules(text);
-    if (has_own_targets) {
+    trace_write_rules(text, extras.has_floating);
+    if (extras.has_own_targets) {
         buffer_append_string(text, apart_hooks);
     }
     if (bridges != NULL) {
@@ -429,28 +430,29 @@ static int run(struct ruleset *ruleset, const char *commands, struct error *erro
 }
 
 static int run_with_table(struct ruleset *ruleset, const char *before,
-                          const struct bridges *bridges, bool has_own_targets, struct error *error)
+                          const struct bridges *bridges, struct ruleset_extras extras,
+                          struct error *error)
 {
     struct buffer text = {0};
     int code;
 
     buffer_append_string(&text, before);
-    write_table(&text, bridges, has_own_targets);
+    write_table(&text, bridges, extras);
     code = run(ruleset, buffer_string(&text), error);
     buffer_close(&text);
     return code;
 }
 
-int ruleset_load(struct ruleset *ruleset, const struct bridges *bridges, bool has_own_targets,
-                 struct error *error)
+int ruleset_load(struct ruleset *ruleset, const struct bridges *bridges,
+                 struct ruleset_extras extras, struct error *error)
 {
-    return run_with_table(ruleset, FLUSH_TABLE, bridges, has_own_targets, error);
+    return run_with_table(ruleset, FLUSH_TABLE, bridges, extras, error);
 }
 
-int ruleset_replace(struct ruleset *ruleset, const struct bridges *bridges, bool has_own_targets,
-                    struct error *error)
+int ruleset_replace(struct ruleset *ruleset, const struct bridges *bridges,
+                    struct ruleset_extras extras, struct error *error)
 {
-    return run_with_table(ruleset, DELETE_TABLE, bridges, has_own_targets, error);
+    return run_with_table(ruleset, DELETE_TABLE, bridges, extras, error);
 }
 
 int ruleset_check(struct error *error)
@@ -460,7 +462,7 @@ int ruleset_check(struct error *error)
 
     if (ruleset != NULL) {
         nft_ctx_set_dry_run(ruleset->context, true);
-        code = ruleset_load(ruleset, NULL, true, error);
+        code = ruleset_load(ruleset, NULL, (struct ruleset_extras){true, true}, error);
     }
     ruleset_close(ruleset);
     return code;

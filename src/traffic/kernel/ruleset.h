@@ -27,6 +27,12 @@
 #define RULESET_QUESTION    0xfffd0000U
 #define RULESET_DETOURS_SET "detours"
 
+/* The rules that cost packets some time, and so are left out on a node that doesn't need them. */
+struct ruleset_extras {
+    bool has_own_targets; /* Those that look into SET_VISITORS, */
+    bool has_floating;    /* and into SET_FLOATING. */
+};
+
 struct ruleset;
 
 /* Call it while the process has few descriptors: libnftables passes its socket to select(), which
@@ -37,13 +43,13 @@ MUST_CHECK int ruleset_open(struct ruleset **ret_ruleset, struct error *error);
 void ruleset_close(struct ruleset *ruleset);
 
 /* Creates the table, or replaces its rules in one transaction. The elements stay. BRIDGES may be
- * NULL. Without HAS_OWN_TARGETS no packet is looked up in SET_VISITORS. */
+ * NULL. */
 MUST_CHECK int ruleset_load(struct ruleset *ruleset, const struct bridges *bridges,
-                            bool has_own_targets, struct error *error);
+                            struct ruleset_extras extras, struct error *error);
 
 /* Replaces the whole table by one without elements. */
 MUST_CHECK int ruleset_replace(struct ruleset *ruleset, const struct bridges *bridges,
-                               bool has_own_targets, struct error *error);
+                               struct ruleset_extras extras, struct error *error);
 
 /* Asks the kernel whether it would accept the rules. */
 MUST_CHECK int ruleset_check(struct error *error);

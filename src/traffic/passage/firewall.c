@@ -140,10 +140,16 @@ static void put_headers(struct packet *packet, const struct firewall_way *way, b
 }
 
 static void put_flow(struct packet *packet, const struct firewall_way *way, bool is_answer,
-                     bool is_translated)
+                     bool is_translated, bool may_be_untracked)
 {
     uint32_t state = is_answer ? NF_CT_STATE_BIT(IP_CT_ESTABLISHED) : NF_CT_STATE_BIT(IP_CT_NEW);
 
+    if (may_be_untracked) {
+        put_bits(packet, IMAGE_AT(state), 0, ~(state | NF_CT_STATE_UNTRACKED_BIT));
+        put_bits(packet, IMAGE_AT(xt_state), 0, ~(state | XT_CONNTRACK_STATE_UNTRACKED));
+        put_bits(packet, IMAGE_AT(status), 0, IPS_DST_NAT);
+        return;
+    }
     put_bits(packet, IMAGE_AT(state), state, ~0U);
     put_bits(packet, IMAGE_AT(xt_state), state | (is_translated ? XT_CONNTRACK_STATE_DNAT : 0),
              ~(uint32_t)XT_CONNTRACK_STATE_SNAT);
@@ -186,18 +192,21 @@ static bool meets(const struct firewall_chain *chain, const struct firewall_way 
 }
 
 /* Makes the packet that CHAIN sees. It has arrived on the interface IN. */
-static void describe(struct packet *packet, const struct firewall_chain *chain,
-                     const struct firewall_way *way, bool is_answer,
+static void describe(struct walk *walk, const struct firewall_chain *chain, bool is_answer,
                      const struct firewall_interface *in)
 {
+    const struct firewall_way *way = walk->way;
+    struct packet *packet = &walk->packet;
     bool is_leaving = chain->hook == NF_INET_POST_ROUTING;
-    bool is_translated = is_answer || !is_before(chain, DESTINATION_PRIORITY);
+    bool is_translated =
+        !way->is_floating && (is_answer || !is_before(chain, DESTINATION_PRIORITY));
     bool is_restored = is_answer && is_leaving && chain->priority > SOURCE_PRIORITY;
 
     memset(packet, 0, sizeof(*packet));
     put_headers(packet, way, is_answer, is_translated && !is_restored);
     if (!is_before(chain, FIREWALL_TRACKING_PRIORITY)) {
-        put_flow(packet, way, is_answer, is_translated);
+        put_flow(packet, way, is_answer, is_translated,
+                 way->is_floating && walk->firewall->has_untracking);
     }
     if (!is_leaving && chain->hook != NF_INET_LOCAL_OUT) {
         put_interface(packet, true, in);
@@ -301,6 +310,9 @@ static struct outcome act(struct walk *walk, const struct firewall_rule *rule, u
         return (struct outcome){.accepts = REACH_ANY};
     case ACTION_DROP:
         return (struct outcome){.drops = REACH_ANY};
+    case ACTION_UNTRACK:
+        return walk->way->is_floating ? (struct outcome){.returns = REACH_ANY}
+                                      : (struct outcome){.drops = REACH_ANY};
     case ACTION_RETURN:
     case ACTION_MARK:
         return (struct outcome){.returns = REACH_ANY};
@@ -401,7 +413,7 @@ static void judge_arrival(const struct firewall *firewall, const struct firewall
         if (!meets(chain, way, is_answer, in)) {
             continue;
         }
-        describe(&walk.packet, chain, way, is_answer, in);
+        describe(&walk, chain, is_answer, in);
         memset(walk.outcomes, 0, n_chains * sizeof(walk.outcomes[0]));
         outcome = walk_chain(&walk, i, 0);
         effect = get_effect(chain, outcome);

@@ -1,4 +1,4 @@
-/* firewall.h - the filter rules of other programs, and what they do to a translated connection.
+/* firewall.h - the filter rules of other programs, and what they do to a client's connection.
  *
  * A rule is understood as far as its tests are. A test that isn't may match or not, so a packet is
  * called blocked only if no way through the chains accepts it. */
@@ -15,6 +15,7 @@
 struct firewall {
     uint32_t generation; /* Of nftables, before it was read. */
     bool has_legacy;     /* iptables-legacy has tables. Their changes have no generation. */
+    bool has_untracking; /* Some rule exempts packets from tracking. */
 
     /* Arrays of the structs in firewall_rules.h. */
     struct buffer chains;
@@ -38,6 +39,7 @@ struct firewall_way {
     uint16_t listen_port; /* 0: any of several, as for TARGET_PORT. */
     uint16_t target_port;
     bool is_local;            /* The target is this host. */
+    bool is_floating;         /* It is, too, and nothing is translated. */
     bool may_answer_at_front; /* A router may bring the answers to the clients' link. */
     struct firewall_interface front;
     struct firewall_interface back;

@@ -533,11 +533,15 @@ static void read_expression(struct reader *reader, const char *kind, const struc
     } else if (strcmp(kind, "immediate") == 0) {
         reader->action = read_verdict(reader, nfnetlink_find_nested(data, NFTA_IMMEDIATE_DATA),
                                       &reader->next_chain);
-    } else if (strcmp(kind, "reject") == 0 ||
-               (strcmp(kind, "notrack") == 0 &&
-                get_chain(reader, reader->chain)->priority < FIREWALL_TRACKING_PRIORITY)) {
-        /* A packet that isn't tracked can't be translated. */
+    } else if (strcmp(kind, "reject") == 0) {
         reader->action = ACTION_DROP;
+    } else if (strcmp(kind, "notrack") == 0) {
+        firewall->has_untracking = true; /* A verdict may replace the action. */
+        if (get_chain(reader, reader->chain)->priority < FIREWALL_TRACKING_PRIORITY) {
+            reader->action = ACTION_UNTRACK;
+        } else {
+            firewall_add_opaque(firewall, IMAGE_AT(opaque), false);
+        }
     } else if (strcmp(kind, "match") == 0 || strcmp(kind, "target") == 0) {
         add_extension(reader, data, strcmp(kind, "target") == 0);
     } else if (strcmp(kind, "limit") == 0) {

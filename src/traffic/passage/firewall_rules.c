@@ -71,6 +71,7 @@ void firewall_end_rule(struct firewall *firewall, size_t chain, enum firewall_ac
         firewall->tests.size = firewall->n_ended_tests * sizeof(struct firewall_test);
         return;
     }
+    firewall->has_untracking |= action == ACTION_UNTRACK;
     if (owner->n_rules++ == 0) {
         owner->first_rule = (uint32_t)firewall_count(firewall, rules, firewall_rule);
     }
@@ -99,6 +100,7 @@ static bool buffers_equal(const struct buffer *a, const struct buffer *b)
 
 bool firewall_equals(const struct firewall *a, const struct firewall *b)
 {
-    return buffers_equal(&a->chains, &b->chains) && buffers_equal(&a->rules, &b->rules) &&
-           buffers_equal(&a->tests, &b->tests) && buffers_equal(&a->ranges, &b->ranges);
+    return a->has_untracking == b->has_untracking && buffers_equal(&a->chains, &b->chains) &&
+           buffers_equal(&a->rules, &b->rules) && buffers_equal(&a->tests, &b->tests) &&
+           buffers_equal(&a->ranges, &b->ranges);
 }

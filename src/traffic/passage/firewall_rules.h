@@ -76,6 +76,7 @@ enum firewall_action {
     ACTION_JUMP,
     ACTION_GOTO,
     ACTION_MARK,    /* Leaves a mark, which a later rule may test. */
+    ACTION_UNTRACK, /* A packet that isn't tracked goes on, but can't be translated. */
     ACTION_UNKNOWN, /* May accept, drop or go on. */
 };
 

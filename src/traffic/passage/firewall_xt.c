@@ -164,12 +164,14 @@ enum firewall_action firewall_get_xt_action(const char *name, const void *info, 
                                            "TRACE", "TTL",      NULL};
     uint16_t flags = 0;
 
-    /* A packet that isn't tracked can't be translated. */
     if (strcmp(name, "CT") == 0 && size >= sizeof(flags)) {
         memcpy(&flags, info, sizeof(flags));
-        return (flags & XT_CT_NOTRACK) != 0 ? ACTION_DROP : ACTION_NONE;
+        return (flags & XT_CT_NOTRACK) != 0 ? ACTION_UNTRACK : ACTION_NONE;
     }
-    if (strcmp(name, "REJECT") == 0 || strcmp(name, "NOTRACK") == 0) {
+    if (strcmp(name, "NOTRACK") == 0) {
+        return ACTION_UNTRACK;
+    }
+    if (strcmp(name, "REJECT") == 0) {
         return ACTION_DROP;
     }
     if (strcmp(name, "MARK") == 0 || strcmp(name, "CONNMARK") == 0) {

@@ -73,6 +73,7 @@ static struct path begin_paths(const struct obstacle_scene *scene, struct hop fr
     path.way.family = service->address.family;
     path.way.listen = service->address;
     path.way.front = front.interface;
+    path.way.is_floating = service->is_floating;
     path.way.protocol = IPPROTO_TCP;
     if (lane < service->n_ports) {
         path.port = service_port_in_use(service, &service->ports[lane]);
@@ -110,8 +111,11 @@ static bool next_path(struct path *path)
     if (!next_target(path)) {
         return false;
     }
-    path->back = hops_find_forwarded(path->scene->hops, &path->way.target, &path->way.listen,
-                                     path->front.interface.index);
+    /* A node that doesn't have a floating address is judged as if it had. */
+    path->back = path->way.is_floating
+                     ? (struct hop){.kind = HOP_LOCAL}
+                     : hops_find_forwarded(path->scene->hops, &path->way.target, &path->way.listen,
+                                           path->front.interface.index);
     path->way.back = path->back.interface;
     path->way.is_local = path->back.kind == HOP_LOCAL;
     path->way.may_answer_at_front = path->scene->service->source == SOURCE_LISTEN &&
@@ -151,7 +155,14 @@ static bool blame_firewall(const struct path *path, const struct firewall_verdic
     SAY(obstacle->cause, "The firewall drops the %s %s for %s, %s the chain \"%s\"",
         is_answer ? "answers of" : "clients' packets to", target, lane,
         verdict->effect == FIREWALL_BLOCKS ? "in" : "probably in", verdict->chain);
-    if (verdict->is_before_translation) {
+    if (path->way.is_floating && is_answer) {
+        SAY(obstacle->remedy, "Let that chain accept the packets from that port");
+    } else if (path->way.is_floating) {
+        SAY(obstacle->remedy,
+            "Let that chain accept the packets for that port, as by \"ufw allow %u/%s\"; "
+            "floating.md says more",
+            path->way.listen_port, path->way.protocol == IPPROTO_TCP ? "tcp" : "udp");
+    } else if (verdict->is_before_translation) {
         SAY(obstacle->remedy, "Let that chain accept and track the packets %s",
             is_answer ? "of the backends" : "for the listen address");
     } else {
@@ -365,6 +376,23 @@ static bool explain_backends(const struct path *path, const struct loss *loss,
     return true;
 }
 
+/* A closed port is left to the health check. */
+static bool explain_own_service(const struct path *path, const struct loss *loss,
+                                struct obstacle *obstacle)
+{
+    char lane[LANE_TEXT_SIZE];
+
+    if (loss->kind != LOSS_SILENCE) {
+        return false;
+    }
+    name_lane(path, lane);
+    *obstacle = (struct obstacle){.severity = FINDING_UNSERVED};
+    SAY(obstacle->cause, "The node has answered none of the recent clients of %s", lane);
+    SAY(obstacle->remedy,
+        "Check that the service accepts connections, and that the firewall passes its answers");
+    return true;
+}
+
 /* A flood with forged sources looks the same while no real client comes. So this moves no address,
  * and a port that has served clients gets more time. */
 static bool name_unrouted(const struct path *path, const struct loss *loss,
@@ -394,6 +422,9 @@ bool obstacles_explain(const struct obstacle_scene *scene, size_t lane, const st
     path = begin_paths(scene, find_front(scene), lane, 4);
     if (loss->kind == LOSS_UNROUTED) {
         return name_unrouted(&path, loss, ret_obstacle);
+    }
+    if (scene->service->is_floating && loss->kind >= LOSS_SILENCE) {
+        return explain_own_service(&path, loss, ret_obstacle);
     }
     while (next_path(&path)) {
         struct obstacle obstacle;

@@ -120,7 +120,9 @@ static void mark(struct passage *passage, struct passage_site *entry)
 
 static const struct service *get_service(const struct passage_site *entry)
 {
-    return entry->site->health->service;
+    const struct site *site = entry->site;
+
+    return site->traced != NULL ? site->traced : site->health->service;
 }
 
 static void forget_losses(struct passage_site *entry)
@@ -685,20 +687,22 @@ static struct passage_site *add_site(struct passage *passage, struct site *site)
 void passage_follow(struct passage *passage, struct site *site, const char *parent)
 {
     struct passage_site *entry = site->passage != NULL ? site->passage : add_site(passage, site);
+    int64_t version = site->traced != NULL ? site->traced_version : site->health->version;
+    bool is_held = site->traced != NULL ? site->is_answered : site->is_held;
 
     if (entry == NULL) {
         passage->sites->findings.lacks_memory = true;
         return;
     }
-    if (entry->version != site->health->version) {
+    if (entry->version != version) {
         entry->is_unfit = false;
         entry->backoff = (struct backoff){0};
     }
-    if (entry->version != site->health->version || entry->was_held != site->is_held) {
+    if (entry->version != version || entry->was_held != is_held) {
         forget_losses(entry);
     }
-    entry->version = site->health->version;
-    entry->was_held = site->is_held;
+    entry->version = version;
+    entry->was_held = is_held;
     memcpy(entry->parent, parent, sizeof(entry->parent));
     if (!entry->was_examined && passage->firewall_epoch != 0 && passage->n_at_once < AT_ONCE_MAX) {
         passage->n_at_once++;
@@ -731,8 +735,9 @@ const struct finding *passage_get_verdict(const struct site *site)
     if (of_host != NULL || own == NULL) {
         return of_host;
     }
-    return !site->passage->blames_backends || site->health->service->source == SOURCE_CLIENT ? own
-                                                                                             : NULL;
+    return !site->passage->blames_backends || get_service(site->passage)->source == SOURCE_CLIENT
+               ? own
+               : NULL;
 }
 
 bool passage_catch_up(const struct site *site, uint64_t since_us)

@@ -24,7 +24,8 @@ MUST_CHECK int passage_open(uv_loop_t *loop, struct sites *sites, struct passage
 /* All sites must be forgotten. The loop must run afterwards, to free the memory. */
 void passage_close(struct passage *passage);
 
-/* To be called after each change of SITE, which must have a service. PARENT is that of its route. */
+/* To be called after each change of SITE, which must have rules or a traced port. PARENT is that of its
+ * route. */
 void passage_follow(struct passage *passage, struct site *site, const char *parent);
 
 /* Ends the finding of SITE, too. It needn't have been followed. */

@@ -83,6 +83,41 @@ static const char chains[] =
     "    icmpv6 type destination-unreachable goto trace_refused\n"
     "}\n";
 
+/* These are appended to the chains above, so that they need no further hook. TCP is told by its flags
+ * alone, because a firewall may exempt it from tracking. A flow that another program translates, as
+ * for a container, takes the way of a load balancer's. */
+static const char floating_chains[] =
+    "chain trace_arrival {\n"
+    "    ip daddr . meta l4proto . th dport @floating_ip goto trace_floating_arrival\n"
+    "    ip6 daddr . meta l4proto . th dport @floating_ip6 goto trace_floating_arrival\n"
+    "}\n"
+
+    "chain trace_floating_arrival {\n"
+    "    ip version 4 fib saddr . iif oif exists"
+    " update @trace_arrived_ip { ip daddr . meta l4proto . th dport } accept\n"
+    "    ip6 version 6 fib saddr oif exists"
+    " update @trace_arrived_ip6 { ip6 daddr . meta l4proto . th dport } accept\n"
+    "    ip version 4 fib saddr oif exists"
+    " update @trace_arrived_ip { ip daddr . meta l4proto . th dport }"
+    " update @trace_astray_ip { ip daddr . meta l4proto . th dport } accept\n"
+    "    ip version 4 update @trace_unrouted_ip { ip daddr . meta l4proto . th dport }\n"
+    "    ip6 version 6 update @trace_unrouted_ip6 { ip6 daddr . meta l4proto . th dport }\n"
+    "}\n"
+
+    "chain trace_input {\n"
+    "    meta iiftype loopback accept\n"
+    "    tcp flags & (syn | ack) == syn goto trace_floating_passed\n"
+    "    meta l4proto udp ct status & confirmed == 0 goto trace_floating_passed\n"
+    "}\n"
+
+    "chain trace_exit {\n"
+    "    meta oiftype loopback accept\n"
+    "    tcp flags & (syn | ack) == syn | ack goto trace_floating_delivered\n"
+    "    tcp flags & rst == rst goto trace_floating_refused\n"
+    "    meta l4proto udp ct status & assured == 0 ct direction reply"
+    " goto trace_floating_delivered\n"
+    "}\n";
+
 static const struct family {
     int number;
     const char *protocol;
@@ -143,12 +178,47 @@ static void write_verdict(struct buffer *text, const char *stage)
     }
 }
 
+/* For a request that another program has translated. */
+static void write_translated_rule(struct buffer *text, const struct family *family,
+                                  const char *protocol)
+{
+    const char *ip = family->protocol;
+    char key[80];
+
+    snprintf(key, sizeof(key), "ct original %s daddr . ct protocol . ct original proto-dst", ip);
+    buffer_printf(text,
+                  "    %s version %d ct protocol %s %s @floating_%s"
+                  " update @trace_passed_%s { %s . ct original %s daddr } accept\n",
+                  ip, family->number, protocol, key, ip, ip, key, ip);
+}
+
+static void write_floating_stage(struct buffer *text, enum trace_stage stage)
+{
+    const char *name = stage_names[stage];
+    char end = stage == TRACE_PASSED ? 'd' : 's';
+
+    buffer_printf(text, "chain trace_floating_%s {\n", name);
+    for (size_t i = 0; i < N_FAMILIES; i++) {
+        const char *ip = families[i].protocol;
+        char key[80];
+
+        snprintf(key, sizeof(key), "%s %caddr . meta l4proto . th %cport", ip, end, end);
+        buffer_printf(text, "    %s @floating_%s update @trace_%s_%s { %s . %s %caddr } accept\n",
+                      key, ip, name, ip, key, ip, end);
+        if (stage == TRACE_PASSED) {
+            write_translated_rule(text, &families[i], "tcp");
+            write_translated_rule(text, &families[i], "udp");
+        }
+    }
+    buffer_printf(text, "}\nchain trace_%s {\n    goto trace_floating_%s\n}\n", name, name);
+}
+
 static bool has_set(enum trace_stage stage, const struct family *family)
 {
     return stage != TRACE_ASTRAY || family->number == 4;
 }
 
-void trace_write_rules(struct buffer *text)
+void trace_write_rules(struct buffer *text, bool has_floating)
 {
     for (enum trace_stage stage = 0; stage < TRACE_STAGES; stage++) {
         for (size_t i = 0; i < N_FAMILIES && has_set(stage, &families[i]); i++) {
@@ -168,6 +238,12 @@ void trace_write_rules(struct buffer *text)
         }
     }
     buffer_append_string(text, chains);
+    if (has_floating) {
+        write_floating_stage(text, TRACE_PASSED);
+        write_floating_stage(text, TRACE_DELIVERED);
+        write_floating_stage(text, TRACE_REFUSED);
+        buffer_append_string(text, floating_chains);
+    }
 }
 
 static void read_elements(void *data, const struct nlmsghdr *message)

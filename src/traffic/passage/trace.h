@@ -1,4 +1,4 @@
-/* trace.h - how far the new connections of held addresses get in this host.
+/* trace.h - how far the new connections of held and floating addresses get in this host.
  *
  * Rules of the nftables table note each stage in a set whose elements expire. So only ports with
  * recent clients cost anything to read. A packet of an established flow leaves each of the chains at
@@ -28,15 +28,17 @@ enum trace_stage {
 
 struct trace {
     struct ip address;
-    struct ip target; /* Zero before TRACE_PASSED, and for TCP if service_trusts_checks(). */
+    struct ip
+        target; /* Zero before TRACE_PASSED, if it floats, and for TCP if service_trusts_checks(). */
     uint16_t port;
     uint8_t protocol;
     uint8_t stage;
 };
 
 /* Appends the sets and chains, for the body of the table. The rules that look at a client jump to the
- * chains trace_admitted_ip and trace_denied_ip, or those for ip6. */
-void trace_write_rules(struct buffer *text);
+ * chains trace_admitted_ip and trace_denied_ip, or those for ip6. Without HAS_FLOATING no packet is
+ * looked up in SET_FLOATING. */
+void trace_write_rules(struct buffer *text, bool has_floating);
 
 /* Appends a struct trace to TRACES for each stage that was reached since SINCE_US. It appends none
  * if a set is so full that stages may be missing, as during a scan of all ports. Blocks, and has the

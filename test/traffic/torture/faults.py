@@ -100,7 +100,11 @@ def change_firewall(network, name, plan):
 def silent_server(network, rng):
     record = pick_record(network, rng)
     name = rng.choice(record.backends)
-    if "tcp" in record.protocols:
+    if record.is_floating and rng.random() < 0.7:  # Its own check passes.
+        name = network.holders.get(record.address, name)
+        yield from change_firewall(network, name, Plan(f"{name} for clients of {record.address}",
+                                                       [("closed", record.number, name)]))
+    elif "tcp" in record.protocols:
         yield from change_firewall(network, name, Plan(f"{name} of {record.address}",
                                                        [("silent", record.number, name)]))
 

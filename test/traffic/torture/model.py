@@ -10,6 +10,7 @@ What is broken is a set of facts:
     ("gateway",)                  the gateway of "back" drops answers whose request it hasn't seen
     ("server", NUMBER, BACKEND)   nothing listens on the record's target port
     ("silent", NUMBER, BACKEND)   TCP to that port is dropped
+    ("closed", NUMBER, NODE)      it drops the clients of a floating address, but not its own check
     ("owner", NUMBER)             another machine has the listen address
 
 An answer of "no" demands nothing of lbstate: clients may be served all the same.
@@ -55,7 +56,8 @@ class Model:
 
     def reaches(self, node, record, backend):
         if record.is_floating:
-            return backend == node and self.passes(record, backend)
+            return (backend == node and self.passes(record, backend) and
+                    self.works("closed", record.number, node))
         if backend == node and node in self.layout.published:
             return False  # The kernel translates a connection's destination only once.
         return (self.passes(record, backend) and self.is_wired(node, backend) and

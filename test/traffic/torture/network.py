@@ -264,6 +264,8 @@ class Network:
             forward = ["ct state invalid drop"]
         silent = [f"tcp dport {{ {8000 + fact[1]}, {8000 + PUBLISHED_OFFSET + fact[1]} }} drop"
                   for fact in self.model.broken if fact[0] == "silent" and fact[2] == name]
+        silent += [f"iif != lo meta l4proto {{ tcp, udp }} th dport {8000 + fact[1]} drop"
+                   for fact in self.model.broken if fact[0] == "closed" and fact[2] == name]
         published = []
         if name in self.layout.published:
             host = self.hosts[name]
