@@ -6,10 +6,11 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-#define EVENTS_MAX 4
+#define EVENTS_MAX 5
 
 static int on_socket(CURL *easy, curl_socket_t fd, int what, void *data, void *socket_data)
 {
@@ -42,18 +43,25 @@ static int on_timer(CURLM *multi, long timeout_ms, void *data)
     return 0;
 }
 
+/* False: FD is -1, or can't be added. */
+static bool add(const struct poller *poller, int fd)
+{
+    struct epoll_event event = {.events = EPOLLIN, .data.fd = fd};
+
+    return fd >= 0 && epoll_ctl(poller->fd, EPOLL_CTL_ADD, fd, &event) == 0;
+}
+
 int poller_init(struct poller *poller, struct lbstate_error *error)
 {
-    struct epoll_event event = {.events = EPOLLIN};
-
-    *poller = (struct poller){.timer_fd = -1, .curl_due_us = CLOCK_NEVER_US};
+    *poller = (struct poller){.timer_fd = -1, .event_fd = -1, .curl_due_us = CLOCK_NEVER_US};
     poller->fd = epoll_create1(EPOLL_CLOEXEC);
     if (poller->fd >= 0) {
         poller->timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
     }
-    event.data.fd = poller->timer_fd;
-    if (poller->timer_fd < 0 ||
-        epoll_ctl(poller->fd, EPOLL_CTL_ADD, poller->timer_fd, &event) != 0) {
+    if (add(poller, poller->timer_fd)) {
+        poller->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    }
+    if (!add(poller, poller->event_fd)) {
         return client_fail(error, LBSTATE_NO_MEMORY, "Can't create a descriptor for the watch: %s",
                            strerror(errno));
     }
@@ -73,6 +81,9 @@ int poller_init(struct poller *poller, struct lbstate_error *error)
 void poller_close(struct poller *poller)
 {
     curl_multi_cleanup(poller->multi);
+    if (poller->event_fd >= 0) {
+        close(poller->event_fd);
+    }
     if (poller->timer_fd >= 0) {
         close(poller->timer_fd);
     }
@@ -90,7 +101,7 @@ int poller_run(struct poller *poller, bool *ret_was_ready, struct lbstate_error 
     int n_running;
 
     for (int i = 0; i < n_events && rv == CURLM_OK; i++) {
-        if (events[i].data.fd != poller->timer_fd) {
+        if (events[i].data.fd != poller->timer_fd && events[i].data.fd != poller->event_fd) {
             was_ready = true;
             rv = curl_multi_socket_action(poller->multi, events[i].data.fd, 0, &n_running);
         }
@@ -109,10 +120,18 @@ int poller_run(struct poller *poller, bool *ret_was_ready, struct lbstate_error 
 void poller_wake_at(struct poller *poller, uint64_t due_us)
 {
     uint64_t first_us = due_us < poller->curl_due_us ? due_us : poller->curl_due_us;
-    /* A time of zero would stop the timer, so a nanosecond is added. */
     const struct itimerspec time = {
-        .it_value = {(time_t)(first_us / 1000000), (long)(first_us % 1000000) * 1000 + 1}};
+        .it_value = {(time_t)(first_us / 1000000), (long)(first_us % 1000000) * 1000}};
 
-    /* This also takes back an earlier expiry. It can't fail with a valid time. */
-    (void)timerfd_settime(poller->timer_fd, TFD_TIMER_ABSTIME, &time, NULL);
+    /* The counter is 0 or 1, and the time is valid, so none of these can fail. */
+    if (first_us == 0 && !poller->is_awake) {
+        (void)eventfd_write(poller->event_fd, 1);
+    } else if (first_us != 0) {
+        if (poller->is_awake) {
+            (void)eventfd_read(poller->event_fd, &(eventfd_t){0});
+        }
+        /* This also takes back an earlier expiry. */
+        (void)timerfd_settime(poller->timer_fd, TFD_TIMER_ABSTIME, &time, NULL);
+    }
+    poller->is_awake = first_us == 0;
 }

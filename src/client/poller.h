@@ -1,5 +1,5 @@
 /* poller.h - runs curl's transfers behind one descriptor that never changes: an epoll instance with
- * curl's sockets and a timer. */
+ * curl's sockets, a timer and an eventfd. */
 #ifndef LBSTATE_CLIENT_POLLER_H
 #define LBSTATE_CLIENT_POLLER_H
 
@@ -17,6 +17,8 @@ struct poller {
 
     /* Private. */
     int timer_fd;
+    int event_fd; /* Readable while IS_AWAKE. A timer for "now" would cost an interrupt for each event. */
+    bool is_awake;
     uint64_t curl_due_us; /* Monotonic; CLOCK_NEVER_US: curl has no timer. */
 };
 
