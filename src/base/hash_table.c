@@ -54,17 +54,38 @@ void hash_table_close(struct hash_table *table)
     *table = (struct hash_table){0};
 }
 
+static uint32_t hash_of(const void *key, size_t key_size)
+{
+    return fnv_fold(fnv_add(FNV_START, key, key_size));
+}
+
+static struct hash_entry *find(const struct hash_table *table, uint32_t hash, const void *key,
+                               size_t key_size)
+{
+    struct hash_entry *entry = first_in(table, hash & table->mask);
+
+    for (; entry != NULL; entry = entry->next) {
+        if (entry->hash == hash && entry->key_size == key_size &&
+            memcmp(entry->key, key, key_size) == 0) {
+            break;
+        }
+    }
+    return entry;
+}
+
 void hash_table_add(struct hash_table *table, struct hash_entry *entry, const void *key,
                     size_t key_size)
 {
+    uint32_t hash = hash_of(key, key_size);
+
     assert(key_size <= UINT32_MAX);
-    assert(hash_table_find(table, key, key_size) == NULL);
+    assert(find(table, hash, key, key_size) == NULL);
     if (table->n_entries > table->mask) {
         try_to_grow(table);
     }
     entry->key = key;
     entry->key_size = (uint32_t)key_size;
-    entry->hash = fnv_fold(fnv_add(FNV_START, key, key_size));
+    entry->hash = hash;
     insert(table, entry);
 }
 
@@ -82,16 +103,7 @@ void hash_table_remove(struct hash_table *table, struct hash_entry *entry)
 
 struct hash_entry *hash_table_find(const struct hash_table *table, const void *key, size_t key_size)
 {
-    uint32_t hash = fnv_fold(fnv_add(FNV_START, key, key_size));
-    struct hash_entry *entry = first_in(table, hash & table->mask);
-
-    for (; entry != NULL; entry = entry->next) {
-        if (entry->hash == hash && entry->key_size == key_size &&
-            memcmp(entry->key, key, key_size) == 0) {
-            break;
-        }
-    }
-    return entry;
+    return find(table, hash_of(key, key_size), key, key_size);
 }
 
 struct hash_entry *hash_table_next(const struct hash_table *table, const struct hash_entry *entry)

@@ -26,6 +26,7 @@ struct probe_connection {
     struct probe_flow flow;
 
     struct exchange exchange;
+    bool was_writable; /* Without an error. */
     bool is_established;
     bool has_sent;
     size_t received_size;
@@ -41,7 +42,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
 {
     struct probe_connection *c = poll->data;
 
-    (void)events;
+    c->was_writable |= status == 0 && (events & UV_WRITABLE) != 0;
     c->events = status < 0 ? 0 : c->events; /* libuv has stopped. The socket has the real error. */
     c->on_ready(c->data);
 }
@@ -165,11 +166,11 @@ struct probe_result probe_connection_start(const struct probe_connection_options
 
 static struct probe_result finish_connecting(struct probe_connection *c)
 {
-    struct pollfd ready = {.fd = c->fd, .events = POLLOUT};
+    struct pollfd ready = {.fd = c->fd, .events = POLLOUT, .revents = POLLOUT};
     socklen_t size = sizeof(int);
     int errno_value = 0;
 
-    if (poll(&ready, 1, 0) <= 0) {
+    if (!c->was_writable && poll(&ready, 1, 0) <= 0) {
         return pending;
     }
     if (ready.revents != POLLOUT &&
