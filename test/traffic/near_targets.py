@@ -64,14 +64,15 @@ def published_port_is_offline_on_its_holder(site):
 def published_port_is_no_problem_while_another_port_keeps_it_offline(site):
     n1, n2, _ = site.nodes
     b1, b2, _ = site.backends
+    problem = f"The backend {n1.ipv4} is a port"  # n2 keeps its own, as a warning.
     with published(n1, b1), published(n2, b2), Server(n2, 30081), only_on(site, n1):
         with Server(n1, 30081):
             address = site.create([n1, n2], target_port="30080",
                                   config={**CHECKED, "healthcheck.type": "tcp",
                                           "healthcheck.port": "30081"})
-            await_text("the status", lambda: n1.lbctl("status"), n1.ipv4, "twice")
+            await_text("the status", lambda: n1.lbctl("status"), problem)
         await_outcomes(site.client, address, 80, {"b2"})
-        wait_for("the problem to end", lambda: "twice" not in n1.lbctl("status"))
+        wait_for("the problem to end", lambda: problem not in n1.lbctl("status"))
 
 
 @case

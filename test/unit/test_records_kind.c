@@ -410,12 +410,17 @@ static const char *assign(void)
 {
     static const struct traffic_members known;
     static const struct traffic_cursor start;
+    static const struct ties ties;
     struct ip_subnet route;
     const struct lease lease = {.body = {.level = 1, .n_routes = 1}, .routes = &route};
     const struct assignment_member member = {
         .id = 1, .standing = STANDING_SERVING, .lease = &lease};
-    struct store_assign_request r = {
-        .own_id = 1, .standings = &member, .n_standings = 1, .cursor = &start, .known = &known};
+    struct store_assign_request r = {.own_id = 1,
+                                     .standings = &member,
+                                     .n_standings = 1,
+                                     .cursor = &start,
+                                     .known = &known,
+                                     .known_ties = &ties};
 
     assert_true(ip_subnet_parse("192.0.2.0/24", &route));
     return perform(&r.base, STORE_WRITE, store_traffic_assign);
