@@ -34,6 +34,7 @@ def make_certificate(host, name, names="DNS:ca.invalid", issuer=None):
     path = host.lab.folder / f"{name}.pem"
     host.run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
              "-nodes", "-subj", f"/CN={name}", "-addext", f"subjectAltName={names}",
+             "-addext", "keyUsage=digitalSignature,keyCertSign",  # Python 3.13 demands one.
              "-out", path, "-keyout", f"{path}.key",
              *(("-CA", issuer, "-CAkey", f"{issuer}.key") if issuer else ()))
     return path
