@@ -54,7 +54,11 @@ static void on_service_changed(void *data)
 /* NULL: out of memory. */
 static struct floating *get(struct site *site)
 {
-    if (site->floating == NULL && (site->floating = calloc(1, sizeof *site->floating)) != NULL) {
+    if (site->floating != NULL) {
+        return site->floating;
+    }
+    site->floating = calloc(1, sizeof *site->floating);
+    if (site->floating != NULL) {
         site->floating->site = site;
         site->floating->service = (struct own_service){
             .floating = site->address, .data = site, .on_changed = on_service_changed};

@@ -62,7 +62,11 @@ static struct witness_group *find_or_add(struct witness *witness, const struct w
     while (group != NULL && !has_key(group, key)) {
         group = group->next;
     }
-    if (group == NULL && (group = calloc(1, sizeof *group)) != NULL) {
+    if (group != NULL) {
+        return group;
+    }
+    group = calloc(1, sizeof *group);
+    if (group != NULL) {
         group->key = *key;
         queue_init(&group->addresses);
         group->next = witness->groups;
