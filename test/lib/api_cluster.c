@@ -3,6 +3,7 @@
 #include "api/relay/answer_cache.h"
 #include "api/records/text_cache.h"
 #include "base/clock.h"
+#include "db/tx.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/engine.h"
 #include "test/lib/temp_dir.h"
@@ -406,16 +407,25 @@ void api_cluster_execute(struct api_cluster *cluster, const char *sql)
     const struct db_context context = engine_deadline(TIMEOUT_MS);
     struct db_conn *conn = connect_to_engine(cluster);
     struct error error = ERROR_INIT;
+    enum db_outcome outcome;
+    struct db_tx tx;
     int rv;
 
-    /* All members use one engine, and the executor of any may be in a transaction. */
-    while ((rv = db_conn_exec_sql(conn, &context, sql, NULL, &error)) == ERROR_BUSY) {
+    /* All members use one engine, and the executor of any may be in a transaction. Without a
+     * transaction here, one of theirs could begin between two statements of SQL. */
+    while ((rv = db_tx_begin(&tx, conn, DB_WRITE, &context, &error)) == ERROR_BUSY) {
         error_clear(&error);
         uv_sleep(1);
     }
+    if (rv == ERROR_NONE) {
+        rv = db_conn_exec_sql(conn, &context, sql, NULL, &error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = db_tx_commit(&tx, &outcome, &error);
+    }
     db_conn_close(conn);
     if (rv != ERROR_NONE) {
-        fail_msg("%s: %s", sql, error.message);
+        fail_msg("%s: %s", error.message, sql);
     }
 }
 
