@@ -35,6 +35,7 @@ struct answer;
 struct answer_cache;
 struct answer_item;
 struct assigner;
+struct https;
 struct inquiries;
 struct text_cache;
 struct watchers;
@@ -76,6 +77,7 @@ struct api {
     void (*on_write)(struct api *api);
     struct change_reader change_log; /* See api_change_log(). */
     struct assigner *assigner;       /* Set by assigner_open(); may be NULL. */
+    struct https *https;             /* Set by https_open(); may be NULL. */
     struct inquiries *inquiries;     /* Set by inquiries_open(); may be NULL. */
     /* The members that didn't answer when they were last asked for their lease; 0: a free slot. */
     int64_t silent_ids[MEMBERS_MAX];
@@ -109,6 +111,7 @@ enum api_caller {
     CALLER_READER = 1 << 1, /* A client of the read-only socket. */
     CALLER_MEMBER = 1 << 2, /* Another member. It checks its own clients before it relays. */
     CALLER_TOKEN = 1 << 3,  /* A node that has only a join token. */
+    CALLER_REMOTE = 1 << 4, /* A client of the port for HTTPS. */
 };
 
 /* A request in progress; lives in the arena of the HTTP request. */

@@ -116,6 +116,8 @@ static const char *find_refusal(const struct api_call *call, const struct route 
     case CALLER_READER:
         return "This socket can only be used to read and watch projects, networks, load balancers, "
                "forwards and floating addresses";
+    case CALLER_REMOTE:
+        return "not authorized";
     case CALLER_TOKEN:
         break;
     }
@@ -264,6 +266,7 @@ void api_handle(struct http_request *http, void *data)
         [HTTP_PEER_LOCAL] = CALLER_ADMIN,
         [HTTP_PEER_MEMBER] = CALLER_MEMBER,
         [HTTP_PEER_TOKEN] = CALLER_TOKEN,
+        [HTTP_PEER_REMOTE] = CALLER_REMOTE,
     };
 
     handle(data, http, callers[http->peer.kind]);

@@ -47,7 +47,9 @@ static uint64_t still_since_us(struct http_connection *connection)
 
 static bool is_member(const struct http_connection *connection)
 {
-    return connection->request.peer.kind != HTTP_PEER_LOCAL;
+    const enum http_peer_kind kind = connection->request.peer.kind;
+
+    return kind == HTTP_PEER_MEMBER || kind == HTTP_PEER_TOKEN;
 }
 
 static unsigned *count_of(struct http_connection *connection)

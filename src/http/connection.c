@@ -406,9 +406,9 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 /* -- Beginning and end ----------------------------------------------------- */
 
 /* The connection has no client yet. NULL: no memory. */
-static struct http_connection *new_connection(struct http_server *server)
+static struct http_connection *new_connection(struct http_server *server, size_t certificate_size)
 {
-    struct http_connection *connection = calloc(1, sizeof *connection);
+    struct http_connection *connection = calloc(1, sizeof *connection + certificate_size);
 
     if (connection == NULL) {
         return NULL;
@@ -446,7 +446,7 @@ static void begin(struct http_connection *connection)
 
 int http_connection_accept(struct http_server *server, struct error *error)
 {
-    struct http_connection *connection = new_connection(server);
+    struct http_connection *connection = new_connection(server, 0);
     const struct http_peer *peer;
     int rv;
 
@@ -476,7 +476,7 @@ err_after_init:
 int http_connection_adopt(struct http_server *server, int fd, const struct http_peer *peer,
                           struct error *error)
 {
-    struct http_connection *connection = new_connection(server);
+    struct http_connection *connection = new_connection(server, peer->certificate_size);
     int rv;
 
     if (connection == NULL) {
@@ -489,6 +489,10 @@ int http_connection_adopt(struct http_server *server, int fd, const struct http_
         return error_errno(error, ERROR_IO, -rv, "Failed adopting a connection");
     }
     connection->request.peer = *peer;
+    if (peer->certificate != NULL) {
+        memcpy(connection->certificate, peer->certificate, peer->certificate_size);
+        connection->request.peer.certificate = connection->certificate;
+    }
     log_event(LOG_LEVEL_DEBUG, "api", "A client was handed over", LOG_TEXT("name", peer->name),
               LOG_TEXT("address", peer->address));
     begin(connection);

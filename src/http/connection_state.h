@@ -52,6 +52,8 @@ struct http_connection {
     size_t last_unsent; /* Bytes of the answer that were left at that time. */
     size_t memory;      /* Bytes that count against the limit, without SHARED_BODY. */
     bool input_waits;   /* The socket has unread bytes. */
+
+    unsigned char certificate[]; /* Of request.peer. */
 };
 
 static inline const struct http_limits *

@@ -59,18 +59,33 @@ struct http_header {
     const char *value;
 };
 
-#define HTTP_MEMBER_NAME_MAX 63
+#define HTTP_MEMBER_NAME_MAX  63
+#define HTTP_FINGERPRINT_SIZE 65 /* Lower-case hexadecimal digits of a SHA-256, and a NUL. */
 
-/* The client. On the Unix socket the kernel identifies it, on the cluster endpoint its key. */
+enum http_peer_kind {
+    HTTP_PEER_LOCAL,  /* On a Unix socket. The kernel identifies it. */
+    HTTP_PEER_MEMBER, /* On the cluster endpoint, with the key of a member. */
+    HTTP_PEER_TOKEN,  /* On the cluster endpoint, with the key of a join token. */
+    HTTP_PEER_REMOTE, /* On the port for HTTPS, with any certificate or none. */
+};
+
+/* The client. */
 struct http_peer {
-    enum http_peer_kind { HTTP_PEER_LOCAL, HTTP_PEER_MEMBER, HTTP_PEER_TOKEN } kind;
+    enum http_peer_kind kind;
     pid_t pid; /* Local clients only, as are UID and GID. */
     uid_t uid;
     gid_t gid;
     uint64_t member_id;                  /* Members only. */
     char name[HTTP_MEMBER_NAME_MAX + 1]; /* Members and tokens. */
     unsigned char pin[32];               /* Members and tokens: the pin of the key. */
-    char address[64]; /* Members and tokens: the numeric address that the client connects from. */
+    /* Where the client connects from. Members and tokens: "ip:port". Remote clients: the IP. */
+    char address[64];
+    /* Remote clients only: the first certificate that the client has shown, as DER, and the SHA-256
+     * of it. The client has proven that it has the key; dates and issuer aren't checked. NULL and
+     * "" without a certificate. A request's CERTIFICATE lives as long as the request. */
+    const unsigned char *certificate;
+    size_t certificate_size;
+    char fingerprint[HTTP_FINGERPRINT_SIZE];
 };
 
 /* A request in progress. Lives until it is answered, even if its client is gone. All its memory is
@@ -202,8 +217,8 @@ MUST_CHECK int http_server_listen(const struct http_server_options *options, int
                                   struct http_server **ret_server, struct error *error);
 
 /* Serves the connected stream socket FD for PEER, whom the caller has authenticated. The server
- * owns FD, also after an error. The connection counts against the limits; while the server stops,
- * it is closed. ERROR_NO_MEMORY, ERROR_IO. */
+ * owns FD, also after an error. PEER and its certificate are copied. The connection counts against
+ * the limits; while the server stops, it is closed. ERROR_NO_MEMORY, ERROR_IO. */
 MUST_CHECK int http_server_adopt(struct http_server *server, int fd, const struct http_peer *peer,
                                  struct error *error);
 
