@@ -18,6 +18,7 @@
 #include "cluster/cluster.h"
 #include "http/http.h"
 #include "rules/etag.h"
+#include "rules/rights.h"
 #include "store/change_reader.h"
 #include "store/store.h"
 
@@ -38,12 +39,14 @@ struct assigner;
 struct https;
 struct inquiries;
 struct text_cache;
+struct trust;
 struct watchers;
 struct change_feed;
 struct collection;
 struct lifecycle_change;
 struct relay;
 struct request_type;
+struct route;
 struct leadership;
 struct node;
 struct peer_request;
@@ -77,6 +80,7 @@ struct api {
     void (*on_write)(struct api *api);
     struct change_reader change_log; /* See api_change_log(). */
     struct assigner *assigner;       /* Set by assigner_open(); may be NULL. */
+    struct trust *trust;             /* Set by trust_open(); may be NULL. */
     struct https *https;             /* Set by https_open(); may be NULL. */
     struct inquiries *inquiries;     /* Set by inquiries_open(); may be NULL. */
     /* The members that didn't answer when they were last asked for their lease; 0: a free slot. */
@@ -111,7 +115,15 @@ enum api_caller {
     CALLER_READER = 1 << 1, /* A client of the read-only socket. */
     CALLER_MEMBER = 1 << 2, /* Another member. It checks its own clients before it relays. */
     CALLER_TOKEN = 1 << 3,  /* A node that has only a join token. */
-    CALLER_REMOTE = 1 << 4, /* A client of the port for HTTPS. */
+
+    /* Clients of the port for HTTPS; route_caller() tells which kind a request is of. */
+    CALLER_REMOTE_ADMIN = 1 << 4,
+    CALLER_REMOTE_READER = 1 << 5, /* A GET with a read-only certificate for all projects. */
+    CALLER_TENANT = 1 << 6,        /* A write with a restricted certificate. */
+    CALLER_TENANT_READER = 1 << 7, /* A GET with a restricted certificate, also a read-only one. */
+    CALLER_METRICS = 1 << 8,       /* A GET with a certificate for metrics. */
+    CALLER_STRANGER = 1 << 9,      /* A GET without a trusted certificate. */
+    CALLER_APPLICANT = 1 << 10,    /* A write without a certificate that may write. */
 };
 
 /* A request in progress; lives in the arena of the HTTP request. */
@@ -120,6 +132,14 @@ struct api_call {
     struct api *api;
     struct http_request *http;
     enum api_caller caller;
+    const struct route *route; /* NULL: the request has none. */
+    bool is_get;               /* As the client sent it; a handler may change http->method. */
+    /* Of a client of HTTPS, also if a member has relayed its request; "": it has no certificate.
+     * NULL: the client is of another kind, and RIGHTS is NULL, too. */
+    const char *fingerprint;
+    /* As this member knew them when it admitted the call. A transaction must use tx->rights. A
+     * relayed call has no rights until its transaction has run. */
+    const struct rights *rights;
     const char *params[API_PARAMS_MAX];  /* Percent-decoded. */
     const char *project;                 /* "default" if the query names none. */
     const struct collection *collection; /* Of the route; NULL if it has none. */

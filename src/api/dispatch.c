@@ -116,12 +116,11 @@ static const char *find_refusal(const struct api_call *call, const struct route 
     case CALLER_READER:
         return "This socket can only be used to read and watch projects, networks, load balancers, "
                "forwards and floating addresses";
-    case CALLER_REMOTE:
-        return "not authorized";
     case CALLER_TOKEN:
-        break;
+        return "A join token can only be used to join";
+    default:
+        return "not authorized";
     }
-    return "A join token can only be used to join";
 }
 
 /* True: target= names an unknown cluster member. Any known member is accepted, because all members
@@ -266,7 +265,7 @@ void api_handle(struct http_request *http, void *data)
         [HTTP_PEER_LOCAL] = CALLER_ADMIN,
         [HTTP_PEER_MEMBER] = CALLER_MEMBER,
         [HTTP_PEER_TOKEN] = CALLER_TOKEN,
-        [HTTP_PEER_REMOTE] = CALLER_REMOTE,
+        [HTTP_PEER_REMOTE] = CALLER_APPLICANT,
     };
 
     handle(data, http, callers[http->peer.kind]);

@@ -99,3 +99,36 @@ bool route_allows(const struct route *route, enum api_caller caller, const char 
     return (route->callers & caller) != 0 &&
            (caller != CALLER_READER || strcmp(method, "GET") == 0);
 }
+
+enum api_caller route_caller(const struct rights *rights, bool is_get)
+{
+    if (rights_are_all(rights)) {
+        return CALLER_REMOTE_ADMIN;
+    }
+    if (!is_get) {
+        return rights->type == RIGHTS_CLIENT ? CALLER_TENANT : CALLER_APPLICANT;
+    }
+    if (rights->type >= RIGHTS_READ_ONLY) {
+        return rights->is_restricted ? CALLER_TENANT_READER : CALLER_REMOTE_READER;
+    }
+    return rights->type == RIGHTS_METRICS ? CALLER_METRICS : CALLER_STRANGER;
+}
+
+int route_check(const struct route *route, const struct rights *rights, bool is_get,
+                struct error *error)
+{
+    const char *reason = "not authorized";
+
+    if (route == NULL ? rights_are_all(rights)
+                      : (route->callers & route_caller(rights, is_get)) != 0) {
+        return ERROR_NONE;
+    }
+    if (route == NULL || (route->callers & CALLER_REMOTE_ADMIN) != 0) {
+        if (rights->type == RIGHTS_READ_ONLY && (!is_get || !rights->is_restricted)) {
+            reason = "Certificate is read-only";
+        } else if (rights->type >= RIGHTS_READ_ONLY) {
+            reason = "Certificate is restricted";
+        }
+    }
+    return error_set(error, ERROR_FORBIDDEN, "%s", reason);
+}

@@ -15,6 +15,9 @@ struct route {
     api_handler put;
     api_handler patch;
     api_handler delete;
+    /* The response is made outside the transaction that checks a certificate's rights. So the call is
+     * admitted only with rights that the leader has confirmed. */
+    bool confirms_rights;
 };
 
 enum route_result {
@@ -34,6 +37,14 @@ enum route_result route_find(const struct route *routes, size_t n_routes, const 
 
 /* True: CALLER may use METHOD on ROUTE. A reader may only GET. */
 bool route_allows(const struct route *route, enum api_caller caller, const char *method);
+
+/* Returns the kind of a request that a client of HTTPS with RIGHTS makes. */
+enum api_caller route_caller(const struct rights *rights, bool is_get);
+
+/* The check of a client of HTTPS. ROUTE is NULL if the request has none: an administrator then learns
+ * what is wrong with it. ERROR_FORBIDDEN, in Incus' words. May be called on any thread. */
+MUST_CHECK int route_check(const struct route *route, const struct rights *rights, bool is_get,
+                           struct error *error);
 
 /* All routes of the API. */
 extern const struct route api_routes[];

@@ -4,46 +4,54 @@
 #include "api/handlers.h"
 #include "api/route.h"
 
-/* Administrators, also through the member that relays their request. */
-#define ADMINS (CALLER_ADMIN | CALLER_MEMBER)
-/* The same, and GET on the read-only socket. */
-#define READERS (ADMINS | CALLER_READER)
+/* Clients of the first socket, also through the member that relays their request. */
+#define LOCAL (CALLER_ADMIN | CALLER_MEMBER)
+/* Each of these has those before it. */
+#define ADMINS  (LOCAL | CALLER_REMOTE_ADMIN)
+#define VIEWERS (ADMINS | CALLER_REMOTE_READER)
+#define READERS (VIEWERS | CALLER_READER)
+/* For these two, the route's transaction must keep to the projects of tx->rights. */
+#define TENANT_READERS (READERS | CALLER_TENANT_READER)
+#define TENANTS        (TENANT_READERS | CALLER_TENANT)
+#define ANYONE         (TENANT_READERS | CALLER_METRICS | CALLER_STRANGER)
 
 // clang-format off
 /* The routes for a collection, and for a record in it. */
-#define ROUTES(records, path, rename, callers)                                                     \
-    {path, callers, &records, collection_list, collection_create, NULL, NULL, NULL},               \
-    {path "/{}", callers, &records, collection_get, rename, collection_update, collection_update,  \
-     collection_delete},
-#define ROUTES_BOTH(records, path, rename)                                                         \
-    ROUTES(records, "/1.0" path, rename, READERS) ROUTES(records, "/2.0" path, NULL, READERS)
+#define ROUTES(records, path, rename, who)                                                         \
+    {.pattern = path, .callers = who, .collection = &records, .get = collection_list,              \
+     .post = collection_create},                                                                   \
+    {.pattern = path "/{}", .callers = who, .collection = &records, .get = collection_get,         \
+     .post = rename, .put = collection_update, .patch = collection_update,                         \
+     .delete = collection_delete},
+#define ROUTES_BOTH(records, path, rename, who)                                                    \
+    ROUTES(records, "/1.0" path, rename, who) ROUTES(records, "/2.0" path, NULL, who)
 #define FRONTEND_ROUTES(NAME, word, entity, name, path)                                            \
-    ROUTES_BOTH(api_##word, "/networks/{}/" path, NULL)
+    ROUTES_BOTH(api_##word, "/networks/{}/" path, NULL, TENANTS)
 // clang-format on
 
 const struct route api_routes[] = {
-    {.pattern = "/", .callers = READERS, .get = handle_root_get},
+    {.pattern = "/", .callers = ANYONE, .get = handle_root_get},
     {
         .pattern = "/1.0",
-        .callers = READERS,
+        .callers = ANYONE,
         .collection = &api_settings,
         .get = handle_server_get,
         .put = collection_update,
         .patch = collection_update,
     },
     {.pattern = "/1.0/cluster",
-     .callers = ADMINS,
+     .callers = VIEWERS | CALLER_TENANT_READER,
      .get = handle_cluster_get,
      .put = handle_cluster_put},
     {
         .pattern = "/1.0/cluster/members",
-        .callers = ADMINS,
+        .callers = VIEWERS,
         .get = handle_cluster_members_get,
         .post = handle_cluster_members_post,
     },
     {
         .pattern = "/1.0/cluster/members/{}",
-        .callers = ADMINS,
+        .callers = VIEWERS,
         .get = handle_cluster_member_get,
         .post = handle_cluster_member_post,
         .put = handle_cluster_member_put,
@@ -52,11 +60,14 @@ const struct route api_routes[] = {
     },
     {
         .pattern = "/1.0/cluster/members/{}/state",
-        .callers = ADMINS,
+        .callers = VIEWERS,
         .get = handle_cluster_member_state_get,
         .post = handle_cluster_member_state_post,
     },
-    {.pattern = "/1.0/events", .callers = ADMINS, .get = handle_events_get},
+    {.pattern = "/1.0/events",
+     .callers = VIEWERS | CALLER_TENANT_READER,
+     .confirms_rights = true,
+     .get = handle_events_get},
     {.pattern = "/1.0/operations", .callers = ADMINS, .get = handle_operations_get},
     {
         .pattern = "/1.0/operations/{}",
@@ -65,29 +76,42 @@ const struct route api_routes[] = {
         .delete = handle_operation_delete,
     },
     {.pattern = "/1.0/operations/{}/wait", .callers = ADMINS, .get = handle_operation_get},
-    {.pattern = "/1.0/projects/{}/state", .callers = READERS, .get = handle_project_state_get},
-    {.pattern = "/1.0/warnings", .callers = ADMINS, .get = handle_warnings_get},
-    {.pattern = "/1.0/networks/{}/leases", .callers = READERS, .get = handle_network_leases_get},
-    {.pattern = "/1.0/networks/{}/state", .callers = READERS, .get = handle_network_state_get},
+    {.pattern = "/1.0/projects/{}/state",
+     .callers = TENANT_READERS,
+     .get = handle_project_state_get},
+    {.pattern = "/1.0/warnings", .callers = VIEWERS, .get = handle_warnings_get},
+    {.pattern = "/1.0/networks/{}/leases",
+     .callers = TENANT_READERS,
+     .get = handle_network_leases_get},
+    {.pattern = "/1.0/networks/{}/state",
+     .callers = TENANT_READERS,
+     .get = handle_network_state_get},
     {
         .pattern = "/1.0/networks/{}/load-balancers/{}/state",
-        .callers = READERS,
+        .callers = TENANT_READERS,
         .get = handle_load_balancer_state_get,
     },
-    {.pattern = "/1.0/metrics", .callers = ADMINS, .get = handle_metrics_get},
-    {.pattern = "/2.0/watch", .callers = READERS, .get = handle_watch_get},
+    {.pattern = "/1.0/metrics", .callers = VIEWERS | CALLER_METRICS, .get = handle_metrics_get},
+    {.pattern = "/2.0/watch",
+     .callers = TENANT_READERS,
+     .confirms_rights = true,
+     .get = handle_watch_get},
     {.pattern = "/internal/cluster/changes",
      .callers = CALLER_MEMBER,
      .get = handle_internal_cluster_changes_get},
     {.pattern = "/internal/cluster/records",
      .callers = CALLER_MEMBER,
      .get = handle_internal_cluster_records_get},
-    {.pattern = "/internal/export", .callers = ADMINS, .get = handle_export_get},
-    {.pattern = "/internal/ready", .callers = READERS, .get = handle_ready_get},
-    {.pattern = "/internal/revision", .callers = ADMINS, .get = handle_revision_get},
+    {.pattern = "/internal/export",
+     .callers = ADMINS,
+     .confirms_rights = true,
+     .get = handle_export_get},
+    {.pattern = "/internal/ready", .callers = LOCAL | CALLER_READER, .get = handle_ready_get},
+    {.pattern = "/internal/revision", .callers = LOCAL, .get = handle_revision_get},
     {
         .pattern = "/internal/sql",
         .callers = ADMINS,
+        .confirms_rights = true,
         .get = handle_sql_get,
         .post = handle_sql_post,
     },
@@ -95,7 +119,7 @@ const struct route api_routes[] = {
      .callers = CALLER_MEMBER,
      .post = handle_internal_cluster_copy},
     {.pattern = "/internal/cluster/replace-copy",
-     .callers = ADMINS,
+     .callers = LOCAL,
      .post = handle_internal_cluster_replace_copy},
     {.pattern = "/internal/cluster/verify",
      .callers = ADMINS,
@@ -115,7 +139,7 @@ const struct route api_routes[] = {
     {.pattern = "/internal/cluster/member",
      .callers = CALLER_MEMBER,
      .patch = handle_internal_cluster_member_patch},
-    {.pattern = "/internal/cluster/move", .callers = ADMINS, .post = handle_internal_cluster_move},
+    {.pattern = "/internal/cluster/move", .callers = LOCAL, .post = handle_internal_cluster_move},
     {.pattern = "/internal/cluster/recovered",
      .callers = CALLER_MEMBER,
      .post = handle_internal_cluster_recovered},
@@ -123,38 +147,36 @@ const struct route api_routes[] = {
      .callers = CALLER_MEMBER,
      .post = handle_internal_cluster_removed},
     {.pattern = "/internal/cluster/rotate-key",
-     .callers = ADMINS,
+     .callers = LOCAL,
      .post = handle_internal_cluster_rotate_key},
     {.pattern = "/internal/cluster/state",
      .callers = CALLER_MEMBER,
      .get = handle_internal_cluster_state_get},
     {.pattern = "/internal/cluster/status",
-     .callers = ADMINS,
+     .callers = VIEWERS,
      .get = handle_internal_cluster_status_get},
     {.pattern = "/internal/cluster/view",
-     .callers = ADMINS,
+     .callers = VIEWERS,
      .get = handle_internal_cluster_view_get},
     {.pattern = "/internal/cluster/transfer",
      .callers = ADMINS,
      .post = handle_internal_cluster_transfer},
     {.pattern = "/internal/cluster/version",
-     .callers = ADMINS,
+     .callers = VIEWERS,
      .get = handle_internal_cluster_version_get},
-    {.pattern = "/internal/traffic/answers",
-     .callers = ADMINS,
-     .post = handle_traffic_answers_post},
-    {.pattern = "/internal/traffic/health", .callers = ADMINS, .post = handle_traffic_health_post},
+    {.pattern = "/internal/traffic/answers", .callers = LOCAL, .post = handle_traffic_answers_post},
+    {.pattern = "/internal/traffic/health", .callers = LOCAL, .post = handle_traffic_health_post},
     {.pattern = "/internal/traffic/inquiries",
-     .callers = ADMINS,
+     .callers = LOCAL,
      .post = handle_traffic_inquiries_post},
     {.pattern = "/internal/traffic/lease",
-     .callers = ADMINS,
+     .callers = LOCAL,
      .get = handle_traffic_lease_get,
      .post = handle_traffic_lease_post},
-    {.pattern = "/internal/traffic/member", .callers = ADMINS, .get = handle_traffic_member_get},
-    {.pattern = "/internal/traffic/members", .callers = ADMINS, .get = handle_traffic_members_get},
+    {.pattern = "/internal/traffic/member", .callers = LOCAL, .get = handle_traffic_member_get},
+    {.pattern = "/internal/traffic/members", .callers = VIEWERS, .get = handle_traffic_members_get},
     {.pattern = "/internal/traffic/members/{}/addresses/{}/backends",
-     .callers = READERS,
+     .callers = TENANT_READERS,
      .get = handle_traffic_member_backends_get},
     {.pattern = "/internal/traffic/members/{}/addresses/{}/check",
      .callers = ADMINS,
@@ -163,26 +185,28 @@ const struct route api_routes[] = {
      .callers = ADMINS,
      .post = handle_traffic_member_visit_post},
     {.pattern = "/internal/traffic/networks/{}/addresses/{}",
-     .callers = READERS,
+     .callers = TENANT_READERS,
      .get = handle_traffic_address_get},
     {.pattern = "/internal/traffic/networks/{}/forwards/{}",
-     .callers = ADMINS,
+     .callers = VIEWERS | CALLER_TENANT_READER,
      .get = handle_traffic_forward_get},
     {.pattern = "/internal/traffic/networks/{}/load-balancers/{}",
-     .callers = READERS,
+     .callers = TENANT_READERS,
      .get = handle_traffic_load_balancer_get},
     {.pattern = "/internal/traffic/rebalance",
      .callers = ADMINS,
      .post = handle_traffic_rebalance_post},
-    {.pattern = "/internal/traffic/status", .callers = ADMINS, .get = handle_traffic_status_get},
-    {.pattern = "/2.0", .callers = READERS, .get = handle_v2_get},
-    {.pattern = "/2.0/openapi.json", .callers = READERS, .get = handle_openapi_get},
-    {.pattern = "/2.0/owners/{}", .callers = READERS, .get = handle_owner_get},
-    {.pattern = "/2.0/transactions", .callers = ADMINS, .post = handle_transactions_post},
+    {.pattern = "/internal/traffic/status", .callers = VIEWERS, .get = handle_traffic_status_get},
+    {.pattern = "/2.0", .callers = TENANT_READERS, .get = handle_v2_get},
+    {.pattern = "/2.0/openapi.json", .callers = TENANT_READERS, .get = handle_openapi_get},
+    {.pattern = "/2.0/owners/{}", .callers = TENANT_READERS, .get = handle_owner_get},
+    {.pattern = "/2.0/transactions",
+     .callers = ADMINS | CALLER_TENANT,
+     .post = handle_transactions_post},
     // clang-format off
-    ROUTES(api_cluster_groups, "/1.0/cluster/groups", collection_rename, ADMINS)
-    ROUTES_BOTH(api_projects, "/projects", collection_rename)
-    ROUTES_BOTH(api_networks, "/networks", collection_rename)
+    ROUTES(api_cluster_groups, "/1.0/cluster/groups", collection_rename, VIEWERS)
+    ROUTES_BOTH(api_projects, "/projects", collection_rename, TENANT_READERS)
+    ROUTES_BOTH(api_networks, "/networks", collection_rename, TENANTS)
     FRONTEND_KINDS(FRONTEND_ROUTES)};
 // clang-format on
 

@@ -15,6 +15,7 @@ struct scan {
 bool record_filter_passes(const struct record_filter *filter, const struct change *change)
 {
     return (filter->kinds & 1U << change->kind) != 0 &&
+           rights_have_project(filter->rights, change->project) &&
            (filter->project == NULL || strcmp(filter->project, change->project) == 0) &&
            (filter->network == NULL || strcmp(filter->network, change->network) == 0);
 }
@@ -77,7 +78,9 @@ int record_scan(struct store_tx *tx, const struct record_filter *filter,
 
             cursor->has_id = true;
             cursor->id = row[KIND_COLUMN_ID].integer;
-            rv = pass_on(&scan, (enum record_kind)cursor->kind, row, error);
+            if (rights_have_project(filter->rights, text_of(&row[KIND_COLUMN_PROJECT]))) {
+                rv = pass_on(&scan, (enum record_kind)cursor->kind, row, error);
+            }
         }
         arena_close(&arena);
     }

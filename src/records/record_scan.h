@@ -3,11 +3,13 @@
 #define LBSTATE_RECORDS_RECORD_SCAN_H
 
 #include "records/kind.h"
+#include "rules/rights.h"
 
 struct record_filter {
     unsigned kinds;      /* A bit for each enum record_kind that passes. */
     const char *project; /* NULL: any, as for the next. */
     const char *network;
+    const struct rights *rights; /* Only records of their projects pass. May be NULL. */
 };
 
 #define RECORD_KINDS_ALL ((1U << RECORD_N_KINDS) - 1)

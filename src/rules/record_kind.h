@@ -16,6 +16,7 @@ enum record_kind {
     RECORD_N_KINDS = 10, /* The change log and the watch have only the numbers below this. */
     RECORD_CLUSTER_GROUP = RECORD_N_KINDS, /* struct cluster_group_body */
     RECORD_SERVER,                         /* struct config_body */
+    RECORD_CERTIFICATE,                    /* struct certificate_record */
     RECORD_N_NUMBERS
 };
 

@@ -61,6 +61,7 @@
 /* Bytes of a text, blob or row in a query: as much as the engine can send. */
 #define STORE_QUERY_VALUE_MAX DB_MESSAGE_SIZE_MAX
 
+struct rights;
 struct store;
 struct store_request;
 
@@ -68,9 +69,12 @@ struct store_request;
  * outstanding: call db_tx_flush() before db_conn_exec_sql() or db_conn_query_sql() on its
  * connection. */
 struct store_tx {
-    struct db_tx *db;              /* For the generated functions. */
-    struct arena *arena;           /* The request's own; its owner closes it. */
-    int64_t schema;                /* The version that the database has; see upgrade.h. */
+    struct db_tx *db;    /* For the generated functions. */
+    struct arena *arena; /* The request's own; its owner closes it. */
+    int64_t schema;      /* The version that the database has; see upgrade.h. */
+    /* Of the client (rules/rights.h), for the transactions of records; the store doesn't read them.
+     * NULL: no certificate limits the request. */
+    const struct rights *rights;
     struct store_request *request; /* Private. */
     struct store_batch *batch;     /* Private: NULL in a read. */
     int64_t revision;              /* Private: 0 until store_tx_revision() was called. */
