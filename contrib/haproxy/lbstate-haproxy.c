@@ -6,6 +6,7 @@
 #define _GNU_SOURCE
 #endif
 
+#include <lbstate/remote.h>
 #include <lbstate/watch.h>
 
 #include <arpa/inet.h>
@@ -223,6 +224,16 @@ static bool run(char **command)
     return true;
 }
 
+static int open_client(struct lbstate_client **ret_client, struct lbstate_error *error)
+{
+    const char *remote = getenv("LBSTATE_REMOTE");
+
+    if (remote != NULL && remote[0] != '\0' && strcmp(remote, "local") != 0) {
+        return lbstate_open_saved(NULL, remote, NULL, ret_client, error);
+    }
+    return lbstate_open(NULL, NULL, ret_client, error);
+}
+
 int main(int argc, char **argv)
 {
     const struct lbstate_watch_options options = {.kinds = 1U << LBSTATE_KIND_LOAD_BALANCER};
@@ -235,7 +246,7 @@ int main(int argc, char **argv)
     if (argc < 3) {
         errx(2, "usage: lbstate-haproxy FILE COMMAND...");
     }
-    if (lbstate_open(NULL, NULL, &client, &problem.error) != LBSTATE_OK ||
+    if (open_client(&client, &problem.error) != LBSTATE_OK ||
         lbstate_watch_open(client, &options, &watch, &problem) != LBSTATE_OK) {
         errx(1, "%s", problem.error.message);
     }

@@ -1,4 +1,4 @@
-/* lbstate.h - the C client of lbstated, over its Unix socket.
+/* lbstate.h - the C client of lbstated, over its Unix socket or TLS (remote.h).
  *
  * lbstated speaks Incus' REST API (/1.0): a request is a method, a path and a
  * JSON body; an answer is a JSON value, the metadata of Incus' envelope. This
@@ -24,8 +24,8 @@
  *
  * Threads: a client belongs to one thread at a time; different clients may be
  * used by different threads at once. No signal handler is installed, SIGPIPE is
- * never raised. The environment is not read, except LBSTATE_SOCKET where
- * lbstate_open() says so.
+ * never raised. The environment is not read, except where lbstate_open() and
+ * lbstate_open_saved() say so.
  *
  * Ownership: strings that are passed in are borrowed for the call. Strings that
  * come out as `char **ret_x` are the caller's, for free(). */

@@ -37,7 +37,8 @@ struct lbstate_watch_options {
     LBSTATE_SLOT const char *project; /* NULL: all, whichever project the client has. */
     LBSTATE_SLOT const char *network; /* NULL: all. */
 
-    /* Sockets of further members of the same cluster. They are tried in turn after the client's. */
+    /* Sockets of further members of the same cluster. They are tried in turn after the client's.
+     * The watch of a remote has none: it tries the remote's members. */
     LBSTATE_SLOT const char *const *sockets;
     LBSTATE_SLOT size_t n_sockets;
 
@@ -96,13 +97,13 @@ struct lbstate_watch_event {
     struct lbstate_change *const *changes;
     size_t n_changes;
 
-    const char *socket;                 /* Of the member that the event is from. */
+    const char *socket;                 /* Or address; of the member that the event is from. */
     const struct lbstate_error *reason; /* LBSTATE_WATCH_DISCONNECTED; else NULL. */
 };
 
 struct lbstate_watch;
 
-/* Creates a watch with the socket, user_agent and answer_size of CLIENT, which may be closed
+/* Creates a watch with the socket or remote, user_agent and answer_size of CLIENT, which may be closed
  * afterwards. OPTIONS may be NULL. Nothing is sent. LBSTATE_INVALID; LBSTATE_NO_MEMORY, also if the
  * process has too many descriptors. */
 LBSTATE_PUBLIC int lbstate_watch_open(const struct lbstate_client *client,
@@ -123,7 +124,7 @@ LBSTATE_PUBLIC int lbstate_watch_fd(const struct lbstate_watch *watch);
  *
  * No error ends the watch or loses a change: the next call goes on after the last event.
  * LBSTATE_TIMEOUT: there is no event yet, or a signal handler has run.
- * LBSTATE_REFUSED: the daemon finds the options invalid.
+ * LBSTATE_REFUSED: the daemon finds the options invalid (400), or the client lacks the right (403).
  * LBSTATE_TOO_LARGE: the lines of one event have more bytes than the client's answer_size.
  * LBSTATE_NO_MEMORY. */
 LBSTATE_PUBLIC int lbstate_watch_next(struct lbstate_watch *watch, int timeout_ms,

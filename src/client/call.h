@@ -11,6 +11,17 @@ const struct transfer_settings *client_settings(const struct lbstate_client *cli
 /* LBSTATE_INVALID: PATH can't be that of a Unix socket. */
 int client_check_socket(const char *path, struct lbstate_error *error);
 
+/* Returns the index of the member in use, among the addresses of the client's remote. */
+size_t client_member(const struct lbstate_client *client);
+
+/* Makes the client of a remote begin at ADDRESS, if that is one of its members. */
+void client_prefer_member(struct lbstate_client *client, const char *address);
+
+/* Finds a member that answers, unless one has answered before or the client has no choice. A request
+ * with a short timeout needs that, because it would end at a member that hangs. The errors are those
+ * of lbstate_call(). */
+int client_find_member(struct lbstate_client *client, struct lbstate_error *error);
+
 /* Works as lbstate_call(), but adds neither the client's project nor its target to the query.
  * WRITES: the request may change records. */
 int client_call(struct lbstate_client *client, const struct lbstate_request *request, bool writes,

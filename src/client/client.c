@@ -3,6 +3,8 @@
 #include "base/clock.h"
 #include "client/call.h"
 #include "client/fail.h"
+#include "client/failover.h"
+#include "client/remote.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -16,6 +18,12 @@
 /* A daemon with too many new connections gets no further one for this time. */
 #define BUSY_US (10 * 1000)
 
+/* The pause after all members of a remote have failed. */
+#define ROUND_PAUSE_US (200 * 1000)
+
+/* How often a client with several members looks for transfers that are stuck. */
+#define STUCK_POLL_MS 50
+
 struct lbstate_client {
     struct transfer_settings settings;
     unsigned connections;
@@ -26,6 +34,10 @@ struct lbstate_client {
     unsigned n_running;
     uint64_t busy_until_us; /* No transfer begins earlier. */
     bool calling_back;
+
+    struct failover failover;
+    struct transfer *probe; /* Runs outside the queues, and only during drive(); may be NULL. */
+    struct transfer_settings probe_settings;
 };
 
 static pthread_once_t curl_once = PTHREAD_ONCE_INIT;
@@ -72,8 +84,7 @@ static int check_options(const struct lbstate_options *options, struct lbstate_e
     return LBSTATE_OK;
 }
 
-static bool copy_options(struct lbstate_client *client, const char *socket_path,
-                         const struct lbstate_options *options)
+static bool copy_options(struct lbstate_client *client, const struct lbstate_options *options)
 {
     struct transfer_settings *settings = &client->settings;
 
@@ -83,10 +94,9 @@ static bool copy_options(struct lbstate_client *client, const char *socket_path,
         options->answer_size != 0 ? options->answer_size : LBSTATE_ANSWER_SIZE_DEFAULT;
     client->connections =
         options->connections != 0 ? options->connections : LBSTATE_CONNECTIONS_DEFAULT;
-    settings->socket = strdup(socket_path);
     settings->user_agent =
         strdup(options->user_agent != NULL ? options->user_agent : "liblbstate/" PACKAGE_VERSION);
-    if (settings->socket == NULL || settings->user_agent == NULL) {
+    if (settings->user_agent == NULL) {
         return false;
     }
     if (options->project != NULL) {
@@ -99,8 +109,10 @@ static bool copy_options(struct lbstate_client *client, const char *socket_path,
            (options->target == NULL || settings->target != NULL);
 }
 
-int lbstate_open(const char *socket_path, const struct lbstate_options *options,
-                 struct lbstate_client **ret_client, struct lbstate_error *error)
+/* Either SOCKET_PATH or REMOTE is NULL. */
+static int open_client(const char *socket_path, const struct lbstate_remote *remote,
+                       const struct lbstate_options *options, struct lbstate_client **ret_client,
+                       struct lbstate_error *error)
 {
     static const struct lbstate_options defaults = {0};
     struct lbstate_client *client;
@@ -109,16 +121,7 @@ int lbstate_open(const char *socket_path, const struct lbstate_options *options,
     if (options == NULL) {
         options = &defaults;
     }
-    if (socket_path == NULL) {
-        socket_path = getenv("LBSTATE_SOCKET");
-        if (socket_path == NULL || socket_path[0] == '\0') {
-            socket_path = LBSTATE_SOCKET_DEFAULT;
-        }
-    }
-    rv = client_check_socket(socket_path, error);
-    if (rv == LBSTATE_OK) {
-        rv = check_options(options, error);
-    }
+    rv = check_options(options, error);
     if (rv != LBSTATE_OK) {
         return rv;
     }
@@ -131,17 +134,81 @@ int lbstate_open(const char *socket_path, const struct lbstate_options *options,
     queue_init(&client->waiting);
     queue_init(&client->running);
     client->multi = curl_multi_init();
-    if (client->multi == NULL || !copy_options(client, socket_path, options)) {
+    if (client->multi == NULL || !copy_options(client, options)) {
+        rv = client_no_memory(error);
+    } else if (socket_path != NULL) {
+        client->settings.socket = strdup(socket_path);
+        rv = client->settings.socket != NULL ? LBSTATE_OK : client_no_memory(error);
+    } else {
+        /* By default curl keeps fewer as transfers end, and each new one costs a handshake. */
+        curl_multi_setopt(client->multi, CURLMOPT_MAXCONNECTS, (long)client->connections + 1);
+        rv = remote_new(remote, &client->settings.remote, error);
+    }
+    if (rv != LBSTATE_OK) {
         lbstate_close(client);
-        return client_no_memory(error);
+        return rv;
     }
     *ret_client = client;
     return LBSTATE_OK;
 }
 
+int lbstate_open(const char *socket_path, const struct lbstate_options *options,
+                 struct lbstate_client **ret_client, struct lbstate_error *error)
+{
+    int rv;
+
+    if (socket_path == NULL) {
+        socket_path = getenv("LBSTATE_SOCKET");
+        if (socket_path == NULL || socket_path[0] == '\0') {
+            socket_path = LBSTATE_SOCKET_DEFAULT;
+        }
+    }
+    rv = client_check_socket(socket_path, error);
+    return rv == LBSTATE_OK ? open_client(socket_path, NULL, options, ret_client, error) : rv;
+}
+
+int lbstate_open_remote(const struct lbstate_remote *remote, const struct lbstate_options *options,
+                        struct lbstate_client **ret_client, struct lbstate_error *error)
+{
+    return open_client(NULL, remote, options, ret_client, error);
+}
+
 const char *lbstate_socket(const struct lbstate_client *client)
 {
-    return client->settings.socket;
+    const struct remote *remote = client->settings.remote;
+
+    return remote != NULL ? remote->addresses[client->failover.member] : client->settings.socket;
+}
+
+size_t client_member(const struct lbstate_client *client)
+{
+    return client->failover.member;
+}
+
+void client_prefer_member(struct lbstate_client *client, const char *address)
+{
+    const struct remote *remote = client->settings.remote;
+
+    for (size_t i = 0; i < remote->n_addresses; i++) {
+        if (strcmp(remote->addresses[i], address) == 0) {
+            client->failover.member = i;
+        }
+    }
+}
+
+static bool has_choice(const struct lbstate_client *client)
+{
+    return client->settings.remote != NULL && client->settings.remote->n_addresses > 1;
+}
+
+/* Requests of /2.0 have the project in their path or body, and no target. */
+static struct transfer_settings plain_settings(const struct lbstate_client *client)
+{
+    struct transfer_settings settings = client->settings;
+
+    settings.project = NULL;
+    settings.target = NULL;
+    return settings;
 }
 
 const struct transfer_settings *client_settings(const struct lbstate_client *client)
@@ -178,6 +245,7 @@ void lbstate_close(struct lbstate_client *client)
         transfer_free(transfer);
     }
     curl_multi_cleanup(client->multi);
+    remote_free(client->settings.remote);
     free(client->settings.socket);
     free(client->settings.project);
     free(client->settings.target);
@@ -198,7 +266,9 @@ static void finish(struct lbstate_client *client, struct transfer *transfer, CUR
 {
     struct lbstate_response response = {0};
     struct lbstate_error error = {0};
-    int rv = transfer_outcome(transfer, result, &response, &error);
+    int rv = client->settings.remote != NULL
+                 ? failover_outcome(transfer, result, &response, &error)
+                 : transfer_outcome(transfer, result, &response, &error);
 
     if (transfer->call != NULL) {
         transfer->call->finished = true;
@@ -226,7 +296,8 @@ static void fill(struct lbstate_client *client)
         struct transfer *transfer = transfer_of(queue_pop(&client->waiting));
 
         transfer_begin(transfer);
-        if (curl_multi_add_handle(client->multi, transfer->easy) != CURLM_OK) {
+        if ((client->settings.remote != NULL && !failover_aim(&client->failover, transfer)) ||
+            curl_multi_add_handle(client->multi, transfer->easy) != CURLM_OK) {
             finish(client, transfer, CURLE_OUT_OF_MEMORY);
             continue;
         }
@@ -236,54 +307,142 @@ static void fill(struct lbstate_client *client)
     }
 }
 
+/* Ends the try of the running TRANSFER, and finishes it or queues it for the next one. */
+static void end_try(struct lbstate_client *client, struct transfer *transfer, CURLcode result)
+{
+    enum failover_step step = FAILOVER_END;
+
+    withdraw(client, transfer);
+    if (client->settings.remote != NULL) {
+        step = failover_judge(&client->failover, transfer, result);
+    }
+    if (transfer_may_retry(transfer, result)) {
+        client->busy_until_us = clock_monotonic_us() + BUSY_US;
+    } else if (step == FAILOVER_NEXT_ROUND) {
+        client->busy_until_us = clock_monotonic_us() + ROUND_PAUSE_US;
+    } else if (step == FAILOVER_END) {
+        finish(client, transfer, result);
+        return;
+    }
+    queue_push(&client->waiting, &transfer->link);
+}
+
+static void stop_probe(struct lbstate_client *client)
+{
+    if (client->probe != NULL) {
+        curl_multi_remove_handle(client->multi, client->probe->easy);
+        transfer_free(client->probe);
+        client->probe = NULL;
+    }
+}
+
+/* Starts a probe if a transfer is stuck. Without memory, the next call tries again. */
+static void start_probe(struct lbstate_client *client)
+{
+    for (struct queue *link = client->running.next;
+         link != &client->running && client->probe == NULL; link = link->next) {
+        if (failover_is_stuck(transfer_of(link))) {
+            client->probe_settings = plain_settings(client);
+            client->probe =
+                failover_new_probe(&client->failover, &client->probe_settings, transfer_of(link));
+            if (client->probe != NULL &&
+                curl_multi_add_handle(client->multi, client->probe->easy) != CURLM_OK) {
+                stop_probe(client);
+            }
+        }
+    }
+}
+
+/* The transfers that are stuck at the probe's member wait on, or leave it. */
+static void end_probe(struct lbstate_client *client, CURLcode result)
+{
+    const bool is_of_use = failover_judge_probe(&client->failover, client->probe, result);
+    const size_t member = client->probe->member;
+    struct queue *link = client->running.next;
+
+    stop_probe(client);
+    while (link != &client->running) {
+        struct transfer *transfer = transfer_of(link);
+
+        link = link->next;
+        if (transfer->member == member && is_of_use) {
+            transfer->heard_us = clock_monotonic_us();
+        } else if (transfer->member == member && failover_is_stuck(transfer)) {
+            end_try(client, transfer, FAILOVER_SILENT);
+        }
+    }
+}
+
+/* Handles the transfers that curl is done with. Returns whether there was one. */
+static bool collect(struct lbstate_client *client)
+{
+    CURLcode probe_result = CURLE_OK;
+    bool probe_is_done = false;
+    bool found = false;
+    CURLMsg *message;
+    int n_left;
+
+    while ((message = curl_multi_info_read(client->multi, &n_left)) != NULL) {
+        struct transfer *transfer = NULL;
+
+        if (message->msg != CURLMSG_DONE ||
+            curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &transfer) != CURLE_OK) {
+            continue;
+        }
+        found = true;
+        if (transfer == client->probe) {
+            probe_is_done = true;
+            probe_result = message->data.result;
+        } else {
+            end_try(client, transfer, message->data.result);
+        }
+    }
+    /* This comes last, so that it gives up no transfer that has its answer. */
+    if (probe_is_done) {
+        end_probe(client, probe_result);
+    }
+    return found;
+}
+
+static int poll_timeout_ms(const struct lbstate_client *client)
+{
+    if (clock_monotonic_us() < client->busy_until_us) {
+        return BUSY_US / 1000;
+    }
+    if (client->n_running < client->connections && !queue_empty(&client->waiting)) {
+        return 0; /* The pause has just ended. */
+    }
+    return has_choice(client) ? STUCK_POLL_MS : POLL_MS;
+}
+
 /* Runs until all transfers are answered or, unless CALL is NULL, until CALL is. */
 static int drive(struct lbstate_client *client, const struct transfer_call *call,
                  struct lbstate_error *error)
 {
-    CURLMcode rv;
+    CURLMcode rv = CURLM_OK;
 
-    for (;;) {
-        bool progressed = false;
-        CURLMsg *message;
-        int n_left;
+    while (rv == CURLM_OK) {
         int n_active;
 
         fill(client);
         if ((call != NULL && call->finished) ||
             (client->n_running == 0 && queue_empty(&client->waiting))) {
-            return LBSTATE_OK;
-        }
-        rv = curl_multi_perform(client->multi, &n_active);
-        if (rv != CURLM_OK) {
             break;
         }
-        while ((message = curl_multi_info_read(client->multi, &n_left)) != NULL) {
-            struct transfer *transfer = NULL;
-            CURLcode result = message->data.result;
-
-            if (message->msg != CURLMSG_DONE ||
-                curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &transfer) != CURLE_OK) {
-                continue;
-            }
-            withdraw(client, transfer);
-            if (transfer_may_retry(transfer, result)) {
-                client->busy_until_us = clock_monotonic_us() + BUSY_US;
-                queue_push(&client->waiting, &transfer->link);
-                continue;
-            }
-            finish(client, transfer, result);
-            progressed = true;
+        if (has_choice(client)) {
+            start_probe(client);
         }
-        if (!progressed) {
-            bool busy = clock_monotonic_us() < client->busy_until_us;
-
-            rv = curl_multi_poll(client->multi, NULL, 0, busy ? BUSY_US / 1000 : POLL_MS, NULL);
-            if (rv != CURLM_OK) {
-                break;
-            }
+        rv = curl_multi_perform(client->multi, &n_active);
+        if (rv == CURLM_OK && !collect(client)) {
+            rv = curl_multi_poll(client->multi, NULL, 0, poll_timeout_ms(client), NULL);
         }
     }
-    return client_fail(error, LBSTATE_NO_MEMORY, "curl failed: %s", curl_multi_strerror(rv));
+    /* Its time would run out while nobody reads its answer. */
+    stop_probe(client);
+    if (rv != CURLM_OK) {
+        return client_fail(error, LBSTATE_NO_MEMORY, "curl failed: %s", curl_multi_strerror(rv));
+    }
+    return LBSTATE_OK;
 }
 
 int lbstate_start(struct lbstate_client *client, const struct lbstate_request *request,
@@ -317,7 +476,7 @@ static int wait_for(struct lbstate_client *client, struct transfer *transfer,
     if (call->finished) {
         return call->code;
     }
-    if (transfer->running && transfer->writes) {
+    if ((transfer->running && transfer->writes) || transfer->was_lost) {
         rv = client_unknown_outcome(call->error, "curl failed");
     }
     /* The transfer points to the caller's memory, so it must not stay queued. */
@@ -350,16 +509,6 @@ int lbstate_call(struct lbstate_client *client, const struct lbstate_request *re
     return rv == LBSTATE_OK ? call_and_wait(client, transfer, ret_response, error) : rv;
 }
 
-/* Requests of /2.0 have the project in their path or body, and no target. */
-static struct transfer_settings plain_settings(const struct lbstate_client *client)
-{
-    struct transfer_settings settings = client->settings;
-
-    settings.project = NULL;
-    settings.target = NULL;
-    return settings;
-}
-
 int client_call(struct lbstate_client *client, const struct lbstate_request *request, bool writes,
                 struct lbstate_response *ret_response, struct lbstate_problem *problem)
 {
@@ -373,6 +522,20 @@ int client_call(struct lbstate_client *client, const struct lbstate_request *req
     transfer->writes = writes;
     transfer->problem = problem;
     return call_and_wait(client, transfer, ret_response, &problem->error);
+}
+
+int client_find_member(struct lbstate_client *client, struct lbstate_error *error)
+{
+    const struct lbstate_request request = {.method = "GET", .path = "/", .raw = 1};
+    struct lbstate_response response = {0};
+    int rv;
+
+    if (!has_choice(client) || client->failover.has_answered) {
+        return LBSTATE_OK;
+    }
+    rv = lbstate_call(client, &request, &response, error);
+    lbstate_response_close(&response);
+    return rv;
 }
 
 void client_post_start(struct lbstate_client *client, const char *body, const char *key,

@@ -6,12 +6,12 @@
 # what isn't linked with systemd's library.
 lib_LTLIBRARIES += liblbstate.la
 include_lbstatedir = $(includedir)/lbstate
-include_lbstate_HEADERS = include/lbstate/lbstate.h include/lbstate/transaction.h \
-	include/lbstate/types.h include/lbstate/watch.h
+include_lbstate_HEADERS = include/lbstate/lbstate.h include/lbstate/remote.h \
+	include/lbstate/transaction.h include/lbstate/types.h include/lbstate/watch.h
 nodist_include_lbstate_HEADERS = $(client_header)
 liblbstate_la_CPPFLAGS = $(AM_CPPFLAGS)
 liblbstate_la_LDFLAGS = $(AM_LDFLAGS) -version-info 2:0:2 -no-undefined -export-symbols-regex '^lbstate_'
-liblbstate_la_LIBADD = $(CURL_LIBS) $(JANSSON_LIBS)
+liblbstate_la_LIBADD = $(CURL_LIBS) $(SSL_LIBS) $(JANSSON_LIBS)
 liblbstate_la_SOURCES = \
 	src/base/buffer.c src/base/buffer.h \
 	src/base/clock.c src/base/clock.h \
@@ -22,7 +22,7 @@ liblbstate_la_SOURCES = \
 	$(client_sources)
 nodist_liblbstate_la_SOURCES = $(client_tables)
 noinst_LIBRARIES += libclient.a
-client_libraries = libclient.a libbase.a $(CURL_LIBS) $(JANSSON_LIBS)
+client_libraries = libclient.a libbase.a $(CURL_LIBS) $(SSL_LIBS) $(JANSSON_LIBS)
 libclient_a_CPPFLAGS = $(liblbstate_la_CPPFLAGS)
 libclient_a_SOURCES = $(client_sources)
 nodist_libclient_a_SOURCES = $(client_tables)

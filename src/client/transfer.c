@@ -5,6 +5,7 @@
 #include "client/envelope.h"
 #include "client/fail.h"
 #include "client/path.h"
+#include "client/remote.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -97,7 +98,9 @@ static size_t take_answer(char *data, size_t size, size_t count, void *user_data
     struct transfer *transfer = user_data;
 
     (void)size; /* Always 1. */
+    transfer->heard_us = clock_monotonic_us();
     if (is_streamed(transfer)) {
+        transfer->has_streamed = true;
         return transfer->take(transfer->take_data, data, count) ? count : 0;
     }
     if (count > transfer->settings->answer_size - transfer->answer.size) {
@@ -153,11 +156,39 @@ static bool set_target(struct transfer *transfer, const struct lbstate_request *
     path_add_query(&target, "project", project);
     path_add_query(&target, "target", settings->target);
     text = buffer_string(&target);
-    ok = text != NULL &&
-         curl_easy_setopt(transfer->easy, CURLOPT_REQUEST_TARGET, text) == CURLE_OK &&
-         curl_easy_setopt(transfer->easy, CURLOPT_URL, URL) == CURLE_OK;
+    ok = text != NULL && curl_easy_setopt(transfer->easy, CURLOPT_REQUEST_TARGET, text) == CURLE_OK;
     buffer_close(&target);
     return ok;
+}
+
+/* Whether a write to PATH is a transaction of the store. The others change the cluster, are about one
+ * member, or answer with a secret that isn't stored. */
+static bool takes_key(const char *path)
+{
+    static const char *const starts[] = {"/2.0/", "/1.0/networks", "/1.0/projects",
+                                         "/1.0/cluster/groups", "/1.0/certificates/"};
+
+    for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++) {
+        if (strncmp(path, starts[i], strlen(starts[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* curl is about to send the request. It does that a second time if a kept connection breaks. */
+// NOLINTNEXTLINE(readability-non-const-parameter): the type is curl's.
+static int on_send(void *data, char *ip, char *own_ip, int port, int own_port)
+{
+    struct transfer *transfer = data;
+
+    (void)ip;
+    (void)own_ip;
+    (void)port;
+    (void)own_port;
+    transfer->was_lost |= transfer->is_sent && transfer->writes;
+    transfer->is_sent = true;
+    return CURL_PREREQFUNC_OK;
 }
 
 /* Also prevents that curl uses the proxies of the environment, and installs signal handlers. */
@@ -167,9 +198,15 @@ static bool set_options(struct transfer *transfer, const struct lbstate_request 
     const struct transfer_settings *settings = transfer->settings;
     bool ok = true;
 
-    ok = ok && curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, settings->socket) == CURLE_OK;
+    if (settings->remote == NULL) {
+        ok = ok && curl_easy_setopt(easy, CURLOPT_URL, URL) == CURLE_OK;
+        ok = ok && curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, settings->socket) == CURLE_OK;
+        ok = ok && curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http") == CURLE_OK;
+    } else {
+        ok = ok && curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_send) == CURLE_OK;
+        ok = ok && curl_easy_setopt(easy, CURLOPT_PREREQDATA, transfer) == CURLE_OK;
+    }
     ok = ok && curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK;
-    ok = ok && curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http") == CURLE_OK;
     ok = ok && curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_1_1) == CURLE_OK;
     ok = ok && curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK;
     ok = ok && curl_easy_setopt(easy, CURLOPT_USERAGENT, settings->user_agent) == CURLE_OK;
@@ -183,7 +220,7 @@ static bool set_options(struct transfer *transfer, const struct lbstate_request 
                                     (curl_off_t)strlen(transfer->body)) == CURLE_OK;
         ok = ok && curl_easy_setopt(easy, CURLOPT_POSTFIELDS, transfer->body) == CURLE_OK;
     }
-    if (transfer->writes) {
+    if (transfer->writes && !transfer->takes_key) {
         /* If a kept connection is dead, curl sends the request again by itself, although it may
          * have been carried out. With a new connection curl doesn't do that. */
         ok = ok && curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L) == CURLE_OK;
@@ -209,6 +246,8 @@ int transfer_new(const struct transfer_settings *settings, const struct lbstate_
     transfer->settings = settings;
     transfer->timeout_ms = request->timeout_ms != 0 ? request->timeout_ms : settings->timeout_ms;
     transfer->writes = strcmp(request->method, "GET") != 0;
+    transfer->place = settings->socket;
+    transfer->takes_key = settings->remote != NULL && takes_key(request->path);
     transfer->raw = request->raw != 0;
     transfer->is_v2 =
         strcspn(request->path + 1, "/?") == 3 && strncmp(request->path, "/2.0", 4) == 0;
@@ -236,8 +275,22 @@ err_after_alloc:
 
 bool transfer_set_key(struct transfer *transfer, const char *key)
 {
+    transfer->has_key = true;
     return add_header(transfer, "Idempotency-Key", key) &&
            curl_easy_setopt(transfer->easy, CURLOPT_HTTPHEADER, transfer->headers) == CURLE_OK;
+}
+
+bool transfer_aim(struct transfer *transfer, size_t member)
+{
+    struct remote *remote = transfer->settings->remote;
+
+    assert(member < remote->n_addresses && !transfer->has_streamed);
+    transfer->member = member;
+    transfer->place = remote->addresses[member];
+    transfer->heard_us = clock_monotonic_us();
+    transfer->is_sent = false;
+    buffer_reset(&transfer->answer);
+    return remote_set_options(remote, member, transfer->easy);
 }
 
 void transfer_begin(struct transfer *transfer)
@@ -253,6 +306,8 @@ void transfer_begin(struct transfer *transfer)
     transfer->connect_errno = 0;
     /* Numbers can't fail. For curl, a timeout of 0 means no limit. */
     if (transfer->take != NULL) {
+        curl_easy_setopt(transfer->easy, CURLOPT_CONNECTTIMEOUT_MS,
+                         left_ms > 0 ? (long)left_ms : 1L);
         curl_easy_setopt(transfer->easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
         curl_easy_setopt(transfer->easy, CURLOPT_LOW_SPEED_TIME,
                          (long)(transfer->timeout_ms + 999) / 1000);
@@ -282,10 +337,10 @@ static int probe(const char *path)
 
 bool transfer_may_retry(struct transfer *transfer, CURLcode result)
 {
-    if (result != CURLE_COULDNT_CONNECT) {
+    if (result != CURLE_COULDNT_CONNECT || transfer->settings->remote != NULL) {
         return false;
     }
-    transfer->connect_errno = probe(transfer->settings->socket);
+    transfer->connect_errno = probe(transfer->place);
     transfer->refused_for_now = transfer->connect_errno == EAGAIN || transfer->connect_errno == 0;
     return transfer->refused_for_now && clock_monotonic_us() < transfer->deadline_us;
 }
@@ -298,6 +353,7 @@ void transfer_free(struct transfer *transfer)
     curl_easy_cleanup(transfer->easy);
     curl_slist_free_all(transfer->headers);
     buffer_close(&transfer->answer);
+    buffer_close(&transfer->tries.faults);
     free(transfer->body);
     free(transfer);
 }
@@ -309,17 +365,33 @@ static int no_memory_for_answer(const struct transfer *transfer, struct lbstate_
                             : client_no_memory(error);
 }
 
+const char *transfer_reason(const struct transfer *transfer, CURLcode result)
+{
+    long number = transfer->connect_errno;
+
+    if (result == CURLE_PEER_FAILED_VERIFICATION) {
+        return REMOTE_OTHER_CERTIFICATE;
+    }
+    if (result == CURLE_SSL_CONNECT_ERROR) {
+        return "the handshake of TLS 1.3 has failed";
+    }
+    if (result == CURLE_COULDNT_CONNECT && transfer->settings->remote != NULL) {
+        curl_easy_getinfo(transfer->easy, CURLINFO_OS_ERRNO, &number);
+    }
+    return number != 0 ? strerror((int)number) : curl_easy_strerror(result);
+}
+
 /* There was no complete answer. The error depends on whether the daemon may have got the request,
  * and whether the request writes. */
 static int broken(struct transfer *transfer, CURLcode result, struct lbstate_error *error)
 {
     bool no_memory = result == CURLE_OUT_OF_MEMORY || buffer_failed(&transfer->answer);
-    long sent = 0;
-    const char *reason;
+    const char *reason = transfer_reason(transfer, result);
+    long sent = transfer->is_sent;
 
-    curl_easy_getinfo(transfer->easy, CURLINFO_REQUEST_SIZE, &sent);
-    reason = transfer->connect_errno != 0 ? strerror(transfer->connect_errno)
-                                          : curl_easy_strerror(result);
+    if (transfer->settings->remote == NULL) {
+        curl_easy_getinfo(transfer->easy, CURLINFO_REQUEST_SIZE, &sent);
+    }
     if (sent > 0 && transfer->writes) {
         if (result == CURLE_OPERATION_TIMEDOUT) {
             reason = "no answer in time";
@@ -339,24 +411,24 @@ static int broken(struct transfer *transfer, CURLcode result, struct lbstate_err
     }
     if (result == CURLE_OPERATION_TIMEDOUT || transfer->refused_for_now) {
         return client_fail(error, LBSTATE_TIMEOUT, "lbstated on %s didn't answer in time",
-                           transfer->settings->socket);
+                           transfer->place);
     }
     if (result == CURLE_UNSUPPORTED_PROTOCOL || result == CURLE_WEIRD_SERVER_REPLY) {
         return client_fail(error, LBSTATE_PROTOCOL, "What listens on %s doesn't speak HTTP/1.1",
-                           transfer->settings->socket);
+                           transfer->place);
     }
     if (result == CURLE_GOT_NOTHING || result == CURLE_SEND_ERROR || result == CURLE_RECV_ERROR) {
         return client_fail(error, LBSTATE_UNREACHABLE,
                            "lbstated on %s closed the connection without an answer",
-                           transfer->settings->socket);
+                           transfer->place);
     }
     if (result == CURLE_PARTIAL_FILE) {
         return client_fail(error, LBSTATE_UNREACHABLE,
                            "lbstated on %s closed the connection in the middle of its answer",
-                           transfer->settings->socket);
+                           transfer->place);
     }
     return client_fail(error, LBSTATE_UNREACHABLE, "Can't reach lbstated on %s: %s",
-                       transfer->settings->socket, reason);
+                       transfer->place, reason);
 }
 
 const char *transfer_header(struct transfer *transfer, const char *name)
@@ -381,15 +453,19 @@ static bool copy_header(struct transfer *transfer, const char *name, char **ret_
     return *ret_value != NULL;
 }
 
+bool transfer_is_unknown(struct transfer *transfer)
+{
+    /* The envelope can't express this. */
+    const char *outcome = transfer_header(transfer, "Lbstate-Outcome");
+
+    return outcome != NULL && strcmp(outcome, "unknown") == 0;
+}
+
 /* Returns the error that the daemon has answered with. MESSAGE may be empty. */
 static int refused(struct transfer *transfer, long status, const char *message,
                    struct lbstate_error *error)
 {
-    /* The envelope can't express that the daemon doesn't know the outcome. */
-    const char *outcome = transfer_header(transfer, "Lbstate-Outcome");
-    bool is_unknown = outcome != NULL && strcmp(outcome, "unknown") == 0;
-
-    error->code = is_unknown ? LBSTATE_UNKNOWN_OUTCOME : LBSTATE_REFUSED;
+    error->code = transfer_is_unknown(transfer) ? LBSTATE_UNKNOWN_OUTCOME : LBSTATE_REFUSED;
     error->http_status = (int)status;
     client_copy_text(error->message, sizeof error->message,
                      message[0] != '\0' ? message
@@ -403,12 +479,12 @@ static int not_understood(struct transfer *transfer, long status, struct lbstate
         return client_fail(
             error, LBSTATE_UNKNOWN_OUTCOME,
             "Whether the change was made is unknown: the answer on %s isn't from lbstated",
-            transfer->settings->socket);
+            transfer->place);
     }
     return client_fail(error, LBSTATE_PROTOCOL,
                        "What listens on %s isn't lbstated: HTTP status "
                        "%ld without Incus' envelope",
-                       transfer->settings->socket, status);
+                       transfer->place, status);
 }
 
 /* Reads the problem details of API 2.0. A daemon without that API answers with an envelope. */

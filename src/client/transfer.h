@@ -16,9 +16,10 @@
 
 /* Settings for all transfers of a client; must outlive them. */
 struct transfer_settings {
-    char *socket;
-    char *project; /* NULL: none. */
-    char *target;  /* NULL: any. */
+    char *socket;          /* Not used for a remote. */
+    struct remote *remote; /* NULL for a socket. */
+    char *project;         /* NULL: none. */
+    char *target;          /* NULL: any. */
     char *user_agent;
     unsigned timeout_ms;
     size_t answer_size;
@@ -30,6 +31,14 @@ struct transfer_call {
     int code;
     struct lbstate_response *response;
     struct lbstate_error *error;
+};
+
+/* What failover.c remembers of the tries that have failed. */
+struct transfer_tries {
+    unsigned n;
+    uint64_t first_us;    /* Monotonic. */
+    bool met_silence;     /* In this round through the members. */
+    struct buffer faults; /* Of this round, for a message. */
 };
 
 struct transfer {
@@ -48,9 +57,20 @@ struct transfer {
     bool writes; /* The request may change records. transfer_new() sets it by the method. */
 
     uint64_t deadline_us; /* Monotonic; 0 until the transfer begins. */
+    const struct transfer_settings *settings;
+    const char *place; /* The socket, or the address of the member. */
+
+    /* For a remote. */
+    size_t member;     /* Of this try. */
+    uint64_t heard_us; /* When this try began, or last had a sign of life; monotonic. */
+    bool takes_key;    /* With a key, the cluster applies this write once, at whichever member. */
+    bool has_key;
+    bool is_sent;      /* The member of this try may have got the request. */
+    bool was_lost;     /* An earlier try of this write may be applied. */
+    bool has_streamed; /* TAKE got bytes. */
+    struct transfer_tries tries;
 
     /* Private. */
-    const struct transfer_settings *settings;
     unsigned timeout_ms;
     int connect_errno;    /* The reason why there is no connection; 0: there was one. */
     bool refused_for_now; /* The daemon's queue of new connections is full. */
@@ -70,6 +90,10 @@ int transfer_new(const struct transfer_settings *settings, const struct lbstate_
 /* Adds an Idempotency-Key. Returns false if there is no memory. */
 bool transfer_set_key(struct transfer *transfer, const char *key);
 
+/* Directs the transfer of a remote to a member, and forgets the last try's answer. It must be called
+ * before curl gets the handle. Returns false if there is no memory. */
+bool transfer_aim(struct transfer *transfer, size_t member);
+
 /* To be called each time before curl gets the handle. The first call sets the deadline; each call
  * gives curl the time that is left. */
 void transfer_begin(struct transfer *transfer);
@@ -84,6 +108,12 @@ void transfer_free(struct transfer *transfer);
 
 /* Returns a header of the answer, valid until the next call; NULL if there is none. */
 const char *transfer_header(struct transfer *transfer, const char *name);
+
+/* True: the daemon has answered that it doesn't know the outcome. */
+bool transfer_is_unknown(struct transfer *transfer);
+
+/* Returns a few words on why curl has failed with RESULT. */
+const char *transfer_reason(const struct transfer *transfer, CURLcode result);
 
 /* To be called when curl is done, with its RESULT. Returns the result of the transfer. */
 int transfer_outcome(struct transfer *transfer, CURLcode result,

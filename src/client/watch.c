@@ -7,6 +7,7 @@
 #include "client/path.h"
 #include "client/poller.h"
 #include "client/collector.h"
+#include "client/remote.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -21,9 +22,11 @@
 
 _Static_assert(sizeof(struct lbstate_watch_options) == LBSTATE_SLOTS * sizeof(uint64_t),
                "The size is part of the ABI");
+_Static_assert(LBSTATE_REMOTE_ADDRESSES_MAX <= 1 + LBSTATE_WATCH_SOCKETS_MAX,
+               "A watch has room for the members of a remote");
 
 struct lbstate_watch {
-    char *sockets[1 + LBSTATE_WATCH_SOCKETS_MAX];
+    char *sockets[1 + LBSTATE_WATCH_SOCKETS_MAX]; /* For a remote, the addresses of its members. */
     size_t n_sockets;
     struct buffer target; /* The path, with the filters. */
     uint64_t silence_us;
@@ -95,6 +98,29 @@ static void write_target(const struct lbstate_watch_options *options, struct buf
 }
 
 /* False: out of memory. */
+static bool copy_sockets(struct lbstate_watch *watch, const struct lbstate_client *client,
+                         const struct lbstate_watch_options *options)
+{
+    const struct transfer_settings *settings = client_settings(client);
+    const struct remote *remote = settings->remote;
+
+    watch->n_sockets = remote != NULL ? remote->n_addresses : 1 + options->n_sockets;
+    watch->next_socket = client_member(client);
+    for (size_t i = 0; i < watch->n_sockets; i++) {
+        watch->sockets[i] = strdup(remote != NULL ? remote->addresses[i]
+                                   : i == 0       ? settings->socket
+                                                  : options->sockets[i - 1]);
+        if (watch->sockets[i] == NULL) {
+            return false;
+        }
+    }
+    if (remote != NULL) {
+        watch->settings.remote = remote_copy(remote);
+    }
+    return remote == NULL || watch->settings.remote != NULL;
+}
+
+/* False: out of memory. */
 static bool copy_options(struct lbstate_watch *watch, const struct transfer_settings *settings,
                          const struct lbstate_watch_options *options)
 {
@@ -108,13 +134,6 @@ static bool copy_options(struct lbstate_watch *watch, const struct transfer_sett
     watch->collector.size_max = settings->answer_size;
     snprintf(watch->collector.history, sizeof watch->collector.history, "%s",
              options->history != NULL ? options->history : "");
-    watch->n_sockets = 1 + options->n_sockets;
-    for (size_t i = 0; i < watch->n_sockets; i++) {
-        watch->sockets[i] = strdup(i == 0 ? settings->socket : options->sockets[i - 1]);
-        if (watch->sockets[i] == NULL) {
-            return false;
-        }
-    }
     watch->settings.answer_size = settings->answer_size;
     watch->settings.user_agent = strdup(settings->user_agent);
     write_target(options, &watch->target);
@@ -133,6 +152,10 @@ int lbstate_watch_open(const struct lbstate_client *client,
         options = &defaults;
     }
     problem_clear(problem);
+    if (client_settings(client)->remote != NULL && options->n_sockets > 0) {
+        return client_fail(&problem->error, LBSTATE_INVALID,
+                           "The watch of a remote has no sockets");
+    }
     rv = check_options(options, &problem->error);
     if (rv != LBSTATE_OK) {
         return rv;
@@ -142,7 +165,8 @@ int lbstate_watch_open(const struct lbstate_client *client,
         return client_no_memory(&problem->error);
     }
     rv = poller_init(&watch->poller, &problem->error);
-    if (rv == LBSTATE_OK && !copy_options(watch, client_settings(client), options)) {
+    if (rv == LBSTATE_OK && (!copy_sockets(watch, client, options) ||
+                             !copy_options(watch, client_settings(client), options))) {
         rv = client_no_memory(&problem->error);
     }
     if (rv != LBSTATE_OK) {
@@ -173,6 +197,7 @@ void lbstate_watch_close(struct lbstate_watch *watch)
     for (size_t i = 0; i < watch->n_sockets; i++) {
         free(watch->sockets[i]);
     }
+    remote_free(watch->settings.remote);
     buffer_close(&watch->target);
     free(watch->settings.user_agent);
     free(watch);
@@ -239,7 +264,8 @@ static int connect_next(struct lbstate_watch *watch)
     watch->transfer->take = take_bytes;
     watch->transfer->take_data = watch;
     watch->transfer->problem = &watch->failure;
-    if (curl_multi_add_handle(watch->poller.multi, watch->transfer->easy) != CURLM_OK) {
+    if ((watch->settings.remote != NULL && !transfer_aim(watch->transfer, watch->next_socket)) ||
+        curl_multi_add_handle(watch->poller.multi, watch->transfer->easy) != CURLM_OK) {
         return client_no_memory(error);
     }
     return LBSTATE_OK;
@@ -343,7 +369,8 @@ static int step(struct lbstate_watch *watch, struct lbstate_problem *problem)
     }
     pause_after_failure(watch);
     /* Neither time nor another member helps against these. */
-    if (rv == LBSTATE_NO_MEMORY || rv == LBSTATE_TOO_LARGE || reason->http_status == 400) {
+    if (rv == LBSTATE_NO_MEMORY || rv == LBSTATE_TOO_LARGE || reason->http_status == 400 ||
+        reason->http_status == 403) {
         *problem = watch->failure;
         return rv;
     }

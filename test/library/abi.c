@@ -9,6 +9,7 @@
 #define FIELD(TYPE, FIELD) printf("%s.%s: %zu\n", #TYPE, #FIELD, offsetof(struct TYPE, FIELD))
 
 #ifdef WITH_API_2
+#include <lbstate/remote.h>
 #include <lbstate/transaction.h>
 #include <lbstate/watch.h>
 
@@ -66,6 +67,11 @@ SLOT(lbstate_health, revision, 5);
 SLOT(lbstate_operation_result, changed, 4);
 SLOT(lbstate_watch_options, with_json, 8);
 SLOT(lbstate_watch_options, is_local, 9);
+SLOT(lbstate_remote, n_addresses, 1);
+SLOT(lbstate_remote, fingerprint, 2);
+SLOT(lbstate_remote, certificate, 3);
+SLOT(lbstate_remote, key, 4);
+SLOT(lbstate_remote, patience_ms, 5);
 static_assert(LBSTATE_KIND_PROJECT == 1 && LBSTATE_KIND_NETWORK == 2 &&
                   LBSTATE_KIND_LOAD_BALANCER == 3 && LBSTATE_KIND_FORWARD == 4 &&
                   LBSTATE_KIND_HOLDER == 5 && LBSTATE_KIND_HEALTH == 6 && LBSTATE_KIND_ADDRESS == 7,
