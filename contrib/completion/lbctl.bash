@@ -65,9 +65,16 @@ _lbctl_values() {
     --format | -f) printf '%s\n' table compact csv markdown json yaml ;;
     --kind) printf '%s\n' project network load-balancer forward address holder health ;;
     --network) lbctl "${connection[@]}" network list --format csv --columns n 2>/dev/null ;;
-    --type | -t) printf '%s\n' lan ovn physical bridge ;;
+    --type | -t)
+        if [[ ${path[1]} == trust ]]; then
+            printf '%s\n' client read-only metrics
+        else
+            printf '%s\n' lan ovn physical bridge
+        fi
+        ;;
+    --remote) lbctl remote list --format csv --columns n 2>/dev/null | sed "s/ (current)$//" ;;
     --request | -X) printf '%s\n' GET POST PUT PATCH DELETE ;;
-    --project) lbctl "${connection[@]}" project list --format csv --columns n 2>/dev/null | sed "s/ (current)$//" ;;
+    --project | --projects) lbctl "${connection[@]}" project list --format csv --columns n 2>/dev/null | sed "s/ (current)$//" ;;
     esac
 }
 
@@ -104,6 +111,11 @@ _lbctl_records() {
     case $1:${path[1]} in
     NAME:project)
         lbctl "${connection[@]}" project list --format csv --columns n 2>/dev/null | sed "s/ (current)$//"
+        ;;
+    REMOTE:*) _lbctl_values --remote ;;
+    CLIENT:*) lbctl "${connection[@]}" trust list --format csv --columns n 2>/dev/null ;;
+    NAME:trust)
+        [[ ${path[2]} == add ]] || lbctl "${connection[@]}" trust list-tokens --format csv --columns n 2>/dev/null
         ;;
     NAME:cluster)
         # Of a group, or of a member.
@@ -152,10 +164,10 @@ _lbctl() {
     for ((i = 1; i < cword; i++)); do
         word=${words[i]}
         if [[ -n $option ]]; then
-            [[ $option == --socket || $option == --project ]] && connection+=("$option" "$word")
+            [[ $option == --socket || $option == --remote || $option == --project ]] && connection+=("$option" "$word")
             option=
         elif [[ $word == --*=* ]]; then
-            [[ $word == --socket=* || $word == --project=* ]] && connection+=("$word")
+            [[ $word == --socket=* || $word == --remote=* || $word == --project=* ]] && connection+=("$word")
         elif [[ $word == -* ]]; then
             [[ $'\n'$options$'\n' == *$'\n'"$word="$'\n'* ]] && option=$word
         elif [[ -n $commands ]]; then

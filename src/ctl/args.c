@@ -14,8 +14,11 @@
 static const struct {
     const char *name;
     enum option_id id;
-} abbreviations[] = {
-    {"f", OPTION_FORMAT}, {"fo", OPTION_FORMAT}, {"for", OPTION_FORMAT}, {"p", OPTION_PROJECT}};
+} abbreviations[] = {{"f", OPTION_FORMAT},
+                     {"fo", OPTION_FORMAT},
+                     {"for", OPTION_FORMAT},
+                     {"p", OPTION_PROJECT},
+                     {"re", OPTION_REQUEST}};
 
 #define N_ABBREVIATIONS (sizeof abbreviations / sizeof abbreviations[0])
 
@@ -72,6 +75,9 @@ static void make_tables(const struct verb *verb, bool f_is_format, struct getopt
         }
     }
     for (size_t i = 0; i < N_ABBREVIATIONS; i++) {
+        if (((OPTIONS_EVERYWHERE | verb->options) & OPTION_BIT(abbreviations[i].id)) == 0) {
+            continue;
+        }
         tables->longs[n++] = (struct option){.name = abbreviations[i].name,
                                              .has_arg = required_argument,
                                              .val = LONG_BASE + (int)abbreviations[i].id};

@@ -13,6 +13,7 @@
 #include <stdio.h>
 
 struct arguments;
+struct json_t;
 
 /* Concurrent requests. */
 #define CTL_CONNECTIONS_DEFAULT 24
@@ -33,8 +34,10 @@ struct ctl {
     FILE *err;
     const struct arguments *arguments;
     struct lbstate_client *client;
-    bool error_printed; /* The verb has printed the error that it returns. */
-    bool differs;       /* If the verb succeeds, the exit code is CTL_EXIT_DIFFERS. */
+    char *remote;         /* The name of the remote in use; NULL for the socket. */
+    struct json_t *saved; /* That remote, as client/saved.h reads it. */
+    bool error_printed;   /* The verb has printed the error that it returns. */
+    bool differs;         /* If the verb succeeds, the exit code is CTL_EXIT_DIFFERS. */
 };
 
 /* Runs lbctl; the caller has set the locale. The order of ARGV changes. */

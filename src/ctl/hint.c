@@ -1,5 +1,7 @@
 #include "ctl/hint.h"
 
+#include "client/call.h"
+#include "client/remote.h"
 #include "ctl/args.h"
 #include "ctl/io/text.h"
 
@@ -30,6 +32,14 @@ static const struct {
     const char *words; /* NULL: any message. */
     const char *hint;  /* NULL: the message says what to do. */
 } hints[] = {
+    {403, "add", "certificate add operation",
+     "The token was used or revoked. Ask an administrator for a new one"},
+    {403, NULL, "permission for project",
+     "To list this client's projects, run `lbctl project list`; to choose one, `lbctl project "
+     "switch`"},
+    {403, NULL, "not authorized",
+     "The server doesn't trust this client's certificate, or its rights don't allow this. An "
+     "administrator can check with `lbctl trust list`"},
     {404, NULL, "Project not found", "To list the projects, run `lbctl project list`"},
     {404, NULL, "load balancer not found",
      "To list the load balancers, run `lbctl load-balancer list @%`"},
@@ -204,6 +214,21 @@ static const char *hint_of_socket(const char *socket)
            "with --socket";
 }
 
+static const char *hint_of_remote(const struct ctl *ctl, const struct lbstate_error *error)
+{
+    if (strstr(error->message, REMOTE_OTHER_CERTIFICATE) == NULL) {
+        return "Check that a member runs, that its core.https_address is this address, and that no "
+               "firewall is in the way";
+    }
+    if (ctl->remote == NULL) {
+        return "The token or fingerprint is of another server, or older than the server's key. The "
+               "port for members has another certificate, too";
+    }
+    return "If the server's key was replaced, ask an administrator for the output of `lbctl trust "
+           "get-fingerprint`, and give it to `lbctl remote set-fingerprint`. Otherwise another "
+           "server has this address";
+}
+
 void hint_append(struct buffer *out, const struct ctl *ctl, const char *name,
                  const struct lbstate_error *error)
 {
@@ -214,7 +239,9 @@ void hint_append(struct buffer *out, const struct ctl *ctl, const char *name,
     }
     switch (error->code) {
     case LBSTATE_UNREACHABLE:
-        hint = hint_of_socket(lbstate_socket(ctl->client));
+        hint = client_settings(ctl->client)->remote != NULL
+                   ? hint_of_remote(ctl, error)
+                   : hint_of_socket(lbstate_socket(ctl->client));
         break;
     case LBSTATE_TIMEOUT:
         hint = "Try again, or wait longer with --timeout";

@@ -1,36 +1,40 @@
 /* ctl_main(): from the command line to the exit code. */
 #include "config.h"
 
+#include "client/saved.h"
 #include "ctl/args.h"
 #include "ctl/commands/project_current.h"
 #include "ctl/ctl.h"
 #include "ctl/io/input_value.h"
+#include "ctl/remotes.h"
 
 #include <stdlib.h>
+#include <string.h>
 
-/* Opens the client and runs the verb. PROJECT is that of --project; may be NULL. */
-static int run_verb(struct ctl *ctl, struct arguments *arguments, const char *project,
-                    struct lbstate_error *error)
+static int refuse_remote(const struct ctl *ctl, struct lbstate_error *error)
 {
-    struct lbstate_options options = {
-        .project = project,
-        .target = arguments->values[OPTION_TARGET],
-        .user_agent = "lbctl/" PACKAGE_VERSION,
-        .timeout_ms = arguments->timeout_ms,
-        .connections =
-            arguments->connections != 0 ? arguments->connections : CTL_CONNECTIONS_DEFAULT,
-    };
-    char *word;
-    int rv = lbstate_open(arguments->values[OPTION_SOCKET], &options, &ctl->client, error);
+    char path[128];
 
-    if (rv == LBSTATE_OK) {
-        rv = input_value_take(ctl, arguments, &word, error);
+    verb_path(ctl->arguments->verbs, ctl->arguments->n_verbs, path, sizeof path);
+    return client_fail(error, LBSTATE_INVALID,
+                       "`%s` acts on the member that gets the command, and the remote %s may use "
+                       "any member. Run it on that member's machine, with --remote " REMOTES_LOCAL,
+                       path, ctl->remote);
+}
+
+/* Sets ctl->remote and ctl->saved, unless the command uses the socket. */
+static int find_remote(struct ctl *ctl, struct lbstate_error *error)
+{
+    char *name = NULL;
+    int rv = remotes_choose(ctl, &name, error);
+
+    if (rv != LBSTATE_OK || strcmp(name, REMOTES_LOCAL) == 0) {
+        free(name);
+        return rv;
     }
-    if (rv == LBSTATE_OK) {
-        rv = arguments->verb->run(ctl, error);
-        free(word);
-    }
-    return rv == LBSTATE_OK ? ctl_check_output(ctl, error) : rv;
+    ctl->remote = name;
+    rv = saved_read(NULL, name, &ctl->saved, error);
+    return rv == LBSTATE_OK && ctl->arguments->verb->only_socket ? refuse_remote(ctl, error) : rv;
 }
 
 static bool works_in_project(const struct arguments *arguments)
@@ -43,12 +47,39 @@ static bool works_in_project(const struct arguments *arguments)
     return works;
 }
 
+static int open_client(struct ctl *ctl, struct lbstate_error *error)
+{
+    const char *project = ctl->arguments->values[OPTION_PROJECT];
+    char *current = NULL;
+    int rv = find_remote(ctl, error);
+
+    if (rv == LBSTATE_OK && project == NULL && works_in_project(ctl->arguments)) {
+        rv = project_current(ctl, &current, error);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = remotes_open(ctl, ctl->saved, project != NULL ? project : current, error);
+    }
+    free(current);
+    return rv;
+}
+
+static int run_verb(struct ctl *ctl, struct arguments *arguments, struct lbstate_error *error)
+{
+    char *word;
+    int rv = arguments->verbs[1]->no_client ? LBSTATE_OK : open_client(ctl, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = input_value_take(ctl, arguments, &word, error);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = arguments->verb->run(ctl, error);
+        free(word);
+    }
+    return rv == LBSTATE_OK ? ctl_check_output(ctl, error) : rv;
+}
+
 static int run(struct ctl *ctl, struct arguments *arguments, struct lbstate_error *error)
 {
-    const char *project = arguments->values[OPTION_PROJECT];
-    char *current = NULL;
-    int rv = LBSTATE_OK;
-
     if (arguments->values[OPTION_HELP] != NULL) {
         verb_help(ctl->out, arguments->verbs, arguments->n_verbs);
         return ctl_check_output(ctl, error);
@@ -61,14 +92,7 @@ static int run(struct ctl *ctl, struct arguments *arguments, struct lbstate_erro
         verb_help(ctl->err, arguments->verbs, arguments->n_verbs);
         return client_fail(error, LBSTATE_INVALID, "A command is missing");
     }
-    if (project == NULL && works_in_project(arguments)) {
-        rv = project_current(&current, error);
-    }
-    if (rv == LBSTATE_OK) {
-        rv = run_verb(ctl, arguments, project != NULL ? project : current, error);
-    }
-    free(current);
-    return rv;
+    return run_verb(ctl, arguments, error);
 }
 
 enum ctl_exit ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err)
@@ -89,6 +113,11 @@ enum ctl_exit ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err)
             ctl_print_error(&ctl, NULL, &error);
         }
     }
+    if (ctl.remote != NULL && ctl.client != NULL) {
+        remotes_note_member(&ctl);
+    }
     lbstate_close(ctl.client);
+    json_decref(ctl.saved);
+    free(ctl.remote);
     return rv == LBSTATE_OK && ctl.differs ? CTL_EXIT_DIFFERS : ctl_exit_of((enum lbstate_code)rv);
 }

@@ -13,6 +13,9 @@ const struct option_info option_table[OPTION_MAX] = {
     [OPTION_SOCKET] = {"socket", '\0', "PATH",
                        "The socket of lbstated (default: $LBSTATE_SOCKET,\n"
                        "else " LBSTATE_SOCKET_DEFAULT ")"},
+    [OPTION_REMOTE] = {"remote", '\0', "REMOTE",
+                       "The cluster to use over HTTPS (default: $LBSTATE_REMOTE,\n"
+                       "else that of `lbctl remote switch`, else the socket)"},
     [OPTION_PROJECT] = {"project", '\0', "PROJECT",
                         "The project to work in (default: $LBSTATE_PROJECT, else that of\n"
                         "`lbctl project switch`, else default)"},
@@ -26,6 +29,12 @@ const struct option_info option_table[OPTION_MAX] = {
                        "csv,raw doesn't guard against formulas"},
     [OPTION_DESCRIPTION] = {"description", '\0', "TEXT", "A description of the record"},
     [OPTION_TYPE] = {"type", 't', "TYPE", "lan, ovn, physical or bridge (default: the daemon's)"},
+    [OPTION_CLIENT_TYPE] = {"type", '\0', "TYPE", "client (the default), read-only or metrics"},
+    [OPTION_RESTRICTED] = {"restricted", '\0', NULL, "Limit the client to --projects"},
+    [OPTION_PROJECTS] = {"projects", '\0', "PROJECTS", "The client's projects, with commas"},
+    [OPTION_NAME] = {"name", '\0', "NAME", "The client's name (default: that of the file)"},
+    [OPTION_TOKEN] = {"token", '\0', "TOKEN", "The token; @FILE and - read it"},
+    [OPTION_FINGERPRINT] = {"fingerprint", '\0', "DIGITS", "That of the server's certificate"},
     [OPTION_PROPERTY] = {"property", 'p', NULL,
                          "A property, such as description, not a config key"},
     [OPTION_FORCE] = {"force", 'f', NULL,

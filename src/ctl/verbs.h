@@ -12,11 +12,18 @@
 enum option_id {
     OPTION_HELP,
     OPTION_SOCKET,
+    OPTION_REMOTE,
     OPTION_PROJECT,
     OPTION_TIMEOUT,
     OPTION_FORMAT,
     OPTION_DESCRIPTION,
     OPTION_TYPE,
+    OPTION_CLIENT_TYPE,
+    OPTION_RESTRICTED,
+    OPTION_PROJECTS,
+    OPTION_NAME,
+    OPTION_TOKEN,
+    OPTION_FINGERPRINT,
     OPTION_PROPERTY,
     OPTION_FORCE,
     OPTION_UPDATE,
@@ -67,8 +74,9 @@ extern const struct option_info option_table[OPTION_MAX];
 
 /* Options of all verbs. */
 #define OPTIONS_EVERYWHERE                                                                         \
-    (OPTION_BIT(OPTION_HELP) | OPTION_BIT(OPTION_SOCKET) | OPTION_BIT(OPTION_PROJECT) |            \
-     OPTION_BIT(OPTION_TIMEOUT) | OPTION_BIT(OPTION_FORMAT) | OPTION_BIT(OPTION_QUIET))
+    (OPTION_BIT(OPTION_HELP) | OPTION_BIT(OPTION_SOCKET) | OPTION_BIT(OPTION_REMOTE) |             \
+     OPTION_BIT(OPTION_PROJECT) | OPTION_BIT(OPTION_TIMEOUT) | OPTION_BIT(OPTION_FORMAT) |         \
+     OPTION_BIT(OPTION_QUIET))
 
 struct verb {
     const char *name;  /* NULL ends a list. */
@@ -76,6 +84,8 @@ struct verb {
     const char *summary;
     const struct verb *verbs; /* The verbs below this one; NULL: this one runs. */
     bool no_project;          /* This verb, and those below it, ignore the project. */
+    bool no_client;           /* On the first level: the verbs below it begin without a client. */
+    bool only_socket;         /* It acts on the member that gets it, so a remote is refused. */
 
     /* For verbs that run. */
     int (*run)(struct ctl *ctl, struct lbstate_error *error);
@@ -107,6 +117,8 @@ extern const struct verb verbs_forward[];
 extern const struct verb verbs_load_balancer[];
 extern const struct verb verbs_network[];
 extern const struct verb verbs_project[];
+extern const struct verb verbs_remote[];
+extern const struct verb verbs_trust[];
 
 /* Returns NULL if PARENT has no verb with that name or alias. */
 const struct verb *verb_find(const struct verb *parent, const char *name);

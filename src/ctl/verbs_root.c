@@ -81,6 +81,10 @@ static const struct verb root_verbs[] = {
          "An example of PATH is /1.0/networks?recursion=1&project=web. With --raw the exit code\n"
          "is 0 also if the answer is an error.",
      .example = "lbctl query \"/1.0/networks?recursion=1\""},
+    {.name = "remote",
+     .summary = "Manage the clusters that lbctl reaches over HTTPS",
+     .verbs = verbs_remote,
+     .no_client = true},
     {.name = "sql",
      .summary = "Run SQL in the daemon's database",
      .run = verb_sql_run,
@@ -105,6 +109,10 @@ static const struct verb root_verbs[] = {
      .notes = "Long lists are shortened; --format json has up to 100 items of each. If no leader\n"
               "answers within 0.7 s, or within --timeout, it shows this member's own view.",
      .example = "lbctl status --check"},
+    {.name = "trust",
+     .summary = "Manage the clients that may use HTTPS",
+     .verbs = verbs_trust,
+     .no_project = true},
     {.name = "version",
      .summary = "Show the versions of lbctl and of the daemon",
      .run = verb_version_show,

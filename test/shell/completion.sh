@@ -34,6 +34,9 @@ lbctl_of_test='lbctl() {
         printf "%s\n" "$(<"$file")"
         ;;
     *" project list "*) printf "%s\n" "default (current)" web ;;
+    *" remote list "*) printf "%s\n" "local (current)" prod ;;
+    *" --remote prod trust list "*) printf "%s\n" alice bob ;;
+    *" trust list-tokens "*) printf "%s\n" carol ;;
     *" network list "*) printf "%s\n" ovn0 UPLINK ;;
     *" address list ovn0 "*) printf "%s\n" 198.18.0.8 ;;
     *" forward list ovn0 "* | *" net fwd list ovn0 "*) printf "%s\n" 198.18.0.7 ;;
@@ -162,6 +165,15 @@ expect "healthcheck.timeout" lbctl lb get ovn0 192.0.2.1 healthcheck.ti
 expect "user.a" lbctl network unset ovn0 user.b ""
 expect "user.a" lbctl config unset user.b ""
 expect "PUT POST PATCH" lbctl query -X P
+expect "local prod" lbctl --remote ""
+expect "local prod" lbctl remote switch ""
+expect "" lbctl remote add ""
+expect "alice bob" lbctl --remote prod trust remove ""
+expect "restricted=" lbctl trust set bob r
+expect "carol" lbctl trust revoke-token ""
+expect "" lbctl trust add ""
+expect "client read-only metrics" lbctl trust add bob --type ""
+expect "default web" lbctl trust add bob --projects ""
 
 for shell in $shells; do
     "${shell}_answers" "$folder/questions" >>"$folder/offered"

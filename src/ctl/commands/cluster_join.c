@@ -3,82 +3,16 @@
 
 #include "ctl/reach.h"
 #include "ctl/commands/record.h"
+#include "ctl/commands/token.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-
-#define TOKEN_SIZE_MAX 16384 /* The daemon refuses longer ones. */
 
 /* How long the server may take to restart as a member, and how often lbctl asks. */
 #define MEMBER_TIMEOUT_S 60
 #define QUESTION_NS      200000000
 #define ANSWER_MS        5000
-
-/* -- The token ------------------------------------------------------------- */
-
-static int read_file(const char *path, char **ret_text, struct lbstate_error *error)
-{
-    FILE *file = fopen(path, "re");
-    char *text = malloc(TOKEN_SIZE_MAX + 2);
-    size_t size;
-
-    if (file == NULL || text == NULL) {
-        int reason = errno;
-
-        free(text);
-        if (file != NULL) {
-            fclose(file);
-            return client_no_memory(error);
-        }
-        return client_fail(error, LBSTATE_INVALID, "Can't read %s: %s", path, strerror(reason));
-    }
-    size = fread(text, 1, TOKEN_SIZE_MAX + 1, file);
-    text[size] = '\0';
-    fclose(file);
-    *ret_text = text;
-    return LBSTATE_OK;
-}
-
-/* The word is the token itself, @FILE, or "-" for standard input. Surrounding white space is
- * removed. */
-static int read_token(struct ctl *ctl, const char *word, char **ret_token,
-                      struct lbstate_error *error)
-{
-    char *text;
-    size_t size;
-    size_t start;
-    int rv;
-
-    if (strcmp(word, "-") == 0) {
-        rv = ctl_read_input(ctl, TOKEN_SIZE_MAX, &text, &size, error);
-    } else if (word[0] == '@') {
-        rv = read_file(word + 1, &text, error);
-    } else {
-        text = strdup(word);
-        rv = text == NULL ? client_no_memory(error) : LBSTATE_OK;
-    }
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
-    start = strspn(text, " \t\r\n");
-    size = strlen(text + start);
-    while (size > 0 && strchr(" \t\r\n", text[start + size - 1]) != NULL) {
-        size--;
-    }
-    memmove(text, text + start, size);
-    text[size] = '\0';
-    if (size == 0 ||
-        strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=") != size) {
-        free(text);
-        return client_fail(error, LBSTATE_INVALID,
-                           "This isn't a join token. To get one, run `lbctl cluster add NAME` on a "
-                           "member of the cluster. A token is one line of letters and digits");
-    }
-    *ret_token = text;
-    return LBSTATE_OK;
-}
 
 /* -- Waiting until the server is a member ---------------------------------- */
 
@@ -155,7 +89,7 @@ int verb_cluster_join(struct ctl *ctl, struct lbstate_error *error)
     json_t *body;
     char *token = NULL;
     char *name;
-    int rv = read_token(ctl, ctl->arguments->words[0], &token, error);
+    int rv = token_read(ctl, TOKEN_OF_MEMBER, ctl->arguments->words[0], &token, error);
 
     if (rv != LBSTATE_OK) {
         return rv;

@@ -1,5 +1,6 @@
 /* lbctl cluster list: the members and their state, and how many failures the cluster survives. */
 #include "base/clock.h"
+#include "client/call.h"
 #include "ctl/commands/list.h"
 #include "ctl/commands/record.h"
 
@@ -260,8 +261,11 @@ int verb_cluster_list(struct ctl *ctl, struct lbstate_error *error)
 {
     json_t *members = NULL;
     json_t *status = NULL;
-    int rv = get_members(ctl, &members, error);
+    int rv = client_find_member(ctl->client, error);
 
+    if (rv == LBSTATE_OK) {
+        rv = get_members(ctl, &members, error);
+    }
     if (rv == LBSTATE_OK) {
         rv = record_get(ctl, STATUS, &status, NULL, error);
     }

@@ -231,6 +231,17 @@ void list_write_feature(struct buffer *out, const json_t *record, const char *ke
                          member_is_true(json_object_get(record, "config"), key) ? "YES" : "NO");
 }
 
+void list_write_texts(struct buffer *out, const json_t *record, const char *member)
+{
+    const json_t *texts = json_object_get(record, member);
+
+    for (size_t i = 0; i < json_array_size(texts); i++) {
+        const char *text = json_string_value(json_array_get(texts, i));
+
+        buffer_printf(out, "%s%s", i > 0 ? " " : "", text != NULL ? text : "");
+    }
+}
+
 void list_write_count(struct buffer *out, const json_t *record, const char *member)
 {
     buffer_printf(out, "%zu", json_array_size(json_object_get(record, member)));

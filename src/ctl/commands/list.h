@@ -63,6 +63,9 @@ void list_write_feature(struct buffer *out, const json_t *record, const char *ke
 /* Writes the number of elements of the member, an array. */
 void list_write_count(struct buffer *out, const json_t *record, const char *member);
 
+/* Writes the texts of the member, an array, with blanks between them. */
+void list_write_texts(struct buffer *out, const json_t *record, const char *member);
+
 /* Columns of several kinds of records. */
 void list_write_project(struct buffer *out, const json_t *record);
 void list_write_network(struct buffer *out, const json_t *record);

@@ -61,13 +61,13 @@ static const struct list_column columns[] = {
 };
 
 /* Marks the name of the current project. */
-static int mark_current(json_t *projects, struct lbstate_error *error)
+static int mark_current(const struct ctl *ctl, json_t *projects, struct lbstate_error *error)
 {
     char *current;
     size_t i;
     json_t *project;
     bool ok = true;
-    int rv = project_current(&current, error);
+    int rv = project_current(ctl, &current, error);
 
     if (rv != LBSTATE_OK) {
         return rv;
@@ -100,7 +100,7 @@ int verb_project_list(struct ctl *ctl, struct lbstate_error *error)
         rv = record_list(ctl, path.data, &projects, error);
     }
     if (rv == LBSTATE_OK && format != FORMAT_JSON && format != FORMAT_YAML) {
-        rv = mark_current(projects, error);
+        rv = mark_current(ctl, projects, error);
     }
     if (rv == LBSTATE_OK) {
         rv = list_print(ctl, projects, columns, "nwdu", error);

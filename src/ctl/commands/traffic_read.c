@@ -1,6 +1,7 @@
 #include "ctl/commands/traffic_read.h"
 
 #include "base/inquiry.h"
+#include "client/call.h"
 #include "ctl/commands/record.h"
 
 #include <stdlib.h>
@@ -65,8 +66,13 @@ static int read_path(struct traffic_reader *reader, char *path, json_t **ret_obj
                      struct lbstate_error *error)
 {
     unsigned timeout_ms = reader->ctl->arguments->timeout_ms;
-    int rv = LBSTATE_TIMEOUT;
+    int rv = client_find_member(reader->ctl->client, error);
 
+    if (rv != LBSTATE_OK) {
+        free(path);
+        return rv;
+    }
+    rv = LBSTATE_TIMEOUT;
     if (!reader->is_own_view) {
         rv = get(reader->ctl, path, timeout_ms != 0 ? timeout_ms : LEADER_WAIT_MS, ret_object,
                  error);

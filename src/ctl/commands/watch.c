@@ -22,6 +22,7 @@ struct printer {
     struct ctl *ctl;
     bool expects_all; /* The stream begins with all records, so they need no reset line. */
     bool is_disconnected;
+    size_t n_failures; /* Before the first event. */
 
     /* The position after the last event that was printed whole; the history is "" before it. */
     int64_t revision;
@@ -243,8 +244,10 @@ static int take_event(struct printer *printer, const struct lbstate_watch_event 
         }
         return print_event(printer, event, error);
     }
-    /* A wrong socket must fail at once, as with other commands. */
-    if (printer->history[0] == '\0') {
+    /* A wrong socket must fail at once, as with other commands. Each member of a remote gets a try. */
+    if (printer->history[0] == '\0' &&
+        ++printer->n_failures >=
+            json_array_size(json_object_get(printer->ctl->saved, "addresses"))) {
         *error = *event->reason;
         return (int)error->code;
     }
@@ -309,6 +312,9 @@ int verb_watch_follow(struct ctl *ctl, struct lbstate_error *error)
     struct lbstate_watch *watch;
     int rv = read_options(ctl, &options, error);
 
+    if (rv == LBSTATE_OK) {
+        rv = client_find_member(ctl->client, error);
+    }
     if (rv != LBSTATE_OK) {
         return rv;
     }

@@ -168,7 +168,7 @@ static int run_verb(struct ctl *ctl, bool is_dry_run, bool *ret_differs,
         rv = client_no_memory(error);
     }
     if (rv == LBSTATE_OK && apply.project == NULL) {
-        rv = project_current(&current, error);
+        rv = project_current(ctl, &current, error);
         apply.project = current != NULL ? current : "default";
     }
     if (rv == LBSTATE_OK) {

@@ -224,7 +224,7 @@ int export_yaml_write(const struct ctl *ctl, FILE *export, FILE *out, struct lbs
     struct writer w = {.out = out};
     const char *project = ctl->arguments->values[OPTION_PROJECT];
     char *current = NULL;
-    int rv = project == NULL ? project_current(&current, error) : LBSTATE_OK;
+    int rv = project == NULL ? project_current(ctl, &current, error) : LBSTATE_OK;
 
     project = project != NULL ? project : current;
     w.names_default = project != NULL && strcmp(project, "default") != 0;

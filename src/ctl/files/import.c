@@ -69,7 +69,7 @@ int verb_import_files(struct ctl *ctl, struct lbstate_error *error)
     int rv = import_report_init(&report, ctl, error);
 
     if (rv == LBSTATE_OK && walk.project == NULL) {
-        rv = project_current(&current, error);
+        rv = project_current(ctl, &current, error);
         walk.project = current != NULL ? current : "default";
     }
     if (rv == LBSTATE_OK) {

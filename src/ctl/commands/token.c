@@ -1,0 +1,284 @@
+#include "ctl/commands/token.h"
+
+#include "base/json_read.h"
+#include "client/remote.h"
+#include "ctl/commands/list.h"
+#include "ctl/commands/record.h"
+#include "ctl/io/json_text.h"
+
+#include <errno.h>
+#include <openssl/evp.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define OPERATIONS "/1.0/operations?project=default&recursion=1"
+
+/* Incus' text for a token that doesn't expire. */
+#define NEVER "0001-01-01T00:00:00Z"
+
+static const struct {
+    const char *path;
+    const char *name_key; /* In the token. */
+    const char *owner;    /* The words of the messages. */
+    const char *created;
+    const char *revoked;
+    const char *missing;
+    const char *wrong;
+} kinds[] = {
+    [TOKEN_OF_MEMBER] = {"/1.0/cluster/members", "server_name", "Member ",
+                         " join token:", "Join token of ", "No active join token for member",
+                         "This isn't a join token. To get one, run `lbctl cluster add NAME` on a "
+                         "member of the cluster. A token is one line of letters and digits"},
+    [TOKEN_OF_CLIENT] = {"/1.0/certificates", "client_name", "Client ", " certificate add token:",
+                         "Certificate add token of ", "No active certificate add token for client",
+                         "This isn't a token for a client. An administrator gets one with `lbctl "
+                         "trust add NAME`. An address needs --token or --fingerprint"},
+};
+
+static enum token_kind kind_of(const json_t *operation)
+{
+    return json_object_get(json_object_get(operation, "metadata"), "request") != NULL
+               ? TOKEN_OF_CLIENT
+               : TOKEN_OF_MEMBER;
+}
+
+static const char *name_of(const json_t *operation)
+{
+    const json_t *metadata = json_object_get(operation, "metadata");
+
+    return kind_of(operation) == TOKEN_OF_CLIENT
+               ? member_text(json_object_get(metadata, "request"), "name")
+               : member_text(metadata, "serverName");
+}
+
+/* Makes the text of the token from its operation, for free(); NULL: no memory. */
+static char *encode(enum token_kind kind, const json_t *operation)
+{
+    const json_t *metadata = json_object_get(operation, "metadata");
+    const char *expiry = member_text(metadata, "expiresAt");
+    json_t *token = json_pack(
+        "{s:s, s:O?, s:O?, s:O?, s:s}", kinds[kind].name_key, name_of(operation), "fingerprint",
+        json_object_get(metadata, "fingerprint"), "addresses",
+        json_object_get(metadata, "addresses"), "secret", json_object_get(metadata, "secret"),
+        "expires_at", expiry[0] != '\0' ? expiry : NEVER);
+    char *json = token != NULL ? json_text(token, JSON_COMPACT) : NULL;
+    char *text = json != NULL ? malloc((strlen(json) + 2) / 3 * 4 + 1) : NULL;
+
+    if (text != NULL) {
+        EVP_EncodeBlock((unsigned char *)text, (const unsigned char *)json, (int)strlen(json));
+    }
+    free(json);
+    json_decref(token);
+    return text;
+}
+
+int token_create(struct ctl *ctl, enum token_kind kind, const char *name, const json_t *body,
+                 struct lbstate_error *error)
+{
+    char *text = body != NULL ? record_text(body) : NULL;
+    const struct lbstate_request request = {
+        .method = "POST", .path = kinds[kind].path, .body = text};
+    json_t *operation;
+    char *token;
+    int rv;
+
+    if (text == NULL) {
+        return client_no_memory(error);
+    }
+    rv = record_call(ctl, &request, &operation, error);
+    free(text);
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    token = encode(kind, operation);
+    json_decref(operation);
+    if (token == NULL) {
+        return client_no_memory(error);
+    }
+    rv = format_done(ctl, kinds[kind].owner, name, kinds[kind].created, error);
+    if (rv == LBSTATE_OK) {
+        rv = format_text(ctl, token, error);
+    }
+    free(token);
+    return rv;
+}
+
+/* Gets the operations of the tokens of KIND. RET_TOKENS is for json_decref(). */
+static int load(struct ctl *ctl, enum token_kind kind, json_t **ret_tokens,
+                struct lbstate_error *error)
+{
+    json_t *operations;
+    json_t *tokens;
+    const json_t *running;
+    int rv = record_get(ctl, OPERATIONS, &operations, NULL, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    tokens = json_array();
+    running = json_object_get(operations, "running");
+    for (size_t i = 0; tokens != NULL && i < json_array_size(running); i++) {
+        json_t *operation = json_array_get(running, i);
+
+        if (member_is(operation, "class", "token") && kind_of(operation) == kind &&
+            json_array_append(tokens, operation) != 0) {
+            json_decref(tokens);
+            tokens = NULL;
+        }
+    }
+    json_decref(operations);
+    if (tokens == NULL) {
+        return client_no_memory(error);
+    }
+    *ret_tokens = tokens;
+    return LBSTATE_OK;
+}
+
+static void write_name(struct buffer *out, const json_t *operation)
+{
+    buffer_append_string(out, name_of(operation));
+}
+
+static void write_expiry(struct buffer *out, const json_t *operation)
+{
+    buffer_append_string(out, member_text(json_object_get(operation, "metadata"), "expiresAt"));
+}
+
+static const struct list_column columns[] = {
+    {'n', "NAME", write_name}, {'E', "EXPIRES AT", write_expiry}, {'\0', NULL, NULL}};
+
+int token_list(struct ctl *ctl, enum token_kind kind, struct lbstate_error *error)
+{
+    json_t *tokens = NULL;
+    int rv = load(ctl, kind, &tokens, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = list_print(ctl, tokens, columns, "nE", error);
+        json_decref(tokens);
+    }
+    return rv;
+}
+
+int token_revoke(struct ctl *ctl, enum token_kind kind, struct lbstate_error *error)
+{
+    const char *name = ctl->arguments->words[0];
+    json_t *tokens = NULL;
+    bool found = false;
+    int rv = load(ctl, kind, &tokens, error);
+
+    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(tokens); i++) {
+        const json_t *operation = json_array_get(tokens, i);
+        char *path;
+
+        if (strcmp(name_of(operation), name) != 0) {
+            continue;
+        }
+        found = true;
+        rv = lbstate_path(&path, error, "1.0", "operations", member_text(operation, "id"), NULL);
+        if (rv == LBSTATE_OK) {
+            rv = record_send(ctl, "DELETE", path, NULL, NULL, error);
+            free(path);
+        }
+    }
+    json_decref(tokens);
+    if (rv == LBSTATE_OK && !found) {
+        return client_fail(error, LBSTATE_REFUSED, "%s %s found", kinds[kind].missing, name);
+    }
+    return rv == LBSTATE_OK ? format_done(ctl, kinds[kind].revoked, name, " revoked", error) : rv;
+}
+
+static int read_file(const char *path, char **ret_text, struct lbstate_error *error)
+{
+    FILE *file = fopen(path, "re");
+    char *text = malloc(TOKEN_SIZE_MAX + 2);
+    size_t size;
+
+    if (file == NULL || text == NULL) {
+        int reason = errno;
+
+        free(text);
+        if (file != NULL) {
+            fclose(file);
+            return client_no_memory(error);
+        }
+        return client_fail(error, LBSTATE_INVALID, "Can't read %s: %s", path, strerror(reason));
+    }
+    size = fread(text, 1, TOKEN_SIZE_MAX + 1, file);
+    text[size] = '\0';
+    fclose(file);
+    *ret_text = text;
+    return LBSTATE_OK;
+}
+
+int token_read(struct ctl *ctl, enum token_kind kind, const char *word, char **ret_text,
+               struct lbstate_error *error)
+{
+    char *text;
+    size_t size;
+    size_t start;
+    int rv;
+
+    if (strcmp(word, "-") == 0) {
+        rv = ctl_read_input(ctl, TOKEN_SIZE_MAX, &text, &size, error);
+    } else if (word[0] == '@') {
+        rv = read_file(word + 1, &text, error);
+    } else {
+        text = strdup(word);
+        rv = text == NULL ? client_no_memory(error) : LBSTATE_OK;
+    }
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    start = strspn(text, " \t\r\n");
+    size = strlen(text + start);
+    while (size > 0 && strchr(" \t\r\n", text[start + size - 1]) != NULL) {
+        size--;
+    }
+    memmove(text, text + start, size);
+    text[size] = '\0';
+    if (size == 0 ||
+        strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=") != size) {
+        free(text);
+        return client_fail(error, LBSTATE_INVALID, "%s", kinds[kind].wrong);
+    }
+    *ret_text = text;
+    return LBSTATE_OK;
+}
+
+int token_to_remote(const char *text, json_t **ret_remote, struct lbstate_error *error)
+{
+    const size_t text_size = strlen(text);
+    unsigned char json[TOKEN_SIZE_MAX / 4 * 3];
+    json_error_t reason;
+    json_t *token = NULL;
+    json_t *remote;
+    json_t *addresses;
+    const char *fingerprint;
+    int size = -1;
+
+    if (text_size <= TOKEN_SIZE_MAX) {
+        size = EVP_DecodeBlock(json, (const unsigned char *)text, (int)text_size);
+    }
+    if (size > 0) {
+        /* OpenSSL decodes the padding as NULs. */
+        token =
+            json_read((const char *)json, strnlen((const char *)json, (size_t)size), 0, &reason);
+    }
+    addresses = json_object_get(token, "addresses");
+    fingerprint = json_string_value(json_object_get(token, "fingerprint"));
+    if (!json_is_string(json_object_get(token, "client_name")) || !json_is_array(addresses) ||
+        remote_check_fingerprint(fingerprint, error) != LBSTATE_OK) {
+        json_decref(token);
+        return client_fail(error, LBSTATE_INVALID, "%s", kinds[TOKEN_OF_CLIENT].wrong);
+    }
+    while (json_array_size(addresses) > LBSTATE_REMOTE_ADDRESSES_MAX) {
+        json_array_remove(addresses, json_array_size(addresses) - 1);
+    }
+    remote = json_pack("{s:O, s:s}", "addresses", addresses, "fingerprint", fingerprint);
+    json_decref(token);
+    if (remote == NULL) {
+        return client_no_memory(error);
+    }
+    *ret_remote = remote;
+    return LBSTATE_OK;
+}

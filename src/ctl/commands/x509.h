@@ -1,0 +1,19 @@
+/* x509.h - certificates of clients: lbctl makes its own, and reads those of others. */
+#ifndef LBSTATE_CTL_X509_H
+#define LBSTATE_CTL_X509_H
+
+#include "base/buffer.h"
+#include "lbstate/lbstate.h"
+
+/* Creates the certificate and the key in lbctl's folder, unless it has one of them.
+ * *RET_IS_NEW: it did. The errors are those of folder.h. */
+int x509_make_own(bool *ret_is_new, struct lbstate_error *error);
+
+/* Appends the first certificate of the PEM text as PEM, and so leaves out a key beside it. Returns
+ * false if there is none. */
+bool x509_append_certificate(struct buffer *out, const char *pem);
+
+/* Appends when the certificate expires, as "2036/12/23 06:57 UTC"; nothing if PEM has none. */
+void x509_append_expiry(struct buffer *out, const char *pem);
+
+#endif
