@@ -28,6 +28,7 @@ EXTRA_DIST += \
 	doc/quick-start.md \
 	doc/recipes.md \
 	doc/recovery.md \
+	doc/remote.md \
 	doc/traffic.md \
 	doc/troubleshooting.md \
 	doc/upgrade.md \

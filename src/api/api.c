@@ -6,6 +6,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+struct http_limits api_http_limits(void)
+{
+    struct http_limits limits = HTTP_LIMITS_DEFAULT;
+
+    /* A record of the largest size needs room for the operation around it. */
+    limits.large_body_path = "/2.0/transactions";
+    limits.large_body_size = limits.body_size + (size_t)64 * 1024;
+    return limits;
+}
+
 void api_fail(struct api_call *call, enum error_code code, const char *format, ...)
 {
     struct error error;
@@ -35,6 +45,27 @@ bool api_is_clustered(const struct api *api)
 const char *api_location(const struct api *api)
 {
     return api_is_clustered(api) ? cluster_own_name(api->cluster) : "none";
+}
+
+uint64_t api_target_id(const struct api_call *call)
+{
+    const struct http_peer *peer = &call->http->peer;
+    const char *target = http_query_get(call->http, "target");
+    struct cluster *cluster = call->api->cluster;
+    const struct directory *directory;
+    const struct directory_member *member;
+    uint64_t id;
+
+    if (cluster == NULL) {
+        return 0;
+    }
+    directory = cluster_directory(cluster);
+    member = target == NULL ? NULL : directory_by_name(directory, target);
+    id = member != NULL                   ? member->id
+         : peer->kind == HTTP_PEER_MEMBER ? peer->member_id
+                                          : cluster_own_id(cluster);
+    directory_free(directory);
+    return id;
 }
 
 struct change_reader *api_change_log(struct api *api)

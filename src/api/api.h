@@ -171,6 +171,9 @@ struct api_call {
     size_t n_items;
 };
 
+/* The limits of a server whose clients may write. */
+struct http_limits api_http_limits(void);
+
 /* An http_server_options.error_body: writes the error in the form of the version in PATH. */
 const char *api_error_body(const char *path, unsigned status, const char *message,
                            struct buffer *body);
@@ -188,6 +191,10 @@ bool api_is_clustered(const struct api *api);
 
 /* The name of this member; "none" without a cluster, as in Incus. */
 const char *api_location(const struct api *api);
+
+/* Returns the id of the member that ?target= names, or else of the one whose client sent CALL.
+ * 0: the API has no cluster. */
+uint64_t api_target_id(const struct api_call *call);
 
 /* Returns the reader of this member's change log, which all on the loop share. It may be used only
  * while api->feed exists, whose end closes it. */

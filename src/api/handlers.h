@@ -108,4 +108,8 @@ void handle_revision_get(struct api_call *call);
 void handle_sql_get(struct api_call *call);
 void handle_sql_post(struct api_call *call);
 
+/* https_handlers.c */
+void handle_cluster_certificate_put(struct api_call *call);
+void handle_internal_cluster_https_get(struct api_call *call);
+
 #endif

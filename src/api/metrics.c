@@ -6,6 +6,7 @@
 #include "api/handlers.h"
 
 #include "api/cluster/cluster_health.h"
+#include "api/https.h"
 #include "api/response.h"
 #include "api/traffic/traffic_metrics.h"
 #include "base/clock.h"
@@ -170,6 +171,20 @@ static void write_http(struct buffer *out, const struct api *api)
     }
 }
 
+static void write_https(struct buffer *out, const struct api *api)
+{
+    struct tunnel_metrics https;
+
+    https_get_metrics(api, &https);
+    prometheus_single(out, "lbstate_https_connections", PROMETHEUS_GAUGE,
+                      "Open connections of remote clients.", https.links);
+    prometheus_single(out, "lbstate_https_handshakes_total", PROMETHEUS_COUNTER,
+                      "Completed handshakes of remote clients.", https.accepted);
+    prometheus_single(out, "lbstate_https_refused_total", PROMETHEUS_COUNTER,
+                      "Connections of remote clients that ended before or in their handshake.",
+                      https.refused);
+}
+
 static void write_events(struct buffer *out, const struct api *api)
 {
     static const char family[] = "lbstate_events_published_total";
@@ -294,6 +309,7 @@ static void respond(const struct metrics_call *m)
         write_host(&out, &api->host);
     }
     write_http(&out, api);
+    write_https(&out, api);
     write_watchers(&out, api);
     write_events(&out, api);
     traffic_metrics_write(&out, m->has_traffic ? &m->traffic : NULL);

@@ -1,6 +1,7 @@
 /* server.c - / and /1.0: the server itself. */
 #include "api/handlers.h"
 
+#include "api/https.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "api/user.h"
@@ -42,6 +43,7 @@ static const char *const extensions[] = {
     "clustering_groups",
     "clustering_join_token",
     "clustering_roles",
+    "clustering_update_cert",
     "cluster_member_state",
     "etag",
     "event_lifecycle",
@@ -77,9 +79,7 @@ static void write_environment(struct json_writer *w, struct api_call *call)
     }
     host[sizeof host - 1] = '\0';
     json_write_object_begin(w);
-    json_write_key(w, "addresses");
-    json_write_array_begin(w);
-    json_write_array_end(w);
+    https_write_environment(call, w);
     json_write_key(w, "architectures");
     json_write_array_begin(w);
     json_write_string(w, name.machine);
@@ -196,6 +196,7 @@ void handle_server_get(struct api_call *call)
     struct store_server_request *r = api_alloc(call, sizeof *r);
 
     if (r != NULL) {
+        r->member_id = api_target_id(call);
         api_submit(call, &r->base, "server_get", &type);
     }
 }

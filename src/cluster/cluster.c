@@ -427,6 +427,15 @@ static const struct cluster_callbacks callbacks = {
     .tasks_advanced = advance_closing,
 };
 
+int cluster_listen(struct cluster *cluster, const char *address,
+                   char ret_numeric[MEMBER_ADDRESS_MAX + 1], struct error *error)
+{
+    if (cluster->options.before_listen != NULL) {
+        cluster->options.before_listen(cluster->options.data, address);
+    }
+    return tunnel_listen(cluster->options.tunnel, address, ret_numeric, error);
+}
+
 int cluster_open(const struct cluster_options *options, struct cluster **ret_cluster,
                  struct error *error)
 {

@@ -65,6 +65,8 @@ struct cluster_options {
     /* Connects this node to its own HTTP server, so that requests to the leader work the same
      * way when this node leads. */
     int (*connect_self)(void *data, int *ret_fd, struct error *error);
+    /* Called on the loop before an open cluster listens on ADDRESS. May be NULL. */
+    void (*before_listen)(void *data, const char *address);
     /* Called when this node was removed from the cluster, or has joined one (enter.h). The program
      * should stop or restart. */
     void (*on_removed)(void *data);

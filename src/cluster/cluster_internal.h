@@ -298,10 +298,14 @@ const struct raft_server *cluster_find_server(const struct cluster *cluster, uin
 /* Reads Raft's configuration from this node's log for quorum_explain() and own_view.c. */
 void cluster_read_quorum(struct cluster *cluster);
 
-/* cluster.c, for enable.c */
+/* cluster.c, for enable.c and own_record.c */
 
 /* Updates the list of members from the current member directory. */
 void cluster_adopt_directory(struct cluster *cluster);
+
+/* tunnel_listen(), after options.before_listen. */
+MUST_CHECK int cluster_listen(struct cluster *cluster, const char *address,
+                              char ret_numeric[MEMBER_ADDRESS_MAX + 1], struct error *error);
 
 /* Begins the work of a cluster member: watches Raft and sends or receives heartbeats. */
 MUST_CHECK int cluster_take_part(struct cluster *cluster, struct error *error);

@@ -56,7 +56,7 @@ static int check(struct cluster *c, struct enable *e, struct error *error)
 static int listen_reachably(struct cluster *c, const char *address, struct error *error)
 {
     char numeric[MEMBER_ADDRESS_MAX + 1] = "";
-    int rv = tunnel_listen(c->options.tunnel, address, numeric, error);
+    int rv = cluster_listen(c, address, numeric, error);
 
     if (rv != ERROR_NONE) {
         return rv;

@@ -196,7 +196,7 @@ static void undo_move(struct task_state *state)
     struct error error;
 
     if (change->old_address[0] != '\0' && change->step != MOVE_DONE &&
-        tunnel_listen(c->options.tunnel, change->old_address, NULL, &error) != ERROR_NONE) {
+        cluster_listen(c, change->old_address, NULL, &error) != ERROR_NONE) {
         log_event(LOG_LEVEL_ERROR, "cluster", "Failed listening on the old address again",
                   LOG_TEXT("address", change->old_address), LOG_TEXT("reason", error.message));
     }
@@ -215,7 +215,7 @@ static int begin_move(struct own_change *change, struct error *error)
     }
     if (rv == ERROR_NONE) {
         tunnel_get_address(c->options.tunnel, old_address);
-        rv = tunnel_listen(c->options.tunnel, change->address, numeric, error);
+        rv = cluster_listen(c, change->address, numeric, error);
     }
     if (rv == ERROR_NONE) {
         memcpy(change->old_address, old_address, sizeof old_address);

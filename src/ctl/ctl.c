@@ -68,6 +68,26 @@ int ctl_read_input(struct ctl *ctl, size_t size_max, char **ret_text, size_t *re
     return LBSTATE_OK;
 }
 
+int ctl_read_file(const struct ctl *ctl, const char *path, size_t size_max, char **ret_text,
+                  struct lbstate_error *error)
+{
+    struct ctl file = {.in = ctl->in};
+    size_t size;
+    int rv;
+
+    if (strcmp(path, "-") != 0) {
+        file.in = fopen(path, "re");
+        if (file.in == NULL) {
+            return client_fail(error, LBSTATE_INVALID, "Can't read %s: %s", path, strerror(errno));
+        }
+    }
+    rv = ctl_read_input(&file, size_max, ret_text, &size, error);
+    if (file.in != ctl->in) {
+        fclose(file.in);
+    }
+    return rv;
+}
+
 enum ctl_exit ctl_exit_of(enum lbstate_code code)
 {
     switch (code) {

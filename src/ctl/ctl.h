@@ -55,6 +55,10 @@ void ctl_warn_if_waiting(const struct ctl *ctl);
 int ctl_read_input(struct ctl *ctl, size_t size_max, char **ret_text, size_t *ret_size,
                    struct lbstate_error *error);
 
+/* The same for the file PATH; "-" is standard input. */
+int ctl_read_file(const struct ctl *ctl, const char *path, size_t size_max, char **ret_text,
+                  struct lbstate_error *error);
+
 /* Prints ERROR, and what the user can do about it, as a line to ctl->err. NAME is the object that
  * failed; NULL if there is only one. */
 void ctl_print_error(const struct ctl *ctl, const char *name, const struct lbstate_error *error);

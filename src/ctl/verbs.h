@@ -133,6 +133,9 @@ void verb_help(FILE *out, const struct verb *const *verbs, size_t n_verbs);
 int verb_apply_files(struct ctl *ctl, struct lbstate_error *error);
 int verb_diff_files(struct ctl *ctl, struct lbstate_error *error);
 
+/* cluster_certificate.c */
+int verb_cluster_update_certificate(struct ctl *ctl, struct lbstate_error *error);
+
 /* cluster.c */
 int verb_cluster_show(struct ctl *ctl, struct lbstate_error *error);
 int verb_cluster_info(struct ctl *ctl, struct lbstate_error *error);

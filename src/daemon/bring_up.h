@@ -3,8 +3,8 @@
 #ifndef LBSTATE_DAEMON_BRING_UP_H
 #define LBSTATE_DAEMON_BRING_UP_H
 
+#include "api/endpoint.h"
 #include "base/error.h"
-#include "daemon/endpoint.h"
 #include "daemon/former.h"
 #include "daemon/settings.h"
 #include "node/node.h"

@@ -2,6 +2,7 @@
 
 #include "api/relay/answer_cache.h"
 #include "api/api.h"
+#include "api/https.h"
 #include "api/metrics_listener.h"
 #include "api/read_listener.h"
 #include "api/records/text_cache.h"
@@ -82,6 +83,7 @@ static void on_watchers_closed(void *data)
 {
     struct daemon *d = data;
 
+    https_close(&d->api);
     if (d->cluster != NULL) {
         cluster_close(d->cluster, on_cluster_closed, d);
     } else {
@@ -107,7 +109,7 @@ static void on_events_stopped(void *data)
  * receive its event. */
 static void stop_events_if_drained(struct daemon *d)
 {
-    if (d->http == NULL && d->readers == NULL) {
+    if (d->http == NULL && d->readers == NULL && d->https_has_stopped) {
         event_sockets_stop(&d->api.event_sockets, on_events_stopped, d);
     }
 }
@@ -128,6 +130,14 @@ static void on_readers_stopped(void *data)
     stop_events_if_drained(d);
 }
 
+static void on_https_stopped(void *data)
+{
+    struct daemon *d = data;
+
+    d->https_has_stopped = true;
+    stop_events_if_drained(d);
+}
+
 static void on_metrics_stopped(void *data)
 {
     struct daemon *d = data;
@@ -140,7 +150,7 @@ static void on_metrics_stopped(void *data)
     if (d->readers != NULL) {
         http_server_stop(d->readers, drain_ms, on_readers_stopped, d);
     }
-    stop_events_if_drained(d);
+    https_stop(&d->api, drain_ms, on_https_stopped, d);
 }
 
 /* The metrics server reads from the HTTP server, so it stops first. */
@@ -241,6 +251,13 @@ static void withhold_snapshot(void *data, bool is_withheld)
     struct daemon *d = data;
 
     node_withhold_snapshot(d->parts.node, is_withheld);
+}
+
+static void before_listen(void *data, const char *address)
+{
+    struct daemon *d = data;
+
+    https_make_way(&d->api, address);
 }
 
 static void on_signal(uv_signal_t *handle, int signal_number)
@@ -372,6 +389,7 @@ static int open_cluster(struct daemon *d, struct error *error)
         .on_damaged = membership_on_damaged,
         .withhold_snapshot = withhold_snapshot,
         .connect_self = connect_self,
+        .before_listen = before_listen,
         .on_removed = membership_on_removed,
         .data = d,
     };
@@ -441,16 +459,13 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
         .loop = &d->loop,
         .path = settings->socket,
         .group = settings->group[0] == '\0' ? NULL : settings->group,
-        .limits = HTTP_LIMITS_DEFAULT,
+        .limits = api_http_limits(),
         .handler = api_handle,
         .error_body = api_error_body,
         .data = &d->api,
     };
     int rv;
 
-    /* A record of the largest size needs room for the operation around it. */
-    http_options.limits.large_body_path = "/2.0/transactions";
-    http_options.limits.large_body_size = http_options.limits.body_size + (size_t)64 * 1024;
     d->api = (struct api){
         .observer = d->observer,
         .requests = d->requests,
@@ -521,7 +536,7 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
     if (rv == ERROR_NONE && settings->metrics_address[0] != '\0') {
         rv = serve_metrics(d, settings->metrics_address, error);
     }
-    return rv;
+    return rv != ERROR_NONE ? rv : https_open(&d->api, api_handle, error);
 }
 
 /* RET_AGAIN: the parts have stopped and are to start again. */

@@ -33,6 +33,7 @@ struct daemon {
     bool starting;    /* The parts are being started. The loop runs only for signals. */
     bool interrupted; /* A signal came during the start. */
     bool stopping;
+    bool https_has_stopped;
     struct error error; /* Why the daemon stops; no error: because of a signal. */
 
     uv_timer_t tick; /* For the next three. */

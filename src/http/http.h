@@ -216,11 +216,19 @@ MUST_CHECK int http_server_start(const struct http_server_options *options,
 MUST_CHECK int http_server_listen(const struct http_server_options *options, int fd,
                                   struct http_server **ret_server, struct error *error);
 
+/* Makes a server that has only the clients of http_server_adopt(). Ignores path and group.
+ * ERROR_NO_MEMORY. */
+MUST_CHECK int http_server_open(const struct http_server_options *options,
+                                struct http_server **ret_server, struct error *error);
+
 /* Serves the connected stream socket FD for PEER, whom the caller has authenticated. The server
  * owns FD, also after an error. PEER and its certificate are copied. The connection counts against
  * the limits; while the server stops, it is closed. ERROR_NO_MEMORY, ERROR_IO. */
 MUST_CHECK int http_server_adopt(struct http_server *server, int fd, const struct http_peer *peer,
                                  struct error *error);
+
+/* True: the handler has a request of a client with FINGERPRINT; NULL: of any client. */
+bool http_server_works_for(const struct http_server *server, const char *fingerprint);
 
 /* Accepts no more connections or requests, and closes idle connections. Requests in progress may be
  * answered for DRAIN_MS; then their connections are closed and on_gone() is called. Removes the

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "http/channel.h"
 #include "http/connection.h"
+#include "http/connection_state.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -73,14 +74,12 @@ static void on_connection(uv_stream_t *listener, int status)
     }
 }
 
-int http_server_listen(const struct http_server_options *options, int fd,
-                       struct http_server **ret_server, struct error *error)
+int http_server_open(const struct http_server_options *options, struct http_server **ret_server,
+                     struct error *error)
 {
     struct http_server *server = calloc(1, sizeof *server);
-    int rv;
 
     if (server == NULL) {
-        close(fd);
         return error_no_memory(error);
     }
     server->options = *options;
@@ -94,6 +93,20 @@ int http_server_listen(const struct http_server_options *options, int fd,
     server->listener.data = server;
     server->drain_timer.data = server;
     server->n_handles = 2;
+    *ret_server = server;
+    return ERROR_NONE;
+}
+
+int http_server_listen(const struct http_server_options *options, int fd,
+                       struct http_server **ret_server, struct error *error)
+{
+    struct http_server *server;
+    int rv = http_server_open(options, &server, error);
+
+    if (rv != ERROR_NONE) {
+        close(fd);
+        return rv;
+    }
     /* libuv uses pipes for all stream sockets. */
     rv = uv_pipe_open(&server->listener, fd);
     if (rv != 0) {
@@ -152,6 +165,21 @@ int http_server_adopt(struct http_server *server, int fd, const struct http_peer
         close(fd);
     }
     return rv;
+}
+
+bool http_server_works_for(const struct http_server *server, const char *fingerprint)
+{
+    for (struct queue *link = server->connections.next; link != &server->connections;
+         link = link->next) {
+        const struct http_connection *connection = http_connection_of_link(link);
+
+        if (connection->phase == PHASE_WORKING &&
+            (fingerprint == NULL ||
+             strcmp(connection->request.peer.fingerprint, fingerprint) == 0)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Closes the timer when the server stops and has no more connections. Until then the timer's open

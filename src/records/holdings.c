@@ -1,6 +1,7 @@
 #include "records/holdings.h"
 
 #include "records/frontend_stmt.h"
+#include "store/schema.h"
 
 #include <stdio.h>
 
@@ -11,22 +12,36 @@ static struct frontend_stmt count_records = {
         " ((SELECT count(*) FROM projects WHERE name <> 'default'), 'project', 'projects'),"
         " ((SELECT count(*) FROM networks), 'network', 'networks'),"
         " {((SELECT count(*) FROM $T), '$N', '$P');, },"
-        " ((SELECT count(*) FROM config), 'server setting', 'server settings'),"
+        " ((SELECT count(*) + ?1 FROM config), 'server setting', 'server settings'),"
         " ((SELECT count(*) FROM projects WHERE name = 'default' AND revision > 0),"
         " 'change of project default', 'changes of project default'),"
         " ((SELECT count(*) FROM cluster_groups WHERE name <> 'default'),"
         " 'cluster group', 'cluster groups'))"
         " SELECT coalesce(group_concat(n || ' ' || iif(n = 1, one, many), ', '), '')"
         " FROM counts WHERE n > 0",
+    .template.n_params = 1,
     .template.n_columns = 1,
 };
+
+/* core.https_address is a server setting, too. */
+static const struct db_stmt count_addresses = {"store.holdings_https",
+                                               "SELECT count(*) FROM https_addresses", 0, 1};
 
 int store_holdings(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct store_holdings_request *r = (struct store_holdings_request *)request;
+    struct db_value n_addresses = db_integer(0);
     struct db_rows rows;
-    int rv = frontend_query(tx->db, tx->schema, &count_records, NULL, tx->arena, &rows, error);
+    int rv;
 
+    if (tx->schema >= SCHEMA_WITH_HTTPS) {
+        rv = db_query(tx->db, &count_addresses, NULL, tx->arena, &rows, error);
+        if (rv != ERROR_NONE) {
+            return rv;
+        }
+        n_addresses = rows.values[0];
+    }
+    rv = frontend_query(tx->db, tx->schema, &count_records, &n_addresses, tx->arena, &rows, error);
     if (rv == ERROR_NONE) {
         snprintf(r->text, sizeof r->text, "%s", rows.values[0].bytes.data);
     }

@@ -1,9 +1,11 @@
 #include "records/server.h"
 
 #include "entity/server_config.mapper.h"
+#include "records/https.h"
 #include "rules/cause.h"
 #include "rules/record_size.h"
 #include "rules/server_config.h"
+#include "store/schema.h"
 
 #include <string.h>
 
@@ -31,9 +33,25 @@ int store_server_load(struct store_tx *tx, struct string_map *ret_config, struct
     return ERROR_NONE;
 }
 
+static bool has_own_address(const struct store_server_request *r, const struct store_tx *tx)
+{
+    return r->member_id != 0 && tx->schema >= SCHEMA_WITH_HTTPS;
+}
+
 int store_server_get(struct store_request *request, struct store_tx *tx, struct error *error)
 {
-    return store_server_load(tx, &from_base(request)->stored.config, error);
+    struct store_server_request *r = from_base(request);
+    struct https_settings own = {.address = ""};
+    int rv = store_server_load(tx, &r->stored.config, error);
+
+    if (rv == ERROR_NONE && has_own_address(r, tx)) {
+        rv = store_https_load(tx, r->member_id, &own, error);
+    }
+    if (rv == ERROR_NONE && own.address[0] != '\0' &&
+        !string_map_set(&r->stored.config, tx->arena, SERVER_CONFIG_CORE_ADDRESS, own.address)) {
+        return error_no_memory(error);
+    }
+    return rv;
 }
 
 static int set_key(struct store_tx *tx, const struct string_map *current, const char *key,
@@ -61,6 +79,37 @@ static int set_key(struct store_tx *tx, const struct string_map *current, const 
     return server_config_update(tx->db, key, &row, error);
 }
 
+/* Sets the member's own address, and removes the shared one. Clients change any key by a PUT of all
+ * that they have read, so a shared value that a PUT repeats must not open a port. */
+static int set_own_address(const struct store_server_request *r, struct store_tx *tx,
+                           const struct string_map *shared, struct error *error)
+{
+    const char *value = string_map_get_or_empty(r->changes, SERVER_CONFIG_CORE_ADDRESS);
+    struct https_settings stored;
+    int rv;
+
+    if (r->patch && string_map_get(r->changes, SERVER_CONFIG_CORE_ADDRESS) == NULL) {
+        return ERROR_NONE;
+    }
+    rv = store_https_load(tx, r->member_id, &stored, error);
+    if (rv != ERROR_NONE ||
+        (!r->patch && stored.address[0] == '\0' && strcmp(value, stored.shared_address) == 0)) {
+        return rv;
+    }
+    rv = set_key(tx, shared, SERVER_CONFIG_CORE_ADDRESS, "", error);
+    if (rv != ERROR_NONE || strcmp(value, stored.address) == 0) {
+        return rv;
+    }
+    rv = store_tx_unwatched(tx, NULL, error);
+    return rv != ERROR_NONE ? rv : store_https_set_address(tx, r->member_id, value, error);
+}
+
+static bool is_shared(const struct store_server_request *r, const struct store_tx *tx,
+                      const char *key)
+{
+    return !has_own_address(r, tx) || strcmp(key, SERVER_CONFIG_CORE_ADDRESS) != 0;
+}
+
 int store_server_update(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct store_server_request *r = from_base(request);
@@ -77,19 +126,25 @@ int store_server_update(struct store_request *request, struct store_tx *tx, stru
         if (rv != ERROR_NONE) {
             return cause_config(rv, r->changes->pairs[i].key, error);
         }
-        rv = set_key(tx, &current, r->changes->pairs[i].key, r->changes->pairs[i].value, error);
+        if (is_shared(r, tx, r->changes->pairs[i].key)) {
+            rv = set_key(tx, &current, r->changes->pairs[i].key, r->changes->pairs[i].value, error);
+        }
         if (rv != ERROR_NONE) {
             return rv;
         }
     }
     for (size_t i = 0; !r->patch && i < current.n_pairs; i++) {
-        if (string_map_get(r->changes, current.pairs[i].key) == NULL) {
+        if (string_map_get(r->changes, current.pairs[i].key) == NULL &&
+            is_shared(r, tx, current.pairs[i].key)) {
             rv = set_key(tx, &current, current.pairs[i].key, "", error);
             if (rv != ERROR_NONE) {
                 return rv;
             }
         }
     }
-    rv = store_server_load(tx, &changed, error);
+    rv = has_own_address(r, tx) ? set_own_address(r, tx, &current, error) : ERROR_NONE;
+    if (rv == ERROR_NONE) {
+        rv = store_server_load(tx, &changed, error);
+    }
     return rv != ERROR_NONE ? rv : record_check_config(&current, &changed, error);
 }

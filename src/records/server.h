@@ -12,6 +12,9 @@ struct store_server_request {
     /* Inputs; borrowed until DONE. */
     const struct string_map *changes; /* Update. An empty value removes a key. */
     bool patch;                       /* Update: keep the keys that aren't named. */
+    /* The member whose own core.https_address is read and written. 0: that key is shared like the
+     * others, and opens no port. A member without an own value shows the shared one. */
+    uint64_t member_id;
 
     /* Outputs, in base.arena. */
     struct config_body stored;
@@ -24,7 +27,7 @@ MUST_CHECK int store_server_get(struct store_request *request, struct store_tx *
 MUST_CHECK int store_server_update(struct store_request *request, struct store_tx *tx,
                                    struct error *error);
 
-/* Reads the configuration within another transaction. */
+/* Reads the shared configuration within another transaction. */
 MUST_CHECK int store_server_load(struct store_tx *tx, struct string_map *ret_config,
                                  struct error *error);
 

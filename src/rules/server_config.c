@@ -173,7 +173,7 @@ static const struct {
 } lacks[] = {
     {"core.metrics_address", "Set metrics-address in lbstated.conf instead"},
     {"core.bgp_", "lbstate doesn't speak BGP"},
-    {"core.", "lbstate serves its API only on Unix sockets, and has its settings in lbstated.conf"},
+    {"core.", "lbstate has the daemon's other settings in lbstated.conf"},
     {"backups.", "lbstate has no instances"},
     {"images.", "lbstate has no images"},
     {"instances.", "lbstate has no instances"},

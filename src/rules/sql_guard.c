@@ -233,6 +233,11 @@ static int check_anywhere(struct guard *guard, const struct sql_token *token)
     if (sql_token_has_prefix(token, "pragma_")) {
         return refuse(guard, "a table-valued PRAGMA", REASON_PRAGMA);
     }
+    /* Some builds of SQLite have sqlite_dbpage, which returns the pages of any table. */
+    if (sql_token_is_name(token, "store_https_key") || sql_token_is_name(token, "sqlite_dbpage")) {
+        return refuse(guard, "a table with the server's private key",
+                      "the key stays on the members");
+    }
     if (token->type == SQL_LEFT && sql_token_is_name(&guard->last[0], "load_extension")) {
         return refuse(guard, "load_extension()", "it loads code into the engine");
     }

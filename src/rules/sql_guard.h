@@ -4,7 +4,8 @@
  * may have semicolons. Refuses what would crash the engine or bypass the store: PRAGMA, VACUUM,
  * ATTACH, DETACH, RETURNING, BEGIN and the other transaction statements, TEMP objects,
  * load_extension(), columns of type BOOLEAN, DATETIME, DATE or TIMESTAMP, and writes that name a
- * table of the store itself (store_*, schema). Unknown statements are refused, too. */
+ * table of the store itself (store_*, schema). Unknown statements are refused, too, and all that name
+ * the table of the server's key. */
 #ifndef LBSTATE_RULES_SQL_GUARD_H
 #define LBSTATE_RULES_SQL_GUARD_H
 

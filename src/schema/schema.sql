@@ -495,6 +495,25 @@ CREATE TABLE cluster_groups_config (
     FOREIGN KEY (cluster_group_id) REFERENCES cluster_groups (id) ON DELETE CASCADE
 );
 
+-- core.https_address of each member. A standalone server has no row in cluster_members.
+CREATE TABLE https_addresses (
+    member_id INTEGER PRIMARY KEY NOT NULL,
+    address TEXT NOT NULL
+);
+
+CREATE TRIGGER cluster_members_https_delete AFTER DELETE ON cluster_members BEGIN
+    DELETE FROM https_addresses WHERE member_id = OLD.id;
+END;
+
+-- What all members show to clients of HTTPS, as PEM. Dumps leave the row out, and an administrator's
+-- SQL can't name the table.
+CREATE TABLE store_https_key (
+    id INTEGER PRIMARY KEY NOT NULL CHECK (id = 1),
+    certificate TEXT NOT NULL,
+    key TEXT NOT NULL,
+    fingerprint TEXT NOT NULL
+);
+
 INSERT INTO projects (id, name, description, revision) VALUES (1, 'default', 'Default Incus project', 0);
 INSERT INTO projects_config (project_id, key, value) VALUES
     (1, 'features.images', 'true'),

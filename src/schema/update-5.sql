@@ -170,3 +170,19 @@ CREATE TRIGGER networks_addresses_served_delete AFTER DELETE ON networks_address
         WHERE network_id = OLD.network_id AND listen_address = OLD.listen_address
     );
 END;
+
+CREATE TABLE https_addresses (
+    member_id INTEGER PRIMARY KEY NOT NULL,
+    address TEXT NOT NULL
+);
+
+CREATE TRIGGER cluster_members_https_delete AFTER DELETE ON cluster_members BEGIN
+    DELETE FROM https_addresses WHERE member_id = OLD.id;
+END;
+
+CREATE TABLE store_https_key (
+    id INTEGER PRIMARY KEY NOT NULL CHECK (id = 1),
+    certificate TEXT NOT NULL,
+    key TEXT NOT NULL,
+    fingerprint TEXT NOT NULL
+);

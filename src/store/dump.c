@@ -294,9 +294,9 @@ static int dump_object(struct dump *d, enum store_dump_kind kind, const struct d
         return error_set(error, ERROR_NOT_IMPLEMENTED, "\"%s\" is of a virtual table", name);
     }
     write_schema(&d->text, object[SQL].bytes.data);
-    /* The change log would be larger than all records of most databases. */
+    /* The change log would be larger than all records of most databases. The key is secret. */
     if (kind == STORE_DUMP_ALL && strcmp(object[TYPE].bytes.data, "table") == 0 &&
-        strcmp(name, "store_changes") != 0) {
+        strcmp(name, "store_changes") != 0 && strcmp(name, "store_https_key") != 0) {
         rv = dump_rows(d, name, object[HAS_ROWID].integer != 0, error);
     }
     return rv;

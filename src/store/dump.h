@@ -17,7 +17,8 @@ struct store_dump_request {
 
 /* For store_request.run of a read of a copy (STORE_READ_LOCAL, STORE_QUERY, STORE_STREAM). SQLite
  * reads back exactly what was stored: the type of each value, texts with any bytes, rows in their
- * order. Statistics of ANALYZE and the rows of the change log are left out. The same image gives the same bytes each time.
+ * order. Statistics of ANALYZE, the rows of the change log and the server's key are left out.
+ * The same image gives the same bytes each time.
  * ERROR_NOT_IMPLEMENTED: the database has a virtual table. */
 MUST_CHECK int store_dump(struct store_request *request, struct store_tx *tx, struct error *error);
 

@@ -19,6 +19,7 @@
 #define SCHEMA_WITH_ADDITIONS        5 /* No table: every leader knows rules/additions.h. */
 #define SCHEMA_WITH_SERVED_ADDRESSES 5 /* networks_served_addresses */
 #define SCHEMA_WITH_FLOATING         5 /* networks_addresses */
+#define SCHEMA_WITH_HTTPS            5 /* https_addresses, store_https_key */
 #define SCHEMA_WITH_RIGHTS           5 /* client_certificates; every leader checks rights. */
 
 /* Returns the oldest version that a program with schema VERSION serves in full. On still older ones

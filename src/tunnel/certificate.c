@@ -15,7 +15,6 @@
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 #include <openssl/x509.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,13 +32,6 @@
 /* Nobody checks the dates. These mean "no expiry" (RFC 5280, 4.1.2.5). */
 #define NOT_BEFORE "19700101000000Z"
 #define NOT_AFTER  "99991231235959Z"
-
-struct certificate {
-    EVP_PKEY *key;
-    X509 *x509;
-    uint8_t pin[PIN_SIZE];
-    atomic_uint refs;
-};
 
 /* Sets ERROR from OpenSSL's error queue of this thread, and clears the queue. */
 static int crypto_failed(struct error *error, const char *what)
@@ -68,9 +60,19 @@ bool certificate_x509_pin(X509 *x509, uint8_t ret_pin[PIN_SIZE])
     return done;
 }
 
-/* Always takes over KEY and X509. */
-static int wrap(EVP_PKEY *key, X509 *x509, struct certificate **ret_certificate,
-                struct error *error)
+bool certificate_x509_fingerprint(const X509 *x509, char ret_fingerprint[PIN_TEXT_SIZE])
+{
+    uint8_t digest[PIN_SIZE];
+
+    if (X509_digest(x509, EVP_sha256(), digest, NULL) != 1) {
+        return false;
+    }
+    pin_format(digest, ret_fingerprint);
+    return true;
+}
+
+int certificate_wrap(EVP_PKEY *key, X509 *x509, struct certificate **ret_certificate,
+                     struct error *error)
 {
     struct certificate *certificate = calloc(1, sizeof *certificate);
 
@@ -122,7 +124,7 @@ static int sign(EVP_PKEY *key, const EVP_MD *digest, const char *name,
         X509_sign(x509, key, digest) == 0) {
         goto err_after_key;
     }
-    return wrap(key, x509, ret_certificate, error);
+    return certificate_wrap(key, x509, ret_certificate, error);
 
 err_after_key:
     X509_free(x509);
@@ -184,8 +186,7 @@ int certificate_from_secret(const uint8_t secret[JOIN_SECRET_SIZE],
     return sign(key, NULL, "join token", ret_certificate, error);
 }
 
-/* Replaces OpenSSL's default, which asks for a password at the terminal. */
-static int no_password(char *buffer, int size, int writing, void *data)
+int certificate_no_password(char *buffer, int size, int writing, void *data)
 {
     (void)buffer;
     (void)size;
@@ -216,8 +217,8 @@ static int decode(const struct state_dir *dir, const char *name, const struct bu
     if (bio == NULL) {
         return crypto_failed(error, "Failed reading a certificate");
     }
-    key = PEM_read_bio_PrivateKey(bio, NULL, no_password, NULL);
-    x509 = key == NULL ? NULL : PEM_read_bio_X509(bio, NULL, no_password, NULL);
+    key = PEM_read_bio_PrivateKey(bio, NULL, certificate_no_password, NULL);
+    x509 = key == NULL ? NULL : PEM_read_bio_X509(bio, NULL, certificate_no_password, NULL);
     BIO_free(bio);
     if (x509 == NULL || !is_intact(x509, key)) {
         bool no_memory = ERR_GET_REASON(ERR_peek_last_error()) == ERR_R_MALLOC_FAILURE;
@@ -230,7 +231,7 @@ static int decode(const struct state_dir *dir, const char *name, const struct bu
                                      "%s/%s doesn't hold a private key and its certificate",
                                      dir->path, name);
     }
-    return wrap(key, x509, ret_certificate, error);
+    return certificate_wrap(key, x509, ret_certificate, error);
 }
 
 int certificate_load(const struct state_dir *dir, const char *name,
@@ -284,13 +285,15 @@ void certificate_free(struct certificate *certificate)
     }
     EVP_PKEY_free(certificate->key);
     X509_free(certificate->x509);
+    sk_X509_pop_free(certificate->issuers, X509_free);
     free(certificate);
 }
 
 bool certificate_use(const struct certificate *certificate, SSL *ssl)
 {
     return SSL_use_certificate(ssl, certificate->x509) == 1 &&
-           SSL_use_PrivateKey(ssl, certificate->key) == 1;
+           SSL_use_PrivateKey(ssl, certificate->key) == 1 &&
+           (certificate->issuers == NULL || SSL_set1_chain(ssl, certificate->issuers) == 1);
 }
 
 void certificate_pin(const struct certificate *certificate, uint8_t ret_pin[PIN_SIZE])

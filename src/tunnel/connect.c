@@ -15,6 +15,7 @@
  * such as that of a long query, survives the loss of two probes. */
 #define KEEPALIVE_IDLE_S     2
 #define KEEPALIVE_INTERVAL_S 1
+#define CLIENT_KEEPALIVE_S   30 /* Both times, for clients. */
 
 /* How long a link waits for a look-up if the name has remembered addresses. It counts from the
  * start of the look-up, so the links don't wait for a silent name server one after the other. */
@@ -25,17 +26,22 @@ static bool set_option(int fd, int level, int option, int value)
     return setsockopt(fd, level, option, &value, sizeof value) == 0;
 }
 
-bool connect_set_options(int fd)
+bool connect_set_options(const struct tunnel *tunnel, int fd)
 {
+    const bool is_client = tunnel_is_for_clients(tunnel);
+
     return set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1) &&
            set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1) &&
-           set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_IDLE_S) &&
-           set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, KEEPALIVE_INTERVAL_S) &&
-           set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, TUNNEL_USER_TIMEOUT_MS);
+           set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE,
+                      is_client ? CLIENT_KEEPALIVE_S : KEEPALIVE_IDLE_S) &&
+           set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL,
+                      is_client ? CLIENT_KEEPALIVE_S : KEEPALIVE_INTERVAL_S) &&
+           set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT,
+                      is_client ? TUNNEL_CLIENT_USER_TIMEOUT_MS : TUNNEL_USER_TIMEOUT_MS);
 }
 
 /* Returns a socket that is connecting to NUMERIC, or -1 with errno set. */
-static int open_socket(const char *numeric)
+static int open_socket(const struct tunnel *tunnel, const char *numeric)
 {
     struct sockaddr_storage address;
     socklen_t size;
@@ -50,7 +56,7 @@ static int open_socket(const char *numeric)
     if (fd < 0) {
         return -1;
     }
-    if (!connect_set_options(fd) ||
+    if (!connect_set_options(tunnel, fd) ||
         (connect(fd, (const struct sockaddr *)&address, size) != 0 && errno != EINPROGRESS)) {
         reason = errno;
         close(fd);
@@ -72,7 +78,7 @@ static void try_next(struct link *link, int reason)
             resolver_note_failed(link->tunnel->resolver, link->target, link->peer.address);
         }
         snprintf(link->peer.address, sizeof link->peer.address, "%s", numeric);
-        fd = open_socket(numeric);
+        fd = open_socket(link->tunnel, numeric);
         if (fd < 0) {
             reason = errno;
             continue;

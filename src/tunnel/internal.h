@@ -8,6 +8,7 @@
  *   connect.c   resolves an address and connects to it
  *   link.c      a link from its handshake to its end
  *   clones.c    notices two processes with the key of one member
+ *   clients.c   names clients of HTTPS, and closes their links
  *   flow.c      copies the bytes of an open link
  *
  * All functions are for the tunnel's thread, unless their comment says otherwise. */
@@ -144,6 +145,7 @@ struct link {
     struct flow in;     /* From TLS to the plain socket. */
     struct flow out;    /* From the plain socket to TLS. */
     bool plain_closed;  /* The plain socket's reader has closed it: received bytes are dropped. */
+    bool is_closing;    /* tunnel_close_clients() has set DEADLINE. */
 };
 
 /* Any thread. Drops one reference. */
@@ -203,6 +205,18 @@ void flow_tick(struct link *link);
 /* Logs a warning for each member that runs twice. To be called every TUNNEL_TICK_MS. */
 void clones_check(struct tunnel *tunnel);
 
+/* --- clients.c --- */
+
+/* Completes link->peer after the handshake. The caller frees RET_DER, the peer's certificate, with
+ * OPENSSL_free(). False: out of memory. */
+bool clients_identify(struct link *link, unsigned char **ret_der);
+/* Ends the oldest unfinished handshake. */
+void clients_drop_handshake(struct tunnel *tunnel);
+/* Carries out the calls of tunnel_close_clients(). */
+void clients_close_ordered(struct tunnel *tunnel);
+/* Sends what can be sent at once, and closes all links. */
+void clients_close_all(struct tunnel *tunnel);
+
 /* --- connect.c --- */
 
 /* Resolves link->target and connects to it. */
@@ -217,7 +231,7 @@ void connect_restart(struct link *link);
 /* To be called when the TCP connection was made or has failed. */
 void connect_ready(struct link *link);
 /* Sets the options of a TCP socket. False: see errno. */
-bool connect_set_options(int fd);
+bool connect_set_options(const struct tunnel *tunnel, int fd);
 
 /* --- remote.c --- */
 
@@ -306,6 +320,8 @@ enum listener_use { LISTENER_OF_MEMBER, LISTENER_OF_OTHER };
 MUST_CHECK int listener_open(struct tunnel *tunnel, const char *address, enum listener_use use,
                              int *ret_fd, char ret_address[MEMBER_ADDRESS_MAX + 1],
                              struct error *error);
+/* Counts and logs an incoming connection that didn't open. */
+void listener_note_refusal(struct tunnel *tunnel, const char *address, const char *reason);
 /* Accepts again after a lack of memory or descriptors. */
 void listener_tick(struct tunnel *tunnel);
 
@@ -331,6 +347,7 @@ struct tunnel {
     uv_async_t wake;
     uv_timer_t tick;
     struct watch *listener;
+    bool has_refused; /* Since the last tick. */
     struct queue links;
     unsigned n_handshakes;        /* Incoming links whose handshake isn't complete. */
     struct queue handshake_steps; /* Links whose handshake can continue. */
@@ -339,6 +356,7 @@ struct tunnel {
 
     /* Used by any thread. */
     atomic_bool has_answers; /* A look-up has ended. */
+    atomic_bool closes_all;  /* There was no memory for an entry of CLOSINGS. */
     atomic_uint n_links;
     atomic_uint_fast64_t accepted;
     atomic_uint_fast64_t refused;
@@ -357,10 +375,16 @@ struct tunnel {
     pthread_mutex_t lock;
     struct certificate *certificate;
     struct queue new_links;
+    struct queue closings; /* Of clients.c. */
     bool has_new_listener;
     int new_listener;
     bool directory_changed;
     bool stopping;
 };
+
+static inline bool tunnel_is_for_clients(const struct tunnel *tunnel)
+{
+    return tunnel->directory == NULL;
+}
 
 #endif

@@ -16,7 +16,8 @@ int link_new(struct tunnel *tunnel, bool outgoing, struct link **ret_link, struc
 
     if (atomic_fetch_add(&tunnel->n_links, 1) >= tunnel->links_max) {
         atomic_fetch_sub(&tunnel->n_links, 1);
-        return error_set(error, ERROR_UNAVAILABLE, "Too many connections to members: %u",
+        return error_set(error, ERROR_UNAVAILABLE, "Too many connections %s: %u",
+                         tunnel_is_for_clients(tunnel) ? "of clients" : "to members",
                          tunnel->links_max);
     }
     link = calloc(1, sizeof *link);
@@ -152,9 +153,7 @@ void link_fail(struct link *link, enum error_code code, const char *format, ...)
         atomic_fetch_add_explicit(&tunnel->failures, 1, memory_order_relaxed);
         give_answer(link, code, text);
     } else {
-        atomic_fetch_add_explicit(&tunnel->refused, 1, memory_order_relaxed);
-        log_event(LOG_LEVEL_INFO, "tunnel", "Refused a connection",
-                  LOG_TEXT("address", link->peer.address), LOG_TEXT("reason", text));
+        listener_note_refusal(tunnel, link->peer.address, text);
     }
     if (link->outgoing && link->remote != NULL) {
         remote_failed(link->remote, link, text, code == ERROR_FORBIDDEN);
@@ -306,6 +305,23 @@ static void open_accepted(struct link *link)
     }
 }
 
+static void open_for_client(struct link *link)
+{
+    unsigned char *der;
+    bool is_accepted;
+
+    if (!clients_identify(link, &der)) {
+        link_fail(link, ERROR_NO_MEMORY, "Out of memory");
+        return;
+    }
+    is_accepted = accept_http(link);
+    link->peer.certificate = NULL;
+    OPENSSL_free(der);
+    if (is_accepted) {
+        open_link(link);
+    }
+}
+
 /* True: link_ready() continues later, or the link has failed. False: RESULT is TLS_DONE. */
 static bool wait_for_tls(struct link *link, enum tls_result result)
 {
@@ -344,12 +360,14 @@ static void continue_handshake(struct link *link)
     if (wait_for_tls(link, tls_handshake(link))) {
         return;
     }
-    if (!link->outgoing) {
+    if (tunnel_is_for_clients(link->tunnel)) {
+        open_for_client(link);
+    } else if (!link->outgoing) {
         open_accepted(link);
-        return;
+    } else {
+        link->state = LINK_GREETING;
+        read_greeting(link);
     }
-    link->state = LINK_GREETING;
-    read_greeting(link);
 }
 
 static void on_turn(uv_idle_t *idle)

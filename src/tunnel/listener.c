@@ -15,11 +15,21 @@
 /* How long a look-up may take before a remembered address is listened on. */
 #define LOOK_UP_PATIENCE_MS 1000
 
+void listener_note_refusal(struct tunnel *tunnel, const char *address, const char *reason)
+{
+    /* Anybody can reach the port for clients, and must not fill the log. */
+    const enum log_level level =
+        tunnel_is_for_clients(tunnel) && tunnel->has_refused ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO;
+
+    tunnel->has_refused = true;
+    atomic_fetch_add_explicit(&tunnel->refused, 1, memory_order_relaxed);
+    log_event(level, "tunnel", "Refused a connection", LOG_TEXT("address", address),
+              LOG_TEXT("reason", reason));
+}
+
 static void refuse(struct tunnel *tunnel, int fd, const char *address, const char *reason)
 {
-    atomic_fetch_add_explicit(&tunnel->refused, 1, memory_order_relaxed);
-    log_event(LOG_LEVEL_INFO, "tunnel", "Refused a connection", LOG_TEXT("address", address),
-              LOG_TEXT("reason", reason));
+    listener_note_refusal(tunnel, address, reason);
     close(fd);
 }
 
@@ -28,7 +38,11 @@ static void accept_link(struct tunnel *tunnel, int fd, const char *address)
     struct link *link;
     struct error error;
 
-    if (tunnel->n_handshakes >= TUNNEL_HANDSHAKES_MAX) {
+    if (tunnel_is_for_clients(tunnel)) {
+        if (tunnel->n_handshakes >= TUNNEL_CLIENT_HANDSHAKES_MAX) {
+            clients_drop_handshake(tunnel);
+        }
+    } else if (tunnel->n_handshakes >= TUNNEL_HANDSHAKES_MAX) {
         refuse(tunnel, fd, address, "Too many unfinished handshakes");
         return;
     }
@@ -38,7 +52,7 @@ static void accept_link(struct tunnel *tunnel, int fd, const char *address)
     }
     link_start(link);
     memcpy(link->peer.address, address, strlen(address) + 1);
-    if (!connect_set_options(fd)) {
+    if (!connect_set_options(tunnel, fd)) {
         close(fd);
         link_fail(link, ERROR_IO, "Failed setting up its socket: %m");
         return;
@@ -72,6 +86,9 @@ static void accept_up_to(struct tunnel *tunnel, unsigned n)
             address_format((const struct sockaddr *)&peer, size, address, sizeof address);
             accept_link(tunnel, fd, address);
         } else if (errno == EAGAIN) {
+            return;
+        } else if (errno == EINVAL) {
+            watch_set(tunnel->listener, 0); /* tunnel_unlisten() has shut the socket down. */
             return;
         } else if (!concerns_connection(errno)) {
             /* accept4() would fail again until memory or a descriptor is freed. listener_tick()
@@ -118,6 +135,7 @@ bool listener_set(struct tunnel *tunnel, int fd)
 
 void listener_tick(struct tunnel *tunnel)
 {
+    tunnel->has_refused = false;
     if (tunnel->listener != NULL) {
         watch_set(tunnel->listener, UV_READABLE);
     }

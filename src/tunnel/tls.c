@@ -11,7 +11,7 @@ static const unsigned char alpn_raft[] = "\x0e"
 static const unsigned char alpn_http[] = "\x0e"
                                          "lbstate-http/1";
 
-/* A peer shows one certificate, without a chain. */
+/* A member shows one certificate. A client may add a chain. */
 #define CERTIFICATES_SIZE_MAX (16 * 1024)
 
 static enum tunnel_protocol protocol_of(const unsigned char *name, size_t size)
@@ -113,6 +113,14 @@ static int on_verify(X509_STORE_CTX *store, void *arg)
     return link->refusal == NULL;
 }
 
+/* The API decides what a client's certificate is worth. */
+static int accept_any(X509_STORE_CTX *store, void *arg)
+{
+    (void)store;
+    (void)arg;
+    return 1;
+}
+
 SSL_CTX *tls_context_new(struct tunnel *tunnel, struct error *error)
 {
     SSL_CTX *tls = SSL_CTX_new(TLS_method());
@@ -128,9 +136,14 @@ SSL_CTX *tls_context_new(struct tunnel *tunnel, struct error *error)
     /* No resumption: each link has a full handshake, in which the peer shows its key. */
     SSL_CTX_set_session_cache_mode(tls, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_options(tls, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
-    SSL_CTX_set_verify(tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
-    SSL_CTX_set_cert_verify_callback(tls, on_verify, tunnel);
-    SSL_CTX_set_alpn_select_cb(tls, on_alpn, NULL);
+    if (tunnel_is_for_clients(tunnel)) {
+        SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, NULL);
+        SSL_CTX_set_cert_verify_callback(tls, accept_any, NULL);
+    } else {
+        SSL_CTX_set_verify(tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+        SSL_CTX_set_cert_verify_callback(tls, on_verify, tunnel);
+        SSL_CTX_set_alpn_select_cb(tls, on_alpn, NULL);
+    }
     SSL_CTX_set_max_cert_list(tls, CERTIFICATES_SIZE_MAX);
     SSL_CTX_set_mode(tls, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                               SSL_MODE_RELEASE_BUFFERS);
@@ -203,7 +216,7 @@ enum tls_result tls_handshake(struct link *link)
     errno = 0;
     ERR_clear_error();
     result = result_of(link, SSL_do_handshake(link->ssl));
-    if (result != TLS_DONE) {
+    if (result != TLS_DONE || tunnel_is_for_clients(link->tunnel)) {
         return result;
     }
     SSL_get0_alpn_selected(link->ssl, &name, &size);

@@ -59,7 +59,11 @@ static void stop(struct tunnel *tunnel)
     /* This comes first, because it accepts the connections that the kernel has queued. Their links
      * are closed next. */
     (void)listener_set(tunnel, -1);
-    link_for_each(tunnel, close_each, NULL);
+    if (tunnel_is_for_clients(tunnel)) {
+        clients_close_all(tunnel);
+    } else {
+        link_for_each(tunnel, close_each, NULL);
+    }
     resolver_close(tunnel->resolver);
     tunnel->resolver = NULL;
     for (size_t i = 0; i < MEMBERS_MAX; i++) {
@@ -124,6 +128,7 @@ static void on_wake(uv_async_t *wake)
     if (has_new_listener && !listener_set(tunnel, new_listener)) {
         put_back_listener(tunnel, new_listener);
     }
+    clients_close_ordered(tunnel);
     if (atomic_exchange(&tunnel->has_answers, false)) {
         link_for_each(tunnel, continue_each, NULL);
     }
@@ -149,19 +154,27 @@ static void tick_each(struct link *link, const void *arg)
     flow_tick(link);
 }
 
-static void on_tick(uv_timer_t *tick)
+static void tick_members(struct tunnel *tunnel)
 {
-    struct tunnel *tunnel = tick->data;
     const struct directory *directory = directory_get(tunnel->directory);
 
     resolver_follow(tunnel->resolver, directory);
     directory_free(directory);
-    listener_tick(tunnel);
-    link_for_each(tunnel, tick_each, NULL);
     for (size_t i = 0; i < MEMBERS_MAX; i++) {
         remote_tick(&tunnel->remotes[i]);
     }
     clones_check(tunnel);
+}
+
+static void on_tick(uv_timer_t *tick)
+{
+    struct tunnel *tunnel = tick->data;
+
+    listener_tick(tunnel);
+    link_for_each(tunnel, tick_each, NULL);
+    if (!tunnel_is_for_clients(tunnel)) {
+        tick_members(tunnel);
+    }
     /* Handles a listener that was put back. */
     uv_async_send(&tunnel->wake);
 }
@@ -199,7 +212,8 @@ static void init(struct tunnel *tunnel, const struct tunnel_options *options)
                                                                      : TUNNEL_HANDSHAKE_TIMEOUT_MS;
     tunnel->links_max = options->links_max > 0 ? options->links_max : TUNNEL_LINKS_MAX;
     tunnel->listen_fd = -1;
-    tunnel->directory_changed = true;
+    tunnel->directory_changed = !tunnel_is_for_clients(tunnel);
+    queue_init(&tunnel->closings);
     queue_init(&tunnel->links);
     queue_init(&tunnel->handshake_steps);
     queue_init(&tunnel->new_links);
@@ -247,34 +261,41 @@ static int start_loop(struct tunnel *tunnel, struct error *error)
     return ERROR_NONE;
 }
 
+/* Sets up what a tunnel for clients doesn't need. */
+static int prepare_for_members(struct tunnel *tunnel, const struct tunnel_options *options,
+                               struct error *error)
+{
+    unsigned long long instance;
+    int rv = random_bytes(&instance, sizeof instance, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    snprintf(tunnel->instance, sizeof tunnel->instance, TUNNEL_INSTANCE_PREFIX "%016llx", instance);
+    tunnel->engine_address = strdup(options->engine_address);
+    if (tunnel->engine_address == NULL) {
+        return error_no_memory(error);
+    }
+    return resolver_open(options->state_dir, options->kept_name, on_answer, tunnel,
+                         &tunnel->resolver, error);
+}
+
 int tunnel_start(const struct tunnel_options *options, struct tunnel **ret_tunnel,
                  struct error *error)
 {
     struct tunnel *tunnel = calloc(1, sizeof *tunnel);
-    unsigned long long instance;
     int rv;
 
     if (tunnel == NULL) {
         return error_no_memory(error);
     }
     init(tunnel, options);
-    rv = random_bytes(&instance, sizeof instance, error);
-    if (rv != ERROR_NONE) {
-        goto err_after_init;
-    }
-    snprintf(tunnel->instance, sizeof tunnel->instance, TUNNEL_INSTANCE_PREFIX "%016llx", instance);
-    tunnel->engine_address = strdup(options->engine_address);
-    if (tunnel->engine_address == NULL) {
-        rv = error_no_memory(error);
-        goto err_after_init;
-    }
     tunnel->tls = tls_context_new(tunnel, error);
     if (tunnel->tls == NULL) {
         rv = ERROR_NO_MEMORY;
         goto err_after_init;
     }
-    rv = resolver_open(options->state_dir, options->kept_name, on_answer, tunnel, &tunnel->resolver,
-                       error);
+    rv = tunnel_is_for_clients(tunnel) ? ERROR_NONE : prepare_for_members(tunnel, options, error);
     if (rv == ERROR_NONE) {
         rv = start_loop(tunnel, error);
     }
@@ -283,7 +304,8 @@ int tunnel_start(const struct tunnel_options *options, struct tunnel **ret_tunne
     }
     /* OpenSSL uses write(2), which raises SIGPIPE when the peer has closed the connection.
      * thread_start() blocks the signal. */
-    rv = thread_start(&tunnel->thread, "tunnel", run, tunnel, error);
+    rv = thread_start(&tunnel->thread, tunnel_is_for_clients(tunnel) ? "https" : "tunnel", run,
+                      tunnel, error);
     if (rv != ERROR_NONE) {
         goto err_after_loop;
     }
@@ -337,7 +359,9 @@ int tunnel_listen(struct tunnel *tunnel, const char *address,
     pthread_mutex_lock(&tunnel->listen_lock);
     rv = listener_open(tunnel, address, LISTENER_OF_MEMBER, &fd, numeric, error);
     if (rv == ERROR_NONE) {
-        warn_of_loopback(address, numeric);
+        if (!tunnel_is_for_clients(tunnel)) {
+            warn_of_loopback(address, numeric);
+        }
         if (ret_address != NULL) {
             memcpy(ret_address, numeric, sizeof numeric);
         }
@@ -366,6 +390,10 @@ int tunnel_open_listener(struct tunnel *tunnel, const char *address, int *ret_fd
 void tunnel_unlisten(struct tunnel *tunnel)
 {
     pthread_mutex_lock(&tunnel->listen_lock);
+    if (tunnel_is_for_clients(tunnel) && tunnel->listen_fd >= 0) {
+        /* Frees the port now. The tunnel's thread closes the socket later. */
+        shutdown(tunnel->listen_fd, SHUT_RDWR);
+    }
     pthread_mutex_lock(&tunnel->lock);
     if (tunnel->has_new_listener && tunnel->new_listener >= 0) {
         /* The thread hasn't taken this one yet. */

@@ -19,7 +19,10 @@
  *
  * All links use TCP_NODELAY: raft links are one-way streams, on which Nagle's algorithm waits
  * some 40 ms for delayed acknowledgements. TCP_USER_TIMEOUT and keep-alive end the links of a
- * peer that has vanished, or that accepts no bytes for that long. */
+ * peer that has vanished, or that accepts no bytes for that long.
+ *
+ * A tunnel without a member directory is for clients of HTTPS. It only accepts links, which are http
+ * without ALPN, and takes any certificate or none. It listens on numeric addresses only. */
 #ifndef LBSTATE_TUNNEL_TUNNEL_H
 #define LBSTATE_TUNNEL_TUNNEL_H
 
@@ -41,6 +44,10 @@
 #define TUNNEL_RETRY_MIN_MS 20
 #define TUNNEL_RETRY_MAX_MS 250
 
+/* For clients. A further handshake ends the oldest one, so that silent connections keep nobody out. */
+#define TUNNEL_CLIENT_HANDSHAKES_MAX  256
+#define TUNNEL_CLIENT_USER_TIMEOUT_MS (120 * 1000)
+
 struct tunnel;
 
 /* The other end of a link. */
@@ -49,10 +56,16 @@ struct tunnel_peer {
     char name[MEMBER_NAME_MAX + 1];
     uint8_t pin[PIN_SIZE];
     char address[MEMBER_ADDRESS_MAX + 1]; /* The numeric address of the peer's TCP socket. */
+    /* A client has only its address and these. CERTIFICATE is the first one that it has shown, as
+     * DER, and is valid during on_accept(). NULL and "": it has shown none. */
+    bool is_client;
+    const unsigned char *certificate;
+    size_t certificate_size;
+    char fingerprint[PIN_TEXT_SIZE];
 };
 
 struct tunnel_options {
-    struct directory_holder *directory; /* Must outlive the tunnel. */
+    struct directory_holder *directory; /* Must outlive the tunnel. NULL: it is for clients. */
     /* Where the addresses of members' names are remembered (resolver.h); NULL: in memory only. */
     const struct state_dir *state_dir;
     const char *kept_name;           /* A further "host:port" to remember; may be NULL. */
@@ -102,7 +115,7 @@ MUST_CHECK int tunnel_listen(struct tunnel *tunnel, const char *address,
 MUST_CHECK int tunnel_open_listener(struct tunnel *tunnel, const char *address, int *ret_fd,
                                     char ret_address[MEMBER_ADDRESS_MAX + 1], struct error *error);
 
-/* Stops listening. Open links stay. */
+/* Stops listening. Open links stay. A tunnel for clients has freed its port when this returns. */
 void tunnel_unlisten(struct tunnel *tunnel);
 
 /* The address last given to tunnel_listen(); "": not listening. Thread-safe. */
@@ -110,6 +123,10 @@ void tunnel_get_address(struct tunnel *tunnel, char ret_address[MEMBER_ADDRESS_M
 
 /* New handshakes show CERTIFICATE; takes a reference. Open links stay. */
 void tunnel_set_certificate(struct tunnel *tunnel, struct certificate *certificate);
+
+/* Closes the links of the clients with FINGERPRINT; NULL: of all clients. They pass no more bytes to
+ * this process, and send its bytes for GRACE_MS at most. Thread-safe; doesn't wait. */
+void tunnel_close_clients(struct tunnel *tunnel, const char *fingerprint, unsigned grace_ms);
 
 /* To be called after a change of the member directory. Closes the links of removed keys.
  * Connection attempts to a member that moved continue with its new address at once; open links

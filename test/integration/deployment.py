@@ -3,6 +3,7 @@
 import json
 import os
 import shutil
+import socket
 import subprocess
 import sys
 
@@ -43,17 +44,21 @@ def fill_project(name):
 
 
 def settings_are_stored_or_explained():
-    settings = {"core.https_address": ":8443", "network.ovn.integration_bridge": "br-int",
+    taken = socket.create_server(("127.0.0.1", 0))  # So no port opens beyond loopback.
+    port = taken.getsockname()[1]
+    settings = {"core.https_address": f":{port}", "network.ovn.integration_bridge": "br-int",
                 "network.ovn.northbound_connection": "tcp:192.0.2.1:6641,tcp:192.0.2.2:6641"}
     incus("admin init --preseed", stdin=json.dumps({"config": settings}))
     expect(member.get("/1.0")["config"], settings)
-    incus("config set core.https_address=[::]:8443")
+    incus(f"config set core.https_address=[::]:{port}")
     refused("to 'false': unknown key. lbstate has no images", "config set images.auto_update=false")
     refused("metrics-address in lbstated.conf", "config set core.metrics_address=:8444")
     refused("xx...': unknown key", "config set foo=" + "x" * 5000)
     refused("stores no private keys", "config set network.ovn.client_key=secret")
     status, body = member.request("PUT", "/1.0/cluster", {"server_name": "n1", "enabled": True})
     assert status == 400 and "all addresses of the machine" in body["error"], body
+    incus("config unset core.https_address")
+    taken.close()
 
 
 def operations_of_all_projects_are_listed():

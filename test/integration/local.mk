@@ -34,6 +34,7 @@ integration_python = \
 	test/integration/deployment.py \
 	test/integration/exact_restore.py \
 	test/integration/first_mistakes.py \
+	test/integration/https.py \
 	test/integration/lists.py \
 	test/integration/loopback_names.py \
 	test/integration/name_server.py \
@@ -44,7 +45,8 @@ integration_python = \
 	test/integration/unread_lists.py
 dist_check_SCRIPTS += $(integration_python)
 CODE_TESTS += $(integration_python)
-EXTRA_DIST += test/integration/named_lab.py test/integration/records.py
+EXTRA_DIST += test/integration/named_lab.py test/integration/records.py \
+	test/integration/remote_common.py
 $(integration_python:%=%.log): lbctl$(EXEEXT) lbstated$(EXEEXT)
 check_PROGRAMS += test/integration/test_both_clients
 SOURCE_TESTS += $(integration_source_scripts) test/integration/test_both_clients

@@ -170,7 +170,7 @@ static size_t assert_same_database(sqlite3 *db)
     tables = assert_same(db, tables_query);
     for (char *name = strtok_r(tables, "\n", &rest); name != NULL;
          name = strtok_r(NULL, "\n", &rest)) {
-        if (strcmp(name, "store_changes") != 0) {
+        if (strcmp(name, "store_changes") != 0 && strcmp(name, "store_https_key") != 0) {
             assert_same_table(db, name);
         }
         n++;

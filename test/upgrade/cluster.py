@@ -190,7 +190,7 @@ class Cluster:
         options = []
         if self.members:
             first = self.running()[0]
-            if number == 2:
+            if number == 2 and not first.get("/1.0/cluster")["enabled"]:
                 first.lbctl("cluster", "enable", first.name, first.address)
             token = first.lbctl("cluster", "add", member.name).split()[-1]
             options = ["--join", token, "--cluster-address", member.address]

@@ -369,6 +369,7 @@ void handle_cluster_put(struct api_call *call)
     if (body->server_address[0] != '\0' || api_is_clustered(call->api)) {
         enable(call, e, body->server_address);
     } else {
+        e->config.member_id = api_target_id(call);
         api_submit(call, &e->config.base, "cluster_config", &read_config);
     }
 }

@@ -2,6 +2,7 @@
 #include "api/records/record_call.h"
 
 #include "api/cluster/cluster_call.h"
+#include "api/https.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "rules/config_key.h"
@@ -115,6 +116,11 @@ static void finish_relayed(struct api_call *call, const struct peer_request *ans
     cluster_call_operation(call, call->collection->v1.rename_operation, relay_revision(answer));
 }
 
+static void finish_relayed_settings(struct api_call *call, const struct peer_request *answer)
+{
+    https_respond_when_applied(call, relay_revision(answer));
+}
+
 static void finish_write(struct api_call *call, struct store_request *done)
 {
     const struct collection_v1 *v1 = &call->collection->v1;
@@ -131,6 +137,8 @@ static void finish_write(struct api_call *call, struct store_request *done)
         response_created(call, &url, done->revision);
     } else if (call->type->status == 202) {
         cluster_call_operation(call, v1->rename_operation, done->revision);
+    } else if (call->collection->kind == RECORD_SERVER) {
+        https_respond_when_applied(call, done->revision);
     } else {
         response_empty(call, done->revision);
     }
@@ -158,7 +166,8 @@ static const struct request_type types[] = {
 static const struct request_type rename_as_operation = {WRITE, .get_etag = get_etag, .status = 202,
                                                         .finish_relayed = finish_relayed};
 
-static const struct request_type change_settings = {WRITE, .get_etag = get_etag};
+static const struct request_type change_settings = {WRITE, .get_etag = get_etag,
+                                                    .finish_relayed = finish_relayed_settings};
 
 static const struct request_type *type_of(const struct record_op *op)
 {

@@ -2,10 +2,13 @@
  * api/server.c has the GET. */
 #include "api/handlers.h"
 
+#include "api/https.h"
 #include "api/records/record_op.h"
 #include "records/server.h"
 #include "rules/body.h"
 #include "rules/project.h"
+#include "rules/server_config.h"
+#include "store/schema.h"
 
 struct settings_op {
     struct store_server_request request;
@@ -24,12 +27,25 @@ static struct store_request *new_request(const struct record_op *op, struct aren
     return &s->request.base;
 }
 
+/* Only /1.0 is about one member. Transactions, and so files, have the settings of the cluster. */
 static int read_body(struct store_request *request, struct http_request *http, struct error *error)
 {
+    struct settings_op *s = (struct settings_op *)request;
+    struct api_call *call = http->data;
+    const char *address;
     bool has_config;
+    int rv =
+        body_config(http->body, http->body_size, &http->arena, &s->body.config, &has_config, error);
 
-    return body_config(http->body, http->body_size, &http->arena,
-                       &((struct settings_op *)request)->body.config, &has_config, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    s->request.member_id = api_target_id(call);
+    address = string_map_get_or_empty(&s->body.config, SERVER_CONFIG_CORE_ADDRESS);
+    if (address[0] != '\0' && (s->request.patch || https_differs(call->api, address))) {
+        call->min_schema = SCHEMA_WITH_HTTPS;
+    }
+    return ERROR_NONE;
 }
 
 static int etag(const struct store_request *done, char out[ETAG_SIZE], struct error *error)

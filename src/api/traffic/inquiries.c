@@ -264,7 +264,9 @@ static void ask(struct api_call *call, const char *question)
 {
     struct inquiries *inquiries = get_inquiries(call);
     struct inquiry *inquiry = inquiries == NULL ? NULL : api_alloc(call, sizeof *inquiry);
-    size_t max = call->caller == CALLER_READER ? READERS_INQUIRIES_MAX : INQUIRIES_MAX;
+    size_t max = call->caller == CALLER_READER || call->http->peer.kind == HTTP_PEER_REMOTE
+                     ? READERS_INQUIRIES_MAX
+                     : INQUIRIES_MAX;
     uint64_t member_id;
     struct ip address;
 

@@ -204,7 +204,8 @@ int event_sockets_add(struct event_sockets *sockets, struct change_feed *feed,
     int fd;
     int rv;
 
-    if (sockets->n_sockets >= sockets->limits.subscribers) {
+    if (sockets->n_sockets >=
+        sockets->limits.subscribers / (request->peer.kind == HTTP_PEER_REMOTE ? 2 : 1)) {
         return error_set(error, ERROR_UNAVAILABLE, "Too many event listeners");
     }
     if (!websocket_accept(http_header_get(request, "Sec-WebSocket-Key"), accept)) {

@@ -11,7 +11,7 @@
 struct change_feed;
 
 struct event_socket_limits {
-    unsigned subscribers; /* Maximum number of clients at the same time. */
+    unsigned subscribers; /* Clients at the same time. Half are reserved for local ones. */
     /* Maximum bytes of events that wait for one client. It must hold those of a transaction. */
     size_t queue_size;
     unsigned ping_interval_ms; /* As in Incus. */

@@ -593,6 +593,7 @@ int watchers_add(struct api_call *call, const struct watch_query *query, struct 
     int rv;
 
     max -= call->caller == CALLER_READER ? max / 4 : 0;
+    max = call->http->peer.kind == HTTP_PEER_REMOTE ? watchers->limits.watchers / 2 : max;
     if (watchers->metrics.watchers >= max) {
         return error_set(error, ERROR_UNAVAILABLE, "This member has its limit of %u watchers", max);
     }

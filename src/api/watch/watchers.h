@@ -10,7 +10,8 @@
 struct moments;
 
 struct watch_limits {
-    unsigned watchers;    /* A quarter of them is reserved for clients of the first socket. */
+    /* A quarter of them is reserved for clients of the first socket, and half for local clients. */
+    unsigned watchers;
     size_t memory_size;   /* Bytes of unsent lines, above which watchers wait for room. */
     unsigned stall_ms;    /* Above MEMORY_SIZE, a watcher that reads nothing this long is closed. */
     unsigned idle_ms;     /* The same below it. */

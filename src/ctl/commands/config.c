@@ -1,8 +1,12 @@
 /* The verbs for the server's settings, which are the config of /1.0. */
+#include "ctl/advice.h"
 #include "ctl/commands/edit.h"
 #include "ctl/commands/record.h"
 
 #include <stdlib.h>
+#include <string.h>
+
+#define HTTPS_ADDRESS "core.https_address"
 
 static const struct file_kind *const kind = &file_kinds[FILE_KIND_SERVER];
 
@@ -46,9 +50,44 @@ static int set(struct ctl *ctl, json_t *server, struct lbstate_error *error)
     return record_set(ctl, server, 0, error);
 }
 
+static bool sets_own_address(const struct arguments *arguments)
+{
+    for (size_t i = 0; i < arguments->n_words; i++) {
+        if (strncmp(arguments->words[i], HTTPS_ADDRESS, strlen(HTTPS_ADDRESS)) == 0) {
+            return arguments->values[OPTION_TARGET] == NULL;
+        }
+    }
+    return false;
+}
+
+/* The setting is stored in any case, so a failure to ask is no error of the command. */
+static void warn_of_closed_port(struct ctl *ctl)
+{
+    struct lbstate_error ignored;
+    const char *problem;
+    json_t *server;
+    json_t *warnings;
+
+    if (record_get(ctl, "/1.0", &server, NULL, &ignored) != LBSTATE_OK) {
+        return;
+    }
+    problem =
+        json_string_value(json_object_get(json_object_get(server, "environment"), "https_problem"));
+    warnings =
+        problem == NULL ? NULL : json_pack("[s+]", HTTPS_ADDRESS " opens no port. ", problem);
+    advice_print(ctl, warnings);
+    json_decref(warnings);
+    json_decref(server);
+}
+
 int verb_config_set(struct ctl *ctl, struct lbstate_error *error)
 {
-    return record_modify(ctl, server_path, set, error);
+    int rv = record_modify(ctl, server_path, set, error);
+
+    if (rv == LBSTATE_OK && sets_own_address(ctl->arguments)) {
+        warn_of_closed_port(ctl);
+    }
+    return rv;
 }
 
 static int unset(struct ctl *ctl, json_t *server, struct lbstate_error *error)

@@ -2,7 +2,6 @@
 #include "ctl/commands/record.h"
 #include "ctl/io/text.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -42,25 +41,12 @@ static int read_data(struct ctl *ctl, char **ret_data, struct lbstate_error *err
 {
     const char *data = ctl->arguments->values[OPTION_DATA];
     const char *path = ctl->arguments->values[OPTION_DATA_FILE];
-    struct ctl file = {.in = ctl->in};
-    size_t size;
-    int rv;
 
     if (path == NULL) {
         *ret_data = data != NULL ? strdup(data) : NULL;
         return data != NULL && *ret_data == NULL ? client_no_memory(error) : LBSTATE_OK;
     }
-    if (strcmp(path, "-") != 0) {
-        file.in = fopen(path, "re");
-        if (file.in == NULL) {
-            return client_fail(error, LBSTATE_INVALID, "Can't read %s: %s", path, strerror(errno));
-        }
-    }
-    rv = ctl_read_input(&file, LBSTATE_BODY_SIZE_MAX, ret_data, &size, error);
-    if (file.in != ctl->in) {
-        fclose(file.in);
-    }
-    return rv;
+    return ctl_read_file(ctl, path, LBSTATE_BODY_SIZE_MAX, ret_data, error);
 }
 
 static int check_data(const char *data, struct lbstate_error *error)

@@ -111,7 +111,10 @@
     "  cluster.max_standby           members\n"                                                    \
     "  cluster.offline_threshold     seconds\n"                                                    \
     "  cluster.join_token_expiry     such as 3H\n"                                                 \
-    "  user.*                        for your own use"
+    "  user.*                        for your own use\n"                                           \
+    "\n"                                                                                           \
+    "Key of this member, or of the one that --target names:\n"                                     \
+    "  core.https_address            the port for clients, such as :8444"
 
 #define KEYS_OF_PROJECT                                                                            \
     "\n"                                                                                           \

@@ -296,6 +296,15 @@ const struct verb verbs_cluster[] = {
      .n_words_max = SIZE_MAX,
      .options = OPTION_BIT(OPTION_PROPERTY),
      .example = "lbctl cluster unset n2 user.rack"},
+    {.name = "update-certificate",
+     .summary = "Replace the certificate that the members show to clients",
+     .run = verb_cluster_update_certificate,
+     .words = "[CERTIFICATE KEY]",
+     .n_words_max = 2,
+     .notes = "CERTIFICATE and KEY are PEM files. Without them the server makes a new key. Each\n"
+              "client has to accept the new certificate, and unused tokens no longer work. Also\n"
+              "works on a server without a cluster.",
+     .example = "lbctl cluster update-certificate"},
     {.name = "verify",
      .summary = "Check and compare the members' copies of the database",
      .run = verb_cluster_verify,

@@ -1,7 +1,7 @@
-/* endpoint.h - passes connections of other members from the tunnel's thread to the HTTP server,
- * and a revocation of this member's key to the loop. */
-#ifndef LBSTATE_DAEMON_ENDPOINT_H
-#define LBSTATE_DAEMON_ENDPOINT_H
+/* endpoint.h - passes the connections of members or remote clients from a tunnel's thread to an HTTP
+ * server, and a revocation of this member's key to the loop. */
+#ifndef LBSTATE_API_ENDPOINT_H
+#define LBSTATE_API_ENDPOINT_H
 
 #include "base/error.h"
 #include "http/http.h"
@@ -13,8 +13,8 @@
 
 struct endpoint;
 
-/* ON_REVOKED is called on the loop after endpoint_revoked(), while a server is set.
- * ERROR_NO_MEMORY, ERROR_IO. */
+/* ON_REVOKED is called on the loop after endpoint_revoked(), while a server is set; it may be NULL
+ * if that is never called. ERROR_NO_MEMORY, ERROR_IO. */
 MUST_CHECK int endpoint_open(uv_loop_t *loop, void (*on_revoked)(void *data, uint64_t member_id),
                              void *data, struct endpoint **ret_endpoint, struct error *error);
 

@@ -1,4 +1,4 @@
-#include "daemon/endpoint.h"
+#include "api/endpoint.h"
 
 #include "base/log.h"
 #include "base/queue.h"
@@ -14,6 +14,7 @@ struct arrival {
     struct queue queue;
     int fd;
     struct http_peer peer;
+    unsigned char certificate[]; /* Of PEER. */
 };
 
 struct endpoint {
@@ -27,7 +28,27 @@ struct endpoint {
     void *data;
 };
 
-static void describe(const struct tunnel_peer *from, struct http_peer *peer)
+static void describe_client(const struct tunnel_peer *from, struct arrival *arrival)
+{
+    static const char mapped[] = "::ffff:"; /* An IPv4 client of a socket on [::]. */
+    struct http_peer *peer = &arrival->peer;
+    char host[ADDRESS_HOST_SIZE] = "";
+    char port[ADDRESS_PORT_SIZE];
+    bool is_mapped;
+
+    *peer = (struct http_peer){.kind = HTTP_PEER_REMOTE};
+    is_mapped = address_split(from->address, host, port) &&
+                strncmp(host, mapped, strlen(mapped)) == 0 && strchr(host, '.') != NULL;
+    snprintf(peer->address, sizeof peer->address, "%.63s", host + (is_mapped ? strlen(mapped) : 0));
+    if (from->certificate != NULL) {
+        memcpy(arrival->certificate, from->certificate, from->certificate_size);
+        peer->certificate = arrival->certificate;
+        peer->certificate_size = from->certificate_size;
+        snprintf(peer->fingerprint, sizeof peer->fingerprint, "%s", from->fingerprint);
+    }
+}
+
+static void describe_member(const struct tunnel_peer *from, struct http_peer *peer)
 {
     memset(peer, 0, sizeof *peer);
     peer->kind = from->member_id != 0 ? HTTP_PEER_MEMBER : HTTP_PEER_TOKEN;
@@ -40,7 +61,7 @@ static void describe(const struct tunnel_peer *from, struct http_peer *peer)
 void endpoint_accept(int fd, const struct tunnel_peer *peer, void *data)
 {
     struct endpoint *endpoint = data;
-    struct arrival *arrival = malloc(sizeof *arrival);
+    struct arrival *arrival = malloc(sizeof *arrival + peer->certificate_size);
     bool full;
 
     if (arrival == NULL) {
@@ -48,7 +69,11 @@ void endpoint_accept(int fd, const struct tunnel_peer *peer, void *data)
         return;
     }
     arrival->fd = fd;
-    describe(peer, &arrival->peer);
+    if (peer->is_client) {
+        describe_client(peer, arrival);
+    } else {
+        describe_member(peer, &arrival->peer);
+    }
     pthread_mutex_lock(&endpoint->mutex);
     full = endpoint->n_arrivals >= ENDPOINT_WAITING_MAX;
     if (!full) {
@@ -99,7 +124,8 @@ static void on_async(uv_async_t *async)
             close(arrival->fd);
         } else if (http_server_adopt(endpoint->server, arrival->fd, &arrival->peer, &error) !=
                    ERROR_NONE) {
-            log_event(LOG_LEVEL_WARNING, "daemon", "Can't serve the connection of a member",
+            log_event(LOG_LEVEL_WARNING, "api", "Can't serve a connection",
+                      LOG_TEXT("address", arrival->peer.address),
                       LOG_TEXT("member", arrival->peer.name), LOG_TEXT("reason", error.message));
         }
         free(arrival);

@@ -1,0 +1,44 @@
+/* https.h - HTTPS for clients: keeps this member's port (https_port.h) as the database says.
+ *
+ * A member reads its address and the server's certificate from its own copy. After a start that copy
+ * may have a replaced key or an address that was unset, so the member first asks the leader. A spare
+ * has no copy, and keeps asking. All functions run on the loop, also while api->https is NULL. */
+#ifndef LBSTATE_API_HTTPS_H
+#define LBSTATE_API_HTTPS_H
+
+#include "api/api.h"
+
+/* Opens api->https. API has its store and its cluster. HANDLER gets the clients' requests, with API
+ * as its data. ERROR_NO_MEMORY. */
+MUST_CHECK int https_open(struct api *api, http_handler handler, struct error *error);
+
+/* Stops listening, and answers the requests in progress for DRAIN_MS. Calls STOPPED on the loop,
+ * maybe before it returns. */
+void https_stop(struct api *api, unsigned drain_ms, void (*stopped)(void *data), void *data);
+
+/* After STOPPED: closes the watches and WebSockets that are left, and api->https. */
+void https_close(struct api *api);
+
+/* Closes this member's connections of the certificate with FINGERPRINT, also watches and WebSockets;
+ * NULL: those of all clients. If one of them waits for an answer, they read no further request, and
+ * end within HTTPS_GRACE_MS. */
+void https_close_client(struct api *api, const char *fingerprint);
+
+/* The connections of remote clients. */
+void https_get_metrics(const struct api *api, struct tunnel_metrics *ret_metrics);
+
+/* The cluster is about to listen on ADDRESS, and comes first. Frees that port. */
+void https_make_way(struct api *api, const char *address);
+
+/* True: this member knows that its core.https_address isn't ADDRESS. */
+bool https_differs(const struct api *api, const char *address);
+
+/* Answers a write of REVISION as response_empty() does, once this member's port follows it, but
+ * within two seconds. So the client can use the port at once. */
+void https_respond_when_applied(struct api_call *call, int64_t revision);
+
+/* Writes the members of `environment` in GET /1.0: the addresses; the certificate, if there is one;
+ * and why core.https_address opens no port, if so. */
+void https_write_environment(const struct api_call *call, struct json_writer *w);
+
+#endif
