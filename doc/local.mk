@@ -20,6 +20,7 @@ EXTRA_DIST += \
 	doc/firewalls.md \
 	doc/floating.md \
 	doc/glossary.md \
+	doc/history.md \
 	doc/incus-compatibility.md \
 	doc/install.md \
 	doc/library.md \

@@ -62,6 +62,7 @@ void handle_internal_cluster_replace_copy(struct api_call *call);
 void handle_events_get(struct api_call *call);
 
 /* watch_get.c */
+void handle_history_get(struct api_call *call);
 void handle_watch_get(struct api_call *call);
 void handle_internal_cluster_changes_get(struct api_call *call);
 void handle_internal_cluster_records_get(struct api_call *call);

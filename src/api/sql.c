@@ -13,12 +13,16 @@
 #include "rules/sql_config.h"
 #include "store/sql.h"
 #include "api/relay/relay.h"
+#include "api/lifecycle.h"
+#include "rules/project.h"
+#include "store/schema.h"
 
 #include <string.h>
 
 struct sql_call {
     struct sql_copy copy;
     struct store_sql_request sql;
+    struct lifecycle_origin origin;
     bool is_renewed; /* The rehearsal uses a second image. */
 };
 
@@ -97,10 +101,27 @@ static void finish_write(struct api_call *call, struct store_request *done)
     response_send(&response, call, NULL, done->revision);
 }
 
+/* The event names the user in the history. Subscribers don't get it, but those of an older member
+ * would. */
+static int run_write(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    const struct sql_call *s = queue_object(request, struct sql_call, sql);
+    struct lifecycle_change event = {.action = "sql-executed", .project = PROJECT_DEFAULT};
+    int rv = store_sql_write(request, tx, error);
+
+    if (rv == ERROR_NONE && tx->schema >= SCHEMA_WITH_FORMERS &&
+        changes_are_reset(store_tx_changes(tx))) {
+        buffer_append_string(&event.source, "/internal/sql");
+        rv = lifecycle_log(&s->origin, &event, tx, error);
+        buffer_close(&event.source);
+    }
+    return rv;
+}
+
 static void submit_write(struct api_call *call, struct store_sql_request *sql)
 {
     static const struct request_type type = {
-        .is_write = true, .runs_once = true, .run = store_sql_write, .finish = finish_write};
+        .is_write = true, .runs_once = true, .run = run_write, .finish = finish_write};
 
     api_submit(call, &sql->base, "sql", &type);
 }
@@ -159,6 +180,7 @@ void handle_sql_post(struct api_call *call)
         sql_copy_begin(&s->copy, call);
         return;
     }
+    lifecycle_get_origin(call, &s->origin);
     /* SQL bypasses all checks of records, so the log must show who used it. */
     requestor_get(call->http, &requestor);
     log_event(LOG_LEVEL_WARNING, "api", "A user changes the database with SQL",

@@ -2,6 +2,8 @@
 
 #include "base/guess.h"
 #include "base/utf8.h"
+#include "entity/kinds.mapper.h"
+#include "lbstate/watch.h"
 
 #include <getopt.h>
 #include <stdlib.h>
@@ -145,6 +147,31 @@ static int unknown_verb(const struct arguments *arguments, const char *word,
         }
     }
     return unknown(arguments, error, "Unknown command: ", &guess);
+}
+
+int arguments_kinds(const char *text, unsigned *ret_kinds, struct lbstate_error *error)
+{
+    const char *word = text;
+    unsigned kinds = 0;
+
+    do {
+        size_t size = strcspn(word, ",");
+        const char *name;
+        int kind = 0;
+
+        do {
+            name = lbstate_kind_name((enum lbstate_kind)++ kind);
+        } while (name != NULL && (strlen(name) != size || memcmp(name, word, size) != 0));
+        if (name == NULL) {
+            return client_fail(error, LBSTATE_INVALID,
+                               "--kind must be " KINDS_TEXT ", or several with commas, not \"%s\"",
+                               text);
+        }
+        kinds |= 1U << kind;
+        word += size;
+    } while (*word++ == ',');
+    *ret_kinds = kinds;
+    return LBSTATE_OK;
 }
 
 int arguments_number(const char *name, const char *text, unsigned max, unsigned *ret_number,

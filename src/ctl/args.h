@@ -66,6 +66,9 @@ const char *arguments_word(const struct arguments *arguments, size_t i);
 int arguments_number(const char *name, const char *text, unsigned max, unsigned *ret_number,
                      struct lbstate_error *error);
 
+/* Parses the value of --kind, to a bit for each enum lbstate_kind. */
+int arguments_kinds(const char *text, unsigned *ret_kinds, struct lbstate_error *error);
+
 /* Sets the key=value pairs of --config, and those from the word FIRST on, in the JSON object
  * CONFIG; `key=` removes the key. With TWO_WORDS a single pair may also be two words, "key" and
  * "value". */

@@ -46,6 +46,10 @@ enum option_id {
     OPTION_NETWORK,
     OPTION_SINCE,
     OPTION_HISTORY,
+    OPTION_BY,
+    OPTION_REVISION,
+    OPTION_LIMIT,
+    OPTION_FORCE_REVERT,
     OPTION_PORT,
     OPTION_BACKEND,
     OPTION_WEIGHT,
@@ -267,6 +271,10 @@ int verb_project_info(struct ctl *ctl, struct lbstate_error *error);
 /* project_current.c */
 int verb_project_get_current(struct ctl *ctl, struct lbstate_error *error);
 int verb_project_switch(struct ctl *ctl, struct lbstate_error *error);
+
+/* history.c, revert.c */
+int verb_history_show(struct ctl *ctl, struct lbstate_error *error);
+int verb_revert_revision(struct ctl *ctl, struct lbstate_error *error);
 
 /* import.c */
 int verb_export_records(struct ctl *ctl, struct lbstate_error *error);

@@ -52,6 +52,18 @@ static const struct verb root_verbs[] = {
      .verbs = verbs_forward,
      .example = "lbctl forward list ovn0"},
     {.name = HELP_VERB, .summary = "Show help for a command, as COMMAND --help"},
+    {.name = "history",
+     .summary = "Show who changed which record, and when",
+     .run = verb_history_show,
+     .no_project = true,
+     .words = "[NETWORK [LISTEN_ADDRESS]]",
+     .n_words_max = 2,
+     .options = OPTION_BIT(OPTION_KIND) | OPTION_BIT(OPTION_BY) | OPTION_BIT(OPTION_REVISION) |
+                OPTION_BIT(OPTION_LIMIT) | OPTION_BIT(OPTION_LOCAL),
+     .notes = "Prints the newest change first, field by field. It shows all projects, unless\n"
+              "--project is given. The daemon's own changes are moves of addresses (holder) and\n"
+              "results of health checks (health).",
+     .example = "lbctl history --by user --limit 10"},
     {.name = "import",
      .summary = "Create records from files",
      .run = verb_import_files,
@@ -85,6 +97,18 @@ static const struct verb root_verbs[] = {
      .summary = "Manage the clusters that lbctl reaches over HTTPS",
      .verbs = verbs_remote,
      .no_client = true},
+    {.name = "revert",
+     .summary = "Take the changes of one revision back",
+     .run = verb_revert_revision,
+     .no_project = true,
+     .words = "REVISION",
+     .n_words_min = 1,
+     .n_words_max = 1,
+     .options = OPTION_BIT(OPTION_DRY_RUN) | OPTION_BIT(OPTION_FORCE_REVERT),
+     .notes =
+         "`lbctl history` shows the revisions. The command prints its plan, and carries it out\n"
+         "in one transaction. It changes nothing if one of the records has changed since.",
+     .example = "lbctl revert --dry-run 812"},
     {.name = "sql",
      .summary = "Run SQL in the daemon's database",
      .run = verb_sql_run,

@@ -83,7 +83,7 @@ struct work {
 };
 
 /* Tells watchers that the recovery may have lost changes. */
-static int log_reset(struct db_tx *tx, int64_t revision, struct error *error)
+static int log_reset(struct db_tx *tx, int64_t schema, int64_t revision, struct error *error)
 {
     struct buffer reset = {0};
     int rv;
@@ -95,7 +95,7 @@ static int log_reset(struct db_tx *tx, int64_t revision, struct error *error)
         const struct change_entry entry = {.revision = revision,
                                            .changes = {reset.data, reset.size}};
 
-        rv = change_log_add(tx, &entry, error);
+        rv = change_log_add(tx, schema, &entry, error);
     }
     buffer_close(&reset);
     return rv;
@@ -127,7 +127,7 @@ static int change_members(struct db_tx *tx, struct work *work, struct error *err
     own[2] = db_integer((int64_t)work->own_id);
     rv = db_exec_deferred(tx, &update_own, own, error);
     if (rv == ERROR_NONE && work->schema >= SCHEMA_WITH_CHANGES) {
-        rv = log_reset(tx, work->result.revision, error);
+        rv = log_reset(tx, work->schema, work->result.revision, error);
     }
     return rv == ERROR_NONE ? journal_set_revision(tx, work->result.revision, error) : rv;
 }

@@ -163,16 +163,19 @@ int store_frontend_get(struct store_request *request, struct store_tx *tx, struc
     return ERROR_NONE;
 }
 
-int store_frontend_log(struct store_tx *tx, enum change_type type, const struct network *network,
-                       const struct frontend_record *record, struct error *error)
+int store_frontend_log(struct store_tx *tx, const struct network *network,
+                       const struct frontend_record *former, const struct frontend_record *record,
+                       struct error *error)
 {
+    const struct frontend_record *named = record != NULL ? record : former;
     const struct change change = {
-        .type = type,
-        .kind = record->kind,
+        .type = change_type_between(former, record),
+        .kind = named->kind,
         .project = network->project_name,
         .network = network->name,
-        .name = record->frontend.listen_address,
-        .object = &record->frontend,
+        .name = named->frontend.listen_address,
+        .object = record != NULL ? &record->frontend : NULL,
+        .former = former != NULL ? &former->frontend : NULL,
     };
 
     return record_log(tx, change, error);
@@ -297,7 +300,7 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
     if (rv == ERROR_NONE) {
         rv = store_blame(frontend_address_hold(tx, &address, id, error), "listen_address", error);
     }
-    return rv != ERROR_NONE ? rv : store_frontend_log(tx, CHANGE_CREATE, network, &record, error);
+    return rv != ERROR_NONE ? rv : store_frontend_log(tx, network, NULL, &record, error);
 }
 
 int store_frontend_create(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -319,6 +322,7 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
                   const struct network *network, const struct frontend_record *current,
                   bool keeps_states, struct error *error)
 {
+    struct frontend_record former = *current;
     struct frontend_record record = *current;
     bool is_adopted = false;
     struct ip listen;
@@ -355,7 +359,8 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
         rv = owner_get(tx, r->kind, record.frontend.id, tx->arena, frontend_record_owner(&record),
                        error);
     }
-    return rv != ERROR_NONE ? rv : store_frontend_log(tx, CHANGE_UPDATE, network, &record, error);
+    *frontend_record_owner(&former) = is_adopted ? NULL : *frontend_record_owner(&record);
+    return rv != ERROR_NONE ? rv : store_frontend_log(tx, network, &former, &record, error);
 }
 
 static int find_and_update(struct store_frontend_request *r, struct store_tx *tx, bool keeps_states,
@@ -406,8 +411,12 @@ int store_frontend_delete(struct store_request *request, struct store_tx *tx, st
         return fail(r, "deleting", error);
     }
     request->result = projects.effective.name;
-    /* A trigger of the schema frees the address on the uplink. */
-    rv = frontend_record_delete(tx, &record, error);
+    rv = owner_get(tx, r->kind, record.frontend.id, tx->arena, frontend_record_owner(&record),
+                   error);
+    if (rv == ERROR_NONE) {
+        /* A trigger of the schema frees the address on the uplink. */
+        rv = frontend_record_delete(tx, &record, error);
+    }
     if (rv == ERROR_NONE) {
         rv = store_uplink_take_back(tx, &network, record.frontend.listen_address, error);
     }
@@ -415,7 +424,7 @@ int store_frontend_delete(struct store_request *request, struct store_tx *tx, st
         return fail(r, "deleting", error);
     }
     /* The response of /2.0 is made from the first change. */
-    rv = store_frontend_log(tx, CHANGE_DELETE, &network, &record, error);
+    rv = store_frontend_log(tx, &network, &record, NULL, error);
     if (rv != ERROR_NONE) {
         return rv;
     }

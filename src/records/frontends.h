@@ -71,9 +71,9 @@ MUST_CHECK int store_frontend_find_network(const struct store_frontend_request *
 MUST_CHECK int store_frontend_check_empty_keys(const struct store_frontend_request *r,
                                                struct error *error);
 
-/* store_tx_log() for RECORD of NETWORK. */
-MUST_CHECK int store_frontend_log(struct store_tx *tx, enum change_type type,
-                                  const struct network *network,
+/* store_tx_log() for the change from FORMER to RECORD, both with their owners. One may be NULL. */
+MUST_CHECK int store_frontend_log(struct store_tx *tx, const struct network *network,
+                                  const struct frontend_record *former,
                                   const struct frontend_record *record, struct error *error);
 
 #endif

@@ -17,15 +17,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-int store_network_log(struct store_tx *tx, enum change_type type, const struct network *network,
-                      struct error *error)
+int store_network_log(struct store_tx *tx, const struct network *former,
+                      const struct network *network, struct error *error)
 {
-    const struct change change = {.type = type,
+    const struct network *named = network != NULL ? network : former;
+    const struct change change = {.type = change_type_between(former, network),
                                   .kind = RECORD_NETWORK,
-                                  .project = network->project_name,
-                                  .network = network->name,
-                                  .name = network->name,
-                                  .object = network};
+                                  .project = named->project_name,
+                                  .network = named->name,
+                                  .name = named->name,
+                                  .object = network,
+                                  .former = former};
 
     return record_log(tx, change, error);
 }
@@ -406,7 +408,7 @@ int store_network_create(struct store_request *request, struct store_tx *tx, str
     if (rv == ERROR_NONE) {
         rv = owner_set(tx, RECORD_NETWORK, network.id, NULL, network.owner, error);
     }
-    return rv != ERROR_NONE ? rv : store_network_log(tx, CHANGE_CREATE, &network, error);
+    return rv != ERROR_NONE ? rv : store_network_log(tx, NULL, &network, error);
 }
 
 /* Applies BODY to a copy of CURRENT, replacing or patching it. */
@@ -518,7 +520,7 @@ static int update(struct store_network_request *r, struct store_tx *tx,
         return rv;
     }
     rv = hold(tx, &network, error);
-    return rv != ERROR_NONE ? rv : store_network_log(tx, CHANGE_UPDATE, &network, error);
+    return rv != ERROR_NONE ? rv : store_network_log(tx, current, &network, error);
 }
 
 static int find_and_update(struct store_network_request *r, struct store_tx *tx, bool keeps_filled,
@@ -582,9 +584,9 @@ int store_network_rename(struct store_request *request, struct store_tx *tx, str
         return error_set(error, ERROR_CONFLICT, "Network \"%s\" already exists", r->body->name);
     }
     if (rv == ERROR_NONE) {
-        rv = store_network_log(tx, CHANGE_DELETE, &network, error);
+        rv = store_network_log(tx, &network, NULL, error);
     }
-    return rv != ERROR_NONE ? rv : store_network_log(tx, CHANGE_CREATE, &renamed, error);
+    return rv != ERROR_NONE ? rv : store_network_log(tx, NULL, &renamed, error);
 }
 
 int store_network_delete(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -604,5 +606,5 @@ int store_network_delete(struct store_request *request, struct store_tx *tx, str
     }
     request->result = projects.effective.name;
     rv = network_delete_by_id(tx->db, network.id, error);
-    return rv != ERROR_NONE ? rv : store_network_log(tx, CHANGE_DELETE, &network, error);
+    return rv != ERROR_NONE ? rv : store_network_log(tx, &network, NULL, error);
 }

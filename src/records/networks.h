@@ -67,8 +67,8 @@ MUST_CHECK int store_network_delete(struct store_request *request, struct store_
 MUST_CHECK int store_network_check_limit(struct store_tx *tx, const struct project *project,
                                          struct error *error);
 
-/* store_tx_log() for NETWORK. */
-MUST_CHECK int store_network_log(struct store_tx *tx, enum change_type type,
+/* store_tx_log() for the change from FORMER to NETWORK, both with their owners. One may be NULL. */
+MUST_CHECK int store_network_log(struct store_tx *tx, const struct network *former,
                                  const struct network *network, struct error *error);
 
 #endif

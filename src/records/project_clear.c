@@ -3,25 +3,15 @@
 #include "entity/network.mapper.h"
 #include "entity/project.mapper.h"
 #include "records/frontend_record.h"
-#include "records/kind.h"
+#include "records/frontends.h"
+#include "records/networks.h"
+#include "records/owners.h"
 #include "records/traffic_records.h"
 #include "records/users.h"
 #include "rules/project.h"
 #include "store/tx_steps.h"
 
 #include <string.h>
-
-static int log_deletion(struct store_tx *tx, enum record_kind kind, const struct network *network,
-                        const char *name, struct error *error)
-{
-    const struct change change = {.type = CHANGE_DELETE,
-                                  .kind = kind,
-                                  .project = network->project_name,
-                                  .network = network->name,
-                                  .name = name};
-
-    return record_log(tx, change, error);
-}
 
 static int delete_frontend(struct store_tx *tx, const struct network *network,
                            const struct store_user *user, struct error *error)
@@ -30,10 +20,14 @@ static int delete_frontend(struct store_tx *tx, const struct network *network,
     int rv = frontend_record_get(tx, network->id, user->listen_address, &record, error);
 
     if (rv == ERROR_NONE) {
+        rv = owner_get(tx, record.kind, record.frontend.id, tx->arena,
+                       frontend_record_owner(&record), error);
+    }
+    if (rv == ERROR_NONE) {
         rv = frontend_record_delete(tx, &record, error);
     }
     if (rv == ERROR_NONE) {
-        rv = log_deletion(tx, user->kind, network, user->listen_address, error);
+        rv = store_frontend_log(tx, network, &record, NULL, error);
     }
     return rv != ERROR_NONE ? rv : traffic_records_delete(tx, network, user->listen_address, error);
 }
@@ -61,17 +55,20 @@ static int delete_frontends(struct store_tx *tx, const struct network *network,
 }
 
 /* Only "default" has uplinks, so no other network depends on NETWORK. */
-static int delete_network(struct store_tx *tx, const struct network *network,
-                          struct store_steps *steps, struct error *error)
+static int delete_network(struct store_tx *tx, struct network *network, struct store_steps *steps,
+                          struct error *error)
 {
     int rv = delete_frontends(tx, network, steps, error);
 
     steps->n_config_keys += network->config.n_pairs;
     if (rv == ERROR_NONE) {
+        rv = owner_get(tx, RECORD_NETWORK, network->id, tx->arena, &network->owner, error);
+    }
+    if (rv == ERROR_NONE) {
         rv = network_delete_by_id(tx->db, network->id, error);
     }
     if (rv == ERROR_NONE) {
-        rv = log_deletion(tx, RECORD_NETWORK, network, network->name, error);
+        rv = store_network_log(tx, network, NULL, error);
     }
     return rv != ERROR_NONE ? rv : store_steps_check(steps, tx, error);
 }

@@ -15,14 +15,16 @@
 
 #include <string.h>
 
-int store_project_log(struct store_tx *tx, enum change_type type, const struct project *project,
-                      struct error *error)
+int store_project_log(struct store_tx *tx, const struct project *former,
+                      const struct project *project, struct error *error)
 {
-    const struct change change = {.type = type,
+    const char *name = (project != NULL ? project : former)->name;
+    const struct change change = {.type = change_type_between(former, project),
                                   .kind = RECORD_PROJECT,
-                                  .project = project->name,
-                                  .name = project->name,
-                                  .object = project};
+                                  .project = name,
+                                  .name = name,
+                                  .object = project,
+                                  .former = former};
 
     return record_log(tx, change, error);
 }
@@ -218,12 +220,13 @@ int store_project_create(struct store_request *request, struct store_tx *tx, str
         return store_blame(rv, "name", error);
     }
     rv = owner_set(tx, RECORD_PROJECT, id, NULL, project.owner, error);
-    return rv != ERROR_NONE ? rv : store_project_log(tx, CHANGE_CREATE, &project, error);
+    return rv != ERROR_NONE ? rv : store_project_log(tx, NULL, &project, error);
 }
 
 static int update(struct store_project_request *r, struct store_tx *tx,
                   const struct store_project *current, bool keeps_filled, struct error *error)
 {
+    struct project former = current->project;
     struct project changed = current->project;
     bool is_adopted = false;
     int rv;
@@ -282,7 +285,8 @@ static int update(struct store_project_request *r, struct store_tx *tx,
     if (rv == ERROR_NONE) {
         rv = find_owner(tx, &changed, error);
     }
-    return rv != ERROR_NONE ? rv : store_project_log(tx, CHANGE_UPDATE, &changed, error);
+    former.owner = is_adopted ? NULL : changed.owner;
+    return rv != ERROR_NONE ? rv : store_project_log(tx, &former, &changed, error);
 }
 
 static int find_and_update(struct store_project_request *r, struct store_tx *tx, bool keeps_filled,
@@ -360,9 +364,10 @@ int store_project_rename(struct store_request *request, struct store_tx *tx, str
         rv = find_owner(tx, &renamed, error);
     }
     if (rv == ERROR_NONE) {
-        rv = store_project_log(tx, CHANGE_DELETE, &current.project, error);
+        current.project.owner = renamed.owner;
+        rv = store_project_log(tx, &current.project, NULL, error);
     }
-    return rv != ERROR_NONE ? rv : store_project_log(tx, CHANGE_CREATE, &renamed, error);
+    return rv != ERROR_NONE ? rv : store_project_log(tx, NULL, &renamed, error);
 }
 
 int store_project_delete(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -385,6 +390,9 @@ int store_project_delete(struct store_request *request, struct store_tx *tx, str
     if (current.n_used_by > 0) {
         return error_set(error, ERROR_INVALID, "Only empty projects can be removed.");
     }
-    rv = project_delete_by_name(tx->db, r->name, error);
-    return rv != ERROR_NONE ? rv : store_project_log(tx, CHANGE_DELETE, &current.project, error);
+    rv = find_owner(tx, &current.project, error);
+    if (rv == ERROR_NONE) {
+        rv = project_delete_by_name(tx->db, r->name, error);
+    }
+    return rv != ERROR_NONE ? rv : store_project_log(tx, &current.project, NULL, error);
 }

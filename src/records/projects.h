@@ -57,8 +57,8 @@ MUST_CHECK int store_project_delete(struct store_request *request, struct store_
 MUST_CHECK int store_project_check_subnets(struct store_tx *tx, const struct project *project,
                                            struct error *error);
 
-/* store_tx_log() for PROJECT. */
-MUST_CHECK int store_project_log(struct store_tx *tx, enum change_type type,
+/* store_tx_log() for the change from FORMER to PROJECT, both with their owners. One may be NULL. */
+MUST_CHECK int store_project_log(struct store_tx *tx, const struct project *former,
                                  const struct project *project, struct error *error);
 
 #endif

@@ -89,7 +89,9 @@ static int replace(struct restore *restore, struct error *error)
                      *frontend_record_owner(record), error);
 }
 
-static int put(struct restore *restore, bool is_new, struct warnings *warnings, struct error *error)
+/* CURRENT is NULL for a new record. */
+static int put(struct restore *restore, const struct frontend_record *current,
+               struct warnings *warnings, struct error *error)
 {
     int rv = check_syntax(restore, error);
 
@@ -97,13 +99,12 @@ static int put(struct restore *restore, bool is_new, struct warnings *warnings, 
         rv = warn(restore, warnings, error);
     }
     if (rv == ERROR_NONE) {
-        rv = is_new ? create(restore, error) : replace(restore, error);
+        rv = current == NULL ? create(restore, error) : replace(restore, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
     }
-    return store_frontend_log(restore->tx, is_new ? CHANGE_CREATE : CHANGE_UPDATE,
-                              &restore->network, &restore->record, error);
+    return store_frontend_log(restore->tx, &restore->network, current, &restore->record, error);
 }
 
 int store_frontend_restore(struct store_request *request, struct store_tx *tx,
@@ -151,5 +152,6 @@ int store_frontend_restore(struct store_request *request, struct store_tx *tx,
                              frontend_record_equal(&current, &restore.record))) {
         return rv;
     }
-    return put(&restore, is_new, warnings, error);
+    *frontend_record_owner(&current) = restore.stored_owner;
+    return put(&restore, is_new ? NULL : &current, warnings, error);
 }

@@ -245,9 +245,7 @@ static int put(struct restore *restore, struct warnings *warnings, struct error 
         rv = owner_set(tx, RECORD_NETWORK, network->id, is_new ? NULL : restore->current->owner,
                        network->owner, error);
     }
-    return rv != ERROR_NONE
-               ? rv
-               : store_network_log(tx, is_new ? CHANGE_CREATE : CHANGE_UPDATE, network, error);
+    return rv != ERROR_NONE ? rv : store_network_log(tx, restore->current, network, error);
 }
 
 static bool is_stored(const struct restore *restore)

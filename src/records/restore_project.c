@@ -68,7 +68,7 @@ static int put(struct store_tx *tx, const struct store_project *current, struct 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    return store_project_log(tx, current == NULL ? CHANGE_CREATE : CHANGE_UPDATE, project, error);
+    return store_project_log(tx, current == NULL ? NULL : &current->project, project, error);
 }
 
 static int replace(struct store_tx *tx, struct store_project *current, struct project *project,

@@ -21,6 +21,7 @@ enum {
     COLUMN_MEMBER,
     COLUMN_SINCE,
     COLUMN_STRANDED,
+    COLUMN_REVISION,
     N_COLUMNS
 };
 
@@ -32,7 +33,8 @@ enum {
     " {EXISTS (SELECT 1 FROM $T WHERE " SAME_KEY "); OR }, h.id IS NOT NULL,"                      \
     " EXISTS (SELECT 1 FROM traffic_health WHERE " SAME_KEY "),"                                   \
     " CAST(coalesce(h.member_id, 0) AS INTEGER), CAST(coalesce(h.member, '') AS TEXT),"            \
-    " CAST(coalesce(h.since, 0) AS INTEGER), h.stranded IS TRUE"                                   \
+    " CAST(coalesce(h.since, 0) AS INTEGER), h.stranded IS TRUE,"                                  \
+    " CAST(coalesce(h.revision, 0) AS INTEGER)"                                                    \
     " FROM k LEFT JOIN traffic_holders AS h ON " SAME_KEY " ORDER BY k.id, k.address"
 
 #define KEYS_AFTER(TABLE)                                                                          \
@@ -130,6 +132,13 @@ static int write_holder(struct work *work, const struct db_value *row, struct as
     bool has_holder = row[COLUMN_HAS_HOLDER].integer;
     bool stays = row[COLUMN_MEMBER_ID].integer == wanted.member_id;
     bool was_stranded = row[COLUMN_STRANDED].integer;
+    const struct traffic_holder former = {
+        .member_id = row[COLUMN_MEMBER_ID].integer,
+        .member = row[COLUMN_MEMBER].bytes.data,
+        .since = row[COLUMN_SINCE].integer,
+        .stranded = was_stranded,
+        .revision = row[COLUMN_REVISION].integer,
+    };
     struct traffic_holder holder = {
         .network_id = work->network.id,
         .listen_address = row[COLUMN_ADDRESS].bytes.data,
@@ -142,8 +151,8 @@ static int write_holder(struct work *work, const struct db_value *row, struct as
 
     if (!stays || was_stranded != wanted.is_stranded ||
         strcmp(row[COLUMN_MEMBER].bytes.data, holder.member) != 0) {
-        rv = traffic_records_put_holder(work->tx, has_holder ? CHANGE_UPDATE : CHANGE_CREATE,
-                                        &work->network, &holder, error);
+        rv = traffic_records_put_holder(work->tx, &work->network, has_holder ? &former : NULL,
+                                        &holder, error);
     }
     if (rv != ERROR_NONE || !wanted.is_stranded || !row[COLUMN_HAS_HEALTH].integer) {
         return rv;

@@ -46,17 +46,17 @@ static int replace(struct store_tx *tx, const struct network *network,
     }
     rv = store_health_get(tx, network->id, health->listen_address, &current, error);
     if (rv == ERROR_CORRUPT) {
-        return traffic_records_put_health(tx, CHANGE_UPDATE, network, health, error);
+        return traffic_records_put_health(tx, network, &(struct traffic_health){0}, health, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
     }
     if (current.listen_address == NULL) {
-        return traffic_records_put_health(tx, CHANGE_CREATE, network, health, error);
+        return traffic_records_put_health(tx, network, NULL, health, error);
     }
     return json_type_equal(&traffic_health_v2_0_json, &current, health)
                ? ERROR_NONE
-               : traffic_records_put_health(tx, CHANGE_UPDATE, network, health, error);
+               : traffic_records_put_health(tx, network, &current, health, error);
 }
 
 static int apply(struct store_tx *tx, int64_t member_id, const struct health_report *report,

@@ -23,12 +23,15 @@ static int log_change(struct store_tx *tx, struct change change, const struct ne
     return record_log(tx, change, error);
 }
 
-int traffic_records_put_holder(struct store_tx *tx, enum change_type type,
-                               const struct network *network, struct traffic_holder *holder,
+int traffic_records_put_holder(struct store_tx *tx, const struct network *network,
+                               const struct traffic_holder *former, struct traffic_holder *holder,
                                struct error *error)
 {
-    const struct change change = {
-        .type = type, .kind = RECORD_HOLDER, .name = holder->listen_address, .object = holder};
+    const struct change change = {.type = change_type_between(former, holder),
+                                  .kind = RECORD_HOLDER,
+                                  .name = holder->listen_address,
+                                  .object = holder,
+                                  .former = former};
     int rv = store_tx_revision(tx, &holder->revision, error);
 
     if (rv == ERROR_NONE) {
@@ -37,12 +40,15 @@ int traffic_records_put_holder(struct store_tx *tx, enum change_type type,
     return rv != ERROR_NONE ? rv : log_change(tx, change, network, error);
 }
 
-int traffic_records_put_health(struct store_tx *tx, enum change_type type,
-                               const struct network *network, struct traffic_health *health,
+int traffic_records_put_health(struct store_tx *tx, const struct network *network,
+                               const struct traffic_health *former, struct traffic_health *health,
                                struct error *error)
 {
-    const struct change change = {
-        .type = type, .kind = RECORD_HEALTH, .name = health->listen_address, .object = health};
+    const struct change change = {.type = change_type_between(former, health),
+                                  .kind = RECORD_HEALTH,
+                                  .name = health->listen_address,
+                                  .object = health,
+                                  .former = former};
     int rv = store_tx_revision(tx, &health->revision, error);
 
     health->n_offline = 0;

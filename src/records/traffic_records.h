@@ -7,12 +7,12 @@
 #include "entity/traffic.h"
 #include "store/store.h"
 
-/* Both functions create or replace the record, as TYPE says, and set its revision. */
-MUST_CHECK int traffic_records_put_holder(struct store_tx *tx, enum change_type type,
-                                          const struct network *network,
+/* Both functions create the record or replace FORMER, which may be NULL, and set its revision. */
+MUST_CHECK int traffic_records_put_holder(struct store_tx *tx, const struct network *network,
+                                          const struct traffic_holder *former,
                                           struct traffic_holder *holder, struct error *error);
-MUST_CHECK int traffic_records_put_health(struct store_tx *tx, enum change_type type,
-                                          const struct network *network,
+MUST_CHECK int traffic_records_put_health(struct store_tx *tx, const struct network *network,
+                                          const struct traffic_health *former,
                                           struct traffic_health *health, struct error *error);
 
 /* Delete the health of the canonical ADDRESS, or its health and its holder, if there are any.

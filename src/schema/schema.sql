@@ -18,13 +18,18 @@ CREATE TABLE store_revision (
 INSERT INTO store_revision (id, revision, history) VALUES (1, 0, lower(hex(randomblob(16))));
 
 -- The change log (src/store/change_log.h). The position is the size of this row and all before it,
--- deleted ones included. All sizes are bytes before compression.
+-- deleted ones included. The routine position counts only the rows without events, and only those
+-- have the time when they were logged. All sizes are bytes before compression.
 CREATE TABLE store_changes (
     revision INTEGER PRIMARY KEY NOT NULL,
     position INTEGER NOT NULL,
     events_size INTEGER NOT NULL,
     changes_size INTEGER NOT NULL,
-    packed BLOB NOT NULL
+    packed BLOB NOT NULL,
+    routine_position INTEGER NOT NULL DEFAULT 0,
+    logged_at INTEGER NOT NULL DEFAULT 0,
+    formers_size INTEGER NOT NULL DEFAULT 0,
+    formers BLOB
 );
 
 -- The requests of the last minutes. A request that is sent again is answered from here and not
@@ -55,6 +60,27 @@ CREATE TABLE projects (
     revision INTEGER NOT NULL,
     UNIQUE (name)
 );
+
+-- The revision from which a project has had its name. The history before it may be that of another
+-- project. The default project has no row.
+CREATE TABLE projects_starts (
+    id INTEGER PRIMARY KEY NOT NULL,
+    revision INTEGER NOT NULL,
+    FOREIGN KEY (id) REFERENCES projects (id) ON DELETE CASCADE ON UPDATE CASCADE
+);
+
+CREATE TRIGGER projects_starts_insert AFTER INSERT ON projects WHEN NEW.name <> 'default' BEGIN
+    INSERT INTO projects_starts
+    SELECT NEW.id, max(NEW.revision, revision + 1) FROM store_revision WHERE id = 1
+    ON CONFLICT (id) DO UPDATE SET revision = excluded.revision;
+END;
+
+CREATE TRIGGER projects_starts_update AFTER UPDATE OF name ON projects
+WHEN NEW.name <> OLD.name BEGIN
+    INSERT INTO projects_starts
+    SELECT NEW.id, max(NEW.revision, revision + 1) FROM store_revision WHERE id = 1
+    ON CONFLICT (id) DO UPDATE SET revision = excluded.revision;
+END;
 
 CREATE TABLE projects_config (
     id INTEGER PRIMARY KEY AUTOINCREMENT NOT NULL,

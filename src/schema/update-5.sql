@@ -186,3 +186,28 @@ CREATE TABLE store_https_key (
     key TEXT NOT NULL,
     fingerprint TEXT NOT NULL
 );
+
+ALTER TABLE store_changes ADD COLUMN routine_position INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE store_changes ADD COLUMN logged_at INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE store_changes ADD COLUMN formers_size INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE store_changes ADD COLUMN formers BLOB;
+
+CREATE TABLE projects_starts (
+    id INTEGER PRIMARY KEY NOT NULL,
+    revision INTEGER NOT NULL,
+    FOREIGN KEY (id) REFERENCES projects (id) ON DELETE CASCADE ON UPDATE CASCADE
+);
+INSERT INTO projects_starts SELECT id, revision FROM projects WHERE name <> 'default';
+
+CREATE TRIGGER projects_starts_insert AFTER INSERT ON projects WHEN NEW.name <> 'default' BEGIN
+    INSERT INTO projects_starts
+    SELECT NEW.id, max(NEW.revision, revision + 1) FROM store_revision WHERE id = 1
+    ON CONFLICT (id) DO UPDATE SET revision = excluded.revision;
+END;
+
+CREATE TRIGGER projects_starts_update AFTER UPDATE OF name ON projects
+WHEN NEW.name <> OLD.name BEGIN
+    INSERT INTO projects_starts
+    SELECT NEW.id, max(NEW.revision, revision + 1) FROM store_revision WHERE id = 1
+    ON CONFLICT (id) DO UPDATE SET revision = excluded.revision;
+END;

@@ -21,14 +21,14 @@ void change_encode(struct buffer *out, const struct change *change)
     append_text(out, change->project);
     append_text(out, change->network);
     append_text(out, change->name);
-    if (change->type == CHANGE_CREATE || change->type == CHANGE_UPDATE) {
+    if (change->type != CHANGE_DELETE && change->json != NULL) {
         json_writer_init(&w, out, false);
         json_type_write(&w, change->json, change->object);
     }
     buffer_append_char(out, '\0');
 }
 
-static bool take_text(struct changes *rest, const char **ret_text)
+bool change_take_text(struct changes *rest, const char **ret_text)
 {
     const char *end = memchr(rest->data, '\0', rest->size);
 
@@ -59,8 +59,8 @@ bool change_next(struct changes *changes, struct change *ret_change)
     }
     change = (struct change){.type = (enum change_type)head[0], .kind = (unsigned)(head[1] - '0')};
     rest = (struct changes){.data = head + 2, .size = changes->size - 2};
-    if (!take_text(&rest, &change.project) || !take_text(&rest, &change.network) ||
-        !take_text(&rest, &change.name) || !take_text(&rest, &change.record)) {
+    if (!change_take_text(&rest, &change.project) || !change_take_text(&rest, &change.network) ||
+        !change_take_text(&rest, &change.name) || !change_take_text(&rest, &change.record)) {
         return false;
     }
     *changes = rest;

@@ -15,9 +15,11 @@ enum change_type {
     CHANGE_CREATE = 'c',
     CHANGE_UPDATE = 'u',
     CHANGE_DELETE = 'd',
-    /* Any record may have changed. This type and the next have no other fields. */
+    /* Any record may have changed. This type has no other fields. */
     CHANGE_RESET = 'r',
-    /* Something that watchers don't follow: members, tokens, groups, settings, request ids. */
+    /* Something that watchers don't follow: members, tokens, groups, settings, request ids. It has no
+     * other fields, unless it describes an update for the history. Then PROJECT and NAME are the
+     * action and the source of its event, and it has a record and a former one. */
     CHANGE_UNWATCHED = '-',
 };
 
@@ -29,7 +31,9 @@ struct change {
     const char *name;
     const void *object; /* To encode a create or update: the record, and the table of its JSON. */
     const struct json_type *json;
-    bool is_unlimited;  /* For store_tx_log(): the size limit spares this kind (size_limit.h). */
+    const void
+        *former;       /* For store_tx_log(): the record before an update or delete; may be NULL. */
+    bool is_unlimited; /* For store_tx_log(): the size limit spares this kind (size_limit.h). */
     const char *record; /* Set by change_next(): the record as /2.0 has it; "" if there is none. */
 };
 
@@ -39,11 +43,32 @@ struct changes {
     size_t size;
 };
 
+/* FORMER and OBJECT are a record before and after a change; NULL: it doesn't exist. */
+static inline enum change_type change_type_between(const void *former, const void *object)
+{
+    return former == NULL ? CHANGE_CREATE : object == NULL ? CHANGE_DELETE : CHANGE_UPDATE;
+}
+
+/* TYPE is that of a change of a record. */
+static inline const char *change_type_name(enum change_type type)
+{
+    return type == CHANGE_CREATE ? "create" : type == CHANGE_UPDATE ? "update" : "delete";
+}
+
+/* True for the changes of SQL and of a recovery. Their events are only for the history. */
+static inline bool changes_are_reset(struct changes changes)
+{
+    return changes.size > 0 && changes.data[0] == CHANGE_RESET;
+}
+
 /* Appends CHANGE to OUT, which records a lack of memory. */
 void change_encode(struct buffer *out, const struct change *change);
 
 /* Decodes the first of CHANGES, and removes it from them. The texts of RET_CHANGE are borrowed from
  * the encoding. False: there is none, or changes->size is above 0 and the rest is damaged. */
 bool change_next(struct changes *changes, struct change *ret_change);
+
+/* Removes a text and its NUL from the start of REST. False: REST has no NUL. */
+bool change_take_text(struct changes *rest, const char **ret_text);
 
 #endif

@@ -1,5 +1,6 @@
 #include "store/change_log.h"
 
+#include "base/clock.h"
 #include "store/change_packing.h"
 #include "store/schema.h"
 #include "store/store.h"
@@ -8,21 +9,50 @@
 
 #define ROW_OVERHEAD 32 /* Bytes. */
 
+/* Fewer bytes of former records are stored as they are. This is part of the stored format. */
+#define FORMERS_PACKED_SIZE_MIN 128
+
 /* One pruning deletes at most this much, because it occupies the engine's thread. */
 #define PRUNE_ROWS_MAX 4096
 #define PRUNE_SIZE_MAX (2 * 1024 * 1024)
 
-#define NEWEST_POSITION "(SELECT position FROM store_changes ORDER BY revision DESC LIMIT 1)"
-#define OLDEST_POSITION "(SELECT position FROM store_changes ORDER BY revision LIMIT 1)"
+#define NEWEST(VALUE) "(SELECT " VALUE " FROM store_changes ORDER BY revision DESC LIMIT 1)"
+#define OLDEST(VALUE) "(SELECT " VALUE " FROM store_changes ORDER BY revision LIMIT 1)"
 
-static const struct db_stmt add = {
-    .name = "store_changes.create",
+// clang-format off
+static const struct db_stmt add_without_formers = {
+    .name = "store_changes.create_v4",
     .sql = "INSERT INTO store_changes (revision, position, events_size, changes_size, packed)"
-           " VALUES (?, coalesce(" NEWEST_POSITION ", 0) + ?, ?, ?, ?)",
+           " VALUES (?, coalesce(" NEWEST("position") ", 0) + ?, ?, ?, ?)",
     .n_params = 5,
 };
 
+static const struct db_stmt add = {
+    .name = "store_changes.create",
+    .sql = "INSERT INTO store_changes (revision, position, events_size, changes_size, packed,"
+           " routine_position, logged_at, formers_size, formers)"
+           " VALUES (?, coalesce(" NEWEST("position") ", 0) + ?, ?, ?, ?,"
+           " coalesce(" NEWEST("routine_position") ", 0) + ?, ?, ?, ?)",
+    .n_params = 9,
+};
+// clang-format on
+
 enum { COLUMN_REVISION, COLUMN_EVENTS_SIZE, COLUMN_CHANGES_SIZE, COLUMN_PACKED, N_COLUMNS };
+enum { COLUMN_LOGGED_AT = N_COLUMNS, COLUMN_FORMERS_SIZE, COLUMN_FORMERS, N_ALL_COLUMNS };
+
+static const struct db_stmt get_older = {
+    .name = "store_changes.get_older",
+    .sql = "SELECT revision, events_size, changes_size, packed, logged_at, formers_size, formers"
+           " FROM store_changes WHERE revision <= ? ORDER BY revision DESC LIMIT 1",
+    .n_params = 1,
+    .n_columns = N_ALL_COLUMNS,
+};
+
+static const struct db_stmt get_oldest = {
+    .name = "store_changes.get_oldest",
+    .sql = "SELECT coalesce(min(revision), 0) FROM store_changes",
+    .n_columns = 1,
+};
 
 static const struct db_stmt get_page = {
     .name = "store_changes.get_page",
@@ -41,12 +71,36 @@ static const struct db_stmt get_positions = {
     .n_columns = 2,
 };
 
+// clang-format off
+#define PRUNE(POSITION)                                                                            \
+    "DELETE FROM store_changes WHERE revision <= (SELECT max(revision) FROM"                       \
+    " (SELECT revision, " POSITION " AS reached FROM store_changes ORDER BY revision LIMIT ?)"     \
+    " WHERE reached <= min(" NEWEST(POSITION) " - ?, " OLDEST(POSITION) " + ?))"
+
+static const struct db_stmt prune_any = {"store_changes.prune_v4", PRUNE("position"), 3, 0};
 static const struct db_stmt prune = {
-    .name = "store_changes.prune",
-    .sql = "DELETE FROM store_changes WHERE revision <= (SELECT max(revision) FROM"
-           " (SELECT revision, position FROM store_changes ORDER BY revision LIMIT ?)"
-           " WHERE position <= min(" NEWEST_POSITION " - ?, " OLDEST_POSITION " + ?))",
-    .n_params = 3,
+    "store_changes.prune", PRUNE("position - routine_position"), 3, 0};
+
+/* Finds the last row of the next part that is too old for routine entries. Its parameters are those
+ * of PRUNE(), and the revision before that part. */
+#define PART                                                                                       \
+    "(SELECT revision, position, events_size FROM store_changes WHERE revision > ?4"               \
+    " ORDER BY revision LIMIT ?1)"
+
+static const struct db_stmt find_part = {
+    .name = "store_changes.find_part",
+    .sql = "SELECT coalesce(max(revision), ?4) FROM " PART
+           " WHERE position <= " NEWEST("position") " - ?2 AND position <= coalesce("
+           "(SELECT min(position) FROM " PART " WHERE events_size = 0) + ?3, position)",
+    .n_params = 4,
+    .n_columns = 1,
+};
+// clang-format on
+
+static const struct db_stmt prune_routine = {
+    .name = "store_changes.prune_routine",
+    .sql = "DELETE FROM store_changes WHERE revision > ? AND revision <= ? AND events_size = 0",
+    .n_params = 2,
 };
 
 /* Finds a trigger whose text isn't part of the program's schema. */
@@ -59,28 +113,43 @@ static const struct db_stmt find_trigger = {
 
 size_t change_entry_size(const struct change_entry *entry)
 {
-    return ROW_OVERHEAD + entry->changes.size + entry->events_size;
+    return ROW_OVERHEAD + entry->changes.size + entry->events_size + entry->formers.size;
 }
 
-int change_log_add(struct db_tx *tx, const struct change_entry *entry, struct error *error)
+int change_log_add(struct db_tx *tx, int64_t schema, const struct change_entry *entry,
+                   struct error *error)
 {
+    const int64_t size = (int64_t)change_entry_size(entry);
+    const bool is_routine = entry->events_size == 0;
     struct buffer packed = {0};
+    size_t first_size;
     int rv;
 
     change_pack(&packed, entry->events, entry->events_size, entry->changes.data,
                 entry->changes.size);
+    first_size = packed.size;
+    if (entry->formers.size >= FORMERS_PACKED_SIZE_MIN) {
+        change_pack(&packed, NULL, 0, entry->formers.data, entry->formers.size);
+    } else if (entry->formers.size > 0) {
+        buffer_append(&packed, entry->formers.data, entry->formers.size);
+    }
     if (buffer_failed(&packed)) {
         rv = error_no_memory(error);
     } else {
         const struct db_value params[] = {
             db_integer(entry->revision),
-            db_integer((int64_t)change_entry_size(entry)),
+            db_integer(size),
             db_integer((int64_t)entry->events_size),
             db_integer((int64_t)entry->changes.size),
-            db_blob(packed.data, packed.size),
+            db_blob(packed.data, first_size),
+            db_integer(is_routine ? size : 0),
+            db_integer(is_routine ? clock_wall_s() : 0), /* Events have their own time. */
+            db_integer((int64_t)entry->formers.size),
+            db_blob(packed.data + first_size, packed.size - first_size),
         };
 
-        rv = db_exec_unread(tx, &add, params, error);
+        rv = db_exec_unread(tx, schema >= SCHEMA_WITH_FORMERS ? &add : &add_without_formers, params,
+                            error);
     }
     buffer_close(&packed);
     return rv;
@@ -89,6 +158,12 @@ int change_log_add(struct db_tx *tx, const struct change_entry *entry, struct er
 static bool is_size(const struct db_value *value)
 {
     return value->type == DB_INTEGER && (uint64_t)value->integer <= STORE_CHANGES_SIZE_MAX;
+}
+
+static int refuse_damaged(int64_t revision, struct error *error)
+{
+    return error_set(error, ERROR_CORRUPT, "The changes of revision %" PRId64 " don't decode",
+                     revision);
 }
 
 static int unpack(const struct db_value *row, struct arena *arena, struct change_entry *ret_entry,
@@ -115,8 +190,33 @@ static int unpack(const struct db_value *row, struct arena *arena, struct change
             return ERROR_NONE;
         }
     }
-    return error_set(error, ERROR_CORRUPT, "The changes of revision %" PRId64 " don't decode",
-                     revision);
+    return refuse_damaged(revision, error);
+}
+
+static int unpack_formers(const struct db_value *row, struct arena *arena,
+                          struct changes *ret_formers, struct error *error)
+{
+    const struct db_value *stored = &row[COLUMN_FORMERS];
+    const size_t size = (size_t)row[COLUMN_FORMERS_SIZE].integer;
+    char *text;
+
+    if (!is_size(&row[COLUMN_FORMERS_SIZE]) || (size > 0 && stored->type != DB_BLOB)) {
+        return refuse_damaged(row[COLUMN_REVISION].integer, error);
+    }
+    if (size < FORMERS_PACKED_SIZE_MIN) {
+        *ret_formers = size == 0 ? (struct changes){.data = NULL}
+                                 : (struct changes){stored->bytes.data, stored->bytes.size};
+        return ERROR_NONE;
+    }
+    text = arena_alloc(arena, size);
+    if (text == NULL) {
+        return error_no_memory(error);
+    }
+    if (!change_unpack(stored->bytes.data, stored->bytes.size, text, size)) {
+        return refuse_damaged(row[COLUMN_REVISION].integer, error);
+    }
+    *ret_formers = (struct changes){text, size};
+    return ERROR_NONE;
 }
 
 /* Finds the number of entries on the page after revision AFTER. */
@@ -198,6 +298,46 @@ int change_log_get(struct db_tx *tx, int64_t revision, struct arena *arena,
     return rv;
 }
 
+int change_log_get_older(struct db_tx *tx, int64_t revision, struct arena *arena,
+                         struct change_entry *ret_entry, struct error *error)
+{
+    const struct db_value param = db_integer(revision);
+    struct change_entry entry = {.revision = 0};
+    struct db_rows rows;
+    int rv = db_query(tx, &get_older, &param, arena, &rows, error);
+
+    if (rv == ERROR_NONE && rows.n_rows == 1) {
+        rv = unpack(rows.values, arena, &entry, error);
+        entry.logged_at_s = rows.values[COLUMN_LOGGED_AT].integer;
+        if (rv == ERROR_NONE) {
+            rv = unpack_formers(rows.values, arena, &entry.formers, error);
+        }
+    }
+    if (rv == ERROR_NONE) {
+        *ret_entry = entry;
+    }
+    return rv;
+}
+
+static int query_revision(struct db_tx *tx, const struct db_stmt *stmt,
+                          const struct db_value *params, int64_t *ret_revision, struct error *error)
+{
+    struct arena arena = {0};
+    struct db_rows rows;
+    int rv = db_query(tx, stmt, params, &arena, &rows, error);
+
+    if (rv == ERROR_NONE) {
+        *ret_revision = rows.values[0].integer;
+    }
+    arena_close(&arena);
+    return rv;
+}
+
+int change_log_find_oldest(struct db_tx *tx, int64_t *ret_revision, struct error *error)
+{
+    return query_revision(tx, &get_oldest, NULL, ret_revision, error);
+}
+
 int change_log_is_complete(struct db_tx *tx, bool *ret_is_complete, struct error *error)
 {
     const struct db_value param = db_text(schema_of_program.sql);
@@ -212,15 +352,30 @@ int change_log_is_complete(struct db_tx *tx, bool *ret_is_complete, struct error
     return rv;
 }
 
-int change_log_prune(struct db_tx *tx, size_t size, bool *ret_done, struct error *error)
+int change_log_prune(struct db_tx *tx, int64_t schema, size_t size, int64_t *thinned,
+                     bool *ret_done, struct error *error)
 {
     const struct db_value params[] = {db_integer(PRUNE_ROWS_MAX), db_integer((int64_t)size),
-                                      db_integer(PRUNE_SIZE_MAX)};
+                                      db_integer(PRUNE_SIZE_MAX), db_integer(*thinned)};
+    const bool keeps_users = schema >= SCHEMA_WITH_FORMERS;
     struct db_exec_result result;
-    int rv = db_exec(tx, &prune, params, &result, error);
+    int64_t last = *thinned;
+    int rv = keeps_users ? query_revision(tx, &find_part, params, &last, error) : ERROR_NONE;
 
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (last > *thinned) {
+        const struct db_value part[] = {db_integer(*thinned), db_integer(last)};
+
+        rv = db_exec(tx, &prune_routine, part, &result, error);
+    }
     if (rv == ERROR_NONE) {
-        *ret_done = result.rows_affected == 0;
+        rv = db_exec(tx, keeps_users ? &prune : &prune_any, params, &result, error);
+    }
+    if (rv == ERROR_NONE) {
+        *ret_done = last == *thinned && result.rows_affected == 0;
+        *thinned = last;
     }
     return rv;
 }

@@ -1,8 +1,11 @@
 /* change_log.h - the table store_changes: what each revision changed.
  *
- * A revision has one row, which is written in the transaction of its changes. So the rows are
- * consecutive and end with the store's revision. Only the oldest rows are ever deleted
- * (retention.h). Errors are those of db/tx.h. */
+ * A revision has one row, which is written in the transaction of its changes. So the newest rows are
+ * consecutive and end with the store's revision. Only old rows are deleted (retention.h).
+ *
+ * A user's write has events. An entry without any is "routine": a move of an address, for example.
+ * Routine entries are deleted first, so the older part of the log has gaps. SCHEMA is the database's
+ * version. Errors are those of db/tx.h. */
 #ifndef LBSTATE_STORE_CHANGE_LOG_H
 #define LBSTATE_STORE_CHANGE_LOG_H
 
@@ -23,6 +26,9 @@ struct change_entry {
     /* Incus' events, as subscribers get them: JSON lines. No NUL need follow. */
     const char *events;
     size_t events_size;
+    /* Of the functions that read, only change_log_get_older() sets these two. */
+    struct changes formers; /* See change_former.h. Empty if they weren't kept. */
+    int64_t logged_at_s;    /* Of a routine entry: seconds since 1970; 0: unknown. */
 };
 
 /* Consecutive entries of the log. */
@@ -35,7 +41,7 @@ struct change_page {
 size_t change_entry_size(const struct change_entry *entry);
 
 /* The write is deferred. On a copy, the transaction can't read the entry (db_exec_unread()). */
-MUST_CHECK int change_log_add(struct db_tx *tx, const struct change_entry *entry,
+MUST_CHECK int change_log_add(struct db_tx *tx, int64_t schema, const struct change_entry *entry,
                               struct error *error);
 
 /* Reads the page that begins with revision AFTER + 1 into ARENA. The page
@@ -50,12 +56,22 @@ MUST_CHECK int change_log_has(struct db_tx *tx, int64_t revision, bool *ret_has,
 MUST_CHECK int change_log_get(struct db_tx *tx, int64_t revision, struct arena *arena,
                               struct changes *ret_changes, struct error *error);
 
+/* Gets the newest entry up to REVISION, in ARENA. Its revision is 0 if there is none. Needs
+ * SCHEMA_WITH_FORMERS. ERROR_CORRUPT. */
+MUST_CHECK int change_log_get_older(struct db_tx *tx, int64_t revision, struct arena *arena,
+                                    struct change_entry *ret_entry, struct error *error);
+
+/* *RET_REVISION is 0 if the log is empty. */
+MUST_CHECK int change_log_find_oldest(struct db_tx *tx, int64_t *ret_revision, struct error *error);
+
 /* Finds out whether the log names every record that a request changes. It doesn't if an
  * administrator has added a trigger. The result is the same in a whole lineage of images. */
 MUST_CHECK int change_log_is_complete(struct db_tx *tx, bool *ret_is_complete, struct error *error);
 
-/* Deletes some of the oldest entries that aren't needed to keep the newest SIZE bytes. *RET_DONE:
- * there were none. */
-MUST_CHECK int change_log_prune(struct db_tx *tx, size_t size, bool *ret_done, struct error *error);
+/* Deletes some of the entries that are neither among the newest SIZE bytes, nor among the newest SIZE
+ * bytes of users' entries. Before SCHEMA_WITH_FORMERS only the first counts. *RET_DONE: there were
+ * none. No routine entry up to the revision *THINNED is left; it is 0 in the first call. */
+MUST_CHECK int change_log_prune(struct db_tx *tx, int64_t schema, size_t size, int64_t *thinned,
+                                bool *ret_done, struct error *error);
 
 #endif

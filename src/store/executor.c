@@ -158,6 +158,7 @@ static int run_request(struct store_batch *batch, struct store_request *request,
     if (rv == ERROR_NONE && !request->replayed) {
         rv = apply(batch, request, &tx);
         buffer_close(&tx.changes);
+        buffer_close(&tx.formers);
         buffer_close(&tx.events);
     }
     /* Once the request is in the batch, the loop may free it, and its context with it. */

@@ -78,7 +78,7 @@ static int prune_part(struct retention *next, struct db_tx *tx, int64_t schema, 
 
     if (is_log_due(next)) {
         if (schema >= SCHEMA_WITH_CHANGES) {
-            rv = change_log_prune(tx, next->log_size, &done, error);
+            rv = change_log_prune(tx, schema, next->log_size, &next->thinned, &done, error);
         }
         next->n_logged = done ? 0 : next->n_logged;
     } else if (now_us >= all_due_us(next)) {

@@ -23,6 +23,7 @@ struct retention_mark {
 struct retention {
     size_t log_size; /* Bytes of the change log that are kept. */
     size_t n_logged; /* Bytes that were logged since the log was last within that size. */
+    int64_t thinned; /* For change_log_prune(). */
     struct retention_mark marks[STORE_REQUEST_KEPT_S / RETENTION_STEP_S + 2]; /* Oldest first. */
     size_t n_marks;
     int64_t short_lived_pruned; /* Short-lived ids up to this revision are deleted. */

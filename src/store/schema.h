@@ -21,6 +21,7 @@
 #define SCHEMA_WITH_FLOATING         5 /* networks_addresses */
 #define SCHEMA_WITH_HTTPS            5 /* https_addresses, store_https_key */
 #define SCHEMA_WITH_RIGHTS           5 /* client_certificates; every leader checks rights. */
+#define SCHEMA_WITH_FORMERS          5 /* The last four columns of store_changes; projects_starts */
 
 /* Returns the oldest version that a program with schema VERSION serves in full. On still older ones
  * it only reads records and changes members, until the update. */

@@ -80,6 +80,7 @@ struct store_tx {
     int64_t revision;              /* Private: 0 until store_tx_revision() was called. */
     size_t n_records;              /* Private: see store_tx_count(). */
     struct buffer changes;         /* Private. */
+    struct buffer formers;         /* Private. */
     struct buffer events;          /* Private. */
     size_t n_events;               /* Private. */
     bool is_limited;               /* Private: see store_tx_limit(). */

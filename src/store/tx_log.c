@@ -1,11 +1,14 @@
 /* tx_log.c - gives a write its revision, and stores its changes and events with its id. */
+#include "base/json_writer.h"
 #include "store/batch.h"
+#include "store/change_former.h"
 #include "store/change_log.h"
 #include "store/journal.h"
 #include "store/schema.h"
 
 #include <assert.h>
 #include <string.h>
+#include <sys/param.h>
 
 int batch_load_revision(struct store_batch *batch, struct error *error)
 {
@@ -44,7 +47,7 @@ int store_tx_revision(struct store_tx *tx, int64_t *ret_revision, struct error *
 
 int store_tx_check_log(const struct store_tx *tx, struct error *error)
 {
-    if (buffer_failed(&tx->changes) || buffer_failed(&tx->events)) {
+    if (buffer_failed(&tx->changes) || buffer_failed(&tx->formers) || buffer_failed(&tx->events)) {
         return error_no_memory(error);
     }
     if (tx->changes.size + tx->events.size > STORE_CHANGES_SIZE_MAX) {
@@ -55,8 +58,31 @@ int store_tx_check_log(const struct store_tx *tx, struct error *error)
     return ERROR_NONE;
 }
 
+/* CHANGE was encoded at the offset START of the changes of TX. */
+static int log_former(struct store_tx *tx, const struct change *change, size_t start,
+                      struct error *error)
+{
+    struct changes encoded = store_tx_changes_since(tx, start);
+    struct buffer former = {0};
+    struct change logged;
+    struct json_writer w;
+    bool ok;
+
+    if (change->former != NULL) {
+        json_writer_init(&w, &former, false);
+        json_type_write(&w, change->json, change->former);
+    }
+    ok = buffer_string(&former) != NULL && change_next(&encoded, &logged);
+    if (ok) {
+        change_former_encode(&tx->formers, former.data, logged.record);
+    }
+    buffer_close(&former);
+    return ok && !buffer_failed(&tx->formers) ? ERROR_NONE : error_no_memory(error);
+}
+
 int store_tx_log(struct store_tx *tx, const struct change *change, struct error *error)
 {
+    const size_t start = tx->changes.size;
     int64_t revision;
     int rv = store_tx_revision(tx, &revision, error);
 
@@ -65,7 +91,13 @@ int store_tx_log(struct store_tx *tx, const struct change *change, struct error 
     }
     tx->unlimited_kinds |= (unsigned)change->is_unlimited << change->kind;
     change_encode(&tx->changes, change);
-    return store_tx_check_log(tx, error);
+    rv = store_tx_check_log(tx, error);
+    /* Beyond this size add_entry() drops all former records. */
+    if (rv == ERROR_NONE && change_has_former(change) && tx->schema >= SCHEMA_WITH_FORMERS &&
+        tx->formers.size <= STORE_CHANGES_SIZE_MAX) {
+        rv = log_former(tx, change, start, error);
+    }
+    return rv;
 }
 
 int store_tx_unwatched(struct store_tx *tx, int64_t *ret_revision, struct error *error)
@@ -100,18 +132,23 @@ struct changes store_tx_changes_since(const struct store_tx *tx, size_t size)
 
 static int add_entry(struct store_tx *tx, struct error *error)
 {
-    const struct change_entry entry = {.revision = tx->revision,
-                                       .changes = store_tx_changes(tx),
-                                       .events = tx->events.data,
-                                       .events_size = tx->events.size};
+    struct change_entry entry = {.revision = tx->revision,
+                                 .changes = store_tx_changes(tx),
+                                 .events = tx->events.data,
+                                 .events_size = tx->events.size};
     const char *copy = arena_memdup(tx->arena, entry.changes.data, entry.changes.size);
 
     if (copy == NULL) {
         return error_no_memory(error);
     }
+    /* The history must neither make a write too large, nor keep a delete from making room. */
+    if (tx->formers.size + tx->changes.size + tx->events.size <=
+        MIN(STORE_CHANGES_SIZE_MAX, tx->batch->retention.log_size)) {
+        entry.formers = (struct changes){tx->formers.data, tx->formers.size};
+    }
     tx->request->changes = (struct changes){copy, entry.changes.size};
     tx->batch->n_logged += change_entry_size(&entry);
-    return change_log_add(tx->db, &entry, error);
+    return change_log_add(tx->db, tx->schema, &entry, error);
 }
 
 int store_tx_record(struct store_tx *tx, struct error *error)
@@ -133,7 +170,7 @@ int store_tx_record(struct store_tx *tx, struct error *error)
         return error_set(error, ERROR_TOO_LARGE, "The result of %s has more than %d bytes",
                          request->name, STORE_RESULT_SIZE_MAX);
     }
-    tx->request->n_events = tx->n_events;
+    tx->request->n_events = changes_are_reset(store_tx_changes(tx)) ? 0 : tx->n_events;
     if (tx->schema >= SCHEMA_WITH_CHANGES) {
         rv = add_entry(tx, error);
     }

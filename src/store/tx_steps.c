@@ -49,6 +49,7 @@ static void go_back(const struct store_step *step, struct store_tx *tx)
 {
     tx->batch->recording.writes.size = step->n_recorded;
     tx->changes.size = step->changes_size;
+    tx->formers.size = step->formers_size;
     tx->events.size = step->events_size;
     tx->n_events = step->n_events;
     if (tx->revision != step->revision) {
@@ -74,6 +75,7 @@ int store_step_begin(struct store_tx *tx, struct store_step *ret_step, struct er
 {
     *ret_step = (struct store_step){.n_recorded = tx->batch->recording.writes.size,
                                     .changes_size = tx->changes.size,
+                                    .formers_size = tx->formers.size,
                                     .events_size = tx->events.size,
                                     .n_events = tx->n_events,
                                     .revision = tx->revision};

@@ -43,6 +43,7 @@ MUST_CHECK int store_steps_undo(const struct store_steps *steps, struct store_tx
 struct store_step {
     size_t n_recorded;
     size_t changes_size;
+    size_t formers_size;
     size_t events_size;
     size_t n_events;
     int64_t revision;

@@ -34,6 +34,7 @@ integration_python = \
 	test/integration/deployment.py \
 	test/integration/exact_restore.py \
 	test/integration/first_mistakes.py \
+	test/integration/history.py \
 	test/integration/https.py \
 	test/integration/lists.py \
 	test/integration/loopback_names.py \

@@ -232,6 +232,15 @@ def check_plans(api):
     api.call(204, "delete", "/2.0/projects/p2")
 
 
+def check_history(api):
+    api.server.call("PATCH", "/1.0", {"config": {"user.a": "1"}})
+    items = api.call(200, "get", "/2.0/history?records=true&by=user")["items"]
+    assert {item["type"] for item in items} == {"create", "update", "delete", "other"}
+    page = api.call(200, "get", "/2.0/history?kind=project&project=p1&name=p1&limit=1")
+    api.call(200, "get", f"/2.0/history?cursor={page['next']}&network=ovn0&consistency=local")
+    api.call(200, "get", f"/2.0/history?revision={items[0]['revision']}")
+
+
 def check_refusals(api):
     """The validator and the daemon refuse the same requests, and the validator wrong responses."""
     for change in {"weight": 0}, {"weight": 1001}, {"state": "on"}, {"name": 1}, {"wieght": 1}:
@@ -344,6 +353,7 @@ def main(server):
     urls = create_and_change(api)
     check_transactions(api)
     check_plans(api)
+    check_history(api)
     check_refusals(api)
     check_watch(api, urls)
     expect(api.succeeded, api.operations(), "operations with a validated success")

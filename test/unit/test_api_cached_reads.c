@@ -373,7 +373,7 @@ static int put_health(struct store_request *request, struct store_tx *tx, struct
         return rv;
     }
     health.network_id = network.id;
-    return traffic_records_put_health(tx, CHANGE_CREATE, &network, &health, error);
+    return traffic_records_put_health(tx, &network, NULL, &health, error);
 }
 
 static void on_done(struct store_request *request)

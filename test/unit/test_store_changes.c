@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "rules/record_kind.h"
+#include "store/change_former.h"
 #include "store/change_reader.h"
 #include "store/retention.h"
 #include "store/schema.h"
@@ -177,7 +178,8 @@ static const char old_rows[] =
     "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 10000)"
     " INSERT INTO store_requests (revision, id, result, committed_at, is_short_lived)"
     " SELECT i, 'old-' || i, '', i % 2 * 9999999999, i % 10 != 1 FROM n;\n"
-    "INSERT INTO store_changes SELECT revision, 100 * revision, 0, 6, x'602d3000000000'"
+    "INSERT INTO store_changes (revision, position, events_size, changes_size, packed)"
+    " SELECT revision, 100 * revision, 0, 6, x'602d3000000000'"
     " FROM store_requests;\n"
     "UPDATE store_revision SET revision = 10000;\n";
 
@@ -301,6 +303,79 @@ static void log_keeps_its_newest_bytes(void **state)
     db_conn_close(conn);
 }
 
+/* Of 10,000 rows with 100 bytes, every 100th up to revision 5,000 is a user's. */
+static void routine_entries_displace_no_user(void **state)
+{
+    static const struct db_stmt mix = {
+        .name = "mix",
+        .sql = "UPDATE store_changes SET events_size = revision % 100 = 0 AND revision <= 5000,"
+               " routine_position = position - 100 * min(revision / 100, 50)"};
+    struct db_conn *conn = connect_to_old_rows(*state);
+    struct retention retention = {.log_size = 1600};
+    struct db_exec_result result;
+    enum db_outcome outcome;
+    struct error error;
+
+    assert_int_equal(db_exec_alone(conn, &context, &mix, NULL, &result, &outcome, &error),
+                     ERROR_NONE);
+    retention_note(&retention, N_OLD, 100, 0);
+    assert_in_range(prune(conn, &retention, 0), 3, 6);
+    assert_int_equal(integer(conn, "SELECT min(revision) FROM store_changes WHERE events_size = 0"),
+                     N_OLD - 15);
+    assert_int_equal(integer(conn, "SELECT min(revision) FROM store_changes"), 3500);
+    assert_int_equal(integer(conn, "SELECT count(*) FROM store_changes"), 16 + 16);
+    db_conn_close(conn);
+}
+
+static void former_records_decode_exactly(void **state)
+{
+    static const char *const texts[] = {
+        "",
+        "{}",
+        "aaaa",
+        "aaaaaa",
+        "{\"description\":\"1 2\",\"ports\":[],\"revision\":9}",
+        "{\"description\":\"1 2 2\",\"ports\":[],\"revision\":10,\"owner\":\"web\"}",
+        "{\"config\":{\"revision\":\"1\"},\"record_revision\":1,\"revision\":10}",
+    };
+    const size_t n = sizeof texts / sizeof texts[0];
+
+    (void)state;
+    for (size_t i = 0; i < n * n; i++) {
+        struct buffer encoded = {0};
+        struct buffer decoded = {0};
+        struct changes rest;
+
+        change_former_encode(&encoded, texts[i / n], texts[i % n]);
+        for (size_t size = 0; size < encoded.size; size++) {
+            assert_false(
+                change_former_next(&(struct changes){encoded.data, size}, texts[i % n], &decoded));
+        }
+        rest = (struct changes){encoded.data, encoded.size};
+        assert_true(change_former_next(&rest, texts[i % n], &decoded));
+        assert_string_equal(buffer_string(&decoded), texts[i / n]);
+        assert_int_equal(rest.size, 0);
+        buffer_close(&encoded);
+        buffer_close(&decoded);
+    }
+}
+
+static void former_record_keeps_its_encoding(void **state)
+{
+    static const char record[] = "{\"weight\":5,\"state\":\"active\",\"revision\":812}";
+    static const char expected[] = "10 11 29 1\0"
+                                   "790}";
+    struct buffer encoded = {0};
+
+    (void)state;
+    change_former_encode(&encoded, "{\"weight\":1,\"state\":\"active\",\"revision\":790}", record);
+    assert_int_equal(encoded.size, sizeof expected);
+    assert_memory_equal(encoded.data, expected, sizeof expected);
+    assert_false(
+        change_former_next(&(struct changes){encoded.data, encoded.size}, record + 5, NULL));
+    buffer_close(&encoded);
+}
+
 static void late_pruning_forgets_no_revision(void **state)
 {
     struct retention retention = {.log_size = STORE_LOG_SIZE_DEFAULT};
@@ -330,6 +405,9 @@ int main(void)
         STORE_TEST(wall_clock_expires_no_id),
         STORE_TEST(index_drops_pruned_ids_behind_an_old_key),
         STORE_TEST(log_keeps_its_newest_bytes),
+        STORE_TEST(routine_entries_displace_no_user),
+        cmocka_unit_test(former_records_decode_exactly),
+        cmocka_unit_test(former_record_keeps_its_encoding),
         cmocka_unit_test(late_pruning_forgets_no_revision),
     };
 

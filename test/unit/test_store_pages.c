@@ -135,9 +135,9 @@ static int fill_log(struct store_request *request, struct store_tx *tx, struct e
 {
     static const struct db_stmt fill = {
         .name = "load.changes",
-        .sql =
-            "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 2000)"
-            " INSERT INTO store_changes SELECT i - 2001, 1000 * i, 0, 968, zeroblob(968) FROM n"};
+        .sql = "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 2000)"
+               " INSERT INTO store_changes (revision, position, events_size, changes_size, packed)"
+               " SELECT i - 2001, 1000 * i, 300, 668, zeroblob(968) FROM n"};
     int rv = store_tx_unwatched(tx, NULL, error);
 
     (void)request;
@@ -146,11 +146,13 @@ static int fill_log(struct store_request *request, struct store_tx *tx, struct e
 
 static int prune_log(struct store_request *request, struct store_tx *tx, struct error *error)
 {
+    int64_t thinned = 0;
     bool done;
     int rv = store_tx_unwatched(tx, NULL, error);
 
     (void)request;
-    return rv != ERROR_NONE ? rv : change_log_prune(tx->db, 100000, &done, error);
+    return rv != ERROR_NONE ? rv
+                            : change_log_prune(tx->db, tx->schema, 100000, &thinned, &done, error);
 }
 
 /* Pruning frees some 470 pages here. SQLite changes half of them before it frees them. */

@@ -72,6 +72,9 @@ with running_cluster(RELEASED, RELEASED) as cluster:
         for request in WITH_ADDITIONS:
             await_refusal(new, f"{old.name} (older version)", *request)
 
+    await_refusal(new, f"{old.name} (older version)", "GET", "/2.0/history", None)
+    early = wait_for("an update", lambda: new.call("PATCH", "/2.0/networks/b", {"description": "x"}))
+
     step("An inquiry names the old release")
     wait_for("the old member's response", lambda: "release 0.2.0" in new.call(
         "POST", f"/internal/traffic/members/{old.name}/addresses/{taken[0]}/check")["unanswered"])
@@ -86,6 +89,14 @@ with running_cluster(RELEASED, RELEASED) as cluster:
     for request in WITH_ADDITIONS:
         status, answer = new.request(*request)
         assert status in (200, 201), answer
+
+    step("The history from before the update has no former values")
+    updated, _, created = new.get("/2.0/history?network=b")["items"]
+    assert (updated["revision"], "fields" in updated) == (early["revision"], False), updated
+    assert {"field": "type", "after": "lan"} in created["fields"] and created["requestor"], created
+    wait_for("an update", lambda: new.call("PATCH", "/2.0/networks/b", {"description": "y"}))
+    new.lbctl("revert", str(old.get("/2.0/history?network=b")["items"][0]["revision"]))
+    assert old.get("/2.0/networks/b")["description"] == "x"
 
     step("The released lbctl and library beside floating addresses")
     client = [RELEASED.lbctl, "--socket", new.socket]

@@ -401,6 +401,54 @@ static int run_unless_equal(const struct record_op *op, const struct record_view
     return rv != ERROR_NONE ? rv : store_step_keep(tx, error);
 }
 
+static bool may_update_settings(const struct record_op *op)
+{
+    const enum record_kind kind = op->collection->kind;
+
+    return (kind == RECORD_SERVER || kind == RECORD_CLUSTER_GROUP) &&
+           (op->type == RECORD_OP_UPDATE || op->type == RECORD_OP_PATCH ||
+            record_op_is_for_files(op));
+}
+
+/* Gives the history the fields of a record that isn't watched. OP has updated it from FORMER. */
+static int log_fields(const struct record_op *op, const struct record_view *former,
+                      struct store_tx *tx, struct error *error)
+{
+    struct lifecycle_change event = describe(op, &op->collection->update, PROJECT_DEFAULT, "");
+    struct record_view after;
+    int rv = buffer_string(&event.source) == NULL ? error_no_memory(error)
+                                                  : record_op_find(op, tx, &after, error);
+
+    if (rv == ERROR_NONE) {
+        const struct change change = {.type = CHANGE_UNWATCHED,
+                                      .project = event.action,
+                                      .name = event.source.data,
+                                      .object = after.object,
+                                      .json = record_entity(op->collection->kind)->v2,
+                                      .former = former->object};
+
+        rv = store_tx_log(tx, &change, error);
+    }
+    buffer_close(&event.source);
+    return rv;
+}
+
+static int run_unwatched(const struct record_op *op, const struct record_view *current,
+                         struct record_run *run, struct store_tx *tx, struct error *error)
+{
+    const size_t n_logged = store_tx_changes(tx).size;
+    struct record_view former;
+    struct error ignored; /* The step reports it in its own words. */
+    const bool is_update = tx->schema >= SCHEMA_WITH_FORMERS && may_update_settings(op) &&
+                           record_op_find(op, tx, &former, &ignored) == ERROR_NONE;
+    int rv = record_op_is_for_files(op) ? run_unless_equal(op, current, run, tx, error)
+                                        : run_and_report(op, current, run, tx, error);
+
+    return rv == ERROR_NONE && is_update && store_tx_changes(tx).size > n_logged
+               ? log_fields(op, &former, tx, error)
+               : rv;
+}
+
 int record_op_run(const struct record_op *op, const struct record_view *current,
                   struct record_run *run, struct store_tx *tx, struct error *error)
 {
@@ -409,9 +457,8 @@ int record_op_run(const struct record_op *op, const struct record_view *current,
         record_op_skip(op, current, run);
         return ERROR_NONE;
     }
-    return is_watched(op) || !record_op_is_for_files(op)
-               ? run_and_report(op, current, run, tx, error)
-               : run_unless_equal(op, current, run, tx, error);
+    return is_watched(op) ? run_and_report(op, current, run, tx, error)
+                          : run_unwatched(op, current, run, tx, error);
 }
 
 int record_op_read_note(const struct record_op *op, const char **notes,

@@ -76,7 +76,8 @@ static void on_page(struct change_follower *follower, const struct change_page *
     (void)page_id;
     for (size_t i = 0; i < page->n_entries; i++) {
         const char *line = page->entries[i].events;
-        size_t left = page->entries[i].events_size;
+        size_t left =
+            changes_are_reset(page->entries[i].changes) ? 0 : page->entries[i].events_size;
         const char *end;
 
         while (left > 0 && (end = memchr(line, '\n', left)) != NULL) {

@@ -5,6 +5,7 @@
 #include "api/response.h"
 #include "api/watch/change_feed.h"
 #include "api/watch/change_transfer.h"
+#include "api/watch/filter_query.h"
 #include "api/watch/moments.h"
 #include "api/watch/watchers.h"
 #include "store/journal.h"
@@ -13,8 +14,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-
-#define PARAMETER_SIZE_MAX 255 /* Bytes. */
 
 struct watch_call {
     struct store_request request;
@@ -26,61 +25,18 @@ struct watch_call {
 
 /* -- The query ------------------------------------------------------------- */
 
-/* Adds the kinds in TEXT to the bits at DATA. An empty value adds none. */
-static int add_kinds(const char *text, void *data, struct error *error)
-{
-    unsigned *kinds = data;
-
-    if (text[0] == '\0') {
-        return ERROR_NONE;
-    }
-    for (;;) {
-        size_t size = strcspn(text, ",");
-        enum record_kind kind;
-
-        if (!record_kind_parse(text, size, &kind)) {
-            return query_refuse(error, "kind", "expected " KINDS_TEXT ", or several with commas");
-        }
-        *kinds |= 1U << kind;
-        if (text[size] == '\0') {
-            return ERROR_NONE;
-        }
-        text += size + 1;
-    }
-}
-
-/* *RET_VALUE is NULL if the parameter is missing or empty. */
-static int get_text(const struct http_request *http, const char *name, const char **ret_value,
-                    struct error *error)
-{
-    const char *value = http_query_get(http, name);
-
-    if (value != NULL && strlen(value) > PARAMETER_SIZE_MAX) {
-        return query_refuse(error, name, "expected at most 255 bytes");
-    }
-    *ret_value = value == NULL || value[0] == '\0' ? NULL : value;
-    return ERROR_NONE;
-}
-
 static int parse_query(const struct http_request *http, struct watch_call *w, struct error *error)
 {
     struct record_filter *filter = &w->query.filter;
     const char *consistency = http_query_get(http, "consistency"); /* The relay checks it. */
     const char *since = NULL;
-    unsigned kinds = 0;
-    const struct query_list kind_list = {"kind", add_kinds, &kinds};
-    const struct {
-        const char *name;
-        const char **value;
-    } parameters[] = {{"since", &since},
-                      {"history", &w->wanted_history},
-                      {"project", &filter->project},
-                      {"network", &filter->network}};
-    int rv =
-        query_check_with_list(http, "since history project network consistency", &kind_list, error);
+    int rv = filter_query_read(http, "since history project network consistency", filter, error);
 
-    for (size_t i = 0; rv == ERROR_NONE && i < sizeof parameters / sizeof parameters[0]; i++) {
-        rv = get_text(http, parameters[i].name, parameters[i].value, error);
+    if (rv == ERROR_NONE) {
+        rv = filter_query_get(http, "since", &since, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = filter_query_get(http, "history", &w->wanted_history, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
@@ -91,7 +47,6 @@ static int parse_query(const struct http_request *http, struct watch_call *w, st
     w->has_since = since != NULL;
     w->query.is_local = consistency != NULL && strcmp(consistency, "local") == 0;
     w->query.wants_all = w->has_since && w->query.since == 0;
-    filter->kinds = kinds != 0 ? kinds : RECORD_KINDS_ALL;
     return ERROR_NONE;
 }
 

@@ -29,10 +29,7 @@ void watch_lines_change(struct buffer *out, int64_t revision, const struct chang
 {
     struct json_writer w;
 
-    begin_line(&w, out, revision,
-               change->type == CHANGE_CREATE   ? "create"
-               : change->type == CHANGE_UPDATE ? "update"
-                                               : "delete");
+    begin_line(&w, out, revision, change_type_name(change->type));
     json_write_member(&w, "kind", record_kind_name(change->kind));
     json_write_member(&w, "project", change->project);
     json_write_member(&w, "network", change->network);

@@ -4,7 +4,6 @@
 #include "client/call.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
-#include "entity/kinds.mapper.h"
 
 #include <inttypes.h>
 #include <poll.h>
@@ -41,31 +40,6 @@ static int parse_since(const char *text, int64_t *ret_since, struct lbstate_erro
     return LBSTATE_OK;
 }
 
-static int parse_kinds(const char *text, unsigned *ret_kinds, struct lbstate_error *error)
-{
-    const char *word = text;
-    unsigned kinds = 0;
-
-    do {
-        size_t size = strcspn(word, ",");
-        const char *name;
-        int kind = 0;
-
-        do {
-            name = lbstate_kind_name((enum lbstate_kind)++ kind);
-        } while (name != NULL && (strlen(name) != size || memcmp(name, word, size) != 0));
-        if (name == NULL) {
-            return client_fail(error, LBSTATE_INVALID,
-                               "--kind must be " KINDS_TEXT ", or several with commas, not \"%s\"",
-                               text);
-        }
-        kinds |= 1U << kind;
-        word += size;
-    } while (*word++ == ',');
-    *ret_kinds = kinds;
-    return LBSTATE_OK;
-}
-
 static int read_options(const struct ctl *ctl, struct lbstate_watch_options *options,
                         struct lbstate_error *error)
 {
@@ -97,7 +71,7 @@ static int read_options(const struct ctl *ctl, struct lbstate_watch_options *opt
         rv = parse_since(values[OPTION_SINCE], &options->since, error);
     }
     if (rv == LBSTATE_OK && values[OPTION_KIND] != NULL) {
-        rv = parse_kinds(values[OPTION_KIND], &options->kinds, error);
+        rv = arguments_kinds(values[OPTION_KIND], &options->kinds, error);
     }
     return rv;
 }

@@ -7,13 +7,39 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int check_options(const struct apply *apply, struct lbstate_error *error)
+int apply_open(struct apply *apply, struct lbstate_error *error)
 {
     const enum format format = apply->ctl->arguments->format;
 
     if (format != FORMAT_DEFAULT && format != FORMAT_JSON && format != FORMAT_YAML) {
         return client_fail(error, LBSTATE_INVALID, "--format must be json or yaml");
     }
+    apply->files = json_array();
+    apply->places = json_object();
+    apply->faults = json_array();
+    apply->warnings = json_array();
+    return apply->files == NULL || apply->places == NULL || apply->faults == NULL ||
+                   apply->warnings == NULL
+               ? client_no_memory(error)
+               : LBSTATE_OK;
+}
+
+void apply_close(struct apply *apply)
+{
+    for (size_t i = 0; i < apply->n_steps; i++) {
+        step_close(&apply->steps[i]);
+    }
+    free(apply->steps);
+    spool_close(&apply->spool);
+    buffer_close(&apply->outsiders);
+    json_decref(apply->files);
+    json_decref(apply->places);
+    json_decref(apply->faults);
+    json_decref(apply->warnings);
+}
+
+static int check_options(const struct apply *apply, struct lbstate_error *error)
+{
     if (apply->set != NULL && apply->set[0] == '\0') {
         return client_fail(error, LBSTATE_INVALID, "The name after --set is empty");
     }
@@ -45,10 +71,23 @@ static int read_files(struct apply *apply, struct lbstate_error *error)
     return rv;
 }
 
+int apply_check_faults(struct apply *apply, int rv, struct lbstate_error *error)
+{
+    const size_t n_faults = json_array_size(apply->faults);
+
+    if (n_faults == 0) {
+        return rv;
+    }
+    if (rv != LBSTATE_OK) {
+        ctl_print_error(apply->ctl, NULL, error);
+    }
+    return client_fail(error, LBSTATE_REFUSED, "%zu %s found. Nothing was changed", n_faults,
+                       n_faults == 1 ? "error was" : "errors were");
+}
+
 static int make_plan(struct apply *apply, struct lbstate_error *error)
 {
     int rv = read_files(apply, error);
-    size_t n_faults;
 
     /* The daemon checks the valid records beside invalid ones, too, so that all faults show. */
     if (rv == LBSTATE_OK && apply->n_steps > 0 && !apply->may_lack_parents) {
@@ -57,14 +96,7 @@ static int make_plan(struct apply *apply, struct lbstate_error *error)
             rv = apply_plan(apply, error);
         }
     }
-    n_faults = json_array_size(apply->faults);
-    if (n_faults > 0) {
-        if (rv != LBSTATE_OK) {
-            ctl_print_error(apply->ctl, NULL, error);
-        }
-        return client_fail(error, LBSTATE_REFUSED, "%zu %s found. Nothing was changed", n_faults,
-                           n_faults == 1 ? "error was" : "errors were");
-    }
+    rv = apply_check_faults(apply, rv, error);
     return rv != LBSTATE_OK ? rv : apply_warn(apply, error);
 }
 
@@ -81,8 +113,7 @@ static void announce_split(const struct apply *apply)
 static void explain_failure(const struct apply *apply, struct lbstate_error *error)
 {
     const struct lbstate_error cause = *error;
-    const char *repeat = cause.http_status == 412 ? ". To see what differs now, run `lbctl diff`"
-                                                  : ". Repeating the command is safe";
+    const char *repeat = cause.http_status == 412 ? apply->hint_if_changed : apply->hint_to_repeat;
     size_t n_done = 0;
 
     for (size_t i = 0; i < apply->n_steps; i++) {
@@ -120,24 +151,36 @@ static int commit(struct apply *apply, struct lbstate_error *error)
     return rv;
 }
 
-static int run(struct apply *apply, struct lbstate_error *error)
+int apply_commit(struct apply *apply, struct lbstate_error *error)
 {
-    struct lbstate_error unreported;
-    int rv = make_plan(apply, error);
-
-    if (rv == LBSTATE_OK && !apply->is_dry_run) {
-        rv = commit(apply, error);
-    } else if (rv == LBSTATE_OK && apply->is_split) {
+    if (apply->is_dry_run && apply->is_split) {
         announce_split(apply);
     }
-    if (rv == LBSTATE_OK) {
-        return apply_report(apply, error);
-    }
+    return apply->is_dry_run ? LBSTATE_OK : commit(apply, error);
+}
+
+void apply_report_failure(struct apply *apply, const struct lbstate_error *error)
+{
+    struct lbstate_error unreported;
+
     /* ERROR matters more than a failure to report it. */
     if (json_array_size(apply->faults) == 0) {
         (void)json_array_append_new(apply->faults, json_string(error->message));
     }
     (void)apply_report(apply, &unreported);
+}
+
+static int run(struct apply *apply, struct lbstate_error *error)
+{
+    int rv = make_plan(apply, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = apply_commit(apply, error);
+    }
+    if (rv == LBSTATE_OK) {
+        return apply_report(apply, error);
+    }
+    apply_report_failure(apply, error);
     return rv;
 }
 
@@ -155,17 +198,14 @@ static int run_verb(struct ctl *ctl, bool is_dry_run, bool *ret_differs,
         .adopts = options[OPTION_ADOPT] != NULL,
         .is_dry_run = is_dry_run,
         .reports_fields = is_dry_run || ctl->arguments->format != FORMAT_DEFAULT,
-        .files = json_array(),
-        .places = json_object(),
-        .faults = json_array(),
-        .warnings = json_array(),
+        .hint_if_changed = ". To see what differs now, run `lbctl diff`",
+        .hint_to_repeat = ". Repeating the command is safe",
     };
     char *current = NULL;
-    int rv = check_options(&apply, error);
+    int rv = apply_open(&apply, error);
 
-    if (rv == LBSTATE_OK && (apply.files == NULL || apply.places == NULL || apply.faults == NULL ||
-                             apply.warnings == NULL)) {
-        rv = client_no_memory(error);
+    if (rv == LBSTATE_OK) {
+        rv = check_options(&apply, error);
     }
     if (rv == LBSTATE_OK && apply.project == NULL) {
         rv = project_current(ctl, &current, error);
@@ -175,16 +215,7 @@ static int run_verb(struct ctl *ctl, bool is_dry_run, bool *ret_differs,
         rv = run(&apply, error);
     }
     *ret_differs = apply.n_steps > 0;
-    for (size_t i = 0; i < apply.n_steps; i++) {
-        step_close(&apply.steps[i]);
-    }
-    free(apply.steps);
-    spool_close(&apply.spool);
-    buffer_close(&apply.outsiders);
-    json_decref(apply.files);
-    json_decref(apply.places);
-    json_decref(apply.faults);
-    json_decref(apply.warnings);
+    apply_close(&apply);
     free(current);
     return rv;
 }

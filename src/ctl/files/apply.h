@@ -19,7 +19,10 @@ struct apply {
     bool prunes;
     bool adopts;
     bool is_dry_run;
-    bool reports_fields; /* The report needs apply_diff(). */
+    /* What to do after a failed commit: if another client was faster, and otherwise. */
+    const char *hint_if_changed;
+    const char *hint_to_repeat;
+    bool reports_fields; /* The report needs record_diff(). */
 
     json_t *files; /* An array of names, which the steps borrow. */
     /* An object with a key for each record (apply_key()). The value is its place, "FILE:LINE", or
@@ -38,6 +41,21 @@ struct apply {
     bool may_lack_parents; /* A project or network may be missing from STEPS because of a fault. */
     bool is_split;         /* The changes need several transactions. */
 };
+
+/* apply.c: checks --format, and completes APPLY, which has its options and is zero otherwise. Call
+ * apply_close() also after an error. */
+int apply_open(struct apply *apply, struct lbstate_error *error);
+void apply_close(struct apply *apply);
+
+/* Returns LBSTATE_REFUSED if APPLY has faults, and then prints ERROR unless RV is LBSTATE_OK. Else
+ * returns RV. */
+int apply_check_faults(struct apply *apply, int rv, struct lbstate_error *error);
+
+/* Commits the steps, in one transaction if they fit. In a dry run it only says if they don't. */
+int apply_commit(struct apply *apply, struct lbstate_error *error);
+
+/* Reports a run that has failed with ERROR. */
+void apply_report_failure(struct apply *apply, const struct lbstate_error *error);
 
 /* apply_files.c: appends the name of WORD, a file or "-", or those of the files in the directory
  * WORD, to apply->files. */
@@ -76,14 +94,6 @@ int apply_compare_set(struct apply *apply, struct lbstate_error *error);
 /* A dry run can't repeat thousands of deletes, so it finds their networks and projects in use.
  * Accepts each such refused delete if the steps before it delete all its users. */
 int apply_accept_emptied(struct apply *apply, struct lbstate_error *error);
-
-/* apply_diff.c: returns an array with an object for each field that the loaded STEP changes: "field", and
- * "before" and "after" if it has these values. "set_by_daemon": true stands in place of an "after"
- * that the commit may choose anew. For json_decref(); NULL: no memory. */
-json_t *apply_diff(const struct step *step);
-
-/* True: a file needn't have FIELD of a record, a backend or a port, if it has this VALUE. */
-bool apply_is_default(const char *field, const json_t *value);
 
 /* apply_report.c: prints and counts a fault. */
 int apply_fault(struct apply *apply, struct lbstate_error *error, const char *format, ...)

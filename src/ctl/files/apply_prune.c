@@ -282,6 +282,17 @@ static bool count_user(json_t *n_deleted, const struct step *step, struct buffer
             count(n_deleted, apply_key(key, FILE_KIND_NETWORK, "default", NULL, uplink)));
 }
 
+/* RECORD is one of /1.0, which has more. */
+static void keep_stored_fields(json_t *record, const struct field *fields)
+{
+    fields_keep(record, fields);
+    for (const struct field *field = fields; field->name != NULL; field++) {
+        if (field->type == FIELD_IGNORED) {
+            json_object_del(record, field->name);
+        }
+    }
+}
+
 /* Accepts the delete of STEP if its record has no more than N_DELETED users. */
 static int accept_if_emptied(struct apply *apply, struct step *step, size_t n_deleted,
                              struct lbstate_error *error)
@@ -296,6 +307,7 @@ static int accept_if_emptied(struct apply *apply, struct step *step, size_t n_de
     if (json_array_size(json_object_get(record, "used_by")) <= n_deleted) {
         step->action = STEP_DELETES;
         step->before = json_incref(record);
+        keep_stored_fields(record, file_kinds[step->kind].fields);
     }
     json_decref(record);
     return LBSTATE_OK;

@@ -1,13 +1,13 @@
 /* Prints the faults, the plan and the result of lbctl apply. */
 #include "ctl/files/apply.h"
 
+#include "base/record_diff.h"
 #include "ctl/advice.h"
+#include "ctl/io/field_changes.h"
 #include "ctl/io/format.h"
-#include "ctl/io/json_text.h"
 #include "ctl/io/text.h"
 
 #include <stdarg.h>
-#include <stdlib.h>
 #include <string.h>
 
 static const struct {
@@ -177,39 +177,7 @@ static size_t count(const struct apply *apply, enum step_action action)
     return n;
 }
 
-/* Appends VALUE as JSON. Returns false if there is no memory. */
-static bool append_value(struct buffer *out, const json_t *value)
-{
-    char *text = json_text(value, JSON_ENCODE_ANY);
-
-    if (text == NULL) {
-        return false;
-    }
-    text_escape(out, text, strlen(text));
-    free(text);
-    return true;
-}
-
-static bool append_field(struct buffer *out, const json_t *change)
-{
-    const char *field = member_text(change, "field");
-    const json_t *before = json_object_get(change, "before");
-    const json_t *after = json_object_get(change, "after");
-    const bool is_by_daemon = json_object_get(change, "set_by_daemon") != NULL;
-    const bool stays = after != NULL || is_by_daemon;
-    bool ok;
-
-    buffer_append_string(out, before == NULL ? "    + " : stays ? "    ~ " : "    - ");
-    text_escape(out, field, strlen(field));
-    buffer_append_string(out, ": ");
-    ok = before == NULL || append_value(out, before);
-    buffer_append_string(out, before != NULL && stays ? " -> " : "");
-    ok = ok && (after == NULL || append_value(out, after));
-    buffer_append_string(out, is_by_daemon ? "(set by the daemon)\n" : "\n");
-    return ok;
-}
-
-/* Returns the result of apply_diff(). */
+/* Returns the result of record_diff(). */
 static int find_fields(struct step *step, json_t **ret_fields, struct lbstate_error *error)
 {
     int rv = step_load(step, error);
@@ -217,7 +185,7 @@ static int find_fields(struct step *step, json_t **ret_fields, struct lbstate_er
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    *ret_fields = apply_diff(step);
+    *ret_fields = record_diff(step->before, step->after, step->input.json);
     step_unload(step);
     return *ret_fields != NULL ? LBSTATE_OK : client_no_memory(error);
 }
@@ -243,8 +211,8 @@ static int append_step(const struct apply *apply, struct step *step, struct buff
     text_escape(out, name->data, name->size);
     buffer_append_char(out, '\n');
     rv = find_fields(step, &changes, error);
-    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(changes); i++) {
-        rv = append_field(out, json_array_get(changes, i)) ? LBSTATE_OK : client_no_memory(error);
+    if (rv == LBSTATE_OK && !field_changes_append(out, changes)) {
+        rv = client_no_memory(error);
     }
     json_decref(changes);
     return rv;

@@ -1,6 +1,7 @@
 #include "ctl/files/export_yaml.h"
 
 #include "ctl/commands/project_current.h"
+#include "base/record_diff.h"
 #include "ctl/files/apply.h"
 #include "ctl/io/format.h"
 
@@ -80,7 +81,7 @@ static bool copy_fields(const json_t *record, const struct field *fields, json_t
         json_t *list;
 
         if (field->type == FIELD_IGNORED || strcmp(field->name, "owner") == 0 ||
-            apply_is_default(field->name, value) || is_drain(field, record)) {
+            record_diff_is_default(field->name, value) || is_drain(field, record)) {
             continue;
         }
         if (field->type != FIELD_RECORD_LIST) {

@@ -28,12 +28,15 @@ enum step_action {
     STEP_REFUSED
 };
 
-/* What is to happen to one record. It owns all that it points to; see step_close(). */
+#define STEP_ANY_REVISION (-1)
+
+/* What is to happen to one record. It owns what it points to; see step_close(). */
 struct step {
     /* Set by the caller. */
     enum step_op op;
     enum file_kind_id kind;
     bool adopts;        /* STEP_APPLY: a stored record without an owner gets that of the plan. */
+    const char *owner;  /* STEP_APPLY: borrowed; NULL: that of the plan. */
     char *project;      /* NULL if the kind isn't in a project. */
     char *network;      /* NULL if the kind isn't in a network. */
     char *name;         /* NULL for the server. */
@@ -46,7 +49,8 @@ struct step {
     json_t *warnings;   /* An array of strings; NULL if there is none. */
     char *problem;      /* STEP_REFUSED: the daemon's reason, after "FILE:LINE: FIELD: ". */
     bool blames_parent; /* STEP_REFUSED: the cause is the name of a project, network or uplink. */
-    /* Of the stored record; 0 if there is none. For a delete the caller sets it. */
+    /* Of the stored record; 0 if there is none. For a delete the caller sets it. If that is
+     * STEP_ANY_REVISION, the check replaces it. */
     int64_t revision;
     bool is_in_default; /* PROJECT has no such network of its own, and uses that of "default". */
 

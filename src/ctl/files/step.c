@@ -1,5 +1,6 @@
 #include "ctl/files/step.h"
 
+#include "base/json_tree.h"
 #include "ctl/hint.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
@@ -68,7 +69,7 @@ static void write_record(struct json_writer *w, const struct step *step, struct 
         json_write_raw(w, "", 0);
         spool_read(step->spool, step->packed.record, out);
     } else if (step->input.json != NULL) {
-        step_write_value(w, step->input.json);
+        json_write_tree(w, step->input.json);
     } else {
         json_write_object_begin(w);
         json_write_member(w, file_kinds[step->kind].name_field, step->name);
@@ -89,11 +90,13 @@ void step_write(const struct step *step, const char *owner, bool is_commit, stru
     json_write_member(&w, "kind", file_kinds[step->kind].name);
     write_name(&w, "project", step->project);
     write_name(&w, "network", step->network);
-    write_name(&w, "owner", has_owner ? owner : NULL);
+    if (has_owner) {
+        write_name(&w, "owner", step->owner != NULL ? step->owner : owner);
+    }
     if (has_owner && step->adopts) {
         json_write_bool_member(&w, "adopt", true);
     }
-    if (is_commit || step->op == STEP_DELETE) {
+    if (is_commit || (step->op == STEP_DELETE && step->revision != STEP_ANY_REVISION)) {
         json_write_integer_member(&w, "if_revision", step->revision);
     }
     if (step->op == STEP_DELETE) {
@@ -176,7 +179,7 @@ int step_read_result(struct step *step, const json_t *result, struct lbstate_err
 
     step->is_in_default = step->project != NULL && strcmp(step->project, "default") != 0 &&
                           member_is(result, "project", "default");
-    if (step->op != STEP_DELETE) {
+    if (step->op != STEP_DELETE || step->revision == STEP_ANY_REVISION) {
         step->revision = member_integer(result, "revision");
     }
     if (problem != NULL) {

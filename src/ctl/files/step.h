@@ -10,9 +10,6 @@
  * A step without a record gets one that has only its name. The caller checks the step's spool. */
 void step_write(const struct step *step, const char *owner, bool is_commit, struct buffer *out);
 
-/* The reader or the parser of a response limits the depth of VALUE. */
-void step_write_value(struct json_writer *w, json_t *value);
-
 /* Sets what plan_check() sets from RESULT, an item of the results of an explained dry run. */
 int step_read_result(struct step *step, const json_t *result, struct lbstate_error *error);
 

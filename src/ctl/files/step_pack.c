@@ -1,47 +1,11 @@
 /* Moves the JSON of a step to a spool and back. A tree of jansson needs ten times the memory of its
  * text. */
+#include "base/json_tree.h"
 #include "client/call.h"
 #include "ctl/files/step.h"
 #include "ctl/io/reader_lines.h"
 
 #include <assert.h>
-
-void step_write_value(struct json_writer *w, json_t *value)
-{
-    switch (json_typeof(value)) {
-    case JSON_OBJECT:
-        json_write_object_begin(w);
-        for (void *i = json_object_iter(value); i != NULL; i = json_object_iter_next(value, i)) {
-            json_write_key(w, json_object_iter_key(i));
-            step_write_value(w, json_object_iter_value(i));
-        }
-        json_write_object_end(w);
-        break;
-    case JSON_ARRAY:
-        json_write_array_begin(w);
-        for (size_t i = 0; i < json_array_size(value); i++) {
-            step_write_value(w, json_array_get(value, i));
-        }
-        json_write_array_end(w);
-        break;
-    case JSON_STRING:
-        json_write_string_n(w, json_string_value(value), json_string_length(value));
-        break;
-    case JSON_INTEGER:
-        json_write_integer(w, json_integer_value(value));
-        break;
-    case JSON_REAL:
-        json_write_double(w, json_real_value(value));
-        break;
-    case JSON_TRUE:
-    case JSON_FALSE:
-        json_write_bool(w, json_is_true(value));
-        break;
-    case JSON_NULL:
-        json_write_null(w);
-        break;
-    }
-}
 
 /* VALUE may be NULL, which gives an empty span. False: no memory. */
 static bool pack_value(struct spool *spool, json_t *value, struct spool_span *ret_span)
@@ -52,7 +16,7 @@ static bool pack_value(struct spool *spool, json_t *value, struct spool_span *re
 
     if (value != NULL) {
         json_writer_init(&w, &text, false);
-        step_write_value(&w, value);
+        json_write_tree(&w, value);
     }
     ok = !buffer_failed(&text);
     *ret_span = spool_add(spool, text.data, text.size);

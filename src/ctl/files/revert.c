@@ -1,0 +1,285 @@
+/* lbctl revert: takes the changes of one revision back, in the opposite order.
+ *
+ * The steps are deletes and applies, so they have the checks of ordinary writes. An apply keeps or
+ * fills in some values. A step becomes a restore if its result wouldn't be the former record. */
+#include "ctl/files/revert.h"
+
+#include "base/record_diff.h"
+#include "ctl/commands/history_read.h"
+#include "ctl/io/format.h"
+#include "lbstate/transaction.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A restored project can change the plan of a network, and that the plan of a load balancer. */
+#define ROUNDS_MAX 4
+
+struct revert {
+    struct apply apply;
+    const char *revision;
+    bool is_forced;
+    json_t *items; /* See revert_read(). The last one is that of the first step. */
+};
+
+static json_t *item_of(const struct revert *revert, size_t step_index)
+{
+    return json_array_get(revert->items, json_array_size(revert->items) - 1 - step_index);
+}
+
+static bool copy_if(bool is_wanted, const json_t *item, const char *field, char **ret_text)
+{
+    *ret_text = is_wanted ? strdup(member_text(item, field)) : NULL;
+    return !is_wanted || *ret_text != NULL;
+}
+
+static bool init_step(struct step *step, const json_t *item)
+{
+    json_t *former = json_object_get(item, "before");
+    const enum file_kind_id kind = revert_kind_of(item);
+
+    *step = (struct step){.op = former != NULL ? STEP_APPLY : STEP_DELETE,
+                          .kind = kind,
+                          .input = {.json = json_incref(former)}};
+    if (json_object_get(item, "after") == NULL) {
+        step->owner = json_string_value(json_object_get(former, "owner"));
+    }
+    return copy_if(file_kinds[kind].is_in_project, item, "project", &step->project) &&
+           copy_if(file_kinds[kind].is_in_network, item, "network", &step->network) &&
+           copy_if(file_kinds[kind].name_field != NULL, item, "name", &step->name);
+}
+
+static int make_steps(struct revert *revert, struct lbstate_error *error)
+{
+    struct apply *apply = &revert->apply;
+    bool ok;
+
+    apply->capacity = json_array_size(revert->items) + 1;
+    apply->steps = calloc(apply->capacity, sizeof *apply->steps);
+    ok = apply->steps != NULL;
+    for (; ok && apply->n_steps < json_array_size(revert->items); apply->n_steps++) {
+        ok = init_step(&apply->steps[apply->n_steps], item_of(revert, apply->n_steps));
+    }
+    return ok ? LBSTATE_OK : client_no_memory(error);
+}
+
+static int check(struct apply *apply, struct lbstate_error *error)
+{
+    struct plan *plan;
+    int rv = plan_new(apply->ctl, NULL, &plan, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    for (size_t i = 0; i < apply->n_steps; i++) {
+        apply->steps[i].revision = STEP_ANY_REVISION;
+    }
+    rv = plan_check(plan, apply->steps, apply->n_steps, error);
+    if (rv == LBSTATE_OK && !plan_is_exact(plan)) {
+        rv = apply_accept_emptied(apply, error);
+    }
+    plan_free(plan);
+    return rv;
+}
+
+static int compare(json_t *a, json_t *b, bool *ret_differ, struct lbstate_error *error)
+{
+    json_t *fields = record_diff(a, b, NULL);
+
+    *ret_differ = json_array_size(fields) > 0;
+    json_decref(fields);
+    return fields != NULL ? LBSTATE_OK : client_no_memory(error);
+}
+
+/* Sets *RET_WOULD unless the checked apply STEP gives the former record. */
+static int would_miss(const struct revert *revert, const struct step *step, const json_t *item,
+                      bool *ret_would, struct lbstate_error *error)
+{
+    if (step->action == STEP_REFUSED) {
+        *ret_would = revert->is_forced;
+        return LBSTATE_OK;
+    }
+    /* If the step changes nothing, the stored record is the one that the revision left. */
+    return compare(step->action == STEP_KEEPS ? json_object_get(item, "after") : step->after,
+                   step->input.json, ret_would, error);
+}
+
+static int check_until_exact(struct revert *revert, struct lbstate_error *error)
+{
+    struct apply *apply = &revert->apply;
+    bool repeats = true;
+    int rv = LBSTATE_OK;
+
+    for (int round = 1; rv == LBSTATE_OK && repeats; round++) {
+        rv = check(apply, error);
+        repeats = false;
+        for (size_t i = 0; rv == LBSTATE_OK && round < ROUNDS_MAX && i < apply->n_steps; i++) {
+            struct step *step = &apply->steps[i];
+            bool misses = false;
+
+            if (step->op == STEP_APPLY) {
+                rv = would_miss(revert, step, item_of(revert, i), &misses, error);
+            }
+            step->op = misses ? STEP_RESTORE : step->op;
+            repeats |= misses;
+        }
+    }
+    return rv;
+}
+
+static bool is_missing(const struct step *step)
+{
+    return step->action == STEP_CREATES || (step->action == STEP_REFUSED && step->revision <= 0);
+}
+
+/* Reports a fault unless the record of the checked STEP is as ITEM has left it. */
+static int check_unchanged(struct revert *revert, const struct step *step, const json_t *item,
+                           const char *name, struct lbstate_error *error)
+{
+    struct apply *apply = &revert->apply;
+    json_t *left = json_object_get(item, "after");
+    bool differs = false;
+    int rv = LBSTATE_OK;
+
+    if (left == NULL) {
+        return is_missing(step) ? LBSTATE_OK
+                                : apply_fault(apply, error, "%s was created again since", name);
+    }
+    if (is_missing(step)) {
+        return apply_fault(apply, error, "%s was deleted since", name);
+    }
+    if (step->revision != member_integer(left, "revision")) {
+        return apply_fault(apply, error, "%s was changed since, in revision %lld", name,
+                           (long long)step->revision);
+    }
+    /* SQL changes a record without its revision. */
+    if (step->action != STEP_REFUSED) {
+        rv = compare(step->action == STEP_KEEPS ? step->input.json : step->before, left, &differs,
+                     error);
+    }
+    return rv == LBSTATE_OK && differs
+               ? apply_fault(apply, error, "%s was changed since, by SQL", name)
+               : rv;
+}
+
+static int judge_step(struct revert *revert, struct step *step, const json_t *item,
+                      const char *name, struct lbstate_error *error)
+{
+    struct apply *apply = &revert->apply;
+    const size_t n_faults = json_array_size(apply->faults);
+    int rv = LBSTATE_OK;
+
+    if (step->is_in_default) {
+        return apply_fault(apply, error, "%s: the project no longer has networks of its own", name);
+    }
+    if (!revert->is_forced) {
+        rv = check_unchanged(revert, step, item, name, error);
+    } else if (step->op == STEP_DELETE && is_missing(step)) {
+        step->action = STEP_KEEPS;
+    }
+    if (rv == LBSTATE_OK && step->action == STEP_REFUSED &&
+        json_array_size(apply->faults) == n_faults) {
+        rv = apply_fault(apply, error, "%s", step->problem);
+    }
+    return rv;
+}
+
+/* Reports each step that can't be made. Leaves only those that change something. */
+static int judge(struct revert *revert, struct lbstate_error *error)
+{
+    struct apply *apply = &revert->apply;
+    struct buffer name = {0};
+    size_t n = 0;
+    int rv = LBSTATE_OK;
+
+    for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
+        buffer_reset(&name);
+        history_describe(item_of(revert, i), &name);
+        rv = buffer_string(&name) != NULL
+                 ? judge_step(revert, &apply->steps[i], item_of(revert, i), name.data, error)
+                 : client_no_memory(error);
+    }
+    buffer_close(&name);
+    for (size_t i = 0; i < apply->n_steps; i++) {
+        if (apply->steps[i].action == STEP_KEEPS) {
+            apply->n_unchanged++;
+            step_close(&apply->steps[i]);
+        } else {
+            apply->steps[n++] = apply->steps[i];
+        }
+    }
+    apply->n_steps = n;
+    apply->is_split = n > LBSTATE_OPERATIONS_MAX;
+    return rv;
+}
+
+static int make_plan(struct revert *revert, struct lbstate_error *error)
+{
+    struct apply *apply = &revert->apply;
+    int rv = revert_read(apply->ctl, revert->revision, &revert->items, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = make_steps(revert, error);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = check_until_exact(revert, error);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = judge(revert, error);
+    }
+    rv = apply_check_faults(apply, rv, error);
+    return rv != LBSTATE_OK ? rv : apply_warn(apply, error);
+}
+
+/* The text has the plan before the commit. The report for programs follows it. */
+static int run(struct revert *revert, struct lbstate_error *error)
+{
+    struct apply *apply = &revert->apply;
+    struct ctl *ctl = apply->ctl;
+    const bool is_text = ctl->arguments->format == FORMAT_DEFAULT;
+    int rv = make_plan(revert, error);
+
+    if (rv == LBSTATE_OK && is_text) {
+        rv = apply_report(apply, error);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = ctl_check_output(ctl, error);
+    }
+    apply->is_dry_run = ctl->arguments->values[OPTION_DRY_RUN] != NULL;
+    if (rv == LBSTATE_OK && apply->n_steps > 0) {
+        rv = apply_commit(apply, error);
+    }
+    if (rv != LBSTATE_OK) {
+        apply_report_failure(apply, error);
+        return rv;
+    }
+    if (!is_text) {
+        return apply_report(apply, error);
+    }
+    return apply->is_dry_run ? LBSTATE_OK
+                             : format_done(ctl, "Revision ", revert->revision, " reverted", error);
+}
+
+int verb_revert_revision(struct ctl *ctl, struct lbstate_error *error)
+{
+    struct revert revert = {
+        .apply = {.ctl = ctl,
+                  .is_dry_run = true,
+                  .reports_fields = true,
+                  .hint_if_changed = ". `lbctl history` shows that change",
+                  .hint_to_repeat = ". To see what is left, add --dry-run --force"},
+        .revision = arguments_word(ctl->arguments, 0),
+        .is_forced = ctl->arguments->values[OPTION_FORCE_REVERT] != NULL,
+    };
+    int rv = history_check_revision("The revision", revert.revision, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = apply_open(&revert.apply, error);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = run(&revert, error);
+    }
+    apply_close(&revert.apply);
+    json_decref(revert.items);
+    return rv;
+}

@@ -1,0 +1,156 @@
+/* Reads what one revision has changed. */
+#include "ctl/files/revert.h"
+
+#include "client/path.h"
+#include "ctl/commands/history_read.h"
+#include "ctl/io/format.h"
+
+#include <stdlib.h>
+
+struct reading {
+    const char *revision;
+    json_t *items;
+    json_t
+        *existing; /* The last item of each record that exists after it, by history_describe(). */
+    struct buffer key;
+    bool has_traffic;
+};
+
+enum file_kind_id revert_kind_of(const json_t *item)
+{
+    enum file_kind_id kind = 0;
+
+    while (kind < N_FILE_KINDS && !member_is(item, "kind", file_kinds[kind].name)) {
+        kind++;
+    }
+    return kind;
+}
+
+static int check_item(const struct reading *r, const json_t *item, struct lbstate_error *error)
+{
+    if (revert_kind_of(item) == N_FILE_KINDS) {
+        return client_fail(error, LBSTATE_REFUSED,
+                           "Revision %s can't be reverted: it has the change %s, and only "
+                           "projects, networks and their records can be taken back",
+                           r->revision,
+                           member_text(item, json_object_get(item, "kind") ? "kind" : "action"));
+    }
+    if (!member_is(item, "type", "create") && json_object_get(item, "before") == NULL) {
+        return client_fail(error, LBSTATE_REFUSED,
+                           "Revision %s can't be reverted: its former values weren't kept, because "
+                           "it was too large, or came before the upgrade to 0.3.0",
+                           r->revision);
+    }
+    return LBSTATE_OK;
+}
+
+/* A record that was changed before in this revision keeps its first "before". It keeps its place,
+ * too, unless it is deleted now: it must then be created again before the records in it. */
+static bool merge(struct reading *r, json_t *earlier, json_t *item)
+{
+    json_t *after = json_object_get(item, "after");
+    json_t *before = json_object_get(earlier, "before");
+
+    if (after != NULL) {
+        return json_object_set(earlier, "after", after) == 0;
+    }
+    json_object_del(item, "before");
+    if (before != NULL &&
+        (json_object_set(item, "before", before) != 0 || json_array_append(r->items, item) != 0)) {
+        return false;
+    }
+    json_object_clear(earlier);
+    json_object_del(r->existing, r->key.data);
+    return true;
+}
+
+static int add_item(struct reading *r, json_t *item, struct lbstate_error *error)
+{
+    json_t *earlier;
+    bool ok;
+    int rv;
+
+    /* The daemon assigns and probes an address again. */
+    if (history_is_of_traffic(item)) {
+        r->has_traffic = true;
+        return LBSTATE_OK;
+    }
+    rv = check_item(r, item, error);
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    json_object_del(item, "fields");
+    buffer_reset(&r->key);
+    history_describe(item, &r->key);
+    if (buffer_string(&r->key) == NULL) {
+        return client_no_memory(error);
+    }
+    earlier = json_object_get(r->existing, r->key.data);
+    ok = earlier != NULL ? merge(r, earlier, item)
+                         : json_array_append(r->items, item) == 0 &&
+                               (json_object_get(item, "after") == NULL ||
+                                json_object_set_nocheck(r->existing, r->key.data, item) == 0);
+    return ok ? LBSTATE_OK : client_no_memory(error);
+}
+
+/* Removes the items that merge() has emptied. */
+static void drop_merged(json_t *items)
+{
+    for (size_t i = json_array_size(items); i-- > 0;) {
+        if (json_object_size(json_array_get(items, i)) == 0) {
+            json_array_remove(items, i);
+        }
+    }
+}
+
+static int read_items(struct reading *r, struct history_reader *reader, struct lbstate_error *error)
+{
+    json_t *item;
+    int rv;
+
+    path_add_query(&reader->query, "revision", r->revision);
+    path_add_query(&reader->query, "records", "true");
+    path_add_query(&reader->query, "limit", "10000");
+    while ((rv = history_reader_next(reader, &item, error)) == LBSTATE_OK && item != NULL) {
+        rv = add_item(r, item, error);
+        json_decref(item);
+        if (rv != LBSTATE_OK) {
+            break;
+        }
+    }
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    if (json_array_size(r->items) == 0) {
+        return r->has_traffic
+                   ? client_fail(error, LBSTATE_REFUSED,
+                                 "Revision %s can't be reverted: it changed only holders "
+                                 "or health, which the daemon sets",
+                                 r->revision)
+                   : history_explain_lack(reader, r->revision, error);
+    }
+    /* A page lacks the rest of a revision that was pruned meanwhile. */
+    if (member_integer(reader->page, "oldest_revision") > strtoll(r->revision, NULL, 10)) {
+        return history_explain_lack(reader, r->revision, error);
+    }
+    drop_merged(r->items);
+    return LBSTATE_OK;
+}
+
+int revert_read(struct ctl *ctl, const char *revision, json_t **ret_items,
+                struct lbstate_error *error)
+{
+    struct reading r = {.revision = revision, .items = json_array(), .existing = json_object()};
+    struct history_reader reader = {.ctl = ctl};
+    int rv = r.items != NULL && r.existing != NULL ? read_items(&r, &reader, error)
+                                                   : client_no_memory(error);
+
+    if (rv == LBSTATE_OK) {
+        *ret_items = json_incref(r.items);
+    }
+    json_decref(r.items);
+    json_decref(r.existing);
+    buffer_close(&r.key);
+    history_reader_close(&reader);
+    return rv;
+}

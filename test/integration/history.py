@@ -1,0 +1,332 @@
+#!/usr/bin/env python3
+"""/2.0/history, lbctl history and lbctl revert."""
+import csv
+import datetime
+import getpass
+import io
+import json
+import os
+import pty
+import subprocess
+import time
+
+from records import CURRENT, NETWORK, UPLINK, expect, running_cluster, step, wait_for
+from leases import HEALTH, ROUTES, Node
+
+LAN = {"name": "lan", "type": "lan", "config": {"ipv4.routes": ROUTES[0], "ipv6.routes": ROUTES[1]}}
+BALANCERS = "/2.0/networks/lan/load-balancers"
+WEB = "198.18.200.1"
+HOSTILE = "a\x1b[2J\r\n\u202eb"
+
+
+def balancer(address, **fields):
+    return {"listen_address": address, "description": "web",
+            "backends": [{"name": "b1", "target_address": "10.0.0.4", "target_port": "8080"}],
+            "ports": [{"protocol": "tcp", "listen_port": "80", "target_backend": ["b1"]}], **fields}
+
+
+def write(member, method, target, body=None):
+    """Returns the revision."""
+    with member.send(method, target, body, {"Lbstate-Timeout-Ms": "120000"}) as response:
+        assert response.status < 300, (target, response.read())
+        return int(response.getheader("Lbstate-Revision"))
+
+
+def transact(member, *operations):
+    return write(member, "POST", "/2.0/transactions", {"operations": operations})
+
+
+def lbctl(member, *arguments, code=0, **options):
+    result = subprocess.run([CURRENT.lbctl, "--socket", member.socket, "--timeout", "120",
+                             *map(str, arguments)], capture_output=True, text=True, **options)
+    expect(result.returncode, code, f"{arguments}: {result.stderr}")
+    return result
+
+
+def history(member, *arguments):
+    return json.loads(lbctl(member, "history", "--format", "json", *arguments).stdout)
+
+
+def pages(member, query):
+    cursor = ""
+    while True:
+        page = member.get(f"/2.0/history?{query}&cursor={cursor}")
+        yield page["items"]
+        if not (cursor := page["next"]):
+            return
+
+
+def records(member):
+    """Returns all that is stored, without revisions."""
+    stored = member.get("/2.0/projects")["items"]
+    for network in member.get("/2.0/networks?all-projects=true")["items"]:
+        stored.append(network)
+        for kind in ["load-balancers", "forwards"] if network["type"] in ("lan", "ovn") else []:
+            stored += member.get(f"/2.0/networks/{network['name']}/{kind}"
+                                 f"?project={network['project']}&limit=10000")["items"]
+    return [{**record, "revision": 0} for record in stored]
+
+
+def check_round_trip(member, change):
+    """CHANGE returns its revision. A revert undoes it exactly, and a revert of that repeats it."""
+    before = records(member)
+    revision = change()
+    after = records(member)
+    assert before != after
+    for expected in before, after:
+        lbctl(member, "revert", revision)
+        expect(records(member), expected)
+        revision = member.get("/2.0/history?by=user&limit=1")["items"][0]["revision"]
+
+
+def check_refused(member, revision, text):
+    before = records(member)
+    errors = lbctl(member, "revert", revision, code=1).stderr
+    assert text in errors, errors
+    expect(records(member), before)
+
+
+def check_items(member):
+    step("who, when and which fields")
+    write(member, "POST", "/2.0/networks", LAN)
+    created = write(member, "POST", BALANCERS + "?owner=set", balancer(WEB))
+    backends = [{"name": "b1", "target_address": "10.0.0.4", "target_port": "8080", "weight": 5}]
+    updated = write(member, "PATCH", f"{BALANCERS}/{WEB}",
+                    {"description": HOSTILE, "config": {"user.a": "1"}, "backends": backends})
+    newest, oldest = history(member, "lan", WEB)
+    when = datetime.datetime.fromisoformat(newest.pop("time").replace("Z", "+00:00"))
+    assert abs(when.timestamp() - time.time()) < 600, when
+    expect(newest, {
+        "revision": updated, "by": "user", "location": "none", "type": "update",
+        "requestor": {"username": getpass.getuser(), "protocol": "unix", "address": "@"},
+        "kind": "load-balancer", "project": "default", "network": "lan", "name": WEB,
+        "fields": [{"field": "description", "before": "web", "after": HOSTILE},
+                   {"field": "config.user.a", "after": "1"},
+                   {"field": "backends[b1].weight", "before": 1, "after": 5}]})
+    expect((oldest["revision"], oldest["type"]), (created, "create"))
+    [item] = member.get(f"/2.0/history?revision={updated}&records=true")["items"]
+    expect(item["after"], member.get(f"{BALANCERS}/{WEB}"))
+    expect(item["before"],
+           member.get(f"/2.0/history?revision={created}&records=true")["items"][0]["after"])
+
+    step("text and tables")
+    expect(lbctl(member, "history", "-n", 1).stdout.splitlines(), [
+        f"Revision {updated}, {when:%Y-%m-%d %H:%M:%S} UTC, {getpass.getuser()}",
+        f"~ load-balancer default/lan/{WEB}",
+        r'    ~ description: "web" -> "a\u001B[2J\r\n\u202eb"',
+        '    + config.user.a: "1"',
+        "    ~ backends[b1].weight: 1 -> 5"])
+    rows = list(csv.reader(io.StringIO(lbctl(member, "history", "-n", 1, "--format=csv").stdout)))
+    expect(rows[-1][4:],
+           ["update", "load-balancer", f"default/lan/{WEB}", "backends[b1].weight", "1", "5"])
+
+    step("settings and SQL")
+    write(member, "PATCH", "/1.0", {"config": {"user.x": "1"}})
+    lbctl(member, "sql", "UPDATE projects SET description = 'sql'")
+    sql, setting = history(member, "-n", 2)
+    expect((sql["action"], sql["requestor"]["username"]), ("sql-executed", getpass.getuser()))
+    expect((setting["action"], setting["fields"]),
+           ("config-updated", [{"field": "config.user.x", "after": "1"}]))
+    check_refused(member, sql["revision"], "sql-executed")
+
+    step("filters and their refusals")
+    write(member, "POST", BALANCERS, {"listen_address": "2001:db8::1"})
+    expect([item["name"] for item in history(member, "lan", "2001:DB8:0::1")], ["2001:db8::1"])
+    expect([item["name"] for item in history(member, "--kind", "network")], ["lan"])
+    expect(history(member, "--project", "other"), [])
+    for query in ("by=x", "records=1", "revision=0", "revision=x", "limit=0", "limit=10001",
+                  "cursor=1", "cursor=1.x", "cursor=2.0&revision=1", "kind=x", "name=" + "x" * 256):
+        status, problem = member.request("GET", "/2.0/history?" + query)
+        expect((status, problem["field"]), (400, query.partition("=")[0]), query)
+    for arguments in ["history", "--by", "x"], ["history", "--kind", "x"], ["revert", "1x"]:
+        lbctl(member, *arguments, code=2)
+    assert "the newest is" in lbctl(member, "revert", 9999, code=1).stderr
+
+
+def on_terminal(member, *arguments):
+    ours, theirs = pty.openpty()
+    output = b""
+    with subprocess.Popen([CURRENT.lbctl, "--socket", member.socket, *map(str, arguments)],
+                          stdout=theirs, stderr=theirs) as process:
+        os.close(theirs)
+        try:
+            while part := os.read(ours, 65536):
+                output += part
+        except OSError:  # The program has closed the terminal.
+            pass
+    os.close(ours)
+    expect(process.returncode, 0, output)
+    return output.decode().replace("\r\n", "\n")
+
+
+def check_terminal(member):
+    step("users' text doesn't act on a terminal")
+    revision = write(member, "PATCH", f"{BALANCERS}/{WEB}", {"config": {"user.\u202e": HOSTILE}})
+    commands = [["history", "-n", 1, "--format", name]
+                for name in ("json", "yaml", "csv", "table", "compact")]
+    for command in [*commands, ["history", "-n", 1], ["revert", "--dry-run", revision]]:
+        output = on_terminal(member, *command)
+        assert "[2J" in output and not set(output) & set("\x1b\r\u202e"), (command, output)
+
+
+def check_reverts(member):
+    step("each kind of change is taken back exactly")
+    where = {"kind": "load-balancer", "network": "lan"}
+    patch = {"op": "patch", **where, "name": WEB}
+    in_p1 = {"project": "p1", "network": "ovn0"}
+    write(member, "POST", "/2.0/networks", {**UPLINK, "config": {
+        **UPLINK["config"], "ipv4.routes": "198.19.0.0/16"}})
+    for change in [
+            lambda: write(member, "PATCH", f"{BALANCERS}/{WEB}", {"backends": [
+                {"name": "b1", "target_address": "10.0.0.4", "state": "drain"}]}),
+            lambda: transact(member, {**patch, "record": {"description": "1"}},
+                             {"op": "create", **where, "record": balancer("198.18.200.2")},
+                             {**patch, "record": {"description": "2"}},
+                             {"op": "delete", **where, "name": "198.18.200.2"}),
+            lambda: transact(member, {**patch, "record": {"description": "3"}},
+                             {"op": "delete", **where, "name": WEB},
+                             {"op": "create", **where, "record": balancer(WEB)}),
+            lambda: transact(member, {"op": "apply", **where, "owner": "new", "adopt": True,
+                                      "record": balancer(WEB)}),
+            lambda: write(member, "DELETE", f"{BALANCERS}/{WEB}"),
+            lambda: transact(
+                member,
+                {"op": "create", "kind": "project", "owner": "team",
+                 "record": {"name": "p1", "config": {"features.networks": "true"}}},
+                {"op": "create", "kind": "network", "project": "p1", "record": NETWORK},
+                {"op": "create", "kind": "forward", **in_p1, "owner": "team",
+                 "record": {"listen_address": "0.0.0.0"}}),
+            lambda: write(member, "POST", "/2.0/projects", {"name": "p2"}),
+            lambda: write(member, "PATCH", "/2.0/projects/p2", {"config": {"features.images": ""}}),
+            lambda: write(member, "POST", "/1.0/projects/p2", {"name": "p3"}),
+            lambda: write(member, "DELETE", "/1.0/projects/p1?force=1"),
+            lambda: write(member, "POST", "/2.0/networks", NETWORK),
+            lambda: write(member, "PATCH", "/2.0/networks/ovn0", {"config": {"user.a": "1"}}),
+            lambda: write(member, "POST", "/1.0/networks/ovn0", {"name": "ovn1"})]:
+        check_round_trip(member, change)
+
+    step("the plan comes first, and a dry run changes nothing")
+    write(member, "POST", BALANCERS, balancer(WEB))
+    revision = write(member, "PATCH", f"{BALANCERS}/{WEB}", {"description": "x"})
+    plan = (f'~ load-balancer default/lan/{WEB}\n    ~ description: "x" -> "web"\n'
+            "0 to create, 1 to update, 0 to delete, 0 unchanged\n")
+    expect(lbctl(member, "revert", "--dry-run", revision).stdout, plan)
+    expect(lbctl(member, "revert", revision).stdout, f"{plan}Revision {revision} reverted\n")
+    check_refused(member, revision, f"was changed since, in revision {revision + 1}")
+
+
+def check_conflicts(member):
+    step("one changed record stops the whole revert")
+    where = {"kind": "load-balancer", "network": "lan"}
+    other = "198.18.200.3"
+    both = transact(member, {"op": "create", **where, "record": balancer(other)},
+                    {"op": "patch", **where, "name": WEB, "record": {"description": "y"}})
+    lbctl(member, "sql", "UPDATE networks_load_balancers SET description = 'sql'"
+          f" WHERE listen_address = '{other}'")
+    check_refused(member, both, f"{other} was changed since, by SQL")
+    deleted = write(member, "DELETE", f"{BALANCERS}/{other}")
+    check_refused(member, both, f"{other} was deleted since")
+    forward = write(member, "POST", "/2.0/networks/lan/forwards", {"listen_address": other})
+    check_refused(member, deleted, other)
+    lbctl(member, "revert", forward)
+    write(member, "POST", BALANCERS, balancer(other))
+    check_refused(member, deleted, f"{other} was created again since")
+    report = json.loads(lbctl(member, "revert", "--force", "--format", "json", both).stdout)
+    expect((report["dry_run"], report["updated"], report["deleted"]), (False, 1, 1))
+    expect(member.get(f"{BALANCERS}/{WEB}")["description"], "web")
+
+    step("the rules hold")
+    check_refused(member, history(member, "lan", "--kind", "network")[-1]["revision"], "in use")
+    deleted = write(member, "DELETE", f"{BALANCERS}/2001:db8::1")
+    write(member, "PATCH", "/2.0/networks/lan", {"config": {"ipv6.routes": "2001:db8:1::/64"}})
+    check_refused(member, deleted, "2001:db8::1")
+    assert "Warning" in lbctl(member, "revert", "--force", deleted).stderr
+    write(member, "DELETE", f"{BALANCERS}/2001:db8::1")
+
+
+def check_many(member):
+    step("pages within a large transaction, and its revert in several")
+    project = {"name": "big", "config": {"features.networks": "true"}}
+    write(member, "POST", "/2.0/projects", project)
+    write(member, "POST", "/2.0/networks?project=big", NETWORK)
+    for _ in range(2):
+        revision = transact(member, *[
+            {"op": "create", "kind": "forward", "project": "big", "network": "ovn0",
+             "record": {"listen_address": "0.0.0.0"}}] * 550)
+    found = list(pages(member, f"revision={revision}&limit=200"))
+    expect([len(page) for page in found], [200, 200, 150])
+    expect(len({item["name"] for page in found for item in page}), 550)
+    assert "the newest 50 changes" in on_terminal(member, "history")
+    before = records(member)
+    result = lbctl(member, "revert", write(member, "DELETE", "/1.0/projects/big?force=1"))
+    assert "1102 changes exceed the limits of one transaction" in result.stderr, result.stderr
+    expect(records(member), before)
+    write(member, "DELETE", "/1.0/projects/big?force=1")
+
+
+def check_large(member):
+    step("former values don't make a write too large, and a search is limited")
+    where = {"kind": "forward", "network": "lan"}
+    names = [f"198.18.201.{i}" for i in range(18)]
+    for name in names:
+        write(member, "POST", "/2.0/networks/lan/forwards",
+              {"listen_address": name, "config": {"user.a": "x" * 1000000}})
+    revision = transact(member, *[{"op": "delete", **where, "name": name} for name in names])
+    expect([(item["name"], "fields" in item) for item in history(member, "--revision", revision)],
+           [(name, False) for name in names])
+    check_refused(member, revision, "weren't kept")
+    first, second = pages(member, "kind=project&name=p1")
+    expect((first, second[-1]["type"]), ([], "create"))
+
+
+def report(member, status, n_targets=1):
+    targets = [{"address": "10.0.0.4", "protocol": "tcp", "port": 8080 + i, "last_port": 8080 + i,
+                "status": status, "reason": "r" * 200 * (n_targets > 1), "since": 1}
+               for i in range(n_targets)]
+    member.call("POST", HEALTH, {"reports": [{
+        "project": "default", "network": "lan", "name": WEB,
+        "record": {"targets": targets, "drained": [], "record_revision": 1}}]})
+
+
+def check_daemon(member):
+    step("moves and health")
+    node = Node(member)
+    [held] = wait_for("a holder", lambda: history(member, "lan", WEB, "--kind", "holder"))
+    expect((held["by"], held["fields"]), ("daemon", [{"field": "member", "after": "none"}]))
+    assert "time" in held and "requestor" not in held, held
+    revision = write(member, "PATCH", f"{BALANCERS}/{WEB}", {"config": {"healthcheck": "true"}})
+    report(member, "online")
+    report(member, "offline")
+    [health] = history(member, "--by", "daemon", "--kind", "health", "-n", 1)
+    expect(health["fields"], [{"field": "targets[tcp:10.0.0.4:8080].status", "before": "online",
+                               "after": "offline"}])
+    check_refused(member, health["revision"], "only holders or health")
+
+    step("health doesn't displace a user's change")
+    for i in range(40):
+        report(member, ("online", "offline")[i % 2], 200)
+    wait_for("pruning", lambda: member.count(
+        f"SELECT count(*) FROM store_changes WHERE revision = {health['revision']}") == 0)
+    expect(history(member, "--by", "user", "-n", 1)[0]["revision"], revision)
+    expect(member.request("GET", f"/2.0/watch?since={health['revision'] - 1}")[0], 410)
+    lbctl(member, "revert", revision)
+    node.stop()
+
+    step("other users' changes do")
+    for i in range(3):
+        write(member, "PATCH", f"{BALANCERS}/{WEB}", {"config": {"user.a": str(i) * 500000}})
+    wait_for("pruning", lambda: member.get("/2.0/history?limit=1")["oldest_revision"] > revision)
+    check_refused(member, revision, f"no longer has revision {revision}")
+
+
+with running_cluster(CURRENT) as cluster:
+    [server] = cluster.members
+    check_items(server)
+    check_terminal(server)
+    check_reverts(server)
+    check_conflicts(server)
+    check_many(server)
+    check_large(server)
+    server.stop()
+    server.start(CURRENT, "--change-log-size", "1")
+    check_daemon(server)
