@@ -30,6 +30,7 @@ EXTRA_DIST += \
 	doc/recipes.md \
 	doc/recovery.md \
 	doc/remote.md \
+	doc/rights.md \
 	doc/traffic.md \
 	doc/troubleshooting.md \
 	doc/upgrade.md \

@@ -2,8 +2,11 @@
 
 #include "api/records/collection.h"
 #include "api/relay/relay.h"
+#include "api/requestor.h"
 #include "api/response.h"
 #include "api/route.h"
+#include "api/trust.h"
+#include "api/trust_confirm.h"
 #include "api/url.h"
 #include "api/user_wait.h"
 #include "base/log.h"
@@ -11,6 +14,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 /* Appends TEXT, escaped for HTML as Go does. */
 static void append_html(struct buffer *buffer, const char *text)
@@ -93,6 +97,23 @@ static bool is_cross_site(const struct http_request *http)
     return site != NULL && (strcmp(site, "cross-site") == 0 || strcmp(site, "same-site") == 0);
 }
 
+/* The same for a browser that has a client's certificate. Old ones don't send Sec-Fetch-Site, and none
+ * does for a WebSocket. A proxy such as `incus webui` serves its page without TLS. */
+static bool has_other_origin(const struct http_request *http)
+{
+    const char *origin =
+        http->peer.kind == HTTP_PEER_REMOTE ? http_header_get(http, "Origin") : NULL;
+    const char *host;
+    const char *rest;
+
+    if (origin == NULL) {
+        return false;
+    }
+    host = http_header_get(http, "Host");
+    rest = strstr(origin, "://");
+    return host == NULL || rest == NULL || strcasecmp(rest + strlen("://"), host) != 0;
+}
+
 /* True: the request needs the store. The metrics must be available when the daemon doesn't become
  * ready. */
 static bool needs_store(const struct api_call *call)
@@ -102,25 +123,27 @@ static bool needs_store(const struct api_call *call)
     return call->is_v2 || (url_is_within(path, "/1.0") && strcmp(path, "/1.0/metrics") != 0);
 }
 
-/* Returns why the client may not make this request; NULL if it may. ROUTE is NULL if the request has
- * none: administrators and members then learn what is wrong with it. */
-static const char *find_refusal(const struct api_call *call, const struct route *route)
+/* Checks that the client may make this request. If it has no route, administrators and members learn
+ * what is wrong with it. ERROR_FORBIDDEN. */
+static int check_caller(const struct api_call *call, struct error *error)
 {
-    if (route != NULL && route_allows(route, call->caller, call->http->method)) {
-        return NULL;
+    const struct route *route = call->route;
+    const char *reason = "Only members of the cluster can send this request";
+
+    if (call->http->peer.kind == HTTP_PEER_REMOTE) {
+        return route_check(route, call->rights, call->is_get, error);
     }
-    switch (call->caller) {
-    case CALLER_ADMIN:
-    case CALLER_MEMBER:
-        return route == NULL ? NULL : "Only members of the cluster can send this request";
-    case CALLER_READER:
-        return "This socket can only be used to read and watch projects, networks, load balancers, "
-               "forwards and floating addresses";
-    case CALLER_TOKEN:
-        return "A join token can only be used to join";
-    default:
-        return "not authorized";
+    if (route != NULL ? route_allows(route, call->caller, call->http->method)
+                      : call->caller == CALLER_ADMIN || call->caller == CALLER_MEMBER) {
+        return ERROR_NONE;
     }
+    if (call->caller == CALLER_READER) {
+        reason = "This socket can only be used to read and watch projects, networks, load "
+                 "balancers, forwards and floating addresses";
+    } else if (call->caller == CALLER_TOKEN) {
+        reason = "A join token can only be used to join";
+    }
+    return error_set(error, ERROR_FORBIDDEN, "%s", reason);
 }
 
 /* True: target= names an unknown cluster member. Any known member is accepted, because all members
@@ -199,6 +222,18 @@ static void dispatch(struct api_call *call, enum route_result result, const stru
     }
 }
 
+/* Sets call->route. RET_ROUTE is also set if it has no handler for the method. */
+static enum route_result find_route(struct api_call *call, const struct route **ret_route,
+                                    api_handler *ret_handler)
+{
+    struct http_request *http = call->http;
+    enum route_result result = route_find(api_routes, api_n_routes, http->method, http->path,
+                                          &http->arena, call->params, ret_handler, ret_route);
+
+    call->route = result == ROUTE_FOUND ? *ret_route : NULL;
+    return result;
+}
+
 /* Refuses the call, or passes it to its handler. */
 static void admit(struct api_call *call)
 {
@@ -206,15 +241,18 @@ static void admit(struct api_call *call)
     const struct api *api = call->api;
     const struct route *route = NULL;
     api_handler handler = NULL;
-    enum route_result result = route_find(api_routes, api_n_routes, http->method, http->path,
-                                          &http->arena, call->params, &handler, &route);
-    const char *refusal =
-        result == ROUTE_NO_MEMORY ? NULL : find_refusal(call, result == ROUTE_FOUND ? route : NULL);
+    enum route_result result = find_route(call, &route, &handler);
+    struct error error;
 
+    if (http->peer.kind == HTTP_PEER_REMOTE) {
+        call->caller = route_caller(call->rights, call->is_get);
+    }
     if (is_cross_site(http)) {
         api_fail(call, ERROR_FORBIDDEN, "Forbidden Sec-Fetch-Site header value");
-    } else if (refusal != NULL) {
-        api_fail(call, ERROR_FORBIDDEN, "%s", refusal);
+    } else if (has_other_origin(http)) {
+        api_fail(call, ERROR_FORBIDDEN, "Forbidden Origin header value");
+    } else if (result != ROUTE_NO_MEMORY && check_caller(call, &error) != ERROR_NONE) {
+        response_error(call, &error);
     } else if (strcmp(http->method, "OPTIONS") == 0) {
         http_respond(http, 200, NULL, 0, NULL, 0);
     } else if (redirect_to_clean_path(call)) {
@@ -228,6 +266,51 @@ static void admit(struct api_call *call)
     } else {
         dispatch(call, result, route, handler);
     }
+}
+
+/* Finds the rights of a client of HTTPS. This member's database may lag, so it alone never refuses a
+ * certificate. */
+static void identify(struct api_call *call)
+{
+    const struct route *route = NULL;
+    api_handler handler;
+    struct error error;
+
+    if (call->fingerprint[0] == '\0') {
+        admit(call);
+        return;
+    }
+    if (!call->api->ready || call->api->trust == NULL) {
+        api_fail(call, ERROR_UNAVAILABLE, "%s",
+                 call->api->stopping ? "lbstate is shutting down" : "Daemon is starting up");
+        return;
+    }
+    call->rights = trust_get(call->api, call->fingerprint, &call->http->arena);
+    (void)find_route(call, &route, &handler);
+    if (call->rights == NULL || call->rights->type == RIGHTS_NONE ||
+        (call->route != NULL && call->route->confirms_rights) ||
+        route_check(call->route, call->rights, call->is_get, &error) != ERROR_NONE) {
+        trust_confirm(call, admit);
+    } else {
+        admit(call);
+    }
+}
+
+/* False: the call has been answered. A relayed call keeps these empty rights, because its member has
+ * admitted it. Here only the transaction checks it, after it has looked the id up: a write that was
+ * applied must not be refused when it is repeated. */
+static bool take_remote_client(struct api_call *call)
+{
+    struct requestor requestor;
+
+    requestor_get(call->http, &requestor);
+    call->rights = &rights_none;
+    call->fingerprint = arena_strdup(&call->http->arena, requestor.username);
+    if (call->fingerprint == NULL) {
+        api_fail(call, ERROR_NO_MEMORY, "Out of memory");
+        return false;
+    }
+    return true;
 }
 
 static void handle(struct api *api, struct http_request *http, enum api_caller caller)
@@ -245,14 +328,20 @@ static void handle(struct api *api, struct http_request *http, enum api_caller c
     call->api = api;
     call->http = http;
     call->caller = caller;
+    call->is_get = strcmp(http->method, "GET") == 0;
     call->is_v2 = url_is_within(http->path, "/2.0");
     project = http_query_get(http, "project");
     call->project = project == NULL || *project == '\0' ? PROJECT_DEFAULT : project;
     log_event(LOG_LEVEL_DEBUG, "api", "Request", LOG_TEXT("method", http->method),
               LOG_TEXT("path", http->path), LOG_INTEGER("uid", http->peer.uid),
               LOG_INTEGER("pid", http->peer.pid), LOG_TEXT("member", http->peer.name));
-    /* Events of writes and the server's description have the user's name. */
-    if (is_write(http->method) || strcmp(http->path, "/1.0") == 0) {
+    if (requestor_is_remote(http) && !take_remote_client(call)) {
+        return;
+    }
+    if (http->peer.kind == HTTP_PEER_REMOTE) {
+        identify(call);
+    } else if (is_write(http->method) || strcmp(http->path, "/1.0") == 0) {
+        /* Events of writes and the server's description have the user's name. */
         user_wait(call, admit);
     } else {
         admit(call);

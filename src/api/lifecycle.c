@@ -6,8 +6,9 @@
 #include <assert.h>
 #include <stdio.h>
 
+/* RIGHTS may be NULL. */
 static void write_metadata(struct buffer *out, const struct requestor *requestor,
-                           const struct lifecycle_change *change)
+                           const struct rights *rights, const struct lifecycle_change *change)
 {
     struct json_writer w;
 
@@ -27,6 +28,9 @@ static void write_metadata(struct buffer *out, const struct requestor *requestor
     json_write_member(&w, "username", requestor->username);
     json_write_member(&w, "protocol", requestor->protocol);
     json_write_member(&w, "address", requestor->address);
+    if (rights != NULL && rights->name != NULL) {
+        json_write_member(&w, "name", rights->name); /* The certificate may be gone later. */
+    }
     json_write_object_end(&w);
     json_write_object_end(&w);
 }
@@ -70,7 +74,7 @@ static int log_change(const struct lifecycle_origin *origin, const struct lifecy
 
     assert(change->project != NULL);
     clock_wall_text(now);
-    write_metadata(&metadata, &origin->requestor, change);
+    write_metadata(&metadata, &origin->requestor, tx->rights, change);
     event.metadata = metadata.data;
     event.metadata_size = metadata.size;
     event_write(&text, &event);

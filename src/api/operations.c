@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 int operation_make_id(char out[OPERATION_ID_SIZE], struct error *error)
 {
@@ -107,4 +108,36 @@ void operation_respond(struct api_call *call, const struct operation *operation,
     response_operation_begin(&response, operation->id);
     operation_to_json(&response.json, operation, api_location(call->api));
     response_operation_send(&response, call, operation->id, revision);
+}
+
+void operation_write_time(struct json_writer *w, const char *key, int64_t seconds)
+{
+    time_t time = (time_t)seconds;
+    char text[sizeof "+2147485547-12-31T23:59:59Z"] = "";
+    struct tm date;
+
+    if (gmtime_r(&time, &date) != NULL) {
+        strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &date);
+    }
+    json_write_member(w, key, text);
+}
+
+void operation_begin_token(struct json_writer *w, const char *id, int64_t created_at)
+{
+    json_write_object_begin(w);
+    json_write_member(w, "id", id);
+    json_write_member(w, "class", "token");
+    json_write_member(w, "description", "Executing operation");
+    operation_write_time(w, "created_at", created_at);
+    operation_write_time(w, "updated_at", created_at);
+    json_write_member(w, "status", "Running");
+    json_write_integer_member(w, "status_code", 103);
+}
+
+void operation_end_token(struct json_writer *w, const char *location)
+{
+    json_write_bool_member(w, "may_cancel", true);
+    json_write_member(w, "err", "");
+    json_write_member(w, "location", location);
+    json_write_object_end(w);
 }

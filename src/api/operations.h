@@ -3,7 +3,7 @@
  * Where Incus works in the background, it answers with an operation, and the client waits until
  * that has finished. lbstate does the work before it answers, so its operations are finished from
  * the start. An operation is kept as long as in Incus, but only the latest OPERATIONS_MAX are kept.
- * Join tokens, which are running operations in Incus, are records (cluster_tokens.h).
+ * Tokens, which are running operations in Incus, are records (cluster_tokens.h, certificate_tokens.h).
  *
  * A zeroed struct operations is valid and empty. */
 #ifndef LBSTATE_API_OPERATIONS_H
@@ -54,6 +54,14 @@ bool operation_is_retained(const struct operation *operation, uint64_t now_us);
  * "none". */
 void operation_to_json(struct json_writer *w, const struct operation *operation,
                        const char *location);
+
+/* Write the operation of a token, which runs since CREATED_AT (wall clock, seconds). The caller writes
+ * the members "resources" and "metadata" between the two calls. */
+void operation_begin_token(struct json_writer *w, const char *id, int64_t created_at);
+void operation_end_token(struct json_writer *w, const char *location);
+
+/* Writes the member KEY with a time of the wall clock. */
+void operation_write_time(struct json_writer *w, const char *key, int64_t seconds);
 
 /* Publishes an event about the operation, for subscribers of every project. */
 void operation_publish(const struct operation *operation, const char *location,

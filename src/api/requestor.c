@@ -1,10 +1,13 @@
 #include "api/requestor.h"
 
+#include "rules/certificate.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define PREFIX "unix "
+#define REMOTE "tls"
 
 static bool is_printable(const char *text)
 {
@@ -49,6 +52,29 @@ static bool parse(const char *text, struct requestor *requestor)
     return true;
 }
 
+/* Parses "tls FINGERPRINT ADDRESS". A damaged text must not make a member of the client, so it stands
+ * for one without a certificate. */
+static void parse_remote(const char *text, struct requestor *requestor)
+{
+    const char *fingerprint = text + strlen(REMOTE) + (text[strlen(REMOTE)] == ' ');
+    const size_t size = strcspn(fingerprint, " ");
+
+    snprintf(requestor->username, sizeof requestor->username, "%.*s", (int)size, fingerprint);
+    if (!certificate_is_fingerprint(requestor->username)) {
+        requestor->username[0] = '\0';
+    }
+    requestor->address = fingerprint + size + (fingerprint[size] == ' ');
+}
+
+bool requestor_is_remote(const struct http_request *http)
+{
+    const char *header =
+        http->peer.kind == HTTP_PEER_MEMBER ? http_header_get(http, "Lbstate-Requestor") : NULL;
+
+    return http->peer.kind == HTTP_PEER_REMOTE ||
+           (header != NULL && strncmp(header, REMOTE, strlen(REMOTE)) == 0);
+}
+
 void requestor_get(const struct http_request *http, struct requestor *ret_requestor)
 {
     const struct http_peer *peer = &http->peer;
@@ -58,6 +84,16 @@ void requestor_get(const struct http_request *http, struct requestor *ret_reques
         user_name(peer->uid, ret_requestor->username);
         ret_requestor->uid = peer->uid;
         ret_requestor->is_looked_up = true;
+    } else if (requestor_is_remote(http)) {
+        ret_requestor->protocol = REMOTE;
+        ret_requestor->uid = -1;
+        if (peer->kind == HTTP_PEER_REMOTE) {
+            snprintf(ret_requestor->username, sizeof ret_requestor->username, "%s",
+                     peer->fingerprint);
+            ret_requestor->address = peer->address;
+        } else {
+            parse_remote(http_header_get(http, "Lbstate-Requestor"), ret_requestor);
+        }
     } else if (peer->kind != HTTP_PEER_MEMBER ||
                !parse(http_header_get(http, "Lbstate-Requestor"), ret_requestor)) {
         snprintf(ret_requestor->username, sizeof ret_requestor->username, "%s", peer->name);
@@ -80,6 +116,11 @@ bool requestor_format(const struct http_request *http, char out[REQUESTOR_TEXT_S
     struct requestor requestor;
 
     requestor_get(http, &requestor);
+    if (requestor_is_remote(http)) {
+        snprintf(out, REQUESTOR_TEXT_SIZE, REMOTE " %.64s %.64s", requestor.username,
+                 requestor.address);
+        return true;
+    }
     if (requestor.uid < 0) {
         return false;
     }

@@ -26,7 +26,8 @@
 #define ROUTES_BOTH(records, path, rename, who)                                                    \
     ROUTES(records, "/1.0" path, rename, who) ROUTES(records, "/2.0" path, NULL, who)
 #define FRONTEND_ROUTES(NAME, word, entity, name, path)                                            \
-    ROUTES_BOTH(api_##word, "/networks/{}/" path, NULL, TENANTS)
+    ROUTES_BOTH(api_##word, "/networks/{}/" path, NULL,                                            \
+                RECORD_IS_FOR_TENANTS(RECORD_##NAME) ? TENANTS : TENANT_READERS)
 // clang-format on
 
 const struct route api_routes[] = {
@@ -34,11 +35,26 @@ const struct route api_routes[] = {
     {
         .pattern = "/1.0",
         .callers = ANYONE,
+        .confirms_rights = true,
         .collection = &api_settings,
         .get = handle_server_get,
         .put = collection_update,
         .patch = collection_update,
     },
+    /* Without a token, only administrators get past the handler and its transaction. */
+    {.pattern = "/1.0/certificates",
+     .callers = ADMINS | CALLER_APPLICANT | CALLER_TENANT,
+     .confirms_rights = true,
+     .collection = &api_certificates,
+     .get = collection_list,
+     .post = handle_certificates_post},
+    {.pattern = "/1.0/certificates/{}",
+     .callers = ADMINS,
+     .collection = &api_certificates,
+     .get = collection_get,
+     .put = collection_update,
+     .patch = collection_update,
+     .delete = collection_delete},
     {.pattern = "/1.0/cluster",
      .callers = VIEWERS | CALLER_TENANT_READER,
      .get = handle_cluster_get,
@@ -152,6 +168,12 @@ const struct route api_routes[] = {
     {.pattern = "/internal/cluster/removed",
      .callers = CALLER_MEMBER,
      .post = handle_internal_cluster_removed},
+    {.pattern = "/internal/cluster/rights",
+     .callers = CALLER_MEMBER,
+     .post = handle_internal_cluster_rights_post},
+    {.pattern = "/internal/cluster/rights/{}",
+     .callers = CALLER_MEMBER,
+     .get = handle_internal_cluster_rights_get},
     {.pattern = "/internal/cluster/rotate-key",
      .callers = LOCAL,
      .post = handle_internal_cluster_rotate_key},

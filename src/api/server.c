@@ -34,6 +34,11 @@ static const char *const extensions[] = {
     "projects_networks",
     "projects_force_delete",
     "api_filtering",
+    "auth_user",
+    "certificate_description",
+    "certificate_project",
+    "certificate_token",
+    "certificate_update",
     "clustering",
     "clustering_config",
     "clustering_description",
@@ -51,7 +56,9 @@ static const char *const extensions[] = {
     "event_location",
     "event_project",
     "metrics",
+    "metrics_authentication",
     "operations_get_query_all_projects",
+    "remote_token_expiry",
     "warnings",
 };
 
@@ -98,8 +105,9 @@ static void write_environment(struct json_writer *w, struct api_call *call)
     json_write_object_end(w);
 }
 
-static void write_user(struct json_writer *w, const struct http_peer *peer)
+static void write_user(struct json_writer *w, const struct api_call *call)
 {
+    const struct http_peer *peer = &call->http->peer;
     char user[USER_NAME_SIZE];
 
     json_write_key(w, "auth_user_name");
@@ -108,13 +116,21 @@ static void write_user(struct json_writer *w, const struct http_peer *peer)
         json_write_string(w, user);
         json_write_member(w, "auth_user_method", "unix");
     } else {
-        json_write_string(w, peer->name);
+        json_write_string(w, call->fingerprint != NULL ? call->fingerprint : peer->name);
         json_write_member(w, "auth_user_method", "tls");
     }
 }
 
-static void answer_get(struct api_call *call, const struct string_map *config, int64_t revision)
+/* As in Incus, a certificate for metrics doesn't count. */
+static bool is_trusted(const struct api_call *call)
 {
+    return call->rights == NULL || call->rights->type >= RIGHTS_READ_ONLY;
+}
+
+static void answer_get(struct api_call *call, const struct string_map *stored, int64_t revision)
+{
+    static const struct string_map hidden;
+    const struct string_map *config = rights_are_restricted(call->rights) ? &hidden : stored;
     struct response response;
     struct json_writer *w = &response.json;
     char etag[ETAG_SIZE];
@@ -132,14 +148,17 @@ static void answer_get(struct api_call *call, const struct string_map *config, i
     json_write_strings(w, extensions, sizeof extensions / sizeof extensions[0]);
     json_write_member(w, "api_status", "stable");
     json_write_member(w, "api_version", "1.0");
-    json_write_member(w, "auth", "trusted");
+    json_write_member(w, "auth", is_trusted(call) ? "trusted" : "untrusted");
     json_write_bool_member(w, "public", false);
     json_write_key(w, "auth_methods");
     json_write_array_begin(w);
+    json_write_string(w, "tls");
     json_write_array_end(w);
-    write_user(w, &call->http->peer);
-    json_write_key(w, "environment");
-    write_environment(w, call);
+    if (is_trusted(call)) {
+        write_user(w, call);
+        json_write_key(w, "environment");
+        write_environment(w, call);
+    }
     json_write_object_end(w);
     response_send(&response, call, etag, revision);
 }
@@ -193,8 +212,14 @@ void handle_server_get(struct api_call *call)
 {
     static const struct request_type type = {
         .run = store_server_get, .finish = finish_get, .finish_relayed = finish_get_relayed};
-    struct store_server_request *r = api_alloc(call, sizeof *r);
+    struct store_server_request *r;
 
+    /* Anybody may ask, so this needs no transaction. A relayed call has no rights yet. */
+    if (call->caller != CALLER_MEMBER && !is_trusted(call)) {
+        answer_get(call, NULL, 0);
+        return;
+    }
+    r = api_alloc(call, sizeof *r);
     if (r != NULL) {
         r->member_id = api_target_id(call);
         api_submit(call, &r->base, "server_get", &type);

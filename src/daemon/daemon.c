@@ -6,6 +6,7 @@
 #include "api/metrics_listener.h"
 #include "api/read_listener.h"
 #include "api/records/text_cache.h"
+#include "api/trust.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/observer.h"
@@ -159,6 +160,7 @@ void daemon_stop_serving(struct daemon *d)
     d->api.stopping = true;
     uv_timer_stop(&d->tick);
     inquiries_close(&d->api);
+    trust_close(&d->api);
     notice_checker_stop(d->notices);
     endpoint_set_server(d->endpoint, NULL);
     if (d->metrics != NULL) {
@@ -486,6 +488,9 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
     }
     if (rv == ERROR_NONE) {
         rv = inquiries_open(&d->api, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = trust_open(&d->api, https_close_client, error);
     }
     if (rv == ERROR_NONE) {
         rv = watch_signals(d, error);

@@ -8,7 +8,10 @@
 #include "rules/network.h"
 #include "rules/project.h"
 #include "rules/restricted_subnet.h"
+#include "rules/tenant.h"
 #include "rules/text.h"
+#include "store/schema.h"
+#include "store/upgrade.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -181,6 +184,53 @@ static int check_targets(struct store_tx *tx, const struct network *current,
         check_load_balancer(&lbs.objects[i], current, changed, &obstacles);
     }
     return refuse(&obstacles, "", error);
+}
+
+static void check_bounds(const struct tenant_targets *targets, enum record_kind kind,
+                         const struct network_frontend *record, struct obstacles *obstacles)
+{
+    struct error why = ERROR_INIT;
+
+    if (tenant_check_targets(targets, kind, record, &why) != ERROR_NONE) {
+        add(obstacles, "%s \"%s\": %s", record_entity(kind)->noun, record->listen_address,
+            why.message);
+    }
+}
+
+/* Rejects a new traffic.targets that lacks a target of the network's frontends. */
+static int check_targets_key(struct store_tx *tx, const struct network *current,
+                             const struct network *changed, struct error *error)
+{
+    struct network_load_balancer_selector lbs_selector =
+        network_load_balancer_by_network_id(current->id);
+    struct network_forward_selector forwards_selector = network_forward_by_network_id(current->id);
+    struct network_load_balancer_list lbs = {0};
+    struct network_forward_list forwards = {0};
+    struct obstacles obstacles = {.n = 0};
+    struct tenant_targets targets;
+    int rv;
+
+    if (same_value(current, changed, TENANT_TARGETS_KEY) ||
+        *string_map_get_or_empty(&changed->config, TENANT_TARGETS_KEY) == '\0') {
+        return ERROR_NONE;
+    }
+    rv = tenant_read_targets(changed, &targets, error);
+    if (rv == ERROR_NONE) {
+        rv = network_forward_get_many(tx->db, &forwards_selector, 1, tx->arena, &forwards, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = network_load_balancer_get_many(tx->db, &lbs_selector, 1, tx->arena, &lbs, error);
+    }
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    for (size_t i = 0; i < forwards.n_objects; i++) {
+        check_bounds(&targets, RECORD_FORWARD, &forwards.objects[i].frontend, &obstacles);
+    }
+    for (size_t i = 0; i < lbs.n_objects; i++) {
+        check_bounds(&targets, RECORD_LOAD_BALANCER, &lbs.objects[i].frontend, &obstacles);
+    }
+    return refuse(&obstacles, "Used by ", error);
 }
 
 /* Rejects a change of the uplink if the network has frontends: their addresses belong to the
@@ -413,13 +463,17 @@ static int check_uplink(struct store_tx *tx, const struct network *current,
 int store_dependents_check_network(struct store_tx *tx, const struct network *current,
                                    const struct network *changed, struct error *error)
 {
+    int rv = check_targets_key(tx, current, changed, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
     if (current->type != NETWORK_OVN) {
         return check_uplink(tx, current, changed, error);
     }
     if (current->uplink_id.set &&
         (!changed->uplink_id.set || current->uplink_id.value != changed->uplink_id.value)) {
-        int rv = check_uplink_change(tx, current, error);
-
+        rv = check_uplink_change(tx, current, error);
         if (rv != ERROR_NONE) {
             return rv;
         }
@@ -535,10 +589,8 @@ static int check_restrictions(struct store_tx *tx, const struct network *network
     const struct parent after = {.project = changed};
     const char *uplink = string_map_get_or_empty(&network->config, "network");
 
-    if (network->type == NETWORK_LAN && project_allows_lans(current) &&
-        !project_allows_lans(changed)) {
-        add(obstacles, "network \"%s\": Network not allowed in project", network->name);
-        return ERROR_NONE;
+    if (network->type == NETWORK_LAN && strcmp(current->name, PROJECT_DEFAULT) != 0) {
+        return store_tx_require_schema(tx, SCHEMA_WITH_RIGHTS, error);
     }
     if (network->uplink_id.set && project_allows_uplink(current, uplink) &&
         !project_allows_uplink(changed, uplink)) {

@@ -1,6 +1,7 @@
 /* descriptors.c - the descriptor of each kind of record. */
 #include "records/kind.h"
 
+#include "entity/client_certificate.mapper.h"
 #include "entity/network.mapper.h"
 #include "entity/network_frontend.mapper.h"
 #include "entity/project.mapper.h"
@@ -133,6 +134,14 @@ static const struct record_descriptor cluster_group = {
                                           .v2 = &cluster_group_body_json},
 };
 
+static const struct record_descriptor certificate = {
+    .entity = &(const struct mapper_kind){.name = "certificate",
+                                          .collection = "certificates",
+                                          .name_field = "fingerprint",
+                                          .v2 = &certificate_record_json},
+    .schema = SCHEMA_WITH_RIGHTS,
+};
+
 static const struct record_descriptor server = {
     .entity = &(const struct mapper_kind){.name = "server", .v2 = &config_body_json},
 };
@@ -143,4 +152,5 @@ static const struct record_descriptor server = {
 const struct record_descriptor *const record_descriptors[RECORD_N_NUMBERS] = {
     [RECORD_CLUSTER_GROUP] = &cluster_group,
     [RECORD_SERVER] = &server,
+    [RECORD_CERTIFICATE] = &certificate,
     KINDS(DESCRIPTOR, DESCRIPTOR)};

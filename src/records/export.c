@@ -3,6 +3,7 @@
 #include "entity/cluster_group.mapper.h"
 #include "entity/network.mapper.h"
 #include "entity/project.mapper.h"
+#include "records/certificates.h"
 #include "records/groups.h"
 #include "records/lookup.h"
 #include "records/owners.h"
@@ -171,6 +172,26 @@ static int write_groups(struct exporter *e, struct error *error)
     return rv;
 }
 
+/* Without certificates the member is omitted, so that released programs can import the document. */
+static int write_certificates(struct exporter *e, struct error *error)
+{
+    struct store_certificate_request all = {.now_s = 0};
+    int rv = store_certificate_list(&all.base, e->tx, error);
+
+    if (rv != ERROR_NONE || all.n_found == 0) {
+        return rv;
+    }
+    json_write_key(&e->w, "certificates");
+    json_write_array_begin(&e->w);
+    for (size_t i = 0; rv == ERROR_NONE && i < all.n_found; i++) {
+        record_v2_write(&e->w, RECORD_CERTIFICATE, &all.found[i].record);
+        buffer_append_char(&e->piece, '\n');
+        rv = flush_if_full(e, error);
+    }
+    json_write_array_end(&e->w);
+    return rv;
+}
+
 /* The row of the newest change's request id has its time. That row is never pruned. */
 static int write_changed_at(struct exporter *e, struct error *error)
 {
@@ -204,6 +225,9 @@ static int write_server(struct exporter *e, struct error *error)
     if (rv == ERROR_NONE) {
         json_write_key(&e->w, "cluster_groups");
         rv = write_groups(e, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = write_certificates(e, error);
     }
     if (rv == ERROR_NONE) {
         rv = write_changed_at(e, error);

@@ -409,7 +409,8 @@ static int search_route(struct search *search, const struct ip_subnet *route, st
     const char *item;
     int rv = ERROR_NONE;
 
-    if (!project_is_restricted(search->project) || subnets[0] == '\0') {
+    if (!project_is_restricted(search->project) || subnets[0] == '\0' ||
+        strcmp(search->uplink->project_name, PROJECT_DEFAULT) != 0) {
         return search_subnet(search, route, route, error);
     }
     if (!text_list_init(&list, subnets)) {

@@ -6,6 +6,7 @@
 #include "records/uplink.h"
 #include "rules/network.h"
 #include "rules/project.h"
+#include "rules/rights.h"
 
 #include <assert.h>
 
@@ -53,6 +54,9 @@ static int overlap_network(struct store_tx *tx, enum record_kind kind, const cha
 
     if (rv != ERROR_NONE) {
         return rv;
+    }
+    if (!rights_have_project(tx->rights, holder.project_name)) {
+        return overlap(kind, text, error);
     }
     overlap(kind, text, &plain);
     return error_set(error, ERROR_CONFLICT, "%s: \"%s\" of network \"%s\" in project \"%s\"",

@@ -9,6 +9,7 @@
 #include "records/uplink.h"
 #include "rules/config_key.h"
 #include "rules/network.h"
+#include "rules/tenant.h"
 #include "rules/text.h"
 
 #include <string.h>
@@ -279,6 +280,9 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
         return store_blame(rv, "listen_address", error);
     }
     rv = frontend_record_validate(NULL, &record, &address.ip, network, error);
+    if (rv == ERROR_NONE) {
+        rv = tenant_check_frontend(tx->rights, r->kind, NULL, &record.frontend, network, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -344,6 +348,10 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
         rules_of(r)->keep(&current->frontend, &record.frontend, r->body);
     }
     rv = frontend_record_validate(current, &record, &listen, network, error);
+    if (rv == ERROR_NONE) {
+        rv = tenant_check_frontend(tx->rights, r->kind, &current->frontend, &record.frontend,
+                                   network, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }

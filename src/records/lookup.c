@@ -3,6 +3,7 @@
 #include "entity/network.mapper.h"
 #include "entity/project.mapper.h"
 #include "rules/project.h"
+#include "rules/rights.h"
 
 #include <string.h>
 
@@ -18,8 +19,11 @@ int store_find_projects(struct store_tx *tx, const char *project,
                         struct store_projects *ret_projects, struct error *error)
 {
     struct store_projects projects;
-    int rv;
+    int rv = rights_check_project(tx->rights, project, error);
 
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
     rv = project_get_one(tx->db, project, tx->arena, &projects.requested, error);
     if (rv != ERROR_NONE) {
         error_prefix(error, "Failed to load project \"%s\": ", project);
@@ -27,6 +31,10 @@ int store_find_projects(struct store_tx *tx, const char *project,
     }
     projects.effective = projects.requested;
     if (!project_has_networks(&projects.requested)) {
+        rv = rights_check_project(tx->rights, PROJECT_DEFAULT, error);
+        if (rv != ERROR_NONE) {
+            return rv;
+        }
         rv = project_get_one(tx->db, PROJECT_DEFAULT, tx->arena, &projects.effective, error);
         if (rv != ERROR_NONE) {
             return error_prefix(error, "Failed to load project \"%s\": ", PROJECT_DEFAULT);
@@ -36,8 +44,8 @@ int store_find_projects(struct store_tx *tx, const char *project,
     return ERROR_NONE;
 }
 
-static int find_in_default(struct store_tx *tx, const char *network, struct network *ret_network,
-                           struct error *error)
+int store_find_in_default(struct store_tx *tx, const char *network, struct network *ret_network,
+                          struct error *error)
 {
     int64_t id;
     int rv = project_id(tx->db, PROJECT_DEFAULT, &id, error);
@@ -52,19 +60,21 @@ int store_find_network(struct store_tx *tx, const struct store_projects *project
     int rv =
         network_get_one(tx->db, projects->effective.id, network, tx->arena, ret_network, error);
 
-    if (rv != ERROR_NOT_FOUND || !project_shares_network(&projects->requested, network)) {
+    if (rv != ERROR_NOT_FOUND || !project_shares_network(&projects->requested, network) ||
+        !rights_have_project(tx->rights, PROJECT_DEFAULT)) {
         return rv;
     }
     error_clear(error);
-    return find_in_default(tx, network, ret_network, error);
+    return store_find_in_default(tx, network, ret_network, error);
 }
 
 int store_check_not_shared(struct store_tx *tx, const struct project *project, const char *network,
                            struct error *error)
 {
     struct network shared;
-    int rv = project_shares_network(project, network) ? find_in_default(tx, network, &shared, error)
-                                                      : ERROR_NOT_FOUND;
+    int rv = project_shares_network(project, network)
+                 ? store_find_in_default(tx, network, &shared, error)
+                 : ERROR_NOT_FOUND;
 
     if (rv == ERROR_NOT_FOUND) {
         error_clear(error);

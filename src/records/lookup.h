@@ -15,15 +15,22 @@ struct store_projects {
 /* Returns RV. If it refuses the request, and ERROR has no field yet, names FIELD as the cause. */
 int store_blame(int rv, const char *field, struct error *error);
 
-/* ERROR_NOT_FOUND, in the field "project": `Failed to load project "x": Project not found`. */
+/* Each transaction on networks and frontends begins here, so this checks the client's rights.
+ * ERROR_FORBIDDEN: tx->rights lack one of the two projects. ERROR_NOT_FOUND: `Failed to load project
+ * "x": Project not found`. Both are in the field "project". */
 MUST_CHECK int store_find_projects(struct store_tx *tx, const char *project,
                                    struct store_projects *ret_projects, struct error *error);
 
 /* Finds a network of the effective project, or else one of "default" that the requested project
- * shares. ERROR_NOT_FOUND: `Network not found`. */
+ * shares and tx->rights reach. ERROR_NOT_FOUND: `Network not found`. */
 MUST_CHECK int store_find_network(struct store_tx *tx, const struct store_projects *projects,
                                   const char *network, struct network *ret_network,
                                   struct error *error);
+
+/* Finds a network of "default" for the daemon's own checks, whatever the client's rights.
+ * ERROR_NOT_FOUND. */
+MUST_CHECK int store_find_in_default(struct store_tx *tx, const char *network,
+                                     struct network *ret_network, struct error *error);
 
 /* Checks that a network of PROJECT with this name hides none that PROJECT shares with "default".
  * ERROR_INVALID. */

@@ -13,6 +13,9 @@
 #include "rules/network.h"
 #include "rules/network_state.h"
 #include "rules/project.h"
+#include "rules/tenant.h"
+#include "store/schema.h"
+#include "store/upgrade.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -37,15 +40,23 @@ static struct store_network_request *from_base(struct store_request *base)
     return (struct store_network_request *)base;
 }
 
-/* The routes of a lan network grant addresses, so a restricted project doesn't change them. */
-static int check_may_change(const struct store_projects *projects, const struct network *network,
-                            struct error *error)
+/* The routes of a lan network grant addresses, so those whom they bound don't change them. */
+static int check_may_change(struct store_tx *tx, const struct store_projects *projects,
+                            const struct network *network, struct error *error)
 {
-    if (network->type == NETWORK_LAN && !project_allows_lans(&projects->requested)) {
-        return error_set(error, ERROR_FORBIDDEN,
-                         "A restricted project can't create or change networks of type \"lan\"");
+    const struct project *project = &projects->requested;
+    int rv = tenant_check_network(tx->rights, network, error);
+
+    if (rv != ERROR_NONE || network->type != NETWORK_LAN || !project_is_restricted(project) ||
+        strcmp(project->name, PROJECT_DEFAULT) == 0) {
+        return rv;
     }
-    return ERROR_NONE;
+    if (!project_has_networks(project)) {
+        return error_set(error, ERROR_FORBIDDEN,
+                         "A restricted project can't create or change networks of type \"lan\" "
+                         "unless it has features.networks");
+    }
+    return store_tx_require_schema(tx, SCHEMA_WITH_RIGHTS, error);
 }
 
 static int find_owner(struct store_tx *tx, struct network *network, struct error *error)
@@ -67,7 +78,7 @@ static int find_network(struct store_network_request *r, struct store_tx *tx,
     if (rv == ERROR_NONE) {
         rv = find_owner(tx, ret_network, error);
     }
-    return rv != ERROR_NONE ? rv : check_may_change(ret_projects, ret_network, error);
+    return rv != ERROR_NONE ? rv : check_may_change(tx, ret_projects, ret_network, error);
 }
 
 static int compare_networks(const void *a, const void *b)
@@ -77,6 +88,19 @@ static int compare_networks(const void *a, const void *b)
     int order = strcmp(x->network.project_name, y->network.project_name);
 
     return order != 0 ? order : strcmp(x->network.name, y->network.name);
+}
+
+/* The users of an uplink may be in any project. */
+static void hide_users(const struct rights *rights, struct store_network *network)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < network->n_used_by; i++) {
+        if (rights_have_project(rights, network->used_by[i].project)) {
+            network->used_by[n++] = network->used_by[i];
+        }
+    }
+    network->n_used_by = n;
 }
 
 /* Sets the request's outputs to RESULT. */
@@ -93,6 +117,7 @@ static int return_networks(struct store_network_request *r, struct store_tx *tx,
         if (rv != ERROR_NONE) {
             return rv;
         }
+        hide_users(tx->rights, &result[i]);
     }
     r->networks = result;
     r->n_networks = n_networks;
@@ -123,7 +148,8 @@ static int find_shared(struct store_tx *tx, const struct store_projects *project
     int rv;
 
     *list = (struct network_list){0};
-    if (access[0] == '\0' || !project_has_networks(&projects->requested)) {
+    if (access[0] == '\0' || !project_has_networks(&projects->requested) ||
+        !rights_have_project(tx->rights, PROJECT_DEFAULT)) {
         return ERROR_NONE;
     }
     rv = project_get_one(tx->db, PROJECT_DEFAULT, tx->arena, &owner, error);
@@ -144,6 +170,29 @@ static bool has_network(const struct network_list *list, const char *name)
     return false;
 }
 
+/* Lists the networks of all projects that tx->rights have. */
+static int list_granted(struct store_network_request *r, struct store_tx *tx, struct error *error)
+{
+    struct store_network *result;
+    struct network_list list;
+    size_t n = 0;
+    int rv = network_get_many(tx->db, NULL, 0, tx->arena, &list, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    result = arena_calloc(tx->arena, list.n_objects, sizeof *result);
+    if (result == NULL) {
+        return error_no_memory(error);
+    }
+    for (size_t i = 0; i < list.n_objects; i++) {
+        if (rights_have_project(tx->rights, list.objects[i].project_name)) {
+            result[n++].network = list.objects[i];
+        }
+    }
+    return return_networks(r, tx, result, n, error);
+}
+
 int store_network_list(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct store_network_request *r = from_base(request);
@@ -155,6 +204,9 @@ int store_network_list(struct store_request *request, struct store_tx *tx, struc
     size_t n = 0;
     int rv;
 
+    if (r->all_projects && rights_are_restricted(tx->rights)) {
+        return list_granted(r, tx, error);
+    }
     rv = store_find_projects(tx, r->project, &projects, error);
     if (rv != ERROR_NONE) {
         return rv;
@@ -312,7 +364,7 @@ static int prepare(struct store_network_request *r, struct store_tx *tx,
         error_set(error, ERROR_INVALID, "Network type does not support non-default projects");
         return error_in_field(error, "type");
     }
-    rv = store_blame(check_may_change(projects, network, error), "type", error);
+    rv = store_blame(check_may_change(tx, projects, network, error), "type", error);
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -337,7 +389,10 @@ static int prepare(struct store_network_request *r, struct store_tx *tx,
         return rv;
     }
     config_drop_empty(&network->config);
-    rv = network_fill_config(network, true, r->seed, tx->arena, error);
+    rv = tenant_check_network(tx->rights, network, error);
+    if (rv == ERROR_NONE) {
+        rv = network_fill_config(network, true, r->seed, tx->arena, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -487,6 +542,9 @@ static int update(struct store_network_request *r, struct store_tx *tx,
         return error_in_field(error, "type");
     }
     rv = merge(current, r->body, r->patch, tx->arena, &network, error);
+    if (rv == ERROR_NONE) {
+        rv = tenant_check_network(tx->rights, &network, error);
+    }
     if (rv == ERROR_NONE && r->checks_empty_keys) {
         rv = network_check_empty_keys(current, &r->body->config, error);
     }

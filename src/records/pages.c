@@ -4,6 +4,7 @@
 #include "records/frontends.h"
 #include "records/lookup.h"
 #include "rules/project.h"
+#include "rules/rights.h"
 #include "rules/text.h"
 
 /* Projects share networks, so their statements aren't generated.
@@ -21,6 +22,27 @@ static const struct db_stmt select_all_networks = {
            " AND networks.name > CASE WHEN projects.name = ?3 THEN ?1 ELSE '' END"
            " ORDER BY projects.name, networks.name LIMIT ?2",
     .n_params = 3,
+    .n_columns = N_COLUMNS,
+};
+
+/* These two have only the projects in a JSON array, their last parameter. */
+static const struct db_stmt select_granted_projects = {
+    .name = "project.page_of_granted",
+    .sql = "SELECT id, '', name FROM projects"
+           " WHERE name IN (SELECT value FROM json_each(?3) WHERE value > ?1)"
+           " ORDER BY name LIMIT ?2",
+    .n_params = 3,
+    .n_columns = N_COLUMNS,
+};
+
+static const struct db_stmt select_granted_networks = {
+    .name = "network.page_of_granted",
+    .sql = "SELECT networks.id, projects.name, networks.name"
+           " FROM projects CROSS JOIN networks ON networks.project_id = projects.id"
+           " WHERE projects.name IN (SELECT value FROM json_each(?4) WHERE value >= ?3)"
+           " AND networks.name > CASE WHEN projects.name = ?3 THEN ?1 ELSE '' END"
+           " ORDER BY projects.name, networks.name LIMIT ?2",
+    .n_params = 4,
     .n_columns = N_COLUMNS,
 };
 
@@ -112,7 +134,9 @@ static int find_networks(struct store_page_request *r, struct store_tx *tx, stru
     if (rv != ERROR_NONE) {
         return rv;
     }
-    names = write_named_networks(&named, &projects.requested);
+    names = rights_have_project(tx->rights, PROJECT_DEFAULT)
+                ? write_named_networks(&named, &projects.requested)
+                : "[]";
     if (names == NULL) {
         rv = error_no_memory(error);
     } else {
@@ -139,11 +163,36 @@ static int find_frontends(struct store_page_request *r, struct store_tx *tx, str
     return rv != ERROR_NONE ? rv : find_keys(r, tx, record_entity(r->kind)->page, params, error);
 }
 
+/* Finds projects, or the networks of all projects, for a restricted client. */
+static int find_granted(struct store_page_request *r, struct store_tx *tx, struct error *error)
+{
+    struct db_value params[PARAMS_MAX];
+    struct buffer names = {0};
+    struct json_writer w;
+    int rv;
+
+    json_writer_init(&w, &names, false);
+    json_write_strings(&w, tx->rights->projects, tx->rights->n_projects);
+    if (buffer_string(&names) == NULL) {
+        rv = error_no_memory(error);
+    } else {
+        params[3] = db_text(names.data);
+        params[2] = r->all_projects ? db_text(r->after.project) : params[3];
+        rv = find_keys(r, tx, r->all_projects ? &select_granted_networks : &select_granted_projects,
+                       params, error);
+    }
+    buffer_close(&names);
+    return rv;
+}
+
 int store_page_find(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct store_page_request *r = (struct store_page_request *)request;
     struct db_value params[PARAMS_MAX];
 
+    if (rights_are_restricted(tx->rights) && (r->kind == RECORD_PROJECT || r->all_projects)) {
+        return find_granted(r, tx, error);
+    }
     if (record_entity(r->kind)->n_parents == 0) {
         return find_keys(r, tx, record_entity(r->kind)->page, params, error);
     }

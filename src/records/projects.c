@@ -9,6 +9,7 @@
 #include "rules/config_key.h"
 #include "rules/external_subnet.h"
 #include "rules/project.h"
+#include "rules/rights.h"
 #include "rules/record_size.h"
 #include "rules/restricted_subnet.h"
 #include "rules/text.h"
@@ -50,6 +51,7 @@ int store_project_list(struct store_request *request, struct store_tx *tx, struc
     struct store_project_request *r = from_base(request);
     struct store_project *projects;
     struct project_list list;
+    size_t n = 0;
     int rv;
 
     rv = project_get_many(tx->db, NULL, 0, tx->arena, &list, error);
@@ -61,14 +63,17 @@ int store_project_list(struct store_request *request, struct store_tx *tx, struc
         return error_no_memory(error);
     }
     for (size_t i = 0; i < list.n_objects; i++) {
-        projects[i].project = list.objects[i];
-        rv = find_users(tx, &projects[i], error);
+        if (!rights_have_project(tx->rights, list.objects[i].name)) {
+            continue;
+        }
+        projects[n].project = list.objects[i];
+        rv = find_users(tx, &projects[n++], error);
         if (rv != ERROR_NONE) {
             return rv;
         }
     }
     r->projects = projects;
-    r->n_projects = list.n_objects;
+    r->n_projects = n;
     return ERROR_NONE;
 }
 
@@ -81,7 +86,10 @@ int store_project_get(struct store_request *request, struct store_tx *tx, struct
     if (project == NULL) {
         return error_no_memory(error);
     }
-    rv = project_get_one(tx->db, r->name, tx->arena, &project->project, error);
+    rv = rights_check_project(tx->rights, r->name, error);
+    if (rv == ERROR_NONE) {
+        rv = project_get_one(tx->db, r->name, tx->arena, &project->project, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -95,6 +103,26 @@ int store_project_get(struct store_request *request, struct store_tx *tx, struct
     r->projects = project;
     r->n_projects = 1;
     return ERROR_NONE;
+}
+
+int store_project_start(struct store_tx *tx, const char *name, int64_t *ret_revision,
+                        struct error *error)
+{
+    static const struct db_stmt get_start = {
+        "project.start",
+        "SELECT CAST(coalesce(s.revision, 0) AS INTEGER) FROM projects AS p"
+        " LEFT JOIN projects_starts AS s USING (id) WHERE p.name = ?",
+        1, 1};
+    const struct db_value param = db_text(name);
+    struct arena arena = {0};
+    struct db_rows rows;
+    int rv = db_query(tx->db, &get_start, &param, &arena, &rows, error);
+
+    if (rv == ERROR_NONE) {
+        *ret_revision = rows.n_rows == 1 ? rows.values[0].integer : INT64_MAX;
+    }
+    arena_close(&arena);
+    return rv;
 }
 
 static int check_restricted_subnet(struct store_tx *tx, int64_t default_id, const char *element,

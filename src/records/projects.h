@@ -50,6 +50,11 @@ MUST_CHECK int store_project_rename(struct store_request *request, struct store_
 MUST_CHECK int store_project_delete(struct store_request *request, struct store_tx *tx,
                                     struct error *error);
 
+/* Gets the revision that gave a project its NAME; INT64_MAX if there is no such project. Older changes
+ * with that name may be another tenant's. Needs SCHEMA_WITH_FORMERS. Errors of db/tx.h. */
+MUST_CHECK int store_project_start(struct store_tx *tx, const char *name, int64_t *ret_revision,
+                                   struct error *error);
+
 /* -- Shared with the restore -- */
 
 /* Checks that those uplinks in restricted.networks.subnets that exist route their subnets.

@@ -85,10 +85,6 @@ static int check_project(const struct restore *restore, struct error *error)
     const struct project *project = &restore->projects.effective;
     const struct network *network = &restore->network;
 
-    if (network->type == NETWORK_LAN && !project_allows_lans(project)) {
-        return error_set(error, ERROR_FORBIDDEN,
-                         "A restricted project can't create or change networks of type \"lan\"");
-    }
     if (network->uplink_id.set && !project_allows_uplink(project, restore->uplink.name)) {
         return error_set(error, ERROR_FORBIDDEN,
                          "Project doesn't have %s in restricted.networks.uplinks",

@@ -4,6 +4,7 @@
 #include "records/users.h"
 #include "rules/ip.h"
 #include "rules/network.h"
+#include "rules/rights.h"
 #include "rules/text.h"
 #include "store/schema.h"
 #include "tunnel/address.h"
@@ -104,7 +105,10 @@ static int check_records(struct store_tx *tx, const char *address, struct error 
         if (is_served(row)) {
             rv = find_frontend(tx, row, address, &exists, error);
         }
-        if (rv == ERROR_NONE && exists) {
+        if (rv == ERROR_NONE && exists &&
+            !rights_have_project(tx->rights, row[COLUMN_PROJECT].bytes.data)) {
+            rv = error_set(error, ERROR_CONFLICT, "Address \"%s\" is in use", address);
+        } else if (rv == ERROR_NONE && exists) {
             rv = error_set(error, ERROR_CONFLICT,
                            "Address \"%s\" is a listen address of network %s in project %s",
                            address, text_quote(&quoted, row[COLUMN_NETWORK].bytes.data),
@@ -112,6 +116,26 @@ static int check_records(struct store_tx *tx, const char *address, struct error 
         }
     }
     return rv;
+}
+
+int served_check_rights(struct store_tx *tx, const char *address, struct error *error)
+{
+    const struct db_value param = db_text(address);
+    struct db_rows rows;
+    bool exists = false;
+    int rv = db_query(tx->db, &select_owners, &param, tx->arena, &rows, error);
+
+    for (size_t i = 0; rv == ERROR_NONE && !exists && i < rows.n_rows; i++) {
+        const struct db_value *row = &rows.values[i * N_COLUMNS];
+
+        if (is_served(row) && rights_have_project(tx->rights, row[COLUMN_PROJECT].bytes.data)) {
+            rv = find_frontend(tx, row, address, &exists, error);
+        }
+    }
+    return rv != ERROR_NONE || exists
+               ? rv
+               : error_set(error, ERROR_FORBIDDEN,
+                           "User does not have permission for address \"%s\"", address);
 }
 
 int served_list_addresses(struct store_tx *tx, struct buffer *ips, struct error *error)

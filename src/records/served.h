@@ -18,6 +18,10 @@ MUST_CHECK int served_check_address(struct store_tx *tx, const char *address, st
 MUST_CHECK int served_check_network(struct store_tx *tx, const struct network *network,
                                     struct error *error);
 
+/* Checks that ADDRESS, which is canonical, is that of a served record that tx->rights reach.
+ * ERROR_FORBIDDEN, whether another project has it or none. */
+MUST_CHECK int served_check_rights(struct store_tx *tx, const char *address, struct error *error);
+
 /* Appends a struct ip to IPS for each served record, in no order; none if the database is older than
  * the table. IPS records a lack of memory. Errors of db/tx.h. */
 MUST_CHECK int served_list_addresses(struct store_tx *tx, struct buffer *ips, struct error *error);

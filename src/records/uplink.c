@@ -10,6 +10,7 @@
 #include "rules/network.h"
 #include "rules/network_range.h"
 #include "rules/project.h"
+#include "rules/rights.h"
 #include "rules/text.h"
 
 #include <stdio.h>
@@ -113,7 +114,6 @@ int store_uplink_find(struct store_tx *tx, const struct network *current, struct
                       struct error *error)
 {
     const char *name = string_map_get_or_empty(&network->config, "network");
-    struct store_projects projects;
     struct network uplink;
     int rv;
 
@@ -121,11 +121,7 @@ int store_uplink_find(struct store_tx *tx, const struct network *current, struct
     if (network->type != NETWORK_OVN || strcmp(name, "none") == 0) {
         return ERROR_NONE;
     }
-    rv = store_find_projects(tx, PROJECT_DEFAULT, &projects, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    rv = store_find_network(tx, &projects, name, &uplink, error);
+    rv = store_find_in_default(tx, name, &uplink, error);
     if (rv == ERROR_NONE) {
         network->uplink_id = some_i64(uplink.id);
     }
@@ -349,8 +345,7 @@ int store_uplink_choose_addresses(struct store_tx *tx, const struct network *cur
 }
 
 /* Reports that WANTED overlaps with HELD, which belongs to the network HOLDER_ID. Incus doesn't
- * name this network. Here the message may, because every client of the socket may see all
- * projects. */
+ * name this network. Here the message does if the client may see it. */
 static int overlap(struct store_tx *tx, const char *wanted, const char *held, int64_t holder_id,
                    struct error *error)
 {
@@ -364,6 +359,10 @@ static int overlap(struct store_tx *tx, const char *wanted, const char *held, in
     if (list.n_objects != 1) {
         return error_set(error, ERROR_CORRUPT,
                          "Address \"%s\" belongs to a network that doesn't exist", held);
+    }
+    if (!rights_have_project(tx->rights, list.objects[0].project_name)) {
+        return error_set(error, ERROR_CONFLICT,
+                         "External subnet \"%s\" overlaps with another network or NIC", wanted);
     }
     return error_set(error, ERROR_CONFLICT,
                      "External subnet \"%s\" overlaps with another network or NIC: \"%s\" of "

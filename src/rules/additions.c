@@ -3,7 +3,9 @@
 #include "rules/allow.h"
 #include "rules/config_key.h"
 #include "rules/failover.h"
+#include "rules/server_config.h"
 #include "rules/source.h"
+#include "rules/tenant.h"
 #include "rules/ties.h"
 
 /* A key that is set, in the config of a frontend or in that of its network. */
@@ -81,6 +83,8 @@ static const struct addition additions[] = {
     {ALLOW_KEY, .misleads = always},
     {"traffic.close_offline", .misleads = if_true},
     {.name = FAILOVER_KEY},
+    {.name = TENANT_TARGETS_KEY},
+    {.name = SERVER_CONFIG_REMOTE_TOKEN_EXPIRY},
     {.name = TIES_PREFER_KEY},
     {.name = TIES_WITH_KEY},
     {SOURCE_KEY, .misleads = if_source_differs},

@@ -53,6 +53,10 @@ int frontend_check_project(const struct ip *listen, const char *uplink_name,
 int frontend_check_lan_project(const struct ip *listen, const struct network *lan,
                                const struct project *project, struct error *error)
 {
+    /* The restrictions name networks of "default". Its routes alone bound a project's own lan. */
+    if (strcmp(lan->project_name, PROJECT_DEFAULT) != 0) {
+        return ERROR_NONE;
+    }
     if (!project_allows_uplink(project, lan->name)) {
         error_set(error, ERROR_INVALID, "Project doesn't have %s in restricted.networks.uplinks",
                   TEXT_QUOTED(lan->name));

@@ -3,6 +3,7 @@
 #include "rules/config_address.h"
 #include "rules/failover.h"
 #include "rules/source.h"
+#include "rules/tenant.h"
 
 #include <string.h>
 
@@ -35,6 +36,7 @@ static const struct config_rule lan_rules[] = {
     {.key = "ipv4.routes", .check = config_check_network_v4, .list = true},
     {.key = "ipv6.routes", .check = config_check_network_v6, .list = true},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
+    {.key = TENANT_TARGETS_KEY, .check = tenant_check_targets_key},
     {.key = FAILOVER_KEY,
      .check = config_check_range,
      .low = FAILOVER_MIN_MS,
@@ -83,6 +85,7 @@ static const struct config_rule ovn_rules[] = {
      .low = FAILOVER_MIN_MS,
      .high = FAILOVER_SILENT_MS},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
+    {.key = TENANT_TARGETS_KEY, .check = tenant_check_targets_key},
     {.key = "volatile.network.ipv4.address", .check = config_check_address_v4},
     {.key = "volatile.network.ipv6.address", .check = config_check_address_v6},
     {0},

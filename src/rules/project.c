@@ -264,11 +264,6 @@ bool project_shares_network(const struct project *project, const char *network)
            text_list_has(config_of(project, "restricted.networks.access"), network);
 }
 
-bool project_allows_lans(const struct project *project)
-{
-    return !project_is_restricted(project) || strcmp(project->name, PROJECT_DEFAULT) == 0;
-}
-
 bool project_allows_uplink(const struct project *project, const char *uplink)
 {
     return !project_is_restricted(project) ||

@@ -55,8 +55,4 @@ bool project_shares_network(const struct project *project, const char *network);
 /* True: networks of the project may use this uplink. */
 bool project_allows_uplink(const struct project *project, const char *uplink);
 
-/* True: PROJECT may have and change lan networks. The default project always may, as it has the
- * uplinks, too. */
-bool project_allows_lans(const struct project *project);
-
 #endif

@@ -155,6 +155,7 @@ static const struct config_rule rules[] = {
     {.key = "cluster.max_voters", .check = check_max_voters, .low = 1, .high = 9},
     {.key = "cluster.max_standby", .check = check_max_standby, .low = 0, .high = 5},
     {.key = SERVER_CONFIG_JOIN_TOKEN_EXPIRY, .check = check_expiry},
+    {.key = SERVER_CONFIG_REMOTE_TOKEN_EXPIRY, .check = check_expiry},
     {.key = SERVER_CONFIG_CLUSTER_ADDRESS, .check = check_address},
     {.key = SERVER_CONFIG_CORE_ADDRESS, .check = check_listen_address},
     /* Only stored, for programs that apply the records to OVN. */

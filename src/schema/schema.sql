@@ -540,6 +540,31 @@ CREATE TABLE store_https_key (
     fingerprint TEXT NOT NULL
 );
 
+-- The trusted certificates of clients, and the tokens by which a client can add its own. A token
+-- has an operation_id and no certificate, and its fingerprint is the SHA-256 of its secret.
+CREATE TABLE client_certificates (
+    id INTEGER PRIMARY KEY AUTOINCREMENT NOT NULL,
+    fingerprint TEXT NOT NULL,
+    name TEXT NOT NULL,
+    type TEXT NOT NULL,
+    restricted INTEGER NOT NULL,
+    operation_id TEXT NOT NULL,
+    created_at INTEGER NOT NULL,
+    expires_at INTEGER NOT NULL,
+    description TEXT NOT NULL,
+    certificate TEXT NOT NULL,
+    UNIQUE (fingerprint)
+);
+
+CREATE TABLE client_certificates_projects (
+    client_certificate_id INTEGER NOT NULL,
+    project_id INTEGER NOT NULL,
+    PRIMARY KEY (client_certificate_id, project_id),
+    FOREIGN KEY (client_certificate_id) REFERENCES client_certificates (id) ON DELETE CASCADE,
+    FOREIGN KEY (project_id) REFERENCES projects (id) ON DELETE CASCADE
+) WITHOUT ROWID;
+CREATE INDEX client_certificates_projects_project ON client_certificates_projects (project_id);
+
 INSERT INTO projects (id, name, description, revision) VALUES (1, 'default', 'Default Incus project', 0);
 INSERT INTO projects_config (project_id, key, value) VALUES
     (1, 'features.images', 'true'),

@@ -211,3 +211,26 @@ WHEN NEW.name <> OLD.name BEGIN
     SELECT NEW.id, max(NEW.revision, revision + 1) FROM store_revision WHERE id = 1
     ON CONFLICT (id) DO UPDATE SET revision = excluded.revision;
 END;
+
+CREATE TABLE client_certificates (
+    id INTEGER PRIMARY KEY AUTOINCREMENT NOT NULL,
+    fingerprint TEXT NOT NULL,
+    name TEXT NOT NULL,
+    type TEXT NOT NULL,
+    restricted INTEGER NOT NULL,
+    operation_id TEXT NOT NULL,
+    created_at INTEGER NOT NULL,
+    expires_at INTEGER NOT NULL,
+    description TEXT NOT NULL,
+    certificate TEXT NOT NULL,
+    UNIQUE (fingerprint)
+);
+
+CREATE TABLE client_certificates_projects (
+    client_certificate_id INTEGER NOT NULL,
+    project_id INTEGER NOT NULL,
+    PRIMARY KEY (client_certificate_id, project_id),
+    FOREIGN KEY (client_certificate_id) REFERENCES client_certificates (id) ON DELETE CASCADE,
+    FOREIGN KEY (project_id) REFERENCES projects (id) ON DELETE CASCADE
+) WITHOUT ROWID;
+CREATE INDEX client_certificates_projects_project ON client_certificates_projects (project_id);

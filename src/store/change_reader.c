@@ -54,9 +54,10 @@ static int read_position(struct change_reader *reader, struct db_tx *tx,
     return rv;
 }
 
-/* Reads the position of IMAGE, and a page unless RET_PAGE is NULL. */
-static int read_image(struct change_reader *reader, struct db_image *image, int64_t after,
-                      struct arena *arena, struct change_page *ret_page, struct error *error)
+/* Reads the position of IMAGE, and calls READ unless it is NULL. */
+static int read_image(struct change_reader *reader, struct db_image *image,
+                      int (*read)(struct db_tx *tx, void *data, struct error *error), void *data,
+                      struct error *error)
 {
     struct db_tx tx;
     int rv = ERROR_NONE;
@@ -72,8 +73,8 @@ static int read_image(struct change_reader *reader, struct db_image *image, int6
     rv = db_tx_begin(&tx, reader->conn, DB_READ, &context, error);
     if (rv == ERROR_NONE) {
         rv = read_position(reader, &tx, image, error);
-        if (rv == ERROR_NONE && ret_page != NULL) {
-            rv = change_log_read(&tx, after, arena, ret_page, error);
+        if (rv == ERROR_NONE && read != NULL) {
+            rv = read(&tx, data, error);
         }
         db_tx_rollback(&tx);
     }
@@ -101,7 +102,7 @@ int change_reader_update(struct change_reader *reader, struct db_image **ret_ima
     int rv = take_image(reader, &image, error);
 
     if (rv == ERROR_NONE && db_image_number(image) != reader->image_number) {
-        rv = read_image(reader, image, 0, NULL, NULL, error);
+        rv = read_image(reader, image, NULL, NULL, error);
     }
     if (rv == ERROR_NONE && ret_image != NULL) {
         *ret_image = image;
@@ -111,15 +112,35 @@ int change_reader_update(struct change_reader *reader, struct db_image **ret_ima
     return rv;
 }
 
-int change_reader_read(struct change_reader *reader, int64_t after, struct arena *arena,
-                       struct change_page *ret_page, struct error *error)
+int change_reader_run(struct change_reader *reader,
+                      int (*read)(struct db_tx *tx, void *data, struct error *error), void *data,
+                      struct error *error)
 {
     struct db_image *image;
     int rv = take_image(reader, &image, error);
 
     if (rv == ERROR_NONE) {
-        rv = read_image(reader, image, after, arena, ret_page, error);
+        rv = read_image(reader, image, read, data, error);
     }
     db_image_unref(image);
     return rv;
+}
+
+struct page_read {
+    int64_t after;
+    struct arena *arena;
+    struct change_page *page;
+};
+
+static int read_page(struct db_tx *tx, void *data, struct error *error)
+{
+    const struct page_read *r = data;
+
+    return change_log_read(tx, r->after, r->arena, r->page, error);
+}
+
+int change_reader_read(struct change_reader *reader, int64_t after, struct arena *arena,
+                       struct change_page *ret_page, struct error *error)
+{
+    return change_reader_run(reader, read_page, &(struct page_read){after, arena, ret_page}, error);
 }

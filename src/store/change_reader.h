@@ -39,6 +39,11 @@ void change_reader_unwatch(struct change_reader *reader, void *data);
 MUST_CHECK int change_reader_update(struct change_reader *reader, struct db_image **ret_image,
                                     struct error *error);
 
+/* change_reader_update() and READ, on the same image. READ must be short. */
+MUST_CHECK int change_reader_run(struct change_reader *reader,
+                                 int (*read)(struct db_tx *tx, void *data, struct error *error),
+                                 void *data, struct error *error);
+
 /* change_reader_update() and change_log_read(), on the same image. */
 MUST_CHECK int change_reader_read(struct change_reader *reader, int64_t after, struct arena *arena,
                                   struct change_page *ret_page, struct error *error);

@@ -1,6 +1,7 @@
 # Included by the Makefile.am at the top. Each runs the inputs of its folder in corpus/.
 fuzz_tests = \
 	test/fuzz/fuzz_body \
+	test/fuzz/fuzz_certificate \
 	test/fuzz/fuzz_exchange \
 	test/fuzz/fuzz_filter \
 	test/fuzz/fuzz_generate \
@@ -15,6 +16,7 @@ fuzz_tests = \
 check_PROGRAMS += $(fuzz_tests)
 CODE_TESTS += $(fuzz_tests)
 test_fuzz_fuzz_body_SOURCES = test/fuzz/fuzz_body.c test/fuzz/replay.c
+test_fuzz_fuzz_certificate_SOURCES = test/fuzz/fuzz_certificate.c test/fuzz/replay.c
 test_fuzz_fuzz_exchange_SOURCES = test/fuzz/fuzz_exchange.c test/fuzz/replay.c
 test_fuzz_fuzz_exchange_LDADD = $(traffic_libraries)
 $(test_fuzz_fuzz_exchange_OBJECTS): $(client_header)

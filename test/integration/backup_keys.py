@@ -72,13 +72,15 @@ BRIDGE = ROUTES | address_keys("10.20.{n}", "fd20:{n}") | keys(
 
 SOURCE = keys(("traffic.source", ("listen", "node", "client")))
 
-OVN = address_keys("10.10.{n}", "fd10:{n}") | SOURCE | keys(
+TARGETS = keys(("traffic.targets", ("0.0.0.0/0,::/0", "10.0.0.0/8, fd00::/8")))
+
+OVN = address_keys("10.10.{n}", "fd10:{n}") | SOURCE | TARGETS | keys(
     ("bridge.multicast_relay ipv4.l3only ipv6.l3only traffic.serve", BOOL),
     ("network", ("up0", "up1") * 6 + ("br2", "none")),
     ("volatile.network.ipv4.address", ("192.0.0.15{n}", "192.0.1.15{n}")),
     ("volatile.network.ipv6.address", ("2001:db8::15{n}", "2001:db8:1::15{n}")))
 
-LAN = ROUTES | SOURCE | keys(("parent", INTERFACE))
+LAN = ROUTES | SOURCE | TARGETS | keys(("parent", INTERFACE))
 
 PROJECT = keys(
     ("features.profiles features.images features.storage.volumes features.storage.buckets "
@@ -119,7 +121,8 @@ FORWARD = FRONTEND | keys(("target_address", ("10.10.{n}.9", "fd10:{n}::9")),
                           ("traffic.preserve_source", BOOL))
 
 SERVER = keys(("cluster.offline_threshold", ("10", "30")), ("cluster.max_voters", ("1", "5")),
-              ("cluster.max_standby", ("0", "3")), ("cluster.join_token_expiry", ("1d 2H",)),
+              ("cluster.max_standby", ("0", "3")),
+              ("cluster.join_token_expiry core.remote_token_expiry", ("1d 2H",)),
               ("network.ovn.ca_cert network.ovn.client_cert network.ovn.integration_bridge "
                "network.ovn.northbound_connection network.ovs.connection", TEXT))
 

@@ -370,11 +370,15 @@ def restricted_projects_gain_no_address(server):
         expect(status, server, "PATCH", f"/2.0/projects/{project}",
                {"config": {"restricted": "true", **config}})
 
-    restrict(400, "p")
     for name, has_networks in ("own", "true"), ("guest", "false"):
         expect(201, server, "POST", "/2.0/projects", {"name": name, "config": {
             "features.networks": has_networks, "restricted": "true"}})
-        refused(403, "type", server, "POST", f"{NETWORKS}?project={name}", lan("x", "10.0.0.0/8"))
+    refused(403, "type", server, "POST", f"{NETWORKS}?project=guest", lan("x", "10.0.0.0/8"))
+    # The routes alone bound a project's own lan.
+    expect(201, server, "POST", f"{NETWORKS}?project=own", lan("x", "10.9.0.0/31"))
+    restrict(200, "own", uplinks="lan", subnets="lan:192.0.2.84/31")
+    equal(take_free(server, lbs("x", "own")), "10.9.0.0")
+    refused(400, "listen_address", server, "POST", lbs("x", "own"), at("192.0.2.85"))
     expect(403, server, "PATCH", f"{NETWORKS}/lan?project=guest", {"config": {"parent": "eth1"}})
     refused(400, "network", server, "POST", lbs("lan", "guest"), at("192.0.2.84"))
 

@@ -60,6 +60,11 @@ dist_check_SCRIPTS += $(api_v2_tests)
 EXTRA_DIST += test/integration/api_v2_common.py
 $(api_v2_tests:%=%.log): lbctl$(EXEEXT) lbstated$(EXEEXT)
 
+check_PROGRAMS += test/integration/list_routes
+dist_check_SCRIPTS += test/integration/rights.py
+CODE_TESTS += test/integration/rights.py
+test/integration/rights.py.log: lbctl$(EXEEXT) lbstated$(EXEEXT) test/integration/list_routes$(EXEEXT)
+
 # Not for sanitizers: one measures memory, and one runs the programs of a release.
 backup_source_tests = test/integration/import_large.py test/integration/import_releases.py
 backup_code_tests = test/integration/backup_property.py test/integration/import_files.py

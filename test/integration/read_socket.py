@@ -14,7 +14,7 @@ from records import (BALANCERS, CURRENT, LIMIT_S, add_networks, expect, running_
 N_FILES = 600
 ALLOWED = ["/", "/1.0", "/1.0/projects", "/1.0/projects/default/state", "/1.0/networks/ovn0",
            BALANCERS + "?recursion=1", BALANCERS + "/198.18.0.1", "/1.0/networks/ovn0/forwards",
-           "/internal/ready", "/2.0", "/2.0/openapi.json", "/2.0/networks/ovn0/load-balancers"]
+           "/internal/ready", "/2.0/openapi.json", "/2.0/networks/ovn0/load-balancers"]
 INQUIRY = "/internal/traffic/members/n2/addresses/198.18.0.1"
 REFUSED = [("GET", "/internal/sql?database=global"), ("GET", "/internal/export"),
            ("GET", "/1.0/cluster/members"), ("GET", "/1.0/operations"), ("GET", "/1.0/events"),
@@ -43,6 +43,8 @@ def check_routes(member, reader):
         expect(reader.request("GET", target), member.request("GET", target), target)
         expect(reader.request("GET", target)[0], 200, target)
     before = member.request("GET", "/2.0")
+    expect(reader.request("GET", "/2.0"), (200, {
+        **before[1], "rights": {"type": "read-only", "restricted": False, "projects": []}}))
     for method, target in REFUSED:
         status, body = reader.request(method, target, {"name": "p1"}, AS_MEMBER)
         expect(status, 403, f"{method} {target}")

@@ -120,6 +120,28 @@ static void requestor_of_a_token_is_not_believed(void **state)
     assert_int_equal(requestor.uid, 1);
 }
 
+/* The leader doesn't rely on the member's check, and takes no damaged header for the member's own. */
+static void relayed_client_of_https_has_only_its_rights(void **state)
+{
+    static const char *const headers[] = {
+        "tls 0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef 192.0.2.9",
+        "tls  192.0.2.9",
+        "tls 0123",
+        "tls",
+    };
+    struct event_fixture *f = *state;
+
+    for (size_t i = 0; i < 2 * sizeof headers / sizeof headers[0]; i++) {
+        struct client_call call;
+
+        member_call_init(&call, f->cluster, 2, 1, i % 2 == 0 ? "GET" : "POST", "/1.0/projects",
+                         i % 2 == 0 ? NULL : "{\"name\":\"p1\"}");
+        client_call_header(&call, "Lbstate-Requestor", headers[i / 2]);
+        client_call_perform(&call, 403);
+        client_call_close(&call);
+    }
+}
+
 /* A client that sends its write once more is answered once more. */
 static void repeated_write_is_told_once(void **state)
 {
@@ -315,6 +337,7 @@ int main(void)
         member_test(each_member_serves_the_events_of_one_project),
         member_test(requestor_is_whom_the_member_names),
         cmocka_unit_test(requestor_of_a_token_is_not_believed),
+        member_test(relayed_client_of_https_has_only_its_rights),
         member_test(repeated_write_is_told_once),
         member_test(location_follows_a_new_name),
         member_test(new_subscriber_hears_nothing_old),

@@ -134,6 +134,15 @@ static void each_route_names_its_callers(void **state)
     for (unsigned caller = CALLER_ADMIN; caller <= CALLER_TOKEN; caller <<= 1) {
         assert_false(route_allows(&unnamed, (enum api_caller)caller, "GET"));
     }
+    for (enum rights_type type = RIGHTS_NONE; type <= RIGHTS_CLIENT; type++) {
+        for (unsigned bits = 0; bits < 4; bits++) {
+            const struct rights rights = {.type = type, .is_restricted = (bits & 1) != 0};
+            struct error error = ERROR_INIT;
+
+            assert_int_equal(route_check(&unnamed, &rights, (bits & 2) != 0, &error),
+                             ERROR_FORBIDDEN);
+        }
+    }
 }
 
 static void urls_are_escaped(void **state)

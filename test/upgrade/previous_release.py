@@ -1,12 +1,17 @@
 #!/usr/bin/env -S python3 -B
 """A rolling upgrade from the previous release, with kills and steps back."""
 import itertools
+import pathlib
 import signal
+import sys
 
 from checks import (WEIGHTED, Workload, apply_weighted, await_listed, await_program_schema,
                     await_refusal, check_watch)
 from cluster import CURRENT, LIMIT_S, NEXT, build_release, running_cluster, step, wait_for
 from snapshots import catch_up_by_snapshot, snapshots
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+from remote_common import Remote, enable_https, make_certificate, trust  # noqa: E402
 
 PREVIOUS = build_release()
 HAND_OVER = "can't serve the schema"
@@ -20,6 +25,14 @@ def check_version_2(cluster):
         apply_weighted(writer, weight)
         record = reader.get(WEIGHTED)
         assert (record["owner"], record["backends"][0]["weight"]) == ("web", weight), record
+
+
+def check_no_rights(client):
+    """The old program would take a relayed request for an administrator's."""
+    for request in (("GET", "/1.0/networks/ovn0/state"),
+                    ("POST", "/1.0/networks", {"name": "gained", "type": "lan"})):
+        status, body = client.request(*request)
+        assert status in (403, 500, 503), (request, status, body)
 
 
 with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster) as workload:
@@ -88,6 +101,10 @@ with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster)
 
     step("A member that steps back after the update isn't ready, relays, and doesn't stay leader")
     n1.take_lead()
+    enable_https(n2)
+    certificate = make_certificate(cluster.folder, "tenant")
+    trust(n1, certificate, restricted=True)
+    tenant = Remote(n2, certificate)
     n3.stop()
     workload.await_writes()
     n3.start(PREVIOUS, ready=False)
@@ -97,8 +114,8 @@ with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster)
     apply_weighted(n3, 1)
     assert n3.get(WEIGHTED)["backends"][0]["weight"] == 1
     n_hand_overs = n3.log.read_text().count(HAND_OVER)
-    wait_for("n3 to hand over",
-             lambda: n3.log.read_text().count(HAND_OVER) > n_hand_overs or n3.ask_to_lead())
+    wait_for("n3 to hand over", lambda: n3.log.read_text().count(HAND_OVER) > n_hand_overs
+             or n3.ask_to_lead() or check_no_rights(tenant))
     workload.await_writes()
     n3.restart(CURRENT)
     n3.take_lead()

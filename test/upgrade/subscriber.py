@@ -2,7 +2,6 @@
 import concurrent.futures
 import contextlib
 import json
-import os
 
 from cluster import Unavailable, wait_for
 
@@ -33,7 +32,7 @@ class Subscriber:
                 if kind == TEXT:
                     self.events.append(json.loads(data)["metadata"])
                 elif kind == PING:
-                    os.write(stream.fileno(), bytes([PONG, 0x80, 0, 0, 0, 0]))
+                    stream.raw._sock.sendall(bytes([PONG, 0x80, 0, 0, 0, 0]))  # It may have TLS.
                 elif kind == CLOSE:
                     self.ending = int.from_bytes(data[:2], "big"), data[2:].decode()
                     break

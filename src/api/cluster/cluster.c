@@ -182,10 +182,18 @@ static void finish_get_relayed(struct api_call *call, const struct peer_request 
 
 /* Reads the networks of the default project only. Only networks on a member's own interfaces have
  * keys that differ between members, and only that project has such networks. */
+/* member_config is about the networks of the default project. */
+static int find_networks(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    ((struct store_network_request *)request)->n_networks = 0;
+    return rights_have_project(tx->rights, PROJECT_DEFAULT) ? store_network_list(request, tx, error)
+                                                            : ERROR_NONE;
+}
+
 void handle_cluster_get(struct api_call *call)
 {
     static const struct request_type type = {
-        .run = store_network_list, .finish = finish_get, .finish_relayed = finish_get_relayed};
+        .run = find_networks, .finish = finish_get, .finish_relayed = finish_get_relayed};
     struct store_network_request *r = api_alloc(call, sizeof *r);
 
     if (r != NULL) {

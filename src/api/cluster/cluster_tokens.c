@@ -17,13 +17,10 @@
 #include "rules/project.h"
 
 #include <openssl/crypto.h>
-#include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 struct tokens_call {
     struct store_member_request request;
-    const char *action; /* Of the event. */
     struct cluster_token token;
     char pin[PIN_TEXT_SIZE];
     char proof_key[PIN_TEXT_SIZE];
@@ -32,18 +29,6 @@ struct tokens_call {
 };
 
 /* -- The JSON of a token --------------------------------------------------- */
-
-static void write_time(struct json_writer *w, const char *key, int64_t seconds)
-{
-    time_t time = (time_t)seconds;
-    char text[sizeof "+2147485547-12-31T23:59:59Z"] = "";
-    struct tm date;
-
-    if (gmtime_r(&time, &date) != NULL) {
-        strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &date);
-    }
-    json_write_member(w, key, text);
-}
 
 /* True: a node can join through this member. */
 static bool accepts_joins(struct cluster *cluster, const struct cluster_member *member)
@@ -87,14 +72,7 @@ static void write_operation(struct json_writer *w, struct api_call *call,
                             const struct store_member_request *r, const struct cluster_token *token,
                             const char *secret)
 {
-    json_write_object_begin(w);
-    json_write_member(w, "id", token->operation_id);
-    json_write_member(w, "class", "token");
-    json_write_member(w, "description", "Executing operation");
-    write_time(w, "created_at", token->created_at);
-    write_time(w, "updated_at", token->created_at);
-    json_write_member(w, "status", "Running");
-    json_write_integer_member(w, "status_code", 103);
+    operation_begin_token(w, token->operation_id, token->created_at);
     json_write_key(w, "resources");
     json_write_object_begin(w);
     json_write_key(w, "cluster");
@@ -103,15 +81,12 @@ static void write_operation(struct json_writer *w, struct api_call *call,
     json_write_key(w, "metadata");
     json_write_object_begin(w);
     write_addresses(w, call->api->cluster, r);
-    write_time(w, "expiresAt", token->expires_at);
+    operation_write_time(w, "expiresAt", token->expires_at);
     json_write_member(w, "fingerprint", r->cluster_fingerprint);
     json_write_member(w, "secret", secret);
     json_write_member(w, "serverName", token->name);
     json_write_object_end(w);
-    json_write_bool_member(w, "may_cancel", true);
-    json_write_member(w, "err", "");
-    json_write_member(w, "location", api_location(call->api));
-    json_write_object_end(w);
+    operation_end_token(w, api_location(call->api));
 }
 
 /* -- Creating a token ------------------------------------------------------ */
@@ -120,7 +95,8 @@ static void describe(const struct api_call *call, const struct store_request *do
                      struct lifecycle_change *change)
 {
     (void)call;
-    change->action = ((const struct tokens_call *)done)->action;
+    (void)done;
+    change->action = "cluster-token-created";
     change->project = PROJECT_DEFAULT;
     buffer_append_string(&change->source, "/1.0/cluster/members");
 }
@@ -232,86 +208,11 @@ void handle_cluster_members_post(struct api_call *call)
         response_error(call, &error);
         return;
     }
-    t->action = "cluster-token-created";
     api_submit(call, &t->request.base, "cluster_token_create", &type);
 }
 
-/* -- As operations --------------------------------------------------------- */
-
-void cluster_tokens_load(struct api_call *call, const struct request_type *type)
+void cluster_token_write(struct json_writer *w, struct api_call *call,
+                         const struct store_member_request *all, const struct cluster_token *token)
 {
-    struct store_member_request *r = api_alloc(call, sizeof *r);
-
-    if (r != NULL) {
-        api_submit(call, &r->base, "cluster_token_list", type);
-    }
-}
-
-void cluster_tokens_write(struct json_writer *w, struct api_call *call,
-                          const struct store_request *done, bool recursive)
-{
-    const struct store_member_request *r = (const struct store_member_request *)done;
-    int64_t now_s = clock_wall_s();
-    bool any = false;
-
-    for (size_t i = 0; i < r->n_tokens; i++) {
-        char url[sizeof "/1.0/operations/" + OPERATION_ID_SIZE];
-
-        if (!store_token_is_live(&r->tokens[i], now_s)) {
-            continue;
-        }
-        if (!any) {
-            json_write_key(w, "running");
-            json_write_array_begin(w);
-            any = true;
-        }
-        if (recursive) {
-            write_operation(w, call, r, &r->tokens[i], "");
-        } else {
-            snprintf(url, sizeof url, "/1.0/operations/%s", r->tokens[i].operation_id);
-            json_write_string(w, url);
-        }
-    }
-    if (any) {
-        json_write_array_end(w);
-    }
-}
-
-bool cluster_token_write(struct json_writer *w, struct api_call *call,
-                         const struct store_request *done, const char *id)
-{
-    const struct store_member_request *r = (const struct store_member_request *)done;
-    int64_t now_s = clock_wall_s();
-
-    for (size_t i = 0; i < r->n_tokens; i++) {
-        if (strcmp(r->tokens[i].operation_id, id) == 0 &&
-            store_token_is_live(&r->tokens[i], now_s)) {
-            write_operation(w, call, r, &r->tokens[i], "");
-            return true;
-        }
-    }
-    return false;
-}
-
-static void finish_revoke(struct api_call *call, struct store_request *done)
-{
-    cluster_call_changed(call, done);
-    response_empty(call, done->revision);
-}
-
-void cluster_token_revoke(struct api_call *call, const char *id)
-{
-    static const struct request_type type = {.is_write = true,
-                                             .run = store_member_token_delete,
-                                             .describe = describe,
-                                             .finish = finish_revoke};
-    struct tokens_call *t = api_alloc(call, sizeof *t);
-
-    if (t != NULL) {
-        t->action = "cluster-token-revoked";
-        t->token.operation_id = id;
-        t->request.token = &t->token;
-        t->request.now_s = clock_wall_s();
-        api_submit(call, &t->request.base, "cluster_token_delete", &type);
-    }
+    write_operation(w, call, all, token, "");
 }

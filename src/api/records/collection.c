@@ -8,11 +8,9 @@
 #define LIST_COLLECTION(NAME, word, ...) [RECORD_##NAME] = &api_##word,
 
 const struct collection *const api_collections[RECORD_N_NUMBERS] = {
-    [RECORD_SERVER] = &api_settings,
-    [RECORD_CLUSTER_GROUP] = &api_cluster_groups,
-    [RECORD_PROJECT] = &api_projects,
-    [RECORD_NETWORK] = &api_networks,
-    FRONTEND_KINDS(LIST_COLLECTION)};
+    [RECORD_SERVER] = &api_settings,          [RECORD_CLUSTER_GROUP] = &api_cluster_groups,
+    [RECORD_CERTIFICATE] = &api_certificates, [RECORD_PROJECT] = &api_projects,
+    [RECORD_NETWORK] = &api_networks,         FRONTEND_KINDS(LIST_COLLECTION)};
 
 /* Makes the operation for the record or list in the path, and leaves the rest to the version. */
 static void begin(struct api_call *call, enum record_op_type type)

@@ -57,7 +57,7 @@ struct collection_v1 {
 
 /* A kind of record.
  *
- * In /2.0, cluster groups and the server are only in the operations `apply` and `restore` of
+ * In /2.0, certificates, cluster groups and the server are only in the operations `apply` and `restore` of
  * transactions. Their steps log with store_tx_unwatched(), and needn't notice that nothing changes.
  * Their view needs only its object. */
 struct collection {
@@ -99,7 +99,12 @@ struct collection {
     struct collection_v1 v1;
 };
 
-extern const struct collection api_settings, api_cluster_groups, api_projects, api_networks;
+extern const struct collection api_settings, api_cluster_groups, api_certificates, api_projects,
+    api_networks;
+
+/* True: a restricted client may change records of KIND in its projects (rules/tenant.h). */
+#define RECORD_IS_FOR_TENANTS(KIND)                                                                \
+    ((KIND) == RECORD_NETWORK || (KIND) == RECORD_LOAD_BALANCER || (KIND) == RECORD_FORWARD)
 
 /* By kind. NULL: there is no such kind, or clients can only watch it. */
 extern const struct collection *const api_collections[RECORD_N_NUMBERS];

@@ -44,13 +44,15 @@ static int write_page(struct api_call *call, struct store_request *done, struct 
     struct json_writer *w = &call->response.json;
     char next[CURSOR_SIZE] = "";
 
-    (void)tx;
     json_write_object_begin(w);
     json_write_key(w, "items");
     json_write_array_begin(w);
     for (size_t i = 0; i < r->n_records; i++) {
         const struct owned_record *record = &r->records[i];
 
+        if (!rights_have_project(tx->rights, record->project)) {
+            continue;
+        }
         json_write_object_begin(w);
         json_write_member(w, "kind", record_kind_name(record->kind));
         json_write_member(w, "project", record->project);

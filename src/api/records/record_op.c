@@ -211,6 +211,21 @@ void record_op_require_schema(const struct record_op *op, struct api_call *call)
     }
 }
 
+int record_op_check_rights(const struct record_op *op, const struct store_tx *tx,
+                           struct error *error)
+{
+    const enum record_kind kind = op->collection->kind;
+    const bool is_for_tenants = op->type == RECORD_OP_CHECK
+                                    ? is_watched(op)
+                                    : op->type != RECORD_OP_RESTORE && RECORD_IS_FOR_TENANTS(kind);
+
+    if (rights_are_all(tx->rights) || is_for_tenants) {
+        return ERROR_NONE;
+    }
+    error_set(error, ERROR_FORBIDDEN, "Certificate is restricted");
+    return error_in_field(error, "%s", op->type == RECORD_OP_RESTORE ? "op" : "kind");
+}
+
 static int make_up_revision(const struct record_op *op, struct record_view *view,
                             struct error *error)
 {
@@ -312,7 +327,10 @@ static struct lifecycle_change describe(const struct record_op *op,
     const struct collection *collection = op->collection;
     const bool is_rename = op->type == RECORD_OP_RENAME;
     char canonical[IP_TEXT_SIZE];
-    const char *name = is_rename ? collection->body_name(op->request) : op->ref.name;
+    /* The path may have only the beginning of a fingerprint. The step's result is all of it. */
+    const char *name = is_rename                                ? collection->body_name(op->request)
+                       : collection->kind == RECORD_CERTIFICATE ? project
+                                                                : op->ref.name;
     struct lifecycle_change event = {
         .action = step->event,
         .project = is_in_project(op)                    ? project

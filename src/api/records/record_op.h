@@ -111,6 +111,11 @@ MUST_CHECK int record_op_prepare_v1(struct record_op *op, struct http_request *h
  * is in one. The caller closes the event's source. */
 struct lifecycle_change record_op_describe(const struct record_op *op, const char *project);
 
+/* Checks that tx->rights allow OP as a part of a transaction, as the routes do for a request. The
+ * steps check the project. ERROR_FORBIDDEN. */
+MUST_CHECK int record_op_check_rights(const struct record_op *op, const struct store_tx *tx,
+                                      struct error *error);
+
 /* Reads the record of OP into the arena of TX. For a kind that isn't watched, the revision is a
  * checksum of the record, and never 0. Errors of the collection's get. */
 MUST_CHECK int record_op_find(const struct record_op *op, struct store_tx *tx,

@@ -1,9 +1,10 @@
-/* root.c - GET /2.0: the revision of the records, and its history. */
+/* root.c - GET /2.0: the revision of the records, its history, and the client's rights. */
 #include "api/handlers.h"
 
 #include "api/query.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
+#include "api/trust.h"
 #include "store/journal.h"
 
 struct root_request {
@@ -18,12 +19,18 @@ static int read_history(struct store_request *request, struct store_tx *tx, stru
 
 static void finish(struct api_call *call, struct store_request *done)
 {
+    static const struct rights of_reader = {.type = RIGHTS_READ_ONLY};
+    const struct rights *rights = call->caller == CALLER_READER ? &of_reader : call->rights;
     struct json_writer *w = &call->response.json;
 
     response_begin_call(call);
     json_write_object_begin(w);
     json_write_integer_member(w, "revision", done->revision);
     json_write_member(w, "history", ((const struct root_request *)done)->history);
+    if (rights != NULL) {
+        json_write_key(w, "rights");
+        trust_write_rights(w, rights);
+    }
     json_write_object_end(w);
     response_send(&call->response, call, NULL, done->revision);
 }

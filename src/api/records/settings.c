@@ -48,6 +48,11 @@ static int read_body(struct store_request *request, struct http_request *http, s
     return ERROR_NONE;
 }
 
+static const struct string_map *config_of_body(const struct store_request *request)
+{
+    return &((const struct settings_op *)request)->body.config;
+}
+
 static int etag(const struct store_request *done, char out[ETAG_SIZE], struct error *error)
 {
     return etag_config(&((const struct store_server_request *)done)->stored.config, out, error);
@@ -85,6 +90,7 @@ const struct collection api_settings = {
     .restore = restore,
     .new_request = new_request,
     .body_offset = offsetof(struct settings_op, body),
+    .body_config = config_of_body,
     .view = view,
     .v1 = {.read_body = read_body, .etag = etag, .changed = changed},
 };

@@ -105,8 +105,11 @@ static const struct record_view *if_found(const struct record_view *view)
 static int run_op(struct run *run, const struct transaction_op *t, struct record_view *before,
                   struct error *error)
 {
-    int rv = inspect(run, t, before, error);
+    int rv = record_op_check_rights(&t->op, run->tx, error);
 
+    if (rv == ERROR_NONE) {
+        rv = inspect(run, t, before, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }

@@ -100,7 +100,7 @@ static int read_type_and_kind(json_t *object, struct record_op *op, struct error
     }
     return refuse("kind",
                   record_op_is_for_files(op)
-                      ? "expected server, cluster-group, " KINDS_WITH_CALLS_TEXT
+                      ? "expected server, cluster-group, certificate, " KINDS_WITH_CALLS_TEXT
                       : "expected " KINDS_WITH_CALLS_TEXT,
                   error);
 }

@@ -211,6 +211,10 @@ void api_submit(struct api_call *call, struct store_request *request, const char
     if (call->is_v2 && call->min_schema < SCHEMA_WITH_CHANGES) {
         call->min_schema = SCHEMA_WITH_CHANGES;
     }
+    /* An older leader would take the client for an administrator. */
+    if (call->fingerprint != NULL && call->min_schema < SCHEMA_WITH_RIGHTS) {
+        call->min_schema = SCHEMA_WITH_RIGHTS;
+    }
     if (rv != ERROR_NONE) {
         response_error(call, &error);
         return;

@@ -32,7 +32,10 @@ struct request_type {
      * member may have begun, no other member tries. */
     bool runs_once;
     bool changes_cluster; /* The leader changes the cluster after the transaction. */
-    unsigned status;      /* Of a write of /1.0 that succeeds with 201 or 202; else 0. */
+    /* The member reads for itself, before it admits the call. So the client's rights aren't checked,
+     * and the leader gets only a GET of call->relay_target. */
+    bool is_of_member;
+    unsigned status; /* Of a write of /1.0 that succeeds with 201 or 202; else 0. */
 
     /* Decodes the request, so that a member that only relays it needn't. Called once, on the loop,
      * before the request runs here or waits for a leader. An error answers the call. */

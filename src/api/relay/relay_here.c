@@ -3,7 +3,10 @@
 
 #include "api/relay/answer_cache.h"
 #include "api/response.h"
+#include "api/route.h"
+#include "api/trust.h"
 #include "base/clock.h"
+#include "records/certificates.h"
 #include "store/schema.h"
 #include "store/upgrade.h"
 
@@ -31,6 +34,9 @@ static void send_result(struct relay *r)
     } else if (!relay_end_if_key_is_reused(r)) {
         if (r->kind == STORE_WRITE && (r->request->changed || r->request->replayed)) {
             lifecycle_flush(r->call->api, r->request->n_events);
+        }
+        if (r->terms.is_relayed && r->rights != NULL && !r->request->replayed) {
+            r->call->rights = r->rights;
         }
         relay_detach(r);
         r->call->type->finish(r->call, r->request);
@@ -138,9 +144,26 @@ static void on_stored(struct store_request *request)
     }
 }
 
+/* Only clients that see all projects share the cache. A relayed call has no rights yet. */
 static bool uses_cache(const struct api_call *call)
 {
-    return call->type->is_cached && call->api->answers != NULL && call->api->feed != NULL;
+    return call->type->is_cached && call->api->answers != NULL && call->api->feed != NULL &&
+           !rights_are_restricted(call->rights);
+}
+
+/* A cached response takes the place of the transaction, and so of its check. To be called after the
+ * response was found current, so that the rights are no older. */
+static bool may_still_see_cache(struct api_call *call)
+{
+    const struct rights *rights;
+    struct error error;
+
+    if (call->fingerprint == NULL) {
+        return true;
+    }
+    rights = trust_get(call->api, call->fingerprint, &call->http->arena);
+    return rights != NULL && !rights_are_restricted(rights) &&
+           route_check(call->route, rights, call->is_get, &error) == ERROR_NONE;
 }
 
 /* Returns a copy of the response for the cache; NULL: there is none. */
@@ -176,7 +199,7 @@ static int read_and_write(struct relay *r, struct store_request *request, struct
         rv = call->type->write(call, request, tx, error);
     }
     if (rv == ERROR_NONE && call->type->is_cached && !call->is_partial &&
-        call->api->answers != NULL) {
+        call->api->answers != NULL && !rights_are_restricted(tx->rights)) {
         answer_unref(r->answer);
         r->answer = copy_answer(call, request, tx);
     }
@@ -202,6 +225,9 @@ static bool answer_from_cache(struct relay *r, enum store_kind kind)
     revision = answer_cache_check(api->answers, answer, newest, log);
     if (revision == 0 || (r->reads_copy && revision < r->revision.revision)) {
         call->outdated = answer_can_be_refreshed(answer, log) ? answer_ref(answer) : NULL;
+        return false;
+    }
+    if (!may_still_see_cache(call)) {
         return false;
     }
     buffer_append(&body, answer->body, answer->body_size);
@@ -249,6 +275,24 @@ static int end_write(struct relay *r, struct store_tx *tx, struct error *error)
     return rv == ERROR_NONE && relay_has_key(r) ? relay_note_key(r, tx, error) : rv;
 }
 
+/* Reads the rights of a client of HTTPS into TX, and checks its route. Each of its transactions begins
+ * here, so it never acts with a right that an earlier write has taken. */
+static int check_rights(struct relay *r, struct store_tx *tx, struct error *error)
+{
+    const struct api_call *call = r->call;
+    int rv;
+
+    if (call->fingerprint == NULL || call->type->is_of_member) {
+        return ERROR_NONE;
+    }
+    rv = store_rights_read(tx->db, call->fingerprint, clock_wall_s(), tx->arena, &r->rights, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    tx->rights = r->rights;
+    return route_check(call->route, tx->rights, call->is_get, error);
+}
+
 /* Runs the transaction, on a thread of the store. HAS_BEGUN is read after the request is done. */
 static int begin(struct store_request *request, struct store_tx *tx, struct error *error)
 {
@@ -266,6 +310,10 @@ static int begin(struct store_request *request, struct store_tx *tx, struct erro
     if (r->call->is_admitted && r->call->term != leadership_term(r->call->api->leadership)) {
         r->outlived_term = true;
         return error_set(error, ERROR_UNAVAILABLE, "The request has waited through an election");
+    }
+    rv = check_rights(r, tx, error);
+    if (rv != ERROR_NONE) {
+        return rv;
     }
     r->has_begun = true;
     rv = relay_check_condition(r->call, &r->terms, request, tx, error);

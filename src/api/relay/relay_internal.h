@@ -51,6 +51,7 @@ struct relay {
     bool reads_copy;                /* This node reads its own database, once that has REVISION. */
     bool copy_lags;                 /* This node's database lags: the leader reads. */
     struct lifecycle_origin origin; /* Of the event that DESCRIBE gives. */
+    const struct rights *rights;    /* Of a client of HTTPS, as the transaction has read them. */
     const struct answer *answer;    /* Of a read, for the cache; a reference. */
     struct read_revision_waiter revision;
     struct leadership_view view;

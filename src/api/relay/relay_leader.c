@@ -176,7 +176,8 @@ void relay_send_to_leader(struct relay *r)
 {
     const struct http_request *http = r->call->http;
     struct peer_request *peer = &r->peer;
-    bool is_get = strcmp(http->method, "GET") == 0;
+    const bool is_of_member = r->call->type->is_of_member;
+    bool is_get = is_of_member || strcmp(http->method, "GET") == 0;
     bool is_repeatable_write = r->kind == STORE_WRITE && !r->call->type->runs_once;
     uint64_t left_us = relay_time_left_us(r);
     uint64_t margin_us = left_us / 10 < MARGIN_US_MAX ? left_us / 10 : MARGIN_US_MAX;
@@ -186,10 +187,10 @@ void relay_send_to_leader(struct relay *r)
     peer_request_init(peer);
     peer->data = r;
     peer->member_id = r->view.member_id;
-    peer->method = http->method;
+    peer->method = is_get ? "GET" : http->method;
     peer->target = r->call->relay_target != NULL ? r->call->relay_target : http->target;
     peer->body = http->body;
-    peer->body_size = http->body_size;
+    peer->body_size = is_of_member ? 0 : http->body_size;
     peer->headers = r->headers;
     peer->deadline_us = r->terms.deadline_us;
     /* An administrator's SQL can have a large response. */
@@ -198,8 +199,10 @@ void relay_send_to_leader(struct relay *r)
     peer->done = on_answered;
     snprintf(r->timeout_text, sizeof r->timeout_text, "%" PRIu64, (left_us - margin_us) / 1000);
     add_header(r, "Content-Type", http_header_get(http, "Content-Type"));
-    add_header(r, "If-Match", r->terms.if_match);
-    add_header(r, "If-None-Match", r->terms.if_none_match);
+    if (!is_get) {
+        add_header(r, "If-Match", r->terms.if_match);
+        add_header(r, "If-None-Match", r->terms.if_none_match);
+    }
     add_header(r, "Lbstate-Request-Id", r->terms.id);
     /* With this header a leader of version 0.2.0 wouldn't look up the id of a write. */
     if (r->terms.id_is_fresh && !is_repeatable_write && !r->may_be_applied &&
@@ -213,7 +216,8 @@ void relay_send_to_leader(struct relay *r)
         add_followed(r);
     }
     add_header(r, "Lbstate-Timeout-Ms", r->timeout_text);
-    if (!is_get && requestor_format(http, r->requestor)) {
+    if (!is_of_member && (!is_get || r->call->fingerprint != NULL) &&
+        requestor_format(http, r->requestor)) {
         add_header(r, "Lbstate-Requestor", r->requestor);
     }
     peers_submit(r->call->api->peers, peer);

@@ -9,8 +9,9 @@
 #include <string.h>
 
 /* Maximum size of a client's key. The rest of an id is for the name of the client's user or
- * member. */
+ * member, or for so many digits of its certificate's fingerprint. */
 #define KEY_SIZE_MAX 96
+#define KEY_DIGITS   (STORE_REQUEST_ID_MAX - KEY_SIZE_MAX - 2)
 
 bool relay_is_relayed(const struct http_request *http)
 {
@@ -81,7 +82,7 @@ static bool is_visible(const char *text)
     return true;
 }
 
-/* Makes an id from the client's key. The id begins with the client's user or member, so that equal
+/* Makes an id from the client's key. The id begins with the client's user, certificate or member, so that equal
  * keys of different clients don't collide. Only these ids have a colon. */
 static int read_key_of_client(struct api_call *call, struct relay_terms *terms, struct error *error)
 {
@@ -98,6 +99,8 @@ static int read_key_of_client(struct api_call *call, struct relay_terms *terms, 
     }
     if (peer->kind == HTTP_PEER_LOCAL) {
         snprintf(terms->id, sizeof terms->id, "u%u:%s", (unsigned)peer->uid, key);
+    } else if (call->fingerprint != NULL) {
+        snprintf(terms->id, sizeof terms->id, "c%.*s:%s", KEY_DIGITS, call->fingerprint, key);
     } else {
         snprintf(terms->id, sizeof terms->id, "m%" PRIu64 ":%s", peer->member_id, key);
     }

@@ -1,11 +1,13 @@
 #include "api/traffic/inquiries.h"
 
 #include "api/handlers.h"
+#include "api/relay/relay.h"
 #include "api/response.h"
 #include "base/clock.h"
 #include "base/inquiry.h"
 #include "base/json_read.h"
 #include "http/peers.h"
+#include "records/served.h"
 #include "rules/ip.h"
 
 #include <stdlib.h>
@@ -300,9 +302,51 @@ static void ask(struct api_call *call, const char *question)
     advance(inquiries);
 }
 
+struct address_check {
+    struct store_request base;
+    char address[IP_TEXT_SIZE];
+};
+
+static int check_address(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    return served_check_rights(tx, ((struct address_check *)request)->address, error);
+}
+
+/* A member that relays the check makes the inquiry itself. */
+static void on_checked(struct api_call *call, struct store_request *done)
+{
+    if (relay_is_relayed(call->http)) {
+        response_empty(call, done->revision);
+    } else {
+        ask(call, INQUIRY_BACKENDS);
+    }
+}
+
+static void on_checked_by_leader(struct api_call *call, const struct peer_request *answer)
+{
+    (void)answer;
+    ask(call, INQUIRY_BACKENDS);
+}
+
+/* lbtrafficd knows no rights, so a transaction first finds out whether the address is a tenant's. */
 void handle_traffic_member_backends_get(struct api_call *call)
 {
-    ask(call, INQUIRY_BACKENDS);
+    static const struct request_type type = {.reads_records = true,
+                                             .run = check_address,
+                                             .finish = on_checked,
+                                             .finish_relayed = on_checked_by_leader};
+    struct address_check *check;
+    struct ip address;
+
+    if (!rights_are_restricted(call->rights) || !ip_parse(call->params[1], &address)) {
+        ask(call, INQUIRY_BACKENDS);
+        return;
+    }
+    check = api_alloc(call, sizeof *check);
+    if (check != NULL) {
+        ip_format(&address, check->address);
+        api_submit(call, &check->base, "traffic_address_check", &type);
+    }
 }
 
 void handle_traffic_member_check_post(struct api_call *call)

@@ -3,6 +3,7 @@
 #include "api/watch/change_feed.h"
 #include "base/log.h"
 #include "http/websocket_handshake.h"
+#include "rules/rights.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,7 +20,9 @@ struct event_socket {
     struct queue link;
     struct websocket *websocket;
     struct events_subscriber subscriber;
-    struct buffer ending; /* Of the events of the client's project; empty for all projects. */
+    bool has_all_projects;
+    struct buffer endings; /* Otherwise: those of the events of its projects, each with a NUL. */
+    bool has_only_records; /* The client isn't an administrator. */
 
     struct change_feed *feed;
     struct change_follower follower;
@@ -46,13 +49,37 @@ static void close_as_incomplete(struct event_socket *socket, const char *reason)
     websocket_close(socket->websocket, WEBSOCKET_INTERNAL, text);
 }
 
+static bool is_in_projects(const struct event_socket *socket, const char *text, size_t size)
+{
+    const struct buffer *endings = &socket->endings;
+
+    for (size_t i = 0; i < endings->size;) {
+        const size_t n = strlen(endings->data + i);
+
+        if (size >= n && memcmp(text + size - n, endings->data + i, n) == 0) {
+            return true;
+        }
+        i += n + 1;
+    }
+    return socket->has_all_projects;
+}
+
+/* The events of certificates, members and settings are in the default project, too. No user's text
+ * can look like these, because JSON escapes its quotes. */
+static bool is_about_record(const char *text, size_t size)
+{
+    static const char network[] = "{\"action\":\"network-";
+    static const char project[] = "{\"action\":\"project-";
+
+    return memmem(text, size, network, sizeof network - 1) != NULL ||
+           memmem(text, size, project, sizeof project - 1) != NULL;
+}
+
 static void send_lifecycle(struct event_socket *socket, const char *text, size_t size)
 {
-    const struct buffer *ending = &socket->ending;
-
     if ((socket->subscriber.types & EVENT_TYPE_BIT(EVENT_LIFECYCLE)) != 0 &&
-        (ending->size == 0 || (size >= ending->size && memcmp(text + size - ending->size,
-                                                              ending->data, ending->size) == 0))) {
+        is_in_projects(socket, text, size) &&
+        (!socket->has_only_records || is_about_record(text, size))) {
         websocket_send(socket->websocket, text, size);
     }
 }
@@ -127,8 +154,36 @@ static void on_lost(struct change_follower *follower, enum change_loss loss)
 
 static void free_socket(struct event_socket *socket)
 {
-    buffer_close(&socket->ending);
+    buffer_close(&socket->endings);
     free(socket);
+}
+
+static void add_project(struct event_socket *socket, const char *project)
+{
+    event_write_ending(&socket->endings, project);
+    buffer_append_char(&socket->endings, '\0');
+}
+
+static void choose_events(struct event_socket *socket,
+                          const struct event_subscription *subscription)
+{
+    const struct rights *rights = subscription->rights;
+
+    if (!rights_are_all(rights)) {
+        socket->has_only_records = true;
+        socket->subscriber.types &= EVENT_TYPE_BIT(EVENT_LIFECYCLE);
+    }
+    if (subscription->project != NULL) {
+        if (rights_have_project(rights, subscription->project)) {
+            add_project(socket, subscription->project);
+        }
+    } else if (rights_are_restricted(rights)) {
+        for (size_t i = 0; i < rights->n_projects; i++) {
+            add_project(socket, rights->projects[i]);
+        }
+    } else {
+        socket->has_all_projects = true;
+    }
 }
 
 static void on_closed(void *data)
@@ -166,10 +221,8 @@ static struct event_socket *new_socket(struct event_sockets *sockets, struct cha
                                                 .take = on_page,
                                                 .lost = on_lost};
     memcpy(socket->history, subscription->history, sizeof socket->history);
-    if (subscription->project != NULL) {
-        event_write_ending(&socket->ending, subscription->project);
-    }
-    if (buffer_failed(&socket->ending)) {
+    choose_events(socket, subscription);
+    if (buffer_failed(&socket->endings)) {
         free_socket(socket);
         return NULL;
     }

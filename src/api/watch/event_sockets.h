@@ -9,6 +9,7 @@
 #include "store/store.h"
 
 struct change_feed;
+struct rights;
 
 struct event_socket_limits {
     unsigned subscribers; /* Clients at the same time. Half are reserved for local ones. */
@@ -37,9 +38,10 @@ struct event_sockets {
 
 /* What a client wants, and where its lifecycle events begin. */
 struct event_subscription {
-    unsigned types;      /* A set of EVENT_TYPE_BIT(). */
-    const char *project; /* NULL: all projects. */
-    int64_t revision;    /* One that the cluster has just confirmed. */
+    unsigned types;              /* A set of EVENT_TYPE_BIT(). */
+    const char *project;         /* NULL: all projects. */
+    const struct rights *rights; /* Of a client of HTTPS; else NULL. */
+    int64_t revision;            /* One that the cluster has just confirmed. */
     char history[STORE_HISTORY_SIZE];
 };
 

@@ -64,6 +64,7 @@ static void upgrade(struct api_call *call, struct events_call *events, int64_t r
     struct error error;
 
     events->subscription.revision = revision;
+    events->subscription.rights = call->rights;
     if (!websocket_is_asked(call->http)) {
         refuse_handshake(call);
     } else if (event_sockets_add(&call->api->event_sockets, call->api->feed, call->http,
@@ -75,7 +76,8 @@ static void upgrade(struct api_call *call, struct events_call *events, int64_t r
 static int find_start(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct events_call *events = (struct events_call *)request;
-    int rv = store_project_get(request, tx, error);
+    int rv =
+        events->subscription.project == NULL ? ERROR_NONE : store_project_get(request, tx, error);
 
     return rv != ERROR_NONE ? rv : journal_get_history(tx->db, events->subscription.history, error);
 }
@@ -108,7 +110,11 @@ static void submit(struct api_call *call, struct events_call *events)
                                              .finish_relayed = finish_relayed};
     struct buffer url = {0};
 
-    url_append(&url, NULL, "/1.0/projects/{}", call->project);
+    if (events->subscription.project == NULL && rights_are_restricted(call->rights)) {
+        buffer_append_string(&url, "/2.0"); /* The client may lack the default project. */
+    } else {
+        url_append(&url, NULL, "/1.0/projects/{}", call->project);
+    }
     if (!buffer_failed(&url)) {
         call->relay_target = arena_memdup(&call->http->arena, url.data, url.size);
     }

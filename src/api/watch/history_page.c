@@ -2,6 +2,7 @@
 
 #include "api/records/page.h"
 #include "api/watch/history_item.h"
+#include "records/projects.h"
 #include "store/change_former.h"
 
 #include <inttypes.h>
@@ -55,22 +56,12 @@ static int count(struct search *s, size_t size, struct error *error)
 static int check_start(const struct search *s, int64_t revision, const struct change *change,
                        bool *ret_is_visible, struct error *error)
 {
-    static const struct db_stmt get_start = {
-        "project.start",
-        "SELECT CAST(coalesce(s.revision, 0) AS INTEGER) FROM projects AS p"
-        " LEFT JOIN projects_starts AS s USING (id) WHERE p.name = ?",
-        1, 1};
-    const struct db_value name = db_text(change->project);
-    struct arena arena = {0};
-    struct db_rows rows;
-    int rv = db_query(s->tx->db, &get_start, &name, &arena, &rows, error);
+    int64_t start;
+    int rv = store_project_start(s->tx, change->project, &start, error);
 
     if (rv == ERROR_NONE) {
-        *ret_is_visible = rows.n_rows == 1 &&
-                          (revision > rows.values[0].integer ||
-                           (revision == rows.values[0].integer && change->type == CHANGE_CREATE));
+        *ret_is_visible = revision > start || (revision == start && change->type == CHANGE_CREATE);
     }
-    arena_close(&arena);
     return rv;
 }
 

@@ -237,10 +237,9 @@ static void on_page_fetched(struct peer_request *peer)
     bool is_answered = peer->error.code == ERROR_NONE;
 
     error_clear(&reader->error);
-    if (is_answered && peer->status == 200) {
-        buffer_append(&reader->lines, peer->response_body, peer->response_size);
-    }
-    if (!is_answered || peer->status != 200 || buffer_failed(&reader->lines) ||
+    if (!is_answered || peer->status != 200 ||
+        !watch_lines_copy(&reader->lines, peer->response_body, peer->response_size,
+                          reader->filter.rights) ||
         !parse_cursor(peer_header_get(peer, "Lbstate-Cursor"), reader)) {
         error_set(&reader->error, reader->has_begun ? ERROR_GONE : ERROR_BUSY,
                   "The leader didn't send the records");

@@ -8,6 +8,7 @@
 #include "api/watch/filter_query.h"
 #include "api/watch/moments.h"
 #include "api/watch/watchers.h"
+#include "records/projects.h"
 #include "store/journal.h"
 #include "api/query.h"
 
@@ -52,14 +53,41 @@ static int parse_query(const struct http_request *http, struct watch_call *w, st
 
 /* -- The start of a stream ------------------------------------------------- */
 
+/* A restricted client must not replay a former project that had the name of one of its own. */
+static int check_starts(const struct watch_query *query, struct store_tx *tx, struct error *error)
+{
+    int rv = ERROR_NONE;
+
+    for (size_t i = 0; rv == ERROR_NONE && i < tx->rights->n_projects; i++) {
+        const char *project = tx->rights->projects[i];
+        int64_t start = 0;
+
+        if (query->filter.project == NULL || strcmp(query->filter.project, project) == 0) {
+            rv = store_project_start(tx, project, &start, error);
+        }
+        if (rv == ERROR_NONE && query->since < start) {
+            error_set(error, ERROR_GONE,
+                      "Project \"%s\" is newer than revision %" PRId64 ": begin again with since=0",
+                      project, query->since);
+            rv = error_in_field(error, "since");
+        }
+    }
+    return rv;
+}
+
 /* Checks that the log can continue after the client's revision. */
 static int check_since(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct watch_call *w = (struct watch_call *)request;
     int64_t since = w->query.since;
     bool is_logged = true;
-    int rv = journal_get_history(tx->db, w->history, error);
+    int rv = w->query.filter.project == NULL
+                 ? ERROR_NONE
+                 : rights_check_project(tx->rights, w->query.filter.project, error);
 
+    if (rv == ERROR_NONE) {
+        rv = journal_get_history(tx->db, w->history, error);
+    }
     if (rv != ERROR_NONE || since == 0) {
         return rv;
     }
@@ -85,7 +113,9 @@ static int check_since(struct store_request *request, struct store_tx *tx, struc
                   since);
         return error_in_field(error, "since");
     }
-    return rv;
+    return rv == ERROR_NONE && rights_are_restricted(tx->rights)
+               ? check_starts(&w->query, tx, error)
+               : rv;
 }
 
 /* Takes the memory of BODY. */
@@ -109,6 +139,7 @@ static void start(struct api_call *call, struct watch_call *w, int64_t current, 
 {
     struct error error;
 
+    w->query.filter.rights = rights_are_restricted(call->rights) ? call->rights : NULL;
     w->query.current = current;
     w->query.history = history;
     if (!w->has_since) {

@@ -78,3 +78,49 @@ int64_t watch_lines_page(struct buffer *out, const struct change_page *page,
     }
     return 0;
 }
+
+/* The first member "project" is that of the line, and comes before any user's text. */
+static bool is_of_projects(const char *line, size_t size, const struct rights *rights,
+                           struct buffer *scratch)
+{
+    static const char key[] = ",\"project\":";
+    const char *found = memmem(line, size, key, sizeof key - 1);
+    const size_t start = found == NULL ? size : (size_t)(found - line) + sizeof key - 1;
+
+    for (size_t i = 0; i < rights->n_projects; i++) {
+        struct json_writer w;
+
+        buffer_reset(scratch);
+        json_writer_init(&w, scratch, false);
+        json_write_string(&w, rights->projects[i]);
+        if (buffer_failed(scratch)) {
+            return false;
+        }
+        if (scratch->size <= size - start &&
+            memcmp(line + start, scratch->data, scratch->size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool watch_lines_copy(struct buffer *out, const char *lines, size_t size,
+                      const struct rights *rights)
+{
+    struct buffer scratch = {0};
+    bool is_complete;
+
+    while (size > 0 && !buffer_failed(&scratch)) {
+        const char *end = rights == NULL ? NULL : memchr(lines, '\n', size);
+        const size_t n = end == NULL ? size : (size_t)(end + 1 - lines);
+
+        if (rights == NULL || is_of_projects(lines, n, rights, &scratch)) {
+            buffer_append(out, lines, n);
+        }
+        lines += n;
+        size -= n;
+    }
+    is_complete = !buffer_failed(&scratch) && !buffer_failed(out);
+    buffer_close(&scratch);
+    return is_complete;
+}

@@ -17,4 +17,9 @@ void watch_lines_change(struct buffer *out, int64_t revision, const struct chang
 int64_t watch_lines_page(struct buffer *out, const struct change_page *page,
                          const struct record_filter *filter);
 
+/* Appends those of the SIZE bytes of LINES of changes that are about the projects of RIGHTS, which are
+ * restricted; NULL: all. False: out of memory. */
+bool watch_lines_copy(struct buffer *out, const char *lines, size_t size,
+                      const struct rights *rights);
+
 #endif

@@ -62,7 +62,8 @@ struct watcher {
     struct queue waiting;
     struct watch_socket socket;
     struct change_follower follower;
-    struct record_filter filter; /* Its texts are in NAMES. */
+    struct record_filter filter; /* Its texts are in NAMES, its rights in ARENA. */
+    struct arena arena;
     char history[STORE_HISTORY_SIZE];
     int64_t current; /* The first progress line waits for this revision, but at most for a tick. */
     bool had_progress; /* Since the last tick. */
@@ -105,13 +106,21 @@ static void leave_moment(struct watcher *watcher)
     }
 }
 
+static void free_watcher(struct watcher *watcher)
+{
+    if (watcher != NULL) {
+        arena_close(&watcher->arena);
+        free(watcher);
+    }
+}
+
 static void free_if_unused(struct watcher *watcher)
 {
     struct watchers *watchers = watcher->watchers;
 
     if (watcher->is_socket_closed && !watcher->is_reading) {
         leave_moment(watcher);
-        free(watcher);
+        free_watcher(watcher);
         if (--watchers->metrics.watchers == 0 && watchers->closed != NULL) {
             uv_close((uv_handle_t *)&watchers->timer, on_timer_closed);
         }
@@ -339,7 +348,7 @@ static bool can_share_last(const struct watcher *watcher, uint64_t page_id, bool
         return false;
     }
     other = &watchers->last.watcher->filter;
-    return other->kinds == watcher->filter.kinds &&
+    return other->kinds == watcher->filter.kinds && other->rights == watcher->filter.rights &&
            is_same_text(other->project, watcher->filter.project) &&
            is_same_text(other->network, watcher->filter.network);
 }
@@ -546,6 +555,13 @@ static struct watcher *new_watcher(struct watchers *watchers, const struct watch
     if (watcher == NULL) {
         return NULL;
     }
+    if (filter->rights != NULL) {
+        watcher->filter.rights = rights_copy(filter->rights, &watcher->arena);
+        if (watcher->filter.rights == NULL) {
+            free_watcher(watcher);
+            return NULL;
+        }
+    }
     names = watcher->names;
     watcher->watchers = watchers;
     queue_init(&watcher->waiting);
@@ -601,13 +617,13 @@ int watchers_add(struct api_call *call, const struct watch_query *query, struct 
     rv =
         watcher == NULL ? error_no_memory(error) : http_take_socket(call->http, &fd, &input, error);
     if (watcher == NULL || rv != ERROR_NONE) {
-        free(watcher);
+        free_watcher(watcher);
         return rv;
     }
     buffer_close(&input);
     if (!watch_socket_open(&watcher->socket, api->loop, fd, on_drained)) {
         log_event(LOG_LEVEL_WARNING, "api", "Failed polling a watcher's socket");
-        free(watcher);
+        free_watcher(watcher);
         return ERROR_NONE; /* The client sees the end of its connection. */
     }
     watchers->metrics.watchers++;

@@ -90,6 +90,7 @@
     "  parent                        an interface\n"                                               \
     "  traffic.source                the default of its records\n"                                 \
     "  traffic.failover_ms           milliseconds, 100 to 800\n"                                   \
+    "  traffic.targets               the subnets of its backends\n"                                \
     "Keys of an uplink (physical) are the first two, and:\n"                                       \
     "  ipv4.gateway                  an address with a prefix length\n"                            \
     "  ipv4.ovn.ranges               addresses for its OVN networks\n"                             \
@@ -101,6 +102,7 @@
     "  traffic.serve                 true or false\n"                                              \
     "  traffic.source                the default of its records\n"                                 \
     "  traffic.failover_ms           milliseconds, 100 to 800\n"                                   \
+    "  traffic.targets               the subnets of its backends\n"                                \
     "The ipv4 keys also exist for ipv6. user.* is for your own use. lbctl(1) lists\n"              \
     "more keys."
 
@@ -111,6 +113,7 @@
     "  cluster.max_standby           members\n"                                                    \
     "  cluster.offline_threshold     seconds\n"                                                    \
     "  cluster.join_token_expiry     such as 3H\n"                                                 \
+    "  core.remote_token_expiry      such as 3H\n"                                                 \
     "  user.*                        for your own use\n"                                           \
     "\n"                                                                                           \
     "Key of this member, or of the one that --target names:\n"                                     \

@@ -5,8 +5,8 @@
 #define NOTES_OF_APPLY                                                                             \
     "A FILE (-: standard input) has YAML or JSON documents, in any order. A DIRECTORY stands\n"    \
     "for its files *.yaml, *.yml and *.json, and those of its subdirectories. A document is\n"     \
-    "a record, or a list of records. Its kind is server, cluster-group, project, network,\n"       \
-    "load-balancer, forward or address:\n"                                                         \
+    "a record, or a list of records. Its kind is server, cluster-group, certificate, project,\n"   \
+    "network, load-balancer, forward or address:\n"                                                \
     "\n"                                                                                           \
     "  kind: load-balancer\n"                                                                      \
     "  network: lan\n"                                                                             \

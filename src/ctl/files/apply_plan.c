@@ -51,6 +51,9 @@ static size_t rank_by_kind(const struct step *step)
     if (step->kind == FILE_KIND_NETWORK) {
         return deletes ? RANK_DELETE_NETWORK : rank_network(step);
     }
+    if (step->kind == FILE_KIND_CERTIFICATE) {
+        return RANK_FRONTEND; /* After its projects. */
+    }
     if (step->kind == FILE_KIND_PROJECT && (deletes || strcmp(step->name, "default") != 0)) {
         return deletes ? RANK_DELETE_PROJECT : RANK_PROJECT;
     }

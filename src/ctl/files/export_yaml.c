@@ -123,14 +123,17 @@ static int write_record(struct writer *w, enum file_kind_id kind, const char *pr
     return rv;
 }
 
-/* An export has the settings and the groups within the default project. */
+/* An export has the settings, the groups and the certificates within the default project. */
 static int write_server(struct writer *w, json_t *server, struct lbstate_error *error)
 {
-    const json_t *groups = json_object_get(server, file_kinds[FILE_KIND_CLUSTER_GROUP].member);
     int rv = write_record(w, FILE_KIND_SERVER, NULL, NULL, server, error);
 
-    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(groups); i++) {
-        rv = write_record(w, FILE_KIND_CLUSTER_GROUP, NULL, NULL, json_array_get(groups, i), error);
+    for (enum file_kind_id kind = FILE_KIND_CLUSTER_GROUP; kind < FILE_KIND_PROJECT; kind++) {
+        const json_t *records = json_object_get(server, file_kinds[kind].member);
+
+        for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(records); i++) {
+            rv = write_record(w, kind, NULL, NULL, json_array_get(records, i), error);
+        }
     }
     return rv;
 }

@@ -219,6 +219,21 @@ static int read_group(struct dump_reader *reader, struct dump_row *row, sqlite3_
     return set_list(reader, row, stmt, 3, "members");
 }
 
+static int read_certificate(struct dump_reader *reader, struct dump_row *row, sqlite3_stmt *stmt)
+{
+    static const char *const texts[] = {"name", "type", "certificate"};
+    int rv = set_list(reader, row, stmt, 3, "projects");
+
+    if (rv == LBSTATE_OK && json_object_set_new(row->object, "restricted",
+                                                json_boolean(sqlite3_column_int(stmt, 4))) != 0) {
+        rv = client_no_memory(reader->error);
+    }
+    for (size_t i = 0; rv == LBSTATE_OK && i < sizeof texts / sizeof texts[0]; i++) {
+        rv = set_text(reader, row, stmt, 5 + (int)i, texts[i]);
+    }
+    return rv;
+}
+
 static int read_network(struct dump_reader *reader, struct dump_row *row, sqlite3_stmt *stmt)
 {
     int rv = read_name(reader, row, stmt, 3, "its project isn't in the dump", &row->source.project);
@@ -268,7 +283,7 @@ struct table {
     const char *name;
     enum file_kind_id kind;
     const char *rows;
-    const char *config;
+    const char *config;   /* NULL: the kind has none. */
     const char *nameless; /* The message for a row without a name. */
     read_row read;        /* NULL: there are no further columns. */
 };
@@ -295,7 +310,7 @@ static int add_row(struct dump_reader *reader, const struct table *table, sqlite
     if (rv == LBSTATE_OK && table->read != NULL) {
         rv = table->read(reader, &row, stmt);
     }
-    if (rv == LBSTATE_OK) {
+    if (rv == LBSTATE_OK && table->config != NULL) {
         rv = set_config(reader, &row);
     }
     if (rv == LBSTATE_OK && reader->owner != NULL) {
@@ -316,7 +331,7 @@ static int add_table(struct dump_reader *reader, const struct table *table)
     int step = SQLITE_DONE;
     int rv = prepare(reader, table->rows, &stmt);
 
-    if (rv == LBSTATE_OK) {
+    if (rv == LBSTATE_OK && table->config != NULL) {
         rv = prepare(reader, table->config, &reader->config);
     }
     snprintf(owners, sizeof owners, "%s_owners", table->name);
@@ -393,6 +408,12 @@ static int add_tables(struct dump_reader *reader)
          " FROM cluster_groups AS g WHERE " ARE_GROUPS_USED " ORDER BY id",
          CONFIG_TABLE("cluster_groups", "cluster_group_id"), "a group must have a name",
          read_group},
+        {"client_certificates", FILE_KIND_CERTIFICATE,
+         "SELECT id, fingerprint, description, (SELECT json_group_array(p.name)"
+         " FROM client_certificates_projects JOIN projects AS p ON p.id = project_id"
+         " WHERE client_certificate_id = c.id), restricted IS NOT 0, name, type, certificate"
+         " FROM client_certificates AS c WHERE operation_id = '' ORDER BY id",
+         NULL, "a certificate must have a fingerprint", read_certificate},
         {"config", FILE_KIND_SERVER, "SELECT id " SETTINGS " ORDER BY id LIMIT 1",
          "SELECT key, value " SETTINGS " AND id >= ? ORDER BY key", NULL, NULL},
     };
@@ -401,7 +422,8 @@ static int add_tables(struct dump_reader *reader)
     reader->walk->file->is_backup = is_of_lbstate;
     for (size_t i = 0; rv == LBSTATE_OK && i < sizeof tables / sizeof tables[0]; i++) {
         if (import_wants(reader->walk, tables[i].kind) &&
-            (is_of_lbstate || tables[i].kind >= FILE_KIND_PROJECT)) {
+            (is_of_lbstate || tables[i].kind >= FILE_KIND_PROJECT) &&
+            (tables[i].kind != FILE_KIND_CERTIFICATE || has_column(reader, tables[i].name, NULL))) {
             rv = add_table(reader, &tables[i]);
         }
         /* Frontends follow the networks. A dump may lack the kinds that Incus doesn't have. */

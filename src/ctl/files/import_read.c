@@ -68,37 +68,48 @@ static int offer_part(struct import_walk *walk, struct import_source *source,
     return import_offer(walk, source, &input, error);
 }
 
-/* An export has the server's settings and the cluster groups in the project "default", where all
- * releases accept them. */
+/* Offers the records of KIND in the member "server" of PROJECT, and removes them from it. */
+static int offer_parts(struct import_walk *walk, enum file_kind_id kind, const char *path,
+                       const struct input *project, struct lbstate_error *error)
+{
+    json_t *server = json_object_get(project->json, "server");
+    const char *member = file_kinds[kind].member;
+    const json_t *records = json_object_get(server, member);
+    char field[64];
+    int rv = LBSTATE_OK;
+
+    if (records != NULL && !json_is_array(records) && !json_is_null(records)) {
+        snprintf(field, sizeof field, "server.%s", member);
+        return input_fail(project, field, error, "expected an array");
+    }
+    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(records); i++) {
+        char record_path[PATH_SIZE + sizeof field];
+        struct import_source source = {.kind = kind, .path = record_path};
+
+        snprintf(field, sizeof field, "server.%s[%zu]", member, i);
+        snprintf(record_path, sizeof record_path, "%s.%s", path, field);
+        rv = offer_part(walk, &source, project, field, json_array_get(records, i), error);
+    }
+    json_object_del(server, member);
+    return rv;
+}
+
+/* An export has the server's settings, the cluster groups and the certificates in the project
+ * "default". */
 static int offer_server(struct import_walk *walk, const char *path, const struct input *project,
                         struct lbstate_error *error)
 {
     json_t *server = json_object_get(project->json, "server");
-    const json_t *groups = json_object_get(server, "cluster_groups");
-    struct import_source source = {.kind = FILE_KIND_CLUSTER_GROUP};
-    int rv = LBSTATE_OK;
+    struct import_source source = {.kind = FILE_KIND_SERVER, .path = path};
+    int rv = offer_parts(walk, FILE_KIND_CLUSTER_GROUP, path, project, error);
 
-    if (groups != NULL && !json_is_array(groups) && !json_is_null(groups)) {
-        return input_fail(project, "server.cluster_groups", error, "expected an array");
-    }
-    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(groups); i++) {
-        char field[64];
-        char group_path[PATH_SIZE + sizeof field];
-
-        snprintf(field, sizeof field, "server.cluster_groups[%zu]", i);
-        snprintf(group_path, sizeof group_path, "%s.%s", path, field);
-        source.path = group_path;
-        rv = offer_part(walk, &source, project, field, json_array_get(groups, i), error);
+    if (rv == LBSTATE_OK) {
+        rv = offer_parts(walk, FILE_KIND_CERTIFICATE, path, project, error);
     }
     if (rv == LBSTATE_OK && !json_is_object(json_object_get(server, "config"))) {
         rv = input_fail(project, "server", error, "expected an object with a config");
     }
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
-    json_object_del(server, "cluster_groups");
-    source = (struct import_source){.kind = FILE_KIND_SERVER, .path = path};
-    return offer_part(walk, &source, project, "server", server, error);
+    return rv != LBSTATE_OK ? rv : offer_part(walk, &source, project, "server", server, error);
 }
 
 /* The kind N_FILE_KINDS stands for a project or a network. */

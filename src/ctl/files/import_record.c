@@ -78,6 +78,8 @@ static enum file_kind_id kind_of(enum import_stage stage)
     switch (stage) {
     case STAGE_CLUSTER_GROUPS:
         return FILE_KIND_CLUSTER_GROUP;
+    case STAGE_CERTIFICATES:
+        return FILE_KIND_CERTIFICATE;
     case STAGE_PROJECTS:
     case STAGE_RESTRICTED_PROJECTS:
         return FILE_KIND_PROJECT;

@@ -20,7 +20,8 @@ enum import_stage {
     STAGE_PROJECTS,
     STAGE_UPLINKS,             /* Those of the project "default". */
     STAGE_RESTRICTED_PROJECTS, /* Those that name uplinks. */
-    STAGE_NETWORKS,            /* Each kind that follows the networks has the next stage. */
+    STAGE_CERTIFICATES,
+    STAGE_NETWORKS, /* Each kind that follows the networks has the next stage. */
     STAGE_SERVER = STAGE_NETWORKS + (N_FILE_KINDS - FILE_KIND_NETWORK),
     N_STAGES
 };

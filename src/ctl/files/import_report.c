@@ -260,7 +260,8 @@ int import_report_success(struct import_report *report, const struct step *step,
 /* True: few files have the kind of ROW, so a report without such records omits it. */
 static bool is_optional(unsigned row)
 {
-    return row == FILE_KIND_CLUSTER_GROUP || row == FILE_KIND_ADDRESS;
+    return row == FILE_KIND_CLUSTER_GROUP || row == FILE_KIND_CERTIFICATE ||
+           row == FILE_KIND_ADDRESS;
 }
 
 static int print_json(const struct import_report *report, struct lbstate_error *error)

@@ -20,10 +20,25 @@ static const struct field cluster_group_fields[] = {
     {0},
 };
 
+static const struct field certificate_fields[] = {
+    {.name = "fingerprint", .type = FIELD_TEXT, .use = FIELD_FIXED},
+    {.name = "name", .type = FIELD_TEXT},
+    {.name = "description", .type = FIELD_TEXT},
+    {.name = "type", .type = FIELD_TEXT},
+    {.name = "restricted", .type = FIELD_FLAG},
+    {.name = "projects", .type = FIELD_TEXT_LIST},
+    {.name = "certificate", .type = FIELD_TEXT},
+    {0},
+};
+
 const struct file_kind file_kinds[N_FILE_KINDS] = {
     [FILE_KIND_SERVER] = {.name = "server", .member = "server", .fields = server_fields},
     [FILE_KIND_CLUSTER_GROUP] = {.name = "cluster-group",
                                  .member = "cluster_groups",
                                  .name_field = "name",
                                  .fields = cluster_group_fields},
+    [FILE_KIND_CERTIFICATE] = {.name = "certificate",
+                               .member = "certificates",
+                               .name_field = "fingerprint",
+                               .fields = certificate_fields},
     GENERATED_FILE_KINDS};

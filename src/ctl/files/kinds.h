@@ -10,10 +10,12 @@
 #define FILE_KIND_ID(NAME, name) FILE_KIND_##NAME,
 #define FILE_KIND_NONE(NAME, name)
 
-/* A record refers only to records of its own kind or of an earlier one. */
+/* A record refers only to records of its own kind or of an earlier one, except that a certificate
+ * names projects. */
 enum file_kind_id {
     FILE_KIND_SERVER, /* The settings: one record, which always exists. */
     FILE_KIND_CLUSTER_GROUP,
+    FILE_KIND_CERTIFICATE,
     KINDS(FILE_KIND_ID, FILE_KIND_NONE) /* FILE_KIND_PROJECT, FILE_KIND_NETWORK and so on. */
     N_FILE_KINDS
 };
@@ -21,7 +23,7 @@ enum file_kind_id {
 struct file_kind {
     const char *name;       /* In transactions and after `kind:`; NULL if they lack the kind. */
     const char *member;     /* In an export; "load_balancers". */
-    const char *name_field; /* "name" or "listen_address"; NULL for the server. */
+    const char *name_field; /* Such as "name" or "listen_address"; NULL for the server. */
     const char *table;      /* In SQL; only for the generated kinds. */
     bool is_in_project;
     bool is_in_network;

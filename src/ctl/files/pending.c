@@ -282,6 +282,7 @@ static void write_uplinks_of_subnets(struct pending *pending, const char *list,
 static void write_needs(struct pending *pending, const struct step *step, struct prelude *prelude)
 {
     const json_t *record = step->input.json;
+    const json_t *projects = json_object_get(record, "projects"); /* Of a certificate. */
 
     if (step->project != NULL) {
         write_change(pending, find(pending, FILE_KIND_PROJECT, NULL, step->project), prelude);
@@ -294,6 +295,13 @@ static void write_needs(struct pending *pending, const struct step *step, struct
     } else if (step->kind == FILE_KIND_PROJECT) {
         write_uplinks_of_subnets(pending, config_text(record, "restricted.networks.subnets"),
                                  prelude);
+    }
+    for (size_t i = 0; i < json_array_size(projects); i++) {
+        const char *name = json_string_value(json_array_get(projects, i));
+
+        if (name != NULL) {
+            write_change(pending, find(pending, FILE_KIND_PROJECT, NULL, name), prelude);
+        }
     }
 }
 

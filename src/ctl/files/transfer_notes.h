@@ -3,9 +3,10 @@
 #define LBSTATE_CTL_TRANSFER_NOTES_H
 
 #define NOTES_OF_EXPORT                                                                            \
-    "Saves all projects, networks, load balancers, forwards, floating addresses, cluster groups\n" \
-    "and the server's settings, as of one moment, for `lbctl import`. An existing FILE is\n"       \
-    "replaced once the new one is complete. Without FILE, or with -, writes to standard output.\n" \
+    "Saves all projects, networks, load balancers, forwards, floating addresses, cluster\n"        \
+    "groups, trusted certificates and the server's settings, as of one moment, for `lbctl\n"       \
+    "import`. An existing FILE is replaced once the new one is complete. Without FILE, or with\n"  \
+    "-, writes to standard output.\n"                                                              \
     "\n"                                                                                           \
     "--format yaml writes documents for `lbctl apply` instead. They are no exact backup.\n"        \
     "--project saves only that project, its networks with their records, and their uplinks.\n"     \
