@@ -74,7 +74,7 @@ static void requestor_is_whom_the_member_names(void **state)
         {2, "unix -1 alice", "n2"},
         {2, "unix 1 ", "daemon"}, /* HTTP takes the blank away. */
         {2, "unix alice", "n2"},
-        {2, "tls 1 alice", "n2"},
+        {2, "other 1 alice", "n2"},
         {2, "", "n2"},
         {0, "unix 4000000000 alice", NULL},
     };

@@ -1,9 +1,7 @@
 /* certificates.c - /1.0/certificates, and certificates in transactions. */
-#include "api/handlers.h"
+#include "api/records/collection.h"
 
-#include "api/certificate_tokens.h"
 #include "api/records/record_op.h"
-#include "api/response.h"
 #include "api/url.h"
 #include "base/clock.h"
 #include "entity/client_certificate.mapper.h"
@@ -12,9 +10,6 @@
 #include "rules/project.h"
 
 #include <string.h>
-
-/* Bytes of the body of a POST. Anybody may send one, and the loop parses it. */
-#define POST_SIZE_MAX ((size_t)64 * 1024)
 
 struct certificate_call {
     struct store_certificate_request request;
@@ -42,13 +37,6 @@ static int read_certificate(struct store_certificate_request *r, struct arena *a
                : certificate_read_text(r->body.certificate, arena, &r->certificate, error);
 }
 
-static int read_wish(struct http_request *http, struct certificate_wish *ret_wish,
-                     struct error *error)
-{
-    return body_read(&certificate_wish_json, http->body, http->body_size, &http->arena, ret_wish,
-                     NULL, error);
-}
-
 static int read_body(struct store_request *request, struct http_request *http, struct error *error)
 {
     struct certificate_call *c = (struct certificate_call *)request;
@@ -58,7 +46,8 @@ static int read_body(struct store_request *request, struct http_request *http, s
                        &r->body, &r->given, error);
 
     if (rv == ERROR_NONE && r->prefix == NULL) {
-        rv = read_wish(http, &wish, error);
+        rv = body_read(&certificate_wish_json, http->body, http->body_size, &http->arena, &wish,
+                       NULL, error);
     }
     if (rv == ERROR_NONE && wish.trust_token[0] != '\0') {
         r->token_hash = c->token_hash;
@@ -155,72 +144,3 @@ const struct collection api_certificates = {
            .format = {fields, write_record, append_record_url},
            .etag = etag},
 };
-
-/* -- POST ------------------------------------------------------------------ */
-
-/* Replaces the body by one with only TOKEN and the certificate of the connection. So a client can
- * choose neither its rights nor another certificate, and the leader gets all that it needs. */
-static int bind_to_connection(struct http_request *http, const char *token, struct error *error)
-{
-    struct certificate certificate;
-    struct buffer body = {0};
-    struct json_writer w;
-    const char *text;
-    int rv;
-
-    if (http->peer.kind != HTTP_PEER_REMOTE) {
-        return error_set(error, ERROR_INVALID, "Client is already trusted");
-    }
-    if (http->peer.certificate == NULL) {
-        return error_set(error, ERROR_FORBIDDEN, "No client certificate provided");
-    }
-    rv = certificate_read_der(http->peer.certificate, http->peer.certificate_size, &http->arena,
-                              &certificate, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    json_writer_init(&w, &body, false);
-    json_write_object_begin(&w);
-    json_write_member(&w, "trust_token", token);
-    json_write_member(&w, "certificate", certificate.pem);
-    json_write_object_end(&w);
-    text = buffer_failed(&body) ? NULL : arena_memdup(&http->arena, body.data, body.size);
-    if (text != NULL) {
-        http->body = text;
-        http->body_size = body.size;
-    }
-    buffer_close(&body);
-    return text == NULL ? error_no_memory(error) : ERROR_NONE;
-}
-
-/* The member that relays a request has made these checks. */
-static int admit_wish(struct api_call *call, const struct certificate_wish *wish,
-                      struct error *error)
-{
-    if (wish->trust_token[0] == '\0' || wish->token) {
-        return rights_are_all(call->rights) ? ERROR_NONE
-                                            : error_set(error, ERROR_FORBIDDEN, "not authorized");
-    }
-    return bind_to_connection(call->http, wish->trust_token, error);
-}
-
-void handle_certificates_post(struct api_call *call)
-{
-    struct certificate_wish wish = {.trust_token = ""};
-    struct error error;
-    int rv =
-        call->http->body_size > POST_SIZE_MAX
-            ? error_set(&error, ERROR_TOO_LARGE, "The body has more than %zu bytes", POST_SIZE_MAX)
-            : read_wish(call->http, &wish, &error);
-
-    if (rv == ERROR_NONE && call->caller != CALLER_MEMBER) {
-        rv = admit_wish(call, &wish, &error);
-    }
-    if (rv != ERROR_NONE) {
-        response_error(call, &error);
-    } else if (wish.token) {
-        certificate_token_create(call);
-    } else {
-        collection_create(call);
-    }
-}
