@@ -22,7 +22,7 @@ WITH_ADDITIONS = [
     ("POST", "/1.0/networks", {"name": "c", "type": "lan", **NODE}),
     ("PATCH", "/1.0/networks/ovn", NODE),
     ("PATCH", "/2.0/networks/a", NODE),
-    ("PATCH", "/2.0/networks/b", {"config": {"traffic.targets": "10.0.0.0/8"}}),
+    ("PATCH", "/2.0/networks/a", {"config": {"traffic.targets": "10.0.0.0/8"}}),
     ("PATCH", "/1.0", {"config": {"core.remote_token_expiry": "1d"}}),
     ("GET", "/1.0/certificates", None),
     ("POST", "/1.0/networks/a/forwards", {"listen_address": "198.18.0.200", **NODE}),
