@@ -95,16 +95,19 @@ enum failover_step failover_judge(struct failover *failover, struct transfer *tr
         failover->member = (transfer->member + 1) % n_members;
     }
     ends_round = (tries->n + 1) % n_members == 0;
-    tries->met_silence |= result == FAILOVER_SILENT;
-    /* A silent member may only be slow, and the outcome of a lost write is worth waiting for. */
+    /* A silent member may only be slow. One that has closed a connection may take the next one, as
+     * after a change of the client's rights. */
+    tries->earns_round |= result == FAILOVER_SILENT ||
+                          (result != CURLE_OK && transfer->is_sent && tries->n < n_members);
+    /* The outcome of a lost write is worth waiting for in any case. */
     if (!may_repeat(transfer) ||
-        (ends_round && !tries->met_silence && !is_lost && !transfer->was_lost)) {
+        (ends_round && !tries->earns_round && !is_lost && !transfer->was_lost)) {
         return FAILOVER_END;
     }
     tries->n++;
     transfer->was_lost |= is_lost;
     if (ends_round) {
-        tries->met_silence = false;
+        tries->earns_round = false;
         buffer_reset(&tries->faults);
         return FAILOVER_NEXT_ROUND;
     }

@@ -37,7 +37,7 @@ struct transfer_call {
 struct transfer_tries {
     unsigned n;
     uint64_t first_us;    /* Monotonic. */
-    bool met_silence;     /* In this round through the members. */
+    bool earns_round;     /* This round through the members is followed by another one. */
     struct buffer faults; /* Of this round, for a message. */
 };
 

@@ -60,6 +60,34 @@ static bool sets_own_address(const struct arguments *arguments)
     return false;
 }
 
+/* LBSTATE_INVALID: it is open which member would get the command, and so whose address it sets. */
+static int require_member(struct ctl *ctl, struct lbstate_error *error)
+{
+    json_t *cluster = NULL;
+    int rv;
+
+    if (json_array_size(json_object_get(ctl->saved, "addresses")) <= 1 ||
+        ctl->arguments->values[OPTION_TARGET] != NULL) {
+        return LBSTATE_OK;
+    }
+    rv = record_get(ctl, "/1.0/cluster", &cluster, NULL, error);
+    if (member_flag(cluster, "enabled")) {
+        rv = client_fail(error, LBSTATE_INVALID,
+                         "Each member has its own " HTTPS_ADDRESS ", and the remote %s may use any "
+                         "member. Name one with --target",
+                         ctl->remote);
+    }
+    json_decref(cluster);
+    return rv;
+}
+
+static int modify(struct ctl *ctl, record_change change, struct lbstate_error *error)
+{
+    int rv = sets_own_address(ctl->arguments) ? require_member(ctl, error) : LBSTATE_OK;
+
+    return rv == LBSTATE_OK ? record_modify(ctl, server_path, change, error) : rv;
+}
+
 /* The setting is stored in any case, so a failure to ask is no error of the command. */
 static void warn_of_closed_port(struct ctl *ctl)
 {
@@ -82,7 +110,7 @@ static void warn_of_closed_port(struct ctl *ctl)
 
 int verb_config_set(struct ctl *ctl, struct lbstate_error *error)
 {
-    int rv = record_modify(ctl, server_path, set, error);
+    int rv = modify(ctl, set, error);
 
     if (rv == LBSTATE_OK && sets_own_address(ctl->arguments)) {
         warn_of_closed_port(ctl);
@@ -97,10 +125,12 @@ static int unset(struct ctl *ctl, json_t *server, struct lbstate_error *error)
 
 int verb_config_unset(struct ctl *ctl, struct lbstate_error *error)
 {
-    return record_modify(ctl, server_path, unset, error);
+    return modify(ctl, unset, error);
 }
 
 int verb_config_edit(struct ctl *ctl, struct lbstate_error *error)
 {
-    return edit_record(ctl, server_path, kind, edit_notes, error);
+    int rv = require_member(ctl, error);
+
+    return rv == LBSTATE_OK ? edit_record(ctl, server_path, kind, edit_notes, error) : rv;
 }

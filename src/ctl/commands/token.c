@@ -6,7 +6,6 @@
 #include "ctl/commands/record.h"
 #include "ctl/io/json_text.h"
 
-#include <errno.h>
 #include <openssl/evp.h>
 #include <stdlib.h>
 #include <string.h>
@@ -187,47 +186,23 @@ int token_revoke(struct ctl *ctl, enum token_kind kind, struct lbstate_error *er
     return rv == LBSTATE_OK ? format_done(ctl, kinds[kind].revoked, name, " revoked", error) : rv;
 }
 
-static int read_file(const char *path, char **ret_text, struct lbstate_error *error)
-{
-    FILE *file = fopen(path, "re");
-    char *text = malloc(TOKEN_SIZE_MAX + 2);
-    size_t size;
-
-    if (file == NULL || text == NULL) {
-        int reason = errno;
-
-        free(text);
-        if (file != NULL) {
-            fclose(file);
-            return client_no_memory(error);
-        }
-        return client_fail(error, LBSTATE_INVALID, "Can't read %s: %s", path, strerror(reason));
-    }
-    size = fread(text, 1, TOKEN_SIZE_MAX + 1, file);
-    text[size] = '\0';
-    fclose(file);
-    *ret_text = text;
-    return LBSTATE_OK;
-}
-
 int token_read(struct ctl *ctl, enum token_kind kind, const char *word, char **ret_text,
                struct lbstate_error *error)
 {
-    char *text;
+    char *text = NULL;
     size_t size;
     size_t start;
-    int rv;
+    int rv = LBSTATE_OK;
 
     if (strcmp(word, "-") == 0) {
         rv = ctl_read_input(ctl, TOKEN_SIZE_MAX, &text, &size, error);
     } else if (word[0] == '@') {
-        rv = read_file(word + 1, &text, error);
+        rv = ctl_read_file(ctl, word + 1, TOKEN_SIZE_MAX, &text, error);
     } else {
         text = strdup(word);
-        rv = text == NULL ? client_no_memory(error) : LBSTATE_OK;
     }
-    if (rv != LBSTATE_OK) {
-        return rv;
+    if (text == NULL) {
+        return rv != LBSTATE_OK ? rv : client_no_memory(error);
     }
     start = strspn(text, " \t\r\n");
     size = strlen(text + start);

@@ -131,14 +131,9 @@ static int read_certificate(struct ctl *ctl, const char *file, struct buffer *pe
                             struct lbstate_error *error)
 {
     char *text = NULL;
-    size_t size;
-    int rv = strcmp(file, "-") == 0
-                 ? ctl_read_input(ctl, SAVED_FILE_SIZE_MAX, &text, &size, error)
-                 : saved_read_file(file[0] == '/' ? "" : ".", file, &text, error);
+    int rv = ctl_read_file(ctl, file, SAVED_FILE_SIZE_MAX, &text, error);
 
-    if (rv == LBSTATE_OK && text == NULL) {
-        rv = client_fail(error, LBSTATE_INVALID, "The file %s doesn't exist", file);
-    } else if (rv == LBSTATE_OK && !x509_append_certificate(pem, text)) {
+    if (rv == LBSTATE_OK && !x509_append_certificate(pem, text)) {
         rv = client_fail(error, LBSTATE_INVALID, "%s has no certificate in PEM", file);
     } else if (rv == LBSTATE_OK && buffer_string(pem) == NULL) {
         rv = client_no_memory(error);
@@ -275,10 +270,57 @@ static const struct list_column columns[] = {
     {'\0', NULL, NULL},
 };
 
+static int compare(const void *a, const void *b)
+{
+    const json_t *x = *(json_t *const *)a;
+    const json_t *y = *(json_t *const *)b;
+    const int order = strcmp(member_text(x, "name"), member_text(y, "name"));
+
+    return order != 0 ? order
+                      : strcmp(member_text(x, "fingerprint"), member_text(y, "fingerprint"));
+}
+
+/* Returns the items of LIST in the order of their names; NULL: no memory. */
+static json_t *sort(const json_t *list)
+{
+    const size_t n = json_array_size(list);
+    json_t **items = (json_t **)calloc(n + 1, sizeof(json_t *));
+    json_t *sorted = items != NULL ? json_array() : NULL;
+
+    for (size_t i = 0; sorted != NULL && i < n; i++) {
+        items[i] = json_array_get(list, i);
+    }
+    if (sorted != NULL) {
+        qsort((void *)items, n, sizeof(json_t *), compare);
+    }
+    for (size_t i = 0; sorted != NULL && i < n; i++) {
+        if (json_array_append(sorted, items[i]) != 0) {
+            json_decref(sorted);
+            sorted = NULL;
+        }
+    }
+    free((void *)items);
+    return sorted;
+}
+
 int verb_trust_list(struct ctl *ctl, struct lbstate_error *error)
 {
-    return list_show(ctl, CERTIFICATES "?recursion=1", columns,
-                     list_is_grid(ctl) ? "ntrp(d)f((e))" : "ntdfe", error);
+    json_t *list = NULL;
+    json_t *sorted = NULL;
+    int rv = list_check(ctl, columns, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = record_list(ctl, CERTIFICATES "?recursion=1", &list, error);
+    }
+    if (rv == LBSTATE_OK) {
+        sorted = sort(list);
+        rv = sorted != NULL ? list_print(ctl, sorted, columns,
+                                         list_is_grid(ctl) ? "ntrp(d)f((e))" : "ntdfe", error)
+                            : client_no_memory(error);
+    }
+    json_decref(sorted);
+    json_decref(list);
+    return rv;
 }
 
 int verb_trust_list_tokens(struct ctl *ctl, struct lbstate_error *error)

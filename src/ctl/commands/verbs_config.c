@@ -7,6 +7,7 @@ const struct verb verbs_config[] = {
      .summary = "Change the settings as YAML",
      .run = verb_config_edit,
      .words = "",
+     .options = OPTION_BIT(OPTION_TARGET),
      .notes = NOTES_OF_EDIT,
      .example = "lbctl config show >server.yaml\nlbctl config edit <server.yaml"},
     {.name = "get",
