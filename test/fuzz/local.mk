@@ -8,6 +8,7 @@ fuzz_tests = \
 	test/fuzz/fuzz_http \
 	test/fuzz/fuzz_reader \
 	test/fuzz/fuzz_server_certificate \
+	test/fuzz/fuzz_remote \
 	test/fuzz/fuzz_sql_guard \
 	test/fuzz/fuzz_traffic \
 	test/fuzz/fuzz_wal \
@@ -26,6 +27,7 @@ test_fuzz_fuzz_generate_LDADD = $(generate_libraries)
 test_fuzz_fuzz_http_SOURCES = test/fuzz/fuzz_http.c test/fuzz/replay.c
 test_fuzz_fuzz_reader_SOURCES = test/fuzz/fuzz_reader.c test/fuzz/replay.c
 test_fuzz_fuzz_server_certificate_SOURCES = test/fuzz/fuzz_server_certificate.c test/fuzz/replay.c
+test_fuzz_fuzz_remote_SOURCES = test/fuzz/fuzz_remote.c test/fuzz/replay.c
 test_fuzz_fuzz_sql_guard_SOURCES = test/fuzz/fuzz_sql_guard.c test/fuzz/replay.c
 test_fuzz_fuzz_traffic_SOURCES = test/fuzz/fuzz_traffic.c test/fuzz/replay.c
 test_fuzz_fuzz_traffic_LDADD = $(traffic_libraries)

@@ -41,6 +41,7 @@ integration_python = \
 	test/integration/name_server.py \
 	test/integration/openapi.py \
 	test/integration/read_socket.py \
+	test/integration/remotes.py \
 	test/integration/restore_history.py \
 	test/integration/size_limit.py \
 	test/integration/unread_lists.py

@@ -1,9 +1,12 @@
-/* follow SOCKET... - runs a watch in a libuv loop, and prints a line for each event. */
+/* follow SOCKET... | --remote NAME - runs a watch in a libuv loop, and prints a line for each
+ * event. */
+#include "lbstate/remote.h"
 #include "lbstate/watch.h"
 
 #include <err.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <uv.h>
 
 static void on_readable(uv_poll_t *poll, int status, int events)
@@ -39,14 +42,19 @@ int main(int argc, char **argv)
     struct lbstate_client *client;
     struct lbstate_watch *watch;
     uv_poll_t poll;
+    int rv;
 
     if (argc < 2) {
-        errx(2, "usage: follow SOCKET...");
+        errx(2, "usage: follow SOCKET... | --remote NAME");
     }
-    options.sockets = (const char *const *)argv + 2;
-    options.n_sockets = (size_t)argc - 2;
-    if (lbstate_open(argv[1], NULL, &client, &problem.error) != LBSTATE_OK ||
-        lbstate_watch_open(client, &options, &watch, &problem) != LBSTATE_OK) {
+    if (strcmp(argv[1], "--remote") == 0) {
+        rv = lbstate_open_saved(NULL, argv[2], NULL, &client, &problem.error);
+    } else {
+        options.sockets = (const char *const *)argv + 2;
+        options.n_sockets = (size_t)argc - 2;
+        rv = lbstate_open(argv[1], NULL, &client, &problem.error);
+    }
+    if (rv != LBSTATE_OK || lbstate_watch_open(client, &options, &watch, &problem) != LBSTATE_OK) {
         errx(1, "%s", problem.error.message);
     }
     lbstate_close(client);

@@ -1,9 +1,11 @@
 # Included by the Makefile.am at the top.
 library_programs = test/library/test_records test/library/test_watch
 library_scripts = test/library/haproxy.sh test/library/members.sh
-check_PROGRAMS += $(library_programs) test/library/follow contrib/haproxy/lbstate-haproxy
-dist_check_SCRIPTS += $(library_scripts) test/library/install.sh
-CODE_TESTS += $(library_programs) $(library_scripts)
+library_python = test/library/failover.py
+check_PROGRAMS += $(library_programs) test/library/follow test/library/requests \
+	contrib/haproxy/lbstate-haproxy
+dist_check_SCRIPTS += $(library_scripts) $(library_python) test/library/install.sh
+CODE_TESTS += $(library_programs) $(library_scripts) $(library_python)
 SOURCE_TESTS += test/library/install.sh
 EXTRA_DIST += contrib/haproxy/README.md test/library/README.md test/library/abi.c \
 	test/library/released/functions test/library/released/lbstate/lbstate.h
@@ -14,11 +16,14 @@ test_library_test_records_LDADD = $(library_ldadd)
 test_library_test_watch_LINK = $(LINK) $(wrap_allocations_and_json)
 test_library_test_watch_LDADD = $(library_ldadd)
 test_library_follow_LDADD = $(client_libraries) $(UV_LIBS)
+test_library_requests_LDADD = $(client_libraries)
 contrib_haproxy_lbstate_haproxy_LDADD = $(client_libraries)
 
 # So that one test can be run in a fresh folder.
 $(test_library_test_records_OBJECTS) $(test_library_test_watch_OBJECTS) \
 $(test_library_follow_OBJECTS) $(contrib_haproxy_lbstate_haproxy_OBJECTS): $(client_header)
+$(library_python:%=%.log): lbctl$(EXEEXT) lbstated$(EXEEXT) test/library/follow$(EXEEXT) \
+	test/library/requests$(EXEEXT)
 $(library_programs:%=%.log) $(library_scripts:.sh=.log) test/library/install.log: \
 	lbctl$(EXEEXT) lbstated$(EXEEXT) liblbstate.la test/library/follow$(EXEEXT) \
 	contrib/haproxy/lbstate-haproxy$(EXEEXT)

@@ -1,0 +1,271 @@
+#!/usr/bin/env python3
+"""lbctl trust, lbctl remote and --remote, with a single server."""
+import json
+import os
+import pathlib
+import re
+import socket
+import stat
+import subprocess
+
+from records import add_networks, expect
+from remote_common import (CURRENT, LIMIT_S, Certificate, fingerprint_of, https_address,
+                           https_cluster, make_certificate, server_certificate, step, wait_for)
+
+LBCTL = pathlib.Path(CURRENT.lbctl).resolve()
+
+
+class User:
+    """Somebody with a folder of settings, and maybe with the server's socket."""
+
+    def __init__(self, member, name, **variables):
+        self.home = member.state.parent / name
+        self.home.mkdir()
+        self.folder = self.home / ".config/lbctl"
+        self.environment = {key: value for key, value in os.environ.items()
+                            if not key.startswith("LBSTATE_") and key != "XDG_CONFIG_HOME"}
+        self.environment.update(HOME=str(self.home), **variables)
+
+    def run(self, *words, text="", **variables):
+        return subprocess.run([LBCTL, *words], input=text, text=True, capture_output=True,
+                              cwd=self.home, env={**self.environment, **variables}, timeout=LIMIT_S)
+
+    def __call__(self, *words, **options):
+        result = self.run(*words, **options)
+        assert result.returncode == 0, result
+        return result.stdout
+
+    def fails(self, status, message, *words, **options):
+        result = self.run(*words, **options)
+        assert result.returncode == status and message in result.stderr, result
+
+    def fails_soon(self, status, message, *words):
+        """After a change of rights, the member first closes the client's connections."""
+        def fails():
+            result = self.run(*words)
+            assert result.returncode != 0, result
+            return result.returncode == status and message in result.stderr
+        wait_for(f"the error of {words}", fails)
+
+    def files(self):
+        return {path: path.read_bytes() for path in self.folder.rglob("*") if path.is_file()}
+
+
+def invite(root, name, *options):
+    return root("trust", "add", name, "--quiet", *options).strip()
+
+
+def enrol(member, root, name, *options):
+    user = User(member, name)
+    user("remote", "add", "r", invite(root, name, *options))
+    user("remote", "switch", "r")
+    return user
+
+
+def unused_address():
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        return f"127.0.0.1:{free.getsockname()[1]}"
+
+
+def check_add(member, root):
+    alice, mallory = User(member, "alice"), User(member, "mallory")
+    token = invite(root, "alice", "--description", "on call")
+    expect(root("trust", "list-tokens", "-f", "csv"), "alice,\n")
+    expect(alice("remote", "add", "r", "-", text=token + "\n"),
+           "Client certificate created\nRemote r added\n")
+    expect(root("trust", "list-tokens", "-f", "csv"), "")
+    for path in (alice.folder, *alice.folder.rglob("*")):
+        expect(stat.S_IMODE(path.stat().st_mode), 0o700 if path.is_dir() else 0o600, path)
+    fingerprint = Certificate(alice.folder, "client").fingerprint
+    assert re.fullmatch(rf"alice,client,on call,{fingerprint[:12]},2\d+/\d\d/\d\d \d\d:\d\d UTC\n",
+                        root("trust", "list", "-f", "csv"))
+    server = root("trust", "get-fingerprint").strip()
+    expect(server, fingerprint_of(server_certificate(member)))
+    expect(alice("remote", "list", "-f", "csv"),
+           f"local (current),unix://,,\nr,{https_address(member)},,{server[:12]}\n")
+
+    mallory.fails(1, "Ask an administrator for a new one", "remote", "add", "r", token)
+    mallory.fails(1, "doesn't trust this client", "remote", "add", "r", https_address(member),
+                  "--fingerprint", server)
+    token = invite(root, "mallory")
+    mallory.fails(3, "Connection refused", "remote", "add", "r", unused_address(), "--token", token)
+    assert "The token wasn't used" in alice.run("remote", "add", "again", token).stderr
+    root("trust", "revoke-token", "mallory")
+    root.fails(1, "No active certificate add token", "trust", "revoke-token", "mallory")
+    mallory.fails(1, "Ask an administrator", "remote", "add", "r", token)
+    expect(mallory("remote", "list", "-f", "csv", "-c", "n"), "local (current)\n")
+
+    # The key in the file mustn't reach the server.
+    own = Certificate(mallory.folder, "client")
+    expect(mallory("remote", "generate-certificate"), f"{own.crt}\n")
+    root("trust", "add-certificate", "-", "--name", "alice", text=own.key.read_text() + own.pem)
+    mallory("remote", "add", "r", "https://" + https_address(member), "--fingerprint", server)
+    root.fails(1, "Several certificates have", "trust", "remove", "alice")
+    root.fails(1, "No certificate has", "trust", "remove", own.fingerprint[:5])
+    root("trust", "remove", own.fingerprint[:6])
+    for command in ("network", "list"), ("watch",):
+        mallory.fails_soon(1, "`lbctl trust list`", "--remote", "r", *command)
+    return alice
+
+
+def check_wrong_words(member, root, alice):
+    before = alice.files()
+    address, digits = https_address(member), "0" * 64
+    for message, *words in (
+            ("exists already", "add", "r", "x"), ("exists already", "rename", "r", "local"),
+            ("The name of a remote", "add", "../r", "x"), ("The name of a remote", "switch", ""),
+            ("The name of a remote", "rename", "r", "a" * 65),
+            ("isn't a token for a client", "add", "new", address),
+            ("isn't a token for a client", "add", "new", "e30="),
+            ("either --token or", "add", "new", address, "--token=x", "--fingerprint", digits),
+            ("64 hexadecimal", "set-fingerprint", "r", digits[1:]),
+            ("An address must be", "set-url", "r", address + ","),
+            ("1 to 64 addresses", "set-url", "r", ",".join([address] * 65)),
+            ("doesn't exist", "switch", "nope"), ("is the socket", "remove", "local")):
+        alice.fails(2, message, "remote", *words)
+    alice.fails(3, "isn't the pinned one", "remote", "set-fingerprint", "r", digits)
+    expect(alice.files(), before)
+    for option in ("--projects", "--project"):
+        root.fails(2, "give --restricted and --projects", "trust", "add", "x", option, "web")
+    root.fails(2, "The keys are", "trust", "set", "alice", "fingerprint=0")
+    root.fails(2, "has no certificate", "trust", "add-certificate", alice.folder / "client.key")
+    expect(root("trust", "list-tokens", "-f", "csv"), "")
+
+
+def check_choice(member, alice):
+    def user(*words, **variables):
+        return json.loads(alice("query", "/1.0", *words, **variables))["auth_user_method"]
+
+    expect(user("--remote", "r"), "tls")
+    expect(user(LBSTATE_REMOTE="r"), "tls")
+    expect(user("--socket", member.socket, LBSTATE_REMOTE="r"), "unix")
+    expect(user("--remote", "r", LBSTATE_SOCKET=member.socket), "tls")
+    alice.fails(2, "either --remote or --socket", "version", "--remote=r", "--socket=/x")
+    alice.fails(2, "are set", "version", LBSTATE_REMOTE="r", LBSTATE_SOCKET=member.socket)
+    alice("remote", "switch", "again")
+    alice.fails(2, "The default remote can't", "remote", "remove", "again")
+    alice("remote", "rename", "again", "other")
+    expect(alice("remote", "get-default"), "other\n")
+    expect(user(), "tls")
+    expect(user(LBSTATE_SOCKET=member.socket), "unix")
+
+    # Each remote has its own project.
+    alice("project", "switch", "web")
+    expect(alice("project", "get-current"), "web\n")
+    expect(alice("project", "get-current", "--remote", "r"), "default\n")
+    expect(alice("project", "get-current", "--remote", "local"), "default\n")
+
+    # A damaged default never leads to the socket, and doesn't prevent its own repair.
+    (alice.folder / "remotes/other.json").write_text("{}")
+    alice.fails(2, "remotes/other.json is damaged", "version")
+    assert "Warning" in alice.run("remote", "list").stderr
+    alice("remote", "switch", "r")
+    alice("remote", "remove", "other")
+
+    first, second = unused_address(), unused_address()
+    alice("remote", "set-url", "r", f"{first},{second}")
+    alice.fails(3, f"{second}: Connection refused. Also tried: {first} (Connection refused)",
+                "project", "create", "never")
+    alice("remote", "set-url", "r", f"{first},{https_address(member)}")
+    expect(user(), "tls")
+    alice("remote", "set-url", "r", https_address(member))
+
+
+def check_commands(root, alice):
+    alice("lb", "create", "ovn0", "198.18.0.1", "--port", "tcp:80", "--backend", "10.0.0.5:80",
+          "healthcheck=true")
+    alice("lb", "backend", "weight", "ovn0", "198.18.0.1", "10.0.0.5", "3")
+    alice("config", "set", "user.a=b")
+    alice("export", "backup.json")
+    alice("export", "--format", "yaml", "all.yaml")
+    for command in (("import", "backup.json"), ("apply", "all.yaml")):
+        alice("lb", "delete", "ovn0", "198.18.0.1")
+        alice(*command)
+    alice("diff", "all.yaml")
+    for command in ("lb list", "lb info ovn0 198.18.0.1", "network info ovn0", "project list",
+                    "config show", "version", "sql .tables", "trust list", "trust show alice"):
+        expect(alice(*command.split()), root(*command.split()), command)
+    assert "Offline backends: 0" in alice("status")
+    last = json.loads(alice("history", "--format", "json"))[0]
+    expect((last["type"], last["requestor"]["name"]), ("create", "alice"))
+    alice("revert", str(last["revision"]))
+    alice("apply", "all.yaml")
+    for command in ("enable", "join x", "meet a", "move a", "replace-copy", "rotate-key"):
+        alice.fails(2, "Run it on that member's machine", "cluster", *command.split())
+
+
+def check_rights(member, root):
+    bob = enrol(member, root, "bob", "--restricted", "--projects", "web")
+    expect(bob("project", "list", "-f", "csv", "-c", "n"), "web (current)\n")
+    bob.fails(1, "`lbctl project list`", "network", "list", "--project", "default")
+    bob.fails(1, "Error: ", "trust", "list")
+    root("trust", "set", "bob", "restricted=false", "projects=", "type=read-only")
+    assert "198.18.0.1" in bob("lb", "list", "--project", "default")
+    bob.fails_soon(1, "Error: ", "project", "create", "more")
+    root("trust", "edit", "bob", text=root("trust", "show", "bob").replace("read-only", "client"))
+    bob("project", "create", "more")
+    root("trust", "set", "bob", "name=aaron")
+    expect(root("trust", "list", "-f", "csv", "-c", "n"), "aaron\nalice\n")
+    root("trust", "remove", "aaron")
+
+
+def check_new_key(member, root, alice):
+    carol = enrol(member, root, "carol")
+
+    def stays_usable():
+        """On a very slow machine the connection from before the change is too old to be used."""
+        result = alice.run("cluster", "update-certificate")
+        assert result.returncode == 0, result
+        if result.stderr:
+            alice("remote", "set-fingerprint", "r", root("trust", "get-fingerprint").strip())
+        return not result.stderr
+    wait_for("the new pin", stays_usable)
+    carol.fails(3, "`lbctl remote set-fingerprint`", "project", "create", "never")
+    carol("remote", "set-fingerprint", "r", alice("trust", "get-fingerprint").strip())
+    assert "never" not in carol("project", "list")
+
+
+def check_examples(member, root):
+    """examples.sh runs those of the other commands."""
+    user = User(member, "examples", PATH=f"{LBCTL.parent}:{os.environ['PATH']}")
+    make_certificate(user.home, "prometheus")
+    (user.home / "token.txt").write_text(invite(root, "bob"))
+    (user.home / "fingerprint.txt").write_text(root("trust", "get-fingerprint"))
+    commands = {
+        "remote": "generate-certificate add get-default list switch set-fingerprint",
+        "trust": "add-certificate show edit add list-tokens revoke-token get-fingerprint list set"}
+    order = [(group, name) for group, names in commands.items() for name in names.split()]
+    order += [("trust", "remove"), *(("remote", name) for name in ("set-url", "rename", "remove"))]
+    for group, name in order:
+        if (group, name) == ("trust", "add-certificate"):
+            user("remote", "switch", "local")
+            user.environment["LBSTATE_SOCKET"] = member.socket
+        if (group, name) == ("remote", "remove"):
+            user("remote", "rename", "berlin", "prod")
+        subprocess.run(["sh", "-ec", user(group, name, "--help").split("\nExample:\n")[1]],
+                       cwd=user.home, env=user.environment, stdin=subprocess.DEVNULL,
+                       stdout=subprocess.DEVNULL, check=True)
+    for group in commands:
+        listed = re.findall(r"^  ([a-z-]+)", user(group, "--help").split("\n\n")[2], re.M)
+        expect(sorted(listed), sorted(name for of, name in order if of == group))
+
+
+def main():
+    with https_cluster(1) as cluster:
+        member = cluster.members[0]
+        root = User(member, "root", LBSTATE_SOCKET=member.socket)
+        add_networks(member)
+        root("project", "create", "web")
+        step("remote add")
+        alice = check_add(member, root)
+        check_wrong_words(member, root, alice)
+        step("remotes in use")
+        check_choice(member, alice)
+        check_commands(root, alice)
+        check_rights(member, root)
+        check_new_key(member, root, alice)
+        step("examples")
+        check_examples(member, root)
+
+
+main()

@@ -1,0 +1,358 @@
+#!/usr/bin/env python3
+"""liblbstate and lbctl use a remote whose members lose requests and answers, die and hang."""
+import contextlib
+import itertools
+import json
+import os
+import pathlib
+import signal
+import socket
+import subprocess
+import sys
+import threading
+import time
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "integration"))
+
+from records import expect  # noqa: E402
+from remote_common import (CURRENT, LIMIT_S, await_https, https_address,  # noqa: E402
+                           https_cluster, step, wait_for)
+
+CREATED = "0 201"
+UNKNOWN_OUTCOME = "5 0 Whether the change was made is unknown"
+READ = "GET /2.0/projects/default"
+
+
+def run(*words):
+    return subprocess.run([CURRENT.lbctl, *words], text=True, capture_output=True,
+                          stdin=subprocess.DEVNULL)
+
+
+def lbctl(*words):
+    result = run(*words)
+    assert result.returncode == 0, result
+    return result.stdout
+
+
+def create(name):
+    return "POST /2.0/projects " + json.dumps({"name": name})
+
+
+def projects(member):
+    return {item["name"] for item in member.get("/2.0/projects?limit=10000")["items"]}
+
+
+class Client:
+    """One client of liblbstate."""
+
+    def __init__(self, addresses=None):
+        if addresses:
+            lbctl("remote", "set-url", "r", ",".join(addresses))
+        self.process = subprocess.Popen(["test/library/requests", "r"], text=True,
+                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.address = None
+        self.n_started = 0
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, failure, *_):
+        if failure:
+            self.process.kill()
+        self.process.communicate()
+        assert failure or self.process.returncode == 0, self.process.returncode
+
+    def start(self, *requests):
+        self.n_started = len(requests)
+        print(*requests, "", sep="\n", file=self.process.stdin, flush=True)
+
+    def results(self):
+        *results, self.address = (self.process.stdout.readline().strip()
+                                  for _ in range(self.n_started + 1))
+        return results
+
+    def call(self, *requests):
+        self.start(*requests)
+        return self.results()
+
+
+class Relay:
+    """Passes TCP connections on to a member. After the handshake of TLS it holds back what the side
+    HOLDS sends on the first connection: "client", "server" or None."""
+
+    def __init__(self, member, holds):
+        host, port = https_address(member).rsplit(":", 1)
+        self.target = (host, int(port))
+        self.listener = socket.create_server((host, 0))
+        self.address = f"{host}:{self.listener.getsockname()[1]}"
+        self.holds = holds
+        self.has_held = threading.Event()
+        self.ends = []
+        self.n_answers = 0
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def accept(self):
+        with contextlib.suppress(OSError):
+            while True:
+                client, server = self.listener.accept()[0], socket.create_connection(self.target)
+                self.ends += [client, server]
+                turns = []
+                for way in ("client", client, server), ("server", server, client):
+                    threading.Thread(target=self.copy, args=(*way, turns), daemon=True).start()
+
+    def copy(self, side, source, sink, turns):
+        """TURNS has the sides in the order in which they spoke. The first two are the hellos."""
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                if turns[-1:] != [side]:
+                    turns.append(side)
+                    self.n_answers += side == "server" and len(turns) > 2
+                while side == self.holds and len(turns) > 2 and source in self.ends[:2]:
+                    self.has_held.set()
+                    time.sleep(0.02)
+                sink.sendall(data)
+            sink.shutdown(socket.SHUT_WR)
+
+    def cut(self):
+        """What was held back is lost."""
+        for end in self.ends[:]:
+            with contextlib.suppress(OSError):
+                end.shutdown(socket.SHUT_RDWR)
+        self.holds = None
+
+    def die(self):
+        self.listener.shutdown(socket.SHUT_RDWR)
+        self.cut()
+
+
+def lose(cluster, request, side):
+    """Sends REQUEST through a relay that dies with what SIDE has sent. Returns the result; None if
+    the machine was so slow that the client has left the relay before."""
+    relay = Relay(cluster.members[0], side)
+    with Client([relay.address, https_address(cluster.members[1])]) as client:
+        client.start(request)
+        has_held = relay.has_held.wait(10)
+        relay.die()
+        result = client.results()[0]
+        return result if has_held else None
+
+
+def check_lost_messages(cluster):
+    """A second create of a project would be refused."""
+    numbers = itertools.count()
+    for side in ("server", "client"):
+        result = wait_for("a loss", lambda: lose(cluster, create(f"once{next(numbers)}"), side))
+        expect(result, CREATED, side)
+    expect(wait_for("a loss", lambda: lose(cluster, READ, "server")), "0 200")
+
+
+def check_refusal_after_loss(cluster):
+    """The lost try could still arrive after somebody has deleted the project."""
+    result = wait_for("a loss", lambda: lose(cluster, create("once0"), "client"))
+    assert result.startswith(UNKNOWN_OUTCOME) and "already exists" in result, result
+
+    def lose_on_kept_connection():
+        """curl then sends the request again by itself."""
+        relay = Relay(cluster.members[0], None)
+        with Client([relay.address]) as client:
+            expect(client.call(create("once0"))[0][:5], "2 409")
+            relay.holds = "client"
+            client.start(create("once0"))
+            has_held = relay.has_held.wait(10)
+            relay.cut()
+            result = client.results()[0]
+            return result if has_held else None
+    result = wait_for("a loss", lose_on_kept_connection)
+    assert result.startswith(UNKNOWN_OUTCOME), result
+
+
+def check_write_without_key(cluster):
+    """The cluster can't recognise SQL that comes again, so the client mustn't repeat it."""
+    statement = "UPDATE projects SET description = description || 'x' WHERE name = 'once0'"
+    request = "POST /internal/sql " + json.dumps({"database": "global", "query": statement})
+    n_sent = 0
+
+    def attempt():
+        nonlocal n_sent
+        n_sent += 1
+        return lose(cluster, request, "server")
+    result = wait_for("a loss", attempt)
+    assert result.startswith(UNKNOWN_OUTCOME), result
+    expect(cluster.members[1].get("/2.0/projects/once0")["description"], "x" * n_sent)
+
+
+def check_slow_answer(cluster):
+    """A member that answers probes keeps a request for longer than the patience of 3 s."""
+    def stays():
+        relay = Relay(cluster.members[0], "server")
+        with Client([relay.address, https_address(cluster.members[1])]) as client:
+            client.start(READ)
+            deadline = time.monotonic() + 10
+            wait_for("four probes", lambda: relay.n_answers > 4 or time.monotonic() > deadline)
+            relay.holds = None
+            expect(client.results(), ["0 200"])
+            return client.address == relay.address and relay.n_answers > 4
+    wait_for("a request that stays at its member", stays)
+
+
+class Writer(threading.Thread):
+    """Creates projects until it is stopped. WRITE creates some, and returns their names."""
+
+    def __init__(self, write):
+        super().__init__(daemon=True)
+        self.write = write
+        self.names = []
+        self.ends = threading.Event()
+        self.start()
+
+    def run(self):
+        while not self.ends.wait(0.1):
+            self.names += self.write(len(self.names))
+        self.write = None
+
+    def await_progress(self):
+        """The second round from now has begun after this call."""
+        for _ in range(2):
+            before = len(self.names)
+            wait_for("a write", lambda: len(self.names) > before or not self.is_alive())
+        assert self.is_alive(), "a write has failed"
+
+    def stop(self):
+        self.ends.set()
+        self.join(LIMIT_S)
+        assert self.write is None, "a write has failed"
+
+
+@contextlib.contextmanager
+def printing(path, *command):
+    with path.open("w") as out, subprocess.Popen(command, stdout=out) as process:
+        try:
+            yield
+            assert process.poll() is None, f"{command} has ended"
+        finally:
+            process.terminate()
+
+
+def created(path, word):
+    """Returns the names in the lines that have WORD. Checks that their revisions only rise."""
+    lines = [line.split() for line in path.read_text().split("\n")[:-1]]
+    others = [line for line in lines if word not in line and line[0] != "lost"]
+    assert [line[0] for line in others] in ([], ["all"]), f"the watch began anew: {others}"
+    lines = [line for line in lines if word in line]
+    revisions = [int(next(filter(str.isdigit, line))) for line in lines]
+    expect(revisions, sorted(set(revisions)))
+    return [line[-1] for line in lines]
+
+
+def check_deaths(cluster):
+    first, second, third = cluster.members
+    first.take_lead()
+    before = projects(first)
+    by_library, by_lbctl = cluster.folder / "library.out", cluster.folder / "lbctl.out"
+    client = Client(map(https_address, cluster.members))
+
+    def write_by_library(number):
+        names = [f"library{number + i}" for i in range(4)]
+        expect(client.call(*map(create, names)), [CREATED] * len(names))
+        return names
+
+    def write_by_lbctl(number):
+        lbctl("project", "create", f"lbctl{number}", "--remote", "r", "--timeout", "110")
+        time.sleep(0.2)
+        return [f"lbctl{number}"]
+
+    since = str(first.get("/2.0")["revision"])
+    with client, printing(by_library, "test/library/follow", "--remote", "r"), \
+            printing(by_lbctl, CURRENT.lbctl, "watch", "--remote", "r", "--all-projects",
+                     "--kind", "project", "--since", since):
+        wait_for("all records", lambda: "all " in by_library.read_text())
+        writers = [Writer(write_by_library), Writer(write_by_lbctl)]
+
+        def await_writes():
+            for writer in writers:
+                writer.await_progress()
+
+        def await_watches():
+            names = {writer.names[-1] for writer in writers}
+            wait_for("the watches", lambda: names <= set(created(by_library, "changes")) and
+                     names <= set(created(by_lbctl, "create")))
+
+        def in_use():
+            return next(m for m in cluster.members if https_address(m) == client.address)
+
+        def kill(member):
+            member.stop(signal.SIGKILL)
+            await_writes()
+            await_watches()
+            member.start(CURRENT)
+            await_https(member)
+
+        await_writes()
+        step("the leader dies while it is in use")
+        kill(first)
+        step("the leader dies while another member is in use")
+        leader = next(m for m in cluster.members if m is not in_use())
+        leader.take_lead()
+        kill(leader)
+        step("the member in use hangs")
+        hanging = in_use()
+        hanging.process.send_signal(signal.SIGSTOP)
+        await_writes()
+        await_watches()
+        hanging.process.send_signal(signal.SIGCONT)
+        wait_for("the member", hanging.is_ready)
+        step("the member in use dies while another one leads")
+        hanging.take_lead()
+        kill(in_use())
+
+        for writer in writers:
+            writer.stop()
+        await_watches()
+    names = sorted(writers[0].names + writers[1].names)
+    expect(sorted(projects(second) - before), names)
+    expect(sorted(created(by_library, "changes")), names)
+    expect(sorted(created(by_lbctl, "create")), names)
+    step(f"{len(names)} writes")
+
+
+def check_first_member_hangs(cluster):
+    """`lbctl status` waits only 0.7 s for its answer."""
+    member = cluster.members[0]
+    noted = cluster.folder / "conf/remotes/r.member"
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        lbctl("remote", "set-url", "r",
+              f"127.0.0.1:{silent.getsockname()[1]},{https_address(member)}")
+
+        def gets_status():
+            noted.unlink(missing_ok=True)
+            return "own view" not in lbctl("status", "--remote", "r")
+        wait_for("the leader's status", gets_status)
+        expect(noted.read_text(), https_address(member) + "\n")
+
+
+def check_settings_of_members(cluster):
+    for words in ("set core.https_address=:1", "unset user.a core.https_address", "edit"):
+        result = run("--remote", "r", "config", *words.split())
+        assert result.returncode == 2 and "Name one with --target" in result.stderr, result
+    for member in cluster.members:
+        value = lbctl("--remote=r", "config", "get", "core.https_address", "--target", member.name)
+        expect(value, https_address(member) + "\n")
+
+
+def main():
+    with https_cluster(3) as cluster:
+        for name in ("LBSTATE_PROJECT", "LBSTATE_REMOTE", "LBSTATE_SOCKET"):
+            os.environ.pop(name, None)
+        os.environ["LBSTATE_CONF"] = str(cluster.folder / "conf")
+        lbctl("remote", "add", "r", cluster.members[1].lbctl("trust", "add", "tester").split()[-1])
+        remote = json.loads(lbctl("remote", "list", "--format", "json"))[1]
+        expect(sorted(remote["addresses"]), sorted(map(https_address, cluster.members)))
+        for check in (check_settings_of_members, check_deaths, check_lost_messages,
+                      check_refusal_after_loss, check_write_without_key, check_slow_answer,
+                      check_first_member_hangs):
+            step(check.__name__)
+            check(cluster)
+
+
+main()
