@@ -5,6 +5,7 @@
 #include "bench/load.h"
 #include "bench/program.h"
 #include "bench/record.h"
+#include "bench/tls.h"
 
 #include "base/clock.h"
 
@@ -27,6 +28,7 @@
 
 struct client {
     int fd;
+    SSL *ssl;        /* NULL without TLS. */
     bool waits;      /* For the answer to request. */
     bool has_record; /* In churn: it has created request.number, and deletes it next. */
     uint64_t asked_us;
@@ -49,6 +51,7 @@ static struct {
     uint64_t first;
     uint64_t n_records;
     uint64_t count;
+    const char *certificate; /* NULL: no TLS. */
 } options = {.n_clients = 1, .seconds = 3, .n_records = RECORD_LISTED, .count = RECORD_MAX};
 
 /* The times of good answers. */
@@ -89,19 +92,17 @@ static void usage(FILE *file)
             "      --first N     number of the first record (default: 0)\n"
             "      --records N   gets and updates choose among so many (default: 1000)\n"
             "      --count N     end after as many requests\n"
+            "      --certificate FILE  use TLS, with the key and certificate in FILE\n"
             "Exit codes: 0 if there was no error; 1 if there was one, or no answer; 2 usage.\n");
 }
 
 static void read_options(int argc, char **argv)
 {
     static const struct option long_options[] = {
-        {"clients", required_argument, NULL, 'c'},
-        {"seconds", required_argument, NULL, 's'},
-        {"first", required_argument, NULL, 'f'},
-        {"count", required_argument, NULL, 'n'},
-        {"records", required_argument, NULL, 'r'},
-        {"help", no_argument, NULL, 'h'},
-        {NULL, 0, NULL, 0},
+        {"clients", required_argument, NULL, 'c'}, {"seconds", required_argument, NULL, 's'},
+        {"first", required_argument, NULL, 'f'},   {"count", required_argument, NULL, 'n'},
+        {"records", required_argument, NULL, 'r'}, {"certificate", required_argument, NULL, 't'},
+        {"help", no_argument, NULL, 'h'},          {NULL, 0, NULL, 0},
     };
     int option;
 
@@ -121,6 +122,9 @@ static void read_options(int argc, char **argv)
             break;
         case 'r':
             options.n_records = program_read_number(optarg, 1, RECORD_MAX);
+            break;
+        case 't':
+            options.certificate = optarg;
             break;
         case 'h':
             usage(stdout);
@@ -182,7 +186,9 @@ static void flush(struct client *client)
     struct buffer *out = &client->connection.out;
 
     while (client->fd != -1 && out->size > 0) {
-        ssize_t size = send(client->fd, out->data, out->size, MSG_NOSIGNAL | MSG_DONTWAIT);
+        ssize_t size = client->ssl != NULL
+                           ? tls_send(client->ssl, out->data, out->size)
+                           : send(client->fd, out->data, out->size, MSG_NOSIGNAL | MSG_DONTWAIT);
 
         if (size > 0) {
             buffer_consume(out, (size_t)size);
@@ -265,7 +271,8 @@ static void receive(struct client *client)
         if (room == NULL) {
             program_fail("an answer");
         }
-        size = recv(client->fd, room, RECEIVE_SIZE, MSG_DONTWAIT);
+        size = client->ssl != NULL ? tls_receive(client->ssl, room, RECEIVE_SIZE)
+                                   : recv(client->fd, room, RECEIVE_SIZE, MSG_DONTWAIT);
         in->size += size > 0 ? (size_t)size : 0;
     } while (size == RECEIVE_SIZE || (size == -1 && errno == EINTR));
 
@@ -296,6 +303,7 @@ static void receive(struct client *client)
 
 static void run(char **servers, size_t n_servers)
 {
+    SSL_CTX *tls = options.certificate == NULL ? NULL : tls_open(options.certificate);
     struct epoll_event events[64];
 
     epoll = epoll_create1(EPOLL_CLOEXEC);
@@ -304,6 +312,9 @@ static void run(char **servers, size_t n_servers)
     }
     for (size_t i = 0; i < options.n_clients; i++) {
         clients[i].fd = program_connect(servers[i % n_servers]);
+        if (tls != NULL) {
+            clients[i].ssl = tls_connect(tls, clients[i].fd, options.protocol == &protocol_etcd);
+        }
         clients[i].connection.state = calloc(1, options.protocol->state_size);
         if (clients[i].connection.state == NULL) {
             program_fail("a connection");
@@ -331,6 +342,7 @@ static void run(char **servers, size_t n_servers)
         count_bad("no answer within a minute");
     }
     close(epoll);
+    SSL_CTX_free(tls);
 }
 
 static void print_figures(void)
@@ -365,6 +377,7 @@ int main(int argc, char **argv)
         buffer_close(&clients[i].connection.in);
         buffer_close(&clients[i].connection.out);
         free(clients[i].connection.state);
+        SSL_free(clients[i].ssl);
     }
     free(latencies.times_us);
     free(write_latencies.times_us);

@@ -3,7 +3,7 @@ EXTRA_DIST += bench/README.md bench/balancers.py bench/baseline.py bench/cells.p
 	bench/change_log.py bench/elections.py bench/failover.py bench/files.py bench/goals.py \
 	bench/growth.py bench/lab.py bench/report.py bench/results bench/run bench/stalls.py \
 	bench/systems.py bench/traffic.py bench/traffic_baseline.py bench/traffic_failover.py \
-	bench/checks.py
+	bench/checks.py bench/https.py
 
 bench_common = \
 	bench/load.h \
@@ -21,8 +21,8 @@ bench_backend_SOURCES = bench/backend.c bench/program.c bench/program.h
 bench_backend_LDADD = $(base_libraries)
 bench_connect_SOURCES = bench/connect.c bench/program.c bench/program.h
 bench_connect_LDADD = $(base_libraries)
-bench_load_SOURCES = bench/load.c $(bench_common)
-bench_load_LDADD = $(base_libraries)
+bench_load_SOURCES = bench/load.c bench/tls.c bench/tls.h $(bench_common)
+bench_load_LDADD = $(SSL_LIBS) $(base_libraries)
 bench_watch_SOURCES = bench/watch.c $(bench_common)
 bench_watch_LDADD = $(base_libraries)
 

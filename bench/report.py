@@ -20,6 +20,9 @@ OPERATIONS = {
     "list-changing": "list of 1,000, {} clients, while 4 update",
     "update-beside-list": "update, 4 clients, beside lists of {} clients",
     "mixed": "nine gets to one update, {} clients",
+    "https-get": "get over HTTPS, linearizable, {} clients",
+    "https-update": "update over HTTPS, {} clients",
+    "https-create": "create over HTTPS, {} clients",
 }
 
 # How the other figures are told: text, unit. Less of them is better.
@@ -69,6 +72,11 @@ GOALS = {
     ("update-beside-get", 64): (1, "etcd"),
     ("list-changing", 1): (4, "etcd"),
     ("update-beside-list", 1): (1, "etcd"),
+    ("https-get", 1): (1, "etcd"),
+    ("https-get", 64): (1, "etcd"),
+    ("https-update", 64): (1, "etcd"),
+    ("https-create", 1): (1, "etcd"),
+    ("https-create", 64): (1, "etcd"),
     ("cpu", 1): (1, "etcd"),
     ("cpu", 64): (0.5, "etcd"),
     ("written", 1): (20, "KB"),

@@ -39,7 +39,7 @@ def wait_until(what, is_so):
         time.sleep(0.05)
 
 
-def free_ports(count):
+def free_ports(count: int) -> list[int]:
     sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
     ports = [s.getsockname()[1] for s in sockets]
     for s in sockets:
@@ -242,25 +242,27 @@ class Lbstate(Cluster):
         super().__init__(directory, build)
         self.programs = build  # The folder of lbstated and lbctl.
 
-    def lbctl(self, *words):
-        return command(os.path.join(self.programs, "lbctl"), "--socket", self.servers()[0], *words)
+    def lbctl(self, *words: str) -> str:
+        return command(os.path.join(self.programs, "lbctl"), "--socket", self.path(0, "socket"),
+                       *words)
 
     def status(self) -> Any:
         return json.loads(self.lbctl("query", "/internal/cluster/status"))
 
     def command_of(self, node):
         return [os.path.join(self.programs, "lbstated"), "--state-dir", self.path(node, "state"),
-                "--socket", self.servers()[node]]
+                "--socket", self.path(node, "socket")]
 
     def wait_ready(self, node):
         def is_ready():
             self.check()
             return subprocess.run(
-                [os.path.join(self.programs, "lbctl"), "--socket", self.servers()[node], "query",
-                 "/internal/ready"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL).returncode == 0
+                [os.path.join(self.programs, "lbctl"), "--socket", self.path(node, "socket"),
+                 "query", "/internal/ready"],
+                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL).returncode == 0
         wait_until(f"node {node + 1} of lbstate is ready", is_ready)
 
-    def form(self):
+    def form(self) -> None:
         self.start(0)
         self.wait_ready(0)
         self.lbctl("cluster", "enable", "node1", self.addresses[0])
@@ -298,14 +300,14 @@ class Baseline(Lbstate):
 class Etcd(Cluster):
     name = "etcd"
 
-    def __init__(self, directory, build):
+    def __init__(self, directory: str, build: str) -> None:
         super().__init__(directory, build)
         self.clients = [f"127.0.0.1:{port}" for port in free_ports(len(NODES))]
 
     def servers(self):
         return self.clients
 
-    def command_of(self, node):
+    def command_of(self, node: int) -> list[str]:
         members = ",".join(f"node{n + 1}=http://{self.addresses[n]}" for n in NODES)
         return ["etcd", "--name", f"node{node + 1}", "--data-dir", self.path(node, "data"),
                 "--listen-client-urls", f"http://{self.clients[node]}",
@@ -318,12 +320,13 @@ class Etcd(Cluster):
         for node in NODES:
             self.start(node)
 
+    def metrics(self, node: int) -> bytes:
+        with urllib.request.urlopen(f"http://{self.clients[node]}/metrics", timeout=10) as text:
+            return bytes(text.read())
+
     def leader(self):
-        for node in NODES:
-            with urllib.request.urlopen(f"http://{self.clients[node]}/metrics", timeout=10) as text:
-                if b"\netcd_server_is_leader 1\n" in text.read():
-                    return node
-        return None
+        return next((node for node in NODES
+                     if b"\netcd_server_is_leader 1\n" in self.metrics(node)), None)
 
 
 class Ovsdb(Cluster):
