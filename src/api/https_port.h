@@ -9,7 +9,7 @@
 #define HTTPS_CONNECTIONS_MAX 1024 /* For requests. Watches and WebSockets have their own limits. */
 #define HTTPS_LINKS_MAX       4096 /* All connections. */
 #define HTTPS_MEMORY_MAX      (64 * 1024 * 1024) /* Bytes of requests and answers. */
-#define HTTPS_GRACE_MS        500 /* For the answer to a client whose connections are closed. */
+#define HTTPS_GRACE_MS        250 /* For the answer to a client whose connections are closed. */
 
 /* Valid when zeroed, with API and HANDLER set. It has no thread until it first listens. */
 struct https_port {

@@ -36,6 +36,7 @@ integration_python = \
 	test/integration/first_mistakes.py \
 	test/integration/history.py \
 	test/integration/https.py \
+	test/integration/https_clients.py \
 	test/integration/lists.py \
 	test/integration/loopback_names.py \
 	test/integration/name_server.py \
