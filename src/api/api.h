@@ -63,7 +63,7 @@ struct api {
     struct observer *requests;    /* Metrics of requests to the store, by name. */
     struct answer_cache *answers; /* NULL: responses aren't cached. */
     struct text_cache *texts;     /* NULL: the texts of records aren't kept. */
-    struct http_server *http;     /* The server of this API; set once it listens. */
+    struct http_server *http;     /* The server of this API; set while it runs. */
     uv_loop_t *loop;
     const char *engine;    /* For example "cowsql 1.15.8". */
     const char *state_dir; /* To measure its size. */

@@ -152,6 +152,9 @@ static void write_http(struct buffer *out, const struct api *api)
     static const char *const classes[] = {"", "1xx", "2xx", "3xx", "4xx", "5xx"};
     struct http_metrics http;
 
+    if (api->http == NULL) {
+        return; /* The daemon stops, and a remote client still waits. */
+    }
     http_server_metrics(api->http, &http);
     prometheus_single(out, "lbstate_http_connections", PROMETHEUS_GAUGE,
                       "Open connections of clients.", http.connections);

@@ -120,6 +120,7 @@ static void on_http_stopped(void *data)
     struct daemon *d = data;
 
     d->http = NULL;
+    d->api.http = NULL;
     stop_events_if_drained(d);
 }
 

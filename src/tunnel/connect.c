@@ -17,6 +17,10 @@
 #define KEEPALIVE_INTERVAL_S 1
 #define CLIENT_KEEPALIVE_S   30 /* Both times, for clients. */
 
+/* Bytes that wait in the socket of a client. Else clients that read nothing could use up the memory
+ * that the kernel has for all TCP sockets, also for those of Raft. */
+#define CLIENT_UNSENT_MAX (64 * 1024)
+
 /* How long a link waits for a look-up if the name has remembered addresses. It counts from the
  * start of the look-up, so the links don't wait for a silent name server one after the other. */
 #define LOOK_UP_PATIENCE_US 50000
@@ -31,6 +35,7 @@ bool connect_set_options(const struct tunnel *tunnel, int fd)
     const bool is_client = tunnel_is_for_clients(tunnel);
 
     return set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1) &&
+           (!is_client || set_option(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, CLIENT_UNSENT_MAX)) &&
            set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1) &&
            set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE,
                       is_client ? CLIENT_KEEPALIVE_S : KEEPALIVE_IDLE_S) &&
