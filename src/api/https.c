@@ -25,6 +25,8 @@
 #define ASK_US      UINT64_C(1000000) /* Between a spare's questions, and the time for each. */
 #define PATIENCE_US UINT64_C(2000000) /* Of https_respond_when_applied(). */
 
+#define UNSET_GRACE_MS 5000 /* For the answer to a remote client that unsets the address. */
+
 struct https {
     struct api *api;
     struct https_port port;
@@ -159,7 +161,7 @@ static void adopt(struct https *https, const struct https_settings *settings, in
 {
     if (settings->address[0] == '\0' && https->settings.address[0] != '\0') {
         https_port_unlisten(&https->port);
-        https_port_close_client(&https->port, NULL);
+        https_port_close_client(&https->port, NULL, UNSET_GRACE_MS);
         log_event(LOG_LEVEL_INFO, "api", "No longer serving HTTPS");
     }
     arena_close(&https->arena);
@@ -398,7 +400,7 @@ void https_close(struct api *api)
 void https_close_client(struct api *api, const char *fingerprint)
 {
     if (api->https != NULL) {
-        https_port_close_client(&api->https->port, fingerprint);
+        https_port_close_client(&api->https->port, fingerprint, HTTPS_GRACE_MS);
     }
 }
 

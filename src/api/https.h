@@ -8,6 +8,8 @@
 
 #include "api/api.h"
 
+#define HTTPS_GRACE_MS 250
+
 /* Opens api->https. API has its store and its cluster. HANDLER gets the clients' requests, with API
  * as its data. ERROR_NO_MEMORY. */
 MUST_CHECK int https_open(struct api *api, http_handler handler, struct error *error);

@@ -139,13 +139,13 @@ void https_port_unlisten(struct https_port *port)
     }
 }
 
-void https_port_close_client(struct https_port *port, const char *fingerprint)
+void https_port_close_client(struct https_port *port, const char *fingerprint, unsigned grace_ms)
 {
     if (port->tunnel != NULL) {
         const bool awaits_answer =
             port->server != NULL && http_server_works_for(port->server, fingerprint);
 
-        tunnel_close_clients(port->tunnel, fingerprint, awaits_answer ? HTTPS_GRACE_MS : 0);
+        tunnel_close_clients(port->tunnel, fingerprint, awaits_answer ? grace_ms : 0);
     }
 }
 

@@ -9,7 +9,6 @@
 #define HTTPS_CONNECTIONS_MAX 1024 /* For requests. Watches and WebSockets have their own limits. */
 #define HTTPS_LINKS_MAX       4096 /* All connections. */
 #define HTTPS_MEMORY_MAX      (64 * 1024 * 1024) /* Bytes of requests and answers. */
-#define HTTPS_GRACE_MS        250 /* For the answer to a client whose connections are closed. */
 
 /* Valid when zeroed, with API and HANDLER set. It has no thread until it first listens. */
 struct https_port {
@@ -39,8 +38,9 @@ MUST_CHECK int https_port_listen(struct https_port *port, const char *address, s
 /* Another socket can have the address when this function returns. Connections stay. */
 void https_port_unlisten(struct https_port *port);
 
-/* As https_close_client(). */
-void https_port_close_client(struct https_port *port, const char *fingerprint);
+/* Closes the connections of the certificate with FINGERPRINT; NULL: of all clients. If one of them
+ * waits for an answer, they read no further request, and end within GRACE_MS. */
+void https_port_close_client(struct https_port *port, const char *fingerprint, unsigned grace_ms);
 
 void https_port_get_metrics(const struct https_port *port, struct tunnel_metrics *ret_metrics);
 
