@@ -179,7 +179,7 @@ static int read_copy(struct api *api,
 static const struct rights *read_rights(struct api *api, const char *fingerprint,
                                         struct arena *arena)
 {
-    struct lookup lookup = {.fingerprint = fingerprint, .arena = arena};
+    struct lookup lookup = {.fingerprint = fingerprint, .arena = arena, .rights = &rights_none};
     struct error error;
 
     return read_copy(api, look_up, &lookup, &error) == ERROR_NONE &&
@@ -231,12 +231,14 @@ static int write_answer(struct db_tx *tx, void *data, struct error *error)
     json_write_object_begin(a->w);
     for (size_t i = 0; rv == ERROR_NONE && i < json_array_size(a->fingerprints); i++) {
         struct arena arena = {0};
-        struct lookup lookup = {
-            .fingerprint = json_string_value(json_array_get(a->fingerprints, i)), .arena = &arena};
+        struct lookup lookup = {.fingerprint =
+                                    json_string_value(json_array_get(a->fingerprints, i)),
+                                .arena = &arena,
+                                .rights = &rights_none};
 
         rv = lookup.fingerprint == NULL ? error_set(error, ERROR_INVALID, "Expected fingerprints")
                                         : look_up(tx, &lookup, error);
-        if (rv == ERROR_NONE && lookup.rights != NULL) {
+        if (rv == ERROR_NONE) {
             json_write_key(a->w, lookup.fingerprint);
             trust_write_rights(a->w, lookup.rights);
         }
@@ -421,8 +423,11 @@ void trust_close(struct api *api)
         return;
     }
     api->trust = NULL;
-    for (struct queue *link; (link = queue_pop(&trust->clients)) != NULL;) {
-        forget(queue_object(link, struct client, link));
+    for (struct queue *link = trust->clients.next; link != &trust->clients;) {
+        struct client *client = queue_object(link, struct client, link);
+
+        link = link->next;
+        forget(client);
     }
     if (trust->is_asking) {
         peer_cancel(api->peers, &trust->question);

@@ -40,6 +40,7 @@ int tenant_read_targets(const struct network *network, struct tenant_targets *re
     const char *item;
     size_t n = 0;
 
+    ret_targets->n_subnets = 0;
     if (!text_list_init(&list, string_map_get_or_empty(&network->config, TENANT_TARGETS_KEY))) {
         return error_no_memory(error);
     }
