@@ -235,6 +235,14 @@ def check_conflicts(member):
     expect((report["dry_run"], report["updated"], report["deleted"]), (False, 1, 1))
     expect(member.get(f"{BALANCERS}/{WEB}")["description"], "web")
 
+    step("a setting in the revision stays")
+    both = transact(member, {"op": "apply", "kind": "server", "record": {"config": {"user.x": "2"}}},
+                    {"op": "patch", **where, "name": WEB, "record": {"description": "z"}})
+    expect([item["type"] for item in history(member, "--revision", both)], ["other", "update"])
+    check_refused(member, both, "For only those, add --force")
+    assert "config-updated stays" in lbctl(member, "revert", "--force", both).stderr
+    expect(member.get(f"{BALANCERS}/{WEB}")["description"], "web")
+
     step("the rules hold")
     check_refused(member, history(member, "lan", "--kind", "network")[-1]["revision"], "in use")
     deleted = write(member, "DELETE", f"{BALANCERS}/2001:db8::1")
@@ -309,6 +317,9 @@ def check_daemon(member):
         f"SELECT count(*) FROM store_changes WHERE revision = {health['revision']}") == 0)
     expect(history(member, "--by", "user", "-n", 1)[0]["revision"], revision)
     expect(member.request("GET", f"/2.0/watch?since={health['revision'] - 1}")[0], 410)
+    with member.send("GET", f"/2.0/watch?since={revision - 1}") as stream:
+        lines = (line for line in map(json.loads, stream) if line["type"] != "progress")
+        expect([next(lines)["type"], next(lines)["type"]], ["update", "reset"], "at the gap")
     lbctl(member, "revert", revision)
     node.stop()
 

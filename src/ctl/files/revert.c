@@ -19,7 +19,8 @@ struct revert {
     struct apply apply;
     const char *revision;
     bool is_forced;
-    json_t *items; /* See revert_read(). The last one is that of the first step. */
+    bool is_outdated; /* A record has changed since. */
+    json_t *items;    /* See revert_read(). The last one is that of the first step. */
 };
 
 static json_t *item_of(const struct revert *revert, size_t step_index)
@@ -174,6 +175,7 @@ static int judge_step(struct revert *revert, struct step *step, const json_t *it
     }
     if (!revert->is_forced) {
         rv = check_unchanged(revert, step, item, name, error);
+        revert->is_outdated |= json_array_size(apply->faults) > n_faults;
     } else if (step->op == STEP_DELETE && is_missing(step)) {
         step->action = STEP_KEEPS;
     }
@@ -216,7 +218,7 @@ static int judge(struct revert *revert, struct lbstate_error *error)
 static int make_plan(struct revert *revert, struct lbstate_error *error)
 {
     struct apply *apply = &revert->apply;
-    int rv = revert_read(apply->ctl, revert->revision, &revert->items, error);
+    int rv = revert_read(apply->ctl, revert->revision, revert->is_forced, &revert->items, error);
 
     if (rv == LBSTATE_OK) {
         rv = make_steps(revert, error);
@@ -228,6 +230,12 @@ static int make_plan(struct revert *revert, struct lbstate_error *error)
         rv = judge(revert, error);
     }
     rv = apply_check_faults(apply, rv, error);
+    if (revert->is_outdated) {
+        const struct lbstate_error cause = *error;
+
+        return client_fail(error, cause.code, "%.800s. To overwrite the later changes, add --force",
+                           cause.message);
+    }
     return rv != LBSTATE_OK ? rv : apply_warn(apply, error);
 }
 

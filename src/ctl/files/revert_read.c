@@ -4,6 +4,7 @@
 #include "client/path.h"
 #include "ctl/commands/history_read.h"
 #include "ctl/io/format.h"
+#include "ctl/io/text.h"
 
 #include <stdlib.h>
 
@@ -14,6 +15,8 @@ struct reading {
         *existing; /* The last item of each record that exists after it, by history_describe(). */
     struct buffer key;
     bool has_traffic;
+    bool is_forced;
+    char other[64]; /* The action of the last change that isn't one of a record; "": none. */
 };
 
 enum file_kind_id revert_kind_of(const json_t *item)
@@ -24,24 +27,6 @@ enum file_kind_id revert_kind_of(const json_t *item)
         kind++;
     }
     return kind;
-}
-
-static int check_item(const struct reading *r, const json_t *item, struct lbstate_error *error)
-{
-    if (revert_kind_of(item) == N_FILE_KINDS) {
-        return client_fail(error, LBSTATE_REFUSED,
-                           "Revision %s can't be reverted: it has the change %s, and only "
-                           "projects, networks and their records can be taken back",
-                           r->revision,
-                           member_text(item, json_object_get(item, "kind") ? "kind" : "action"));
-    }
-    if (!member_is(item, "type", "create") && json_object_get(item, "before") == NULL) {
-        return client_fail(error, LBSTATE_REFUSED,
-                           "Revision %s can't be reverted: its former values weren't kept, because "
-                           "it was too large, or came before the upgrade to 0.3.0",
-                           r->revision);
-    }
-    return LBSTATE_OK;
 }
 
 /* A record that was changed before in this revision keeps its first "before". It keeps its place,
@@ -68,16 +53,22 @@ static int add_item(struct reading *r, json_t *item, struct lbstate_error *error
 {
     json_t *earlier;
     bool ok;
-    int rv;
 
     /* The daemon assigns and probes an address again. */
     if (history_is_of_traffic(item)) {
         r->has_traffic = true;
         return LBSTATE_OK;
     }
-    rv = check_item(r, item, error);
-    if (rv != LBSTATE_OK) {
-        return rv;
+    if (revert_kind_of(item) == N_FILE_KINDS) {
+        snprintf(r->other, sizeof r->other, "%s",
+                 member_text(item, json_object_get(item, "kind") != NULL ? "kind" : "action"));
+        return LBSTATE_OK;
+    }
+    if (!member_is(item, "type", "create") && json_object_get(item, "before") == NULL) {
+        return client_fail(error, LBSTATE_REFUSED,
+                           "Revision %s can't be reverted: its former values weren't kept, because "
+                           "it was too large, or came before the upgrade to 0.3.0",
+                           r->revision);
     }
     json_object_del(item, "fields");
     buffer_reset(&r->key);
@@ -103,6 +94,23 @@ static void drop_merged(json_t *items)
     }
 }
 
+static int check_others(const struct reading *r, struct ctl *ctl, struct lbstate_error *error)
+{
+    const bool has_records = json_array_size(r->items) > 0;
+    char warning[sizeof r->other + 32];
+
+    if (!has_records || !r->is_forced) {
+        return client_fail(
+            error, LBSTATE_REFUSED,
+            "Revision %s can't be reverted: it has the change %s, and only projects, "
+            "networks and their records can be taken back%s",
+            r->revision, r->other, has_records ? ". For only those, add --force" : "");
+    }
+    snprintf(warning, sizeof warning, "The change %s stays", r->other);
+    text_print_line(ctl->err, "Warning", warning);
+    return LBSTATE_OK;
+}
+
 static int read_items(struct reading *r, struct history_reader *reader, struct lbstate_error *error)
 {
     json_t *item;
@@ -117,6 +125,9 @@ static int read_items(struct reading *r, struct history_reader *reader, struct l
         if (rv != LBSTATE_OK) {
             break;
         }
+    }
+    if (rv == LBSTATE_OK && r->other[0] != '\0') {
+        rv = check_others(r, reader->ctl, error);
     }
     if (rv != LBSTATE_OK) {
         return rv;
@@ -137,10 +148,13 @@ static int read_items(struct reading *r, struct history_reader *reader, struct l
     return LBSTATE_OK;
 }
 
-int revert_read(struct ctl *ctl, const char *revision, json_t **ret_items,
+int revert_read(struct ctl *ctl, const char *revision, bool is_forced, json_t **ret_items,
                 struct lbstate_error *error)
 {
-    struct reading r = {.revision = revision, .items = json_array(), .existing = json_object()};
+    struct reading r = {.revision = revision,
+                        .is_forced = is_forced,
+                        .items = json_array(),
+                        .existing = json_object()};
     struct history_reader reader = {.ctl = ctl};
     int rv = r.items != NULL && r.existing != NULL ? read_items(&r, &reader, error)
                                                    : client_no_memory(error);
