@@ -7,11 +7,13 @@ import io
 import json
 import os
 import pty
+import re
 import subprocess
 import time
 
 from records import CURRENT, NETWORK, UPLINK, expect, running_cluster, step, wait_for
 from leases import HEALTH, ROUTES, Node
+from remote_common import Remote, enable_https, make_certificate, trust
 
 LAN = {"name": "lan", "type": "lan", "config": {"ipv4.routes": ROUTES[0], "ipv6.routes": ROUTES[1]}}
 BALANCERS = "/2.0/networks/lan/load-balancers"
@@ -287,6 +289,50 @@ def check_large(member):
     expect((first, second[-1]["type"]), ([], "create"))
 
 
+def check_tenant(member, folder):
+    step("a tenant sees its project, and not an earlier one of that name")
+    project = {"name": "team", "config": {"features.networks": "true"}}
+    lan = {"name": "lan", "type": "lan", "config": {"ipv4.routes": "203.0.113.0/24"}}
+    forwards = "/2.0/networks/lan/forwards?project=team"
+    for _ in "earlier", "now":
+        member.request("DELETE", "/1.0/projects/team?force=1")
+        write(member, "POST", "/2.0/projects", project)
+        network = write(member, "POST", "/2.0/networks?project=team", lan)
+    enable_https(member)
+    token = lbctl(member, "trust", "add", "ci", "--restricted", "--projects", "team", "-q").stdout
+    environment = {**os.environ, "LBSTATE_CONF": str(folder / "conf")}
+
+    def as_tenant(*arguments, code=0):
+        result = subprocess.run([CURRENT.lbctl, *map(str, arguments)], capture_output=True,
+                                text=True, env=environment)
+        expect(result.returncode, code, f"{arguments}: {result.stderr}")
+        return result.stdout + result.stderr
+
+    as_tenant("remote", "add", "r", token.split()[-1])
+    environment["LBSTATE_REMOTE"] = "r"
+    revision = write(member, "POST", forwards, {"listen_address": "203.0.113.1"})
+    foreign = write(member, "PATCH", f"{BALANCERS}/{WEB}", {"description": "foreign"})
+    expect([(item["type"], item["kind"]) for item in json.loads(as_tenant("history", "-f", "json"))],
+           [("create", "forward"), ("create", "network"), ("create", "project")])
+    assert "permission" in as_tenant("history", "--project", "default", code=1)
+    for hidden in foreign, network - 2, network - 3:
+        assert "shows no change" in as_tenant("revert", hidden, code=1)
+    refusal = as_tenant("revert", "--force", network, code=1)
+    assert "Only an administrator" in refusal, refusal
+    as_tenant("revert", revision)
+    expect(member.get(forwards)["items"], [])
+    heading = lbctl(member, "history", "-n", 1).stdout.splitlines()[0]
+    assert re.search(r" UTC, ci \([0-9a-f]{12}\) from 127\.", heading), heading
+
+    step("a read-only client sees all records, and nothing else")
+    reader = make_certificate(folder, "reader")
+    trust(member, reader, type="read-only")
+    items = history(member, "-n", 10)
+    expect(items[0]["action"], "certificate-created")
+    expect(Remote(member, reader).get("/2.0/history?limit=3")["items"],
+           [item for item in items if item["type"] != "other"][:3])
+
+
 def report(member, status, n_targets=1):
     targets = [{"address": "10.0.0.4", "protocol": "tcp", "port": 8080 + i, "last_port": 8080 + i,
                 "status": status, "reason": "r" * 200 * (n_targets > 1), "since": 1}
@@ -336,6 +382,7 @@ with running_cluster(CURRENT) as cluster:
     check_terminal(server)
     check_reverts(server)
     check_conflicts(server)
+    check_tenant(server, cluster.folder)
     check_many(server)
     check_large(server)
     server.stop()

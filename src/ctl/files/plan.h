@@ -48,6 +48,7 @@ struct step {
     json_t *after;      /* The record as it would be stored; NULL if it stays or is deleted. */
     json_t *warnings;   /* An array of strings; NULL if there is none. */
     char *problem;      /* STEP_REFUSED: the daemon's reason, after "FILE:LINE: FIELD: ". */
+    bool is_not_found;  /* STEP_REFUSED: the record, its network or its project doesn't exist. */
     bool blames_parent; /* STEP_REFUSED: the cause is the name of a project, network or uplink. */
     /* Of the stored record; 0 if there is none. For a delete the caller sets it. If that is
      * STEP_ANY_REVISION, the check replaces it. */

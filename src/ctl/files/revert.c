@@ -130,7 +130,8 @@ static int check_until_exact(struct revert *revert, struct lbstate_error *error)
 
 static bool is_missing(const struct step *step)
 {
-    return step->action == STEP_CREATES || (step->action == STEP_REFUSED && step->revision <= 0);
+    return step->action == STEP_CREATES ||
+           (step->action == STEP_REFUSED && step->revision <= 0 && step->is_not_found);
 }
 
 /* Reports a fault unless the record of the checked STEP is as ITEM has left it. */
@@ -142,6 +143,10 @@ static int check_unchanged(struct revert *revert, const struct step *step, const
     bool differs = false;
     int rv = LBSTATE_OK;
 
+    /* The daemon may not have looked for the record. Its own reason is reported. */
+    if (step->action == STEP_REFUSED && step->revision <= 0 && !step->is_not_found) {
+        return LBSTATE_OK;
+    }
     if (left == NULL) {
         return is_missing(step) ? LBSTATE_OK
                                 : apply_fault(apply, error, "%s was created again since", name);

@@ -182,6 +182,7 @@ int step_read_result(struct step *step, const json_t *result, struct lbstate_err
     if (step->op != STEP_DELETE || step->revision == STEP_ANY_REVISION) {
         step->revision = member_integer(result, "revision");
     }
+    step->is_not_found = member_integer(problem, "status") == 404;
     if (problem != NULL) {
         return step_refuse(step, member_text(problem, "detail"), member_text(problem, "field"),
                            error);
