@@ -16,11 +16,8 @@
 static const struct {
     const char *name;
     enum option_id id;
-} abbreviations[] = {{"f", OPTION_FORMAT},
-                     {"fo", OPTION_FORMAT},
-                     {"for", OPTION_FORMAT},
-                     {"p", OPTION_PROJECT},
-                     {"re", OPTION_REQUEST}};
+} abbreviations[] = {{"f", OPTION_FORMAT},  {"fo", OPTION_FORMAT},  {"for", OPTION_FORMAT},
+                     {"p", OPTION_PROJECT}, {"re", OPTION_REQUEST}, {"t", OPTION_TIMEOUT}};
 
 #define N_ABBREVIATIONS (sizeof abbreviations / sizeof abbreviations[0])
 
