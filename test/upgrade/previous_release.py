@@ -11,7 +11,8 @@ from cluster import CURRENT, LIMIT_S, NEXT, build_release, running_cluster, step
 from snapshots import catch_up_by_snapshot, snapshots
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
-from remote_common import Remote, enable_https, make_certificate, trust  # noqa: E402
+from remote_common import (Remote, enable_https, https_address, make_certificate,  # noqa: E402
+                           set_address, trust)
 
 PREVIOUS = build_release()
 HAND_OVER = "can't serve the schema"
@@ -35,11 +36,20 @@ def check_no_rights(client):
         assert status in (403, 500, 503), (request, status, body)
 
 
+def check_old_address_stays(member, address):
+    """The value that 0.2.0 has stored opens no port, and is no obstacle to other settings."""
+    member.lbctl("config", "set", f"user.round={next(weights)}")
+    server = member.get("/1.0")
+    assert server["config"]["core.https_address"] == address, server["config"]
+    assert server["environment"]["addresses"] == [], server["environment"]
+
+
 with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster) as workload:
     n1, n2, n3 = cluster.members
     schema = n1.schema()
     history = n1.get("/2.0")["history"]
     apply_weighted(n1, 1)
+    set_address(n2, https_address(n2))
 
     step("One new member, whose snapshot an old one installs")
     n1.restart(CURRENT)
@@ -55,6 +65,9 @@ with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster)
         leader.take_lead()
         workload.check()
         check_version_2(cluster)
+        check_old_address_stays(n1, https_address(n2))
+        status, body = n1.request("PATCH", "/1.0", {"config": {"core.https_address": "127.0.0.1"}})
+        assert status == 503, body
     await_listed(n1, "VERSION")
     await_listed(n1, "are removed: n2 (older version), n3 (older version).")
     assert "(schema" not in n1.lbctl("cluster", "list", "--format", "csv")
@@ -92,6 +105,7 @@ with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster)
     workload.check_with_each_leader()
     check_version_2(cluster)
     assert "VERSION" not in n1.lbctl("cluster", "list")
+    check_old_address_stays(n2, https_address(n2))
 
     step("An old program can't join any more")
     n5 = cluster.add(PREVIOUS, ready=False)
