@@ -9,9 +9,9 @@ import ssl
 import subprocess
 
 from records import expect
-from remote_common import (CURRENT, Remote, await_https, enable_https, fingerprint_of,
-                           https_address, make_certificate, running_cluster, server_certificate,
-                           set_address, step, wait_for)
+from remote_common import (CURRENT, Remote, Unavailable, await_https, enable_https,
+                           fingerprint_of, https_address, make_certificate, running_cluster,
+                           server_certificate, set_address, step, wait_for)
 
 KEY = "core.https_address"
 CERTIFICATE = "/1.0/cluster/certificate"
@@ -127,6 +127,10 @@ def check_handshakes(member):
         expect(connection.selected_alpn_protocol(), None)
         connection.sendall(REQUEST)
         expect(connection.recv(12), b"HTTP/1.1 403")
+
+    large = make_certificate(member.state.parent, "large", "-addext", "nsComment=" + "x" * 16384)
+    with contextlib.suppress(Unavailable):
+        raise AssertionError(Remote(member, large).request("GET", "/"))
 
     refused = metric(member, "lbstate_https_refused_total")
     with contextlib.ExitStack() as stack:

@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <openssl/pem.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -254,6 +255,43 @@ static void a_further_handshake_ends_the_oldest(void **state)
     disconnect(&last);
 }
 
+static void the_dates_of_a_certificate_are_checked(void **state)
+{
+    static const struct {
+        int64_t now_s;
+        const char *message;
+    } cases[] = {{999, "The certificate isn't valid yet"},
+                 {1500, ""},
+                 {2001, "The certificate has expired"}};
+    struct error error = ERROR_INIT;
+    BIO *bio = BIO_new(BIO_s_mem());
+    struct certificate *made;
+    struct arena arena = {0};
+    struct server_pem pem;
+    char text[2048] = "";
+
+    (void)state;
+    assert_int_equal(server_certificate_make(&arena, &pem, &error), ERROR_NONE);
+    assert_int_equal(server_certificate_decode(&pem, &made, &error), ERROR_NONE);
+    assert_non_null(ASN1_TIME_set(X509_getm_notBefore(made->x509), 1000));
+    assert_non_null(ASN1_TIME_set(X509_getm_notAfter(made->x509), 2000));
+    assert_true(X509_sign(made->x509, made->key, EVP_sha256()) > 0);
+    assert_int_equal(PEM_write_bio_X509(bio, made->x509), 1);
+    assert_true(BIO_read(bio, text, sizeof text - 1) > 0);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct server_pem checked;
+
+        error_clear(&error);
+        assert_int_equal(
+            server_certificate_check(text, pem.key, cases[i].now_s, &arena, &checked, &error),
+            cases[i].message[0] == '\0' ? ERROR_NONE : ERROR_INVALID);
+        assert_string_equal(error.message, cases[i].message);
+    }
+    BIO_free(bio);
+    certificate_free(made);
+    arena_close(&arena);
+}
+
 static void settings_become_addresses(void **state)
 {
     static const char *const cases[][4] = {
@@ -304,6 +342,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_closing_link_only_sends, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_handshake_has_a_time_limit, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_further_handshake_ends_the_oldest, set_up, tear_down),
+        cmocka_unit_test(the_dates_of_a_certificate_are_checked),
         cmocka_unit_test(settings_become_addresses),
     };
 
