@@ -113,7 +113,7 @@ static bool is_shared(const struct store_server_request *r, const struct store_t
 int store_server_update(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct store_server_request *r = from_base(request);
-    struct string_map current;
+    struct string_map current = {0};
     struct string_map changed;
     int rv;
 

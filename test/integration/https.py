@@ -256,7 +256,8 @@ def check_key_is_secret(member, key):
                   "CREATE TABLE copy AS SELECT * FROM [store_https_key]",
                   "CREATE VIRTUAL TABLE copy USING fts5(key, content='store_https_key')",
                   "ALTER TABLE store_https_key RENAME TO copy", "SELECT data FROM sqlite_dbpage"):
-        status, body = member.request("POST", "/internal/sql", {"database": "global", "query": query})
+        status, body = member.request("POST", "/internal/sql",
+                                      {"database": "global", "query": query})
         assert status == 400 and "private key" in body["error"], (query, body)
     for client in (member, Remote(member)):
         expect(client.request("GET", "/internal/cluster/https/1")[0], 403)

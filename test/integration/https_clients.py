@@ -94,8 +94,9 @@ class Stream:
 def make_records(member):
     member.call("POST", "/1.0/projects", {"name": "web", "config": {"features.networks": "true"}})
     for n, project in enumerate(("default", "web")):
-        member.call("POST", f"/2.0/networks?project={project}", {"name": "lan", "type": "lan", "config": {
-            "ipv4.routes": f"203.0.{n}.0/24", "traffic.targets": f"10.{n}.0.0/24"}})
+        member.call("POST", f"/2.0/networks?project={project}", {
+            "name": "lan", "type": "lan",
+            "config": {"ipv4.routes": f"203.0.{n}.0/24", "traffic.targets": f"10.{n}.0.0/24"}})
 
 
 def make_users(leader, follower):
@@ -103,7 +104,8 @@ def make_users(leader, follower):
     users = {name: User(name, follower)
              for name in ("admin", "tenant", "reader", "metrics", "stranger", "anonymous")}
     for name, options in (("admin", ""), ("tenant", "--restricted --projects web")):
-        users[name].add_remote("--token", root.incus(f"config trust add {name} {options}").split()[-1])
+        token = root.incus(f"config trust add {name} {options}").split()[-1]
+        users[name].add_remote("--token", token)
     for name in ("reader", "metrics", "stranger"):
         make_certificate(users[name].folder, "client")
     trust(leader, users["reader"].certificate, name="reader", type="read-only")
@@ -131,9 +133,9 @@ def use_curl(users, host):
 
     hosts = itertools.count(host)
     expect({name: statuses(user) for name, user in users.items()}, {
-        "admin": [200, 200, 200, 201], "tenant": [200, 403, 403, 201], "reader": [200, 200, 200, 403],
-        "metrics": [200, 200, 403, 403], "stranger": [200, 403, 403, 403],
-        "anonymous": [200, 403, 403, 403]})
+        "admin": [200, 200, 200, 201], "tenant": [200, 403, 403, 201],
+        "reader": [200, 200, 200, 403], "metrics": [200, 200, 403, 403],
+        "stranger": [200, 403, 403, 403], "anonymous": [200, 403, 403, 403]})
 
 
 def send_large_bodies(admin):
@@ -145,11 +147,13 @@ def send_large_bodies(admin):
 
 def start_monitor(stack, user):
     """Returns when `incus monitor` has subscribed."""
-    monitor = Stream(stack, "incus monitor r: --type lifecycle --format json".split(), user.environment)
+    monitor = Stream(stack, "incus monitor r: --type lifecycle --format json".split(),
+                     user.environment)
     changes = itertools.count()
 
     def is_told():
-        user.member.call("PATCH", "/2.0/networks/lan?project=web", {"description": str(next(changes))})
+        user.member.call("PATCH", "/2.0/networks/lan?project=web",
+                         {"description": str(next(changes))})
         return monitor.has_output(0.1)
     wait_for("an event", is_told)
     return monitor
@@ -173,7 +177,8 @@ def start_watch(stack, user):
 def check_streams(watch, monitor, tenant, hosts):
     """Both have exactly these creates, which are those in the tenant's project."""
     names = [f"203.0.1.{host}" for host in hosts]
-    expect(names_until(names[-1], (line["name"] for line in watch.lines() if "name" in line)), names)
+    watched = (line["name"] for line in watch.lines() if "name" in line)
+    expect(names_until(names[-1], watched), names)
     events = (event["metadata"] for event in monitor.lines()
               if event["metadata"]["action"] == "network-load-balancer-created")
     first = next(events)
