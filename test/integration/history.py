@@ -238,7 +238,8 @@ def check_conflicts(member):
     expect(member.get(f"{BALANCERS}/{WEB}")["description"], "web")
 
     step("a setting in the revision stays")
-    both = transact(member, {"op": "apply", "kind": "server", "record": {"config": {"user.x": "2"}}},
+    settings = {"config": {"user.x": "2"}}
+    both = transact(member, {"op": "apply", "kind": "server", "record": settings},
                     {"op": "patch", **where, "name": WEB, "record": {"description": "z"}})
     expect([item["type"] for item in history(member, "--revision", both)], ["other", "update"])
     check_refused(member, both, "For only those, add --force")
@@ -312,14 +313,18 @@ def check_tenant(member, folder):
     environment["LBSTATE_REMOTE"] = "r"
     revision = write(member, "POST", forwards, {"listen_address": "203.0.113.1"})
     foreign = write(member, "PATCH", f"{BALANCERS}/{WEB}", {"description": "foreign"})
-    expect([(item["type"], item["kind"]) for item in json.loads(as_tenant("history", "-f", "json"))],
+    items = json.loads(as_tenant("history", "--format", "json"))
+    expect([(item["type"], item["kind"]) for item in items],
            [("create", "forward"), ("create", "network"), ("create", "project")])
     assert "permission" in as_tenant("history", "--project", "default", code=1)
     for hidden in foreign, network - 2, network - 3:
         assert "shows no change" in as_tenant("revert", hidden, code=1)
     refusal = as_tenant("revert", "--force", network, code=1)
     assert "Only an administrator" in refusal, refusal
-    as_tenant("revert", revision)
+    updated = write(member, "PATCH", forwards.replace("?", "/203.0.113.1?"), {"description": "x"})
+    as_tenant("revert", updated)
+    assert "changed since" in as_tenant("revert", updated, code=1)
+    as_tenant("revert", "--force", revision)
     expect(member.get(forwards)["items"], [])
     heading = lbctl(member, "history", "-n", 1).stdout.splitlines()[0]
     assert re.search(r" UTC, ci \([0-9a-f]{12}\) from 127\.", heading), heading

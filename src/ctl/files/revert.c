@@ -96,13 +96,17 @@ static int compare(json_t *a, json_t *b, bool *ret_differ, struct lbstate_error 
 static int would_miss(const struct revert *revert, const struct step *step, const json_t *item,
                       bool *ret_would, struct lbstate_error *error)
 {
-    if (step->action == STEP_REFUSED) {
+    json_t *left = json_object_get(item, "after");
+
+    /* Without --force the step ends as a fault. A restore might give a tenant a misleading one. */
+    if (step->action == STEP_REFUSED ||
+        (!revert->is_forced && step->revision != member_integer(left, "revision"))) {
         *ret_would = revert->is_forced;
         return LBSTATE_OK;
     }
     /* If the step changes nothing, the stored record is the one that the revision left. */
-    return compare(step->action == STEP_KEEPS ? json_object_get(item, "after") : step->after,
-                   step->input.json, ret_would, error);
+    return compare(step->action == STEP_KEEPS ? left : step->after, step->input.json, ret_would,
+                   error);
 }
 
 static int check_until_exact(struct revert *revert, struct lbstate_error *error)

@@ -11,8 +11,8 @@
 struct reading {
     const char *revision;
     json_t *items;
-    json_t
-        *existing; /* The last item of each record that exists after it, by history_describe(). */
+    /* The last item of each record that exists after it, by history_describe(). */
+    json_t *existing;
     struct buffer key;
     bool has_traffic;
     bool is_forced;
