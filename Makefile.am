@@ -53,7 +53,7 @@ TEST_EXTENSIONS = .sh
 TEST_LIMIT = 900
 LOG_COMPILER = timeout --foreground --verbose --kill-after=30 $(TEST_LIMIT)
 SH_LOG_COMPILER = $(LOG_COMPILER)
-EXTRA_DIST = autogen.sh README.md LICENSE .clang-format .clang-tidy
+EXTRA_DIST = autogen.sh README.md LICENSE .clang-format .clang-tidy .eslintrc.json
 
 # One fragment a folder, from the ones that depend on nothing to the ones that
 # depend on most (doc/architecture.md, "Folders"). The library of src/FOLDER is
@@ -74,6 +74,7 @@ include src/records/local.mk
 include src/http/local.mk
 include src/cluster/local.mk
 include src/api/local.mk
+include src/ui/local.mk
 include src/daemon/local.mk
 include src/client/local.mk
 include src/ctl/local.mk

@@ -13,9 +13,11 @@ EXTRA_DIST += \
 	contrib/dqlite \
 	contrib/kill \
 	contrib/lab/README.md \
+	contrib/lab/browser.py \
 	contrib/lab/demo.py \
 	contrib/lab/lab.py \
 	contrib/lab/packages.py \
+	contrib/lab/screenshot.py \
 	contrib/lint \
 	contrib/package \
 	contrib/package-steps \

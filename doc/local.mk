@@ -34,7 +34,9 @@ EXTRA_DIST += \
 	doc/traffic.md \
 	doc/troubleshooting.md \
 	doc/upgrade.md \
-	doc/watch.md
+	doc/watch.md \
+	doc/web-page.md \
+	doc/web-page.png
 
 # generate-database isn't installed, so neither is its page.
 dist_man_MANS = doc/man/lbctl.1 doc/man/lbstated.8 doc/man/lbtrafficd.8

@@ -289,6 +289,9 @@ int verb_query_send(struct ctl *ctl, struct lbstate_error *error);
 /* status.c */
 int verb_status_show(struct ctl *ctl, struct lbstate_error *error);
 
+/* ui.c */
+int verb_ui_serve(struct ctl *ctl, struct lbstate_error *error);
+
 /* version.c */
 int verb_version_show(struct ctl *ctl, struct lbstate_error *error);
 

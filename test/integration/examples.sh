@@ -45,8 +45,9 @@ collect() {
     help=$(lbctl "$@" --help)
     for command in $(sed -n '/^Commands:/,/^$/s/^  \([a-z-]*\).*/\1/p' <<<"$help"); do
         # `cluster` needs other servers, and `check` needs lbtrafficd, as in test/traffic. remotes.py
-        # runs those of `remote` and `trust`. Behind `help` there is everything once more.
-        [[ $command == @(help|cluster|check|remote|trust) ]] || collect "$@" "$command"
+        # runs those of `remote` and `trust`. Behind `help` there is everything once more. `ui`
+        # doesn't end.
+        [[ $command == @(help|cluster|check|remote|trust|ui) ]] || collect "$@" "$command"
     done
     example=$(sed -n '/^Example:/,/^$/s/^  //p' <<<"$help")
     printf '%s\n' "$example" >"examples/$(cksum <<<"$example" | tr ' ' -)"

@@ -45,6 +45,7 @@ integration_python = \
 	test/integration/remotes.py \
 	test/integration/restore_history.py \
 	test/integration/size_limit.py \
+	test/integration/ui.py \
 	test/integration/unread_lists.py
 dist_check_SCRIPTS += $(integration_python)
 CODE_TESTS += $(integration_python)

@@ -19,12 +19,14 @@ refused() {
 printf 'int main(void) { return 0; }\n' >"$work/good.c"
 printf '#!/bin/sh\necho "$@"\n' >"$work/good"
 printf 'def f(x: int) -> int:\n    return x\n' >"$work/good.py"
+printf 'export const x = document.title;\n' >"$work/good.js"
 "$top/contrib/lint" . "$work"/good*
 
 refused clang-analyzer-unix.Malloc leak.c '#include <stdlib.h>\nint f(void) { return !malloc(1); }'
 refused SC2068 unquoted '#!/bin/sh\necho $@'
 refused F401 unused '#!/usr/bin/env python3\nimport os'
 refused no-untyped-def untyped.py 'def f(x):\n    return x'
+refused no-restricted-properties markup.js 'document.body.innerHTML = document.title;'
 
 mkdir "$work/bin"
 ln -s "$(command -v dirname)" "$(command -v realpath)" "$(command -v clang-tidy)" "$work/bin"

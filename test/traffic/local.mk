@@ -12,6 +12,7 @@ traffic_code_tests += test/traffic/inquiries.py
 traffic_code_tests += test/traffic/reach.py
 traffic_code_tests += test/traffic/passage.py test/traffic/verdicts.py
 traffic_source_tests += test/traffic/recipes.py
+traffic_source_tests += test/traffic/page.py
 SOURCE_TESTS += $(traffic_source_tests)
 CODE_TESTS += $(traffic_code_tests)
 dist_check_SCRIPTS += $(traffic_source_tests) $(traffic_code_tests)

@@ -1,0 +1,19 @@
+// What the user looks at. It is in the URL's fragment, so links and the back button work.
+
+export function currentPlace() {
+    const parameters = new URLSearchParams(location.hash.slice(1));
+    return {
+        view: parameters.get("view") === "history" ? "history" : "",
+        filter: parameters.get("filter") || "",
+        only: parameters.has("only"), // Only problems, or only users' changes.
+        page: Math.max(0, parseInt(parameters.get("page"), 10) || 0),
+        record: parameters.get("record") || "", // The key of an address whose history is shown.
+    };
+}
+
+export function link(place) {
+    return "#" + new URLSearchParams(Object.entries(place).filter(([, value]) => value));
+}
+
+// Returns a link to the addresses that have all WORDS.
+export const linkToAddresses = (...words) => link({filter: words.map(w => `"${w}"`).join(" ")});

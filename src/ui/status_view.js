@@ -1,0 +1,110 @@
+// The verdict, the problems and the members, as `lbctl status` has them.
+import {h} from "./dom.js";
+import {linkToAddresses} from "./place.js";
+import {count, memberName, number, prose, sentence, state} from "./words.js";
+
+const PROBLEMS_SHOWN = 4;
+const PLACES_SHOWN = 3;
+const SEVERITY_NAMES = {error: "Error", unknown: "Unknown", warning: "Warning"};
+
+function problemView({severity, member, addresses, places, cause, remedy}) {
+    const shown = places.slice(0, PLACES_SHOWN);
+    const hasMember = member !== "" && member !== "none";
+    return h("li", {},
+        state(severity, SEVERITY_NAMES[severity]),
+        h("div", {},
+            h("p", {},
+                shown.map(({network, listen_address: address}, i) => [
+                    i > 0 && ", ", h("a", {href: linkToAddresses(address)}, address),
+                    shown.length === 1 && ` in ${network}`]),
+                addresses > shown.length && shown.length > 0 &&
+                    ` and ${number(addresses - shown.length)} more`,
+                hasMember && [shown.length > 0 && " on ", h("b", {}, member)],
+                (hasMember || shown.length > 0) && ": ",
+                prose(cause)),
+            h("p.muted", {}, prose(remedy))));
+}
+
+// Returns the tone and the text. It says that all is well only if it knows that.
+export function verdictOf({status, statusFailure, isStale, counts}) {
+    const verdict = status ? status.verdict : "served";
+    if (isStale) {
+        return ["unknown", "The present state is unknown"];
+    }
+    if (verdict === "unserved" || counts.error > 0) {
+        return ["error", "Some clients can't connect"];
+    }
+    if (verdict !== "served" || statusFailure) {
+        return ["unknown", "It is unknown whether all addresses are served"];
+    }
+    const hasWarnings = counts.warning > 0 || status && status.problems.length > 0;
+    // Only the status has what the nodes have found, such as a firewall that drops packets.
+    const text = status ? "All addresses are served" : "Holders and backends show no outage";
+    return hasWarnings ? ["warning", `${text}, with warnings`] : ["ok", text];
+}
+
+export function problemsView(facts) {
+    const {status, statusFailure, counts, hasCounts} = facts;
+    const [tone, text] = verdictOf(facts);
+    const problems = status ? status.problems : [];
+    const nMore = problems.length - PROBLEMS_SHOWN;
+    const figures = [
+        count(Object.values(counts).reduce((a, b) => a + b), "address", "addresses"),
+        counts.error > 0 && `${number(counts.error)} failing`,
+        counts.unknown > 0 && `${number(counts.unknown)} unknown`,
+        counts.warning > 0 && `${number(counts.warning)} with warnings`,
+    ];
+    return h(`div.card.verdict.${tone}`, {},
+        h("header", {},
+            h("h2", {"aria-live": "polite"}, state(tone, text)),
+            hasCounts && h("p.muted", {}, figures.filter(Boolean).join(" · "))),
+        statusFailure !== "" &&
+            h("p.note", {}, `The status can't be read: ${sentence(statusFailure)}`),
+        status && status.own_view &&
+            h("p.note", {}, `No leader answers. This is the view of ${memberName(status.member)}.`),
+        problems.length > 0 &&
+            h("ul", {key: "first"}, problems.slice(0, PROBLEMS_SHOWN).map(problemView)),
+        nMore > 0 && h("details", {key: "more"},
+            h("summary", {}, count(nMore + status.omitted_problems, "more problem")),
+            h("ul", {}, problems.slice(PROBLEMS_SHOWN).map(problemView))));
+}
+
+// The phase `starting` also stands for a watch that has lost the leader.
+function leaseState(lease, isOwnView) {
+    if (lease === undefined) {
+        return state("unknown", "unknown");
+    }
+    if (lease === null) {
+        return state("plain", "not running");
+    }
+    if (!lease.fresh || lease.failure) {
+        return state("error", lease.fresh ? "failing" : "silent");
+    }
+    if (isOwnView && lease.phase === "starting") {
+        return state("ok", "running");
+    }
+    return state(lease.phase === "serving" ? "ok" : "warning", lease.phase);
+}
+
+function memberView(member, isOwnView) {
+    const name = memberName(member.name);
+    return h("li.card", {key: member.id},
+        h("header", {},
+            h("h3", {}, name),
+            member.leads && member.name !== "none" && h("span.tag.accent", {}, "leader"),
+            member.evacuated && h("span.tag", {}, "evacuated"),
+            h("a", {href: linkToAddresses(name)},
+                count(member.held_addresses, "address", "addresses"))),
+        h("dl", {},
+            h("div", {}, h("dt", {}, "lbstated"),
+                h("dd", {}, member.online ? state("ok", "online") : state("error", "offline"))),
+            h("div", {}, h("dt", {}, "lbtrafficd"),
+                h("dd", {}, leaseState(member.lease, isOwnView)))));
+}
+
+export function membersView(status) {
+    return status && [
+        h("h2", {}, "Members"),
+        h("ul.members", {}, status.members.map(member => memberView(member, status.own_view))),
+    ];
+}

@@ -1,0 +1,42 @@
+// Numbers, times and states as the views write them.
+import {h} from "./dom.js";
+
+const numbers = new Intl.NumberFormat("en");
+const twoDigits = n => String(n).padStart(2, "0");
+
+export const number = n => numbers.format(n);
+
+export const count = (n, one, many = `${one}s`) => `${number(n)} ${n === 1 ? one : many}`;
+
+export const sentence = text => /[.!?]$/.test(text) ? text : `${text}.`;
+
+// The daemon's texts have commands in backquotes.
+export const prose = text =>
+    sentence(text).split("`").map((part, i) => i % 2 ? h("code", {}, part) : part);
+
+// A single server has no name.
+export const memberName = name => name === "none" ? "this server" : name;
+
+// In the browser's time zone, and without the date if that is today.
+export function timeText(date) {
+    const time = [date.getHours(), date.getMinutes(), date.getSeconds()].map(twoDigits).join(":");
+    const day = [date.getFullYear(), date.getMonth() + 1, date.getDate()].map(twoDigits).join("-");
+    return date.toDateString() === new Date().toDateString() ? time : `${day} ${time}`;
+}
+
+export const since = seconds => `since ${timeText(new Date(seconds * 1000))}`;
+
+// TONE is "ok", "warning", "error", "unknown" or "plain". Each has its own colour and shape.
+export const state = (tone, text) => h(`span.state.${tone}`, {}, text);
+
+// Returns the texts that must all occur. Words in quotes must be whole words.
+export function parseFilter(filter) {
+    return (filter.toLowerCase().match(/"[^"]+"|[^\s"]+/g) || [])
+        .map(word => word.replace(/"/g, " "));
+}
+
+export const KIND_NAMES = {
+    "load-balancer": "load balancer",
+    "forward": "forward",
+    "address": "floating address",
+};

@@ -1,0 +1,446 @@
+#!/usr/bin/env -S python3 -B
+"""Three nodes: the web page in Chromium. Each case begins with the page that `lbctl ui` serves."""
+import contextlib
+import json
+import os
+import pwd
+import shutil
+import signal
+import sys
+import time
+
+from fixture import CHECKED, backend, case, cases, running_site
+from browser import running_browser, start_proxy
+from lab import Failure, wait_for
+from peers import Server, connect, exchange
+
+MARKUP = "<img src=x onerror=alert(1)><b>bold</b> & \"quotes\" ünï"
+N_MANY = 10_000
+PAGE_SIZE = 25
+
+# The lowest contrast of a text on its background, as WCAG defines it.
+LOWEST_CONTRAST = """(() => {
+    const light = colour => colour.match(/[\\d.]+/g).slice(0, 3).map(n => n / 255)
+        .map(c => c <= 0.04045 ? c / 12.92 : ((c + 0.055) / 1.055) ** 2.4)
+        .reduce((sum, c, i) => sum + c * [0.2126, 0.7152, 0.0722][i], 0.05);
+    const behind = element => {
+        const colour = getComputedStyle(element).backgroundColor;
+        return colour === "rgba(0, 0, 0, 0)" ? behind(element.parentElement) : colour;
+    };
+    return Math.min(...[...document.querySelectorAll("body *")]
+        .filter(each => [...each.childNodes].some(node => node.data && node.data.trim()))
+        .map(each => light(getComputedStyle(each).color) / light(behind(each)))
+        .map(ratio => Math.max(ratio, 1 / ratio)));
+})()"""
+
+
+def equal(found, expected):
+    assert found == expected, f"found {found!r:.2000}, expected {expected!r:.2000}"
+
+
+def await_equal(read, expected):
+    def attempt():
+        if (found := read()) != expected:
+            raise Failure(repr(found))
+        return True
+    wait_for(repr(expected), attempt, 0.1)
+
+
+def card(address):
+    return f"article[aria-label='{address}']"
+
+
+def await_addresses(page, *addresses):
+    await_equal(lambda: page.run("[...document.querySelectorAll('article')].map(a => a.ariaLabel)"),
+                list(addresses))
+
+
+def record(site, address):
+    return site.write("GET", f"networks/lan/load-balancers/{address}")
+
+
+def settings(site, address):
+    return [(each["state"], each["weight"]) for each in record(site, address)["backends"]]
+
+
+def focused(page):
+    return page.run("document.activeElement.ariaLabel || document.activeElement.innerText")
+
+
+def tab_to(page, label):
+    for _ in range(50):
+        page.press("Tab")
+        if focused(page) == label:
+            return
+    raise AssertionError(f"the keyboard doesn't reach {label}")
+
+
+def open_dialog(page, label):
+    """A slow machine can make the page stale for a moment, and it then ignores the key."""
+    page.await_text(f"button[aria-label='{label}']")
+    tab_to(page, label)
+    wait_for("the dialog", lambda: page.press("Enter") or page.texts("dialog[open]"))
+
+
+def submit(page):
+    """Repeats it while there is no leader. Returns the dialog's error, or "" if it has closed."""
+    def attempt():
+        page.press("Enter")
+        wait_for("the response", lambda: not page.texts("dialog[open] [aria-disabled]"))
+        error = "".join(page.texts("dialog[open] [role=alert]"))
+        return "leader" not in error and [error]
+    return wait_for("a leader", attempt)[0]
+
+
+def set_filter(page, text):
+    page.run("document.activeElement.blur()")
+    page.press("/")
+    page.call("Input.insertText", text=text)
+
+
+@contextlib.contextmanager
+def page_through(site, page, label, *command):
+    proxy, link = start_proxy(site.node, label, *command)
+    page.open(link)
+    page.await_text("#session", "Live")
+    yield
+    proxy.stop(signal.SIGKILL)
+
+
+@case
+def shows_health_and_connections_with_problems_first(site, page):
+    b1, b2, b3 = site.backends
+    page.await_text("#list", "There are no addresses yet")
+    good = site.serve([b1])
+    bad = site.create([b2, b3], "ipv6", config=CHECKED)
+    forward, floating = site.free_address(), site.free_address()
+    site.write("POST", "networks/lan/forwards",
+               {"listen_address": forward, "config": {"target_address": b1.ipv4}})
+    site.write("POST", "networks/lan/addresses", {"listen_address": floating})
+    await_addresses(page, good, forward, floating, bad)
+    page.await_text(card(forward), "forward in lan", f"all ports {b1.ipv4}", "held by n")
+    page.await_text(card(floating), "floating address in lan", "held by n")
+    page.await_text(f"{card(bad)} tr", f"b3 [{b3.ipv6}]:8080 online")
+    page.await_text("#problems", "All addresses are served", "4 addresses")
+    for node in site.nodes:
+        page.await_text(".members li", node.name, "lbstated online lbtrafficd serving")
+    await_equal(lambda: len(page.texts(".members .accent")), 1)
+
+    def count_connections():
+        page.await_text(card(good), f"held by {site.holder(good).name}")
+        with connect(site.client, good, 80) as first, connect(site.client, good, 80) as second:
+            equal({exchange(first).backend, exchange(second).backend}, {"b1"})
+            target = (f"/internal/traffic/members/{site.holder(good).name}/addresses/{good}"
+                      "/backends")
+
+            def attempt():
+                counts = site.node.request("GET", target).get("backends", {}).get("b1")
+                return counts and counts["open_connections"] >= 2 and page.texts(
+                    f"{card(good)} :is(.open, .total)") == [
+                        str(counts["open_connections"]), str(counts["total_connections"])]
+            wait_for("the holder's counts on the page", attempt, 0.3)
+    site.unless_moved(count_connections)
+
+    site.servers[2].close()
+    page.await_text(f"{card(bad)} tr", "b3", "offline since", "Connection refused")
+    await_addresses(page, bad, good, forward, floating)
+    page.click("#only")
+    await_addresses(page, bad)
+    page.click("#only")
+    site.set_backends(good, backend(b1, state="off"))
+    page.await_text("#problems", "Some clients can't connect", good, "has no usable backend")
+    await_addresses(page, good, bad, forward, floating)
+    site.servers[2] = Server(b3, 8080)
+    site.delete(good)
+    await_addresses(page, forward, floating, bad)
+
+    for text, expected in ((f"B3 {b2.ipv6}", [bad]), ("FLOATING", [floating]), ("b3 forward", []),
+                           (b1.ipv4[:-1], [forward, floating]), (f'"{b1.ipv4[:-1]}"', [])):
+        set_filter(page, text)
+        await_addresses(page, *expected)
+
+
+@case
+def changes_backends_by_keyboard(site, page):
+    address = site.create(site.backends[:2])
+    page.await_text(card(address), "held by")
+    open_dialog(page, f"Drain: b1 of {address}")
+    page.press("Escape")
+    open_dialog(page, f"Drain: b2 of {address}")
+    equal(page.texts("dialog .fault"), [])
+    tab_to(page, "Drain")
+    equal(submit(page), "")
+    equal(settings(site, address), [("active", 1), ("drain", 1)])
+    page.await_text(f"{card(address)} .name", "b2", "drained")
+    equal(focused(page), f"Enable: b2 of {address}")
+
+    open_dialog(page, f"Drain: b1 of {address}")
+    page.await_text("dialog", "It is the last usable backend of tcp/80 and udp/80")
+    page.press("Escape")
+    open_dialog(page, f"Weight: b1 of {address}")
+    page.press(*"1001", "Enter")
+    equal(page.run("document.activeElement.validity.rangeOverflow"), True)
+    page.run("document.activeElement.select()")
+    page.press(*"25")
+    equal(submit(page), "")
+    equal(settings(site, address), [("active", 25), ("drain", 1)])
+    page.await_text(f"{card(address)} .weight", "25")
+
+    open_dialog(page, f"Enable: b2 of {address}")
+    site.write("PATCH", f"networks/lan/load-balancers/{address}", {"description": "theirs"})
+    page.await_text(card(address), "theirs")
+    tab_to(page, "Enable")
+    assert "Somebody has changed this load balancer" in submit(page)
+    equal(settings(site, address), [("active", 25), ("drain", 1)])
+    page.press("Escape")
+    open_dialog(page, f"Enable: b2 of {address}")
+    tab_to(page, "Enable")
+    equal(submit(page), "")
+    equal(settings(site, address), [("active", 25), ("active", 1)])
+    equal(record(site, address)["description"], "theirs")
+
+
+@case
+def text_stays_text_on_each_screen(site, page):
+    address = site.free_address()
+    site.write("POST", "networks/lan/load-balancers", {
+        "listen_address": address, "description": MARKUP + " long" + "g" * 300,
+        **site.targets([backend(site.backends[0], name=name, description=MARKUP, state="drain")
+                        for name in ("__proto__", "<i>", *(f"b{i}" for i in range(10)))])})
+    page.await_text("#problems", address)
+    page.await_text(f"{card(address)} header", MARKUP)
+    equal(len(page.texts(".name")), 8)
+    page.click(".more")
+    equal(len(page.texts(".name")), 12)
+    page.await_text(".name", "<i>", MARKUP)
+    backgrounds = []
+    for width, scheme in ((320, "light"), (900, "dark")):
+        page.set_screen(width, 800, scheme)
+        backgrounds.append(page.run("getComputedStyle(document.body).backgroundColor"))
+        assert page.run(LOWEST_CONTRAST) >= 4.5, page.run(LOWEST_CONTRAST)
+        equal(page.run("[...document.querySelectorAll('body :not(thead *, .unseen)')]"
+                       ".filter(each => each.getBoundingClientRect().right > innerWidth)"
+                       ".map(each => each.outerHTML)"), [])
+    assert backgrounds[0] != backgrounds[1], backgrounds
+    open_dialog(page, f"Enable: <i> of {address}")
+    page.await_text("dialog", "Enable <i>?", MARKUP)
+    equal(page.texts("main img, main i, dialog img, dialog i"), [])
+
+
+@case
+def judges_ports_with_keys_of_their_own(_, page):
+    def target(port, status, **fields):
+        return {"address": "2001:db8::a", "protocol": "tcp", "port": port, "last_port": port,
+                "status": status, **fields}
+
+    def judge(config, *targets):
+        arguments = json.dumps([
+            {"config": config, "revision": 2,
+             "backends": [{"name": "b", "target_address": "2001:DB8:0::A", "target_port": "",
+                           "state": "active"}],
+             "ports": [{"protocol": "tcp", "listen_port": ports, "target_backend": ["b"]}
+                       for ports in ("80,81", "443")]},
+            {"targets": targets, "drained": ["b"], "record_revision": 1}])
+        result = page.run(f"import('/ui/health.js').then(({{judge}}) => judge(...{arguments}))")
+        equal(result["backends"][0]["isDrained"], False)
+        return result["backends"][0]["health"], [len(port["usable"]) for port in result["ports"]]
+
+    checked = {"healthcheck": "true"}
+    equal(judge({}), ("unchecked", [1, 1]))
+    equal(judge(checked), ("unknown", [1, 1]))
+    equal(judge({**checked, "tcp.81.healthcheck.initial": "offline"}), ("unknown", [0, 1]))
+    equal(judge(checked, target(80, "online"), target(443, "offline")), ("degraded", [1, 0]))
+    equal(judge({**checked, "tcp.443.healthcheck": "false"}, target(80, "offline"),
+                target(81, "offline")), ("offline", [0, 1]))
+    equal(judge({"tcp.443.healthcheck": "yes"}, target(443, "offline"),
+                target(443, "online", listen_port=443)), ("online", [1, 1]))
+
+
+@case
+def opens_with_incus(site, page):
+    if not shutil.which("incus"):
+        print("skipped, because incus is missing")
+        return
+    address = site.create(site.backends[:2])
+    with page_through(site, page, "incus", "env", f"INCUS_SOCKET={site.node.socket}",
+                      f"INCUS_CONF={site.lab.folder / 'incus'}", "PATH=/nowhere",
+                      shutil.which("incus"), "webui"):
+        equal(page.run("location.pathname + location.search"), "/ui/")
+        page.await_text(card(address), "held by")
+        open_dialog(page, f"Drain: b1 of {address}")
+        tab_to(page, "Drain")
+        equal(submit(page), "")
+        page.await_text(".name", "b1", "drain")
+    equal(settings(site, address), [("drain", 1), ("active", 1)])
+
+
+@case
+def shows_the_history(site, page):
+    address = site.create(site.backends[:1])
+    other = site.create(site.backends[:1])
+    page.await_text(card(address), "held by")
+    page.click(f"{card(address)} .holder a")
+    page.await_text(".history > li", f"Created load balancer {address}")
+    page.await_text(".history > li", "lbstate", f"New holder of {address}")
+    site.write("PATCH", f"networks/lan/load-balancers/{address}", {"description": MARKUP})
+    page.await_text(".history > li:first-child, .history > li:has(del)", MARKUP,
+                    pwd.getpwuid(os.geteuid()).pw_name, f"Changed load balancer {address}")
+    assert other not in page.texts("#list")[0]
+    equal(page.texts("main img"), [])
+
+    weights = range(2, 62)
+    site.write("POST", "transactions", {"operations": [
+        {"op": "patch", "kind": "load-balancer", "network": "lan", "name": address,
+         "record": site.targets([backend(site.backends[0], weight=weight)])}
+        for weight in weights]})
+    page.click("#only")
+    await_equal(lambda: len(page.texts(".history > li")), 50)
+    page.click(".pages button")
+    await_equal(lambda: len(page.texts(".history > li")), len(weights) + 2)
+    site.delete(address)
+    page.await_text(".history > li:first-child", f"Deleted load balancer {address}")
+    equal(len(page.texts(".history > li")), len(weights) + 3)
+    set_filter(page, 'weight "61"')
+    await_equal(lambda: page.texts(".history > li:has(ins) .fields"),
+                ["backends[b1].weight 60 → 61"])
+
+
+def add_remote(site, name, *rights):
+    """Returns the command of lbctl for a new client with RIGHTS, and its remote."""
+    wait_for("the port", lambda: [site.nodes[1].lbctl("config", "set", "core.https_address=:8444")])
+    token = wait_for("a token", lambda: site.node.lbctl("trust", "add", "--quiet", name, *rights))
+    lbctl = ["env", f"LBSTATE_CONF={site.lab.folder / name}", site.lab.build / "lbctl"]
+    wait_for("the remote", lambda: [site.node.run(*lbctl, "remote", "add", "r", token.strip())])
+    return [*lbctl, "--remote", "r"]
+
+
+@case
+def offers_what_the_rights_allow(site, page):
+    others = site.create(site.backends[:1])
+    own = "192.0.2.80"
+    site.write("POST", "projects", {"name": "web", "config": {"features.networks": "true"}})
+    site.write("POST", "networks?project=web", {"name": "own", "type": "lan", "config": {
+        "ipv4.routes": f"{own}/32", "traffic.targets": "192.0.2.0/24"}})
+    target = f"networks/own/load-balancers/{own}?project=web"
+    site.write("POST", "networks/own/load-balancers?project=web", {
+        "listen_address": own, **site.targets([backend(host) for host in site.backends])})
+
+    def set_rights(**rights):
+        wait_for("the rights", lambda: [site.node.request(
+            "PATCH", f"/1.0/certificates/{certificate['fingerprint']}", rights)])
+
+    lbctl = add_remote(site, "bob", "--restricted", "--projects", "web")
+    certificate, = wait_for("bob", lambda: site.node.request("GET",
+                                                             "/1.0/certificates?recursion=1"))
+    with page_through(site, page, "bob", *lbctl, "ui"):
+        await_addresses(page, own)
+        page.await_text("#problems", "Holders and backends show no outage", "1 address")
+        page.await_text("tbody tr", "b1", "unchecked 0 0 1")
+        equal(page.texts(".members"), [])
+        open_dialog(page, f"Drain: b1 of {own}")
+        tab_to(page, "Drain")
+        equal(submit(page), "")
+        equal(site.write("GET", target)["backends"][0]["state"], "drain")
+
+        set_rights(type="read-only", restricted=False, projects=[])
+        await_addresses(page, others, own)
+        page.await_text("#session", "read-only")
+        page.await_text(".members", "n3")
+        equal(page.texts("article button"), [])
+    site.write("DELETE", target)
+
+
+@case
+def says_when_it_is_stale_and_catches_up(site, page):
+    n1, n2, n3 = site.nodes
+    old = site.create(site.backends[:1])
+    page.await_text(card(old), "held by")
+    page.run("window.isFirstLoad = true")
+    site.proxy.send(signal.SIGSTOP)
+    page.await_text("#stale", "This page shows the state of")
+    page.await_text("#problems h2", "The present state is unknown")
+    equal(page.texts("article button:not([aria-disabled])"), [])
+    site.proxy.send(signal.SIGCONT)
+    page.await_text("#session", "Live")
+
+    n1.store.stop(signal.SIGKILL)
+    page.await_text("#stale", "Can't reach lbstated")
+    new = site.create(site.backends[:1])
+    site.delete(old)
+    await_addresses(page, old)
+    n1.store.start()
+    await_addresses(page, new)
+    await_equal(lambda: page.texts("#stale"), [""])
+    equal(page.run("window.isFirstLoad"), True)
+
+    for node in (n2, n3):
+        node.store.stop(signal.SIGKILL)
+    wait_for("no leader", lambda: json.loads(n1.lbctl("status", "--format", "json"))["own_view"])
+    page.open(site.link)
+    page.await_text("#stale", "one member's own copy")
+    page.await_text("#problems", "No leader answers. This is the view of n1")
+    await_addresses(page, new)
+    for node in (n2, n3):
+        node.store.start()
+    page.await_text("#session", "Live")
+
+
+@case
+def stays_quick_with_many_addresses(site, page):
+    """The limits are on the work of the page, and on its CPU time, not on the clock's."""
+    def cpu_s():
+        metrics = page.call("Performance.getMetrics")["metrics"]
+        return next(each["value"] for each in metrics if each["name"] == "TaskDuration")
+
+    for node in site.nodes:
+        node.traffic.stop()
+    page.open("about:blank")
+    site.write("POST", "networks", {"name": "many", "type": "lan",
+                                    "config": {"ipv4.routes": "198.18.0.0/15"}})
+    addresses = [f"198.18.{i // 250}.{i % 250 + 1}" for i in range(N_MANY)]
+    targets = site.targets([backend(host) for host in site.backends])
+    for first in range(0, N_MANY, 500):
+        site.write("POST", "transactions", {"operations": [
+            {"op": "create", "kind": "load-balancer", "network": "many",
+             "record": {"listen_address": address, **targets}}
+            for address in addresses[first:first + 500]]})
+    page.open(site.link)
+    page.await_text(".pages", f"1–{PAGE_SIZE} of 10,000")
+    await_addresses(page, *addresses[:PAGE_SIZE])
+    page.click(".pages a:last-child")
+    await_addresses(page, *addresses[PAGE_SIZE:2 * PAGE_SIZE])
+    assert page.run("document.querySelectorAll('*').length") < 3000
+
+    page.call("Performance.enable", timeDomain="threadTicks")
+    before_s = cpu_s()
+    page.press("/", *addresses[-1])
+    await_addresses(page, addresses[-1])
+    per_key_s = (cpu_s() - before_s) / len(addresses[-1])
+    print(f"a key in the filter takes {1000 * per_key_s:.0f} ms of CPU time")
+    assert per_key_s < 0.3, per_key_s
+    site.write("PATCH", f"networks/many/load-balancers/{addresses[-1]}", {"description": "last"})
+    page.await_text(card(addresses[-1]), "last")
+
+
+def main():
+    with running_site(3) as site, running_browser(site.node) as page:
+        site.add_network()
+        site.lab.await_serving()
+        site.proxy, site.link = start_proxy(site.node, "ui", site.lab.build / "lbctl", "--socket",
+                                            site.node.socket, "ui")
+        by_name = {function.__name__: function for function in cases}
+        for name in sys.argv[1:] or by_name:
+            print(time.strftime("%T"), name, flush=True)
+            page.set_screen(1200, 1000)
+            if not site.link.startswith(page.run("location.origin") + "/"):
+                page.open(site.link)
+            page.await_text("#session", "Live")
+            page.click("#tabs a")
+            await_addresses(page)
+            page.press("Escape")
+            by_name[name](site, page)
+            equal(page.errors, [])
+            site.delete_all()
+
+
+main()
