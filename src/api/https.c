@@ -22,8 +22,9 @@
 #define POLL_MS    250
 #define WAITING_MS 20 /* The same while a client waits, and until the settings are confirmed. */
 
-#define ASK_US      UINT64_C(1000000) /* Between a spare's questions, and the time for each. */
-#define PATIENCE_US UINT64_C(2000000) /* Of https_respond_when_applied(). */
+#define ASK_US        UINT64_C(1000000) /* Between questions, and the time for each. */
+#define ASK_UNUSED_US UINT64_C(5000000) /* Between those of a member without an address. */
+#define PATIENCE_US   UINT64_C(2000000) /* Of https_respond_when_applied(). */
 
 #define UNSET_GRACE_MS 5000 /* For the answer to a remote client that unsets the address. */
 
@@ -224,9 +225,11 @@ static void on_answered(struct peer_request *answer)
     if (!https->is_stopping && answer->error.code == ERROR_NONE && answer->status == 200 &&
         body_read(&https_settings_json, answer->response_body, answer->response_size, &arena,
                   &settings, NULL, &error) == ERROR_NONE) {
+        if (relay_revision(answer) < https->revision) {
+            https->image = 0; /* The own copy may be newer, so it is read again. */
+        }
         adopt(https, &settings, relay_revision(answer), &arena);
         https->is_confirmed = true;
-        https->image = 0;
     }
     arena_close(&arena);
     arena_close(&answer->arena);
@@ -249,10 +252,11 @@ static void ask_leader(struct https *https)
     struct api *api = https->api;
     const uint64_t now_us = clock_monotonic_us();
     const uint64_t leader_id = relay_other_leader(api);
+    const uint64_t pause_us = https->settings.address[0] != '\0' ? ASK_US : ASK_UNUSED_US;
 
     if (https->is_asking || leader_id == 0 ||
         store_schema_version(api->store) < SCHEMA_WITH_HTTPS ||
-        (!is_awaited(https) && now_us - https->asked_us < ASK_US)) {
+        (!is_awaited(https) && now_us - https->asked_us < pause_us)) {
         return;
     }
     snprintf(https->target, sizeof https->target, "/internal/cluster/https/%" PRIu64,
@@ -275,7 +279,8 @@ static void refresh(struct https *https)
     const uint64_t image = store_image_number(https->api->store, STORE_READ_LOCAL);
     struct error error;
 
-    if (image == 0 || !https->is_confirmed) {
+    /* The copy of a member that has become a spare stands still, as that of an idle cluster does. */
+    if (image == 0 || image == https->image || !https->is_confirmed) {
         ask_leader(https);
     }
     if (image == 0 || (image == https->image && (https->is_confirmed || !is_leader))) {

@@ -1,8 +1,8 @@
 /* https.h - HTTPS for clients: keeps this member's port (https_port.h) as the database says.
  *
  * A member reads its address and the server's certificate from its own copy. After a start that copy
- * may have a replaced key or an address that was unset, so the member first asks the leader. A spare
- * has no copy, and keeps asking. All functions run on the loop, also while api->https is NULL. */
+ * may have a replaced key or an address that was unset, so the member first asks the leader. It keeps
+ * asking while its copy doesn't change, as on a spare. All functions run on the loop, also while api->https is NULL. */
 #ifndef LBSTATE_API_HTTPS_H
 #define LBSTATE_API_HTTPS_H
 

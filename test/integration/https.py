@@ -273,7 +273,11 @@ with running_cluster(CURRENT) as cluster:
     step("a cluster with a spare")
     check_cluster_comes_first(first)
     second = cluster.add(CURRENT)
-    spare = cluster.add_spare(CURRENT)
+    spare = cluster.add(CURRENT)
+    cluster.await_voters(3)
+    # It keeps a copy that no longer changes.
+    first.lbctl("cluster", "role", "add", spare.name, "database-client")
+    wait_for("a spare", lambda: first.statuses()[spare.name]["raft_role"] == "spare")
     check_members(first, second, spare)
 
     step("the certificate")
