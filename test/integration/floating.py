@@ -1,18 +1,21 @@
 #!/usr/bin/env -S python3 -B
 """Floating addresses in lbstated and lbctl. The test plays the lbtrafficds."""
 import json
+import os
+import re
 import subprocess
 
 from api_v2_common import (CURRENT, equal, expect, get, make_networks, op, refused, running_cluster,
                            step, transact, wait_for)
 from backup_common import contains
 from leases import Node, await_verdict
+from subscriber import Subscriber
 
 LAN = "/2.0/networks/lan"
 ADDRESSES = f"{LAN}/addresses"
 FIRST = "198.18.200.2"
 CHECK = {"healthcheck": "true", "healthcheck.port": "443"}
-REFUSAL = [{"address": FIRST, "reason": "Its service fails"}]
+REFUSAL = [{"address": FIRST, "reason": "Its service fails", "by_check": True}]
 
 
 def at(address, **config):
@@ -32,10 +35,27 @@ def add_lan(member):
                  "ipv6.routes=2001:db8::80/124")
 
 
+def samples(member, pattern):
+    with member.send("GET", "/1.0/metrics") as response:
+        return [int(value) for value in re.findall(rf"^lbstate_{pattern} (\d+)$",
+                                                   response.read().decode(), re.MULTILINE)]
+
+
+def metrics(member):
+    """Returns the numbers of errors and of unheld addresses, which the alerts use."""
+    return samples(member, 'traffic_(?:problems{severity="error"}|unheld_addresses)')
+
+
+def count_searches(cluster):
+    return sum(sum(samples(member, 'statements_total{statement="traffic_ties.all".*}'))
+               for member in cluster.members)
+
+
 def commands_change_it(server):
     def config():
         return get(server, f"{ADDRESSES}/{FIRST}")["config"]
 
+    subscriber = Subscriber(server)
     equal(lbctl(server, f"address create lan {FIRST} healthcheck=true healthcheck.port=443 "
                         "--description proxy"), f"Floating address {FIRST} created\n")
     equal(config(), CHECK)
@@ -48,9 +68,11 @@ def commands_change_it(server):
     equal(config(), {**CHECK, "user.c": "b"})
     contains(lbctl(server, f"address unset lan {FIRST} healthcheck.port", 1),
              "needs healthcheck.port")
-    contains(lbctl(server, f"address set lan {FIRST} healthcheck.timeout=x", 1),
-             '"healthcheck.timeout"')
+    equal(lbctl(server, f"address set lan {FIRST} healthcheck.port=0", 1),
+          'Error: Failed updating floating address: Option "healthcheck.port": Expected a port '
+          'from 1 to 65535, not "0"\n')
     contains(lbctl(server, f"address check lan {FIRST}", 1), "No member holds the address")
+    contains(lbctl(server, "address create lan 198.18.200.9/24", 1), "without a prefix length")
     contains(lbctl(server, "address create ovn0 198.18.0.1", 1),
              "does not support floating addresses", "type lan")
 
@@ -59,6 +81,8 @@ def commands_change_it(server):
     lbctl(server, "address delete lan 2001:db8::0:81")
     contains(lbctl(server, "address show lan 2001:db8::81", 1), "floating address not found",
              "`lbctl address list lan`")
+    for action, address in ("created", FIRST), ("updated", FIRST), ("deleted", "2001:db8::81"):
+        subscriber.await_events(f"network-address-{action}", [address])
 
     with subprocess.Popen([CURRENT.lbctl, "--socket", server.socket, "watch", "--since", "0",
                            "--kind", "address"], stdout=subprocess.PIPE, text=True) as watch:
@@ -75,7 +99,7 @@ def keys_are_checked(server):
                        ("healthcheck", "maybe"), ("healthcheck.port", "65536"),
                        ("healthcheck.interval", "-1"), ("healthcheck.type", "icmp"),
                        ("healthcheck.tls_ca", "x"), ("traffic.with", "198.18.200.9"),
-                       ("traffic.prefer", "a,a")]:
+                       ("traffic.prefer", "a,a"), ("healthcheck.initial", "online")]:
         problem = refused(400, f"config.{key}", server, "POST", ADDRESSES,
                           at("198.18.200.9", **{key: value}))
         contains(problem["detail"], key)
@@ -179,6 +203,7 @@ def it_follows_the_service(cluster):
     status = await_verdict(first, "unserved", "No member can take the address", "Its service fails")
     contains(str(status["problems"]), "Start or repair the service")
     equal(holder(), None)
+    wait_for("the metrics", lambda: metrics(second) == [1, 1])
 
     step("one passes, and a tied forward goes with it")
     nodes[1].set(refused=[])
@@ -193,6 +218,18 @@ def it_follows_the_service(cluster):
     await_states("failing", "ok")
     contains(first.lbctl("address", "info", "lan", FIRST), f"Holder: {second.name} since",
              "port 443", f"{first.name}: failing: Its service fails")
+    wait_for("the metrics", lambda: metrics(second) == [0, 0])
+
+    step("a refusal for another reason is a warning")
+    nodes[0].set(refused=[{"address": FIRST, "reason": "It is an address of this node"}])
+    status = await_verdict(first, "served", f"{first.name} refuses {FIRST}: It is an address")
+    contains(str(status["problems"]), "lbtrafficd --check")
+    nodes[0].set(refused=REFUSAL)
+
+    nodes[1].set(findings=[{"address": FIRST, "topic": "backends", "severity": "warning",
+                            "cause": "It listens elsewhere", "remedy": ""}])
+    wait_for("the warning", lambda: f"{second.name}: warning: It listens elsewhere" in first.lbctl(
+        "address", "info", "lan", FIRST))
 
     step("it stays while none passes")
     nodes[1].set(findings=[{"address": FIRST, "topic": "backends", "severity": "unfit",
@@ -200,19 +237,58 @@ def it_follows_the_service(cluster):
     await_verdict(first, "unserved", "The service has stopped")
     await_states("failing", "failing")
     equal(holder(), second.name)
+    wait_for("the metrics", lambda: metrics(first) == [1, 0])
+    nodes[1].set(refused=REFUSAL)
+    wait_for("one error for the finding and the refusal", lambda: metrics(first) == [1, 1])
     nodes[0].set(refused=[])
     await_holder(first)
 
     step("its own key ties it, too")
     first.lbctl("forward", "unset", "lan", "198.18.200.1", "traffic.with")
     first.lbctl("address", "set", "lan", FIRST, "traffic.with=198.18.200.1")
-    nodes[1].set(findings=[])
+    nodes[1].set(findings=[], refused=[])
     nodes[0].set(refused=[{"address": "198.18.200.1", "reason": "No rules"}])
     await_holder(second)
+
+    step("an address that only prefers members costs no search for all ties")
+    n_before = count_searches(cluster)
+    names = [f"198.18.201.{i}" for i in range(30)]
+    for name in names:
+        expect(201, first, "POST", ADDRESSES, at(name, **{"traffic.prefer": second.name}))
+        wait_for("the preferred holder", lambda: holder(address=name) == second.name)
+    for name in names:
+        expect(204, first, "DELETE", f"{ADDRESSES}/{name}")
+    assert 1 <= count_searches(cluster) - n_before < len(names)  # A late lease causes one, too.
+
+    step("the log doesn't blame the tie for a fault")
+    nodes[0].set(refused=[])
+    nodes[1].set(routes=[])
+    await_holder(first)
+    wait_for("the reason", lambda: re.search(
+        f'"address":"{FIRST}".*"from":"{second.name}".*can\'t serve the address',
+        first.log.read_text() + second.log.read_text()))
+    first.lbctl("cluster", "evacuate", second.name)
+    await_states("ok", "evacuated")
     for node in nodes:
         node.stop()
     first.lbctl("address", "delete", "lan", FIRST)
     equal(first.count(f"SELECT count(*) FROM traffic_holders WHERE listen_address = '{FIRST}'"), 0)
+
+
+def a_recovery_keeps_it(cluster):
+    survivor = cluster.members[0]
+    saved = expect(201, survivor, "POST", ADDRESSES, at(FIRST, **CHECK)).body
+    contains(survivor.lbctl("cluster", "verify"), "All copies are intact and equal")
+    for member in cluster.members:
+        member.stop()
+    # test/lsan.supp knows dqlite's leak in a recovery only by its whole stack.
+    unwind = f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')}:fast_unwind_on_malloc=0"
+    contains(subprocess.check_output(["env", unwind, CURRENT.lbstated, "--state-dir",
+                                      survivor.state, "--recover", "--yes"], text=True),
+             "1 forwards, 1 floating addresses")
+    survivor.start(CURRENT)
+    equal(get(survivor, f"{ADDRESSES}/{FIRST}"), saved)
+    refused(409, "listen_address", survivor, "POST", f"{LAN}/forwards", at(FIRST))
 
 
 with running_cluster(CURRENT) as single:
@@ -227,3 +303,4 @@ with running_cluster(CURRENT, CURRENT) as pair:
     add_lan(pair.members[0])
     expect(201, pair.members[0], "POST", ADDRESSES, at(FIRST, **CHECK))
     it_follows_the_service(pair)
+    a_recovery_keeps_it(pair)

@@ -7,11 +7,13 @@ import time
 
 from fixture import CHECKED, FAMILIES, await_text, case, run_cases, running_site
 from lab import Failure, wait_for
-from peers import UDP, Connections, Server, ask, connect
+from peers import TCP, UDP, Connections, Server, ask, connect
 
 CHECK = CHECKED | {"healthcheck.port": "80"}
 PAUSE_S = 0.1
 LIFETIME_S = 2
+UNCLEAR = "meta length > 1"  # It is always true, and lbtrafficd doesn't know that.
+METRICS_AT = "127.0.0.1:9181"
 
 
 def create(site, family="ipv4", config=CHECK, address=None):
@@ -117,6 +119,8 @@ def follows_the_service(site):
         assert {node: routes(node) for node in site.nodes} == before
         await_check(new, addresses[0], "exit=0", "It has the address on eth0",
                     "The service answers at the floating address", "can't take the address")
+        assert f"{old.name} refuses" not in lbctl(new, "status")
+        assert "\nlbtraffic_refused_records 0\n" in old.run("curl", "-s", f"{METRICS_AT}/metrics")
 
         print("If no service passes, the address stays.")
         services.stop(new)
@@ -130,6 +134,128 @@ def follows_the_service(site):
     for address in addresses:
         site.write("DELETE", f"networks/lan/addresses/{address}")
     await_none(site, addresses)
+
+
+def load_firewall(node, *rules, raw=""):
+    """It admits the members and neighbour discovery, and what RULES accept."""
+    node.run("nft", "-f", "-", stdin=f"""
+        table inet wall {{}}
+        delete table inet wall
+        table inet wall {{
+            chain raw {{ type filter hook prerouting priority raw; {raw}
+            }}
+            chain input {{
+                type filter hook input priority 0; policy drop
+                ct state established,related accept; ct status dnat accept; iif lo accept
+                meta l4proto {{ 1, 58 }} accept; tcp dport 8443 accept; {"; ".join(rules)}
+            }}
+        }}\n""")
+
+
+@contextlib.contextmanager
+def firewalls(site):
+    yield
+    for node in site.nodes:
+        node.run("nft", "add table inet wall; delete table inet wall")
+
+
+def knock(host, addresses, port=80, kind=TCP):
+    """Sends the first packet of a new flow to each address."""
+    for address in addresses:
+        with host.make_socket(address, kind) as client, contextlib.suppress(OSError):
+            client.setblocking(False)
+            client.connect((address, port))
+            client.send(b"?\n")
+
+
+def await_findings(site, expected, meanwhile=lambda: None):
+    """EXPECTED maps the node and address of each finding about the passage to words of it."""
+    def attempt():
+        meanwhile()
+        found = {(problem["member"], place["listen_address"]):
+                 f"{problem['severity']}: {problem['cause']}. {problem['remedy']}"
+                 for problem in site.node.request("GET", "/internal/traffic/status")["problems"]
+                 if problem["topic"] == "passage" for place in problem["places"]}
+        if found.keys() != {(node.name, address) for node, address in expected} or not all(
+                words in found[node.name, address] for (node, address), words in expected.items()):
+            raise Failure(str(found))
+        return True
+    wait_for(f"the findings {expected}", attempt, 0.25)
+
+
+@case
+def leaves_a_firewall(site):
+    def on(node, words):
+        return {(node, address): words for address in addresses}
+
+    def keep_knocking():
+        for _ in range(8):
+            knock(site.client, addresses)
+            time.sleep(0.25)
+
+    def count_rules(node):
+        return node.run("nft", "list", "table", "inet", "lbstate").count("@floating_")
+
+    with Services(site), firewalls(site):
+        addresses = create_pair(site)
+        first = await_served(site, addresses, site.nodes)
+        second = other(site, first)
+        load_firewall(first)
+        await_findings(site, on(first, 'TCP port 80, in the chain "inet wall input"'))
+        await_served(site, addresses, [second])
+        await_status(first, "exit=0")
+
+        print("Only packets show this fault. No node is fit, so the addresses stay.")
+        load_firewall(second, f"{UNCLEAR} reject", "accept")
+        await_findings(site, on(first, ", in the chain") | on(second, "probably in the chain"),
+                       lambda: knock(site.client, addresses))
+        await_status(first, "exit=1", "The firewall drops the clients'", "ufw allow 80/tcp")
+        await_check(first, addresses[1], "exit=1", "failed firewall", "inet wall input")
+        site.unless_moved(keep_knocking)
+
+        print("They go to the first node that is mended. The other remembers its fault.")
+        load_firewall(first, "ct state untracked accept", raw="tcp dport 80 notrack")
+        await_served(site, addresses, [first])
+        await_findings(site, on(second, "warning: The firewall drops"))
+        load_firewall(second, "tcp dport 80 accept")
+        await_findings(site, {})
+        assert count_rules(first) > 0
+    site.delete_all()
+    wait_for("no rule for floating addresses", lambda: not any(map(count_rules, site.nodes)))
+
+
+@case
+def stays_behind_a_firewall_that_serves_some(site):
+    """The finding of the last address shows that the others have had enough samples."""
+    client, stranger = site.client, site.backends[0]
+
+    def use_all():
+        for address in selective + untracked:
+            knock(stranger, [address])
+            knock(client, [address])
+            knock(client, [address], 81)
+        knock(client, datagrams, kind=UDP)
+        knock(stranger, [unused])
+
+    def scenario():
+        holder = await_served(site, selective + untracked, site.nodes)
+        for node in site.nodes:
+            load_firewall(node, f"ip saddr {client.ipv4} tcp dport 80 accept",
+                          f"ip6 saddr {client.ipv6} tcp dport 80 accept",
+                          f"ip daddr {datagrams[0]} accept", f"ip6 daddr {datagrams[1]} accept",
+                          raw=f"ip daddr {untracked[0]} notrack")
+        await_findings(site, {(holder, unused): "warning: The node has lost all"}, use_all)
+        await_status(holder, "exit=0")
+        await_only(site, [*selective, *untracked, *datagrams, unused], [holder])
+
+    with Services(site), firewalls(site):
+        selective = create_pair(site)
+        tied = CHECK | {"traffic.with": selective[0]}
+        untracked, unused = [create(site, config=tied)], create(site, config=tied)
+        datagrams = [create(site, family, tied | {"healthcheck.type": "udp"})
+                     for family in FAMILIES]
+        await_only(site, [*selective, *untracked, *datagrams, unused], site.nodes)
+        site.unless_moved(scenario)
 
 
 @case
@@ -220,6 +346,25 @@ def leaves_the_addresses_of_the_host_alone(site):
 
 
 @case
+def needs_an_ipv4_address_of_the_host(site):
+    """The kernel deletes the routes of an interface with its last IPv4 address."""
+    node, address = site.node, "198.51.100.130"
+    node.ip("link add bare up type veth peer name bare-peer", "link set bare-peer up",
+            "route add 198.51.100.0/24 dev bare")
+    site.write("POST", "networks", {"name": "bare", "type": "lan", "config": {
+        "ipv4.routes": "198.51.100.128/25", "parent": "bare"}})
+    site.write("POST", "networks/bare/addresses", {"listen_address": address})
+    await_status(node, "exit=1", "The interface bare has no IPv4 address of its own")
+    node.ip("address add 10.9.9.9/32 dev bare")
+    await_only(site, [address], [node])
+    site.write("DELETE", f"networks/bare/addresses/{address}")
+    await_none(site, [address])
+    assert node.run("ip", "route", "show", "198.51.100.0/24")
+    site.write("DELETE", "networks/bare")
+    node.ip("link delete bare")
+
+
+@case
 def service_with_one_address(site):
     def listen(node, at):
         node.sysctl("net.ipv4.ip_nonlocal_bind", 1)
@@ -241,6 +386,7 @@ def service_with_one_address(site):
         first.close()
         await_only(site, [address], [n2])
         await_status(n1, "exit=0", f"listens at {n2.ipv4} port 81, but not at the floating address")
+        await_check(n1, address, "exit=0", "refuses the port", "as far as could be tested")
 
 
 @case
@@ -259,6 +405,8 @@ def replaces_a_load_balancer(site):
 with running_site(2) as shared:
     for each in shared.nodes:
         each.sysctl("net.ipv6.conf.eth0.accept_dad", 1)
+        each.traffic.stop(signal.SIGKILL)
+        each.traffic.start("--metrics-address", METRICS_AT)
     shared.add_network()
     shared.lab.await_serving()
     run_cases(shared)

@@ -6,10 +6,12 @@ import time
 
 from fixture import CHECKED, FAMILIES, await_text, case, run_cases, running_site
 from holders import PAUSE_S, TAKEN, await_only, await_recorded, events, translates
-from lab import Failure, wait_for
+from lab import Failure, Node, wait_for
 from peers import Connections, Server
 
 PROOF_S = 0.5  # For a stand-in to find out that the holder's kernel answers.
+ANNOUNCEMENTS_S = 2.2
+YIELDED = "Yielding an address to another machine"
 
 
 def set_failover(site, value):
@@ -60,6 +62,32 @@ def values_are_checked(site):
         assert result.returncode != 0 and "traffic.failover_ms" in result.stderr, result
     for value in ("100", "800", "120"):
         set_failover(site, value)
+
+
+@case
+def another_cluster_on_the_link_holds_up_nothing(site):
+    """Its records have a higher revision, and its member's id is one of ours."""
+    def revision(node):
+        return node.request("GET", "/2.0")["revision"]
+
+    addresses = [site.serve(site.backends[:1])]
+    old, new = gather(site, addresses)
+    stranger = Node(site.lab, "stranger", 50)
+    stranger.store.start()
+    stranger.await_ready()
+    stranger.traffic.start()
+    stranger.lbctl("network", "create", "lan", "--type", "lan", "ipv4.routes=192.0.2.64/28")
+    while (number := revision(stranger)) < revision(new) + 10:
+        stranger.request("PATCH", "/2.0/networks/lan", {"description": str(number)})
+    wait_for("the nodes to hear it", lambda: stranger.mac in str(
+        new.request("GET", "/internal/traffic/lease")), PAUSE_S)
+    old.pull_cable()
+    await_only(site, addresses, [new])
+    old.plug_in()
+    for daemon in (stranger.traffic, stranger.store):
+        daemon.stop()
+    stranger.pull_cable()
+    await_recorded(site, addresses)
 
 
 @case
@@ -118,11 +146,35 @@ def node_that_was_cut_off_itself_takes_nothing_away(site):
             await_check(holder, True)
             other.plug_in()
             assert await_recorded(site, addresses) is holder
+            assert events(other, "Holding addresses")[-1]["addresses"] == 0
             connections.check()
 
     addresses = serve_both_families(site)
     gather(site, addresses)
     site.unless_moved(scenario)
+
+
+@case
+def node_that_only_sends_takes_nothing_away(site):
+    def scenario():
+        """False: a slow holder hadn't noticed yet that the other node ignores its calls."""
+        holder, other = gather(site, addresses)
+        n_before = len(events(holder, YIELDED))
+        site.lab.switch.run("nft", "-f", "-", stdin="table bridge t { chain c { type filter hook "
+                            f'postrouting priority 0; oifname "{other.port}" drop; }}; }}')
+        wait_for("a stand-in", lambda: translates(other, addresses[0]), PAUSE_S)
+        time.sleep(ANNOUNCEMENTS_S)
+        stays = not events(holder, YIELDED)[n_before:]
+        if stays:
+            await_only(site, addresses, [holder])
+        site.lab.switch.run("nft", "delete table bridge t")
+        await_recorded(site, addresses)
+        return stays
+
+    set_failover(site, "")
+    addresses = [site.serve(site.backends[:1])]
+    wait_for("a run without a move", scenario)
+    set_failover(site, "120")
 
 
 @case
@@ -150,7 +202,7 @@ def both_machines_reboot_without_a_majority(site):
     new.store.stop()
     boot(old)
     wait_for("the holder to yield", lambda: set(addresses) <= {
-        each["address"] for each in events(old, "Yielding an address to another machine")}, PAUSE_S)
+        each["address"] for each in events(old, YIELDED)}, PAUSE_S)
     assert await_only(site, addresses, site.nodes) is new
     new.store.start()
     await_recorded(site, addresses)

@@ -74,8 +74,8 @@ static void expect(const char *key, const char *words)
         assert_int_equal(rv, ERROR_NONE);
         return;
     }
-    snprintf(text, sizeof text, "Invalid option \"%s\"", key);
-    if (strncmp(error.message, text, strlen(text)) != 0 || strstr(error.message, words) == NULL) {
+    snprintf(text, sizeof text, "\"%s\"", key);
+    if (strstr(error.message, text) == NULL || strstr(error.message, words) == NULL) {
         fail_msg("%s: expected \"%s\" in \"%s\"", key, words, error.message);
     }
     snprintf(text, sizeof text, "config.%s", key);
@@ -231,6 +231,7 @@ static void a_key_names_one_port_entry(void **state)
         {"udp.80.healthcheck", "no listen port udp/80"},
         {"tcp.81.healthcheck", "no listen port tcp/81"},
         {"tcp.80.healthcheck", "The listen ports 449 and 80 are in one"},
+        {"tcp.449.healthcheck.path", "Did you mean \"healthcheck.http_path\"?"},
         {"tcp.449.healthcheck.tipe", "Did you mean \"healthcheck.type\"?"},
         {"tcp.080.healthcheck", ""},
         {"tcp.0.healthcheck", ""},

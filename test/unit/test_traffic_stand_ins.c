@@ -187,6 +187,8 @@ static bool hear_answer(struct segments *segments, const struct speaker *speaker
 
 static void each_willing_daemon_has_its_own_place_in_line(void **state)
 {
+    const struct speaker stranger = {.history = 1, .revision = 9, .is_willing = true};
+
     (void)state;
     for (unsigned run = 0; run < N_RUNS; run++) {
         struct speaker all[9];
@@ -211,6 +213,7 @@ static void each_willing_daemon_has_its_own_place_in_line(void **state)
             for (uint8_t i = 0; i < 9; i++) {
                 assert_true(i == own || hear_answer(&segments, &all[i], i));
             }
+            assert_true(hear_answer(&segments, &stranger, 9));
             line = segments_get_line(&segments, interface.index, all[0].member_id, &all[own]);
             segments_close(&segments);
             if (all[own].is_willing) {
@@ -242,11 +245,36 @@ static void a_node_stays_lonely_for_a_moment_after_a_repair(void **state)
     segments_close(&segments);
 }
 
+/* A call is sent in every other turn. */
+static void a_daemon_is_deaf_while_it_speaks_and_ignores_calls(void **state)
+{
+    const bool has_heard_all[N_FRAME_SOCKETS] = {true, true, true};
+    const struct ip_subnet route = {{4, {192, 0, 2}}, 24};
+    const struct frame call = {
+        .kind = FRAME_CALL, .sender = {{2, 0, 0, 0, 0, 2}}, .is_private = true};
+    struct segments segments;
+
+    (void)state;
+    segments_init(&segments);
+    assert_true(segments_add_route(&segments, &interface, &route, ""));
+    hear_answer(&segments, &call.speaker, 2);
+    for (unsigned turn = 0; turn < 30; turn++) {
+        if (turn > 10 && turn <= 20) {
+            segments_hear(&segments, &interface, &call, &outlet);
+        }
+        segments_turn(&segments, has_heard_all, &outlet);
+        assert_int_equal(segments_find_deaf(&segments, interface.index, &call.sender) != NULL,
+                         turn >= 14 && turn < 22);
+    }
+    segments_close(&segments);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_heaviest_holder_is_left_after_a_partition),
         cmocka_unit_test(each_willing_daemon_has_its_own_place_in_line),
+        cmocka_unit_test(a_daemon_is_deaf_while_it_speaks_and_ignores_calls),
         cmocka_unit_test(a_node_stays_lonely_for_a_moment_after_a_repair),
     };
 

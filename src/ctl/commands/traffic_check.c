@@ -248,8 +248,8 @@ static void add_answer(struct check *check, const struct traffic_question *quest
 /* Orders the steps as a packet meets them. Those of a newer lbtrafficd come last. */
 static void sort_steps(struct check *check)
 {
-    static const char *const order[] = {"holder",     "link",    "address", "service",   "rules",
-                                        "forwarding", "backend", "port",    "connection"};
+    static const char *const order[] = {"holder", "link",       "address", "service", "firewall",
+                                        "rules",  "forwarding", "backend", "port",    "connection"};
     const size_t n = sizeof order / sizeof order[0];
     json_t *sorted = json_array();
 
@@ -274,6 +274,18 @@ static bool has_step(const struct check *check, const char *result)
 
     for (size_t i = 0; i < json_array_size(check->steps); i++) {
         has |= has_result(json_array_get(check->steps, i), result);
+    }
+    return has;
+}
+
+static bool has_connected(const struct check *check)
+{
+    bool has = false;
+
+    for (size_t i = 0; i < json_array_size(check->steps); i++) {
+        const json_t *step = json_array_get(check->steps, i);
+
+        has |= member_is(step, "step", "connection") && has_result(step, "ok");
     }
     return has;
 }
@@ -337,8 +349,10 @@ static int print_text(const struct check *check, const char *result, struct lbst
         append_step(&text, json_array_get(check->steps, i));
     }
     if (strcmp(result, "ok") == 0 || strcmp(result, "warning") == 0) {
+        bool is_proven = has_connected(check) && !has_step(check, "unknown");
+
         buffer_printf(&text, "\nClients are served%s.\n",
-                      has_step(check, "unknown") ? ", as far as could be tested" : "");
+                      is_proven ? "" : ", as far as could be tested");
     }
     return traffic_text_print(check->reader.ctl, &text, error);
 }

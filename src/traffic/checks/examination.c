@@ -87,7 +87,7 @@ static void on_looked_up(struct lookup *lookup)
 /* The link needs about a second to tell whether a machine that has answered is only a proxy. */
 static bool are_findings_current(const struct examination *e, const struct site *site)
 {
-    return (e->is_floating || passage_catch_up(site, e->started_us)) && e->is_looked_up &&
+    return passage_catch_up(site, e->started_us) && e->is_looked_up &&
            (e->lookup.n_macs == 0 || site->findings.topics[FINDING_CONFLICT] != NULL);
 }
 
@@ -259,7 +259,7 @@ int examination_start(const struct examination_options *options,
     service = choose_service(e, site, record);
     if (service != NULL) {
         rv = probe_service(e, service, record, error);
-    } else if (e->is_floating && site != NULL && site->floating != NULL) {
+    } else if (record != NULL && record->is_floating && site != NULL && site->floating != NULL) {
         rv = probe_floating(e, site, record, error);
     }
     if (rv != ERROR_NONE) {

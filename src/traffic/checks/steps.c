@@ -423,7 +423,8 @@ static void write_service(struct json_writer *w, const struct site *site,
     } else if (trial == NULL) {
         return;
     } else if (trial->n_outcomes[PROBE_DOWN] > 0) {
-        say(&step, is_holder ? FAILED : WARNING, FLOATS_REMEDY, "It fails the health check%s: %s",
+        say(&step, is_holder ? FAILED : WARNING, own_service_remedy(trial->reason),
+            "It fails the health check%s: %s",
             is_holder ? "" : ", so this member can't take the address", trial->reason);
     } else if (trial->n_outcomes[PROBE_UNKNOWN] > 0) {
         say(&step, UNKNOWN, "Try again", "It couldn't be probed: %s", trial->reason);
@@ -459,10 +460,11 @@ void steps_write_floating_holder(struct json_writer *w, const struct sites *site
     }
     if (site->floating != NULL && fault == NULL) {
         write_service(w, site, trials, true);
+        say_finding(&(struct step){w, "firewall", NULL}, passage_get_verdict(site));
     }
 }
 
-/* The checked port needn't be one for clients. */
+/* The service needn't listen for clients at the checked port. */
 static void write_floating_connection(struct json_writer *w, const struct trials *trials)
 {
     char subject[SUBJECT_SIZE];

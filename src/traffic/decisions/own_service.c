@@ -4,6 +4,7 @@
 #include "traffic/kernel/sockets.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <sys/param.h>
 
 /* Some services open a socket for each address, soon after it appears. */
@@ -79,6 +80,19 @@ static void on_status(struct probe_subscriber *subscriber, enum check_status sta
     service->on_changed(service->data);
 }
 
+static uint8_t resolve(struct check_settings *settings)
+{
+    return check_settings_resolve(settings,
+                                  settings->type == CHECK_DNS ? IPPROTO_UDP : IPPROTO_TCP);
+}
+
+uint8_t own_service_protocol(const struct catalog_record *record)
+{
+    struct check_settings settings = *record->own_check;
+
+    return resolve(&settings);
+}
+
 int own_service_follow(struct own_service *service, struct prober *prober,
                        const struct catalog_record *record, const struct ip *own,
                        struct error *error)
@@ -96,8 +110,7 @@ int own_service_follow(struct own_service *service, struct prober *prober,
         return ERROR_NONE;
     }
     settings = *record->own_check;
-    check.protocol =
-        check_settings_resolve(&settings, settings.type == CHECK_DNS ? IPPROTO_UDP : IPPROTO_TCP);
+    check.protocol = resolve(&settings);
     check.first = check.last = settings.port;
     settings.port = 0; /* Reasons would begin with it. */
     *next = (struct probe_subscriber){
@@ -133,4 +146,11 @@ void own_service_stop(struct own_service *service)
 enum check_status own_service_status(const struct own_service *service)
 {
     return !is_probed(service) || service->has_socket ? CHECK_ONLINE : service->check.status;
+}
+
+const char *own_service_remedy(const char *reason)
+{
+    return strcmp(reason, "Connection refused") == 0
+               ? "Start or repair the service, and let it listen on all addresses"
+               : "Repair the service, or correct the healthcheck keys";
 }

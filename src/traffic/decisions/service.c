@@ -229,6 +229,19 @@ struct service *service_copy(const struct service *service)
     return copy;
 }
 
+struct service *service_from_floating(const struct ip *address, uint8_t protocol, uint16_t port)
+{
+    struct target target = {.address = *address, .weight = 1, .check = SERVICE_NO_CHECK};
+    struct service_port only = {
+        .protocol = protocol, .first = port, .last = port, .targets = &target, .n_targets = 1};
+
+    return service_copy(&(struct service){.address = *address,
+                                          .is_floating = true,
+                                          .source = SOURCE_LISTEN,
+                                          .ports = &only,
+                                          .n_ports = 1});
+}
+
 struct service *service_share(struct service *service)
 {
     service->n_shares++;
@@ -375,6 +388,7 @@ static int add_ports(struct builder *b, const char *protocol, const char *listen
                                  "unless it leads to a range of other ports",
                                  SERVICE_TARGETS_MAX);
             }
+            run.continues = port != range->first;
             run.first = (uint16_t)port;
             run.last = (uint16_t)(port + n - 1);
             buffer_append(&b->ports, &run, sizeof run);

@@ -23,17 +23,6 @@ struct facts {
     const char *refusal; /* NULL: this node can serve it. */
 };
 
-static struct site *next(const struct sites *sites, const struct site *site)
-{
-    return hash_table_object(hash_table_next(&sites->table, site == NULL ? NULL : &site->entry),
-                             struct site, entry);
-}
-
-struct site *sites_next(const struct sites *sites, const struct site *site)
-{
-    return next(sites, site);
-}
-
 /* Has LINK in QUEUE, or in none. It keeps its place. */
 static void enqueue(struct queue *queue, struct queue *link, bool is_wanted)
 {
@@ -44,25 +33,16 @@ static void enqueue(struct queue *queue, struct queue *link, bool is_wanted)
     }
 }
 
-static void mark(struct site *site)
-{
-    enqueue(&site->sites->marked, &site->in_marked, true);
-}
-
-void sites_mark(struct site *site)
-{
-    mark(site);
-}
-
 static void on_site_changed(void *data)
 {
-    mark(data);
+    sites_mark(data);
 }
 
 static void mark_all(struct sites *sites)
 {
-    for (struct site *site = next(sites, NULL); site != NULL; site = next(sites, site)) {
-        mark(site);
+    for (struct site *site = sites_next(sites, NULL); site != NULL;
+         site = sites_next(sites, site)) {
+        sites_mark(site);
     }
 }
 
@@ -90,7 +70,7 @@ static struct site *touch(struct sites *sites, const struct ip *address)
         queue_init(&site->in_waiting);
         hash_table_add(&sites->table, &site->entry, &site->address, sizeof *address);
     }
-    mark(site);
+    sites_mark(site);
     return site;
 }
 
@@ -109,6 +89,7 @@ static void remove_site(struct site *site)
     findings_forget(&site->sites->findings, &site->findings);
     hash_table_remove(&site->sites->table, &site->entry);
     health_free(site->health);
+    free(site->traced);
     free(site->kernel_refusal);
     free(site->refusal);
     free(site);
@@ -148,7 +129,7 @@ static void on_health_changed(void *data)
     struct site *site = data;
 
     site->are_rules_stale = true;
-    mark(site);
+    sites_mark(site);
 }
 
 static struct site *adopt(struct sites *sites, const struct ip *address, const char *parent)
@@ -193,7 +174,7 @@ static void on_committed(void *data, uint64_t number, const char *failure)
         }
         site->commit = 0;
         queue_remove(&site->in_commit);
-        mark(site);
+        sites_mark(site);
     }
 }
 
@@ -202,7 +183,7 @@ static void on_refused(void *data, const struct ip *address, const char *reason)
     struct site *site = sites_find(data, address);
 
     if (site != NULL && set_text(data, &site->kernel_refusal, reason)) {
-        mark(site);
+        sites_mark(site);
     }
 }
 
@@ -212,7 +193,7 @@ static void on_drained(void *data, const struct ip *address, int64_t tag, size_t
 
     if (site != NULL && site->health != NULL && site->health->version == tag) {
         health_set_drained(site->health, backend);
-        mark(site);
+        sites_mark(site);
     }
 }
 
@@ -243,7 +224,7 @@ static void on_yielded(void *data, const struct frame *frame)
     note_release(site);
     forwarding_doubt_adopted(sites->forwarding);
     succession_on_yielded(site, frame);
-    mark(site);
+    sites_mark(site);
 }
 
 static void on_guarded(void *data, const struct ip *address)
@@ -273,9 +254,9 @@ static void on_usage(void *data, const struct frame *frame)
             note_release(site);
         }
         succession_on_offer_taken(site, frame);
-        mark(site);
+        sites_mark(site);
     } else if (succession_on_usage(site, frame)) {
-        mark(site);
+        sites_mark(site);
     }
     if (!site->is_answered && (!site->is_assigned || site->succession.successor != 0)) {
         site->clearance.usage = frame->kind == FRAME_CLAIM ? USAGE_SERVED : USAGE_BLOCKED;
@@ -425,6 +406,32 @@ static int update_rules(struct site *site, const struct facts *facts, struct err
     return rv;
 }
 
+/* Has the kernel trace the checked port of a floating address. It must follow the update of the rules,
+ * because the address may have had rules until now, or have them from now on. */
+static int update_traced(struct site *site, const struct facts *facts, struct error *error)
+{
+    const struct catalog_record *record = facts->record;
+    struct sites *sites = site->sites;
+    int64_t version = facts->is_floating && record->own_check != NULL ? record->version : 0;
+
+    if (version == site->traced_version) {
+        return ERROR_NONE;
+    }
+    site->traced_version = version;
+    free(site->traced);
+    site->traced = NULL;
+    sites->needs_commit = true;
+    if (version == 0) {
+        set_text(sites, &site->kernel_refusal, NULL);
+        return facts->has_rules ? ERROR_NONE
+                                : forwarding_remove(sites->forwarding, &site->address, error);
+    }
+    site->traced = service_from_floating(&site->address, own_service_protocol(record),
+                                         record->own_check->port);
+    return site->traced == NULL ? error_no_memory(error)
+                                : forwarding_set(sites->forwarding, site->traced, version, error);
+}
+
 /* Answers for SITE on the link of ROUTE. NULL: doesn't answer. */
 static int update_link(struct site *site, const struct route *route, struct error *error)
 {
@@ -460,7 +467,9 @@ static void update_refusal(struct site *site, const struct facts *facts)
 {
     struct sites *sites = site->sites;
 
-    sites->n_refused -= site->refusal != NULL;
+    sites->n_refused -= site->refusal != NULL && !site->is_refused_by_check;
+    site->is_refused_by_check = facts->refusal != NULL && facts->is_floating &&
+                                facts->has_interface && !site->floating->is_refused;
     if (set_text(sites, &site->refusal, facts->refusal)) {
         sites->has_news = true;
         /* The fault of a route is logged once for all its addresses, and a check as a finding. */
@@ -469,7 +478,7 @@ static void update_refusal(struct site *site, const struct facts *facts)
             log_site(LOG_LEVEL_WARNING, "Can't serve an address", site, facts->refusal);
         }
     }
-    sites->n_refused += site->refusal != NULL;
+    sites->n_refused += site->refusal != NULL && !site->is_refused_by_check;
     enqueue(&sites->refused, &site->in_refused, site->refusal != NULL);
 }
 
@@ -558,6 +567,7 @@ static int update(struct site *site, struct error *error)
     if (rv == ERROR_NONE) {
         rv = facts.has_rules ? update_rules(site, &facts, error) : remove_rules(site, error);
     }
+    rv = rv != ERROR_NONE ? rv : update_traced(site, &facts, error);
     is_answered = is_ready(site, &facts) && facts.refusal == NULL && sites->failure[0] == '\0';
     rv = rv != ERROR_NONE ? rv : update_link(site, is_answered ? facts.route : NULL, error);
     rv = rv != ERROR_NONE
@@ -582,7 +592,7 @@ static int update(struct site *site, struct error *error)
     held = site->is_held ? site->health->service : NULL;
     open_ports_check(&sites->findings, &site->findings, held);
     findings_assign(&sites->findings, &site->findings, facts.is_mine);
-    if (facts.has_rules && facts.has_interface) {
+    if ((facts.has_rules || site->traced != NULL) && facts.has_interface) {
         passage_follow(sites->passage, site, facts.route->parent);
     } else {
         passage_forget(site);
@@ -595,7 +605,7 @@ static int update(struct site *site, struct error *error)
     if (facts.record == NULL) {
         remove_site(site);
     } else if (site->is_answered != was_answered && held != NULL && held->n_checks > 0) {
-        mark(site); /* To start or stop its probes. */
+        sites_mark(site); /* To start or stop its probes. */
     }
     return ERROR_NONE;
 }
@@ -641,6 +651,7 @@ static int update_marked(struct sites *sites, struct error *error)
 static void update_speaker(const struct sites *sites)
 {
     const struct speaker speaker = {
+        .history = sites->catalog.history,
         .member_id = sites->member_id,
         .revision = (uint64_t)sites->catalog.revision,
         .is_failing = sites->n_missing > 0 || findings_fail_clients(&sites->findings),
@@ -653,7 +664,6 @@ static void update_speaker(const struct sites *sites)
 
 int sites_settle(struct sites *sites, struct error *error)
 {
-    size_t n_answered = sites->n_answered;
     int rv = ERROR_NONE;
 
     if (sites->lacks_memory || sites->findings.lacks_memory) {
@@ -682,10 +692,12 @@ int sites_settle(struct sites *sites, struct error *error)
     if (sites->needs_commit) {
         commit(sites);
     }
-    if (sites->n_answered != n_answered) {
+    if (sites->n_answered != sites->n_logged) {
         sites->has_news = true;
         log_event(LOG_LEVEL_INFO, "traffic", "Holding addresses",
-                  LOG_INTEGER("addresses", sites->n_answered), LOG_INTEGER("before", n_answered));
+                  LOG_INTEGER("addresses", sites->n_answered),
+                  LOG_INTEGER("before", sites->n_logged));
+        sites->n_logged = sites->n_answered;
     }
     update_speaker(sites);
     return witness_settle(&sites->witness, sites->link, error);
@@ -707,7 +719,7 @@ void sites_confirm(struct sites *sites, uint64_t until_us)
     link_confirm(sites->link, until_us);
     succession_confirm(sites, until_us);
     while ((link = queue_pop(&sites->waiting)) != NULL) {
-        mark(queue_object(link, struct site, in_waiting));
+        sites_mark(queue_object(link, struct site, in_waiting));
     }
 }
 
@@ -749,8 +761,8 @@ int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error)
     rv = rv != ERROR_NONE ? rv
                           : survey_open(loop, sites->link, sites->prober, &sites->survey, error);
     rv = rv != ERROR_NONE ? rv : passage_open(loop, sites, &sites->passage, error);
-    for (struct site *site = next(sites, NULL); site != NULL && rv == ERROR_NONE;
-         site = next(sites, site)) {
+    for (struct site *site = sites_next(sites, NULL); site != NULL && rv == ERROR_NONE;
+         site = sites_next(sites, site)) {
         struct route route = {0};
 
         memcpy(route.parent, site->parent, sizeof route.parent);
@@ -758,6 +770,7 @@ int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error)
                               &site->findings, error);
         rv = rv != ERROR_NONE ? rv : update_link(site, &route, error);
     }
+    sites->n_logged = sites->n_answered;
     return rv;
 }
 
@@ -772,8 +785,8 @@ void sites_close(struct sites *sites)
     struct site *following;
 
     floats_part(sites);
-    for (struct site *site = next(sites, NULL); site != NULL; site = following) {
-        following = next(sites, site);
+    for (struct site *site = sites_next(sites, NULL); site != NULL; site = following) {
+        following = sites_next(sites, site);
         remove_site(site);
     }
     hash_table_close(&sites->table);

@@ -33,9 +33,11 @@ struct site {
     struct site_tie tie;
     struct clearance clearance;
     char *kernel_refusal;
-    struct floating *floating; /* NULL: it is no floating address. One has no rules. */
+    struct floating *floating; /* NULL: it is no floating address. One has no HEALTH. */
 
     /* What was done. */
+    struct service *traced; /* The checked port of a floating address. NULL: there is none. */
+    int64_t traced_version; /* Of its record; 0 without one. */
     bool are_rules_stale;
     bool is_held;     /* The kernel was told to translate its packets, */
     uint64_t commit;  /* with this commit. 0: it does. UINT64_MAX: with the next one. */
@@ -44,6 +46,7 @@ struct site {
     bool is_borrowed;               /* and in place of its holder. */
     bool is_missing;                /* The node should answer, and doesn't. */
     char *refusal;                  /* Why this node can't serve it. */
+    bool is_refused_by_check;       /* That is the check of a floating address' service. */
     struct witness_address witnessed;
     struct address_findings findings;
     struct reach reach;
@@ -75,11 +78,12 @@ struct sites {
     char failure[ERROR_MESSAGE_SIZE]; /* Why it refuses the table; "": it doesn't. */
     size_t n_assigned;
     size_t n_answered;
+    size_t n_logged;   /* N_ANSWERED as the log has last said it. */
     size_t n_borrowed; /* Of the answered ones. */
     size_t n_yielded;  /* Of the assigned ones. */
     size_t n_missing;
-    size_t n_refused;
-    size_t n_tied; /* Their records have traffic.with. */
+    size_t n_refused; /* Without those that only a check refuses. */
+    size_t n_tied;    /* Their records have traffic.with. */
 
     /* Set by the owner. */
     bool is_evacuated;
@@ -124,7 +128,11 @@ static inline struct site *sites_find(const struct sites *sites, const struct ip
 }
 
 /* Returns the site after SITE, or the first one for NULL, in no order. NULL: there is none. */
-struct site *sites_next(const struct sites *sites, const struct site *site);
+static inline struct site *sites_next(const struct sites *sites, const struct site *site)
+{
+    return hash_table_object(hash_table_next(&sites->table, site == NULL ? NULL : &site->entry),
+                             struct site, entry);
+}
 
 /* Returns the service of RECORD, which is that of SITE, with the statuses of its checks if they are
  * known yet. NULL: the record can't be served. */
@@ -136,7 +144,12 @@ static inline const struct service *site_service(const struct site *site,
 }
 
 /* Has SITE updated when the sites are settled. */
-void sites_mark(struct site *site);
+static inline void sites_mark(struct site *site)
+{
+    if (queue_empty(&site->in_marked)) {
+        queue_push(&site->sites->marked, &site->in_marked);
+    }
+}
 
 /* True: this node would stand in for a holder. */
 static inline bool sites_is_willing(const struct sites *sites)
