@@ -20,6 +20,7 @@ EXTRA_DIST += \
 	doc/firewalls.md \
 	doc/floating.md \
 	doc/glossary.md \
+	doc/history.md \
 	doc/incus-compatibility.md \
 	doc/install.md \
 	doc/library.md \
@@ -28,10 +29,14 @@ EXTRA_DIST += \
 	doc/quick-start.md \
 	doc/recipes.md \
 	doc/recovery.md \
+	doc/remote.md \
+	doc/rights.md \
 	doc/traffic.md \
 	doc/troubleshooting.md \
 	doc/upgrade.md \
-	doc/watch.md
+	doc/watch.md \
+	doc/web-page.md \
+	doc/web-page.png
 
 # generate-database isn't installed, so neither is its page.
 dist_man_MANS = doc/man/lbctl.1 doc/man/lbstated.8 doc/man/lbtrafficd.8

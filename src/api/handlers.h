@@ -14,6 +14,11 @@ void handle_root_get(struct api_call *call);
 void handle_server_get(struct api_call *call);
 void handle_warnings_get(struct api_call *call);
 
+/* certificates_post.c, trust.c, trust_confirm.c */
+void handle_certificates_post(struct api_call *call);
+void handle_internal_cluster_rights_post(struct api_call *call);
+void handle_internal_cluster_rights_get(struct api_call *call);
+
 /* cluster.c */
 void handle_cluster_get(struct api_call *call);
 void handle_cluster_put(struct api_call *call);
@@ -62,6 +67,7 @@ void handle_internal_cluster_replace_copy(struct api_call *call);
 void handle_events_get(struct api_call *call);
 
 /* watch_get.c */
+void handle_history_get(struct api_call *call);
 void handle_watch_get(struct api_call *call);
 void handle_internal_cluster_changes_get(struct api_call *call);
 void handle_internal_cluster_records_get(struct api_call *call);
@@ -96,6 +102,9 @@ void handle_network_leases_get(struct api_call *call);
 void handle_network_state_get(struct api_call *call);
 void handle_project_state_get(struct api_call *call);
 
+/* ui.c */
+void handle_ui_get(struct api_call *call);
+
 /* openapi.c */
 void handle_openapi_get(struct api_call *call);
 
@@ -107,5 +116,9 @@ void handle_ready_get(struct api_call *call);
 void handle_revision_get(struct api_call *call);
 void handle_sql_get(struct api_call *call);
 void handle_sql_post(struct api_call *call);
+
+/* https_handlers.c */
+void handle_cluster_certificate_put(struct api_call *call);
+void handle_internal_cluster_https_get(struct api_call *call);
 
 #endif

@@ -6,6 +6,7 @@
 #include "api/handlers.h"
 
 #include "api/cluster/cluster_health.h"
+#include "api/https.h"
 #include "api/response.h"
 #include "api/traffic/traffic_metrics.h"
 #include "base/clock.h"
@@ -151,6 +152,9 @@ static void write_http(struct buffer *out, const struct api *api)
     static const char *const classes[] = {"", "1xx", "2xx", "3xx", "4xx", "5xx"};
     struct http_metrics http;
 
+    if (api->http == NULL) {
+        return; /* The daemon stops, and a remote client still waits. */
+    }
     http_server_metrics(api->http, &http);
     prometheus_single(out, "lbstate_http_connections", PROMETHEUS_GAUGE,
                       "Open connections of clients.", http.connections);
@@ -168,6 +172,20 @@ static void write_http(struct buffer *out, const struct api *api)
 
         prometheus_sample(out, responses, labels, 1, http.responses[i]);
     }
+}
+
+static void write_https(struct buffer *out, const struct api *api)
+{
+    struct tunnel_metrics https;
+
+    https_get_metrics(api, &https);
+    prometheus_single(out, "lbstate_https_connections", PROMETHEUS_GAUGE,
+                      "Open connections of remote clients.", https.links);
+    prometheus_single(out, "lbstate_https_handshakes_total", PROMETHEUS_COUNTER,
+                      "Completed handshakes of remote clients.", https.accepted);
+    prometheus_single(out, "lbstate_https_refused_total", PROMETHEUS_COUNTER,
+                      "Connections of remote clients that ended before or in their handshake.",
+                      https.refused);
 }
 
 static void write_events(struct buffer *out, const struct api *api)
@@ -294,6 +312,7 @@ static void respond(const struct metrics_call *m)
         write_host(&out, &api->host);
     }
     write_http(&out, api);
+    write_https(&out, api);
     write_watchers(&out, api);
     write_events(&out, api);
     traffic_metrics_write(&out, m->has_traffic ? &m->traffic : NULL);

@@ -2,6 +2,8 @@
 
 #include "base/guess.h"
 #include "base/utf8.h"
+#include "entity/kinds.mapper.h"
+#include "lbstate/watch.h"
 
 #include <getopt.h>
 #include <stdlib.h>
@@ -14,8 +16,8 @@
 static const struct {
     const char *name;
     enum option_id id;
-} abbreviations[] = {
-    {"f", OPTION_FORMAT}, {"fo", OPTION_FORMAT}, {"for", OPTION_FORMAT}, {"p", OPTION_PROJECT}};
+} abbreviations[] = {{"f", OPTION_FORMAT},  {"fo", OPTION_FORMAT},  {"for", OPTION_FORMAT},
+                     {"p", OPTION_PROJECT}, {"re", OPTION_REQUEST}, {"t", OPTION_TIMEOUT}};
 
 #define N_ABBREVIATIONS (sizeof abbreviations / sizeof abbreviations[0])
 
@@ -72,6 +74,9 @@ static void make_tables(const struct verb *verb, bool f_is_format, struct getopt
         }
     }
     for (size_t i = 0; i < N_ABBREVIATIONS; i++) {
+        if (((OPTIONS_EVERYWHERE | verb->options) & OPTION_BIT(abbreviations[i].id)) == 0) {
+            continue;
+        }
         tables->longs[n++] = (struct option){.name = abbreviations[i].name,
                                              .has_arg = required_argument,
                                              .val = LONG_BASE + (int)abbreviations[i].id};
@@ -139,6 +144,31 @@ static int unknown_verb(const struct arguments *arguments, const char *word,
         }
     }
     return unknown(arguments, error, "Unknown command: ", &guess);
+}
+
+int arguments_kinds(const char *text, unsigned *ret_kinds, struct lbstate_error *error)
+{
+    const char *word = text;
+    unsigned kinds = 0;
+
+    do {
+        size_t size = strcspn(word, ",");
+        const char *name;
+        int kind = 0;
+
+        do {
+            name = lbstate_kind_name((enum lbstate_kind)++ kind);
+        } while (name != NULL && (strlen(name) != size || memcmp(name, word, size) != 0));
+        if (name == NULL) {
+            return client_fail(error, LBSTATE_INVALID,
+                               "--kind must be " KINDS_TEXT ", or several with commas, not \"%s\"",
+                               text);
+        }
+        kinds |= 1U << kind;
+        word += size;
+    } while (*word++ == ',');
+    *ret_kinds = kinds;
+    return LBSTATE_OK;
 }
 
 int arguments_number(const char *name, const char *text, unsigned max, unsigned *ret_number,

@@ -9,20 +9,23 @@
 #include "rules/config_key.h"
 #include "rules/external_subnet.h"
 #include "rules/project.h"
+#include "rules/rights.h"
 #include "rules/record_size.h"
 #include "rules/restricted_subnet.h"
 #include "rules/text.h"
 
 #include <string.h>
 
-int store_project_log(struct store_tx *tx, enum change_type type, const struct project *project,
-                      struct error *error)
+int store_project_log(struct store_tx *tx, const struct project *former,
+                      const struct project *project, struct error *error)
 {
-    const struct change change = {.type = type,
+    const char *name = (project != NULL ? project : former)->name;
+    const struct change change = {.type = change_type_between(former, project),
                                   .kind = RECORD_PROJECT,
-                                  .project = project->name,
-                                  .name = project->name,
-                                  .object = project};
+                                  .project = name,
+                                  .name = name,
+                                  .object = project,
+                                  .former = former};
 
     return record_log(tx, change, error);
 }
@@ -48,6 +51,7 @@ int store_project_list(struct store_request *request, struct store_tx *tx, struc
     struct store_project_request *r = from_base(request);
     struct store_project *projects;
     struct project_list list;
+    size_t n = 0;
     int rv;
 
     rv = project_get_many(tx->db, NULL, 0, tx->arena, &list, error);
@@ -59,14 +63,17 @@ int store_project_list(struct store_request *request, struct store_tx *tx, struc
         return error_no_memory(error);
     }
     for (size_t i = 0; i < list.n_objects; i++) {
-        projects[i].project = list.objects[i];
-        rv = find_users(tx, &projects[i], error);
+        if (!rights_have_project(tx->rights, list.objects[i].name)) {
+            continue;
+        }
+        projects[n].project = list.objects[i];
+        rv = find_users(tx, &projects[n++], error);
         if (rv != ERROR_NONE) {
             return rv;
         }
     }
     r->projects = projects;
-    r->n_projects = list.n_objects;
+    r->n_projects = n;
     return ERROR_NONE;
 }
 
@@ -79,7 +86,10 @@ int store_project_get(struct store_request *request, struct store_tx *tx, struct
     if (project == NULL) {
         return error_no_memory(error);
     }
-    rv = project_get_one(tx->db, r->name, tx->arena, &project->project, error);
+    rv = rights_check_project(tx->rights, r->name, error);
+    if (rv == ERROR_NONE) {
+        rv = project_get_one(tx->db, r->name, tx->arena, &project->project, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -93,6 +103,26 @@ int store_project_get(struct store_request *request, struct store_tx *tx, struct
     r->projects = project;
     r->n_projects = 1;
     return ERROR_NONE;
+}
+
+int store_project_start(struct store_tx *tx, const char *name, int64_t *ret_revision,
+                        struct error *error)
+{
+    static const struct db_stmt get_start = {
+        "project.start",
+        "SELECT CAST(coalesce(s.revision, 0) AS INTEGER) FROM projects AS p"
+        " LEFT JOIN projects_starts AS s USING (id) WHERE p.name = ?",
+        1, 1};
+    const struct db_value param = db_text(name);
+    struct arena arena = {0};
+    struct db_rows rows;
+    int rv = db_query(tx->db, &get_start, &param, &arena, &rows, error);
+
+    if (rv == ERROR_NONE) {
+        *ret_revision = rows.n_rows == 1 ? rows.values[0].integer : INT64_MAX;
+    }
+    arena_close(&arena);
+    return rv;
 }
 
 static int check_restricted_subnet(struct store_tx *tx, int64_t default_id, const char *element,
@@ -218,12 +248,13 @@ int store_project_create(struct store_request *request, struct store_tx *tx, str
         return store_blame(rv, "name", error);
     }
     rv = owner_set(tx, RECORD_PROJECT, id, NULL, project.owner, error);
-    return rv != ERROR_NONE ? rv : store_project_log(tx, CHANGE_CREATE, &project, error);
+    return rv != ERROR_NONE ? rv : store_project_log(tx, NULL, &project, error);
 }
 
 static int update(struct store_project_request *r, struct store_tx *tx,
                   const struct store_project *current, bool keeps_filled, struct error *error)
 {
+    struct project former = current->project;
     struct project changed = current->project;
     bool is_adopted = false;
     int rv;
@@ -282,7 +313,8 @@ static int update(struct store_project_request *r, struct store_tx *tx,
     if (rv == ERROR_NONE) {
         rv = find_owner(tx, &changed, error);
     }
-    return rv != ERROR_NONE ? rv : store_project_log(tx, CHANGE_UPDATE, &changed, error);
+    former.owner = is_adopted ? NULL : changed.owner;
+    return rv != ERROR_NONE ? rv : store_project_log(tx, &former, &changed, error);
 }
 
 static int find_and_update(struct store_project_request *r, struct store_tx *tx, bool keeps_filled,
@@ -360,9 +392,10 @@ int store_project_rename(struct store_request *request, struct store_tx *tx, str
         rv = find_owner(tx, &renamed, error);
     }
     if (rv == ERROR_NONE) {
-        rv = store_project_log(tx, CHANGE_DELETE, &current.project, error);
+        current.project.owner = renamed.owner;
+        rv = store_project_log(tx, &current.project, NULL, error);
     }
-    return rv != ERROR_NONE ? rv : store_project_log(tx, CHANGE_CREATE, &renamed, error);
+    return rv != ERROR_NONE ? rv : store_project_log(tx, NULL, &renamed, error);
 }
 
 int store_project_delete(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -385,6 +418,9 @@ int store_project_delete(struct store_request *request, struct store_tx *tx, str
     if (current.n_used_by > 0) {
         return error_set(error, ERROR_INVALID, "Only empty projects can be removed.");
     }
-    rv = project_delete_by_name(tx->db, r->name, error);
-    return rv != ERROR_NONE ? rv : store_project_log(tx, CHANGE_DELETE, &current.project, error);
+    rv = find_owner(tx, &current.project, error);
+    if (rv == ERROR_NONE) {
+        rv = project_delete_by_name(tx->db, r->name, error);
+    }
+    return rv != ERROR_NONE ? rv : store_project_log(tx, &current.project, NULL, error);
 }

@@ -85,10 +85,6 @@ static int check_project(const struct restore *restore, struct error *error)
     const struct project *project = &restore->projects.effective;
     const struct network *network = &restore->network;
 
-    if (network->type == NETWORK_LAN && !project_allows_lans(project)) {
-        return error_set(error, ERROR_FORBIDDEN,
-                         "A restricted project can't create or change networks of type \"lan\"");
-    }
     if (network->uplink_id.set && !project_allows_uplink(project, restore->uplink.name)) {
         return error_set(error, ERROR_FORBIDDEN,
                          "Project doesn't have %s in restricted.networks.uplinks",
@@ -245,9 +241,7 @@ static int put(struct restore *restore, struct warnings *warnings, struct error 
         rv = owner_set(tx, RECORD_NETWORK, network->id, is_new ? NULL : restore->current->owner,
                        network->owner, error);
     }
-    return rv != ERROR_NONE
-               ? rv
-               : store_network_log(tx, is_new ? CHANGE_CREATE : CHANGE_UPDATE, network, error);
+    return rv != ERROR_NONE ? rv : store_network_log(tx, restore->current, network, error);
 }
 
 static bool is_stored(const struct restore *restore)

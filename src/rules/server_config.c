@@ -155,6 +155,7 @@ static const struct config_rule rules[] = {
     {.key = "cluster.max_voters", .check = check_max_voters, .low = 1, .high = 9},
     {.key = "cluster.max_standby", .check = check_max_standby, .low = 0, .high = 5},
     {.key = SERVER_CONFIG_JOIN_TOKEN_EXPIRY, .check = check_expiry},
+    {.key = SERVER_CONFIG_REMOTE_TOKEN_EXPIRY, .check = check_expiry},
     {.key = SERVER_CONFIG_CLUSTER_ADDRESS, .check = check_address},
     {.key = SERVER_CONFIG_CORE_ADDRESS, .check = check_listen_address},
     /* Only stored, for programs that apply the records to OVN. */
@@ -173,7 +174,7 @@ static const struct {
 } lacks[] = {
     {"core.metrics_address", "Set metrics-address in lbstated.conf instead"},
     {"core.bgp_", "lbstate doesn't speak BGP"},
-    {"core.", "lbstate serves its API only on Unix sockets, and has its settings in lbstated.conf"},
+    {"core.", "lbstate has the daemon's other settings in lbstated.conf"},
     {"backups.", "lbstate has no instances"},
     {"images.", "lbstate has no images"},
     {"instances.", "lbstate has no instances"},

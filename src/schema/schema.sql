@@ -18,13 +18,18 @@ CREATE TABLE store_revision (
 INSERT INTO store_revision (id, revision, history) VALUES (1, 0, lower(hex(randomblob(16))));
 
 -- The change log (src/store/change_log.h). The position is the size of this row and all before it,
--- deleted ones included. All sizes are bytes before compression.
+-- deleted ones included. The routine position counts only the rows without events, and only those
+-- have the time when they were logged. All sizes are bytes before compression.
 CREATE TABLE store_changes (
     revision INTEGER PRIMARY KEY NOT NULL,
     position INTEGER NOT NULL,
     events_size INTEGER NOT NULL,
     changes_size INTEGER NOT NULL,
-    packed BLOB NOT NULL
+    packed BLOB NOT NULL,
+    routine_position INTEGER NOT NULL DEFAULT 0,
+    logged_at INTEGER NOT NULL DEFAULT 0,
+    formers_size INTEGER NOT NULL DEFAULT 0,
+    formers BLOB
 );
 
 -- The requests of the last minutes. A request that is sent again is answered from here and not
@@ -55,6 +60,27 @@ CREATE TABLE projects (
     revision INTEGER NOT NULL,
     UNIQUE (name)
 );
+
+-- The revision from which a project has had its name. The history before it may be that of another
+-- project. The default project has no row.
+CREATE TABLE projects_starts (
+    id INTEGER PRIMARY KEY NOT NULL,
+    revision INTEGER NOT NULL,
+    FOREIGN KEY (id) REFERENCES projects (id) ON DELETE CASCADE ON UPDATE CASCADE
+);
+
+CREATE TRIGGER projects_starts_insert AFTER INSERT ON projects WHEN NEW.name <> 'default' BEGIN
+    INSERT INTO projects_starts
+    SELECT NEW.id, max(NEW.revision, revision + 1) FROM store_revision WHERE id = 1
+    ON CONFLICT (id) DO UPDATE SET revision = excluded.revision;
+END;
+
+CREATE TRIGGER projects_starts_update AFTER UPDATE OF name ON projects
+WHEN NEW.name <> OLD.name BEGIN
+    INSERT INTO projects_starts
+    SELECT NEW.id, max(NEW.revision, revision + 1) FROM store_revision WHERE id = 1
+    ON CONFLICT (id) DO UPDATE SET revision = excluded.revision;
+END;
 
 CREATE TABLE projects_config (
     id INTEGER PRIMARY KEY AUTOINCREMENT NOT NULL,
@@ -494,6 +520,50 @@ CREATE TABLE cluster_groups_config (
     UNIQUE (cluster_group_id, key),
     FOREIGN KEY (cluster_group_id) REFERENCES cluster_groups (id) ON DELETE CASCADE
 );
+
+-- core.https_address of each member. A standalone server has no row in cluster_members.
+CREATE TABLE https_addresses (
+    member_id INTEGER PRIMARY KEY NOT NULL,
+    address TEXT NOT NULL
+);
+
+CREATE TRIGGER cluster_members_https_delete AFTER DELETE ON cluster_members BEGIN
+    DELETE FROM https_addresses WHERE member_id = OLD.id;
+END;
+
+-- What all members show to clients of HTTPS, as PEM. Dumps leave the row out, and an administrator's
+-- SQL can't name the table.
+CREATE TABLE store_https_key (
+    id INTEGER PRIMARY KEY NOT NULL CHECK (id = 1),
+    certificate TEXT NOT NULL,
+    key TEXT NOT NULL,
+    fingerprint TEXT NOT NULL
+);
+
+-- The trusted certificates of clients, and the tokens by which a client can add its own. A token
+-- has an operation_id and no certificate, and its fingerprint is the SHA-256 of its secret.
+CREATE TABLE client_certificates (
+    id INTEGER PRIMARY KEY AUTOINCREMENT NOT NULL,
+    fingerprint TEXT NOT NULL,
+    name TEXT NOT NULL,
+    type TEXT NOT NULL,
+    restricted INTEGER NOT NULL,
+    operation_id TEXT NOT NULL,
+    created_at INTEGER NOT NULL,
+    expires_at INTEGER NOT NULL,
+    description TEXT NOT NULL,
+    certificate TEXT NOT NULL,
+    UNIQUE (fingerprint)
+);
+
+CREATE TABLE client_certificates_projects (
+    client_certificate_id INTEGER NOT NULL,
+    project_id INTEGER NOT NULL,
+    PRIMARY KEY (client_certificate_id, project_id),
+    FOREIGN KEY (client_certificate_id) REFERENCES client_certificates (id) ON DELETE CASCADE,
+    FOREIGN KEY (project_id) REFERENCES projects (id) ON DELETE CASCADE
+) WITHOUT ROWID;
+CREATE INDEX client_certificates_projects_project ON client_certificates_projects (project_id);
 
 INSERT INTO projects (id, name, description, revision) VALUES (1, 'default', 'Default Incus project', 0);
 INSERT INTO projects_config (project_id, key, value) VALUES

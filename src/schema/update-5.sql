@@ -170,3 +170,67 @@ CREATE TRIGGER networks_addresses_served_delete AFTER DELETE ON networks_address
         WHERE network_id = OLD.network_id AND listen_address = OLD.listen_address
     );
 END;
+
+CREATE TABLE https_addresses (
+    member_id INTEGER PRIMARY KEY NOT NULL,
+    address TEXT NOT NULL
+);
+
+CREATE TRIGGER cluster_members_https_delete AFTER DELETE ON cluster_members BEGIN
+    DELETE FROM https_addresses WHERE member_id = OLD.id;
+END;
+
+CREATE TABLE store_https_key (
+    id INTEGER PRIMARY KEY NOT NULL CHECK (id = 1),
+    certificate TEXT NOT NULL,
+    key TEXT NOT NULL,
+    fingerprint TEXT NOT NULL
+);
+
+ALTER TABLE store_changes ADD COLUMN routine_position INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE store_changes ADD COLUMN logged_at INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE store_changes ADD COLUMN formers_size INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE store_changes ADD COLUMN formers BLOB;
+
+CREATE TABLE projects_starts (
+    id INTEGER PRIMARY KEY NOT NULL,
+    revision INTEGER NOT NULL,
+    FOREIGN KEY (id) REFERENCES projects (id) ON DELETE CASCADE ON UPDATE CASCADE
+);
+INSERT INTO projects_starts SELECT id, revision FROM projects WHERE name <> 'default';
+
+CREATE TRIGGER projects_starts_insert AFTER INSERT ON projects WHEN NEW.name <> 'default' BEGIN
+    INSERT INTO projects_starts
+    SELECT NEW.id, max(NEW.revision, revision + 1) FROM store_revision WHERE id = 1
+    ON CONFLICT (id) DO UPDATE SET revision = excluded.revision;
+END;
+
+CREATE TRIGGER projects_starts_update AFTER UPDATE OF name ON projects
+WHEN NEW.name <> OLD.name BEGIN
+    INSERT INTO projects_starts
+    SELECT NEW.id, max(NEW.revision, revision + 1) FROM store_revision WHERE id = 1
+    ON CONFLICT (id) DO UPDATE SET revision = excluded.revision;
+END;
+
+CREATE TABLE client_certificates (
+    id INTEGER PRIMARY KEY AUTOINCREMENT NOT NULL,
+    fingerprint TEXT NOT NULL,
+    name TEXT NOT NULL,
+    type TEXT NOT NULL,
+    restricted INTEGER NOT NULL,
+    operation_id TEXT NOT NULL,
+    created_at INTEGER NOT NULL,
+    expires_at INTEGER NOT NULL,
+    description TEXT NOT NULL,
+    certificate TEXT NOT NULL,
+    UNIQUE (fingerprint)
+);
+
+CREATE TABLE client_certificates_projects (
+    client_certificate_id INTEGER NOT NULL,
+    project_id INTEGER NOT NULL,
+    PRIMARY KEY (client_certificate_id, project_id),
+    FOREIGN KEY (client_certificate_id) REFERENCES client_certificates (id) ON DELETE CASCADE,
+    FOREIGN KEY (project_id) REFERENCES projects (id) ON DELETE CASCADE
+) WITHOUT ROWID;
+CREATE INDEX client_certificates_projects_project ON client_certificates_projects (project_id);

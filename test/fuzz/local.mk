@@ -1,11 +1,14 @@
 # Included by the Makefile.am at the top. Each runs the inputs of its folder in corpus/.
 fuzz_tests = \
 	test/fuzz/fuzz_body \
+	test/fuzz/fuzz_certificate \
 	test/fuzz/fuzz_exchange \
 	test/fuzz/fuzz_filter \
 	test/fuzz/fuzz_generate \
 	test/fuzz/fuzz_http \
 	test/fuzz/fuzz_reader \
+	test/fuzz/fuzz_server_certificate \
+	test/fuzz/fuzz_remote \
 	test/fuzz/fuzz_sql_guard \
 	test/fuzz/fuzz_traffic \
 	test/fuzz/fuzz_wal \
@@ -14,6 +17,7 @@ fuzz_tests = \
 check_PROGRAMS += $(fuzz_tests)
 CODE_TESTS += $(fuzz_tests)
 test_fuzz_fuzz_body_SOURCES = test/fuzz/fuzz_body.c test/fuzz/replay.c
+test_fuzz_fuzz_certificate_SOURCES = test/fuzz/fuzz_certificate.c test/fuzz/replay.c
 test_fuzz_fuzz_exchange_SOURCES = test/fuzz/fuzz_exchange.c test/fuzz/replay.c
 test_fuzz_fuzz_exchange_LDADD = $(traffic_libraries)
 $(test_fuzz_fuzz_exchange_OBJECTS): $(client_header)
@@ -22,6 +26,8 @@ test_fuzz_fuzz_generate_SOURCES = test/fuzz/fuzz_generate.c test/fuzz/replay.c
 test_fuzz_fuzz_generate_LDADD = $(generate_libraries)
 test_fuzz_fuzz_http_SOURCES = test/fuzz/fuzz_http.c test/fuzz/replay.c
 test_fuzz_fuzz_reader_SOURCES = test/fuzz/fuzz_reader.c test/fuzz/replay.c
+test_fuzz_fuzz_server_certificate_SOURCES = test/fuzz/fuzz_server_certificate.c test/fuzz/replay.c
+test_fuzz_fuzz_remote_SOURCES = test/fuzz/fuzz_remote.c test/fuzz/replay.c
 test_fuzz_fuzz_sql_guard_SOURCES = test/fuzz/fuzz_sql_guard.c test/fuzz/replay.c
 test_fuzz_fuzz_traffic_SOURCES = test/fuzz/fuzz_traffic.c test/fuzz/replay.c
 test_fuzz_fuzz_traffic_LDADD = $(traffic_libraries)

@@ -34,17 +34,23 @@ integration_python = \
 	test/integration/deployment.py \
 	test/integration/exact_restore.py \
 	test/integration/first_mistakes.py \
+	test/integration/history.py \
+	test/integration/https.py \
+	test/integration/https_clients.py \
 	test/integration/lists.py \
 	test/integration/loopback_names.py \
 	test/integration/name_server.py \
 	test/integration/openapi.py \
 	test/integration/read_socket.py \
+	test/integration/remotes.py \
 	test/integration/restore_history.py \
 	test/integration/size_limit.py \
+	test/integration/ui.py \
 	test/integration/unread_lists.py
 dist_check_SCRIPTS += $(integration_python)
 CODE_TESTS += $(integration_python)
-EXTRA_DIST += test/integration/named_lab.py test/integration/records.py
+EXTRA_DIST += test/integration/named_lab.py test/integration/records.py \
+	test/integration/remote_common.py
 $(integration_python:%=%.log): lbctl$(EXEEXT) lbstated$(EXEEXT)
 check_PROGRAMS += test/integration/test_both_clients
 SOURCE_TESTS += $(integration_source_scripts) test/integration/test_both_clients
@@ -56,6 +62,11 @@ CODE_TESTS += $(api_v2_tests)
 dist_check_SCRIPTS += $(api_v2_tests)
 EXTRA_DIST += test/integration/api_v2_common.py
 $(api_v2_tests:%=%.log): lbctl$(EXEEXT) lbstated$(EXEEXT)
+
+check_PROGRAMS += test/integration/list_routes
+dist_check_SCRIPTS += test/integration/rights.py
+CODE_TESTS += test/integration/rights.py
+test/integration/rights.py.log: lbctl$(EXEEXT) lbstated$(EXEEXT) test/integration/list_routes$(EXEEXT)
 
 # Not for sanitizers: one measures memory, and one runs the programs of a release.
 backup_source_tests = test/integration/import_large.py test/integration/import_releases.py

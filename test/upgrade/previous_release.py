@@ -1,12 +1,18 @@
 #!/usr/bin/env -S python3 -B
 """A rolling upgrade from the previous release, with kills and steps back."""
 import itertools
+import pathlib
 import signal
+import sys
 
 from checks import (WEIGHTED, Workload, apply_weighted, await_listed, await_program_schema,
                     await_refusal, check_watch)
 from cluster import CURRENT, LIMIT_S, NEXT, build_release, running_cluster, step, wait_for
 from snapshots import catch_up_by_snapshot, snapshots
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+from remote_common import (Remote, enable_https, https_address, make_certificate,  # noqa: E402
+                           set_address, trust)
 
 PREVIOUS = build_release()
 HAND_OVER = "can't serve the schema"
@@ -22,11 +28,28 @@ def check_version_2(cluster):
         assert (record["owner"], record["backends"][0]["weight"]) == ("web", weight), record
 
 
+def check_no_rights(client):
+    """The old program would take a relayed request for an administrator's."""
+    for request in (("GET", "/1.0/networks/ovn0/state"),
+                    ("POST", "/1.0/networks", {"name": "gained", "type": "lan"})):
+        status, body = client.request(*request)
+        assert status in (403, 500, 503), (request, status, body)
+
+
+def check_old_address_stays(member, address):
+    """The value that 0.2.0 has stored opens no port, and is no obstacle to other settings."""
+    member.lbctl("config", "set", f"user.round={next(weights)}")
+    server = member.get("/1.0")
+    assert server["config"]["core.https_address"] == address, server["config"]
+    assert server["environment"]["addresses"] == [], server["environment"]
+
+
 with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster) as workload:
     n1, n2, n3 = cluster.members
     schema = n1.schema()
     history = n1.get("/2.0")["history"]
     apply_weighted(n1, 1)
+    set_address(n2, https_address(n2))
 
     step("One new member, whose snapshot an old one installs")
     n1.restart(CURRENT)
@@ -42,6 +65,9 @@ with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster)
         leader.take_lead()
         workload.check()
         check_version_2(cluster)
+        check_old_address_stays(n1, https_address(n2))
+        status, body = n1.request("PATCH", "/1.0", {"config": {"core.https_address": "127.0.0.1"}})
+        assert status == 503, body
     await_listed(n1, "VERSION")
     await_listed(n1, "are removed: n2 (older version), n3 (older version).")
     assert "(schema" not in n1.lbctl("cluster", "list", "--format", "csv")
@@ -79,6 +105,7 @@ with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster)
     workload.check_with_each_leader()
     check_version_2(cluster)
     assert "VERSION" not in n1.lbctl("cluster", "list")
+    check_old_address_stays(n2, https_address(n2))
 
     step("An old program can't join any more")
     n5 = cluster.add(PREVIOUS, ready=False)
@@ -88,6 +115,10 @@ with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster)
 
     step("A member that steps back after the update isn't ready, relays, and doesn't stay leader")
     n1.take_lead()
+    enable_https(n2)
+    certificate = make_certificate(cluster.folder, "tenant")
+    trust(n1, certificate, restricted=True)
+    tenant = Remote(n2, certificate)
     n3.stop()
     workload.await_writes()
     n3.start(PREVIOUS, ready=False)
@@ -97,8 +128,8 @@ with running_cluster(PREVIOUS, PREVIOUS, PREVIOUS) as cluster, Workload(cluster)
     apply_weighted(n3, 1)
     assert n3.get(WEIGHTED)["backends"][0]["weight"] == 1
     n_hand_overs = n3.log.read_text().count(HAND_OVER)
-    wait_for("n3 to hand over",
-             lambda: n3.log.read_text().count(HAND_OVER) > n_hand_overs or n3.ask_to_lead())
+    wait_for("n3 to hand over", lambda: n3.log.read_text().count(HAND_OVER) > n_hand_overs
+             or n3.ask_to_lead() or check_no_rights(tenant))
     workload.await_writes()
     n3.restart(CURRENT)
     n3.take_lead()

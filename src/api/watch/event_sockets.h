@@ -9,9 +9,10 @@
 #include "store/store.h"
 
 struct change_feed;
+struct rights;
 
 struct event_socket_limits {
-    unsigned subscribers; /* Maximum number of clients at the same time. */
+    unsigned subscribers; /* Clients at the same time. Half are reserved for local ones. */
     /* Maximum bytes of events that wait for one client. It must hold those of a transaction. */
     size_t queue_size;
     unsigned ping_interval_ms; /* As in Incus. */
@@ -37,9 +38,10 @@ struct event_sockets {
 
 /* What a client wants, and where its lifecycle events begin. */
 struct event_subscription {
-    unsigned types;      /* A set of EVENT_TYPE_BIT(). */
-    const char *project; /* NULL: all projects. */
-    int64_t revision;    /* One that the cluster has just confirmed. */
+    unsigned types;              /* A set of EVENT_TYPE_BIT(). */
+    const char *project;         /* NULL: all projects. */
+    const struct rights *rights; /* Of a client of HTTPS; else NULL. */
+    int64_t revision;            /* One that the cluster has just confirmed. */
     char history[STORE_HISTORY_SIZE];
 };
 

@@ -1,8 +1,12 @@
 /* The verbs for the server's settings, which are the config of /1.0. */
+#include "ctl/advice.h"
 #include "ctl/commands/edit.h"
 #include "ctl/commands/record.h"
 
 #include <stdlib.h>
+#include <string.h>
+
+#define HTTPS_ADDRESS "core.https_address"
 
 static const struct file_kind *const kind = &file_kinds[FILE_KIND_SERVER];
 
@@ -46,9 +50,72 @@ static int set(struct ctl *ctl, json_t *server, struct lbstate_error *error)
     return record_set(ctl, server, 0, error);
 }
 
+static bool sets_own_address(const struct arguments *arguments)
+{
+    for (size_t i = 0; i < arguments->n_words; i++) {
+        if (strncmp(arguments->words[i], HTTPS_ADDRESS, strlen(HTTPS_ADDRESS)) == 0) {
+            return arguments->values[OPTION_TARGET] == NULL;
+        }
+    }
+    return false;
+}
+
+/* LBSTATE_INVALID: it is open which member would get the command, and so whose address it sets. */
+static int require_member(struct ctl *ctl, struct lbstate_error *error)
+{
+    json_t *cluster = NULL;
+    int rv;
+
+    if (json_array_size(json_object_get(ctl->saved, "addresses")) <= 1 ||
+        ctl->arguments->values[OPTION_TARGET] != NULL) {
+        return LBSTATE_OK;
+    }
+    rv = record_get(ctl, "/1.0/cluster", &cluster, NULL, error);
+    if (member_flag(cluster, "enabled")) {
+        rv = client_fail(error, LBSTATE_INVALID,
+                         "Each member has its own " HTTPS_ADDRESS ", and the remote %s may use any "
+                         "member. Name one with --target",
+                         ctl->remote);
+    }
+    json_decref(cluster);
+    return rv;
+}
+
+static int modify(struct ctl *ctl, record_change change, struct lbstate_error *error)
+{
+    int rv = sets_own_address(ctl->arguments) ? require_member(ctl, error) : LBSTATE_OK;
+
+    return rv == LBSTATE_OK ? record_modify(ctl, server_path, change, error) : rv;
+}
+
+/* The setting is stored in any case, so a failure to ask is no error of the command. */
+static void warn_of_closed_port(struct ctl *ctl)
+{
+    struct lbstate_error ignored;
+    const char *problem;
+    json_t *server;
+    json_t *warnings;
+
+    if (record_get(ctl, "/1.0", &server, NULL, &ignored) != LBSTATE_OK) {
+        return;
+    }
+    problem =
+        json_string_value(json_object_get(json_object_get(server, "environment"), "https_problem"));
+    warnings =
+        problem == NULL ? NULL : json_pack("[s+]", HTTPS_ADDRESS " opens no port. ", problem);
+    advice_print(ctl, warnings);
+    json_decref(warnings);
+    json_decref(server);
+}
+
 int verb_config_set(struct ctl *ctl, struct lbstate_error *error)
 {
-    return record_modify(ctl, server_path, set, error);
+    int rv = modify(ctl, set, error);
+
+    if (rv == LBSTATE_OK && sets_own_address(ctl->arguments)) {
+        warn_of_closed_port(ctl);
+    }
+    return rv;
 }
 
 static int unset(struct ctl *ctl, json_t *server, struct lbstate_error *error)
@@ -58,10 +125,12 @@ static int unset(struct ctl *ctl, json_t *server, struct lbstate_error *error)
 
 int verb_config_unset(struct ctl *ctl, struct lbstate_error *error)
 {
-    return record_modify(ctl, server_path, unset, error);
+    return modify(ctl, unset, error);
 }
 
 int verb_config_edit(struct ctl *ctl, struct lbstate_error *error)
 {
-    return edit_record(ctl, server_path, kind, edit_notes, error);
+    int rv = require_member(ctl, error);
+
+    return rv == LBSTATE_OK ? edit_record(ctl, server_path, kind, edit_notes, error) : rv;
 }

@@ -4,7 +4,6 @@
 #include "client/call.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
-#include "entity/kinds.mapper.h"
 
 #include <inttypes.h>
 #include <poll.h>
@@ -22,6 +21,7 @@ struct printer {
     struct ctl *ctl;
     bool expects_all; /* The stream begins with all records, so they need no reset line. */
     bool is_disconnected;
+    size_t n_failures; /* Before the first event. */
 
     /* The position after the last event that was printed whole; the history is "" before it. */
     int64_t revision;
@@ -37,31 +37,6 @@ static int parse_since(const char *text, int64_t *ret_since, struct lbstate_erro
                            text);
     }
     *ret_since = strtoll(text, NULL, 10);
-    return LBSTATE_OK;
-}
-
-static int parse_kinds(const char *text, unsigned *ret_kinds, struct lbstate_error *error)
-{
-    const char *word = text;
-    unsigned kinds = 0;
-
-    do {
-        size_t size = strcspn(word, ",");
-        const char *name;
-        int kind = 0;
-
-        do {
-            name = lbstate_kind_name((enum lbstate_kind)++ kind);
-        } while (name != NULL && (strlen(name) != size || memcmp(name, word, size) != 0));
-        if (name == NULL) {
-            return client_fail(error, LBSTATE_INVALID,
-                               "--kind must be " KINDS_TEXT ", or several with commas, not \"%s\"",
-                               text);
-        }
-        kinds |= 1U << kind;
-        word += size;
-    } while (*word++ == ',');
-    *ret_kinds = kinds;
     return LBSTATE_OK;
 }
 
@@ -96,7 +71,7 @@ static int read_options(const struct ctl *ctl, struct lbstate_watch_options *opt
         rv = parse_since(values[OPTION_SINCE], &options->since, error);
     }
     if (rv == LBSTATE_OK && values[OPTION_KIND] != NULL) {
-        rv = parse_kinds(values[OPTION_KIND], &options->kinds, error);
+        rv = arguments_kinds(values[OPTION_KIND], &options->kinds, error);
     }
     return rv;
 }
@@ -243,8 +218,10 @@ static int take_event(struct printer *printer, const struct lbstate_watch_event 
         }
         return print_event(printer, event, error);
     }
-    /* A wrong socket must fail at once, as with other commands. */
-    if (printer->history[0] == '\0') {
+    /* A wrong socket must fail at once, as with other commands. Each member of a remote gets a try. */
+    if (printer->history[0] == '\0' &&
+        ++printer->n_failures >=
+            json_array_size(json_object_get(printer->ctl->saved, "addresses"))) {
         *error = *event->reason;
         return (int)error->code;
     }
@@ -309,6 +286,9 @@ int verb_watch_follow(struct ctl *ctl, struct lbstate_error *error)
     struct lbstate_watch *watch;
     int rv = read_options(ctl, &options, error);
 
+    if (rv == LBSTATE_OK) {
+        rv = client_find_member(ctl->client, error);
+    }
     if (rv != LBSTATE_OK) {
         return rv;
     }

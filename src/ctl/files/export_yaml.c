@@ -1,6 +1,7 @@
 #include "ctl/files/export_yaml.h"
 
 #include "ctl/commands/project_current.h"
+#include "base/record_diff.h"
 #include "ctl/files/apply.h"
 #include "ctl/io/format.h"
 
@@ -80,7 +81,7 @@ static bool copy_fields(const json_t *record, const struct field *fields, json_t
         json_t *list;
 
         if (field->type == FIELD_IGNORED || strcmp(field->name, "owner") == 0 ||
-            apply_is_default(field->name, value) || is_drain(field, record)) {
+            record_diff_is_default(field->name, value) || is_drain(field, record)) {
             continue;
         }
         if (field->type != FIELD_RECORD_LIST) {
@@ -122,14 +123,17 @@ static int write_record(struct writer *w, enum file_kind_id kind, const char *pr
     return rv;
 }
 
-/* An export has the settings and the groups within the default project. */
+/* An export has the settings, the groups and the certificates within the default project. */
 static int write_server(struct writer *w, json_t *server, struct lbstate_error *error)
 {
-    const json_t *groups = json_object_get(server, file_kinds[FILE_KIND_CLUSTER_GROUP].member);
     int rv = write_record(w, FILE_KIND_SERVER, NULL, NULL, server, error);
 
-    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(groups); i++) {
-        rv = write_record(w, FILE_KIND_CLUSTER_GROUP, NULL, NULL, json_array_get(groups, i), error);
+    for (enum file_kind_id kind = FILE_KIND_CLUSTER_GROUP; kind < FILE_KIND_PROJECT; kind++) {
+        const json_t *records = json_object_get(server, file_kinds[kind].member);
+
+        for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(records); i++) {
+            rv = write_record(w, kind, NULL, NULL, json_array_get(records, i), error);
+        }
     }
     return rv;
 }
@@ -224,7 +228,7 @@ int export_yaml_write(const struct ctl *ctl, FILE *export, FILE *out, struct lbs
     struct writer w = {.out = out};
     const char *project = ctl->arguments->values[OPTION_PROJECT];
     char *current = NULL;
-    int rv = project == NULL ? project_current(&current, error) : LBSTATE_OK;
+    int rv = project == NULL ? project_current(ctl, &current, error) : LBSTATE_OK;
 
     project = project != NULL ? project : current;
     w.names_default = project != NULL && strcmp(project, "default") != 0;
