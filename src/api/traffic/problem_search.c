@@ -1,0 +1,211 @@
+#include "api/traffic/problem_search.h"
+
+#include "rules/assignment.h"
+
+#include <sys/param.h>
+
+/* -- The lists ------------------------------------------------------------- */
+
+void search_lack_memory(struct problem_search *search)
+{
+    search->rv = search->rv != ERROR_NONE ? search->rv : error_no_memory(search->error);
+}
+
+const char *search_say(struct problem_search *search, const char *format, ...)
+{
+    const char *text;
+    va_list args;
+
+    va_start(args, format);
+    text = arena_vprintf(search->tx->arena, format, args);
+    va_end(args);
+    if (text == NULL) {
+        search_lack_memory(search);
+    }
+    return text != NULL ? text : "";
+}
+
+struct traffic_problem *search_add(struct problem_search *search, enum problem_severity severity,
+                                   const char *topic, const struct search_node *node,
+                                   const char *cause, const char *remedy)
+{
+    const struct traffic_problem key = {.topic = topic,
+                                        .member = node == NULL ? "" : node->stored->name,
+                                        .cause = cause,
+                                        .remedy = remedy};
+    struct traffic_problem *problem = NULL;
+
+    if (!problem_list_add(&search->request->problems.lists[severity], &key, search->tx->arena,
+                          &problem)) {
+        search_lack_memory(search);
+    }
+    return problem;
+}
+
+/* -- What is known --------------------------------------------------------- */
+
+static void listen_to(struct search_node *node, const struct search_node *witness)
+{
+    for (size_t i = 0; i < witness->body->n_heard; i++) {
+        const struct lease_silence *heard = &witness->body->heard[i];
+
+        if (heard->member_id == node->stored->id) {
+            node->is_heard |= heard->silent_ms < LEASE_FRESH_MS;
+            node->is_unheard = !node->is_heard;
+            node->says_failing |= heard->silent_ms < LEASE_FRESH_MS && heard->failing > 0;
+            node->says_serving |= heard->silent_ms < LEASE_FRESH_MS && heard->failing == 0;
+        }
+    }
+}
+
+/* Returns for how many of the addresses of HOLDER the member STAND_IN answers. */
+static int64_t count_stood_in(const struct problem_search *search, const struct search_node *holder,
+                              const struct search_node *stand_in, bool *ret_is_failing)
+{
+    int64_t n = 0;
+
+    *ret_is_failing = false;
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        const struct search_node *witness = &search->nodes[i];
+
+        for (size_t j = 0; witness->is_running && j < witness->body->n_stand_ins; j++) {
+            const struct lease_stand_in *item = &witness->body->stand_ins[j];
+
+            if (item->holder_id == holder->stored->id && item->member_id == stand_in->stored->id) {
+                n = MAX(n, item->addresses);
+                *ret_is_failing |= item->failing && !stand_in->is_running;
+            }
+        }
+    }
+    return n;
+}
+
+/* Returns how many of its addresses NODE serves itself, as far as its link is concerned. */
+static int64_t count_own(const struct search_node *node)
+{
+    if (!node->is_running) {
+        return node->is_heard && !node->says_failing ? node->n_assigned : 0;
+    }
+    for (size_t i = 0; i < node->body->n_findings; i++) {
+        const struct lease_finding *finding = &node->body->findings[i];
+
+        if (finding->topic == FINDING_LINK && finding->severity != FINDING_WARNING) {
+            return 0;
+        }
+    }
+    if (node->body->failure[0] != '\0') {
+        return 0;
+    }
+    return node->body->answered < 0 ? node->n_assigned : node->body->answered;
+}
+
+/* A stand-in for a holder that serves is the one that is cut off, so it doesn't count. */
+static void find_stand_ins(struct problem_search *search, struct search_node *holder)
+{
+    int64_t n_own = count_own(holder);
+    int64_t n_most = 0;
+
+    for (size_t i = 0; i < search->n_nodes && n_own < holder->n_assigned; i++) {
+        struct search_node *other = &search->nodes[i];
+        bool is_failing;
+        int64_t n = count_stood_in(search, holder, other, &is_failing);
+
+        holder->stand_in = n > n_most ? other : holder->stand_in;
+        n_most = MAX(n_most, n);
+        holder->n_covered = MIN(holder->n_covered + n, holder->n_assigned);
+        holder->has_failing_stand_in |= is_failing;
+        other->replaces |= n > 0;
+    }
+    holder->is_covered = n_most > 0 && holder->n_covered + n_own >= holder->n_assigned;
+    holder->is_idle = holder->is_covered && n_own == 0;
+}
+
+void search_prepare_nodes(struct problem_search *search)
+{
+    const struct traffic_summary *summary = &search->request->summary.summary;
+    struct traffic_members assigned = summary->members;
+
+    if (summary->n_unheld > 0) {
+        search->rv = traffic_members_count(search->tx, true, &assigned, search->error);
+    }
+    search->n_nodes = summary->members.n;
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        const struct traffic_member *stored = &summary->members.all[i];
+        const struct roster_member *seen = roster_find(&search->request->roster, stored->id);
+
+        search->nodes[i] = (struct search_node){
+            .stored = stored,
+            .seen = seen,
+            .name = strcmp(stored->name, "none") == 0 ? "this server" : stored->name,
+            .body = seen->lease == NULL ? NULL : &seen->lease->body,
+            .is_running = seen->lease != NULL && seen->age_ms < ROSTER_SILENT_MS,
+            .n_assigned = assigned.all[i].n_held,
+        };
+    }
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        for (size_t j = 0; j < search->n_nodes; j++) {
+            if (search->nodes[j].is_running) {
+                listen_to(&search->nodes[i], &search->nodes[j]);
+            }
+        }
+    }
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        find_stand_ins(search, &search->nodes[i]);
+    }
+}
+
+/* False: TEXT is "", which stands for all addresses. */
+static bool canonicalize(const char *text, char ret_address[IP_TEXT_SIZE])
+{
+    struct ip ip;
+
+    if (!ip_parse(text, &ip)) {
+        return false;
+    }
+    ip_format(&ip, ret_address);
+    return true;
+}
+
+static void write_address(struct json_writer *w, const char *text)
+{
+    char address[IP_TEXT_SIZE];
+
+    if (canonicalize(text, address)) {
+        json_write_string(w, address);
+    }
+}
+
+void search_prepare_named(struct problem_search *search)
+{
+    struct buffer addresses = {0};
+    struct json_writer w;
+
+    json_writer_init(&w, &addresses, false);
+    json_write_array_begin(&w);
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        const struct lease_body *body = search->nodes[i].body;
+
+        for (size_t j = 0; body != NULL && j < body->n_refused; j++) {
+            write_address(&w, body->refused[j].address);
+        }
+        for (size_t j = 0; body != NULL && j < body->n_findings; j++) {
+            write_address(&w, body->findings[j].address);
+        }
+    }
+    json_write_array_end(&w);
+    if (buffer_string(&addresses) == NULL) {
+        search_lack_memory(search);
+    } else if (search->rv == ERROR_NONE && strcmp(addresses.data, "[]") != 0) {
+        search->rv =
+            traffic_places_of_addresses(search->tx, addresses.data, &search->named, search->error);
+    }
+    buffer_close(&addresses);
+}
+
+const struct traffic_holding *search_find_named(const struct problem_search *search,
+                                                const char *text)
+{
+    char address[IP_TEXT_SIZE];
+
+    return canonicalize(text, address) ? traffic_places_find(&search->named, address) : NULL;
+}

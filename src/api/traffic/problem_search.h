@@ -1,0 +1,67 @@
+/* problem_search.h - what one call of problems_find() knows of the members, and how it adds a
+ * problem. All functions run in its transaction, and keep their first failure in the search. */
+#ifndef LBSTATE_API_TRAFFIC_PROBLEM_SEARCH_H
+#define LBSTATE_API_TRAFFIC_PROBLEM_SEARCH_H
+
+#include "api/traffic/problems.h"
+#include "records/traffic_places.h"
+
+/* What is known of one member's lbtrafficd. */
+struct search_node {
+    const struct traffic_member *stored;
+    const struct roster_member *seen;
+    const char *name;              /* For sentences. */
+    const struct lease_body *body; /* Its last lease; NULL: none. */
+    bool is_running;               /* That lease is recent. */
+    bool is_heard;                 /* On the link, by another member, */
+    bool is_unheard;               /* or by none of those that listen for it. */
+    bool says_failing;             /* There it says that its clients fail, */
+    bool says_serving;             /* or that they don't. */
+    int64_t n_assigned;            /* With the stranded ones. */
+    int64_t n_refused;             /* Of those. */
+    bool is_explained;             /* A problem says why it doesn't answer for some. */
+
+    /* All zero unless it doesn't serve all its addresses itself. */
+    const struct search_node *stand_in; /* The one with the most of them. */
+    int64_t n_covered;                  /* Those that stand-ins have. */
+    bool is_covered;                    /* It answers for the others, */
+    bool is_idle;                       /* of which there are none. */
+    bool has_failing_stand_in;          /* That sends no report, but says so on the link. */
+
+    bool replaces; /* It stands in for such a member. */
+};
+
+struct problem_search {
+    struct problems_request *request;
+    struct store_tx *tx;
+    struct search_node nodes[MEMBERS_MAX];
+    size_t n_nodes;
+    struct traffic_holdings named; /* The addresses that leases name. */
+
+    /* The first failure. The work goes on after it, and its result is dropped. */
+    int rv;
+    struct error *error;
+};
+
+/* Fills NODES from the summary and the roster. */
+void search_prepare_nodes(struct problem_search *search);
+
+/* Fills NAMED with one query. */
+void search_prepare_named(struct problem_search *search);
+
+/* NULL: the address TEXT, which a lease names, has no holder. */
+const struct traffic_holding *search_find_named(const struct problem_search *search,
+                                                const char *text);
+
+void search_lack_memory(struct problem_search *search);
+
+/* Returns a text in the transaction's arena; "" without memory. */
+__attribute__((format(printf, 2, 3))) const char *search_say(struct problem_search *search,
+                                                             const char *format, ...);
+
+/* Finds or adds a problem. NODE may be NULL. CAUSE is copied. NULL: the list is full. */
+struct traffic_problem *search_add(struct problem_search *search, enum problem_severity severity,
+                                   const char *topic, const struct search_node *node,
+                                   const char *cause, const char *remedy);
+
+#endif

@@ -1,0 +1,9 @@
+/* problem_ties.h - warns of values of traffic.with and traffic.prefer that have no effect. */
+#ifndef LBSTATE_API_TRAFFIC_PROBLEM_TIES_H
+#define LBSTATE_API_TRAFFIC_PROBLEM_TIES_H
+
+#include "api/traffic/problem_search.h"
+
+void problem_ties_check(struct problem_search *search);
+
+#endif
