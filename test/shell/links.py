@@ -1,6 +1,6 @@
 #!/usr/bin/env -S python3 -B
 """Each relative link of the documents leads to a file and a heading, and each page in doc/ is in
-README's table and in the release archive."""
+README's table and in the release archive. The Debian package has those for users."""
 import pathlib
 import re
 import sys
@@ -45,5 +45,9 @@ for name in (str(page.relative_to(TOP)) for page in (TOP / "doc").rglob("*.md"))
         found.append(f"README.md has no link to {name}")
     if name not in (TOP / "doc/local.mk").read_text().split():
         found.append(f"doc/local.mk lacks {name}")
+packaged = [file for pattern in (TOP / "contrib/debian/lbstate.docs").read_text().split()
+            for file in TOP.glob(pattern)]
+found += [f"contrib/debian/lbstate.docs lacks doc/{file.name}" for file in (TOP / "doc").iterdir()
+          if file.suffix in (".md", ".png") and file not in packaged]
 print(*found, f"{len(pages)} pages, {len(found)} faults", sep="\n")
 sys.exit(1 if found else 0)
