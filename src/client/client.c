@@ -307,6 +307,17 @@ static void fill(struct lbstate_client *client)
     }
 }
 
+/* Queues TRANSFER before those that haven't begun, because its time runs and theirs doesn't. */
+static void queue_again(struct lbstate_client *client, struct transfer *transfer)
+{
+    struct queue *next = client->waiting.next;
+
+    while (next != &client->waiting && transfer_of(next)->deadline_us != 0) {
+        next = next->next;
+    }
+    queue_push(next, &transfer->link);
+}
+
 /* Ends the try of the running TRANSFER, and finishes it or queues it for the next one. */
 static void end_try(struct lbstate_client *client, struct transfer *transfer, CURLcode result)
 {
@@ -324,7 +335,7 @@ static void end_try(struct lbstate_client *client, struct transfer *transfer, CU
         finish(client, transfer, result);
         return;
     }
-    queue_push(&client->waiting, &transfer->link);
+    queue_again(client, transfer);
 }
 
 static void stop_probe(struct lbstate_client *client)

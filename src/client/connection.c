@@ -14,6 +14,8 @@ struct client_connection {
     curl_socket_t fd;
     size_t member;     /* Of a remote. */
     const char *place; /* The socket, or the address of the member. */
+    uint64_t opened_us;
+    bool has_answered;
 };
 
 static bool set_options(CURL *easy, const struct transfer_settings *settings, size_t member)
@@ -71,6 +73,7 @@ int client_connection_open(struct lbstate_client *client, struct client_connecti
     for (size_t i = 0; i < n_places; i++) {
         result = attempt(connection);
         if (result == CURLE_OK) {
+            connection->opened_us = clock_monotonic_us();
             *ret_connection = connection;
             return LBSTATE_OK;
         }
@@ -96,10 +99,19 @@ void client_connection_avoid_member(const struct client_connection *connection)
 
 void client_connection_close(struct client_connection *connection)
 {
-    if (connection != NULL) {
-        curl_easy_cleanup(connection->easy);
-        free(connection);
+    const struct remote *remote;
+
+    if (connection == NULL) {
+        return;
     }
+    /* A member whose loop hangs still shakes hands, because another thread does that. */
+    remote = client_settings(connection->client)->remote;
+    if (remote != NULL && connection->opened_us != 0 && !connection->has_answered &&
+        clock_monotonic_us() - connection->opened_us >= remote->patience_ms * UINT64_C(1000)) {
+        client_connection_avoid_member(connection);
+    }
+    curl_easy_cleanup(connection->easy);
+    free(connection);
 }
 
 int client_connection_fd(const struct client_connection *connection)
@@ -109,6 +121,9 @@ int client_connection_fd(const struct client_connection *connection)
 
 static int closed(const struct client_connection *connection, struct lbstate_error *error)
 {
+    if (!connection->has_answered) {
+        client_connection_avoid_member(connection);
+    }
     return client_fail(error, LBSTATE_UNREACHABLE, "lbstated on %s closed the connection",
                        connection->place);
 }
@@ -147,6 +162,7 @@ int client_connection_receive(struct client_connection *connection, char *bytes,
     if (result != CURLE_AGAIN && (result != CURLE_OK || received == 0)) {
         return closed(connection, error);
     }
+    connection->has_answered |= result == CURLE_OK;
     *ret_size = result == CURLE_OK ? received : 0;
     return LBSTATE_OK;
 }

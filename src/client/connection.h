@@ -14,7 +14,9 @@ struct client_connection;
 int client_connection_open(struct lbstate_client *client, struct client_connection **ret_connection,
                            struct lbstate_error *error);
 
-/* Makes the next connection of a remote begin at another member than that of CONNECTION. */
+/* Makes the next connection of a remote begin at another member than that of CONNECTION. That
+ * happens by itself if the member ends the connection without an answer, or has been silent for the
+ * remote's patience when the caller closes it. */
 void client_connection_avoid_member(const struct client_connection *connection);
 
 /* CONNECTION may be NULL. */

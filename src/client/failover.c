@@ -87,6 +87,10 @@ enum failover_step failover_judge(struct failover *failover, struct transfer *tr
         *failover = (struct failover){.member = transfer->member, .has_answered = true};
         return FAILOVER_END;
     }
+    /* The member has answered 503, so it has changed nothing. */
+    if (result == CURLE_OK && !is_lost) {
+        transfer->is_sent = false;
+    }
     /* The request's own time may be too short to tell anything about the member. */
     if (clock_monotonic_us() + 1000 >= transfer->deadline_us) {
         return FAILOVER_END;

@@ -65,7 +65,7 @@ struct transfer {
     uint64_t heard_us; /* When this try began, or last had a sign of life; monotonic. */
     bool takes_key;    /* With a key, the cluster applies this write once, at whichever member. */
     bool has_key;
-    bool is_sent;      /* The member of this try may have got the request. */
+    bool is_sent;      /* The member of this try may carry the request out. */
     bool was_lost;     /* An earlier try of this write may be applied. */
     bool has_streamed; /* TAKE got bytes. */
     struct transfer_tries tries;

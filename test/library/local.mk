@@ -1,7 +1,7 @@
 # Included by the Makefile.am at the top.
 library_programs = test/library/test_records test/library/test_watch
 library_scripts = test/library/haproxy.sh test/library/members.sh
-library_python = test/library/failover.py
+library_python = test/library/failover.py test/library/half_dead.py
 check_PROGRAMS += $(library_programs) test/library/follow test/library/requests \
 	contrib/haproxy/lbstate-haproxy
 dist_check_SCRIPTS += $(library_scripts) $(library_python) test/library/install.sh
