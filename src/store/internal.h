@@ -89,6 +89,7 @@ struct store_upgrade {
     uint32_t cookie; /* db_image_schema() of the image that had COPY_VERSION. */
     int64_t copy_version;
     int64_t reported_version;
+    struct db_conn *conn; /* Of store_read_now(), or NULL. A new one parses the schema for a ms. */
 
     /* Under store->mutex. */
     char awaited[STORE_AWAITED_SIZE];

@@ -144,6 +144,7 @@ static void on_timer(uv_timer_t *timer)
 static void free_store(struct store *store)
 {
     db_replica_unwatch(store->replica, store);
+    db_conn_close(store->upgrade.conn);
     for (size_t i = 0; i < N_WORKERS; i++) {
         worker_close(&store->workers[i]);
     }

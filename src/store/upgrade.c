@@ -50,22 +50,31 @@ int store_read_now(struct store *store,
 {
     const struct db_context context = DB_CONTEXT_BACKGROUND;
     struct db_image *image = db_replica_take(store->replica);
-    struct db_conn *conn = NULL;
+    struct db_conn **conn = &store->upgrade.conn;
     struct db_tx tx;
-    int rv;
+    int rv = ERROR_NONE;
 
     if (image == NULL) {
         return error_set(error, ERROR_UNAVAILABLE, "This node has no copy of the database");
     }
-    rv = db_copy_open_image(image, NULL, &conn, error);
+    if (*conn == NULL) {
+        rv = db_copy_open_image(image, NULL, conn, error);
+    } else {
+        db_copy_move(*conn, image);
+    }
     if (rv == ERROR_NONE) {
-        rv = db_tx_begin(&tx, conn, DB_READ, &context, error);
+        rv = db_tx_begin(&tx, *conn, DB_READ, &context, error);
     }
     if (rv == ERROR_NONE) {
         rv = read(&tx, data, error);
         db_tx_rollback(&tx);
     }
-    db_conn_close(conn);
+    if (rv == ERROR_NONE && !db_conn_broken(*conn)) {
+        db_copy_move(*conn, NULL);
+    } else {
+        db_conn_close(*conn);
+        *conn = NULL;
+    }
     db_image_unref(image);
     return rv;
 }
