@@ -86,7 +86,7 @@ static bool read_object(struct reader *r, const struct json_type *type, void *ob
             if (!read_value(r, field, object)) {
                 return false;
             }
-        } else if (field->is_added) {
+        } else if (field->is_added || field->omits_empty) {
             field_set_default(field, object);
         } else {
             return false;

@@ -1,5 +1,6 @@
 /* Records of /2.0: strict bodies, weights and states in each form, and the fields of errors. */
 #include "entity/network_frontend.mapper.h"
+#include "entity/traffic.mapper.h"
 #include "mapper/json_plain.h"
 #include "records/kind.h"
 #include "rules/body.h"
@@ -370,6 +371,22 @@ static void columns_and_exports_omit_defaults(void **state)
     expect_backends(&got, "x:1:2 :1:0");
 }
 
+static void an_omitted_member_needs_no_tree(void **state)
+{
+    struct traffic_target target = {.address = "192.0.2.4", .protocol = "tcp", .reason = ""};
+    const struct traffic_health health = {.targets = &target, .n_targets = 1};
+    const struct field *column = json_type_find(&traffic_health_json, "targets");
+    const char *text = json_field_print(column, &health, &arena);
+    struct traffic_health got = {0};
+
+    (void)state;
+    assert_null(strstr(text, "listen_port"));
+    assert_true(json_plain_read(column, text, strlen(text), &arena, &got));
+    assert_int_equal(got.n_targets, 1);
+    assert_string_equal(got.targets[0].address, "192.0.2.4");
+    assert_int_equal(got.targets[0].listen_port, 0);
+}
+
 static void broken_columns_are_refused(void **state)
 {
     static const char *const wrong[] = {
@@ -517,6 +534,7 @@ int main(void)
         TEST(version_2_replaces_them),
         TEST(version_1_does_not_show_them),
         TEST(columns_and_exports_omit_defaults),
+        TEST(an_omitted_member_needs_no_tree),
         TEST(broken_columns_are_refused),
         TEST(defaults_do_not_count_towards_the_size),
         TEST(rules_name_the_field),
