@@ -1,6 +1,8 @@
 /* The threads for requests that compute for long or wait for their client: STORE_QUERY,
  * STORE_REHEARSAL, STORE_STREAM and STORE_LIST. They work on an image, so no other request waits
  * for them. */
+#include "base/clock.h"
+#include "base/thread.h"
 #include "db/copy.h"
 #include "db/heap.h"
 #include "store/internal.h"
@@ -14,19 +16,31 @@
  * come first. */
 #define NICE_OF_QUERIES 5
 
-/* Waits for a request. NULL: the thread must end. */
-static struct store_request *await_request(struct worker *worker)
+/* An unused connection is closed after this time, to free its memory. */
+#define IDLE_US UINT64_C(500000)
+
+/* Waits for a request. Closes *CONN after IDLE_US without one. NULL: the thread must end. */
+static struct store_request *await_request(struct worker *worker, struct db_conn **conn)
 {
+    const uint64_t until_us = clock_monotonic_us() + IDLE_US;
     struct store *store = worker->store;
     struct store_request *request = NULL;
 
     while (request == NULL && !atomic_load(&store->stopping)) {
         pthread_mutex_lock(&store->mutex);
-        while (!atomic_load(&store->stopping) && queue_empty(&worker->pool->waiting)) {
-            pthread_cond_wait(&worker->pool->wake_up, &store->mutex);
+        if (!atomic_load(&store->stopping) && queue_empty(&worker->pool->waiting)) {
+            if (*conn == NULL) {
+                pthread_cond_wait(&worker->pool->wake_up, &store->mutex);
+            } else {
+                thread_wait(&worker->pool->wake_up, &store->mutex, until_us);
+            }
         }
         pthread_mutex_unlock(&store->mutex);
         request = worker_take(worker);
+        if (request == NULL && clock_monotonic_us() >= until_us) {
+            db_conn_close(*conn);
+            *conn = NULL;
+        }
     }
     return request;
 }
@@ -56,9 +70,33 @@ static void run(struct store_request *request, struct db_conn *conn)
     }
 }
 
+/* *CONN is NULL, or is left from the last request. It stays after a list, because opening one takes a
+ * quarter of the time of a page. The other kinds run an administrator's SQL, which gets a new one. */
+static void serve(struct worker *worker, struct store_request *request, struct db_conn **conn)
+{
+    if (*conn != NULL) {
+        db_copy_move(*conn, request->image);
+    } else if (db_copy_open_image(request->image, worker->store->observer, conn, &request->error) ==
+               ERROR_NONE) {
+        db_copy_limit_values(*conn, STORE_QUERY_VALUE_MAX);
+    } else {
+        return;
+    }
+    run(request, *conn);
+    if (request->kind == STORE_LIST && request->error.code == ERROR_NONE &&
+        !db_conn_broken(*conn)) {
+        db_copy_move(*conn, NULL);
+    } else {
+        db_conn_close(*conn);
+        *conn = NULL;
+    }
+}
+
 void *querier_main(void *arg)
 {
     struct worker *worker = arg;
+    struct db_heap heap = {.size_max = STORE_QUERY_MEMORY_MAX};
+    struct db_conn *conn = NULL;
     struct store_request *request;
 
     if (worker->pool == &worker->store->workers[QUERIERS] ||
@@ -66,20 +104,15 @@ void *querier_main(void *arg)
         (void)setpriority(PRIO_PROCESS, 0, NICE_OF_QUERIES); /* On Linux this concerns only the
                                                               * calling thread. */
     }
-    while ((request = await_request(worker)) != NULL) {
-        struct db_heap heap = {.size_max = STORE_QUERY_MEMORY_MAX};
-        struct db_conn *conn;
-
-        db_heap_use(&heap);
-        if (db_copy_open_image(request->image, worker->store->observer, &conn, &request->error) ==
-            ERROR_NONE) {
-            db_copy_limit_values(conn, STORE_QUERY_VALUE_MAX);
-            run(request, conn);
-            db_conn_close(conn);
-        }
-        db_heap_use(NULL);
+    db_heap_use(&heap);
+    while ((request = await_request(worker, &conn)) != NULL) {
+        heap.size = conn == NULL ? 0 : heap.size;
+        heap.was_full = false;
+        serve(worker, request, &conn);
         worker_finish(worker, request);
     }
+    db_conn_close(conn);
+    db_heap_use(NULL);
     worker_end(worker);
     return NULL;
 }
