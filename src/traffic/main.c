@@ -109,6 +109,7 @@ static int run(const struct traffic_options *options, struct error *error)
         rv = listen_for_metrics(options->metrics_address, &metrics_fd, error);
     }
     raise_file_limit();
+    process_shorten_time_slice();
     /* Otherwise each thread of the pool keeps the megabytes that one load of the rules has needed. */
     mallopt(M_ARENA_MAX, 1);
     rv = rv != ERROR_NONE ? rv : process_drop_privileges(options->socket, error);

@@ -3,12 +3,17 @@
 #include <errno.h>
 #include <grp.h>
 #include <linux/capability.h>
+#include <sched.h>
+#include <stdint.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #define KEPT (1U << CAP_NET_ADMIN | 1U << CAP_NET_RAW)
+
+/* About the time that a change of one record takes. The default is 0.7 to 3 ms. */
+#define TIME_SLICE_NS 500000
 
 /* The group of the packages' socket. */
 #define SOCKET_GROUP "lbstate"
@@ -51,4 +56,27 @@ int process_drop_privileges(const char *socket, struct error *error)
         return error_errno(error, ERROR_IO, errno, "Failed dropping capabilities");
     }
     return ERROR_NONE;
+}
+
+/* The first version of the kernel's struct sched_attr, whose header conflicts with the C library's. */
+struct scheduling {
+    uint32_t size;
+    uint32_t policy;
+    uint64_t flags;
+    int32_t nice;
+    uint32_t priority;
+    uint64_t runtime_ns;
+    uint64_t deadline_ns;
+    uint64_t period_ns;
+};
+
+void process_shorten_time_slice(void)
+{
+    struct scheduling scheduling = {0};
+
+    if (syscall(SYS_sched_getattr, 0, &scheduling, sizeof scheduling, 0) == 0 &&
+        scheduling.policy == SCHED_OTHER) {
+        scheduling.runtime_ns = TIME_SLICE_NS;
+        (void)syscall(SYS_sched_setattr, 0, &scheduling, 0);
+    }
 }

@@ -1,4 +1,4 @@
-/* process.h - the privileges of lbtrafficd. */
+/* process.h - the privileges and the scheduling of lbtrafficd. */
 #ifndef LBSTATE_TRAFFIC_PROCESS_H
 #define LBSTATE_TRAFFIC_PROCESS_H
 
@@ -8,5 +8,9 @@
  * permissions of files, so it first joins the group of SOCKET. The process must have one thread.
  * ERROR_IO. */
 MUST_CHECK int process_drop_privileges(const char *socket, struct error *error);
+
+/* Lets this thread, and those that it starts, interrupt other programs when it wakes. It gets no
+ * larger share of the processors. It is a hint, which Linux ignores before 6.12. */
+void process_shorten_time_slice(void);
 
 #endif

@@ -1,6 +1,9 @@
 #!/usr/bin/env -S python3 -B
 """Three nodes that shut down, and that start without a majority or without lbstated."""
 import json
+import os
+import pathlib
+import re
 import signal
 
 from fixture import CHECKED, FAMILIES, await_text, case, run_cases, running_site
@@ -45,6 +48,17 @@ def isolate_holder(site, address):
                 cut_power(node)
         return own_view(holder).get(address) == holder.name and holder
     return wait_for("a holder without a majority", attempt)
+
+
+@case
+def threads_have_a_short_time_slice(site):
+    """Older kernels ignore the wish."""
+    await_cluster(site)
+    pid = site.nodes[0].traffic.process.pid
+    assert os.getpriority(os.PRIO_PROCESS, pid) == os.getpriority(os.PRIO_PROCESS, 0)
+    if tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) >= (6, 12):
+        for file in pathlib.Path(f"/proc/{pid}/task").glob("*/sched"):
+            assert re.search(r"^se.slice +: +500000$", file.read_text(), re.MULTILINE), file
 
 
 @case
