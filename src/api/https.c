@@ -136,7 +136,7 @@ static bool apply(struct https *https)
         rv = https->is_confirmed ? serve(https, &problem) : ERROR_BUSY;
     } else if (https->settings.shared_address[0] != '\0') {
         error_set(
-            &problem, rv,
+            &problem, ERROR_NOT_FOUND,
             "The value comes from an earlier release or from a file: to serve HTTPS, unset it "
             "and set it again");
     }
