@@ -1,5 +1,6 @@
 #include "api/endpoint.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/queue.h"
 
@@ -13,6 +14,7 @@
 struct arrival {
     struct queue queue;
     int fd;
+    uint64_t until_us; /* Monotonic. */
     struct http_peer peer;
     unsigned char certificate[]; /* Of PEER. */
 };
@@ -69,6 +71,7 @@ void endpoint_accept(int fd, const struct tunnel_peer *peer, void *data)
         return;
     }
     arrival->fd = fd;
+    arrival->until_us = clock_monotonic_us() + ENDPOINT_WAITING_S_MAX * UINT64_C(1000000);
     if (peer->is_client) {
         describe_client(peer, arrival);
     } else {
@@ -120,7 +123,7 @@ static void on_async(uv_async_t *async)
         endpoint->on_revoked(endpoint->data, revoked_by);
     }
     while ((arrival = next_arrival(endpoint)) != NULL) {
-        if (endpoint->server == NULL) {
+        if (endpoint->server == NULL || clock_monotonic_us() > arrival->until_us) {
             close(arrival->fd);
         } else if (http_server_adopt(endpoint->server, arrival->fd, &arrival->peer, &error) !=
                    ERROR_NONE) {

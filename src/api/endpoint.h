@@ -11,6 +11,10 @@
 
 #define ENDPOINT_WAITING_MAX 256 /* Connections that wait for the loop. Further ones are closed. */
 
+/* A connection that has waited longer for a loop that hung is closed. Its client may have repeated a
+ * write at another member, and the cluster may have forgotten that write's id by now. */
+#define ENDPOINT_WAITING_S_MAX 120
+
 struct endpoint;
 
 /* ON_REVOKED is called on the loop after endpoint_revoked(), while a server is set; it may be NULL

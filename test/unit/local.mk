@@ -64,6 +64,7 @@ test_unit_test_api_cluster_log_SOURCES = test/unit/test_api_cluster_log.c $(api_
 test_unit_test_api_cluster_log_LINK = $(LINK) -Wl,--wrap=engine_log_read
 test_unit_test_api_cluster_peers_SOURCES = test/unit/test_api_cluster_peers.c $(api_cluster_world_sources)
 test_unit_test_api_cluster_recorded_SOURCES = test/unit/test_api_cluster_recorded.c $(api_cluster_world_sources)
+test_unit_test_api_endpoint_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us
 test_unit_test_api_event_members_SOURCES = test/unit/test_api_event_members.c $(event_fixture_sources)
 test_unit_test_api_failover_SOURCES = test/unit/test_api_failover.c $(api_cluster_sources)
 test_unit_test_api_keys_SOURCES = test/unit/test_api_keys.c $(api_cluster_sources)
