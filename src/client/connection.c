@@ -82,6 +82,7 @@ int client_connection_open(struct lbstate_client *client, struct client_connecti
     rv = client_fail(error, LBSTATE_UNREACHABLE, "Can't reach lbstated on %s%s: %s",
                      n_places > 1 ? "any member; the last was " : "", connection->place,
                      result == CURLE_PEER_FAILED_VERIFICATION ? REMOTE_OTHER_CERTIFICATE
+                         ". After changing the pin, start lbctl ui again"
                                                               : curl_easy_strerror(result));
     client_connection_close(connection);
     return rv;

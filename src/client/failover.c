@@ -8,12 +8,20 @@
 #include <openssl/rand.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* The cluster remembers a key for ten minutes. No write is repeated after half of that. */
 #define REPEAT_US_MAX (UINT64_C(300) * 1000 * 1000)
 
-/* Each round of failed probes doubles their time, so that a slow cluster gets to answer. */
 #define DOUBLINGS_MAX 4U
+
+/* Each round through the members doubles TIME_MS, so that a slow cluster gets to answer. */
+static unsigned allow_ms(const struct remote *remote, unsigned time_ms, unsigned n_failures)
+{
+    const unsigned n_rounds = n_failures / (unsigned)remote->n_addresses;
+
+    return MIN(time_ms << MIN(n_rounds, DOUBLINGS_MAX), (unsigned)LBSTATE_TIMEOUT_MAX_MS);
+}
 
 static bool add_key(struct transfer *transfer)
 {
@@ -29,9 +37,12 @@ static bool add_key(struct transfer *transfer)
 
 bool failover_aim(const struct failover *failover, struct transfer *transfer)
 {
+    const struct remote *remote = transfer->settings->remote;
+
+    /* A probe can't judge a handshake: behind a proxy, it may reach another member. */
+    transfer_limit_connect(transfer, allow_ms(remote, remote->patience_ms, transfer->tries.n));
     if (transfer->tries.n > 0) {
-        return transfer_aim(transfer,
-                            (transfer->member + 1) % transfer->settings->remote->n_addresses);
+        return transfer_aim(transfer, (transfer->member + 1) % remote->n_addresses);
     }
     if (transfer->writes && transfer->takes_key && !transfer->has_key && !add_key(transfer)) {
         return false;
@@ -58,6 +69,11 @@ static long status_of(const struct transfer *transfer)
     return status;
 }
 
+static bool is_silence(CURLcode result)
+{
+    return result == FAILOVER_SILENT || result == CURLE_OPERATION_TIMEDOUT;
+}
+
 /* Returns why another member may do better; NULL if it won't. */
 static const char *find_fault(struct transfer *transfer, CURLcode result)
 {
@@ -65,7 +81,7 @@ static const char *find_fault(struct transfer *transfer, CURLcode result)
         return NULL; /* The client didn't take the answer. */
     }
     if (result != CURLE_OK) {
-        return result == FAILOVER_SILENT ? "no answer" : transfer_reason(transfer, result);
+        return is_silence(result) ? "no answer" : transfer_reason(transfer, result);
     }
     if (transfer_is_unknown(transfer)) {
         return "it has lost the leader";
@@ -101,8 +117,8 @@ enum failover_step failover_judge(struct failover *failover, struct transfer *tr
     ends_round = (tries->n + 1) % n_members == 0;
     /* A silent member may only be slow. One that has closed a connection may take the next one, as
      * after a change of the client's rights. */
-    tries->earns_round |= result == FAILOVER_SILENT ||
-                          (result != CURLE_OK && transfer->is_sent && tries->n < n_members);
+    tries->earns_round |=
+        is_silence(result) || (result != CURLE_OK && transfer->is_sent && tries->n < n_members);
     /* The outcome of a lost write is worth waiting for in any case. */
     if (!may_repeat(transfer) ||
         (ends_round && !tries->earns_round && !is_lost && !transfer->was_lost)) {
@@ -165,13 +181,11 @@ struct transfer *failover_new_probe(const struct failover *failover,
                                     const struct transfer *stuck)
 {
     const struct remote *remote = settings->remote;
-    const unsigned n_rounds = failover->n_probes / (unsigned)remote->n_addresses;
-    const unsigned timeout_ms = (remote->patience_ms - remote->patience_ms / 3)
-                                << (n_rounds < DOUBLINGS_MAX ? n_rounds : DOUBLINGS_MAX);
     const struct lbstate_request request = {
         .method = "GET",
         .path = "/2.0/projects?limit=1",
-        .timeout_ms = timeout_ms < LBSTATE_TIMEOUT_MAX_MS ? timeout_ms : LBSTATE_TIMEOUT_MAX_MS};
+        .timeout_ms =
+            allow_ms(remote, remote->patience_ms - remote->patience_ms / 3, failover->n_probes)};
     struct lbstate_error no_memory;
     struct transfer *probe;
 

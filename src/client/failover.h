@@ -24,7 +24,7 @@ enum failover_step {
     FAILOVER_NEXT_ROUND /* The same after a pause, because all members have failed. */
 };
 
-/* To be called each time before curl gets the handle. Returns false if there is no memory. */
+/* To be called each time after transfer_begin(). Returns false if there is no memory. */
 bool failover_aim(const struct failover *failover, struct transfer *transfer);
 
 /* To be called after each try, with curl's RESULT or FAILOVER_SILENT. */

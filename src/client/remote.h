@@ -13,6 +13,8 @@
 
 /* The reason in the message of a request to a server with another certificate. */
 #define REMOTE_OTHER_CERTIFICATE "its certificate isn't the pinned one"
+/* The same if OpenSSL refuses to use the client's certificate. */
+#define REMOTE_WEAK_CERTIFICATE "the client's own certificate is too weak for TLS"
 
 /* Never changes. */
 struct remote {

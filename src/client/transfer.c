@@ -293,26 +293,38 @@ bool transfer_aim(struct transfer *transfer, size_t member)
     return remote_set_options(remote, member, transfer->easy);
 }
 
+/* Never returns 0, which means no limit for curl. */
+static long left_ms(const struct transfer *transfer)
+{
+    const uint64_t now_us = clock_monotonic_us();
+
+    return transfer->deadline_us >= now_us + 1000 ? (long)((transfer->deadline_us - now_us) / 1000)
+                                                  : 1;
+}
+
+void transfer_limit_connect(struct transfer *transfer, unsigned limit_ms)
+{
+    const long ms = left_ms(transfer);
+
+    curl_easy_setopt(transfer->easy, CURLOPT_CONNECTTIMEOUT_MS,
+                     ms < (long)limit_ms ? ms : (long)limit_ms);
+}
+
 void transfer_begin(struct transfer *transfer)
 {
-    uint64_t now_us = clock_monotonic_us();
-    uint64_t left_ms;
-
     if (transfer->deadline_us == 0) {
-        transfer->deadline_us = now_us + (uint64_t)transfer->timeout_ms * 1000;
+        transfer->deadline_us = clock_monotonic_us() + (uint64_t)transfer->timeout_ms * 1000;
     }
-    left_ms = transfer->deadline_us > now_us ? (transfer->deadline_us - now_us) / 1000 : 0;
     transfer->refused_for_now = false;
     transfer->connect_errno = 0;
-    /* Numbers can't fail. For curl, a timeout of 0 means no limit. */
+    /* Numbers can't fail. */
     if (transfer->take != NULL) {
-        curl_easy_setopt(transfer->easy, CURLOPT_CONNECTTIMEOUT_MS,
-                         left_ms > 0 ? (long)left_ms : 1L);
+        transfer_limit_connect(transfer, transfer->timeout_ms);
         curl_easy_setopt(transfer->easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
         curl_easy_setopt(transfer->easy, CURLOPT_LOW_SPEED_TIME,
                          (long)(transfer->timeout_ms + 999) / 1000);
     } else {
-        curl_easy_setopt(transfer->easy, CURLOPT_TIMEOUT_MS, left_ms > 0 ? (long)left_ms : 1L);
+        curl_easy_setopt(transfer->easy, CURLOPT_TIMEOUT_MS, left_ms(transfer));
     }
 }
 
@@ -374,6 +386,9 @@ const char *transfer_reason(const struct transfer *transfer, CURLcode result)
     }
     if (result == CURLE_SSL_CONNECT_ERROR) {
         return "the handshake of TLS 1.3 has failed";
+    }
+    if (result == CURLE_SSL_CERTPROBLEM) {
+        return REMOTE_WEAK_CERTIFICATE;
     }
     if (result == CURLE_COULDNT_CONNECT && transfer->settings->remote != NULL) {
         curl_easy_getinfo(transfer->easy, CURLINFO_OS_ERRNO, &number);

@@ -98,6 +98,10 @@ bool transfer_aim(struct transfer *transfer, size_t member);
  * gives curl the time that is left. */
 void transfer_begin(struct transfer *transfer);
 
+/* After transfer_begin(): the try times out unless it has a connection, with its handshake, within
+ * LIMIT_MS, which is above 0. */
+void transfer_limit_connect(struct transfer *transfer, unsigned limit_ms);
+
 /* To be called when curl is done, with its RESULT. Returns whether the transfer should begin again:
  * the daemon just had too many new connections, and there is time left. curl can't tell: it takes
  * EAGAIN from a Unix socket for a connection in progress. */

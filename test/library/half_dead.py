@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""liblbstate and `lbctl ui` use a remote whose members shake hands, but then refuse, close or are
-silent. The members are mocks."""
+"""liblbstate and `lbctl ui` use a remote whose members take connections, but then refuse, close or
+are silent. The members are mocks."""
 import contextlib
 import http.client
 import http.server
@@ -60,7 +60,12 @@ class Mock(http.server.HTTPServer):
         self.address = f"127.0.0.1:{self.server_port}"
         self.manner = manner
         self.paths = []
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        threading.Thread(target=self.run, daemon=True).start()
+
+    def run(self):
+        if self.manner == "ignores one":
+            self.ignored = socket.socket.accept(self.socket)
+        self.serve_forever()
 
 
 def save_remote(certificate, *addresses):
@@ -82,6 +87,14 @@ def write_without_key_goes_on_after_503(certificate):
     save_remote(certificate, refusing.address, good.address)
     expect(send("PATCH /1.0 {}"), ["0 200"])
     expect(good.paths, ["/1.0"])
+
+
+def silent_handshake_is_tried_again(certificate):
+    """The only address may be a proxy, which gives the next connection to another member."""
+    proxy = Mock(certificate, "ignores one")
+    save_remote(certificate, proxy.address)
+    expect(send("PATCH /1.0 {}"), ["0 200"])
+    expect(proxy.paths, ["/1.0"])
 
 
 def repeated_request_keeps_its_place(certificate):
@@ -125,7 +138,7 @@ def main():
         os.environ["LBSTATE_CONF"] = folder
         certificate = make_certificate(folder, "client")  # The mocks show it, too.
         for case in (write_without_key_goes_on_after_503, repeated_request_keeps_its_place,
-                     page_leaves_a_member_without_answers):
+                     silent_handshake_is_tried_again, page_leaves_a_member_without_answers):
             step(case.__name__)
             case(certificate)
 
