@@ -56,7 +56,7 @@ static const struct verb root_verbs[] = {
      .summary = "Show who changed which record, and when",
      .run = verb_history_show,
      .no_project = true,
-     .words = "[NETWORK [LISTEN_ADDRESS]]",
+     .words = "[NETWORK] [LISTEN_ADDRESS]",
      .n_words_max = 2,
      .options = OPTION_BIT(OPTION_KIND) | OPTION_BIT(OPTION_BY) | OPTION_BIT(OPTION_REVISION) |
                 OPTION_BIT(OPTION_LIMIT) | OPTION_BIT(OPTION_LOCAL),
@@ -107,7 +107,8 @@ static const struct verb root_verbs[] = {
      .options = OPTION_BIT(OPTION_DRY_RUN) | OPTION_BIT(OPTION_FORCE_REVERT),
      .notes =
          "`lbctl history` shows the revisions. The command prints its plan, and carries it out\n"
-         "in one transaction. It changes nothing if one of the records has changed since.",
+         "in one transaction. It changes nothing if one of the records has changed since. More\n"
+         "than 1,000 records need several transactions; if one fails, repeat the command.",
      .example = "lbctl revert --dry-run 812"},
     {.name = "sql",
      .summary = "Run SQL in the daemon's database",

@@ -6,6 +6,7 @@
 #include "records/owners.h"
 #include "records/served.h"
 #include "rules/network.h"
+#include "rules/tenant.h"
 
 struct restore {
     struct store_tx *tx;
@@ -48,6 +49,11 @@ static int warn(const struct restore *restore, struct warnings *warnings, struct
     int rv =
         frontend_record_validate(NULL, &restore->record, &address->ip, &restore->network, error);
 
+    if (warnings_tolerate(warnings, rv, error) != ERROR_NONE) {
+        return rv;
+    }
+    rv = tenant_check_frontend(NULL, restore->record.kind, NULL, &restore->record.frontend,
+                               &restore->network, error);
     if (warnings_tolerate(warnings, rv, error) != ERROR_NONE) {
         return rv;
     }

@@ -18,6 +18,7 @@ from remote_common import Remote, enable_https, make_certificate, trust
 LAN = {"name": "lan", "type": "lan", "config": {"ipv4.routes": ROUTES[0], "ipv6.routes": ROUTES[1]}}
 BALANCERS = "/2.0/networks/lan/load-balancers"
 WEB = "198.18.200.1"
+KINDS = {"lan": ["load-balancers", "forwards", "addresses"], "ovn": ["load-balancers", "forwards"]}
 HOSTILE = "a\x1b[2J\r\n\u202eb"
 
 
@@ -63,7 +64,7 @@ def records(member):
     stored = member.get("/2.0/projects")["items"]
     for network in member.get("/2.0/networks?all-projects=true")["items"]:
         stored.append(network)
-        for kind in ["load-balancers", "forwards"] if network["type"] in ("lan", "ovn") else []:
+        for kind in KINDS.get(network["type"], []):
             stored += member.get(f"/2.0/networks/{network['name']}/{kind}"
                                  f"?project={network['project']}&limit=10000")["items"]
     return [{**record, "revision": 0} for record in stored]
@@ -133,7 +134,8 @@ def check_items(member):
 
     step("filters and their refusals")
     write(member, "POST", BALANCERS, {"listen_address": "2001:db8::1"})
-    expect([item["name"] for item in history(member, "lan", "2001:DB8:0::1")], ["2001:db8::1"])
+    for words in ["lan", "2001:DB8:0::1"], ["2001:DB8:0::1"]:
+        expect([item["name"] for item in history(member, *words)], ["2001:db8::1"])
     expect([item["name"] for item in history(member, "--kind", "network")], ["lan"])
     expect(history(member, "--project", "other"), [])
     for query in ("by=x", "records=1", "revision=0", "revision=x", "limit=0", "limit=10001",
@@ -175,6 +177,7 @@ def check_reverts(member):
     step("each kind of change is taken back exactly")
     where = {"kind": "load-balancer", "network": "lan"}
     patch = {"op": "patch", **where, "name": WEB}
+    floating = "/2.0/networks/lan/addresses"
     in_p1 = {"project": "p1", "network": "ovn0"}
     write(member, "POST", "/2.0/networks", {**UPLINK, "config": {
         **UPLINK["config"], "ipv4.routes": "198.19.0.0/16"}})
@@ -191,6 +194,10 @@ def check_reverts(member):
             lambda: transact(member, {"op": "apply", **where, "owner": "new", "adopt": True,
                                       "record": balancer(WEB)}),
             lambda: write(member, "DELETE", f"{BALANCERS}/{WEB}"),
+            lambda: write(member, "POST", floating, {"listen_address": "198.18.200.9"}),
+            lambda: write(member, "PATCH", f"{floating}/198.18.200.9",
+                          {"config": {"healthcheck": "true", "healthcheck.port": "80"}}),
+            lambda: write(member, "DELETE", f"{floating}/198.18.200.9"),
             lambda: transact(
                 member,
                 {"op": "create", "kind": "project", "owner": "team",
@@ -253,6 +260,11 @@ def check_conflicts(member):
     check_refused(member, deleted, "2001:db8::1")
     assert "Warning" in lbctl(member, "revert", "--force", deleted).stderr
     write(member, "DELETE", f"{BALANCERS}/2001:db8::1")
+    deleted = write(member, "DELETE", f"{BALANCERS}/{WEB}")
+    write(member, "PATCH", "/2.0/networks/lan", {"config": {"traffic.targets": "10.1.0.0/16"}})
+    errors = lbctl(member, "revert", "--force", deleted).stderr
+    assert re.search("Warning.*traffic.targets", errors), errors
+    write(member, "PATCH", "/2.0/networks/lan", {"config": {"traffic.targets": ""}})
 
 
 def check_many(member):
@@ -269,8 +281,21 @@ def check_many(member):
     expect(len({item["name"] for page in found for item in page}), 550)
     assert "the newest 50 changes" in on_terminal(member, "history")
     before = records(member)
-    result = lbctl(member, "revert", write(member, "DELETE", "/1.0/projects/big?force=1"))
-    assert "1102 changes exceed the limits of one transaction" in result.stderr, result.stderr
+    deleted = write(member, "DELETE", "/1.0/projects/big?force=1")
+    errors = lbctl(member, "revert", deleted).stderr
+    assert "1102 changes exceed the limits of one transaction" in errors, errors
+    assert "Restricted clients don't get a project back" in errors, errors
+    expect(records(member), before)
+    check_refused(member, deleted, "was reverted already")
+
+    step("a revert in several transactions goes on without overwriting others' changes")
+    lbctl(member, "revert", history(member, "-n", 1)[0]["revision"])  # As if that one had failed.
+    first = member.get("/2.0/networks/ovn0/forwards?project=big&limit=1")["items"][0]
+    target = f"/2.0/networks/ovn0/forwards/{first['listen_address']}?project=big"
+    write(member, "PATCH", target, {"description": "theirs"})
+    check_refused(member, deleted, "1 error was found")
+    write(member, "PATCH", target, {"description": ""})
+    lbctl(member, "revert", deleted)
     expect(records(member), before)
     write(member, "DELETE", "/1.0/projects/big?force=1")
 

@@ -6,6 +6,7 @@
 #include "ctl/io/json_text.h"
 #include "ctl/io/text.h"
 
+#include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,12 +21,21 @@ struct listing {
     size_t n_taken;
 };
 
+static bool is_address(const char *word)
+{
+    struct in6_addr ignored;
+
+    return inet_pton(AF_INET, word, &ignored) == 1 || inet_pton(AF_INET6, word, &ignored) == 1;
+}
+
 static int read_options(struct listing *listing, struct lbstate_error *error)
 {
     const struct ctl *ctl = listing->reader.ctl;
     const char *const *values = ctl->arguments->values;
     struct buffer *query = &listing->reader.query;
     const char *by = values[OPTION_BY];
+    const bool has_only_address =
+        ctl->arguments->n_words == 1 && is_address(ctl->arguments->words[0]);
     char limit[16];
     int rv = LBSTATE_OK;
 
@@ -48,7 +58,7 @@ static int read_options(struct listing *listing, struct lbstate_error *error)
                                                                    : PAGE_ITEMS_MAX);
     path_add_query(query, "limit", limit);
     path_add_query(query, "project", values[OPTION_PROJECT]);
-    path_add_query(query, "network", arguments_word(ctl->arguments, 0));
+    path_add_query(query, has_only_address ? "name" : "network", arguments_word(ctl->arguments, 0));
     path_add_query(query, "name", arguments_word(ctl->arguments, 1));
     path_add_query(query, "kind", values[OPTION_KIND]);
     path_add_query(query, "by", by);

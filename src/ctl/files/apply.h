@@ -104,6 +104,9 @@ int apply_fault_in(struct apply *apply, const struct input *input, const char *f
                    struct lbstate_error *error, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
 
+/* Prints a warning, and adds it to the report. */
+int apply_warning(struct apply *apply, const char *message, struct lbstate_error *error);
+
 /* Sets step->may_get_advice. STEP isn't packed yet. */
 int apply_note_advice(struct step *step, struct lbstate_error *error);
 

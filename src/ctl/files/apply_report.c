@@ -60,6 +60,14 @@ int apply_fault(struct apply *apply, struct lbstate_error *error, const char *fo
     return tell(apply, "Error", &text, apply->faults, error);
 }
 
+int apply_warning(struct apply *apply, const char *message, struct lbstate_error *error)
+{
+    struct buffer text = {0};
+
+    buffer_append_string(&text, message);
+    return tell(apply, "Warning", &text, apply->warnings, error);
+}
+
 int apply_fault_in(struct apply *apply, const struct input *input, const char *field,
                    struct lbstate_error *error, const char *format, ...)
 {

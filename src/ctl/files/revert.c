@@ -6,6 +6,7 @@
 
 #include "base/record_diff.h"
 #include "ctl/commands/history_read.h"
+#include "ctl/commands/record.h"
 #include "ctl/io/format.h"
 #include "lbstate/transaction.h"
 
@@ -15,10 +16,14 @@
 /* A restored project can change the plan of a network, and that the plan of a load balancer. */
 #define ROUNDS_MAX 4
 
+/* About what an operation has besides its record. */
+#define OPERATION_SIZE 256
+
 struct revert {
     struct apply apply;
     const char *revision;
     bool is_forced;
+    bool is_large;    /* It may need several transactions, so an earlier run may have made some. */
     bool is_outdated; /* A record has changed since. */
     json_t *items;    /* See revert_read(). The last one is that of the first step. */
 };
@@ -62,6 +67,21 @@ static int make_steps(struct revert *revert, struct lbstate_error *error)
         ok = init_step(&apply->steps[apply->n_steps], item_of(revert, apply->n_steps));
     }
     return ok ? LBSTATE_OK : client_no_memory(error);
+}
+
+static bool is_large(const json_t *items)
+{
+    size_t size = 0;
+
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        const json_t *item = json_array_get(items, i);
+        const json_t *former = json_object_get(item, "before");
+
+        size +=
+            OPERATION_SIZE + json_dumpb(former != NULL ? former : json_object_get(item, "after"),
+                                        NULL, 0, JSON_COMPACT);
+    }
+    return json_array_size(items) > LBSTATE_OPERATIONS_MAX || size > (size_t)LBSTATE_BODY_SIZE_MAX;
 }
 
 static int check(struct apply *apply, struct lbstate_error *error)
@@ -138,6 +158,11 @@ static bool is_missing(const struct step *step)
            (step->action == STEP_REFUSED && step->revision <= 0 && step->is_not_found);
 }
 
+static bool is_taken_back(const struct step *step)
+{
+    return step->op == STEP_DELETE ? is_missing(step) : step->action == STEP_KEEPS;
+}
+
 /* Reports a fault unless the record of the checked STEP is as ITEM has left it. */
 static int check_unchanged(struct revert *revert, const struct step *step, const json_t *item,
                            const char *name, struct lbstate_error *error)
@@ -182,11 +207,11 @@ static int judge_step(struct revert *revert, struct step *step, const json_t *it
     if (step->is_in_default) {
         return apply_fault(apply, error, "%s: the project no longer has networks of its own", name);
     }
-    if (!revert->is_forced) {
+    if ((revert->is_forced || revert->is_large) && is_taken_back(step)) {
+        step->action = STEP_KEEPS;
+    } else if (!revert->is_forced) {
         rv = check_unchanged(revert, step, item, name, error);
         revert->is_outdated |= json_array_size(apply->faults) > n_faults;
-    } else if (step->op == STEP_DELETE && is_missing(step)) {
-        step->action = STEP_KEEPS;
     }
     if (rv == LBSTATE_OK && step->action == STEP_REFUSED &&
         json_array_size(apply->faults) == n_faults) {
@@ -221,7 +246,38 @@ static int judge(struct revert *revert, struct lbstate_error *error)
     }
     apply->n_steps = n;
     apply->is_split = n > LBSTATE_OPERATIONS_MAX;
+    if (rv == LBSTATE_OK && n == 0 && revert->is_large && !revert->is_forced &&
+        json_array_size(apply->faults) == 0) {
+        rv = apply_fault(apply, error, "Revision %s was reverted already", revert->revision);
+    }
     return rv;
+}
+
+/* The delete of a project has removed it from the certificates, and a revert gives no rights. */
+static int warn_of_tenants(struct apply *apply, struct lbstate_error *error)
+{
+    json_t *certificates = NULL;
+    bool creates_project = false;
+    bool has_tenants = false;
+    int rv;
+
+    for (size_t i = 0; i < apply->n_steps; i++) {
+        creates_project |=
+            apply->steps[i].kind == FILE_KIND_PROJECT && apply->steps[i].action == STEP_CREATES;
+    }
+    if (!creates_project) {
+        return LBSTATE_OK;
+    }
+    rv = record_list(apply->ctl, "/1.0/certificates?recursion=1", &certificates, error);
+    for (size_t i = 0; i < json_array_size(certificates); i++) {
+        has_tenants |= member_flag(json_array_get(certificates, i), "restricted");
+    }
+    json_decref(certificates);
+    return has_tenants ? apply_warning(apply,
+                                       "Restricted clients don't get a project back. Give it to "
+                                       "them with `lbctl trust set`",
+                                       error)
+                       : rv;
 }
 
 static int make_plan(struct revert *revert, struct lbstate_error *error)
@@ -230,6 +286,7 @@ static int make_plan(struct revert *revert, struct lbstate_error *error)
     int rv = revert_read(apply->ctl, revert->revision, revert->is_forced, &revert->items, error);
 
     if (rv == LBSTATE_OK) {
+        revert->is_large = is_large(revert->items);
         rv = make_steps(revert, error);
     }
     if (rv == LBSTATE_OK) {
@@ -245,7 +302,8 @@ static int make_plan(struct revert *revert, struct lbstate_error *error)
         return client_fail(error, cause.code, "%.800s. To overwrite the later changes, add --force",
                            cause.message);
     }
-    return rv != LBSTATE_OK ? rv : apply_warn(apply, error);
+    rv = rv != LBSTATE_OK ? rv : apply_warn(apply, error);
+    return rv != LBSTATE_OK ? rv : warn_of_tenants(apply, error);
 }
 
 /* The text has the plan before the commit. The report for programs follows it. */
@@ -284,7 +342,7 @@ int verb_revert_revision(struct ctl *ctl, struct lbstate_error *error)
                   .is_dry_run = true,
                   .reports_fields = true,
                   .hint_if_changed = ". `lbctl history` shows that change",
-                  .hint_to_repeat = ". To see what is left, add --dry-run --force"},
+                  .hint_to_repeat = ". Repeating the command is safe"},
         .revision = arguments_word(ctl->arguments, 0),
         .is_forced = ctl->arguments->values[OPTION_FORCE_REVERT] != NULL,
     };
