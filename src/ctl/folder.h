@@ -24,4 +24,10 @@ int folder_remove(const char *name, struct lbstate_error *error);
 /* Creates the folder, and waits until no other process has its lock. Closing *RET_FD releases it. */
 int folder_lock(int *ret_fd, struct lbstate_error *error);
 
+/* What a user does if lbctl's certificate can't be used any more. */
+#define FOLDER_HINT_TO_RENEW                                                                       \
+    "For a new one, delete client.crt and client.key in lbctl's folder, and add each remote "      \
+    "again "                                                                                       \
+    "with a new token"
+
 #endif

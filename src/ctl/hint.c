@@ -3,6 +3,7 @@
 #include "client/call.h"
 #include "client/remote.h"
 #include "ctl/args.h"
+#include "ctl/folder.h"
 #include "ctl/io/text.h"
 
 #include <errno.h>
@@ -211,12 +212,19 @@ static const char *hint_of_socket(const char *socket)
         return "The daemon is running, but may have too many clients or too little memory. Try "
                "again in a few seconds, and see `journalctl -u lbstated`";
     }
+    if (access(socket, F_OK) != 0 && folder_has("remotes")) {
+        return "To use a saved remote, add --remote NAME, or choose it with `lbctl remote switch "
+               "NAME`. To start the daemon on this machine, run `systemctl start lbstated`";
+    }
     return "Is the daemon running? Start it with `systemctl start lbstated`, or name its socket "
            "with --socket";
 }
 
 static const char *hint_of_remote(const struct ctl *ctl, const struct lbstate_error *error)
 {
+    if (strstr(error->message, REMOTE_WEAK_CERTIFICATE) != NULL) {
+        return FOLDER_HINT_TO_RENEW;
+    }
     if (strstr(error->message, REMOTE_OTHER_CERTIFICATE) == NULL) {
         return "Check that a member runs, that its core.https_address is this address, and that no "
                "firewall is in the way";

@@ -1,16 +1,21 @@
 #!/usr/bin/env python3
 """lbctl trust, lbctl remote and --remote, with a single server."""
+import base64
+import contextlib
 import json
 import os
 import pathlib
 import re
 import socket
+import ssl
 import stat
 import subprocess
+import textwrap
 
 from records import add_networks, expect
-from remote_common import (CURRENT, LIMIT_S, Certificate, fingerprint_of, https_address,
-                           https_cluster, make_certificate, server_certificate, step, wait_for)
+from remote_common import (CURRENT, LIMIT_S, Certificate, enable_https, fingerprint_of,
+                           https_address, https_cluster, make_certificate, server_certificate,
+                           set_address, step, wait_for)
 
 LBCTL = pathlib.Path(CURRENT.lbctl).resolve()
 
@@ -71,7 +76,8 @@ def check_add(member, root):
     alice, mallory = User(member, "alice"), User(member, "mallory")
     token = invite(root, "alice", "--description", "on call")
     expect(root("trust", "list-tokens", "-f", "csv"), "alice,\n")
-    expect(alice("remote", "add", "r", "-", text=token + "\n"),
+    mailed = "\r\n".join(["Client alice certificate add token:", *textwrap.wrap(token, 76), ""])
+    expect(alice("remote", "add", "r", "-", text=mailed),
            "Client certificate created\nRemote r added\n")
     expect(root("trust", "list-tokens", "-f", "csv"), "")
     for path in (alice.folder, *alice.folder.rglob("*")):
@@ -99,7 +105,9 @@ def check_add(member, root):
     own = Certificate(mallory.folder, "client")
     expect(mallory("remote", "generate-certificate"), f"{own.crt}\n")
     root("trust", "add-certificate", "-", "--name", "alice", text=own.key.read_text() + own.pem)
-    mallory("remote", "add", "r", "https://" + https_address(member), "--fingerprint", server)
+    mallory("remote", "add", "r", "https://" + https_address(member), "--fingerprint",
+            ":".join(textwrap.wrap(server.upper(), 2)))
+    expect(mallory("remote", "list", "-f", "csv", "-c", "f").split(), [server[:12]])
     root.fails(1, "Several certificates have", "trust", "remove", "alice")
     root.fails(1, "No certificate has", "trust", "remove", own.fingerprint[:5])
     root("trust", "remove", own.fingerprint[:6])
@@ -117,6 +125,10 @@ def check_wrong_words(member, root, alice):
             ("The name of a remote", "rename", "r", "a" * 65),
             ("isn't a token for a client", "add", "new", address),
             ("isn't a token for a client", "add", "new", "e30="),
+            ("is given as @FILE", "add", "new", "token.txt"),
+            ("damaged or incomplete", "add", "new", "eyJjbGllbnRfbm"),
+            ("for a new member", "add", "new", base64.b64encode(b'{"server_name":"n2"}')),
+            ("64 hexadecimal", "set-fingerprint", "r", digits + "00"),
             ("either --token or", "add", "new", address, "--token=x", "--fingerprint", digits),
             ("64 hexadecimal", "set-fingerprint", "r", digits[1:]),
             ("An address must be", "set-url", "r", address + ","),
@@ -136,6 +148,7 @@ def check_choice(member, alice):
     def user(*words, **variables):
         return json.loads(alice("query", "/1.0", *words, **variables))["auth_user_method"]
 
+    alice.fails(3, "`lbctl remote switch NAME`", "lb", "list", "--socket", alice.home / "none")
     expect(user("--remote", "r"), "tls")
     expect(user(LBSTATE_REMOTE="r"), "tls")
     expect(user("--socket", member.socket, LBSTATE_REMOTE="r"), "unix")
@@ -169,6 +182,47 @@ def check_choice(member, alice):
     alice("remote", "set-url", "r", f"{first},{https_address(member)}")
     expect(user(), "tls")
     alice("remote", "set-url", "r", https_address(member))
+
+
+def check_kinds_of_addresses(member, root):
+    def has_ipv6():
+        with contextlib.suppress(OSError), socket.create_server(("::1", 0), family=socket.AF_INET6):
+            return True
+
+    for i, host in enumerate(["localhost", "[::1]"] if has_ipv6() else ["localhost"]):
+        address = f"{host}:{unused_address().split(':')[1]}"
+        set_address(member, address)
+        wait_for(address, lambda: member.get("/1.0")["environment"]["addresses"] == [address])
+        user = enrol(member, root, f"host{i}")
+        expect(json.loads(user("remote", "list", "-f", "json"))[1]["addresses"], [address])
+        user("remote", "set-url", "r", f"{host}:1,{address}")
+        since = str(member.get("/2.0")["revision"])
+        user("project", "set", "web", f"user.host={host}")
+        with subprocess.Popen([LBCTL, "watch", "--all-projects", "--since", since], text=True,
+                              env=user.environment, stdout=subprocess.PIPE) as watch:
+            line = watch.stdout.readline()
+            watch.terminate()
+        assert "update project web" in line, line
+        root("trust", "remove", f"host{i}")
+    enable_https(member)
+    wait_for("the port", lambda: member.get("/1.0")["environment"]["addresses"] == [
+        https_address(member)])
+
+
+def check_own_certificate(member, root):
+    user = User(member, "dave")
+    user.folder.mkdir(parents=True)
+    words = ("remote", "add", "r", https_address(member), "--fingerprint",
+             root("trust", "get-fingerprint").strip())
+    own = make_certificate(user.folder, "client")
+    # `openssl req` makes no certificate for the past. The client doesn't check its own signature.
+    der = ssl.PEM_cert_to_DER_cert(own.pem)
+    own.crt.write_text(ssl.DER_cert_to_PEM_cert(re.sub(rb"\d{12}Z", b"200101000000Z", der)))
+    user.fails(2, "lbctl's certificate has expired. For a new one", *words)
+    own.key.unlink()
+    user.fails(2, "lacks one of its two files", "remote", "generate-certificate")
+    make_certificate(user.folder, "client", key=("rsa:512",))
+    user.fails(3, "too weak for TLS. For a new one", *words)
 
 
 def check_commands(root, alice):
@@ -261,6 +315,8 @@ def main():
         check_wrong_words(member, root, alice)
         step("remotes in use")
         check_choice(member, alice)
+        check_kinds_of_addresses(member, root)
+        check_own_certificate(member, root)
         check_commands(root, alice)
         check_rights(member, root)
         check_new_key(member, root, alice)

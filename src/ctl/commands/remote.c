@@ -9,6 +9,7 @@
 #include "ctl/io/text.h"
 #include "ctl/remotes.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -40,6 +41,23 @@ int remote_set_addresses(json_t *remote, const char *list, struct lbstate_error 
         }
         free(word);
         list += strcspn(list, ",");
+    }
+    return rv;
+}
+
+int remote_set_fingerprint(json_t *remote, const char *text, struct lbstate_error *error)
+{
+    char digits[2 * REMOTE_DIGEST_SIZE + 2] = ""; /* With room for one too many. */
+    int rv;
+
+    for (size_t n = 0; *text != '\0' && n < sizeof digits - 1; text++) {
+        if (*text != ':') {
+            digits[n++] = (char)tolower((unsigned char)*text);
+        }
+    }
+    rv = remote_check_fingerprint(digits, error);
+    if (rv == LBSTATE_OK && json_object_set_new(remote, "fingerprint", json_string(digits)) != 0) {
+        rv = client_no_memory(error);
     }
     return rv;
 }
@@ -261,17 +279,12 @@ int verb_remote_rename(struct ctl *ctl, struct lbstate_error *error)
 
 int verb_remote_set_fingerprint(struct ctl *ctl, struct lbstate_error *error)
 {
-    const char *fingerprint = ctl->arguments->words[1];
     json_t *remote = NULL;
     json_t *server = NULL;
-    int rv = remote_check_fingerprint(fingerprint, error);
+    int rv = load(ctl, &remote, error);
 
     if (rv == LBSTATE_OK) {
-        rv = load(ctl, &remote, error);
-    }
-    if (rv == LBSTATE_OK &&
-        json_object_set_new(remote, "fingerprint", json_string(fingerprint)) != 0) {
-        rv = client_no_memory(error);
+        rv = remote_set_fingerprint(remote, ctl->arguments->words[1], error);
     }
     if (rv == LBSTATE_OK) {
         rv = remotes_open(ctl, remote, NULL, error);

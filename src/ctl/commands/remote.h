@@ -12,6 +12,9 @@ int remote_check_new_name(const char *name, struct lbstate_error *error);
 /* Gives REMOTE the addresses that LIST has between commas. LBSTATE_INVALID, LBSTATE_NO_MEMORY. */
 int remote_set_addresses(json_t *remote, const char *list, struct lbstate_error *error);
 
+/* The same for the fingerprint in TEXT, which may have colons, as openssl prints it. */
+int remote_set_fingerprint(json_t *remote, const char *text, struct lbstate_error *error);
+
 int verb_remote_generate_certificate(struct ctl *ctl, struct lbstate_error *error);
 int verb_remote_get_default(struct ctl *ctl, struct lbstate_error *error);
 int verb_remote_list(struct ctl *ctl, struct lbstate_error *error);

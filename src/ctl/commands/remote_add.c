@@ -1,7 +1,6 @@
 /* lbctl remote add. */
 #include "ctl/commands/remote.h"
 
-#include "client/remote.h"
 #include "client/saved.h"
 #include "ctl/commands/record.h"
 #include "ctl/commands/token.h"
@@ -32,10 +31,10 @@ static int read_wish(struct ctl *ctl, struct wish *wish, struct lbstate_error *e
         rv = token_read(ctl, TOKEN_OF_CLIENT, token != NULL ? token : word, &wish->token, error);
         rv = rv == LBSTATE_OK ? token_to_remote(wish->token, &wish->remote, error) : rv;
     } else {
-        rv = remote_check_fingerprint(fingerprint, error);
-        wish->remote = json_pack("{s:[], s:s}", "addresses", "fingerprint", fingerprint);
+        wish->remote = json_object();
+        /* This also fails if there was no memory for the remote. */
+        rv = remote_set_fingerprint(wish->remote, fingerprint, error);
     }
-    /* This also fails if there was no memory for the remote. */
     if (rv == LBSTATE_OK && (token != NULL || fingerprint != NULL)) {
         rv = remote_set_addresses(wish->remote, word, error);
     }

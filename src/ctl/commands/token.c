@@ -31,7 +31,8 @@ static const struct {
     [TOKEN_OF_CLIENT] = {"/1.0/certificates", "client_name", "Client ", " certificate add token:",
                          "Certificate add token of ", "No active certificate add token for client",
                          "This isn't a token for a client. An administrator gets one with `lbctl "
-                         "trust add NAME`. An address needs --token or --fingerprint"},
+                         "trust add NAME`. A file is given as @FILE. An address needs --token or "
+                         "--fingerprint"},
 };
 
 static enum token_kind kind_of(const json_t *operation)
@@ -186,12 +187,32 @@ int token_revoke(struct ctl *ctl, enum token_kind kind, struct lbstate_error *er
     return rv == LBSTATE_OK ? format_done(ctl, kinds[kind].revoked, name, " revoked", error) : rv;
 }
 
+/* Removes the heading that token_create() prints, and the white space around each line. Mail wraps
+ * long lines. */
+static void unwrap(enum token_kind kind, char *text)
+{
+    const char *heading = strstr(text, kinds[kind].created);
+    const char *line = heading != NULL ? heading + strlen(kinds[kind].created) : text;
+    size_t size = 0;
+
+    while (*(line += strspn(line, " \t\r\n")) != '\0') {
+        const size_t line_size = strcspn(line, "\r\n");
+
+        memmove(text + size, line, line_size);
+        size += line_size;
+        line += line_size;
+        while (text[size - 1] == ' ' || text[size - 1] == '\t') {
+            size--;
+        }
+    }
+    text[size] = '\0';
+}
+
 int token_read(struct ctl *ctl, enum token_kind kind, const char *word, char **ret_text,
                struct lbstate_error *error)
 {
     char *text = NULL;
     size_t size;
-    size_t start;
     int rv = LBSTATE_OK;
 
     if (strcmp(word, "-") == 0) {
@@ -204,13 +225,8 @@ int token_read(struct ctl *ctl, enum token_kind kind, const char *word, char **r
     if (text == NULL) {
         return rv != LBSTATE_OK ? rv : client_no_memory(error);
     }
-    start = strspn(text, " \t\r\n");
-    size = strlen(text + start);
-    while (size > 0 && strchr(" \t\r\n", text[start + size - 1]) != NULL) {
-        size--;
-    }
-    memmove(text, text + start, size);
-    text[size] = '\0';
+    unwrap(kind, text);
+    size = strlen(text);
     if (size == 0 ||
         strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=") != size) {
         free(text);
@@ -218,6 +234,20 @@ int token_read(struct ctl *ctl, enum token_kind kind, const char *word, char **r
     }
     *ret_text = text;
     return LBSTATE_OK;
+}
+
+/* TOKEN is the JSON in TEXT; NULL if it has none. */
+static const char *explain_wrong(const char *text, const json_t *token)
+{
+    static const char start[] = "eyJ"; /* Base64 of the start of an object. */
+
+    if (json_object_get(token, kinds[TOKEN_OF_MEMBER].name_key) != NULL) {
+        return "This token is for a new member, and `lbctl cluster join` takes it. An "
+               "administrator gets one for a client with `lbctl trust add NAME`";
+    }
+    return token == NULL && strncmp(text, start, strlen(start)) == 0
+               ? "This token is damaged or incomplete. Copy all of it again"
+               : kinds[TOKEN_OF_CLIENT].wrong;
 }
 
 int token_to_remote(const char *text, json_t **ret_remote, struct lbstate_error *error)
@@ -243,8 +273,10 @@ int token_to_remote(const char *text, json_t **ret_remote, struct lbstate_error 
     fingerprint = json_string_value(json_object_get(token, "fingerprint"));
     if (!json_is_string(json_object_get(token, "client_name")) || !json_is_array(addresses) ||
         remote_check_fingerprint(fingerprint, error) != LBSTATE_OK) {
+        const char *fault = explain_wrong(text, token);
+
         json_decref(token);
-        return client_fail(error, LBSTATE_INVALID, "%s", kinds[TOKEN_OF_CLIENT].wrong);
+        return client_fail(error, LBSTATE_INVALID, "%s", fault);
     }
     while (json_array_size(addresses) > LBSTATE_REMOTE_ADDRESSES_MAX) {
         json_array_remove(addresses, json_array_size(addresses) - 1);

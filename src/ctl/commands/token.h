@@ -21,8 +21,8 @@ int token_list(struct ctl *ctl, enum token_kind kind, struct lbstate_error *erro
 /* Revokes all tokens for the name in the first word. */
 int token_revoke(struct ctl *ctl, enum token_kind kind, struct lbstate_error *error);
 
-/* WORD is the token itself, @FILE, or "-" for standard input. Surrounding white space is removed.
- * RET_TEXT is for free(). LBSTATE_INVALID: it can't be read, or isn't base64. */
+/* WORD is the token itself, @FILE, or "-" for standard input. It may be wrapped, and have the heading
+ * of token_create(). RET_TEXT is for free(). LBSTATE_INVALID: it can't be read, or isn't base64. */
 int token_read(struct ctl *ctl, enum token_kind kind, const char *word, char **ret_text,
                struct lbstate_error *error);
 

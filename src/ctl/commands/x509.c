@@ -7,6 +7,7 @@
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
+#include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -80,6 +81,37 @@ static int make(struct lbstate_error *error)
     return rv;
 }
 
+static X509 *parse(const char *pem)
+{
+    char no_password[] = "";
+    BIO *text = BIO_new_mem_buf(pem, -1);
+    X509 *certificate = text != NULL ? PEM_read_bio_X509(text, NULL, NULL, no_password) : NULL;
+
+    BIO_free(text);
+    return certificate;
+}
+
+/* A server can't tell the user that, because it only sees a client that it doesn't trust. */
+static int check_own(struct lbstate_error *error)
+{
+    char *pem = NULL;
+    int rv = saved_read_file(NULL, SAVED_CERTIFICATE, &pem, error);
+    X509 *certificate = pem != NULL ? parse(pem) : NULL;
+    const char *fault = NULL;
+
+    if (pem == NULL || !folder_has(SAVED_KEY)) {
+        fault = "lacks one of its two files";
+    } else if (certificate != NULL && X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0) {
+        fault = "has expired";
+    }
+    X509_free(certificate);
+    free(pem);
+    return rv == LBSTATE_OK && fault != NULL
+               ? client_fail(error, LBSTATE_INVALID,
+                             "lbctl's certificate %s. " FOLDER_HINT_TO_RENEW, fault)
+               : rv;
+}
+
 int x509_make_own(bool *ret_is_new, struct lbstate_error *error)
 {
     int lock = -1;
@@ -90,19 +122,9 @@ int x509_make_own(bool *ret_is_new, struct lbstate_error *error)
         return rv;
     }
     *ret_is_new = !folder_has(SAVED_KEY) && !folder_has(SAVED_CERTIFICATE);
-    rv = *ret_is_new ? make(error) : LBSTATE_OK;
+    rv = *ret_is_new ? make(error) : check_own(error);
     close(lock);
     return rv;
-}
-
-static X509 *parse(const char *pem)
-{
-    char no_password[] = "";
-    BIO *text = BIO_new_mem_buf(pem, -1);
-    X509 *certificate = text != NULL ? PEM_read_bio_X509(text, NULL, NULL, no_password) : NULL;
-
-    BIO_free(text);
-    return certificate;
 }
 
 bool x509_append_certificate(struct buffer *out, const char *pem)

@@ -6,7 +6,8 @@
 #include "lbstate/lbstate.h"
 
 /* Creates the certificate and the key in lbctl's folder, unless it has one of them.
- * *RET_IS_NEW: it did. The errors are those of folder.h. */
+ * *RET_IS_NEW: it did. LBSTATE_INVALID: the other one is missing, or the certificate has expired.
+ * The other errors are those of folder.h. */
 int x509_make_own(bool *ret_is_new, struct lbstate_error *error);
 
 /* Appends the first certificate of the PEM text as PEM, and so leaves out a key beside it. Returns
