@@ -16,7 +16,7 @@ from browser import Browser, running_browser, start_proxy
 from lab import Host, Lab, running_lab, wait_for
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-WIDE = (1120, 790)
+WIDE = (1120, 850)
 PHONE = (390, 1500)
 SHOP, DATABASE = "192.0.2.80", "192.0.2.81"
 CHECKS = ("healthcheck=true", "healthcheck.interval=1", "healthcheck.failure_count=2")

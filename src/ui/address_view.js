@@ -3,7 +3,9 @@ import {STATE_NAMES, portName} from "./addresses.js";
 import {h} from "./dom.js";
 import {isTrue} from "./health.js";
 import {link} from "./place.js";
-import {KIND_NAMES, count, memberName, number, prose, since, state} from "./words.js";
+import {
+    KIND_NAMES, count, listText, memberName, networkName, number, prose, since, state,
+} from "./words.js";
 
 export const PAGE_SIZE = 25;
 const ROWS_SHOWN = 8;
@@ -137,11 +139,11 @@ function holderView({isServed, holder}) {
 }
 
 function entryView(entry, context) {
-    const {key, kind, project, network, name, record, ports, isServed} = entry;
+    const {key, kind, name, record, ports, isServed} = entry;
     const severity = context.addresses.severityOf(entry);
-    const faults = context.addresses.faultsOf(entry).filter(fault => fault.text !== "");
+    const faults = context.addresses.faultsOf(entry).filter(fault => !fault.isInRows);
     const facts = [
-        `${KIND_NAMES[kind]} in ${project === "default" ? "" : `${project}/`}${network}`,
+        `${KIND_NAMES[kind]} in ${networkName(entry)}`,
         ...ports.slice(0, PORTS_SHOWN).map(portName),
         ports.length > PORTS_SHOWN && count(ports.length - PORTS_SHOWN, "more port"),
     ];
@@ -156,7 +158,8 @@ function entryView(entry, context) {
                 h("span", {}, holderView(entry)),
                 h("a", {"href": link({view: "history", record: key}),
                         "aria-label": `History of ${name}`}, "History"))),
-        faults.map(fault => h(`p.fault.${fault.severity}`, {}, prose(fault.text))),
+        faults.map(fault => h(`p.fault.${fault.severity}`, {},
+            fault.members.length > 0 && `On ${listText(fault.members)}: `, prose(fault.cause))),
         BODIES[kind](entry, context));
 }
 

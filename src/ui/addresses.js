@@ -1,7 +1,7 @@
 // All listen addresses with their holders and health, from the lines of the watch. A change judges
 // only its own address again; a selection is one pass over all.
 import {addressKey, isTrue, judge} from "./health.js";
-import {KIND_NAMES, memberName, parseFilter} from "./words.js";
+import {KIND_NAMES, listText, memberName, number, parseFilter} from "./words.js";
 
 export const SEVERITIES = ["error", "unknown", "warning", "ok"];
 
@@ -11,23 +11,46 @@ export const portName = port => `${port.protocol}/${port.listen_port}`;
 
 const keyOf = (project, network, name = "") => `${project}/${network}/${name}`;
 
+// Returns what the watch alone shows to be wrong, in the form of the status' problems.
 function findFaults(holder, {ports, backends}) {
     const faults = [];
-    const add = (severity, text) => faults.push({severity, text});
+    const add = (severity, cause, remedy, isInRows = false) =>
+        faults.push({severity, cause, remedy, members: [], isInRows});
+    const askStatus = "`lbctl status` shows an administrator why.";
     if (!holder) {
-        add("error", "No member holds this address.");
+        add("error", "No member holds this address.", askStatus);
     } else if (holder.stranded) {
-        add("error", "Its holder doesn't serve this address, and no other member can take it.");
+        add("error", "Its holder doesn't serve this address, and no other member can take it.",
+            askStatus);
     }
     const dead = ports.filter(port => port.usable.length === 0).map(portName);
     if (dead.length > 0) {
-        add("error", `No backend is usable for ${dead.join(" and ")}.`);
+        add("error", `No backend is usable for ${listText(dead)}.`,
+            "Repair a backend, enable one, or add one.");
     }
-    if (backends.some(backend => backend.offline.length > 0 && backend.state === "active")) {
-        add("warning", ""); // The backend's row has the reason.
+    const failing = backends.filter(({offline, state}) => offline.length > 0 && state === "active");
+    if (failing.length > 0) {
+        const cause = failing.length === 1 ? `Backend ${failing[0].name} fails its health check.`
+            : `${number(failing.length)} of ${number(backends.length)} backends fail their checks.`;
+        add("warning", cause, failing[0].offline[0].reason, true);
     }
     return faults;
 }
+
+// Several members often report the same. The status has the worst problem first.
+function mergeMembers(problems) {
+    const merged = new Map();
+    for (const problem of problems) {
+        const key = JSON.stringify([problem.cause, problem.addresses, problem.places]);
+        merged.set(key, merged.get(key) || {...problem, members: []});
+        if (problem.member !== "" && problem.member !== "none") {
+            merged.get(key).members.push(problem.member);
+        }
+    }
+    return [...merged.values()];
+}
+
+const isError = fault => fault.severity === "error";
 
 // Returns what the filter searches: lower-case words, each between blanks.
 function searchText({kind, project, network, name, record, holder}, backends) {
@@ -45,14 +68,14 @@ function searchText({kind, project, network, name, record, holder}, backends) {
 export class Addresses {
     constructor() {
         this.clear();
-        this.reported = new Map(); // The problems of the status, by the key of an entry.
+        this.setProblems([]);
     }
 
     clear() {
         // Each has key, kind, project, network, name, record, holder and health, and what
         // derive() adds.
         this.entries = new Map();
-        this.sorted = [];
+        this.inOrder = undefined; // See sorted.
         this.servedNetworks = new Set();
     }
 
@@ -61,7 +84,6 @@ export class Addresses {
             this.clear();
         }
         const changed = new Set();
-        let isSorted = true;
         for (const {kind, project, network, name, record} of lines) {
             const key = keyOf(project, network, name);
             let entry = this.entries.get(key);
@@ -69,7 +91,7 @@ export class Addresses {
                 this.setNetwork(project, network, record).forEach(each => changed.add(each));
             } else if (kind in KIND_NAMES && !record) {
                 this.entries.delete(key);
-                isSorted = false;
+                this.inOrder = undefined;
             } else if (kind in KIND_NAMES || kind === "holder" || kind === "health") {
                 // A holder can come before its floating address.
                 if (!entry && record) {
@@ -78,16 +100,13 @@ export class Addresses {
                     this.entries.set(key, entry);
                 }
                 if (entry) {
-                    isSorted = isSorted && !(kind in KIND_NAMES && !entry.record);
+                    this.inOrder = kind in KIND_NAMES && !entry.record ? undefined : this.inOrder;
                     Object.assign(entry, kind in KIND_NAMES ? {kind, record} : {[kind]: record});
                     changed.add(entry);
                 }
             }
         }
         changed.forEach(entry => entry.record && this.derive(entry));
-        if (!isSorted) {
-            this.sort();
-        }
     }
 
     // Returns the entries that must be judged again.
@@ -99,7 +118,7 @@ export class Addresses {
             return [];
         }
         this.servedNetworks[isServed ? "add" : "delete"](key);
-        return this.sorted.filter(entry => entry.project === project && entry.network === network);
+        return [...this.entries.values()].filter(entry => entry.key.startsWith(key));
     }
 
     derive(entry) {
@@ -112,33 +131,55 @@ export class Addresses {
         entry.text = searchText(entry, judged.backends);
     }
 
-    // The map keeps the new order, so the next sort has little to do.
-    sort() {
-        const all = [...this.entries.values()].sort((a, b) => a.order < b.order ? -1 : 1);
-        this.entries = new Map(all.map(entry => [entry.key, entry]));
-        this.sorted = all.filter(entry => entry.record);
+    // The entries that have a record. A burst of creates costs one sort for each drawing, and the
+    // map keeps the order, so the next sort has little to do.
+    get sorted() {
+        if (!this.inOrder) {
+            const all = [...this.entries.values()].sort((a, b) => a.order < b.order ? -1 : 1);
+            this.entries = new Map(all.map(entry => [entry.key, entry]));
+            this.inOrder = all.filter(entry => entry.record);
+        }
+        return this.inOrder;
     }
 
+    // PROBLEMS are those of the status.
     setProblems(problems) {
-        this.reported = new Map();
-        for (const {severity, cause, places} of problems) {
-            for (const place of places) {
+        this.problems = mergeMembers(problems);
+        this.reported = new Map(); // The same, by the key of an entry.
+        for (const problem of this.problems) {
+            for (const place of problem.places) {
                 const key = keyOf(place.project, place.network, place.listen_address);
-                this.reported.set(key, [...this.reported.get(key) || [],
-                                        {severity, text: cause}]);
+                this.reported.set(key, [...this.reported.get(key) || [], problem]);
             }
         }
     }
 
-    // Returns objects with `severity` and `text`. The status knows the causes better, but names
-    // only some addresses, and not to each client.
+    // The status knows the causes better, but names only some addresses, and not to each client.
     faultsOf(entry) {
         const reported = this.reported.get(entry.key);
         if (!reported) {
             return entry.faults;
         }
-        const hasError = reported.some(fault => fault.severity === "error");
-        return [...reported, ...entry.faults.filter(fault => !hasError || !fault.text)];
+        return [...reported, ...reported.some(isError) ? [] : entry.faults];
+    }
+
+    // Returns the problems of the status and the faults of the entries, the worst first. The status
+    // has no offline backends. If it has errors, those of the entries would repeat them.
+    allProblems() {
+        const hasErrors = this.problems.some(isError);
+        const own = new Map();
+        for (const entry of this.sorted) {
+            const errors = entry.faults.filter(isError);
+            for (const fault of errors.length === 0 ? entry.faults : hasErrors ? [] : errors) {
+                const key = `${fault.cause} ${fault.remedy}`;
+                own.set(key, own.get(key) || {...fault, addresses: 0, places: []});
+                own.get(key).addresses++;
+                own.get(key).places.push(
+                    {project: entry.project, network: entry.network, listen_address: entry.name});
+            }
+        }
+        const all = [...this.problems, ...own.values()];
+        return SEVERITIES.flatMap(severity => all.filter(each => each.severity === severity));
     }
 
     severityOf(entry) {

@@ -3,7 +3,7 @@
 import {portName} from "./addresses.js";
 import {request, url} from "./api.js";
 import {byId, h, render} from "./dom.js";
-import {sentence} from "./words.js";
+import {listText, sentence} from "./words.js";
 
 const WEIGHT_MAX = 1000;
 
@@ -89,7 +89,7 @@ export function openChange(actionName, entry, backend, onDone) {
                 record.description !== "" && ["(", h("bdi", {}, record.description), ")"]),
             h("p", {}, action.effect),
             lost.length > 0 && h("p.fault.error", {},
-                `It is the last usable backend of ${lost.map(portName).join(" and ")}. ` +
+                `It is the last usable backend of ${listText(lost.map(portName))}. ` +
                 "New clients will be refused."),
             actionName === "weight" && h("label", {}, `Weight, 1 to ${WEIGHT_MAX}`,
                 h("input", {name: "weight", type: "number", min: 1, max: WEIGHT_MAX, required: true,

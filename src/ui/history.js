@@ -3,8 +3,21 @@ import {request, sleep} from "./api.js";
 
 export const ITEMS_MAX = 1000;
 const PAGE_ITEMS = 50;
-const EMPTY_PAGES_MAX = 20; // The daemon's search for one page is bounded, and may find nothing.
+const ROUTINE_ITEMS_MAX = 5; // Of one revision of the daemon.
+const REQUESTS_MAX = 20; // The daemon's search for one page is bounded, and may find nothing.
 const PAUSE_MS = 1000;
+
+// A failover moves thousands of addresses in one revision, which would hide the users' changes. So
+// only its first items stay, the last with `hasMore`, and the next page begins after that revision.
+function shorten({items, next}) {
+    const isSurplus = i => i >= ROUTINE_ITEMS_MAX && i < items.length &&
+        items[i].by === "daemon" && items[i].revision === items[i - ROUTINE_ITEMS_MAX].revision;
+    const last = items.length - 1;
+    return {
+        items: items.flatMap((item, i) => isSurplus(i) ? [] : {...item, hasMore: isSurplus(i + 1)}),
+        next: next !== "" && isSurplus(last) ? `${items[last].revision - 1}.0` : next,
+    };
+}
 
 export class History {
     constructor(onChange) {
@@ -68,10 +81,11 @@ export class History {
         let failure = "";
         this.isBusy = true;
         try {
-            for (let i = 0; i === 0 || i < EMPTY_PAGES_MAX && page.items.length === 0 && page.next;
-                 i++) {
-                page = await request(
-                    `/2.0/history?${query}&cursor=${encodeURIComponent(page.next)}`);
+            for (let i = 0; i === 0 || i < REQUESTS_MAX && page.next !== "" &&
+                                       page.items.length < PAGE_ITEMS / 2; i++) {
+                const part = shorten(await request(
+                    `/2.0/history?${query}&cursor=${encodeURIComponent(page.next)}`));
+                page = {items: [...page.items, ...part.items], next: part.next};
             }
         } catch (error) {
             failure = error.message;

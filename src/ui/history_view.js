@@ -8,6 +8,7 @@ const FIELDS_SHOWN = 8;
 const VALUE_LENGTH_MAX = 300;
 
 const VERBS = {create: "Created", update: "Changed", delete: "Deleted"};
+const HEALTH_TONES = new Map([["online", ".ok"], ["offline", ".error"]]);
 const HAS_ADDRESS = {...KIND_NAMES, holder: "holder of", health: "health of"};
 
 function valueText(value) {
@@ -16,20 +17,25 @@ function valueText(value) {
 }
 
 function author({by, requestor}) {
-    return by === "daemon" ? "lbstate" : requestor && (requestor.name || requestor.username) || "";
+    return by === "daemon" ? "lbstated" : requestor && (requestor.name || requestor.username) || "";
 }
 
+// "targets[tcp:192.0.2.4:80].status" becomes "192.0.2.4:80 (tcp)".
+const fieldText = field => field.replace(/^targets\[(\w+):(.*)\]\.(\w+)$/,
+    (_, protocol, target, name) => `${target} (${protocol})${name === "status" ? "" : ` ${name}`}`);
+
 function fieldView({field, before, after}) {
+    const tone = field.startsWith("targets[") && HEALTH_TONES.get(after) || "";
     return h("li", {},
-        h("span.muted", {}, field), " ",
+        h("bdi.muted", {}, fieldText(field)), " ",
         before !== undefined && h("del", {}, h("bdi", {}, valueText(before))),
         before !== undefined && after !== undefined && " → ",
-        after !== undefined && h("ins", {}, h("bdi", {}, valueText(after))));
+        after !== undefined && h(`ins${tone}`, {}, h("bdi", {}, valueText(after))));
 }
 
 function subjectView({type, kind, project, network, name, action, source}) {
     if (type === "other") {
-        return [h("b", {}, action), " ", source];
+        return [h("b", {}, action), " ", h("bdi", {}, source)];
     }
     const prefix = project && project !== "default" ? `${project}/` : "";
     if (!(kind in HAS_ADDRESS)) {
@@ -56,7 +62,9 @@ function itemView(item, key) {
                 h("div.muted", {}, item.requestor.address)),
         h("div", {}, h("p", {}, subjectView(item)),
             fields.length > 0 && (item.type === "update" || !(item.kind in KIND_NAMES)
-                ? list : h("details", {}, h("summary", {}, count(fields.length, "field")), list))));
+                ? list : h("details", {}, h("summary", {}, count(fields.length, "field")), list)),
+            item.hasMore && h("p.muted", {}, "This revision has more changes: ",
+                h("code", {}, `lbctl history --revision ${item.revision}`))));
 }
 
 const texts = new WeakMap(); // What the filter searches, for each item.
@@ -75,7 +83,7 @@ function searchText(item) {
 // A user who deletes a record also deletes its holder and health.
 const goesWithRecord = ({by, kind}) => by === "user" && (kind === "holder" || kind === "health");
 
-export function historyView(history, place) {
+export function historyView(history, place, mayChange) {
     const {items, next, failure} = history;
     const words = parseFilter(place.filter);
     // An item keeps its key while newer ones come.
@@ -91,6 +99,8 @@ export function historyView(history, place) {
             h("a", {href: link({...place, record: ""})}, "Show all records")),
         failure !== "" && h("p.card.fault.error", {key: "failure"},
             `The history can't be read: ${sentence(failure)}`),
+        mayChange && rows.length > 0 && h("p.muted", {key: "hint"},
+            h("code", {}, "lbctl revert REVISION"), " takes a user's change back."),
         rows.length > 0 && h("ul.card.history", {key: "items"}, rows),
         items && rows.length === 0 && h("p.card.empty", {key: "none"},
             next === "" ? "The history has no such change." : "No such change was found so far."),

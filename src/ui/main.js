@@ -1,7 +1,7 @@
 // Starts the page. It has the state, and draws everything again after each change of it.
 import {addressesView} from "./address_view.js";
 import {Addresses} from "./addresses.js";
-import {LEADER_WAIT_MS, repeat, request} from "./api.js";
+import {LEADER_WAIT_MS, exchange, repeat, request} from "./api.js";
 import {openChange} from "./change.js";
 import {Connections} from "./connections.js";
 import {byId, h, render} from "./dom.js";
@@ -10,7 +10,7 @@ import {historyView} from "./history_view.js";
 import {currentPlace, link} from "./place.js";
 import {membersView, problemsView, verdictOf} from "./status_view.js";
 import {Watch} from "./watch.js";
-import {sentence, state, timeText} from "./words.js";
+import {count, sentence, state, timeText} from "./words.js";
 
 const DRAW_PAUSE_MS = 150;
 const STALE_MS = 4000; // The watch has a line each second.
@@ -25,6 +25,8 @@ const expanded = new Set();
 const watch = new Watch((lines, replaces) => addresses.apply(lines, replaces), drawSoon);
 
 let rights;             // Undefined until they are known.
+let remote = "";        // Its name in lbctl.
+let remoteReadAfter;    // So many failures of the watch.
 let status;             // Undefined while it can't be read.
 let statusFailure = "";
 let hasAskedStatus = false;
@@ -43,6 +45,9 @@ function freshness() {
     return isRecent(watch.heardAt) ? "live" : isRecent(shownAt) ? "connecting" : "stale";
 }
 
+// A cluster has no name, so the remote or the member stands in.
+const clusterName = () => remote || (status && status.member !== "none" ? status.member : "");
+
 function staleView() {
     const age = watch.heardAt ? `This page shows the state of ${timeText(watch.heardAt)}.`
         : watch.hasRecords ? "This page shows one member's own copy, which may be old."
@@ -60,7 +65,12 @@ function drawFrame(place, fresh) {
     }[fresh];
     render(byId("tabs"), tab("", "Status"), tab("history", "History"));
     render(byId("session"),
-        rights && rights.type === "read-only" && h("span.tag", {}, "read-only"),
+        h("span.tags", {},
+            clusterName() !== "" && h("span.tag.accent", {}, clusterName()),
+            rights && rights.restricted &&
+                h("span.tag", {}, rights.projects.length === 1 ? `project ${rights.projects[0]}`
+                    : count(rights.projects.length, "project")),
+            rights && rights.type === "read-only" && h("span.tag", {}, "read-only")),
         state(tone, text));
     render(byId("stale"), fresh === "stale" && staleView());
     // A member without a leader still answers with its own view.
@@ -93,20 +103,21 @@ function draw() {
     const facts = {status, statusFailure, isStale, counts, hasCounts: watch.hasRecords};
     const hasVerdict = fresh === "stale" || hasAskedStatus && watch.hasRecords;
     const [tone, verdict] = verdictOf(facts);
+    const mayChange = rights !== undefined && rights.type === "client";
 
     clearTimeout(drawTimer);
     drawTimer = undefined;
-    document.title = hasVerdict && tone !== "ok" ? `${verdict} · lbstate` : "lbstate";
+    document.title = [hasVerdict && tone !== "ok" && verdict, clusterName(), "lbstate"]
+        .filter(Boolean).join(" · ");
     drawFrame(place, fresh);
-    render(byId("problems"), hasVerdict && problemsView(facts));
+    render(byId("problems"), hasVerdict && problemsView(facts, addresses.allProblems()));
     render(byId("members"), membersView(status));
     if (place.view === "history") {
         changes.show(place, versionOf(place.record));
-        render(byId("list"), historyView(changes, place));
+        render(byId("list"), historyView(changes, place, mayChange));
     } else {
         render(byId("list"), watch.hasRecords && addressesView(entries, {
-            addresses, connections, place, isStale, expanded, onExpand, onChange,
-            mayChange: rights !== undefined && rights.type === "client",
+            addresses, connections, place, isStale, expanded, onExpand, onChange, mayChange,
         }));
     }
 }
@@ -177,11 +188,23 @@ async function readRights() {
     drawSoon();
 }
 
+// Only `lbctl ui` has this file. After a failure, another lbctl may have the port.
+async function readRemote() {
+    const {nFailures} = watch;
+    if (nFailures !== remoteReadAfter) {
+        const name = await exchange("/ui/remote", {timeoutMs: STALE_MS}, answer => answer.text())
+            .catch(error => error.status === 404 ? "" : undefined);
+        if (name !== undefined) {
+            [remote, remoteReadAfter] = [name.trim(), nFailures];
+        }
+    }
+}
+
 // A restricted client may not read the status.
 async function readStatus() {
     const target = "/internal/traffic/status";
     let failure = "";
-    await readRights();
+    await Promise.all([readRemote(), readRights()]);
     status = rights && rights.restricted ? undefined
         : await request(target, {timeoutMs: LEADER_WAIT_MS})
             .catch(() => request(`${target}?consistency=local`))

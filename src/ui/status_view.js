@@ -1,28 +1,31 @@
 // The verdict, the problems and the members, as `lbctl status` has them.
 import {h} from "./dom.js";
 import {linkToAddresses} from "./place.js";
-import {count, memberName, number, prose, sentence, state} from "./words.js";
+import {count, listText, memberName, networkName, number, prose, sentence, state} from "./words.js";
 
 const PROBLEMS_SHOWN = 4;
+const PROBLEMS_MAX = 100; // With those that are folded away.
 const PLACES_SHOWN = 3;
 const SEVERITY_NAMES = {error: "Error", unknown: "Unknown", warning: "Warning"};
 
-function problemView({severity, member, addresses, places, cause, remedy}) {
+function problemView({severity, members, addresses, places, cause, remedy, isInRows}) {
     const shown = places.slice(0, PLACES_SHOWN);
-    const hasMember = member !== "" && member !== "none";
+    // Such a fault has a backend's name and answer, in which a backquote is no markup.
+    const text = isInRows ? sentence : prose;
     return h("li", {},
         state(severity, SEVERITY_NAMES[severity]),
         h("div", {},
             h("p", {},
-                shown.map(({network, listen_address: address}, i) => [
-                    i > 0 && ", ", h("a", {href: linkToAddresses(address)}, address),
-                    shown.length === 1 && ` in ${network}`]),
+                shown.map((place, i) => [
+                    i > 0 && ", ",
+                    h("a", {href: linkToAddresses(place.listen_address)}, place.listen_address),
+                    shown.length === 1 && ` in ${networkName(place)}`]),
                 addresses > shown.length && shown.length > 0 &&
                     ` and ${number(addresses - shown.length)} more`,
-                hasMember && [shown.length > 0 && " on ", h("b", {}, member)],
-                (hasMember || shown.length > 0) && ": ",
-                prose(cause)),
-            h("p.muted", {}, prose(remedy))));
+                members.length > 0 && [shown.length > 0 && " on ", h("b", {}, listText(members))],
+                (members.length > 0 || shown.length > 0) && ": ",
+                text(cause)),
+            remedy !== "" && h("p.muted", {}, text(remedy))));
 }
 
 // Returns the tone and the text. It says that all is well only if it knows that.
@@ -43,11 +46,12 @@ export function verdictOf({status, statusFailure, isStale, counts}) {
     return hasWarnings ? ["warning", `${text}, with warnings`] : ["ok", text];
 }
 
-export function problemsView(facts) {
+export function problemsView(facts, problems) {
     const {status, statusFailure, counts, hasCounts} = facts;
     const [tone, text] = verdictOf(facts);
-    const problems = status ? status.problems : [];
-    const nMore = problems.length - PROBLEMS_SHOWN;
+    const nAll = problems.length + (status ? status.omitted_problems : 0);
+    const folded = problems.slice(PROBLEMS_SHOWN, PROBLEMS_MAX);
+    const nOmitted = nAll - Math.min(problems.length, PROBLEMS_MAX);
     const figures = [
         count(Object.values(counts).reduce((a, b) => a + b), "address", "addresses"),
         counts.error > 0 && `${number(counts.error)} failing`,
@@ -64,9 +68,10 @@ export function problemsView(facts) {
             h("p.note", {}, `No leader answers. This is the view of ${memberName(status.member)}.`),
         problems.length > 0 &&
             h("ul", {key: "first"}, problems.slice(0, PROBLEMS_SHOWN).map(problemView)),
-        nMore > 0 && h("details", {key: "more"},
-            h("summary", {}, count(nMore + status.omitted_problems, "more problem")),
-            h("ul", {}, problems.slice(PROBLEMS_SHOWN).map(problemView))));
+        folded.length + nOmitted > 0 && h("details", {key: "more"},
+            h("summary", {}, count(folded.length + nOmitted, "more problem")),
+            h("ul", {}, folded.map(problemView)),
+            nOmitted > 0 && h("p.note.muted", {}, `and ${number(nOmitted)} more`)));
 }
 
 // The phase `starting` also stands for a watch that has lost the leader.

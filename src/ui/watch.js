@@ -16,6 +16,7 @@ export class Watch {
         this.mustRestart = false;
         this.heardAt = undefined; // When the records were last known to be current.
         this.failure = "";        // Why they aren't now.
+        this.nFailures = 0;
     }
 
     // Makes it read all records again.
@@ -41,7 +42,10 @@ export class Watch {
             this.revision = 0;
             return;
         }
-        this.failure = error.message;
+        this.failure = error.message === "not authorized"
+            ? "The cluster doesn't trust this client's certificate: ask an administrator"
+            : error.message;
+        this.nFailures++;
         this.onState();
         if (!this.hasRecords) {
             // Without a leader, the member's own copy is better than nothing. FAILURE stays.

@@ -8,6 +8,13 @@ export const number = n => numbers.format(n);
 
 export const count = (n, one, many = `${one}s`) => `${number(n)} ${n === 1 ? one : many}`;
 
+// "a", "a and b", "a, b and c".
+export const listText = texts =>
+    texts.length < 2 ? texts.join() : `${texts.slice(0, -1).join(", ")} and ${texts.slice(-1)}`;
+
+export const networkName = ({project, network}) =>
+    project === "default" ? network : `${project}/${network}`;
+
 export const sentence = text => /[.!?]$/.test(text) ? text : `${text}.`;
 
 // The daemon's texts have commands in backquotes.

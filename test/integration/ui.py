@@ -203,6 +203,8 @@ def remote_goes_on_at_another_member():
         token = cluster.members[0].lbctl("trust", "add", "--quiet", "alice").strip()
         subprocess.run([*lbctl, "remote", "add", "r", token], check=True, timeout=LIMIT_S)
         with running_proxy([*lbctl, "--remote", "r", "ui"]) as proxy:
+            equal(proxy.expect(200, "GET", "/ui/remote").body, b"r\n")
+            proxy.expect(403, "GET", "/ui/remote", Cookie=None)
             dead = wait_for("a member", in_use)
             dead.stop(signal.SIGKILL)
             alone = wait_for("a living member", in_use)

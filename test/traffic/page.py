@@ -143,6 +143,8 @@ def shows_health_and_connections_with_problems_first(site, page):
 
     site.servers[2].close()
     page.await_text(f"{card(bad)} tr", "b3", "offline since", "Connection refused")
+    page.await_text("#problems li", f"Warning {bad} in lan: Backend b3 fails its health check.",
+                    "Connection refused")
     await_addresses(page, bad, good, forward, floating)
     page.click("#only")
     await_addresses(page, bad)
@@ -257,6 +259,45 @@ def judges_ports_with_keys_of_their_own(_, page):
 
 
 @case
+def merges_problems_and_sorts_once(_, page):
+    result = page.run("""import('/ui/addresses.js').then(({Addresses}) => {
+        const all = new Addresses();
+        const place = {project: "default", network: "lan"};
+        const {sort} = Array.prototype;
+        let nSorts = 0;
+        Array.prototype.sort = function (order) { nSorts++; return sort.call(this, order); };
+        all.apply([{...place, kind: "network", record: {type: "lan"}}]);
+        for (let i = 200; i > 0; i--) {
+            all.apply([{...place, kind: "address", name: `192.0.2.${i}`, record: {config: {}}}]);
+        }
+        const own = all.allProblems().map(each => [each.addresses, each.places[0].listen_address]);
+        Array.prototype.sort = sort;
+        all.setProblems(["n2", "n1", "n3"].map((member, i) => ({
+            severity: i === 0 ? "error" : "warning", member, cause: "c", addresses: 1,
+            places: [{...place, listen_address: "192.0.2.1"}]})));
+        return [nSorts, own, all.allProblems().map(each => [each.severity, each.members]),
+                all.faultsOf(all.sorted[0]).length];
+    })""")
+    equal(result, [1, [[200, "192.0.2.1"]], [["error", ["n2", "n1", "n3"]]], 1])
+
+
+@case
+def moves_leave_room_in_the_history(site, page):
+    site.write("POST", "transactions", {"operations": [
+        {"op": "create", "kind": "address", "network": "lan",
+         "record": {"listen_address": site.free_address("ipv6")}} for _ in range(60)]})
+    wait_for("the holders", lambda: len(site.write("GET", "history?by=daemon")["items"]) >= 60)
+    page.click("#tabs a:last-child")
+
+    def has_both():
+        """On a slow machine, further moves may fill the first page."""
+        text = page.texts("#list")[0]
+        page.run("document.querySelector('.pages button')?.click()")
+        return "This revision has more changes" in text and "Created floating address" in text
+    wait_for("few moves, and the user's changes", has_both, 0.3)
+
+
+@case
 def opens_with_incus(site, page):
     if not shutil.which("incus"):
         print("skipped, because incus is missing")
@@ -281,7 +322,7 @@ def shows_the_history(site, page):
     page.await_text(card(address), "held by")
     page.click(f"{card(address)} .holder a")
     page.await_text(".history > li", f"Created load balancer {address}")
-    page.await_text(".history > li", "lbstate", f"New holder of {address}")
+    page.await_text(".history > li", "lbstated", f"New holder of {address}")
     site.write("PATCH", f"networks/lan/load-balancers/{address}", {"description": MARKUP})
     page.await_text(".history > li:first-child, .history > li:has(del)", MARKUP,
                     pwd.getpwuid(os.geteuid()).pw_name, f"Changed load balancer {address}")
@@ -341,6 +382,10 @@ def offers_what_the_rights_allow(site, page):
         tab_to(page, "Drain")
         equal(submit(page), "")
         equal(site.write("GET", target)["backends"][0]["state"], "drain")
+        await_equal(lambda: page.texts("#session .tag"), ["r", "project web"])
+        site.write("PATCH", target, site.targets([backend(site.backends[0], state="off")]))
+        page.await_text("#problems li", f"Error {own} in web/own: No backend is usable for tcp/80")
+        site.write("PATCH", target, site.targets([backend(site.backends[0])]))
 
         set_rights(type="read-only", restricted=False, projects=[])
         await_addresses(page, others, own)

@@ -32,7 +32,7 @@ void gate_write_link(const struct gate *gate, struct buffer *out)
     buffer_printf(out, "http://127.0.0.1:%u/ui/?token=%s", gate->port, gate->token);
 }
 
-void gate_write_refusal(struct buffer *out, unsigned status, const char *message)
+void gate_write_text(struct buffer *out, unsigned status, const char *message)
 {
     static const struct http_header headers[] = {{"Content-Type", "text/plain; charset=utf-8"},
                                                  {"X-Content-Type-Options", "nosniff"}};
@@ -44,7 +44,7 @@ void gate_write_refusal(struct buffer *out, unsigned status, const char *message
 
 static bool refuse(struct buffer *out, unsigned status, const char *message)
 {
-    gate_write_refusal(out, status, message);
+    gate_write_text(out, status, message);
     return false;
 }
 
@@ -175,6 +175,11 @@ bool gate_pass(const struct gate *gate, const struct http_request *request, stru
     }
     if (!is_from_own_page(request, host)) {
         return refuse(out, 403, "Only lbstate's own page may send requests here");
+    }
+    /* Only lbctl knows this name, by which the user tells the pages of several clusters apart. */
+    if (gate->remote != NULL && strcmp(request->path, "/ui/remote") == 0) {
+        gate_write_text(out, 200, gate->remote);
+        return false;
     }
     if (!is_allowed(request)) {
         return refuse(out, 404, "lbctl ui serves only the page /ui/");

@@ -11,6 +11,7 @@
 #define GATE_TOKEN_SIZE 32 /* Hexadecimal digits. */
 
 struct gate {
+    const char *remote; /* Its name; NULL for a socket. */
     unsigned port;
     char token[GATE_TOKEN_SIZE + 1];
 };
@@ -23,6 +24,6 @@ void gate_write_link(const struct gate *gate, struct buffer *out);
 bool gate_pass(const struct gate *gate, const struct http_request *request, struct buffer *out);
 
 /* Appends a whole response with MESSAGE as plain text. */
-void gate_write_refusal(struct buffer *out, unsigned status, const char *message);
+void gate_write_text(struct buffer *out, unsigned status, const char *message);
 
 #endif

@@ -92,7 +92,7 @@ static void pass_on(struct session *session)
     struct lbstate_error error;
 
     if (!http_query_decode(&session->request)) {
-        gate_write_refusal(output, 503, "lbctl is out of memory");
+        gate_write_text(output, 503, "lbctl is out of memory");
         return;
     }
     if (!gate_pass(session->gate, &session->request, output) || buffer_failed(output)) {
@@ -101,11 +101,11 @@ static void pass_on(struct session *session)
     request = *output;
     buffer_init(output);
     if (client_connection_open(session->client, &session->daemon, &error) != LBSTATE_OK) {
-        gate_write_refusal(output, 503, error.message);
+        gate_write_text(output, 503, error.message);
     } else if (client_connection_send(session->daemon, request.data, request.size, &error) !=
                LBSTATE_OK) {
         disconnect(session);
-        gate_write_refusal(output, 502, error.message);
+        gate_write_text(output, 502, error.message);
     }
     session->may_have_more = true;
     buffer_close(&request);
@@ -124,7 +124,7 @@ static void parse(struct session *session, const char *bytes, size_t size)
     } while (result == HTTP_PARSE_HEADER);
     session->has_request = result != HTTP_PARSE_MORE;
     if (result == HTTP_PARSE_FAILED) {
-        gate_write_refusal(&session->output, session->parser.status, session->parser.message);
+        gate_write_text(&session->output, session->parser.status, session->parser.message);
     } else if (result == HTTP_PARSE_DONE) {
         pass_on(session);
     }
@@ -164,7 +164,7 @@ static void read_daemon(struct session *session)
     }
     disconnect(session);
     if (!session->has_response) {
-        gate_write_refusal(&session->output, 502, error.message);
+        gate_write_text(&session->output, 502, error.message);
     }
 }
 

@@ -217,7 +217,7 @@ static int serve(const struct ctl *ctl, struct proxy *proxy, struct lbstate_erro
 
 int verb_ui_serve(struct ctl *ctl, struct lbstate_error *error)
 {
-    struct proxy proxy = {.client = ctl->client, .listener = -1};
+    struct proxy proxy = {.client = ctl->client, .gate = {.remote = ctl->remote}, .listener = -1};
     int rv = LBSTATE_OK;
 
     if (ctl->arguments->n_words > 0) {
