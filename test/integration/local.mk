@@ -66,7 +66,9 @@ $(api_v2_tests:%=%.log): lbctl$(EXEEXT) lbstated$(EXEEXT)
 check_PROGRAMS += test/integration/list_routes
 dist_check_SCRIPTS += test/integration/rights.py
 CODE_TESTS += test/integration/rights.py
-test/integration/rights.py.log: lbctl$(EXEEXT) lbstated$(EXEEXT) test/integration/list_routes$(EXEEXT)
+# A variable, because Automake writes no rule for a target that is named here.
+rights_log = test/integration/rights.py.log
+$(rights_log): lbctl$(EXEEXT) lbstated$(EXEEXT) test/integration/list_routes$(EXEEXT)
 
 # Not for sanitizers: one measures memory, and one runs the programs of a release.
 backup_source_tests = test/integration/import_large.py test/integration/import_releases.py
