@@ -22,8 +22,10 @@ bool clients_identify(struct link *link, unsigned char **ret_der)
     unsigned char *der = NULL;
     int size = 0;
 
-    if (x509 != NULL && (!certificate_x509_fingerprint(x509, link->peer.fingerprint) ||
-                         (size = i2d_X509(x509, &der)) <= 0)) {
+    if (x509 != NULL && certificate_x509_fingerprint(x509, link->peer.fingerprint)) {
+        size = i2d_X509(x509, &der);
+    }
+    if (x509 != NULL && size <= 0) {
         ERR_clear_error();
         return false;
     }

@@ -76,7 +76,8 @@ with running_cluster(RELEASED, RELEASED) as cluster:
             await_refusal(new, f"{old.name} (older version)", *request)
 
     await_refusal(new, f"{old.name} (older version)", "GET", "/2.0/history", None)
-    early = wait_for("an update", lambda: new.call("PATCH", "/2.0/networks/b", {"description": "x"}))
+    early = wait_for("an update",
+                     lambda: new.call("PATCH", "/2.0/networks/b", {"description": "x"}))
 
     step("An inquiry names the old release")
     wait_for("the old member's response", lambda: "release 0.2.0" in new.call(
