@@ -58,6 +58,7 @@ struct api {
     struct store *store;
     struct leadership *leadership; /* This and PEERS are NULL if there is no cluster. */
     struct peers *peers;
+    struct peers *remote_peers;   /* Relays the requests of remote clients. */
     struct node *node;            /* May be NULL. */
     struct observer *observer;    /* Metrics of SQL statements. */
     struct observer *requests;    /* Metrics of requests to the store, by name. */

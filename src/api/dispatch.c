@@ -1,5 +1,6 @@
 #include "api/dispatch.h"
 
+#include "api/https.h"
 #include "api/records/collection.h"
 #include "api/relay/relay.h"
 #include "api/requestor.h"
@@ -251,7 +252,8 @@ static void admit(struct api_call *call)
         api_fail(call, ERROR_FORBIDDEN, "Forbidden Sec-Fetch-Site header value");
     } else if (has_other_origin(http)) {
         api_fail(call, ERROR_FORBIDDEN, "Forbidden Origin header value");
-    } else if (result != ROUTE_NO_MEMORY && check_caller(call, &error) != ERROR_NONE) {
+    } else if ((result != ROUTE_NO_MEMORY && check_caller(call, &error) != ERROR_NONE) ||
+               https_check_share(call, &error) != ERROR_NONE) {
         response_error(call, &error);
     } else if (strcmp(http->method, "OPTIONS") == 0) {
         http_respond(http, 200, NULL, 0, NULL, 0);
@@ -268,8 +270,15 @@ static void admit(struct api_call *call)
     }
 }
 
-/* Finds the rights of a client of HTTPS. This member's database may lag, so it alone never refuses a
- * certificate. */
+static bool is_local_read(const struct api_call *call)
+{
+    const char *consistency = call->is_get ? http_query_get(call->http, "consistency") : NULL;
+
+    return consistency != NULL && strcmp(consistency, "local") == 0;
+}
+
+/* Finds the rights of a client of HTTPS. This member's knowledge may lag, so it alone refuses only a
+ * local read. */
 static void identify(struct api_call *call)
 {
     const struct route *route = NULL;
@@ -287,9 +296,11 @@ static void identify(struct api_call *call)
     }
     call->rights = trust_get(call->api, call->fingerprint, &call->http->arena);
     (void)find_route(call, &route, &handler);
-    if (call->rights == NULL || call->rights->type == RIGHTS_NONE ||
-        (call->route != NULL && call->route->confirms_rights) ||
-        route_check(call->route, call->rights, call->is_get, &error) != ERROR_NONE) {
+    if (call->rights == NULL ||
+        (!is_local_read(call) &&
+         (call->rights->type == RIGHTS_NONE ||
+          (call->route != NULL && call->route->confirms_rights) ||
+          route_check(call->route, call->rights, call->is_get, &error) != ERROR_NONE))) {
         trust_confirm(call, admit);
     } else {
         admit(call);

@@ -3,6 +3,7 @@
 #include "api/https_port.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
+#include "api/watch/watchers.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "entity/https.mapper.h"
@@ -280,7 +281,9 @@ static void refresh(struct https *https)
     struct error error;
 
     /* The copy of a member that has become a spare stands still, as that of an idle cluster does. */
-    if (image == 0 || image == https->image || !https->is_confirmed) {
+    if (image == 0 || !https->is_confirmed ||
+        (image == https->image &&
+         (!cluster_votes(https->api->cluster) || !queue_empty(&https->waiters)))) {
         ask_leader(https);
     }
     if (image == 0 || (image == https->image && (https->is_confirmed || !is_leader))) {
@@ -407,6 +410,28 @@ void https_close_client(struct api *api, const char *fingerprint)
     if (api->https != NULL) {
         https_port_close_client(&api->https->port, fingerprint, HTTPS_GRACE_MS);
     }
+}
+
+bool https_has_client(const struct api *api, const char *fingerprint)
+{
+    return (api->https != NULL &&
+            https_port_usage(&api->https->port, fingerprint).connections > 0) ||
+           watchers_count(api->watchers, fingerprint) > 0 ||
+           event_sockets_count(&api->event_sockets, fingerprint) > 0;
+}
+
+int https_check_share(const struct api_call *call, struct error *error)
+{
+    const struct https *https = call->api->https;
+
+    if (https == NULL || call->http->peer.kind != HTTP_PEER_REMOTE ||
+        call->rights->type == RIGHTS_NONE || !call->rights->is_restricted ||
+        https_port_usage(&https->port, call->fingerprint).requests <= HTTPS_TENANT_REQUESTS_MAX) {
+        return ERROR_NONE;
+    }
+    return error_set(error, ERROR_UNAVAILABLE,
+                     "This certificate has its limit of %d requests at the same time",
+                     HTTPS_TENANT_REQUESTS_MAX);
 }
 
 void https_get_metrics(const struct api *api, struct tunnel_metrics *ret_metrics)

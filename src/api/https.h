@@ -1,14 +1,18 @@
 /* https.h - HTTPS for clients: keeps this member's port (https_port.h) as the database says.
  *
  * A member reads its address and the server's certificate from its own copy. After a start that copy
- * may have a replaced key or an address that was unset, so the member first asks the leader. It keeps
- * asking while its copy doesn't change, as on a spare. All functions run on the loop, also while api->https is NULL. */
+ * may have a replaced key or an address that was unset, so the member first asks the leader. A member
+ * without a vote keeps asking while its copy doesn't change, because it may be a spare. All functions
+ * run on the loop, also while api->https is NULL. */
 #ifndef LBSTATE_API_HTTPS_H
 #define LBSTATE_API_HTTPS_H
 
 #include "api/api.h"
 
 #define HTTPS_GRACE_MS 250
+
+/* Requests of one restricted certificate that a member carries out at the same time. */
+#define HTTPS_TENANT_REQUESTS_MAX 128
 
 /* Opens api->https. API has its store and its cluster. HANDLER gets the clients' requests, with API
  * as its data. ERROR_NO_MEMORY. */
@@ -25,6 +29,13 @@ void https_close(struct api *api);
  * NULL: those of all clients. If one of them waits for an answer, they read no further request, and
  * end within HTTPS_GRACE_MS. */
 void https_close_client(struct api *api, const char *fingerprint);
+
+/* True: the certificate with FINGERPRINT has a connection to this member, also a watch or a WebSocket.
+ * Looks at each one. */
+bool https_has_client(const struct api *api, const char *fingerprint);
+
+/* ERROR_UNAVAILABLE: CALL is one request too many of a restricted certificate. */
+MUST_CHECK int https_check_share(const struct api_call *call, struct error *error);
 
 /* The connections of remote clients. */
 void https_get_metrics(const struct api *api, struct tunnel_metrics *ret_metrics);

@@ -139,11 +139,16 @@ void https_port_unlisten(struct https_port *port)
     }
 }
 
+struct http_usage https_port_usage(const struct https_port *port, const char *fingerprint)
+{
+    return port->server != NULL ? http_server_usage(port->server, fingerprint)
+                                : (struct http_usage){0};
+}
+
 void https_port_close_client(struct https_port *port, const char *fingerprint, unsigned grace_ms)
 {
     if (port->tunnel != NULL) {
-        const bool awaits_answer =
-            port->server != NULL && http_server_works_for(port->server, fingerprint);
+        const bool awaits_answer = https_port_usage(port, fingerprint).requests > 0;
 
         tunnel_close_clients(port->tunnel, fingerprint, awaits_answer ? grace_ms : 0);
     }

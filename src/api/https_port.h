@@ -38,6 +38,9 @@ MUST_CHECK int https_port_listen(struct https_port *port, const char *address, s
 /* Another socket can have the address when this function returns. Connections stay. */
 void https_port_unlisten(struct https_port *port);
 
+/* As http_server_usage(), which doesn't have watches and WebSockets. */
+struct http_usage https_port_usage(const struct https_port *port, const char *fingerprint);
+
 /* Closes the connections of the certificate with FINGERPRINT; NULL: of all clients. If one of them
  * waits for an answer, they read no further request, and end within GRACE_MS. */
 void https_port_close_client(struct https_port *port, const char *fingerprint, unsigned grace_ms);

@@ -1,6 +1,7 @@
 #include "api/trust.h"
 
 #include "api/handlers.h"
+#include "api/https.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "base/clock.h"
@@ -23,6 +24,9 @@
 #define TICK_MS             200
 #define QUESTION_TIMEOUT_US UINT64_C(1000000)
 
+/* After so many ticks without a request, the member looks for a connection of the client. */
+#define QUIET_TICKS 10
+
 struct client {
     struct queue link;
     char fingerprint[CERTIFICATE_FINGERPRINT_SIZE];
@@ -30,12 +34,12 @@ struct client {
     const struct rights *rights;
     int64_t revision; /* At which it had RIGHTS. */
     uint64_t image;   /* The last one that was read for it; 0: none. */
-    bool has_lost;    /* A connection may use a right that RIGHTS lack. */
+    unsigned n_quiet_ticks;
+    bool has_lost; /* A connection may use a right that RIGHTS lack. */
 };
 
 struct trust {
     struct api *api;
-    void (*close_client)(struct api *api, const char *fingerprint);
     struct queue clients;
     uv_timer_t timer;
     bool is_timer_closed;
@@ -205,13 +209,21 @@ static void refresh(struct api *api, struct client *client)
     arena_close(&arena);
 }
 
+/* True: no other member can tell better. The copy of a former voter may trust a certificate that was
+ * removed long ago. */
+static bool may_go_by_copy(const struct api *api)
+{
+    return relay_other_leader(api) == 0 && (!api_is_clustered(api) || cluster_votes(api->cluster));
+}
+
 const struct rights *trust_get(struct api *api, const char *fingerprint, struct arena *arena)
 {
     struct client *client = api->trust == NULL ? NULL : find(api->trust, fingerprint);
 
     if (client == NULL) {
-        return read_rights(api, fingerprint, arena);
+        return may_go_by_copy(api) ? read_rights(api, fingerprint, arena) : NULL;
     }
+    client->n_quiet_ticks = 0;
     refresh(api, client);
     return rights_copy(client->rights, arena);
 }
@@ -362,12 +374,10 @@ static void tick(struct trust *trust, struct client *client)
         log_event(LOG_LEVEL_INFO, "api", "Closing the connections of a client that has lost rights",
                   LOG_TEXT("fingerprint", client->fingerprint));
         client->has_lost = false;
-        trust->close_client(api, client->fingerprint);
+        https_close_client(api, client->fingerprint);
     }
     refresh(api, client);
-    /* A database that lags would trust the client again. */
-    if (client->rights->type == RIGHTS_NONE && !client->has_lost &&
-        (client->image == 0 || api->change_log.position.revision >= client->revision)) {
+    if (++client->n_quiet_ticks % QUIET_TICKS == 0 && !https_has_client(api, client->fingerprint)) {
         forget(client);
     }
 }
@@ -390,8 +400,7 @@ static void on_tick(uv_timer_t *timer)
     }
 }
 
-int trust_open(struct api *api, void (*close_client)(struct api *api, const char *fingerprint),
-               struct error *error)
+int trust_open(struct api *api, struct error *error)
 {
     struct trust *trust = calloc(1, sizeof *trust);
 
@@ -399,7 +408,6 @@ int trust_open(struct api *api, void (*close_client)(struct api *api, const char
         return error_no_memory(error);
     }
     trust->api = api;
-    trust->close_client = close_client;
     queue_init(&trust->clients);
     uv_timer_init(api->loop, &trust->timer);
     trust->timer.data = trust;

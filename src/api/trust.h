@@ -1,7 +1,7 @@
 /* trust.h - the rights of this member's clients of HTTPS, as far as this member knows them.
  *
  * They admit a call; its transaction then reads them anew. The member remembers each trusted client
- * that it has seen. Five times a second it compares their rights with its own database and with the
+ * while it is connected. Five times a second it compares their rights with its own database and with the
  * leader's, because it may lag or have none. It closes the connections of a client that has lost a
  * right. All functions run on the loop. */
 #ifndef LBSTATE_API_TRUST_H
@@ -13,16 +13,14 @@ struct json_t;
 
 #define TRUST_PATH "/internal/cluster/rights"
 
-/* Sets api->trust. CLOSE_CLIENT closes the connections of one certificate. ERROR_NO_MEMORY. */
-MUST_CHECK int trust_open(struct api *api,
-                          void (*close_client)(struct api *api, const char *fingerprint),
-                          struct error *error);
+/* Sets api->trust. ERROR_NO_MEMORY. */
+MUST_CHECK int trust_open(struct api *api, struct error *error);
 
 /* Must be called before watchers_close(). api->trust may be NULL. */
 void trust_close(struct api *api);
 
 /* Returns the newest rights of FINGERPRINT that this member knows, in ARENA. They are at least as new
- * as its database. NULL: it knows none, or has no memory. */
+ * as its database. NULL: it knows none, must first ask the leader, or has no memory. */
 const struct rights *trust_get(struct api *api, const char *fingerprint, struct arena *arena);
 
 /* Remembers that FINGERPRINT had RIGHTS at REVISION. Must be called for all rights that admit a call.

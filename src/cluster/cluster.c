@@ -19,6 +19,11 @@ struct peers *cluster_peers(struct cluster *c)
     return c->peers;
 }
 
+struct peers *cluster_remote_peers(struct cluster *c)
+{
+    return c->remote_peers;
+}
+
 struct raft *cluster_raft(struct cluster *c)
 {
     return c->raft;
@@ -83,6 +88,7 @@ void cluster_adopt_directory(struct cluster *c)
         link = link->next;
         if (directory_by_id(directory, member->id) == NULL) {
             peers_forget(c->peers, member->id);
+            peers_forget(c->remote_peers, member->id);
             member->gone = true;
             if (!member->heartbeat.pending) {
                 free_member(member);
@@ -206,6 +212,11 @@ static void on_engine_leader(uint64_t leader_id, void *data)
     leader->engine_leader = leader_id;
     leader->votes = leader->votes || leader_id != 0;
     update_leader(c);
+}
+
+bool cluster_votes(const struct cluster *c)
+{
+    return c->leader.votes;
 }
 
 uint64_t cluster_heartbeat_us(const struct cluster *c)
@@ -400,6 +411,7 @@ static void close_handles(struct cluster *c)
 static void close_parts(struct cluster *c)
 {
     peers_close(c->peers, on_part_closed, c);
+    peers_close(c->remote_peers, on_part_closed, c);
     leadership_close(c->leadership, on_part_closed, c);
     close_handles(c);
     if (c->raft != NULL) {
@@ -476,9 +488,14 @@ int cluster_open(const struct cluster_options *options, struct cluster **ret_clu
         goto err_after_timer;
     }
     c->n_open++;
-    rv = leadership_open(&leadership, &c->leadership, error);
+    rv = peers_open(&peers, &c->remote_peers, error);
     if (rv != ERROR_NONE) {
         goto err_after_peers;
+    }
+    c->n_open++;
+    rv = leadership_open(&leadership, &c->leadership, error);
+    if (rv != ERROR_NONE) {
+        goto err_after_remote_peers;
     }
     c->n_open++;
     directory = directory_get(options->directory);
@@ -502,6 +519,8 @@ int cluster_open(const struct cluster_options *options, struct cluster **ret_clu
     /* The parts are freed in the loop's next turns. The last one frees the cluster. */
 err_after_leadership:
     leadership_close(c->leadership, on_part_closed, c);
+err_after_remote_peers:
+    peers_close(c->remote_peers, on_part_closed, c);
 err_after_peers:
     peers_close(c->peers, on_part_closed, c);
 err_after_timer:

@@ -85,6 +85,8 @@ void cluster_close(struct cluster *cluster, void (*closed)(void *data), void *da
 
 struct leadership *cluster_leadership(struct cluster *cluster);
 struct peers *cluster_peers(struct cluster *cluster);
+/* For the requests of remote clients, so that they take no connection from the others. */
+struct peers *cluster_remote_peers(struct cluster *cluster);
 void cluster_get_link_metrics(struct cluster *cluster, struct tunnel_metrics *ret_metrics);
 
 /* Returns a reference, to be freed with directory_free(). The directory of a standalone node has
@@ -232,6 +234,9 @@ MUST_CHECK int cluster_receive_heartbeat(struct cluster *cluster, uint64_t sende
 /* To be called when the leader has removed this node from the cluster. Calls
  * options.on_removed(). */
 void cluster_receive_removal(struct cluster *cluster);
+
+/* True: this member votes, as far as it knows. So Raft keeps its copy of the database current. */
+bool cluster_votes(const struct cluster *cluster);
 
 /* When the last heartbeat of a leader arrived; monotonic. 0: none has. */
 uint64_t cluster_heartbeat_us(const struct cluster *cluster);

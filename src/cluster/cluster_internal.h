@@ -230,6 +230,7 @@ struct cluster {
     const struct cluster_callbacks *callbacks;
     struct leadership *leadership;
     struct peers *peers;
+    struct peers *remote_peers;
     struct raft *raft; /* NULL while the node is standalone. */
     char name[MEMBER_NAME_MAX + 1];
     char address[MEMBER_ADDRESS_MAX + 1];

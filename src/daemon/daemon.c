@@ -491,7 +491,7 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
         rv = inquiries_open(&d->api, error);
     }
     if (rv == ERROR_NONE) {
-        rv = trust_open(&d->api, https_close_client, error);
+        rv = trust_open(&d->api, error);
     }
     if (rv == ERROR_NONE) {
         rv = watch_signals(d, error);
@@ -527,6 +527,7 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
     d->api.cluster = d->cluster;
     d->api.leadership = cluster_leadership(d->cluster);
     d->api.peers = cluster_peers(d->cluster);
+    d->api.remote_peers = cluster_remote_peers(d->cluster);
     rv = http_server_start(&http_options, &d->http, error);
     if (rv == ERROR_IO) {
         /* The process has no permission for the path or the group. */

@@ -227,8 +227,13 @@ MUST_CHECK int http_server_open(const struct http_server_options *options,
 MUST_CHECK int http_server_adopt(struct http_server *server, int fd, const struct http_peer *peer,
                                  struct error *error);
 
-/* True: the handler has a request of a client with FINGERPRINT; NULL: of any client. */
-bool http_server_works_for(const struct http_server *server, const char *fingerprint);
+struct http_usage {
+    unsigned connections;
+    unsigned requests; /* That the handler has. */
+};
+
+/* Returns what the clients with FINGERPRINT have; NULL: all clients. Looks at each connection. */
+struct http_usage http_server_usage(const struct http_server *server, const char *fingerprint);
 
 /* Accepts no more connections or requests, and closes idle connections. Requests in progress may be
  * answered for DRAIN_MS; then their connections are closed and on_gone() is called. Removes the

@@ -167,19 +167,20 @@ int http_server_adopt(struct http_server *server, int fd, const struct http_peer
     return rv;
 }
 
-bool http_server_works_for(const struct http_server *server, const char *fingerprint)
+struct http_usage http_server_usage(const struct http_server *server, const char *fingerprint)
 {
+    struct http_usage usage = {0};
+
     for (struct queue *link = server->connections.next; link != &server->connections;
          link = link->next) {
         const struct http_connection *connection = http_connection_of_link(link);
 
-        if (connection->phase == PHASE_WORKING &&
-            (fingerprint == NULL ||
-             strcmp(connection->request.peer.fingerprint, fingerprint) == 0)) {
-            return true;
+        if (fingerprint == NULL || strcmp(connection->request.peer.fingerprint, fingerprint) == 0) {
+            usage.connections++;
+            usage.requests += connection->phase == PHASE_WORKING;
         }
     }
-    return false;
+    return usage;
 }
 
 /* Closes the timer when the server stops and has no more connections. Until then the timer's open

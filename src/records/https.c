@@ -5,6 +5,7 @@
 #include "tunnel/client_address.h"
 
 #include <assert.h>
+#include <string.h>
 
 #define SHARED_ADDRESS                                                                             \
     "coalesce((SELECT CAST(value AS TEXT) FROM config WHERE key = '" SERVER_CONFIG_CORE_ADDRESS    \
@@ -60,8 +61,15 @@ int store_https_set_address(struct store_tx *tx, uint64_t member_id, const char 
     const struct db_value params[] = {db_integer((int64_t)member_id), db_text(address)};
     struct https_settings settings;
     struct server_pem pem;
-    int rv = db_exec(tx->db, address[0] == '\0' ? &unset : &set, params, NULL, error);
+    int rv;
 
+    /* The resolver would read the number as an IPv4 address. */
+    if (address[0] != '\0' && address[strspn(address, "0123456789")] == '\0') {
+        return error_set(error, ERROR_INVALID,
+                         SERVER_CONFIG_CORE_ADDRESS ": a port needs a colon before it: \":%s\"",
+                         address);
+    }
+    rv = db_exec(tx->db, address[0] == '\0' ? &unset : &set, params, NULL, error);
     if (rv == ERROR_NONE) {
         rv = store_https_load(tx, member_id, &settings, error);
     }

@@ -287,6 +287,7 @@ static int run_batch(struct store_batch *batch, struct error *error)
     struct store_request *request;
     bool on_engine;
     size_t n_left = get_batch_size(worker, &on_engine);
+    const uint64_t begun_us = clock_monotonic_us();
     int rv = ERROR_UNAVAILABLE;
 
     worker_renew(worker);
@@ -316,6 +317,8 @@ static int run_batch(struct store_batch *batch, struct error *error)
     }
     batch->disagreed = false;
     while (!batch->is_full && n_left-- > 0 && (request = worker_take(worker)) != NULL) {
+        const uint64_t client = request->client; /* REQUEST may be freed once it has run. */
+
         if (batch->on_copy && must_run_on_engine(request)) {
             worker_requeue(worker, request); /* For the next batch. */
             break;
@@ -325,6 +328,11 @@ static int run_batch(struct store_batch *batch, struct error *error)
             db_tx_rollback(&batch->tx);
             batch_requeue(batch, false);
             return rv;
+        }
+        /* Otherwise one client's slow transactions would hold up the moves of addresses. */
+        if (client != 0 && clock_monotonic_us() - begun_us > STORE_TURN_US) {
+            worker_defer(worker, client);
+            break;
         }
     }
     return batch_commit(batch, error);

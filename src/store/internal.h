@@ -187,6 +187,9 @@ struct store_request *worker_take(struct worker *worker);
 /* Puts a RUNNING request back at the front of the queue. */
 void worker_requeue(struct worker *worker, struct store_request *request);
 
+/* Moves the waiting requests of CLIENT to the back of the queue, in their order. */
+void worker_defer(struct worker *worker, uint64_t client);
+
 /* Calls RUN. A request that succeeds has no error, even if RUN recovered from one on its way. */
 int worker_run(struct store_request *request, struct store_tx *tx);
 

@@ -412,6 +412,7 @@ static int check_submitted(struct store *store, const struct store_request *requ
 static int enqueue_locked(struct store *store, struct store_request *request, struct error *error)
 {
     struct worker *worker = worker_of(store, request);
+    const size_t max = request->client == 0 ? STORE_QUEUE_MAX : STORE_QUEUE_MAX / 2;
 
     if (!worker->is_local && !store->leads) {
         return store_set_not_leader(error);
@@ -420,9 +421,8 @@ static int enqueue_locked(struct store *store, struct store_request *request, st
         *error = store->failure;
         return (int)error->code;
     }
-    if (worker->n_waiting >= STORE_QUEUE_MAX) {
-        return error_set(error, ERROR_UNAVAILABLE, "Too many requests are waiting (%d)",
-                         STORE_QUEUE_MAX);
+    if (worker->n_waiting >= max) {
+        return error_set(error, ERROR_UNAVAILABLE, "Too many requests are waiting (%zu)", max);
     }
     request->state = REQUEST_WAITING;
     queue_push(&worker->waiting, &request->queue);

@@ -47,6 +47,9 @@
 #define STORE_SHORT_RECORDS    1024  /* Records that a short read may read. */
 #define STORE_STREAMS_MAX      4     /* STORE_STREAM requests at once; others wait. */
 
+/* A batch that has run this long ends after the next write of a remote client. */
+#define STORE_TURN_US UINT64_C(100000)
+
 /* Bytes of the database from which writes that enlarge it are refused, by default. */
 #define STORE_SIZE_LIMIT_DEFAULT (UINT64_C(1024) * 1024 * 1024)
 /* Bytes of the change log that are kept, by default. */
@@ -173,6 +176,10 @@ struct store_request {
     /* The id will be submitted only within STORE_SHORT_LIVED_ID_S after the change, and is then
      * deleted. Other ids are kept for STORE_REQUEST_KEPT_S. */
     bool id_is_short_lived;
+
+    /* The same number for all requests of one remote client; 0: the client is local. Remote clients
+     * get half of each queue. Their writes go to the back after STORE_TURN_US. */
+    uint64_t client;
 
     /* Read-only in DONE. */
     struct error error;    /* Code ERROR_NONE: success. */

@@ -259,6 +259,25 @@ void worker_requeue(struct worker *worker, struct store_request *request)
     pthread_mutex_unlock(&store->mutex);
 }
 
+void worker_defer(struct worker *worker, uint64_t client)
+{
+    struct queue deferred;
+
+    queue_init(&deferred);
+    pthread_mutex_lock(&worker->store->mutex);
+    for (struct queue *link = worker->waiting.next; link != &worker->waiting;) {
+        struct store_request *request = queue_object(link, struct store_request, queue);
+
+        link = link->next;
+        if (request->client == client) {
+            queue_remove(&request->queue);
+            queue_push(&deferred, &request->queue);
+        }
+    }
+    queue_move(&worker->waiting, &deferred);
+    pthread_mutex_unlock(&worker->store->mutex);
+}
+
 int worker_run(struct store_request *request, struct store_tx *tx)
 {
     int rv = request->run(request, tx, &request->error);

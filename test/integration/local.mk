@@ -42,6 +42,7 @@ integration_python = \
 	test/integration/name_server.py \
 	test/integration/openapi.py \
 	test/integration/read_socket.py \
+	test/integration/remote_shares.py \
 	test/integration/remotes.py \
 	test/integration/restore_history.py \
 	test/integration/size_limit.py \

@@ -112,7 +112,10 @@ class Remote(Member):
 
     def connect_tcp(self):
         host, port = self.address.rsplit(":", 1)
-        return socket.create_connection((host, int(port)), LIMIT_S)
+        connection = socket.create_connection((host, int(port)), LIMIT_S)
+        # Else a request would wait for the acknowledgement of the handshake, and a body for another.
+        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        return connection
 
     def connect(self):
         """Returns a socket whose handshake is complete."""

@@ -75,6 +75,12 @@ struct peers *cluster_peers(struct cluster *c)
     return c->peers;
 }
 
+bool cluster_votes(const struct cluster *c)
+{
+    (void)c;
+    return true;
+}
+
 const struct directory *cluster_directory(struct cluster *c)
 {
     c->directory->refs++;

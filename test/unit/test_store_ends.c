@@ -194,6 +194,32 @@ static void queue_has_a_limit(void **state)
     free(tasks);
 }
 
+static void remote_clients_get_half_of_a_queue(void **state)
+{
+    enum { N_REMOTE = STORE_QUEUE_MAX / 2, LOCAL = N_REMOTE + 1 };
+    struct store_fixture *f = *state;
+    struct task *tasks = calloc(LOCAL + 1, sizeof *tasks);
+    struct task gate;
+
+    assert_non_null(tasks);
+    store_fixture_open(f);
+    task_hold(&gate, f, STORE_WRITE);
+    for (size_t i = 0; i <= LOCAL; i++) {
+        task_init(&tasks[i], f, STORE_WRITE, task_read);
+        tasks[i].key = "none";
+        tasks[i].request.client = i == LOCAL ? 0 : 1 + i % 7;
+        task_submit(&tasks[i], TIMEOUT_MS);
+    }
+    task_let_go(&gate);
+    for (size_t i = 0; i <= LOCAL; i++) {
+        task_await(&tasks[i]);
+        assert_int_equal(tasks[i].request.error.code,
+                         i == N_REMOTE ? ERROR_UNAVAILABLE : ERROR_NOT_FOUND);
+        task_close(&tasks[i]);
+    }
+    free(tasks);
+}
+
 static void on_closed(void *data)
 {
     *(bool *)data = true;
@@ -282,6 +308,7 @@ int main(void)
         store_test(deadline_ends_a_waiting_request),
         store_test(deadline_ends_a_running_request),
         store_test(queue_has_a_limit),
+        store_test(remote_clients_get_half_of_a_queue),
         store_test(closing_finishes_what_waits),
         store_test(closing_loses_patience),
         store_test(closing_before_it_is_ready),

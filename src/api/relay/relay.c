@@ -159,7 +159,7 @@ static void on_gone(struct http_request *http)
         store_cancel(r->request);
         break;
     case STEP_RELAYED:
-        peer_cancel(call->api->peers, &r->peer);
+        peer_cancel(r->peers, &r->peer);
         break;
     case STEP_REVISION:
         read_revision_forget(&r->revision);
@@ -220,9 +220,11 @@ void api_submit(struct api_call *call, struct store_request *request, const char
         return;
     }
     r->call = call;
+    r->peers = call->fingerprint != NULL ? call->api->remote_peers : call->api->peers;
     r->try_again = start_try;
     r->request = request;
-    r->kind = kind == STORE_READ && r->terms.is_local ? STORE_READ_LOCAL : kind;
+    r->kind =
+        kind == STORE_READ && r->terms.is_local && !type->is_of_member ? STORE_READ_LOCAL : kind;
     r->name = name;
     call->relay = r;
     call->type = type;

@@ -33,7 +33,7 @@ struct request_type {
     bool runs_once;
     bool changes_cluster; /* The leader changes the cluster after the transaction. */
     /* The member reads for itself, before it admits the call. So the client's rights aren't checked,
-     * and the leader gets only a GET of call->relay_target. */
+     * its consistency=local doesn't count, and the leader gets only a GET of call->relay_target. */
     bool is_of_member;
     unsigned status; /* Of a write of /1.0 that succeeds with 201 or 202; else 0. */
 

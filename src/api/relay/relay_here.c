@@ -7,11 +7,13 @@
 #include "api/trust.h"
 #include "base/clock.h"
 #include "records/certificates.h"
+#include "records/quota.h"
 #include "store/schema.h"
 #include "store/upgrade.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* -- In this node's store -------------------------------------------------- */
@@ -260,12 +262,14 @@ static int64_t needed_schema(const struct relay *r)
     return r->call->min_schema > oldest ? r->call->min_schema : oldest;
 }
 
-/* Adds the event and the client's key to the transaction of a write. */
+/* Checks a tenant's quota. Adds the event and the client's key to the transaction of a write. */
 static int end_write(struct relay *r, struct store_tx *tx, struct error *error)
 {
-    int rv = ERROR_NONE;
+    int rv = rights_are_restricted(tx->rights)
+                 ? store_quota_check(tx, store_size(r->call->api->store), error)
+                 : ERROR_NONE;
 
-    if (r->call->type->describe != NULL && store_tx_changes(tx).size > 0) {
+    if (rv == ERROR_NONE && r->call->type->describe != NULL && store_tx_changes(tx).size > 0) {
         struct lifecycle_change change = {0};
 
         r->call->type->describe(r->call, r->request, &change);
@@ -325,6 +329,18 @@ static int begin(struct store_request *request, struct store_tx *tx, struct erro
     return rv == ERROR_NONE && r->kind == STORE_WRITE ? end_write(r, tx, error) : rv;
 }
 
+/* Returns the store_request.client of CALL, which is never 0 for a remote one. */
+static uint64_t number_client(const struct api_call *call)
+{
+    char digits[2 * sizeof(uint64_t) + 1] = "";
+
+    if (call->fingerprint == NULL) {
+        return 0;
+    }
+    memcpy(digits, call->fingerprint, strnlen(call->fingerprint, sizeof digits - 1));
+    return strtoull(digits, NULL, 16) | 1;
+}
+
 /* IMAGE is NULL, or for a STORE_LIST a reference that on_stored() releases. */
 static void submit(struct relay *r, enum store_kind kind, struct db_image *image)
 {
@@ -338,6 +354,7 @@ static void submit(struct relay *r, enum store_kind kind, struct db_image *image
     request->image = image;
     request->is_short = kind == STORE_READ || kind == STORE_READ_LOCAL;
     request->name = r->name;
+    request->client = number_client(r->call);
     request->run = begin;
     request->on_engine = r->call->type->runs_once;
     request->done = on_stored;

@@ -57,6 +57,7 @@ struct relay {
     struct leadership_view view;
     struct leadership_waiter waiter;
     struct leadership_waiter watch;
+    struct peers *peers; /* Carries PEER. */
     struct peer_request peer;
     struct peer_header headers[RELAY_HEADERS_MAX];
     char timeout_text[24];

@@ -32,7 +32,7 @@ static void on_other_epoch(struct leadership_waiter *watch)
         watch_leader(r);
     } else {
         r->deposed = true;
-        peer_cancel(r->call->api->peers, &r->peer);
+        peer_cancel(r->peers, &r->peer);
     }
 }
 
@@ -220,6 +220,6 @@ void relay_send_to_leader(struct relay *r)
         requestor_format(http, r->requestor)) {
         add_header(r, "Lbstate-Requestor", r->requestor);
     }
-    peers_submit(r->call->api->peers, peer);
+    peers_submit(r->peers, peer);
     watch_leader(r);
 }

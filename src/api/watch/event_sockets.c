@@ -23,6 +23,7 @@ struct event_socket {
     bool has_all_projects;
     struct buffer endings; /* Otherwise: those of the events of its projects, each with a NUL. */
     bool has_only_records; /* The client isn't an administrator. */
+    char fingerprint[HTTP_FINGERPRINT_SIZE]; /* "": it has no certificate. */
 
     struct change_feed *feed;
     struct change_follower follower;
@@ -239,6 +240,16 @@ static void subscribe(struct event_socket *socket)
     change_feed_add(socket->feed, &socket->follower, socket->follower.revision, socket->history);
 }
 
+unsigned event_sockets_count(const struct event_sockets *sockets, const char *fingerprint)
+{
+    unsigned n = 0;
+
+    for (struct queue *link = sockets->sockets.next; link != &sockets->sockets; link = link->next) {
+        n += strcmp(queue_object(link, struct event_socket, link)->fingerprint, fingerprint) == 0;
+    }
+    return n;
+}
+
 int event_sockets_add(struct event_sockets *sockets, struct change_feed *feed,
                       struct http_request *request, const struct event_subscription *subscription,
                       struct error *error)
@@ -262,6 +273,12 @@ int event_sockets_add(struct event_sockets *sockets, struct change_feed *feed,
         sockets->limits.subscribers / (request->peer.kind == HTTP_PEER_REMOTE ? 2 : 1)) {
         return error_set(error, ERROR_UNAVAILABLE, "Too many event listeners");
     }
+    if (rights_are_restricted(subscription->rights) &&
+        event_sockets_count(sockets, request->peer.fingerprint) >= EVENT_SOCKETS_OF_TENANT_MAX) {
+        return error_set(error, ERROR_UNAVAILABLE,
+                         "This certificate has its limit of %d event listeners",
+                         EVENT_SOCKETS_OF_TENANT_MAX);
+    }
     if (!websocket_accept(http_header_get(request, "Sec-WebSocket-Key"), accept)) {
         return error_set(error, ERROR_INTERNAL, "libcrypto can't compute a SHA-1");
     }
@@ -269,6 +286,7 @@ int event_sockets_add(struct event_sockets *sockets, struct change_feed *feed,
     if (socket == NULL) {
         return error_no_memory(error);
     }
+    memcpy(socket->fingerprint, request->peer.fingerprint, sizeof socket->fingerprint);
     rv = http_take_socket(request, &fd, &input, error);
     if (rv != ERROR_NONE) {
         free_socket(socket);

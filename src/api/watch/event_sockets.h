@@ -11,6 +11,8 @@
 struct change_feed;
 struct rights;
 
+#define EVENT_SOCKETS_OF_TENANT_MAX 16 /* Of one restricted certificate. */
+
 struct event_socket_limits {
     unsigned subscribers; /* Clients at the same time. Half are reserved for local ones. */
     /* Maximum bytes of events that wait for one client. It must hold those of a transaction. */
@@ -60,5 +62,8 @@ MUST_CHECK int event_sockets_add(struct event_sockets *sockets, struct change_fe
 /* Disconnects all clients with the reason that the server stops. No client may be added after that.
  * STOPPED is called on the loop when all are gone, maybe before the function returns. */
 void event_sockets_stop(struct event_sockets *sockets, void (*stopped)(void *data), void *data);
+
+/* Returns the number of WebSockets of the certificate with FINGERPRINT. */
+unsigned event_sockets_count(const struct event_sockets *sockets, const char *fingerprint);
 
 #endif

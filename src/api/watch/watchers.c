@@ -64,6 +64,7 @@ struct watcher {
     struct change_follower follower;
     struct record_filter filter; /* Its texts are in NAMES, its rights in ARENA. */
     struct arena arena;
+    char fingerprint[HTTP_FINGERPRINT_SIZE]; /* "": the client has no certificate. */
     char history[STORE_HISTORY_SIZE];
     int64_t current; /* The first progress line waits for this revision, but at most for a tick. */
     bool had_progress; /* Since the last tick. */
@@ -544,7 +545,8 @@ static const char *copy_name(char **cursor, const char *text)
     return copy;
 }
 
-static struct watcher *new_watcher(struct watchers *watchers, const struct watch_query *query)
+static struct watcher *new_watcher(struct watchers *watchers, const struct watch_query *query,
+                                   const struct http_peer *peer)
 {
     const struct record_filter *filter = &query->filter;
     size_t size = (filter->project == NULL ? 0 : strlen(filter->project) + 1) +
@@ -564,6 +566,7 @@ static struct watcher *new_watcher(struct watchers *watchers, const struct watch
     }
     names = watcher->names;
     watcher->watchers = watchers;
+    memcpy(watcher->fingerprint, peer->fingerprint, sizeof watcher->fingerprint);
     queue_init(&watcher->waiting);
     watcher->filter.kinds = filter->kinds;
     watcher->filter.project = copy_name(&names, filter->project);
@@ -597,6 +600,19 @@ static void send_head(struct watcher *watcher)
     send_text(watcher, &text);
 }
 
+unsigned watchers_count(const struct watchers *watchers, const char *fingerprint)
+{
+    unsigned n = 0;
+
+    if (watchers == NULL) {
+        return 0;
+    }
+    for (struct queue *link = watchers->all.next; link != &watchers->all; link = link->next) {
+        n += strcmp(queue_object(link, struct watcher, link)->fingerprint, fingerprint) == 0;
+    }
+    return n;
+}
+
 int watchers_add(struct api_call *call, const struct watch_query *query, struct error *error)
 {
     struct api *api = call->api;
@@ -613,7 +629,12 @@ int watchers_add(struct api_call *call, const struct watch_query *query, struct 
     if (watchers->metrics.watchers >= max) {
         return error_set(error, ERROR_UNAVAILABLE, "This member has its limit of %u watchers", max);
     }
-    watcher = new_watcher(watchers, query);
+    if (query->filter.rights != NULL &&
+        watchers_count(watchers, call->fingerprint) >= WATCHERS_OF_TENANT_MAX) {
+        return error_set(error, ERROR_UNAVAILABLE, "This certificate has its limit of %d watchers",
+                         WATCHERS_OF_TENANT_MAX);
+    }
+    watcher = new_watcher(watchers, query, &call->http->peer);
     rv =
         watcher == NULL ? error_no_memory(error) : http_take_socket(call->http, &fd, &input, error);
     if (watcher == NULL || rv != ERROR_NONE) {

@@ -9,6 +9,8 @@
 
 struct moments;
 
+#define WATCHERS_OF_TENANT_MAX 256 /* Of one restricted certificate. */
+
 struct watch_limits {
     /* A quarter of them is reserved for clients of the first socket, and half for local clients. */
     unsigned watchers;
@@ -58,5 +60,8 @@ struct watch_metrics {
 
 /* WATCHERS may be NULL. */
 struct watch_metrics watchers_get_metrics(const struct watchers *watchers);
+
+/* Returns the number of watchers of the certificate with FINGERPRINT. WATCHERS may be NULL. */
+unsigned watchers_count(const struct watchers *watchers, const char *fingerprint);
 
 #endif

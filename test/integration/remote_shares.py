@@ -1,0 +1,210 @@
+#!/usr/bin/env -S python3 -B
+"""What remote clients cost the others: a tenant's shares, and the requests of an idle cluster. Also
+wildcard addresses, so the test has its own network."""
+import contextlib
+import json
+import pathlib
+import select
+import socket
+import subprocess
+import sys
+import time
+
+from api_v2_common import equal, expect, lb_op, op, send, transact
+from remote_common import (CURRENT, LIMIT_S, Remote, await_https, enable_https, make_certificate,
+                           running_cluster, server_certificate, set_address, step, trust, wait_for)
+from subscriber import WEBSOCKET
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "contrib/lab"))
+from lab import leave_network  # noqa: E402
+
+REQUESTS_MAX, WATCHES_MAX, WEBSOCKETS_MAX = 128, 256, 16
+LBS = "/2.0/networks/lan/load-balancers"
+
+
+def add_tenant(member, project):
+    transact(member, [
+        op("create", "project", record={"name": project, "config": {"features.networks": "true"}}),
+        op("create", "network", project=project, record={"name": "lan", "type": "lan", "config": {
+            "ipv4.routes": "198.18.0.0/15", "traffic.targets": "10.0.0.0/8"}})])
+    certificate = make_certificate(member.state.parent, project)
+    trust(member, certificate, restricted=True, projects=[project])
+    return certificate
+
+
+def send_on(connection, method, target, body="", headers=()):
+    """Doesn't wait for the response. Returns CONNECTION."""
+    fields = {"Host": "lbstate", "Content-Length": len(body), **dict(headers)}
+    connection.sendall("\r\n".join([f"{method} {target} HTTP/1.1",
+                                    *(f"{name}: {value}" for name, value in fields.items()),
+                                    "", body]).encode())
+    return connection
+
+
+def status_of(connection):
+    return int(connection.recv(12).split()[1])
+
+
+# -- A single server -----------------------------------------------------------------------------
+
+def wildcards_open_their_families(member):
+    def reaches(host):
+        client = Remote(member, admin)
+        client.connect_tcp = lambda: socket.create_connection((host, 8444), LIMIT_S)
+        try:
+            client.connect().close()
+        except ConnectionRefusedError:
+            return False
+        client.call("PATCH", "/1.0/projects/default", {"description": f"{setting} {host}"})
+        equal(member.get("/2.0/history?limit=1")["items"][0]["requestor"]["address"], host)
+        return True
+
+    admin = make_certificate(member.state.parent, "admin")
+    trust(member, admin)
+    v4, v6 = "192.0.2.1:8444", "[2001:db8::1]:8444"
+    for setting, named in ((":8444", [v4, v6]), (v4, [v4]), ("[::]:8444", [v4, v6]),
+                           ("0.0.0.0:8444", [v4]), ("[2001:db8:0::1]:8444", [v6])):
+        set_address(member, setting)
+        wait_for(setting, lambda: member.get("/1.0")["environment"]["addresses"] == named)
+        equal([reaches("192.0.2.1"), reaches("2001:db8::1")], [v4 in named, v6 in named])
+        token = member.call("POST", "/1.0/certificates",
+                            {"name": "x", "type": "client", "token": True})
+        equal(token["metadata"]["addresses"], named)
+    assert "opens no port" not in member.log.read_text()
+    refusal = expect(400, member, "PATCH", "/1.0", {"config": {"core.https_address": "8444"}})
+    assert '":8444"' in refusal.body["error"], refusal
+
+
+def streams_are_limited(tenant, other):
+    for target, headers, status, limit in (("/2.0/watch", {}, 200, WATCHES_MAX),
+                                           ("/1.0/events?all-projects=true", WEBSOCKET, 101,
+                                            WEBSOCKETS_MAX)):
+        with contextlib.ExitStack() as stack:
+            equal([status_of(send_on(stack.enter_context(client.connect()), "GET", target,
+                                     headers=headers))
+                   for client in [tenant] * (limit + 1) + [other]],
+                  [status] * limit + [503, status])
+
+
+def a_project_has_a_quota(member, tenant, other):
+    """It is 256 KiB."""
+    def create(client, project, host):
+        return send(client, "POST", f"{LBS}?project={project}",
+                    {"listen_address": f"198.18.0.{host}", "description": "x" * 100000})
+
+    equal([create(tenant, "p1", host).status for host in (1, 2, 3)], [201, 201, 400])
+    assert "quota of 256 KiB" in create(tenant, "p1", 3).body["detail"]
+    expect(400, tenant, "PATCH", "/1.0/networks/lan/load-balancers/198.18.0.1?project=p1",
+           {"config": {"user.a": "x" * 100000}})
+    problem = expect(400, tenant, "POST", "/2.0/transactions?project=p1", {"operations": [
+        op("create", "network", record={"name": f"n{i}", "type": "ovn",
+                                        "config": {"network": "none"}}) for i in range(100)]}).body
+    assert "quota" in problem["detail"], problem
+    equal(len(member.get(f"{LBS}?project=p1")["items"]), 2)
+
+    equal([create(other, "p2", 4).status, create(member, "p1", 3).status], [201, 201])
+    for host in 1, 2:
+        expect(204, tenant, "DELETE", f"{LBS}/198.18.0.{host}?project=p1")
+    equal(create(tenant, "p1", 1).status, 201)
+
+
+# -- A cluster -----------------------------------------------------------------------------------
+
+def slow_requests_hold_up_nobody(leader, follower, tenant, other):
+    """Each transaction takes long, and is so large that it needs its own connection to the leader."""
+    def take_statuses(timeout_s):
+        ended = select.select(connections, [], [], timeout_s)[0]
+        for connection in ended:
+            connections.remove(connection)
+        return [status_of(connection) for connection in ended]
+
+    backends = [{"name": f"b{i}", "target_address": "10.0.0.1"} for i in range(1024)]
+    expect(201, leader, "POST", f"{LBS}?project=p1",
+           {"listen_address": "198.18.0.1", "backends": backends})
+    body = json.dumps({"operations": [lb_op("check", "198.18.0.1", network="lan")] * 300})
+    with contextlib.ExitStack() as stack:
+        connections = [stack.enter_context(tenant.connect()) for _ in range(REQUESTS_MAX + 32)]
+        for connection in connections:
+            send_on(connection, "POST", "/2.0/transactions?project=p1", body.ljust(66000),
+                    {"Lbstate-Timeout-Ms": 110000})
+        wait_for("a refusal", lambda: 503 in take_statuses(1))
+
+        follower.call("PATCH", "/1.0/projects/p2", {"description": "local"})
+        follower.call("GET", "/1.0")
+        other.call("POST", f"{LBS}?project=p2", {"listen_address": "198.18.0.2"})
+        take_statuses(0)
+        assert len(connections) > REQUESTS_MAX * 3 // 4, len(connections)
+
+
+def an_idle_cluster_asks_nothing(leader, tenant):
+    def count_questions(topic):
+        return leader.log.read_text().count(f'"path":"/internal/cluster/{topic}')
+
+    def is_idle():
+        before = count_questions("rights"), count_questions("https")
+        time.sleep(1.5)
+        return (count_questions("rights"), count_questions("https")) == before
+
+    leader.stop()
+    leader.start(CURRENT, "--log-level=debug")
+    leader.take_lead()
+    with tenant.connect() as connection:
+        equal(status_of(send_on(connection, "GET", "/2.0")), 200)
+        n_questions = count_questions("rights")
+        wait_for("questions about a client", lambda: count_questions("rights") > n_questions + 1)
+    wait_for("the followers to be silent", is_idle)
+
+
+def an_old_copy_grants_nothing(cluster, leader, former):
+    removed = [make_certificate(cluster.folder, f"removed{i}") for i in range(2)]
+    for certificate in removed:
+        trust(leader, certificate)
+    wait_for("the copy", lambda: len(former.get("/1.0/certificates?consistency=local")) == 4)
+    leader.lbctl("cluster", "role", "add", former.name, "database-client")
+    wait_for("a spare", lambda: leader.statuses()[former.name]["raft_role"] == "spare")
+    # The member learns the new certificate only once it knows that it has lost its vote.
+    leader.lbctl("cluster", "update-certificate")
+    pem = server_certificate(leader)
+    wait_for("the certificate", lambda: Remote(former, None, pem).call("GET", "/1.0"))
+    clients = [Remote(former, certificate, pem) for certificate in removed]
+    for certificate in removed:
+        leader.call("DELETE", f"/1.0/certificates/{certificate.fingerprint}")
+    for client, query in zip(clients, ("", "?consistency=local")):
+        for target in "/1.0/metrics", "/internal/export", "/1.0/projects":
+            with client.send("GET", target + query) as response:
+                equal((target, response.status), (target, 403))
+
+
+def run(test, *arguments):
+    step(test.__name__)
+    test(*arguments)
+
+
+leave_network()
+subprocess.run(["ip", "-batch", "-"], check=True, text=True, input="""
+    link set lo up
+    address add 192.0.2.1/32 dev lo
+    address add 2001:db8::1/128 dev lo nodad
+""")
+
+with running_cluster(CURRENT) as running:
+    server = running.members[0]
+    run(wildcards_open_their_families, server)
+    enable_https(server)
+    server.stop()
+    server.start(CURRENT, "--database-size-limit=4", "--change-log-size=1")
+    await_https(server)
+    tenants = [Remote(server, add_tenant(server, project)) for project in ("p1", "p2")]
+    run(streams_are_limited, *tenants)
+    run(a_project_has_a_quota, server, *tenants)
+
+with running_cluster(CURRENT, CURRENT, CURRENT) as running:
+    first, second, third = running.members
+    first.take_lead()
+    for each in running.members:
+        enable_https(each)
+    tenants = [Remote(member, add_tenant(first, project))
+               for member, project in ((second, "p1"), (third, "p2"))]
+    run(slow_requests_hold_up_nobody, first, second, *tenants)
+    run(an_idle_cluster_asks_nothing, first, tenants[1])
+    run(an_old_copy_grants_nothing, running, first, third)
