@@ -49,7 +49,7 @@ static int run(struct store_request *request, struct store_tx *tx, struct error 
     if (rv == ERROR_NONE && t->contact.n_addresses == 0) {
         return error_set(error, ERROR_INVALID,
                          "Can't issue token when server isn't listening on network: set "
-                         "core.https_address");
+                         "core.https_address, with another port than that of the cluster");
     }
     return rv != ERROR_NONE ? rv : store_certificate_token_create(request, tx, error);
 }

@@ -35,12 +35,20 @@ static const struct {
 } hints[] = {
     {403, "add", "certificate add operation",
      "The token was used or revoked. Ask an administrator for a new one"},
+    {403, NULL, "permission for project \"default\"",
+     "To list this client's projects, run `lbctl project list`; to choose one, `lbctl project "
+     "switch`. A project has its own networks only if an administrator sets features.networks"},
     {403, NULL, "permission for project",
      "To list this client's projects, run `lbctl project list`; to choose one, `lbctl project "
      "switch`"},
     {403, NULL, "not authorized",
      "The server doesn't trust this client's certificate, or its rights don't allow this. An "
      "administrator can check with `lbctl trust list`"},
+    {403, NULL, "Certificate is restricted",
+     "This needs an administrator. A restricted client manages the load balancers and forwards of "
+     "its projects: see `lbctl lb list`, `lbctl lb info` and `lbctl ui`"},
+    {403, NULL, "Certificate is read-only",
+     "Changes, their plans, exports and SQL need a certificate of the type client"},
     {404, NULL, "Project not found", "To list the projects, run `lbctl project list`"},
     {404, NULL, "load balancer not found",
      "To list the load balancers, run `lbctl load-balancer list @%`"},
@@ -58,6 +66,9 @@ static const struct {
      "Another client changed the record in the meantime. Check it with the command show, then "
      "repeat the change"},
     {400, NULL, "Did you mean", NULL},
+    {400, NULL, "set 'core.https_address'", "Write HOST:PORT, or :PORT for all addresses"},
+    {400, NULL, "Invalid expiry expression",
+     "The units are S for seconds, M for minutes, H, d, w, m for months, and y"},
     {400, NULL, "Invalid floating address listen", "It is one IP address, without a prefix length"},
     {400, NULL, "does not support floating", "Only a network of the type lan has them"},
     {400, NULL, "Invalid value for a boolean", "Use true or false"},
@@ -95,6 +106,8 @@ static const struct {
     {503, NULL, "Too many connections",
      "Nothing was changed. Other clients use all connections: try again in a few seconds. If the "
      "error persists, look for a client that sends requests without pause"},
+    {503, NULL, "This certificate has its limit",
+     "Nothing was changed. Other programs use this certificate, too: stop some, or try again"},
     {503, NULL, "newer schema",
      "Nothing was changed. Upgrade and start all members, then try again: `lbctl cluster list` "
      "says what holds the update back"},

@@ -25,6 +25,7 @@
 //
 //generate-database:mapper json -e certificate_record *
 //generate-database:mapper json -e certificate_wish *
+//generate-database:mapper json -e certificate_grant *
 
 struct client_certificate {
     int64_t id;
@@ -53,6 +54,17 @@ struct certificate_record {
     const char *certificate;
     const char *description;
     const char *fingerprint;
+};
+
+/* As the history has it. */
+struct certificate_grant {
+    const char *client; /* The name. The history doesn't compare a member "name". */
+    const char *type;
+    bool restricted;
+    const char **projects;
+    size_t n_projects;
+    const char *description;
+    const char *fingerprint; /* Only in an update, which may replace the certificate. */
 };
 
 /* The further members in the body of a POST. */

@@ -7,6 +7,8 @@
 #include "rules/text.h"
 #include "store/schema.h"
 
+#include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 /* CROSS JOIN keeps the order of the loops. */
@@ -254,24 +256,72 @@ static int check_room(struct store_tx *tx, bool is_for_token, struct error *erro
     return rv;
 }
 
-/* Checks RECORD, and stores it with the other fields of ROW. FORMER is the fingerprint that the row
- * has now; NULL: it is new. */
-static int write_row(struct store_tx *tx, const char *former,
+/* RECORD may be NULL. */
+static struct certificate_grant grant_of(const struct certificate_record *record)
+{
+    if (record == NULL) {
+        return (struct certificate_grant){
+            .client = "", .type = "", .description = "", .fingerprint = ""};
+    }
+    return (struct certificate_grant){.client = record->name,
+                                      .type = record->type,
+                                      .restricted = record->restricted,
+                                      .projects = record->projects,
+                                      .n_projects = record->n_projects,
+                                      .description = record->description,
+                                      .fingerprint = ""};
+}
+
+/* Tells the history who got or lost which rights. BEFORE or AFTER may be NULL. ACTION is that of the
+ * request's event. */
+static int log_rights(struct store_tx *tx, const char *action, const struct client_certificate *row,
+                      const struct certificate_record *before,
+                      const struct certificate_record *after, struct error *error)
+{
+    struct certificate_grant former = grant_of(before);
+    struct certificate_grant grant = grant_of(after);
+    char source[sizeof "/1.0/certificates/" + CERTIFICATE_FINGERPRINT_SIZE];
+    const struct change change = {.type = CHANGE_UNWATCHED,
+                                  .project = action,
+                                  .name = source,
+                                  .json = &certificate_grant_json,
+                                  .former = &former,
+                                  .object = &grant};
+
+    snprintf(source, sizeof source, "/1.0/certificates%s%s", is_token(row) ? "" : "/",
+             is_token(row) ? "" : row->fingerprint);
+    if (before != NULL && after != NULL) {
+        former.fingerprint = before->fingerprint;
+        grant.fingerprint = row->fingerprint;
+    }
+    return store_tx_log(tx, &change, error);
+}
+
+/* Checks RECORD, and stores it with the other fields of ROW. FORMER is what the row has now; NULL: it
+ * is new. */
+static int write_row(struct store_tx *tx, const struct store_certificate *former,
                      const struct certificate_record *record, struct client_certificate *row,
                      struct error *error)
 {
-    int rv = certificate_validate(record, error);
+    const bool is_update = former != NULL && !is_token(&former->row);
+    const char *action = is_update       ? "certificate-updated"
+                         : is_token(row) ? "certificate-token-created"
+                                         : "certificate-created";
+    int rv;
 
+    assert(record != NULL);
+    rv = certificate_validate(record, error);
     row->name = record->name;
     row->type = record->type;
     row->restricted = record->restricted;
     row->description = record->description;
     if (rv == ERROR_NONE) {
-        rv = store_tx_unwatched(tx, NULL, error);
+        rv = log_rights(tx, action, row, is_update ? &former->record : NULL, record, error);
     }
     if (rv == ERROR_NONE) {
-        rv = former == NULL ? client_certificate_create(tx->db, row, &row->id, error)
-                            : client_certificate_update(tx->db, former, row, error);
+        rv = former == NULL
+                 ? client_certificate_create(tx->db, row, &row->id, error)
+                 : client_certificate_update(tx->db, former->row.fingerprint, row, error);
     }
     if (rv == ERROR_CONFLICT) {
         error_set(error, ERROR_CONFLICT, "Certificate already in trust store");
@@ -324,13 +374,13 @@ static int use_token(struct store_certificate_request *r, struct store_tx *tx, s
     if (rv == ERROR_NONE) {
         rv = check_room(tx, false, error);
     }
-    return rv != ERROR_NONE ? rv : write_row(tx, r->token_hash, &r->found->record, &row, error);
+    return rv != ERROR_NONE ? rv : write_row(tx, r->found, &r->found->record, &row, error);
 }
 
 static int create(struct store_certificate_request *r, struct store_tx *tx, bool may_have_expired,
                   struct error *error)
 {
-    struct client_certificate row = {.created_at = r->now_s};
+    struct client_certificate row = {.operation_id = "", .created_at = r->now_s};
     int rv = take_certificate(r, may_have_expired, &row, error);
 
     if (rv == ERROR_NONE) {
@@ -371,9 +421,7 @@ int store_certificate_update(struct store_request *request, struct store_tx *tx,
         rv = take_certificate(r, is_same, &changed.row, error);
     }
     request->result = changed.row.fingerprint;
-    return rv != ERROR_NONE
-               ? rv
-               : write_row(tx, r->found->row.fingerprint, &changed.record, &changed.row, error);
+    return rv != ERROR_NONE ? rv : write_row(tx, r->found, &changed.record, &changed.row, error);
 }
 
 int store_certificate_restore(struct store_request *request, struct store_tx *tx,
@@ -390,10 +438,12 @@ int store_certificate_restore(struct store_request *request, struct store_tx *tx
     return create(r, tx, true, error);
 }
 
-static int delete_row(struct store_tx *tx, const struct client_certificate *row,
+static int delete_row(struct store_tx *tx, const struct store_certificate *found,
                       struct error *error)
 {
-    int rv = store_tx_unwatched(tx, NULL, error);
+    const struct client_certificate *row = &found->row;
+    int rv = log_rights(tx, is_token(row) ? "certificate-token-revoked" : "certificate-deleted",
+                        row, &found->record, NULL, error);
 
     return rv != ERROR_NONE
                ? rv
@@ -410,7 +460,7 @@ int store_certificate_delete(struct store_request *request, struct store_tx *tx,
         return rv;
     }
     request->result = r->found->row.fingerprint;
-    return delete_row(tx, &r->found->row, error);
+    return delete_row(tx, r->found, error);
 }
 
 /* -- Tokens ---------------------------------------------------------------- */
@@ -467,7 +517,7 @@ int store_certificate_token_delete(struct store_request *request, struct store_t
 
     for (size_t i = 0; rv == ERROR_NONE && i < r->n_found; i++) {
         if (strcmp(r->found[i].row.operation_id, r->operation_id) == 0) {
-            return delete_row(tx, &r->found[i].row, error);
+            return delete_row(tx, &r->found[i], error);
         }
     }
     return rv != ERROR_NONE ? rv : error_set(error, ERROR_NOT_FOUND, "Operation not found");

@@ -99,6 +99,19 @@ static const char *format_pem(const unsigned char *der, size_t size, struct aren
     return text;
 }
 
+/* True: clients can sign a handshake of TLS 1.3 with KEY. */
+static bool is_usable(const EVP_PKEY *key)
+{
+    char curve[32];
+
+    if (EVP_PKEY_is_a(key, "EC")) {
+        return EVP_PKEY_get_group_name(key, curve, sizeof curve, NULL) == 1 &&
+               text_in_words(curve, "prime256v1 secp384r1 secp521r1");
+    }
+    return EVP_PKEY_is_a(key, "RSA") || EVP_PKEY_is_a(key, "RSA-PSS") ||
+           EVP_PKEY_is_a(key, "ED25519");
+}
+
 static int inspect(const unsigned char *der, size_t size, int64_t *ret_expires_at,
                    struct error *error)
 {
@@ -112,6 +125,8 @@ static int inspect(const unsigned char *der, size_t size, int64_t *ret_expires_a
         rv = refuse("certificate", "expected one X.509 certificate", error);
     } else if (EVP_PKEY_get_security_bits(key) < SECURITY_BITS_MIN) {
         rv = refuse("certificate", "the key is too weak; RSA needs at least 2048 bits", error);
+    } else if (!is_usable(key)) {
+        rv = refuse("certificate", "expected a key of RSA, Ed25519, P-256, P-384 or P-521", error);
     } else {
         const time_t expires_at = timegm(&date);
 

@@ -125,8 +125,8 @@ int tenant_check_frontend(const struct rights *rights, enum record_kind kind,
     }
     if (rv == ERROR_INVALID && !has_key) {
         error_set(error, ERROR_FORBIDDEN,
-                  "A restricted certificate can't name targets until an administrator sets "
-                  "the network's " TENANT_TARGETS_KEY);
+                  "A restricted certificate can't create or change a record with targets until an "
+                  "administrator sets the network's " TENANT_TARGETS_KEY);
         return error_in_field(error, "network");
     }
     return rv;

@@ -111,7 +111,7 @@ def a_project_has_a_quota(member, tenant, other):
 # -- A cluster -----------------------------------------------------------------------------------
 
 def slow_requests_hold_up_nobody(leader, follower, tenant, other):
-    """Each transaction takes long, and is so large that it needs its own connection to the leader."""
+    """Each transaction is slow, and so large that it needs its own connection to the leader."""
     def take_statuses(timeout_s):
         ended = select.select(connections, [], [], timeout_s)[0]
         for connection in ended:

@@ -10,7 +10,6 @@ import os
 import re
 import shutil
 import signal
-import socket
 import ssl
 import subprocess
 import time
@@ -51,11 +50,6 @@ class Client(remote_common.Remote):
     def __init__(self, member, certificate=None):
         self.idle = None
         super().__init__(member, certificate, server_certificate(member))
-
-    def connect_tcp(self):
-        connection = super().connect_tcp()
-        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # A body is sent apart.
-        return connection
 
     @contextlib.contextmanager
     def send(self, method, target, body=None, headers=()):
@@ -461,12 +455,13 @@ def records_are_checked(member):
     folder = member.state.parent
     one, other = Certificate(folder, "one"), Certificate(folder, "other")
     weak = Certificate(folder, "weak", key=["rsa:1024"])
+    unusual = Certificate(folder, "unusual", key=["ec", "-pkeyopt", "ec_paramgen_curve:secp256k1"])
     large = Certificate(folder, "large", "-addext", "nsComment=" + "x" * 8192)
     for record in (one.record("p1", restricted=False), one.record("p1", type="metrics"),
                    one.record(type="server"), one.record(type=""), one.record(name="a\nb"),
                    one.record(name="x" * 256), one.record(description="x" * 1025),
                    one.record(*["p1"] * 129), one.record(certificate=""), weak.record(),
-                   large.record(), one.record(certificate=one.pem + other.pem),
+                   unusual.record(), large.record(), one.record(certificate=one.pem + other.pem),
                    one.record(certificate=base64.b64encode(one.der + b"x").decode())):
         expect(400, member, "POST", CERTIFICATES, record)
     expect(404, member, "POST", CERTIFICATES, one.record("missing"))
@@ -534,6 +529,22 @@ def a_token_serves_once(members, certificates):
     leader.call("PATCH", "/1.0", {"config": {"core.remote_token_expiry": ""}})
     expect(400, admin, "POST", CERTIFICATES,
            {"name": "forgot", "type": "client", "token": True, "projects": ["p1"]})
+
+
+def the_history_names_the_rights(member):
+    certificate = Certificate(member.state.parent, "audited")
+    _, use = make_token(member, "dave", restricted=True, projects=["p1"])
+    expect(201, Client(member, certificate), "POST", CERTIFICATES, use)
+    member.call("PATCH", certificate.url, {"restricted": False, "projects": []})
+    member.call("DELETE", certificate.url)
+    given = {"client": "dave", "type": "client", "restricted": True, "projects": ["p1"]}
+    items = get(member, "/2.0/history?limit=4")["items"]
+    equal([(item["action"], item["source"], {f["field"]: f.get("after") for f in item["fields"]})
+           for item in reversed(items)],
+          [("certificate-token-created", CERTIFICATES, given),
+           ("certificate-created", certificate.url, given),
+           ("certificate-updated", certificate.url, {"restricted": False, "projects": None}),
+           ("certificate-deleted", certificate.url, {"client": None, "type": None})])
 
 
 def their_number_is_limited(member):
@@ -646,7 +657,7 @@ def main(cluster):
                  each_operation_is_checked):
         run(test, follower, certificates)
     for test in (the_project_of_the_record_counts, other_changes_end_nothing,
-                 grants_follow_their_project, records_are_checked):
+                 grants_follow_their_project, records_are_checked, the_history_names_the_rights):
         run(test, follower)
     run(events_name_the_certificate, leader, follower, certificates)
     run(keys_belong_to_certificates, cluster.members, certificates)

@@ -177,8 +177,9 @@ int history_item_write_event(struct json_writer *w, const struct history_author 
     source = text_of(metadata, "source");
     action = text_of(metadata, "action");
     if (!begins_with(source, "/1.0/projects/") && !begins_with(source, "/1.0/networks/") &&
-        !(has_described && (strcmp(action, "config-updated") == 0 ||
-                            strcmp(action, "cluster-group-updated") == 0))) {
+        !(has_described &&
+          (strcmp(action, "config-updated") == 0 || begins_with(action, "certificate-") ||
+           strcmp(action, "cluster-group-updated") == 0))) {
         begin_other(w, author, action, source);
         json_write_object_end(w);
     }

@@ -27,7 +27,7 @@ MUST_CHECK int history_item_write_change(struct json_writer *w, const struct his
                                          bool with_records, struct error *error);
 
 /* Writes nothing if the event in LINE is about a record of the watch, whose change is an item. The
- * same goes for an update of settings or of a group if HAS_DESCRIBED. */
+ * same goes for a certificate, and an update of settings or of a group, if HAS_DESCRIBED. */
 MUST_CHECK int history_item_write_event(struct json_writer *w, const struct history_author *author,
                                         const char *line, size_t size, bool has_described,
                                         struct error *error);

@@ -89,5 +89,8 @@ int verb_cluster_update_certificate(struct ctl *ctl, struct lbstate_error *error
     }
     json_decref(body);
     return rv != LBSTATE_OK ? rv
-                            : format_done(ctl, "The server has a new certificate", "", "", error);
+                            : format_done(ctl,
+                                          "The server has a new certificate. Other clients must "
+                                          "pin it: `lbctl trust get-fingerprint` shows it",
+                                          "", "", error);
 }

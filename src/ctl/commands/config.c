@@ -50,11 +50,11 @@ static int set(struct ctl *ctl, json_t *server, struct lbstate_error *error)
     return record_set(ctl, server, 0, error);
 }
 
-static bool sets_own_address(const struct arguments *arguments)
+static bool sets_address(const struct arguments *arguments)
 {
     for (size_t i = 0; i < arguments->n_words; i++) {
         if (strncmp(arguments->words[i], HTTPS_ADDRESS, strlen(HTTPS_ADDRESS)) == 0) {
-            return arguments->values[OPTION_TARGET] == NULL;
+            return true;
         }
     }
     return false;
@@ -83,7 +83,7 @@ static int require_member(struct ctl *ctl, struct lbstate_error *error)
 
 static int modify(struct ctl *ctl, record_change change, struct lbstate_error *error)
 {
-    int rv = sets_own_address(ctl->arguments) ? require_member(ctl, error) : LBSTATE_OK;
+    int rv = sets_address(ctl->arguments) ? require_member(ctl, error) : LBSTATE_OK;
 
     return rv == LBSTATE_OK ? record_modify(ctl, server_path, change, error) : rv;
 }
@@ -91,7 +91,9 @@ static int modify(struct ctl *ctl, record_change change, struct lbstate_error *e
 /* The setting is stored in any case, so a failure to ask is no error of the command. */
 static void warn_of_closed_port(struct ctl *ctl)
 {
+    const char *target = ctl->arguments->values[OPTION_TARGET];
     struct lbstate_error ignored;
+    const json_t *environment;
     const char *problem;
     json_t *server;
     json_t *warnings;
@@ -99,10 +101,17 @@ static void warn_of_closed_port(struct ctl *ctl)
     if (record_get(ctl, "/1.0", &server, NULL, &ignored) != LBSTATE_OK) {
         return;
     }
-    problem =
-        json_string_value(json_object_get(json_object_get(server, "environment"), "https_problem"));
-    warnings =
-        problem == NULL ? NULL : json_pack("[s+]", HTTPS_ADDRESS " opens no port. ", problem);
+    environment = json_object_get(server, "environment");
+    problem = json_string_value(json_object_get(environment, "https_problem"));
+    if (target != NULL && member_flag(environment, "server_clustered") &&
+        !member_is(environment, "server_name", target)) {
+        warnings = json_pack("[s++]", "Only ", target,
+                             " knows whether the port has opened: see its log, or `environment` in "
+                             "`lbctl query /1.0` on it");
+    } else {
+        warnings =
+            problem == NULL ? NULL : json_pack("[s+]", HTTPS_ADDRESS " opens no port. ", problem);
+    }
     advice_print(ctl, warnings);
     json_decref(warnings);
     json_decref(server);
@@ -112,7 +121,7 @@ int verb_config_set(struct ctl *ctl, struct lbstate_error *error)
 {
     int rv = modify(ctl, set, error);
 
-    if (rv == LBSTATE_OK && sets_own_address(ctl->arguments)) {
+    if (rv == LBSTATE_OK && sets_address(ctl->arguments)) {
         warn_of_closed_port(ctl);
     }
     return rv;

@@ -147,13 +147,50 @@ static void write_expiry(struct buffer *out, const json_t *operation)
 static const struct list_column columns[] = {
     {'n', "NAME", write_name}, {'E', "EXPIRES AT", write_expiry}, {'\0', NULL, NULL}};
 
+static const json_t *request_of(const json_t *operation)
+{
+    return json_object_get(json_object_get(operation, "metadata"), "request");
+}
+
+static void write_type(struct buffer *out, const json_t *operation)
+{
+    buffer_append_string(out, member_text(request_of(operation), "type"));
+}
+
+static void write_restricted(struct buffer *out, const json_t *operation)
+{
+    buffer_append_string(out, member_flag(request_of(operation), "restricted") ? "yes" : "no");
+}
+
+static void write_projects(struct buffer *out, const json_t *operation)
+{
+    list_write_texts(out, request_of(operation), "projects");
+}
+
+static void write_creation(struct buffer *out, const json_t *operation)
+{
+    buffer_append_string(out, member_text(operation, "created_at"));
+}
+
+static const struct list_column client_columns[] = {
+    {'n', "NAME", write_name},
+    {'t', "TYPE", write_type},
+    {'r', "RESTRICTED", write_restricted},
+    {'p', "PROJECTS", write_projects},
+    {'C', "CREATED AT", write_creation},
+    {'E', "EXPIRES AT", write_expiry},
+    {'\0', NULL, NULL},
+};
+
 int token_list(struct ctl *ctl, enum token_kind kind, struct lbstate_error *error)
 {
     json_t *tokens = NULL;
     int rv = load(ctl, kind, &tokens, error);
 
     if (rv == LBSTATE_OK) {
-        rv = list_print(ctl, tokens, columns, "nE", error);
+        rv = kind == TOKEN_OF_CLIENT ? list_print(ctl, tokens, client_columns,
+                                                  list_is_grid(ctl) ? "ntrp(C)E" : "nE", error)
+                                     : list_print(ctl, tokens, columns, "nE", error);
         json_decref(tokens);
     }
     return rv;
