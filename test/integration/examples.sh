@@ -39,6 +39,14 @@ prepare_lan() {
     fi
 } </dev/null >/dev/null 2>&1
 
+# The example in the file $1 may name the revision 812. It gets that of a new change instead.
+prepare_revision() {
+    if grep -q 'lbctl revert' "$1"; then
+        lbctl lb set ovn0 198.51.100.10 user.reverted=true
+        sed -i "s/812/$(lbctl history --limit 1 --format csv | cut -d, -f1)/" "$1"
+    fi
+} </dev/null >/dev/null
+
 # Prints the file names of the examples of the command WORD... and those below it, each once.
 collect() {
     local help command example
@@ -66,6 +74,7 @@ n_failed=0
 for example in examples/*; do
     prepare_lan "$example"
     make_records
+    prepare_revision "$example"
     n=$((n + 1))
     # What `project switch` chooses counts for one example only.
     if ! said=$(XDG_CONFIG_HOME=$work/config-$n sh -e "$example" </dev/null 2>&1); then
