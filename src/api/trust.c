@@ -1,7 +1,6 @@
 #include "api/trust.h"
 
 #include "api/handlers.h"
-#include "api/https.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "base/clock.h"
@@ -40,6 +39,7 @@ struct client {
 
 struct trust {
     struct api *api;
+    struct trust_port port;
     struct queue clients;
     uv_timer_t timer;
     bool is_timer_closed;
@@ -209,11 +209,22 @@ static void refresh(struct api *api, struct client *client)
     arena_close(&arena);
 }
 
+static struct leadership_view view_leader(const struct api *api)
+{
+    struct leadership_view view = {.place = LEADERSHIP_HERE};
+
+    if (api->leadership != NULL) {
+        leadership_get(api->leadership, &view);
+    }
+    return view;
+}
+
 /* True: no other member can tell better. The copy of a former voter may trust a certificate that was
  * removed long ago. */
 static bool may_go_by_copy(const struct api *api)
 {
-    return relay_other_leader(api) == 0 && (!api_is_clustered(api) || cluster_votes(api->cluster));
+    return view_leader(api).place != LEADERSHIP_MEMBER &&
+           (!api_is_clustered(api) || cluster_votes(api->cluster));
 }
 
 const struct rights *trust_get(struct api *api, const char *fingerprint, struct arena *arena)
@@ -327,13 +338,10 @@ static void on_answered(struct peer_request *answer)
 static void ask_leader(struct trust *trust)
 {
     struct api *api = trust->api;
-    struct leadership_view view = {.place = LEADERSHIP_HERE};
+    const struct leadership_view view = view_leader(api);
     struct peer_request *question = &trust->question;
     struct json_writer w;
 
-    if (api->leadership != NULL) {
-        leadership_get(api->leadership, &view);
-    }
     /* A former leader may never answer. */
     if (trust->is_asking && question->member_id != view.member_id) {
         peer_cancel(api->peers, question);
@@ -374,10 +382,11 @@ static void tick(struct trust *trust, struct client *client)
         log_event(LOG_LEVEL_INFO, "api", "Closing the connections of a client that has lost rights",
                   LOG_TEXT("fingerprint", client->fingerprint));
         client->has_lost = false;
-        https_close_client(api, client->fingerprint);
+        trust->port.close_client(api, client->fingerprint);
     }
     refresh(api, client);
-    if (++client->n_quiet_ticks % QUIET_TICKS == 0 && !https_has_client(api, client->fingerprint)) {
+    if (++client->n_quiet_ticks % QUIET_TICKS == 0 &&
+        !trust->port.has_client(api, client->fingerprint)) {
         forget(client);
     }
 }
@@ -400,7 +409,7 @@ static void on_tick(uv_timer_t *timer)
     }
 }
 
-int trust_open(struct api *api, struct error *error)
+int trust_open(struct api *api, struct trust_port port, struct error *error)
 {
     struct trust *trust = calloc(1, sizeof *trust);
 
@@ -408,6 +417,7 @@ int trust_open(struct api *api, struct error *error)
         return error_no_memory(error);
     }
     trust->api = api;
+    trust->port = port;
     queue_init(&trust->clients);
     uv_timer_init(api->loop, &trust->timer);
     trust->timer.data = trust;

@@ -13,8 +13,14 @@ struct json_t;
 
 #define TRUST_PATH "/internal/cluster/rights"
 
+/* The connections of one certificate; see https.h. */
+struct trust_port {
+    bool (*has_client)(const struct api *api, const char *fingerprint);
+    void (*close_client)(struct api *api, const char *fingerprint);
+};
+
 /* Sets api->trust. ERROR_NO_MEMORY. */
-MUST_CHECK int trust_open(struct api *api, struct error *error);
+MUST_CHECK int trust_open(struct api *api, struct trust_port port, struct error *error);
 
 /* Must be called before watchers_close(). api->trust may be NULL. */
 void trust_close(struct api *api);

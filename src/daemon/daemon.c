@@ -491,7 +491,7 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
         rv = inquiries_open(&d->api, error);
     }
     if (rv == ERROR_NONE) {
-        rv = trust_open(&d->api, error);
+        rv = trust_open(&d->api, (struct trust_port){https_has_client, https_close_client}, error);
     }
     if (rv == ERROR_NONE) {
         rv = watch_signals(d, error);

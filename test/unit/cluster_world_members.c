@@ -21,6 +21,7 @@ static size_t n_sent;
 /* Its callback comes when no request is under way. */
 static void (*on_closed)(void *data);
 static void *on_closed_data;
+static unsigned n_closing; /* The cluster has several pools, with the same callback. */
 
 void world_members_begin(void)
 {
@@ -41,6 +42,7 @@ void peers_close(struct peers *peers, void (*closed)(void *data), void *data)
     assert_ptr_equal(peers, world);
     on_closed = closed;
     on_closed_data = data;
+    n_closing++;
 }
 
 void peers_forget(struct peers *peers, uint64_t member_id)
@@ -181,7 +183,7 @@ bool world_members_close(void)
     void (*closed)(void *data) = on_closed;
 
     on_closed = NULL;
-    if (closed != NULL) {
+    for (; closed != NULL && n_closing > 0; n_closing--) {
         closed(on_closed_data);
     }
     return closed != NULL;
