@@ -513,6 +513,33 @@ static void a_restart_keeps_flows_and_counters(void **state)
     close(fd);
 }
 
+#define PUBLISH_PORT(TARGET)                                                                       \
+    "nft 'table ip other { chain in { type nat hook prerouting priority -100; };"                  \
+    " chain out { type nat hook postrouting priority 100; masquerade; }; };"                       \
+    " flush chain ip other in; add rule ip other in udp dport 53 dnat to " TARGET ":8080'"
+
+/* Docker publishes ports so. A new flow would go to the second target. */
+static void a_floating_address_keeps_the_flows_of_other_programs(void **state)
+{
+    const struct ip address = lan_address(LISTEN_ADDRESS);
+    struct service *service = service_from_floating(&address, IPPROTO_TCP, 80);
+    struct error error = ERROR_INIT;
+    int fd = open_udp(53);
+
+    (void)state;
+    assert_true(lan_run(NODE, PUBLISH_PORT("192.0.2.11")));
+    assert_int_equal(lan_exchange(fd).target, SERVER_A);
+    assert_true(lan_run(NODE, PUBLISH_PORT("192.0.2.12")));
+
+    assert_int_equal(forwarding_set(fixture.forwarding, service, 1, &error), ERROR_NONE);
+    fixture_commit();
+    fixture_await_sweep();
+    assert_int_equal(lan_exchange(fd).target, SERVER_A);
+    assert_true(lan_run(NODE, "nft delete table ip other"));
+    free(service);
+    close(fd);
+}
+
 static void the_table_is_repaired(void **state)
 {
     /* An operator's saved rules must load again. */
@@ -665,6 +692,7 @@ int main(void)
         IN_FAMILY(only_a_live_holder_translates_its_own_clients, 4),
         IN_FAMILY(many_services_load_in_parts, 6),
         IN_BOTH(a_restart_keeps_flows_and_counters),
+        IN_FAMILY(a_floating_address_keeps_the_flows_of_other_programs, 4),
         IN_FAMILY(the_table_is_repaired, 4),
         IN_FAMILY(the_table_loads_with_many_descriptors, 4),
         IN_FAMILY(a_refused_service_stops_no_other, 4),

@@ -431,7 +431,7 @@ static void run_job(uv_work_t *work)
     assert(code == (int)job->error.code);
 }
 
-/* For the flows, a floating address is one without a record. */
+/* NULL for a floating address. */
 static struct shared_service *get_translated(const struct state *state)
 {
     return is_floating(state->shared) ? NULL : state->shared;
@@ -450,6 +450,11 @@ static enum sweep_need get_sweep_need(const struct frontend *frontend, bool is_r
         return SWEEP_URGENT;
     }
     if (!is_held && new != NULL) {
+        return SWEEP_NONE;
+    }
+    /* The translated flows of a floating address are those of other programs. */
+    if (old == NULL &&
+        (is_floating(frontend->loaded.shared) || is_floating(frontend->loading.shared))) {
         return SWEEP_NONE;
     }
     if (is_rebuilt || (old != NULL && nat_has_datagrams(old))) {
