@@ -88,10 +88,12 @@ enum standing assignment_judge(const struct lease_table *table, const struct lea
                : STANDING_KEEPING;
 }
 
-static bool takes_address(const struct lease *lease, const struct ip *address)
+/* IF_PASSING: as if the checks of its own services passed. */
+static bool takes_address(const struct lease *lease, const struct ip *address, bool if_passing)
 {
     for (size_t i = 0; i < lease->body.n_refused; i++) {
-        if (ip_compare(&lease->refused[i], address) == 0) {
+        if (ip_compare(&lease->refused[i], address) == 0 &&
+            !(if_passing && lease->body.refused[i].by_check)) {
             return false;
         }
     }
@@ -109,15 +111,21 @@ static bool misreads(const struct assignment_member *member,
     return member->is_outdated && subject->has_additions;
 }
 
-static bool can_serve(const struct assignment_member *member,
-                      const struct assignment_subject *subject)
+static bool takes_subject(const struct assignment_member *member,
+                          const struct assignment_subject *subject, bool if_passing)
 {
     bool can = member->standing == STANDING_SERVING && !misreads(member, subject);
 
     for (size_t i = 0; can && i < subject->n_addresses; i++) {
-        can = takes_address(member->lease, &subject->addresses[i]);
+        can = takes_address(member->lease, &subject->addresses[i], if_passing);
     }
     return can;
+}
+
+static bool can_serve(const struct assignment_member *member,
+                      const struct assignment_subject *subject)
+{
+    return takes_subject(member, subject, false);
 }
 
 static bool says_unfit(const struct lease *lease, const struct assignment_subject *subject)
@@ -138,8 +146,8 @@ static bool is_fit(const struct assignment_member *member, const struct assignme
 
 bool assignment_has_fault(const struct assignment_member *member, const struct ip *address)
 {
-    return member->standing == STANDING_SERVING &&
-           (!takes_address(member->lease, address) || lease_is_unfit(member->lease, address));
+    return member->standing == STANDING_SERVING && (!takes_address(member->lease, address, false) ||
+                                                    lease_is_unfit(member->lease, address));
 }
 
 /* NULL: the member was removed, or ID is 0. */
@@ -207,6 +215,20 @@ static struct assignment_member *find_stand_in(struct assignment_member *members
     return stand_in != NULL && !stand_in->is_evacuated ? stand_in : NULL;
 }
 
+/* Strands SUBJECT, whose holder leaves, at a member that only lacks a working service. The majority
+ * may leave with the holder, and then nobody could assign it when that service recovers. */
+static struct assignment strand_elsewhere(struct assignment_member *members, size_t n_members,
+                                          const struct assignment_subject *subject)
+{
+    for (size_t i = 0; i < n_members; i++) {
+        if (!members[i].is_evacuated && takes_subject(&members[i], subject, true)) {
+            members[i].n_held += (int64_t)subject->n_addresses;
+            return (struct assignment){members[i].id, true};
+        }
+    }
+    return (struct assignment){0};
+}
+
 struct assignment assignment_decide(struct assignment_member *members, size_t n_members,
                                     const struct assignment_subject *subject,
                                     struct assignment current, bool rebalances)
@@ -251,8 +273,9 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
                        (should_move || taker->n_held + n_addresses < holder->n_held)))) {
         taker->n_held += n_addresses;
         current = (struct assignment){.member_id = taker->id};
-    } else if (holder == NULL || holder->standing == STANDING_LEAVING ||
-               misreads(holder, subject)) {
+    } else if (holder != NULL && holder->standing == STANDING_LEAVING) {
+        current = strand_elsewhere(members, n_members, subject);
+    } else if (holder == NULL || misreads(holder, subject)) {
         /* A stranded holder would go on serving. */
         current = (struct assignment){0};
     }

@@ -325,6 +325,33 @@ def follows_the_service_without_a_store(site):
 
 
 @case
+def waits_for_a_service_after_a_shutdown(site):
+    """The shutdown of one of two machines ends the majority, so nothing can be assigned later."""
+    with Services(site) as services:
+        addresses = create_pair(site)
+        staying = await_served(site, addresses, site.nodes)
+        leaving = other(site, staying)
+        services.stop(staying)
+        await_served(site, addresses, [leaving])
+        wait_for("both refusals", lambda: len(addresses) == sum(
+            len((member.get("lease") or {}).get("refused", []))
+            for member in leaving.request("GET", "/internal/traffic/status")["members"]))
+        services.stop(leaving)
+        leaving.traffic.send(signal.SIGUSR1)
+        leaving.traffic.reap()
+        leaving.store.stop()
+        services.start(staying)
+        await_served(site, addresses, [staying])
+        leaving.store.start()
+        leaving.traffic.start("--metrics-address", METRICS_AT)
+        site.lab.await_serving()
+        await_status(staying, "exit=0")
+    for address in addresses:
+        site.write("DELETE", f"networks/lan/addresses/{address}")
+    await_none(site, addresses)
+
+
+@case
 def leaves_the_addresses_of_the_host_alone(site):
     """One has another length, and one replaces the floating address."""
     with Services(site):

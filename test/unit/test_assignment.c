@@ -213,10 +213,13 @@ static size_t sweep(struct world *world, bool rebalances)
 static struct ip_subnet all = {{4, {192, 0, 2, 0}}, 24};
 static struct ip_subnet lower = {{4, {192, 0, 2, 0}}, 26};
 static struct ip refused = {4, {192, 0, 2, 7}};
+static struct lease_refusal refusal = {.address = "192.0.2.7", .reason = "No link"};
 static const struct lease leases[] = {
     {.body = {.n_routes = 1}, .routes = &all},
     {.body = {.n_routes = 1}, .routes = &lower},
-    {.body = {.n_routes = 1, .n_refused = 1}, .routes = &all, .refused = &refused},
+    {.body = {.n_routes = 1, .refused = &refusal, .n_refused = 1},
+     .routes = &all,
+     .refused = &refused},
 };
 
 static bool serves(const struct assignment_member *member, size_t address)

@@ -168,10 +168,16 @@ bool leases_are_complete(const struct leases *leases)
 static const struct lease *copy_lease(const struct lease *lease, struct arena *arena)
 {
     struct lease *copy = arena_calloc(arena, 1, sizeof *copy);
+    struct lease_refusal *refusals =
+        arena_calloc(arena, lease->body.n_refused + 1, sizeof *refusals);
 
-    if (copy == NULL) {
+    if (copy == NULL || refusals == NULL) {
         return NULL;
     }
+    for (size_t i = 0; i < lease->body.n_refused; i++) {
+        refusals[i].by_check = lease->body.refused[i].by_check;
+    }
+    copy->body.refused = refusals;
     copy->body.n_routes = lease->body.n_routes;
     copy->body.n_refused = lease->body.n_refused;
     copy->routes =
