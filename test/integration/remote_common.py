@@ -113,7 +113,7 @@ class Remote(Member):
     def connect_tcp(self):
         host, port = self.address.rsplit(":", 1)
         connection = socket.create_connection((host, int(port)), LIMIT_S)
-        # Else a request would wait for the acknowledgement of the handshake, and a body for another.
+        # Else a request, and then its body, would each wait for an acknowledgement.
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         return connection
 
