@@ -96,7 +96,10 @@ static bool check_uses(const json_t *config, const char *key, const struct typed
     char word[16];
     const char *type = member_text(config, find_check_key(config, key, ".type", name));
     bool has_path = member_text(config, find_check_key(config, key, ".http_path", name))[0] != '\0';
-    bool is_on = member_is_true(config, find_check_key(config, key, "", name));
+    const char *on_key = find_check_key(config, key, "", name);
+    bool is_on = member_text(config, on_key)[0] == '\0'
+                     ? member_is(config, "traffic.mode", "direct")
+                     : member_is_true(config, on_key);
 
     if (!is_on || typed == NULL) {
         return is_on;

@@ -3,6 +3,7 @@
 #include "rules/allow.h"
 #include "rules/config_key.h"
 #include "rules/failover.h"
+#include "rules/mode.h"
 #include "rules/server_config.h"
 #include "rules/source.h"
 #include "rules/tenant.h"
@@ -37,6 +38,16 @@ static bool if_true(const struct setting *setting)
 static bool if_checked(const struct setting *setting)
 {
     return config_is_true(string_map_get(setting->config, "healthcheck"));
+}
+
+static bool if_direct(const struct setting *setting)
+{
+    return mode_is_direct(setting->value);
+}
+
+static bool if_bgp(const struct setting *setting)
+{
+    return announce_is_bgp(setting->value);
 }
 
 static bool if_source_differs(const struct setting *setting)
@@ -81,7 +92,9 @@ static const struct addition additions[] = {
     {"tcp.*", .misleads = always},
     {"udp.*", .misleads = always},
     {ALLOW_KEY, .misleads = always},
+    {ANNOUNCE_KEY, .misleads = if_bgp},
     {"traffic.close_offline", .misleads = if_true},
+    {MODE_KEY, .misleads = if_direct},
     {.name = FAILOVER_KEY},
     {.name = TENANT_TARGETS_KEY},
     {.name = SERVER_CONFIG_REMOTE_TOKEN_EXPIRY},

@@ -1,5 +1,6 @@
 #include "rules/check.h"
 
+#include "rules/mode.h"
 #include "rules/port.h"
 #include "rules/text.h"
 
@@ -78,6 +79,7 @@ void check_config_init(struct check_config *config)
     config->general = (struct check_keys){0};
     config->n_ports = 0;
     config->excess_key = NULL;
+    config->is_on_by_default = false;
 }
 
 /* KEY is a port form. NULL: there is no room. */
@@ -105,6 +107,9 @@ void check_config_add(struct check_config *config, const char *key, const char *
     size_t i = find_key(general);
     struct check_keys *keys;
 
+    if (i == N_KEYS && strcmp(key, MODE_KEY) == 0) {
+        config->is_on_by_default = mode_is_direct(value);
+    }
     if (i == N_KEYS || *value == '\0') {
         return;
     }
@@ -152,7 +157,9 @@ static const char *get(const struct check_config *config, const struct check_key
 
 bool check_config_is_on(const struct check_config *config, const struct check_keys *own)
 {
-    return config_is_true(get(config, own, IS_ON));
+    const char *value = get(config, own, IS_ON);
+
+    return config->is_on_by_default ? !config_is_false(value) : config_is_true(value);
 }
 
 /* Returns FALLBACK for a VALUE that is missing, invalid or 0. */

@@ -86,6 +86,7 @@ struct check_config {
     struct check_keys general;
     size_t n_ports;
     const char *excess_key; /* The first that didn't fit into PORTS, or NULL. */
+    bool is_on_by_default;  /* Only a probe finds a backend that isn't set up for direct return. */
     struct check_keys ports[CHECK_PORTS_MAX];
 };
 
@@ -94,7 +95,7 @@ const char *check_key_general(const char *key);
 
 void check_config_init(struct check_config *config);
 
-/* Ignores other keys than those of checks, and empty values. */
+/* Ignores other keys than those of checks and traffic.mode, and empty values. */
 void check_config_add(struct check_config *config, const char *key, const char *value);
 
 /* Adds all of MAP to a CONFIG that needn't be initialised. */

@@ -7,6 +7,7 @@
 #include "rules/frontend.h"
 #include "rules/listen_ports.h"
 #include "rules/load_balancer_rules.h"
+#include "rules/mode.h"
 #include "rules/port.h"
 #include "rules/record_size.h"
 #include "rules/source.h"
@@ -19,6 +20,7 @@ static const struct config_rule rules[] = {
     CHECK_RULES,
     {.key = "traffic.affinity", .check = config_check_bool},
     {.key = "traffic.close_offline", .check = config_check_bool},
+    {.key = MODE_KEY, .words = MODE_WORDS},
     {.key = SOURCE_PRESERVE_KEY, .check = config_check_bool},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
     /* frontend_check_config() checks these. */
@@ -316,6 +318,9 @@ int load_balancer_validate(const struct network_load_balancer *current,
     }
     if (rv == ERROR_NONE) {
         rv = check_port_keys(lb, &checks, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = mode_check(lb, error);
     }
     return rv != ERROR_NONE ? rv
                             : record_check_size(&network_load_balancer_json, current, lb, error);

@@ -2,6 +2,7 @@
 
 #include "rules/config_address.h"
 #include "rules/failover.h"
+#include "rules/mode.h"
 #include "rules/source.h"
 #include "rules/tenant.h"
 
@@ -35,6 +36,7 @@ static const struct config_rule lan_rules[] = {
     {.key = "parent", .check = config_check_interface},
     {.key = "ipv4.routes", .check = config_check_network_v4, .list = true},
     {.key = "ipv6.routes", .check = config_check_network_v6, .list = true},
+    {.key = ANNOUNCE_KEY, .words = ANNOUNCE_WORDS},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
     {.key = TENANT_TARGETS_KEY, .check = tenant_check_targets_key},
     {.key = FAILOVER_KEY,
@@ -84,6 +86,7 @@ static const struct config_rule ovn_rules[] = {
      .check = config_check_range,
      .low = FAILOVER_MIN_MS,
      .high = FAILOVER_SILENT_MS},
+    {.key = ANNOUNCE_KEY, .words = ANNOUNCE_WORDS},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
     {.key = TENANT_TARGETS_KEY, .check = tenant_check_targets_key},
     {.key = "volatile.network.ipv4.address", .check = config_check_address_v4},

@@ -70,7 +70,8 @@ export function judge(record, health) {
         const keyed = keyedPort(record.config, port);
         const setting = name =>
             record.config[`${port.protocol}.${keyed}.${name}`] || record.config[name];
-        const isChecked = isTrue(setting("healthcheck"));
+        const isChecked = setting("healthcheck") ? isTrue(setting("healthcheck"))
+                                                 : record.config["traffic.mode"] === "direct";
 
         function passes(tally) {
             const targetPorts = ranges(tally.backend.target_port || port.listen_port);

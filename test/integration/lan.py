@@ -260,6 +260,33 @@ def bad_records_are_refused(server):
         expect(200, server, "PATCH", WEB, {"config": {"healthcheck.http_path": path}})
 
 
+def direct_return_refuses_what_it_cannot_serve(server):
+    def direct(listen_port, target_port="", protocol="tcp", **config):
+        backends = [{"name": "idle", "target_address": "192.0.2.5", "target_port": "1"},
+                    {"name": "b", "target_address": "192.0.2.4", "target_port": target_port}]
+        ports = [{"protocol": protocol, "listen_port": listen_port, "target_backend": ["b"]}]
+        return at("192.0.2.81", backends=backends, ports=ports,
+                  config={"traffic.mode": "direct", **config})
+
+    def is_refused(field, reason, record):
+        problem = refused(400, field, server, "POST", lbs("lan"), record)
+        assert reason in problem["detail"], problem
+
+    is_refused("ports[0].protocol", "only TCP", direct("53", protocol="udp"))
+    for ports in ("80", "8080"), ("80,81", "80"), ("80,81", "81,80"), ("80-83", "80-82,84"):
+        is_refused("backends[1].target_port", "changes no port", direct(*ports))
+    for key, value in ("source", "node"), ("source", "listen"), ("preserve_source", "false"):
+        is_refused(f"config.traffic.{key}", "the client's address",
+                   direct("80", **{f"traffic.{key}": value}))
+    refused(400, "config.traffic.mode", server, "PATCH", WEB, {"config": {"traffic.mode": "dsr"}})
+    refused(400, "config.traffic.announce", server, "PATCH", f"{NETWORKS}/lan",
+            {"config": {"traffic.announce": "ospf"}})
+    for record in (direct("80"), direct("80", "80"), direct("80-83,443", "80,81-83,443"),
+                   direct("80", **{"traffic.source": "client"})):
+        expect(201, server, "POST", lbs("lan"), record)
+        expect(204, server, "DELETE", f"{NETWORKS}/lan/load-balancers/192.0.2.81")
+
+
 def routes_keep_their_records(server):
     for routes in "192.0.2.88/29", "":
         problem = refused(400, "config", server, "PATCH", f"{NETWORKS}/lan",
@@ -431,7 +458,7 @@ with running_cluster(CURRENT) as cluster:
     for test in (two_commands_make_a_load_balancer, short_forms_have_lists_and_ipv6,
                  one_command_changes_a_backend, waiting_ends_with_the_holders_report,
                  concurrent_commands_lose_no_change, backups_survive_other_clients,
-                 bad_records_are_refused,
+                 bad_records_are_refused, direct_return_refuses_what_it_cannot_serve,
                  routes_keep_their_records, an_address_has_one_served_record,
                  restricted_projects_gain_no_address, an_export_restores_everything,
                  an_import_from_incus_serves_nothing, addresses_follow_sql,

@@ -23,6 +23,8 @@ WITH_ADDITIONS = [
     ("PATCH", "/1.0/networks/ovn", NODE),
     ("PATCH", "/2.0/networks/a", NODE),
     ("PATCH", "/2.0/networks/a", {"config": {"traffic.targets": "10.0.0.0/8"}}),
+    ("PATCH", "/2.0/networks/a", {"config": {"traffic.announce": "arp"}}),
+    ("POST", "/2.0/networks/a/load-balancers", {**FREE, "config": {"traffic.mode": "direct"}}),
     ("PATCH", "/1.0", {"config": {"core.remote_token_expiry": "1d"}}),
     ("GET", "/1.0/certificates", None),
     ("POST", "/1.0/networks/a/forwards", {"listen_address": "198.18.0.200", **NODE}),

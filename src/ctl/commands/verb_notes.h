@@ -48,6 +48,7 @@
     "  healthcheck.initial           offline: a new backend must pass a probe first\n"             \
     "  healthcheck.type              tcp, http, https, udp or dns\n"                               \
     "  healthcheck.port              instead of the target port\n" KEYS_OF_PROBES                  \
+    "  traffic.mode                  nat or direct: backends answer clients directly\n"            \
     "  traffic.affinity              true or false\n"                                              \
     "  traffic.allow                 subnets of the clients that are served\n"                     \
     "  traffic.close_offline         true: an offline backend loses its connections\n"             \
@@ -89,6 +90,7 @@
     "  ipv4.routes                   its listen addresses\n"                                       \
     "  parent                        an interface\n"                                               \
     "  traffic.source                the default of its records\n"                                 \
+    "  traffic.announce              arp or bgp\n"                                                 \
     "  traffic.failover_ms           milliseconds, 100 to 800\n"                                   \
     "  traffic.targets               the subnets of its backends\n"                                \
     "Keys of an uplink (physical) are the first two, and:\n"                                       \
@@ -101,6 +103,7 @@
     "  ipv4.dhcp                     true or false\n"                                              \
     "  traffic.serve                 true or false\n"                                              \
     "  traffic.source                the default of its records\n"                                 \
+    "  traffic.announce              arp or bgp\n"                                                 \
     "  traffic.failover_ms           milliseconds, 100 to 800\n"                                   \
     "  traffic.targets               the subnets of its backends\n"                                \
     "The ipv4 keys also exist for ipv6. user.* is for your own use. lbctl(1) lists\n"              \

@@ -4,6 +4,7 @@
 #include "base/fnv.h"
 #include "rules/config_key.h"
 #include "rules/failover.h"
+#include "rules/mode.h"
 #include "rules/text.h"
 #include "rules/ties.h"
 
@@ -23,6 +24,7 @@ struct network {
     enum lbstate_network_type type;
     enum service_source source;
     uint16_t failover_ms;
+    bool is_bgp;
     struct buffer uplink; /* The key of its uplink, if it is a served OVN network; else empty. */
     struct buffer routes; /* Of struct route. */
     char parent[ROUTE_PARENT_SIZE];
@@ -303,6 +305,7 @@ static bool read_network(struct network *network, const struct lbstate_network *
     network->type = record->type;
     network->source = source_read(get(record, SOURCE_KEY), "").source;
     network->failover_ms = read_failover_ms(get(record, FAILOVER_KEY));
+    network->is_bgp = announce_is_bgp(get(record, ANNOUNCE_KEY));
     if (record->type == LBSTATE_NETWORK_TYPE_OVN) {
         if (config_is_true(get(record, "traffic.serve"))) {
             write_key(&network->uplink, UPLINKS_PROJECT, get(record, "network"));
@@ -357,6 +360,7 @@ static bool change_network(struct catalog *catalog, struct network *network,
         struct entry *entry = queue_object(i, struct entry, in_network);
 
         entry->record.failover_ms = network->failover_ms;
+        entry->record.is_bgp = network->is_bgp;
         is_done &= resolve_source(catalog, entry);
     }
     note_entries(catalog, network);
@@ -415,6 +419,7 @@ static struct entry *add_entry(struct catalog *catalog, struct network *network,
     entry->record.project = network->key;
     entry->record.network = network->key + strlen(network->key) + 1;
     entry->record.failover_ms = network->failover_ms;
+    entry->record.is_bgp = network->is_bgp;
     entry->network = network;
     entry->listing = listing;
     queue_push(&network->entries, &entry->in_network);

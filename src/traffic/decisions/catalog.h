@@ -57,6 +57,7 @@ struct catalog_record {
 
     uint64_t holder; /* A member's id; 0: none. */
     bool is_stranded;
+    bool is_bgp;                  /* Its network has traffic.announce=bgp. */
     uint16_t failover_ms;         /* Of its network. */
     struct stored_health *health; /* NULL: none is stored. */
 };

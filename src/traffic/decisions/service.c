@@ -2,6 +2,7 @@
 
 #include "base/buffer.h"
 #include "rules/config_key.h"
+#include "rules/mode.h"
 #include "rules/port.h"
 #include "rules/text.h"
 
@@ -448,6 +449,24 @@ static void order_targets(struct target *targets, size_t n_targets)
     }
 }
 
+/* Only SQL can store a record that fails here. */
+static int check_direct(const struct service_port *port, struct error *error)
+{
+    if (port->protocol != IPPROTO_TCP) {
+        return error_set(error, ERROR_INVALID, "Direct return can't serve its UDP port %u",
+                         port->first);
+    }
+    for (size_t i = 0; i < port->n_targets; i++) {
+        uint16_t target = port->targets[i].port;
+
+        if (target != 0 && (target != port->first || target != port->last)) {
+            return error_set(error, ERROR_INVALID, "Direct return can't change a port to %u",
+                             target);
+        }
+    }
+    return ERROR_NONE;
+}
+
 static int finish(struct builder *b, struct service **ret_service, struct error *error)
 {
     struct target *targets = (void *)b->targets.data;
@@ -468,6 +487,9 @@ static int finish(struct builder *b, struct service **ret_service, struct error 
             port->targets = targets;
             order_targets(targets, port->n_targets);
             targets += port->n_targets;
+        }
+        if (service->is_direct && check_direct(port, error) != ERROR_NONE) {
+            return (int)error->code;
         }
     }
     if (service->n_ports > 1) {
@@ -516,6 +538,11 @@ static void read_config(struct builder *b, const struct lbstate_load_balancer *r
         config_is_true(service_config_get(record->config, record->n_config, "traffic.affinity"));
     b->service.closes_offline = config_is_true(
         service_config_get(record->config, record->n_config, "traffic.close_offline"));
+    if (mode_is_direct(service_config_get(record->config, record->n_config, MODE_KEY))) {
+        b->service.is_direct = true;
+        b->service.source = SOURCE_CLIENT;
+        b->service.source_keys = (struct source_keys){.is_set = true, .source = SOURCE_CLIENT};
+    }
 }
 
 /* The service has room for the settings of the general keys, and for those of each port in CONFIG.

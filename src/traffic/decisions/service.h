@@ -65,7 +65,8 @@ struct service_check {
 
 struct service {
     struct ip address;
-    bool is_floating;               /* See service_from_floating(). */
+    bool is_floating; /* See service_from_floating(). */
+    bool is_direct; /* Direct return. All ports are TCP, none changes, and SOURCE is the client. */
     enum service_source source;     /* The catalog applies the network's default. */
     struct source_keys source_keys; /* Of the record itself. */
     bool has_own_target; /* A port's target is this node. The owner of the service sets it. */
@@ -159,7 +160,8 @@ static inline bool service_target_has_failed(const struct service *service,
  * that they can't have. */
 static inline bool service_trusts_checks(const struct service *service)
 {
-    return service->n_checks > 0 && !service->has_blind_port && service->source != SOURCE_CLIENT;
+    return service->n_checks > 0 && !service->has_blind_port &&
+           (service->source != SOURCE_CLIENT || service->is_direct);
 }
 
 static inline bool service_target_is_usable(const struct service *service,

@@ -1,0 +1,33 @@
+/* mode.h - how the packets of a load balancer reach its backends, and how clients find the nodes.
+ * The keys are traffic.mode of the load balancer, and traffic.announce of its network. Pure
+ * functions. */
+#ifndef LBSTATE_RULES_MODE_H
+#define LBSTATE_RULES_MODE_H
+
+#include "base/error.h"
+
+#include <stdbool.h>
+#include <string.h>
+
+#define MODE_KEY       "traffic.mode"
+#define MODE_WORDS     "nat direct"
+#define ANNOUNCE_KEY   "traffic.announce"
+#define ANNOUNCE_WORDS "arp bgp"
+
+struct network_load_balancer;
+
+/* These take the value of their key. "" and an invalid value count as the default. */
+static inline bool mode_is_direct(const char *mode)
+{
+    return strcmp(mode, "direct") == 0;
+}
+
+static inline bool announce_is_bgp(const char *announce)
+{
+    return strcmp(announce, "bgp") == 0;
+}
+
+/* LB has passed the other checks. ERROR_INVALID: its mode can't serve it, and the message says why. */
+MUST_CHECK int mode_check(const struct network_load_balancer *lb, struct error *error);
+
+#endif
