@@ -205,6 +205,11 @@ def it_follows_the_service(cluster):
     equal(holder(), None)
     wait_for("the metrics", lambda: metrics(second) == [1, 1])
 
+    step("the members have different reasons")
+    nodes[1].set(refused=[{"address": FIRST, "reason": "There is no interface"}])
+    await_verdict(first, "unserved", f"On {first.name}: Its service fails. "
+                                     f"On {second.name}: There is no interface")
+
     step("one passes, and a tied forward goes with it")
     nodes[1].set(refused=[])
     wait_for("a holder", lambda: holder() == second.name)

@@ -5,6 +5,7 @@
 #include "records/traffic_records.h"
 #include "store/schema.h"
 
+#include <string.h>
 #include <inttypes.h>
 #include <sys/param.h>
 
@@ -80,6 +81,8 @@ static struct traffic_problem *explain_no_holder(struct problem_search *search,
     const char *address = place != NULL ? place->address : "";
     const char *cause = "No member holds the address, because no lbtrafficd runs";
     const char *remedy = "Install lbstate-traffic, and run `systemctl start lbtrafficd`";
+    const char *reasons = "No member can take the address";
+    const char *last_reason = "";
 
     if (search->request->is_own_view || !search->request->roster.has_leader) {
         return search_add(search, PROBLEM_ERROR, TOPIC_HOLDER, NULL,
@@ -95,8 +98,11 @@ static struct traffic_problem *explain_no_holder(struct problem_search *search,
                                   : NULL;
 
         if (obstacle.reason != NULL) {
-            cause = search_say(search, "No member can take the address. On %s: %s", node->name,
-                               obstacle.reason);
+            if (strcmp(obstacle.reason, last_reason) != 0) {
+                reasons = search_say(search, "%s. On %s: %s", reasons, node->name, obstacle.reason);
+                last_reason = obstacle.reason;
+            }
+            cause = reasons;
             remedy = node->stored->is_evacuated ? "Run `lbctl cluster restore` for a member"
                      : obstacle.by_check        ? REPAIR_SERVICE
                                          : "Correct that; `lbtrafficd --check` tests the host";
