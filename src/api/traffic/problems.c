@@ -5,8 +5,8 @@
 #include "records/traffic_records.h"
 #include "store/schema.h"
 
-#include <string.h>
 #include <inttypes.h>
+#include <string.h>
 #include <sys/param.h>
 
 #define TOPIC_HOLDER "holder"
