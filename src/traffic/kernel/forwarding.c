@@ -51,6 +51,7 @@ struct job {
 
 struct forwarding {
     struct forwarding_options options;
+    struct forwarding_observer observer; /* Zeroed: there is none. */
     struct loader *loader;
     struct sweeper *sweeper;
     uv_timer_t timer;
@@ -319,6 +320,20 @@ void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data),
     sweeper_close(forwarding->sweeper, release, forwarding);
 }
 
+struct loader *forwarding_observe(struct forwarding *forwarding,
+                                  const struct forwarding_observer *observer)
+{
+    forwarding->observer = *observer;
+    forwarding->n_open++;
+    return forwarding->loader;
+}
+
+void forwarding_unobserve(struct forwarding *forwarding)
+{
+    forwarding->observer = (struct forwarding_observer){0};
+    release(forwarding);
+}
+
 static bool is_floating(const struct shared_service *shared)
 {
     return shared != NULL && shared->service->is_floating;
@@ -488,6 +503,11 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
     if (code == ERROR_NONE && frontend->loading.is_held && !frontend->loaded.is_held) {
         sweeper_note_takeover(forwarding->sweeper, &frontend->address);
     }
+    if (code == ERROR_NONE && forwarding->observer.on_loaded != NULL) {
+        code = forwarding->observer.on_loaded(forwarding->observer.data, &frontend->address,
+                                              frontend->loading.shared, frontend->loading.is_held,
+                                              error);
+    }
     assign(&frontend->loaded, frontend->is_refused ? (struct state){0} : frontend->loading);
     if ((frontend->is_refused || was_refused) && change->new_service != NULL) {
         forwarding->options.on_refused(forwarding->options.data, &frontend->address,
@@ -551,6 +571,9 @@ static void add_change(struct forwarding *forwarding, struct frontend *frontend)
     queue_remove(&frontend->committed_link);
     assign(&frontend->loading, frontend->committed);
     sweeper_pause(forwarding->sweeper, &frontend->address);
+    if (forwarding->observer.on_loading != NULL) {
+        forwarding->observer.on_loading(forwarding->observer.data, &frontend->address);
+    }
     job->changes[job->n_changes++] = (struct load_change){
         .address = frontend->address,
         .old_service = shared_service_get(frontend->loaded.shared),

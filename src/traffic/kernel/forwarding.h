@@ -13,6 +13,8 @@
 #include <uv.h>
 
 struct forwarding;
+struct loader;
+struct shared_service;
 
 struct forwarding_options {
     uv_loop_t *loop;
@@ -69,6 +71,21 @@ bool forwarding_lacks_bridges(const struct forwarding *forwarding);
  * Afterwards the flows are deleted that must not go on.
  * Returns the number of the commit, from 1. Commits that wait are merged. */
 uint64_t forwarding_commit(struct forwarding *forwarding);
+
+/* Is told of each change of the rules in the kernel. */
+struct forwarding_observer {
+    void *data;
+    void (*on_loading)(void *data, const struct ip *address);
+    /* SHARED is NULL if ADDRESS has no service. ERROR_NO_MEMORY. */
+    int (*on_loaded)(void *data, const struct ip *address, struct shared_service *shared,
+                     bool is_held, struct error *error);
+};
+
+/* There is at most one observer. Returns the loader, for loader_send(). It stays valid until
+ * forwarding_unobserve(), which may follow forwarding_close(). */
+struct loader *forwarding_observe(struct forwarding *forwarding,
+                                  const struct forwarding_observer *observer);
+void forwarding_unobserve(struct forwarding *forwarding);
 
 /* Appends a line to REPORT for each thing that this host lacks, with the remedy. Returns their
  * number. Changes nothing. */

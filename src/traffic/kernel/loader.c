@@ -9,7 +9,9 @@
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
+#include <pthread.h>
 #include <stdalign.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -27,8 +29,10 @@ struct loader {
     struct mnl_socket *socket;
     struct mnl_socket *events;
     struct ruleset *ruleset;
-    uint32_t generation; /* Of all tables, before this loader's current transaction. */
-    bool is_in_doubt;
+    pthread_mutex_t mutex;  /* Locked during a transaction. */
+    struct mnl_socket *ask; /* For the generations. */
+    uint32_t generation;    /* Of all tables, before this loader's current transaction. */
+    atomic_bool is_in_doubt;
     struct ruleset_extras extras; /* Of the last rebuild. */
     struct elements postponed;    /* The loaded services lack these. */
     struct error bridges_error;
@@ -61,7 +65,7 @@ static int get_generation(struct loader *loader, uint32_t *ret_generation, struc
     const struct nlmsghdr *request =
         nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETGEN, NFPROTO_UNSPEC, NLM_F_ACK);
 
-    return nfnetlink_request(loader->socket, request, read_generation, ret_generation, error);
+    return nfnetlink_request(loader->ask, request, read_generation, ret_generation, error);
 }
 
 static int set_membership(struct loader *loader, int option, struct error *error)
@@ -82,7 +86,9 @@ int loader_open(struct loader **ret_loader, struct error *error)
     if (loader == NULL) {
         return error_no_memory(error);
     }
+    pthread_mutex_init(&loader->mutex, NULL);
     if (nfnetlink_open(&loader->socket, error) != ERROR_NONE ||
+        nfnetlink_open(&loader->ask, error) != ERROR_NONE ||
         nfnetlink_open(&loader->events, error) != ERROR_NONE ||
         ruleset_open(&loader->ruleset, error) != ERROR_NONE ||
         get_generation(loader, &loader->generation, error) != ERROR_NONE ||
@@ -100,7 +106,9 @@ void loader_close(struct loader *loader)
 {
     if (loader != NULL) {
         nfnetlink_close(loader->socket);
+        nfnetlink_close(loader->ask);
         nfnetlink_close(loader->events);
+        pthread_mutex_destroy(&loader->mutex);
         ruleset_close(loader->ruleset);
         elements_close(&loader->postponed);
         free(loader);
@@ -118,9 +126,15 @@ int loader_read_held(struct loader *loader, struct elements *out, struct error *
  * doesn't listen during its own transactions, and counts the generations instead. */
 static int begin_transaction(struct loader *loader, struct error *error)
 {
-    int code = get_generation(loader, &loader->generation, error);
+    int code;
 
-    return code != ERROR_NONE ? code : set_membership(loader, NETLINK_DROP_MEMBERSHIP, error);
+    pthread_mutex_lock(&loader->mutex);
+    code = get_generation(loader, &loader->generation, error);
+    code = code != ERROR_NONE ? code : set_membership(loader, NETLINK_DROP_MEMBERSHIP, error);
+    if (code != ERROR_NONE) {
+        pthread_mutex_unlock(&loader->mutex);
+    }
+    return code;
 }
 
 /* Returns CODE, the transaction's result. */
@@ -134,7 +148,19 @@ static int end_transaction(struct loader *loader, int code)
         generation - loader->generation > (code == ERROR_NONE ? 1U : 0U)) {
         loader->is_in_doubt = true;
     }
+    pthread_mutex_unlock(&loader->mutex);
     return code;
+}
+
+int loader_send(struct loader *loader, struct mnl_socket *socket, const struct buffer *batch,
+                struct error *error)
+{
+    int code = buffer_failed(batch) ? error_no_memory(error) : begin_transaction(loader, error);
+
+    return code != ERROR_NONE
+               ? code
+               : end_transaction(loader,
+                                 nfnetlink_send_batch(socket, batch->data, batch->size, error));
 }
 
 static int run_ruleset(struct loader *loader, bool replaces, const struct bridges *bridges,

@@ -9,6 +9,7 @@
 #include "traffic/kernel/ruleset.h"
 
 struct loader;
+struct mnl_socket;
 
 struct load_change {
     struct ip address;
@@ -42,6 +43,11 @@ MUST_CHECK int loader_change(struct loader *loader, struct load_change *changes,
 MUST_CHECK int loader_rebuild(struct loader *loader, const struct bridges *bridges,
                               struct ruleset_extras extras, struct load_change *changes,
                               size_t n_changes, struct error *error);
+
+/* Sends a transaction through SOCKET, so that it doesn't count as that of another program. It may be
+ * called while another thread loads. The errors are those of nfnetlink.h. */
+MUST_CHECK int loader_send(struct loader *loader, struct mnl_socket *socket,
+                           const struct buffer *batch, struct error *error);
 
 /* Returns why the last rebuild has left out the rules for bridges; NULL if it hasn't. */
 const char *loader_get_bridges_failure(const struct loader *loader);
