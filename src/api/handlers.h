@@ -90,6 +90,8 @@ void handle_traffic_members_get(struct api_call *call);
 void handle_traffic_member_backends_get(struct api_call *call);
 void handle_traffic_member_check_post(struct api_call *call);
 void handle_traffic_member_visit_post(struct api_call *call);
+void handle_traffic_partners_get(struct api_call *call);
+void handle_traffic_partner_flows_get(struct api_call *call);
 
 /* operation_handlers.c */
 void handle_operations_get(struct api_call *call);

@@ -5,6 +5,7 @@
 
 #define INQUIRY_BACKENDS "backends"
 #define INQUIRY_CHECK    "check"
+#define INQUIRY_FLOWS    "flows" /* Only another lbtrafficd asks this. */
 #define INQUIRY_VISIT    "visit"
 
 #define INQUIRIES_MAX     32    /* Open ones, at one lbstated or lbtrafficd. */

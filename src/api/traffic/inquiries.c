@@ -10,6 +10,7 @@
 #include "records/served.h"
 #include "rules/ip.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -29,6 +30,7 @@ struct inquiry {
     struct api_call *call;
     const char *question;
     char address[IP_TEXT_SIZE];
+    int64_t cursor; /* Of INQUIRY_FLOWS, which has no address. */
     int64_t id; /* 0: lbtrafficd hasn't got it yet. */
     uint64_t deadline_us;
     struct peer_request request; /* If it is for another member. */
@@ -81,7 +83,11 @@ static void respond_to_poll(struct inquiries *inquiries, uint64_t now_us)
             json_write_object_begin(w);
             json_write_integer_member(w, "id", inquiry->id);
             json_write_member(w, "question", inquiry->question);
-            json_write_member(w, "address", inquiry->address);
+            if (inquiry->address[0] != '\0') {
+                json_write_member(w, "address", inquiry->address);
+            } else {
+                json_write_integer_member(w, "cursor", inquiry->cursor);
+            }
             json_write_object_end(w);
         }
     }
@@ -262,24 +268,15 @@ static uint64_t find_member(const struct api_call *call, const char *name)
     return id;
 }
 
-static void ask(struct api_call *call, const char *question)
+/* The call has passed get_inquiries(). WANTED has the question and its subject. */
+static void submit(struct api_call *call, uint64_t member_id, const struct inquiry *wanted)
 {
-    struct inquiries *inquiries = get_inquiries(call);
-    struct inquiry *inquiry = inquiries == NULL ? NULL : api_alloc(call, sizeof *inquiry);
+    struct inquiries *inquiries = call->api->inquiries;
     size_t max = call->caller == CALLER_READER || call->http->peer.kind == HTTP_PEER_REMOTE
                      ? READERS_INQUIRIES_MAX
                      : INQUIRIES_MAX;
-    uint64_t member_id;
-    struct ip address;
+    struct inquiry *inquiry;
 
-    if (inquiry == NULL) {
-        return;
-    }
-    member_id = find_member(call, call->params[0]);
-    if (!ip_parse(call->params[1], &address)) {
-        api_fail(call, ERROR_INVALID, "The listen address is no IP address");
-        return;
-    }
     if (member_id == 0) {
         respond_unanswered(call, "It isn't a member of the cluster", "See `lbctl status`");
         return;
@@ -289,17 +286,36 @@ static void ask(struct api_call *call, const char *question)
                  inquiries->n_open);
         return;
     }
+    inquiry = api_alloc(call, sizeof *inquiry);
+    if (inquiry == NULL) {
+        return;
+    }
     inquiries->n_open++;
+    *inquiry = *wanted;
     inquiry->call = call;
     if (member_id != cluster_own_id(call->api->cluster)) {
         relay(inquiry, member_id);
         return;
     }
-    inquiry->question = question;
     inquiry->deadline_us = clock_monotonic_us() + PICK_UP_MS * UINT64_C(1000);
-    ip_format(&address, inquiry->address);
     queue_push(&inquiries->own, &inquiry->link);
     advance(inquiries);
+}
+
+static void ask(struct api_call *call, const char *question)
+{
+    struct inquiry inquiry = {.question = question};
+    struct ip address;
+
+    if (get_inquiries(call) == NULL) {
+        return;
+    }
+    if (!ip_parse(call->params[1], &address)) {
+        api_fail(call, ERROR_INVALID, "The listen address is no IP address");
+        return;
+    }
+    ip_format(&address, inquiry.address);
+    submit(call, find_member(call, call->params[0]), &inquiry);
 }
 
 struct address_check {
@@ -372,6 +388,57 @@ void handle_traffic_members_get(struct api_call *call)
     json_write_array_begin(&response.json);
     for (size_t i = 0; i < directory->n_members; i++) {
         json_write_string(&response.json, directory->members[i].name);
+    }
+    json_write_array_end(&response.json);
+    directory_free(directory);
+    response_send(&response, call, NULL, 0);
+}
+
+/* -- Between the members' lbtrafficd ---------------------------------------- */
+
+/* Takes only digits. */
+static bool parse_number(const char *text, int64_t *ret_number)
+{
+    errno = 0;
+    *ret_number = strtoll(text, NULL, 10);
+    return text[0] != '\0' && text[strspn(text, "0123456789")] == '\0' && errno == 0;
+}
+
+void handle_traffic_partner_flows_get(struct api_call *call)
+{
+    struct inquiry inquiry = {.question = INQUIRY_FLOWS};
+    int64_t member_id;
+
+    call->http->is_routine = true;
+    if (get_inquiries(call) == NULL) {
+        return;
+    }
+    if (!parse_number(call->params[0], &member_id) ||
+        !parse_number(call->params[1], &inquiry.cursor)) {
+        api_fail(call, ERROR_INVALID, "The member's id and the cursor must be numbers below 2^63");
+        return;
+    }
+    submit(call,
+           call->caller == CALLER_MEMBER ? cluster_own_id(call->api->cluster) : (uint64_t)member_id,
+           &inquiry);
+}
+
+void handle_traffic_partners_get(struct api_call *call)
+{
+    const struct directory *directory;
+    struct response response;
+
+    call->http->is_routine = true;
+    if (get_inquiries(call) == NULL) {
+        return;
+    }
+    directory = cluster_directory(call->api->cluster);
+    response_begin(&response);
+    json_write_array_begin(&response.json);
+    for (size_t i = 0; i < directory->n_members; i++) {
+        if (directory->members[i].id != cluster_own_id(call->api->cluster)) {
+            json_write_integer(&response.json, (int64_t)directory->members[i].id);
+        }
     }
     json_write_array_end(&response.json);
     directory_free(directory);
