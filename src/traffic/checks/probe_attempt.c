@@ -44,7 +44,9 @@ struct probe_attempt {
     /* Both are PROBE_PENDING at first. */
     struct probe_result result;
     struct probe_result control;
-    bool has_control; /* It was started. */
+    bool has_control;       /* It was started. */
+    bool was_established;   /* The probe's connection. */
+    bool takes_own_address; /* A probe of direct return has turned to that of the target. */
     bool has_pinged;
 
     struct probe_connection *connection; /* The probe, and then the control. */
@@ -92,15 +94,38 @@ static bool has_detour(const struct probe_subject *subject)
            is_found;
 }
 
+/* A refusal shows that a host has the address. */
+static enum probe_advice explain_direct(const struct probe_attempt *attempt)
+{
+    const struct probe_result *control = &attempt->control;
+
+    if (attempt->result.errno_value == ECONNREFUSED) {
+        return control->verdict == PROBE_PASSED ? ADVICE_SERVER : ADVICE_NONE;
+    }
+    return control->verdict == PROBE_PASSED || control->errno_value == ECONNREFUSED ? ADVICE_ADDRESS
+                                                                                    : ADVICE_NONE;
+}
+
+static enum probe_advice explain(const struct probe_attempt *attempt)
+{
+    if (attempt->subject->key.is_direct) {
+        return explain_direct(attempt);
+    }
+    if (attempt->control.verdict == PROBE_PASSED) {
+        return ADVICE_SOURCE;
+    }
+    return attempt->explains && has_detour(attempt->subject) ? ADVICE_DETOUR : ADVICE_NONE;
+}
+
 static void on_end(uv_timer_t *timer)
 {
     struct probe_attempt *attempt = timer->data;
     struct probe_subject *subject = attempt->subject;
     struct probe_result result = attempt->result;
 
-    result.lacks_way_back =
-        result.verdict == PROBE_FAILED && attempt->control.verdict == PROBE_PASSED;
-    result.has_detour = result.verdict == PROBE_FAILED && attempt->explains && has_detour(subject);
+    if (result.verdict == PROBE_FAILED && result.advice == ADVICE_NONE) {
+        result.advice = explain(attempt);
+    }
     result.port = subject->key.settings->port;
     probe_attempt_stop(subject);
     subject->done(subject, &result);
@@ -114,13 +139,30 @@ static void end_soon(struct probe_attempt *attempt)
 
 static bool needs_control(const struct probe_attempt *attempt)
 {
-    return attempt->result.verdict == PROBE_FAILED && attempt->explains &&
-           attempt->subject->sender != NULL && attempt->control.verdict == PROBE_PENDING;
+    const struct probe_result *result = &attempt->result;
+    bool may_lack_listen = attempt->subject->key.is_direct && !attempt->was_established &&
+                           !attempt->takes_own_address && result->advice == ADVICE_NONE &&
+                           result->errno_value != EHOSTUNREACH;
+
+    return result->verdict == PROBE_FAILED && attempt->explains &&
+           (attempt->subject->sender != NULL || may_lack_listen) &&
+           attempt->control.verdict == PROBE_PENDING;
+}
+
+/* The refusal has shown that the target has the listen address. No client needs the server behind
+ * healthcheck.port to listen there. */
+static bool needs_own_address(const struct probe_attempt *attempt)
+{
+    const struct probe_key *key = &attempt->subject->key;
+
+    return key->is_direct && key->settings->port != 0 && !attempt->takes_own_address &&
+           attempt->result.errno_value == ECONNREFUSED;
 }
 
 static void start_connection(struct probe_attempt *attempt, const struct probe_source *source,
                              const struct check_settings *settings, uint32_t limit_ms);
 
+/* NOLINTNEXTLINE(misc-no-recursion): a probe turns to another address only once. */
 static void start_probe(struct probe_attempt *attempt)
 {
     const struct probe_subject *subject = attempt->subject;
@@ -147,7 +189,11 @@ static void end_connection(struct probe_attempt *attempt, struct probe_result re
                                  result.errno_value == ECONNREFUSED);
     }
     *(attempt->has_control ? &attempt->control : &attempt->result) = result;
-    if (needs_control(attempt)) {
+    attempt->was_established |= is_established;
+    if (needs_own_address(attempt)) {
+        attempt->takes_own_address = true;
+        start_probe(attempt);
+    } else if (needs_control(attempt)) {
         /* It goes as far as the probe came, so a slow page doesn't hide a missing way back. */
         attempt->has_control = true;
         start_connection(attempt, NULL,
@@ -255,11 +301,14 @@ static void start_connection(struct probe_attempt *attempt, const struct probe_s
 {
     struct probe_subject *subject = attempt->subject;
     bool resumes = !attempt->has_control && settings->interval_ms < TLS_RESUMPTION_MS;
+    bool is_direct = subject->key.is_direct && !attempt->has_control && !attempt->takes_own_address;
     struct probe_connection_options options = {
         .loop = subject->tools->loop,
         .target = subject->key.target,
         .protocol = (uint8_t)subject->key.protocol,
         .source = source,
+        .streams = is_direct ? &subject->tools->streams : NULL,
+        .listen = subject->key.listen,
         .settings = settings,
         .ticket = resumes ? &subject->ticket : NULL,
         .on_ready = on_connection_ready,
@@ -457,15 +506,17 @@ static bool add_datagrams(struct probe_subject *subject)
 }
 
 bool probe_key_init(struct probe_key *key, struct probe_tools *tools,
-                    const struct probe_target *target, uint8_t protocol, const struct ip *source,
-                    const struct check_settings *settings)
+                    const struct probe_target *target, uint8_t protocol, const struct ip *listen,
+                    bool is_direct, const struct check_settings *settings)
 {
     struct check_settings resolved = *settings;
 
     key->target = *target;
     key->target.port = settings->port != 0 ? settings->port : target->port;
-    key->source = source == NULL ? (struct ip){0} : *source;
     key->protocol = check_settings_resolve(&resolved, protocol);
+    /* A datagram's answer may come from any address of the host, so it shows nothing of LISTEN. */
+    key->is_direct = is_direct && key->protocol == IPPROTO_TCP;
+    key->listen = listen == NULL || is_direct != key->is_direct ? (struct ip){0} : *listen;
     key->settings = probe_settings_take(&tools->settings, &resolved);
     return key->settings != NULL;
 }
@@ -477,10 +528,13 @@ bool probe_subject_connects(const struct probe_subject *subject)
 
 bool probe_subject_init(struct probe_subject *subject, struct probe_tools *tools)
 {
-    bool has_source = subject->key.source.family != 0;
+    bool has_source = subject->key.listen.family != 0 && !subject->key.is_direct;
 
     subject->tools = tools;
-    subject->sender = has_source ? take_sender(tools, &subject->key.source) : NULL;
+    if (subject->key.is_direct) {
+        streams_take(&tools->streams);
+    }
+    subject->sender = has_source ? take_sender(tools, &subject->key.listen) : NULL;
     if ((has_source && subject->sender == NULL) ||
         (!probe_subject_connects(subject) && !add_datagrams(subject))) {
         probe_subject_close(subject);
@@ -502,6 +556,9 @@ void probe_subject_close(struct probe_subject *subject)
         }
         free(datagrams);
     }
+    if (subject->key.is_direct) {
+        streams_release(&subject->tools->streams);
+    }
     tls_ticket_close(&subject->ticket);
     release_sender(subject->tools, subject->sender);
     probe_settings_release(&subject->tools->settings, subject->key.settings);
@@ -509,7 +566,8 @@ void probe_subject_close(struct probe_subject *subject)
 
 bool probe_tools_init(struct probe_tools *tools, uv_loop_t *loop)
 {
-    *tools = (struct probe_tools){.loop = loop, .hosts = probe_hosts_new(loop)};
+    *tools =
+        (struct probe_tools){.loop = loop, .hosts = probe_hosts_new(loop), .streams.loop = loop};
     tools->udp = tools->hosts == NULL ? NULL : udp_prober_new(loop, NULL);
     if (tools->udp == NULL) {
         probe_hosts_free(tools->hosts);

@@ -2,13 +2,17 @@
  *
  * A target may fail only from the listen address, because it has no way back to it. A *control* from
  * the node's own address shows that. It follows a failure, and accompanies a UDP probe that meets
- * silence, as does a ping of the host. */
+ * silence, as does a ping of the host.
+ *
+ * With direct return the listen address is the probe's destination instead (streams.h), and the control
+ * goes to the target's own address. */
 #ifndef LBSTATE_TRAFFIC_PROBE_ATTEMPT_H
 #define LBSTATE_TRAFFIC_PROBE_ATTEMPT_H
 
 #include "base/hash_table.h"
 #include "traffic/checks/probe_source.h"
 #include "traffic/checks/probe_settings.h"
+#include "traffic/checks/streams.h"
 #include "traffic/kernel/detours.h"
 
 #include <uv.h>
@@ -25,21 +29,23 @@ struct probe_tools {
     struct probe_translator translator;
     struct detours detours;
     struct probe_hosts *hosts;
+    struct streams streams;
 };
 
 /* What is probed, and how. It has no padding, so it can be the key of a table. */
 struct probe_key {
     struct probe_target target;
-    struct ip source; /* A listen address. All zeros: the node's own. */
-    uint32_t protocol;
+    struct ip listen;   /* The source. All zeros: the node's own address is. */
+    uint16_t is_direct; /* 1: LISTEN is the destination instead. */
+    uint16_t protocol;
     const struct check_settings *settings; /* In the tools' settings. */
 };
 
-/* Makes the key for a target with PROTOCOL. SOURCE may be NULL. The caller releases the key's settings,
+/* Makes the key for a target with PROTOCOL. LISTEN may be NULL. The caller releases the key's settings,
  * or passes the key to a subject. False: out of memory. */
 bool probe_key_init(struct probe_key *key, struct probe_tools *tools,
-                    const struct probe_target *target, uint8_t protocol, const struct ip *source,
-                    const struct check_settings *settings);
+                    const struct probe_target *target, uint8_t protocol, const struct ip *listen,
+                    bool is_direct, const struct check_settings *settings);
 
 /* What the attempts at one target share. Embedded in its owner. */
 struct probe_subject {

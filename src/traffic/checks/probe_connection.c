@@ -19,7 +19,8 @@
 struct probe_connection {
     uv_poll_t poll;
     int fd;
-    int events; /* That POLL waits for. */
+    struct stream *stream; /* Not NULL: it stands for these two. */
+    int events;            /* That it waits for. */
     void (*on_ready)(void *data);
     void *data;
     const struct probe_source *source; /* NULL: FLOW wasn't made. */
@@ -47,13 +48,24 @@ static void on_poll(uv_poll_t *poll, int status, int events)
     c->on_ready(c->data);
 }
 
+static void on_stream(void *data)
+{
+    const struct probe_connection *c = data;
+
+    if (c->events != 0) {
+        c->on_ready(c->data);
+    }
+}
+
 /* Returns PROBE_PENDING. Without EVENTS it waits for none. */
 static struct probe_result wait_for(struct probe_connection *c, int events)
 {
-    if (events != c->events) {
-        c->events = events;
+    if (c->stream != NULL && events == UV_READABLE) {
+        stream_remind(c->stream);
+    } else if (c->stream == NULL && events != c->events) {
         uv_poll_start(&c->poll, events, on_poll);
     }
+    c->events = events;
     return pending;
 }
 
@@ -119,9 +131,40 @@ static struct probe_result open_socket(struct probe_connection *c, uv_loop_t *lo
     return status == 0 ? pending : probe_result_of_errno(-status);
 }
 
+/* A backend on this node needs no link. */
+static struct probe_result open_direct(struct probe_connection *c,
+                                       const struct probe_connection_options *options)
+{
+    const struct hop hop = streams_find_hop(options->streams, &options->target.address);
+    int errno_value;
+
+    if (hop.kind == HOP_LOCAL) {
+        if (streams_find_hop(options->streams, &options->listen).kind != HOP_LOCAL) {
+            return (struct probe_result){
+                .verdict = PROBE_FAILED, .text = "Not on lo", .advice = ADVICE_ADDRESS};
+        }
+        c->flow.target.address = options->listen;
+        return open_socket(c, options->loop, NULL);
+    }
+    if (hop.kind == HOP_UNKNOWN) {
+        return (struct probe_result){.verdict = PROBE_VOID, .text = "Can't read the node's routes"};
+    }
+    if (hop.kind == HOP_NONE || hop.gateway.family != 0) {
+        return (struct probe_result){
+            .verdict = PROBE_FAILED, .text = "On no link of the node", .advice = ADVICE_LINK};
+    }
+    errno_value = stream_open(
+        options->streams,
+        &(struct stream_options){options->listen, options->target, hop, on_stream, c}, &c->stream);
+    return errno_value == 0 ? pending : probe_result_of_errno(errno_value);
+}
+
 /* The reset still needs the flow. */
 static void release(struct probe_connection *c)
 {
+    if (c->stream != NULL) {
+        stream_close(c->stream);
+    }
     if (c->fd >= 0) {
         close(c->fd);
     }
@@ -152,7 +195,8 @@ struct probe_result probe_connection_start(const struct probe_connection_options
     };
     result = prepare_request(c, options);
     if (result.verdict == PROBE_PENDING) {
-        result = open_socket(c, options->loop, options->source);
+        result = options->streams != NULL ? open_direct(c, options)
+                                          : open_socket(c, options->loop, options->source);
     }
     if (result.verdict != PROBE_PENDING) {
         release(c);
@@ -164,22 +208,30 @@ struct probe_result probe_connection_start(const struct probe_connection_options
     return wait_for(c, UV_WRITABLE);
 }
 
-static struct probe_result finish_connecting(struct probe_connection *c)
+/* Returns 0, EINPROGRESS, or why the socket isn't connected. */
+static int get_socket_result(const struct probe_connection *c)
 {
     struct pollfd ready = {.fd = c->fd, .events = POLLOUT, .revents = POLLOUT};
     socklen_t size = sizeof(int);
     int errno_value = 0;
 
     if (!c->was_writable && poll(&ready, 1, 0) <= 0) {
-        return pending;
+        return EINPROGRESS;
     }
     if (ready.revents != POLLOUT &&
         getsockopt(c->fd, SOL_SOCKET, SO_ERROR, &errno_value, &size) != 0) {
         errno_value = errno;
     }
     /* Only an established connection is reset; a refused one has ECONNREFUSED. */
-    if (errno_value != 0 && errno_value != ECONNRESET && errno_value != EPIPE) {
-        return probe_result_of_errno(errno_value);
+    return errno_value == ECONNRESET || errno_value == EPIPE ? 0 : errno_value;
+}
+
+static struct probe_result finish_connecting(struct probe_connection *c)
+{
+    int errno_value = c->stream != NULL ? stream_get_result(c->stream) : get_socket_result(c);
+
+    if (errno_value != 0) {
+        return errno_value == EINPROGRESS ? pending : probe_result_of_errno(errno_value);
     }
     if (c->to_send.size == 0 && !exchange_needs_response(c->exchange.settings)) {
         return passed;
@@ -222,7 +274,9 @@ static struct probe_result decrypt(struct probe_connection *c, const char *data,
 static struct probe_result receive(struct probe_connection *c, const struct tls_output *output)
 {
     char data[EXCHANGE_RESPONSE_MAX];
-    ssize_t n = recv(c->fd, data, sizeof data - c->response.size, 0);
+    size_t size = sizeof data - c->response.size;
+    ssize_t n =
+        c->stream != NULL ? stream_receive(c->stream, data, size) : recv(c->fd, data, size, 0);
     struct probe_result result;
 
     if (n < 0 && errno != ECONNRESET) {
@@ -246,8 +300,9 @@ static struct probe_result talk(struct probe_connection *c, struct tls_output *o
     bool needs_response = exchange_needs_response(c->exchange.settings);
 
     if (to_send->size > 0 || (c->exchange.is_datagram && !c->has_sent)) {
-        ssize_t n =
-            send(c->fd, to_send->size > 0 ? to_send->data : "", to_send->size, MSG_NOSIGNAL);
+        const char *data = to_send->size > 0 ? to_send->data : "";
+        ssize_t n = c->stream != NULL ? stream_send(c->stream, data, to_send->size)
+                                      : send(c->fd, data, to_send->size, MSG_NOSIGNAL);
 
         if (n < 0 && errno == EAGAIN) {
             return wait_for(c, UV_WRITABLE);
@@ -328,6 +383,11 @@ static void on_closed(uv_handle_t *handle)
 
 void probe_connection_close(struct probe_connection *c)
 {
-    uv_close((uv_handle_t *)&c->poll, on_closed);
-    release(c);
+    if (c->stream != NULL) {
+        release(c);
+        free(c);
+    } else {
+        uv_close((uv_handle_t *)&c->poll, on_closed);
+        release(c);
+    }
 }

@@ -8,6 +8,7 @@
 #define LBSTATE_TRAFFIC_PROBE_CONNECTION_H
 
 #include "traffic/checks/probe_source.h"
+#include "traffic/checks/streams.h"
 #include "traffic/checks/tls.h"
 
 struct probe_connection;
@@ -18,6 +19,8 @@ struct probe_connection_options {
     struct probe_target target;
     uint8_t protocol;
     const struct probe_source *source;     /* NULL: the node's own address. */
+    struct streams *streams;               /* Not NULL: a TCP connection goes to the target, */
+    struct ip listen;                      /* but has this destination. */
     const struct check_settings *settings; /* After check_settings_resolve(). */
     struct tls_thread *tls_thread;         /* Only for CHECK_HTTPS, */
     struct tls_trust *trust;               /* which takes any certificate if this is NULL. */

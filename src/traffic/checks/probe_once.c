@@ -29,6 +29,7 @@ int probe_once_start(struct prober *prober, const struct probe_once_options *opt
         options->settings != NULL ? *options->settings : (struct check_settings){0};
     const struct probe_target target = {options->address, options->port};
     struct probe_tools *tools = prober_get_tools(prober);
+    bool is_direct = options->destination != NULL;
     struct probe_once *probe = calloc(1, sizeof *probe);
 
     if (probe == NULL) {
@@ -39,8 +40,8 @@ int probe_once_start(struct prober *prober, const struct probe_once_options *opt
     probe->subject.done = on_done;
     settings.timeout_ms = options->timeout_ms;
     settings.connect_ms = 0;
-    if (!probe_key_init(&probe->subject.key, tools, &target, options->protocol, options->source,
-                        &settings) ||
+    if (!probe_key_init(&probe->subject.key, tools, &target, options->protocol,
+                        is_direct ? options->destination : options->source, is_direct, &settings) ||
         !probe_subject_init(&probe->subject, tools)) {
         free(probe);
         return error_no_memory(error);

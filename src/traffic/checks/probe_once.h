@@ -14,9 +14,10 @@ struct probe_once_options {
     /* The source that the target sees: a listen address that this node holds. NULL: the node's own
      * address. */
     const struct ip *source;
+    const struct ip *destination; /* Instead of a source: the listen address of direct return. */
     /* Its times and counts are ignored. NULL: it only connects, or sends an empty datagram. */
     const struct check_settings *settings;
-    uint32_t timeout_ms; /* At least 1. With a SOURCE, a failure takes up to 0.5 s more. */
+    uint32_t timeout_ms; /* At least 1. With one of those two, a failure takes up to 0.5 s more. */
 
     void *data;
     /* Called once, but not before probe_once_start() returns. The probe is freed by then. REASON is

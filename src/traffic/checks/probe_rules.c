@@ -13,6 +13,19 @@ _Static_assert(sizeof "Port 65535: " + PROBE_TEXT_SIZE + sizeof DETOUR_ADVICE - 
                    PROBE_REASON_SIZE,
                "No advice is truncated");
 
+static const char *const advices[N_ADVICES] = {
+    [ADVICE_NONE] = "",
+    [ADVICE_DETOUR] = DETOUR_ADVICE,
+    [ADVICE_LINK] = "; direct return passes no router: move the backend, or set traffic.mode=nat",
+    [ADVICE_SOURCE] = PROBE_SOURCE_ADVICE,
+    [ADVICE_ADDRESS] = "; the backend lacks the listen address, or its firewall drops it: see "
+                       "`lbctl lb setup`",
+    [ADVICE_SERVER] = ", but only at the listen address: let the server listen there, or on all "
+                      "addresses",
+    [ADVICE_ARP] = "; it needs arp_ignore, arp_announce and the address only on lo: see "
+                   "`lbctl lb setup`",
+};
+
 #define GOLDEN_RATIO_32 UINT32_C(2654435769) /* 2^32 divided by it. */
 #define TURN_GRAIN_MS   10                   /* Turns that coincide wake the process once. */
 
@@ -40,9 +53,7 @@ struct probe_result probe_result_of_errno(int errno_value)
 
 void probe_result_format(const struct probe_result *result, char *out, size_t size)
 {
-    const char *advice = result->lacks_way_back ? PROBE_SOURCE_ADVICE
-                         : result->has_detour   ? DETOUR_ADVICE
-                                                : "";
+    const char *advice = advices[result->advice];
     char buffer[64];
     const char *cause = result->errno_value != 0
                             ? strerror_r(result->errno_value, buffer, sizeof buffer)
@@ -61,9 +72,24 @@ enum probe_outcome probe_result_outcome(const struct probe_result *result)
         return result->is_silent ? PROBE_SILENT : PROBE_ANSWERED;
     }
     if (result->verdict == PROBE_FAILED) {
-        return result->lacks_way_back ? PROBE_NO_WAY_BACK : PROBE_DOWN;
+        return probe_advice_blames_listen(result->advice) ? PROBE_NO_WAY_BACK : PROBE_DOWN;
     }
     return PROBE_UNKNOWN;
+}
+
+/* What a target has sent is in quotes, so it is never the end. */
+enum probe_advice probe_advice_of(const char *reason)
+{
+    size_t size = strlen(reason);
+
+    for (enum probe_advice advice = ADVICE_NONE + 1; advice < N_ADVICES; advice++) {
+        size_t advice_size = strlen(advices[advice]);
+
+        if (size >= advice_size && strcmp(reason + size - advice_size, advices[advice]) == 0) {
+            return advice;
+        }
+    }
+    return ADVICE_NONE;
 }
 
 uint32_t probe_connect_ms(const struct check_settings *settings)

@@ -26,15 +26,28 @@ enum probe_outcome {
     PROBE_ANSWERED,
     PROBE_SILENT,      /* UDP got neither an answer nor an error, which passes. */
     PROBE_DOWN,        /* It has failed. */
-    PROBE_NO_WAY_BACK, /* It has failed from the listen address, and passed from the node's. */
+    PROBE_NO_WAY_BACK, /* It has failed only because of the listen address: see the advice. */
+};
+
+/* What else is known of a failure. Each ends the reason with its own words. */
+enum probe_advice {
+    ADVICE_NONE,
+    ADVICE_DETOUR, /* The target has one (detours.h). */
+    ADVICE_LINK,   /* Direct return can't reach it from this node. */
+
+    /* From here on the target works, but not with the listen address. Another holder wouldn't help. */
+    ADVICE_SOURCE,  /* It passes from the node's address. */
+    ADVICE_ADDRESS, /* Direct return: the host answers only at its own address, */
+    ADVICE_SERVER,  /* or its server listens only there, */
+    ADVICE_ARP,     /* or it takes the listen address on the link. No probe finds that. */
+    N_ADVICES
 };
 
 struct probe_result {
     enum probe_verdict verdict;
-    bool is_silent;      /* It has passed without an answer. */
-    bool has_detour;     /* It has failed, and the target has one (detours.h). */
-    bool lacks_way_back; /* It has failed, but its control has passed. */
-    uint16_t port;       /* That of healthcheck.port, or 0. */
+    enum probe_advice advice;
+    bool is_silent; /* It has passed without an answer. */
+    uint16_t port;  /* That of healthcheck.port, or 0. */
     /* The cause, unless it has passed or is pending. The first that is set counts. */
     int errno_value;
     char text[PROBE_TEXT_SIZE]; /* Printable ASCII. */
@@ -50,6 +63,14 @@ struct probe_result probe_result_of_errno(int errno_value);
 
 void probe_result_format(const struct probe_result *result, char *out, size_t size);
 enum probe_outcome probe_result_outcome(const struct probe_result *result);
+
+/* Returns the advice at the end of a REASON that probe_result_format() has written. */
+enum probe_advice probe_advice_of(const char *reason);
+
+static inline bool probe_advice_blames_listen(enum probe_advice advice)
+{
+    return advice >= ADVICE_SOURCE;
+}
 
 /* Returns the time that a probe has to connect. */
 uint32_t probe_connect_ms(const struct check_settings *settings);

@@ -51,6 +51,7 @@ struct probe {
     struct queue news_link; /* In the prober's news. */
     struct probe_count count;
     enum probe_outcome outcome; /* While unknown, the status is what the first subscriber knew. */
+    enum probe_advice advice;   /* Of its last result. */
     char *reason;               /* Of its last failure. NULL: it has none. */
     bool is_repeated;           /* Its last result blamed the source, and wasn't counted. */
 
@@ -125,8 +126,10 @@ static void tell_subscribers(struct probe *probe)
     }
     for (struct queue *at = probe->subscribers.next; at != &probe->subscribers; at = at->next) {
         struct probe_subscriber *subscriber = queue_object(at, struct probe_subscriber, link);
-        bool has_new_outcome = subscriber->outcome != probe->outcome;
+        bool has_new_outcome =
+            subscriber->outcome != probe->outcome || subscriber->advice != probe->advice;
 
+        subscriber->advice = probe->advice;
         subscriber->outcome = probe->outcome;
         if (subscriber->known != status) {
             subscriber->known = status;
@@ -169,7 +172,7 @@ static void count_void(struct probe *probe, const struct probe_result *result)
 
 static bool has_source(const struct probe *probe)
 {
-    return probe->subject.key.source.family != 0;
+    return probe->subject.key.listen.family != 0 && !probe->subject.key.is_direct;
 }
 
 static bool is_learning(const struct probe *probe)
@@ -209,7 +212,8 @@ static void count_result(struct probe *probe, const struct probe_result *result)
     has_changed = probe_count(&probe->count, has_passed, settings);
     wait_for_turn(probe, probe_next_ms(probe->serial, settings->interval_ms, probe->started_ms,
                                        &probe->count));
-    if (has_changed || outcome != probe->outcome) {
+    if (has_changed || outcome != probe->outcome || result->advice != probe->advice) {
+        probe->advice = result->advice;
         probe->outcome = outcome;
         tell_subscribers(probe);
     }
@@ -388,10 +392,12 @@ int prober_add(struct prober *prober, struct probe_subscriber *subscriber,
                struct error *error)
 {
     const struct probe_target target = {check->address, check->first};
+    bool is_direct = subscriber->destination != NULL;
     struct probe_key key;
     struct probe *probe;
 
-    if (!probe_key_init(&key, &prober->tools, &target, check->protocol, subscriber->source,
+    if (!probe_key_init(&key, &prober->tools, &target, check->protocol,
+                        is_direct ? subscriber->destination : subscriber->source, is_direct,
                         settings)) {
         return error_no_memory(error);
     }

@@ -23,6 +23,8 @@ struct probe_subscriber {
     void *data;
     /* A listen address that this node answers for. NULL: probes have the node's own address. */
     const struct ip *source;
+    /* Instead of a source: the listen address of direct return, which any node can probe. */
+    const struct ip *destination;
     bool doubts_status;  /* It is probed at once, and the first result decides. */
     bool expects_answer; /* A UDP target fails unless it or its host answers. */
 
@@ -30,13 +32,14 @@ struct probe_subscriber {
      * function must not add or remove a subscriber. */
     void (*on_status)(struct probe_subscriber *subscriber, enum check_status status,
                       const char *reason);
-    /* OUTCOME has changed. It is called after ON_STATUS, in the same way, and may be NULL. */
+    /* OUTCOME or the advice has changed. It is called after ON_STATUS, in the same way, and may be NULL. */
     void (*on_outcome)(struct probe_subscriber *subscriber, const char *reason);
 
     enum probe_outcome outcome; /* Read-only: that of the last probe. */
 
     /* Private. */
     enum check_status known;
+    enum probe_advice advice;
     struct probe *probe;
     struct queue link;
 };

@@ -85,7 +85,8 @@ static void inherit_by_ports(struct health *health, const struct health *before)
 static void inherit(struct health *health, const struct health *before)
 {
     health->trust =
-        (before->service->source == SOURCE_LISTEN) == (health->service->source == SOURCE_LISTEN)
+        (before->service->source == SOURCE_LISTEN) == (health->service->source == SOURCE_LISTEN) &&
+                before->service->is_direct == health->service->is_direct
             ? before->trust
             : HEALTH_DOUBTED;
     for (size_t i = 0; i < health->service->n_checks; i++) {
@@ -198,13 +199,16 @@ static void on_status(struct probe_subscriber *subscriber, enum check_status sta
     health->on_changed(health->data);
 }
 
-static bool names_source(const char *reason)
+/* Returns what REASON says of the listen address. */
+static enum probe_advice get_blame(const char *reason)
 {
-    return strstr(reason, PROBE_SOURCE_ADVICE) != NULL;
+    enum probe_advice advice = probe_advice_of(reason);
+
+    return advice == ADVICE_DETOUR ? ADVICE_NONE : advice;
 }
 
-/* An offline target keeps its reason until an edit, or until the source begins or ceases to be the
- * only fault. */
+/* An offline target keeps its reason until an edit, or until the listen address has another part in
+ * the fault. */
 static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
 {
     struct health *health = subscriber->data;
@@ -214,7 +218,7 @@ static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
     if (check->status == CHECK_OFFLINE &&
         (subscriber->outcome == PROBE_DOWN || subscriber->outcome == PROBE_NO_WAY_BACK) &&
         (target->has_former_reason ? strcmp(reason, get_reason(target)) != 0
-                                   : names_source(reason) != names_source(get_reason(target)))) {
+                                   : get_blame(reason) != get_blame(get_reason(target)))) {
         log_status(health->service, check, CHECK_OFFLINE, reason);
         set_reason(health, target, reason);
     }
@@ -230,7 +234,7 @@ enum probe_outcome health_get_outcome(const struct health *health, size_t check)
 bool health_lacks_way_back(const struct health *health, size_t check)
 {
     return health->service->checks[check].status == CHECK_OFFLINE &&
-           names_source(get_reason(&health->targets[check]));
+           probe_advice_blames_listen(probe_advice_of(get_reason(&health->targets[check])));
 }
 
 void health_doubt_offline(struct health *health)
@@ -262,6 +266,7 @@ int health_start_probes(struct health *health, struct prober *prober, struct err
         *subscriber = (struct probe_subscriber){
             .data = health,
             .source = has_source ? &service->address : NULL,
+            .destination = service->is_direct ? &service->address : NULL,
             .doubts_status = health->trust == HEALTH_DOUBTED ||
                              (health->trust == HEALTH_OFFLINE_DOUBTED && is_offline),
             .expects_answer =

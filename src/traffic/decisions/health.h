@@ -46,7 +46,7 @@ bool health_follow_store(struct health *health, const struct catalog_record *rec
 void health_doubt_offline(struct health *health);
 
 /* The probes have the source of the service's traffic, or the node's for SOURCE_CLIENT. So this node
- * must answer for the address. ERROR_NO_MEMORY. */
+ * must answer for the address, except with direct return. ERROR_NO_MEMORY. */
 MUST_CHECK int health_start_probes(struct health *health, struct prober *prober,
                                    struct error *error);
 void health_stop_probes(struct health *health);
@@ -54,7 +54,7 @@ void health_stop_probes(struct health *health);
 /* CHECK is an index of the service's checks. The outcome is unknown unless HEALTH probes. */
 enum probe_outcome health_get_outcome(const struct health *health, size_t check);
 
-/* True: the target is offline, and only because of the source of its probes. */
+/* True: the target is offline, and only because of the listen address. */
 bool health_lacks_way_back(const struct health *health, size_t check);
 
 void health_set_drained(struct health *health, size_t backend);

@@ -62,7 +62,11 @@ int scout_new(struct prober *prober, const struct service *service, void (*on_ch
         const struct check_settings settings = settings_of(service, &check);
 
         *subscriber = (struct probe_subscriber){
-            .data = scout, .expects_answer = check.status == CHECK_OFFLINE, .on_status = on_status};
+            .data = scout,
+            .destination = service->is_direct ? &service->address : NULL,
+            .expects_answer = check.status == CHECK_OFFLINE,
+            .on_status = on_status,
+        };
         check.status = CHECK_UNKNOWN;
         if (prober_add(prober, subscriber, &check, &settings, error) != ERROR_NONE) {
             scout_free(scout);

@@ -134,11 +134,24 @@ static struct hop describe(struct hops *hops, uint32_t index)
     return hop;
 }
 
+static struct ip read_address(const struct nlattr *attribute)
+{
+    size_t size = mnl_attr_get_payload_len(attribute);
+    struct ip address = {0};
+
+    if (size == 4 || size == 16) {
+        address.family = size == 4 ? 4 : 6;
+        memcpy(address.bytes, mnl_attr_get_payload(attribute), size);
+    }
+    return address;
+}
+
 static struct hop read_route(struct hops *hops, const struct nlmsghdr *message)
 {
     const struct rtmsg *route = mnl_nlmsg_get_payload(message);
     const char *end = mnl_nlmsg_get_payload_tail(message);
     struct ip gateway = {0};
+    struct ip source = {0};
     struct hop hop = {0};
 
     if (route->rtm_type == RTN_LOCAL) {
@@ -147,18 +160,18 @@ static struct hop read_route(struct hops *hops, const struct nlmsghdr *message)
     for (const struct nlattr *attribute = mnl_nlmsg_get_payload_offset(message, sizeof(*route));
          mnl_attr_ok(attribute, (int)(end - (const char *)attribute));
          attribute = mnl_attr_next(attribute)) {
-        size_t size = mnl_attr_get_payload_len(attribute);
-
         if (mnl_attr_get_type(attribute) == RTA_OIF) {
             hop = describe(hops, mnl_attr_get_u32(attribute));
-        } else if (mnl_attr_get_type(attribute) == RTA_GATEWAY && (size == 4 || size == 16)) {
-            gateway.family = size == 4 ? 4 : 6;
-            memcpy(gateway.bytes, mnl_attr_get_payload(attribute), size);
+        } else if (mnl_attr_get_type(attribute) == RTA_GATEWAY) {
+            gateway = read_address(attribute);
+        } else if (mnl_attr_get_type(attribute) == RTA_PREFSRC) {
+            source = read_address(attribute);
         }
     }
     if (hop.kind == HOP_INTERFACE) {
         hop.is_broadcast = route->rtm_type == RTN_BROADCAST;
         hop.gateway = gateway;
+        hop.source = source;
     }
     return hop;
 }
@@ -235,24 +248,67 @@ struct hop hops_find_interface(struct hops *hops, const char *name)
     return describe(hops, if_nametoindex(name));
 }
 
+enum request { NEIGHBOUR_GET, NEIGHBOUR_PROBE, NEIGHBOUR_USE };
+
 /* Returns the kernel's answer in BUFFER, or NULL. */
-static const struct nlmsghdr *ask_of_neighbour(struct hops *hops, void *buffer, uint16_t type,
-                                               const struct ip *address, uint32_t index)
+static const struct nlmsghdr *ask_of_neighbour(struct hops *hops, void *buffer,
+                                               enum request request, const struct ip *address,
+                                               uint32_t index)
 {
     struct nlmsghdr *message = mnl_nlmsg_put_header(buffer);
     struct ndmsg *neighbour = mnl_nlmsg_put_extra_header(message, sizeof(*neighbour));
 
-    message->nlmsg_type = type;
-    message->nlmsg_flags = type == RTM_NEWNEIGH ? NLM_F_REQUEST | NLM_F_ACK : NLM_F_REQUEST;
+    message->nlmsg_type = request == NEIGHBOUR_GET ? RTM_GETNEIGH : RTM_NEWNEIGH;
+    message->nlmsg_flags = NLM_F_REQUEST | (request == NEIGHBOUR_GET ? 0 : NLM_F_ACK) |
+                           (request == NEIGHBOUR_USE ? NLM_F_CREATE : 0);
     neighbour->ndm_family = address->family == 4 ? AF_INET : AF_INET6;
     neighbour->ndm_ifindex = (int)index;
-    neighbour->ndm_state = type == RTM_NEWNEIGH ? NUD_PROBE : 0;
+    neighbour->ndm_state = request == NEIGHBOUR_PROBE ? NUD_PROBE : 0;
+    neighbour->ndm_flags = request == NEIGHBOUR_USE ? NTF_USE : 0;
     mnl_attr_put(message, NDA_DST, address->family == 4 ? 4 : 16, address->bytes);
     if (mnl_socket_sendto(hops->requests, message, message->nlmsg_len) < 0 ||
         mnl_socket_recvfrom(hops->requests, buffer, BUFFER_SIZE) < 0) {
         return NULL;
     }
     return message;
+}
+
+/* False: the entry of MESSAGE has none. */
+static bool read_mac(const struct nlmsghdr *message, uint8_t ret_mac[ETH_ALEN])
+{
+    const char *end = mnl_nlmsg_get_payload_tail(message);
+
+    for (const struct nlattr *attribute =
+             mnl_nlmsg_get_payload_offset(message, sizeof(struct ndmsg));
+         mnl_attr_ok(attribute, (int)(end - (const char *)attribute));
+         attribute = mnl_attr_next(attribute)) {
+        if (mnl_attr_get_type(attribute) == NDA_LLADDR &&
+            mnl_attr_get_payload_len(attribute) == ETH_ALEN) {
+            memcpy(ret_mac, mnl_attr_get_payload(attribute), ETH_ALEN);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool hops_find_neighbour(struct hops *hops, uint32_t index, const struct ip *address,
+                         uint8_t ret_mac[ETH_ALEN])
+{
+    alignas(struct nlmsghdr) char buffer[BUFFER_SIZE];
+    const struct nlmsghdr *answer = ask_of_neighbour(hops, buffer, NEIGHBOUR_GET, address, index);
+    struct ndmsg entry = {0};
+    bool is_known = false;
+
+    if (answer != NULL && answer->nlmsg_type == RTM_NEWNEIGH) {
+        memcpy(&entry, mnl_nlmsg_get_payload(answer), sizeof(entry));
+        is_known = read_mac(answer, ret_mac);
+    }
+    /* The request would take a permanent entry, or another program's, from its owner. */
+    if (answer != NULL && (entry.ndm_state & ~(NUD_STALE | NUD_FAILED)) == 0 &&
+        (entry.ndm_flags & ~NTF_ROUTER) == 0) {
+        ask_of_neighbour(hops, buffer, NEIGHBOUR_USE, address, index);
+    }
+    return is_known;
 }
 
 bool hops_doubt_neighbour(struct hops *hops, const struct ip *address)
@@ -265,7 +321,7 @@ bool hops_doubt_neighbour(struct hops *hops, const struct ip *address)
     if (hop.kind != HOP_INTERFACE || hop.gateway.family != 0) {
         return true;
     }
-    answer = ask_of_neighbour(hops, buffer, RTM_GETNEIGH, address, hop.interface.index);
+    answer = ask_of_neighbour(hops, buffer, NEIGHBOUR_GET, address, hop.interface.index);
     if (answer == NULL) {
         return false;
     }
@@ -275,6 +331,6 @@ bool hops_doubt_neighbour(struct hops *hops, const struct ip *address)
         (neighbour->ndm_flags & ~NTF_ROUTER) != 0) {
         return true;
     }
-    answer = ask_of_neighbour(hops, buffer, RTM_NEWNEIGH, address, hop.interface.index);
+    answer = ask_of_neighbour(hops, buffer, NEIGHBOUR_PROBE, address, hop.interface.index);
     return answer != NULL && ((const struct nlmsgerr *)mnl_nlmsg_get_payload(answer))->error == 0;
 }

@@ -5,6 +5,8 @@
 
 #include "traffic/passage/firewall.h"
 
+#include <linux/if_ether.h>
+
 enum hop_kind {
     HOP_UNKNOWN,
     HOP_NONE, /* There is no route. */
@@ -20,6 +22,7 @@ struct hop {
     bool has_carrier;
     bool is_broadcast; /* Of the address. */
     struct ip gateway; /* Towards the address. The family 0: it needs none. */
+    struct ip source;  /* Of this host's own packets. The family 0: it has none. */
     bool refuses_forwarding;
     bool has_strict_filter; /* rp_filter=1 */
 };
@@ -57,6 +60,11 @@ struct hop hops_find_forwarded(struct hops *hops, const struct ip *address, cons
 struct hop hops_find_default(struct hops *hops, int family);
 
 struct hop hops_find_interface(struct hops *hops, const char *name);
+
+/* Reads the MAC address of a machine on the interface with INDEX. The kernel then asks for it on the
+ * link if it is in doubt, as it does for a packet. False: it isn't known now. */
+bool hops_find_neighbour(struct hops *hops, uint32_t index, const struct ip *address,
+                         uint8_t ret_mac[ETH_ALEN]);
 
 /* Has the kernel ask for ADDRESS on the link now, instead of trusting its last answer for up to 45 s.
  * It does nothing for an address behind a router, or with a permanent entry. False: the kernel

@@ -1,0 +1,69 @@
+/* streams.h - TCP connections to a listen address that go to one chosen backend: the probes of direct
+ * return.
+ *
+ * The kernel's sockets can't do that. They choose the next hop by the destination, which is the same
+ * for all backends. So this is as much of TCP as one short exchange on a link needs. It takes segments
+ * only in their order, and ends with a reset. All functions and callbacks run on the loop. */
+#ifndef LBSTATE_TRAFFIC_STREAMS_H
+#define LBSTATE_TRAFFIC_STREAMS_H
+
+#include "base/hash_table.h"
+#include "traffic/checks/probe_target.h"
+#include "traffic/passage/hops.h"
+
+#include <uv.h>
+
+struct stream;
+
+/* What all streams share. It has sockets only while it has users. The owner zeroes it and sets LOOP. */
+struct streams {
+    uv_loop_t *loop;
+
+    /* Private. */
+    size_t n_users;
+    struct hops *hops;
+    struct wire *wires[2]; /* By family. */
+    struct hash_table by_number;
+    struct hash_table by_ends;
+    unsigned next_port;
+};
+
+void streams_take(struct streams *streams);
+
+/* The user's streams must be closed. */
+void streams_release(struct streams *streams);
+
+/* The functions below are for users. */
+
+/* Finds the route to ADDRESS. It is HOP_UNKNOWN after a failure. */
+struct hop streams_find_hop(struct streams *streams, const struct ip *address);
+
+struct stream_options {
+    struct ip listen;
+    struct probe_target backend;
+    struct hop hop; /* To the backend: HOP_INTERFACE, without a gateway. */
+
+    /* The handshake has ended, or stream_receive() has news. It may close the stream. */
+    void (*on_ready)(void *data);
+    void *data;
+};
+
+/* Begins the handshake. Returns 0 or an errno value. */
+int stream_open(struct streams *streams, const struct stream_options *options,
+                struct stream **ret_stream);
+
+/* The loop frees the memory. */
+void stream_close(struct stream *stream);
+
+/* Returns the result of the handshake: 0, EINPROGRESS, ECONNREFUSED or EHOSTUNREACH. */
+int stream_get_result(const struct stream *stream);
+
+/* As send() and recv() on a socket that doesn't block, after a handshake that has succeeded. A stream
+ * takes all data at once, and at most 32 KiB in all. */
+ssize_t stream_send(struct stream *stream, const char *data, size_t size);
+ssize_t stream_receive(struct stream *stream, char *out, size_t size);
+
+/* Has ON_READY called soon if stream_receive() has more. */
+void stream_remind(struct stream *stream);
+
+#endif

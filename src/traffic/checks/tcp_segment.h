@@ -1,0 +1,33 @@
+/* tcp_segment.h - a TCP segment in an IP packet, as the probes of direct return send and get it. Pure
+ * functions. */
+#ifndef LBSTATE_TRAFFIC_TCP_SEGMENT_H
+#define LBSTATE_TRAFFIC_TCP_SEGMENT_H
+
+#include "traffic/checks/probe_target.h"
+
+/* A backend may route a probe once, into a container. One that lacks the listen address may route it
+ * back to a node, which then can't pass it to another backend. */
+#define TCP_SEGMENT_HOPS 2
+
+#define TCP_SEGMENT_DATA_MAX 536 /* Of those that are sent. Every host takes so much. */
+#define TCP_SEGMENT_SIZE_MAX (64 + TCP_SEGMENT_DATA_MAX)
+#define TCP_SEGMENT_WINDOW   8192
+
+struct tcp_segment {
+    struct probe_target from;
+    struct probe_target to; /* Of the same family. */
+    uint32_t sequence;
+    uint32_t acknowledged;
+    uint8_t flags;    /* TH_SYN and so on. */
+    const char *data; /* Borrowed. */
+    size_t size;
+};
+
+/* Returns the size of the packet. */
+size_t tcp_segment_write(const struct tcp_segment *segment, uint8_t out[TCP_SEGMENT_SIZE_MAX]);
+
+/* False: PACKET is something else, a fragment, or cut off. The checksum isn't verified, because a
+ * packet from a virtual machine has none yet. */
+bool tcp_segment_parse(const uint8_t *packet, size_t size, struct tcp_segment *ret_segment);
+
+#endif
