@@ -17,6 +17,7 @@ EXTRA_DIST += \
 	contrib/lab/demo.py \
 	contrib/lab/lab.py \
 	contrib/lab/packages.py \
+	contrib/lab/routing.py \
 	contrib/lab/screenshot.py \
 	contrib/lint \
 	contrib/package \
@@ -28,6 +29,9 @@ EXTRA_DIST += \
 noinst_PROGRAMS += contrib/impair-link
 contrib_impair_link_SOURCES = contrib/impair_link.c
 contrib_impair_link_LDADD = $(base_libraries)
+
+bgpdir = $(pkgdatadir)/bgp
+dist_bgp_DATA = contrib/bgp/bird.conf contrib/bgp/frr.conf
 
 prometheusdir = $(pkgdatadir)/prometheus
 dist_prometheus_DATA = contrib/prometheus/alerts.yml
