@@ -205,6 +205,17 @@ class Cluster:
         wait_for(f"{n} voters", lambda: count() == n)
 
 
+def print_logs(members):
+    """A member that has ended by itself comes last, because a reader may see only the end."""
+    statuses = {member: member.process and member.process.poll() for member in members}
+    for member in sorted(members, key=lambda member: statuses[member] is not None):
+        status = statuses[member]
+        lines = member.log.read_text().splitlines()[-25 if status is None else -100:]
+        print(f"-- {member.name}", *lines, sep="\n", flush=True)
+        if status is not None:
+            print(f"-- {member.name} has ended with the status {status}", flush=True)
+
+
 @contextlib.contextmanager
 def running_cluster(*releases):
     """Yields a cluster with a member for each of RELEASES. Prints the logs after a failure."""
@@ -224,9 +235,7 @@ def running_cluster(*releases):
             for member in cluster.running():
                 assert member.process.wait(LIMIT_S) == 0, f"{member.name} didn't stop cleanly"
         except BaseException:
-            for member in cluster.members:
-                print(f"-- {member.name}", *member.log.read_text().splitlines()[-25:], sep="\n",
-                      flush=True)
+            print_logs(cluster.members)
             raise
         finally:
             for member in cluster.running():
