@@ -73,13 +73,20 @@ static unsigned check_netfilter(struct buffer *report)
     unsigned n_drops = 0;
     unsigned n = 0;
 
-    if (nfnetlink_open(&socket, &error) != ERROR_NONE || ruleset_check(&error) != ERROR_NONE) {
+    if (nfnetlink_open(&socket, &error) != ERROR_NONE ||
+        ruleset_check(false, &error) != ERROR_NONE) {
         buffer_printf(
             report,
             "The kernel refuses the rules (%s): load the modules nf_tables, nft_chain_nat, "
             "nft_ct, nft_fib_inet, nft_hash, nft_masq, nft_nat, nft_numgen, nft_redir and "
             "nft_reject_inet.\n",
             error.message);
+        n++;
+    } else if (ruleset_check(true, &error) != ERROR_NONE) {
+        buffer_printf(report,
+                      "The kernel refuses the rules for direct return (%s): load the modules "
+                      "nft_fwd_netdev and nft_reject_netdev.\n",
+                      error.message);
         n++;
     } else if (firewall_check(report, &n_drops, &error) != ERROR_NONE) {
         buffer_printf(report, "Can't read the firewall's rules (%s): try again.\n", error.message);

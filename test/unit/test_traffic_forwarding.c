@@ -29,8 +29,13 @@ static void web_init(struct web *web)
                   {IPPROTO_UDP, 80, 80, false, web->targets, 3}},
     };
     for (uint32_t i = 0; i < 3; i++) {
-        web->targets[i] = (struct target){
-            lan_address(SERVER_A + (int)i), SERVER_PORT, 1, TARGET_ACTIVE, i, i, false};
+        web->targets[i] = (struct target){lan_address(SERVER_A + (int)i),
+                                          SERVER_PORT,
+                                          1,
+                                          TARGET_ACTIVE,
+                                          i,
+                                          i,
+                                          .is_backup = false};
     }
 }
 

@@ -24,7 +24,7 @@ static struct ip address(size_t number)
 static void make_service(size_t n_targets)
 {
     for (uint32_t i = 0; i < n_targets; i++) {
-        targets[i] = (struct target){address(i), 8080, 1, TARGET_ACTIVE, i, i, false};
+        targets[i] = (struct target){address(i), 8080, 1, TARGET_ACTIVE, i, i, .is_backup = false};
         checks[i].status = CHECK_UNKNOWN;
     }
     ports[0] = (struct service_port){IPPROTO_TCP, 80, 80, false, targets, n_targets};
@@ -340,7 +340,7 @@ static void flows_go_on_or_end(void **state)
     assert_false(keeps(IPPROTO_UDP, 0, 8081, busy));
 
     /* Another backend has the same target as the one that is off. */
-    targets[3] = (struct target){address(2), 8080, 1, TARGET_ACTIVE, 3, 2, false};
+    targets[3] = (struct target){address(2), 8080, 1, TARGET_ACTIVE, 3, 2, .is_backup = false};
     assert_true(keeps(IPPROTO_TCP, 2, 8080, busy));
 
     busy[1] = false;

@@ -100,6 +100,12 @@ void forwarding_set_bridges(struct forwarding *forwarding, const struct bridges 
     (void)bridges;
 }
 
+void forwarding_set_entrances(struct forwarding *forwarding, const struct entrances *entrances)
+{
+    (void)forwarding;
+    (void)entrances;
+}
+
 int forwarding_remove(struct forwarding *forwarding, const struct ip *address, struct error *error)
 {
     (void)forwarding;
@@ -190,6 +196,28 @@ const struct interface *link_find_place(const struct link *link, const struct ip
     interface.index = (int)strlen(parent); /* That tells the tests' parents apart. */
     interface.ipv4 = world.lacks_ipv4 ? (struct ip){0} : world_ip(WORLD_NODE_ADDRESS);
     return &interface;
+}
+
+const struct interface *link_locate(const struct link *link, const struct ip_subnet *subnet,
+                                    const char *parent)
+{
+    return link_find_interface(link, subnet, parent);
+}
+
+const struct interface *link_next_interface(const struct link *link,
+                                            const struct interface *previous)
+{
+    (void)link;
+    (void)previous;
+    return NULL;
+}
+
+bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off)
+{
+    (void)link;
+    (void)index;
+    *ret_is_cut_off = false;
+    return true;
 }
 
 bool link_is_own_address(const struct link *link, const struct ip *address)

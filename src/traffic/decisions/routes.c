@@ -128,6 +128,22 @@ void routes_find_bridges(const struct routes *routes, const struct link *link, s
     }
 }
 
+/* An interface without a carrier keeps its hook, so that no packet misses it later. */
+void routes_find_entrances(const struct routes *routes, const struct link *link,
+                           struct entrances *out)
+{
+    const struct interface *interface = NULL;
+
+    for (const struct checked_route *i = next(routes, NULL); i != NULL; i = next(routes, i)) {
+        entrances_add(out, link_locate(link, &i->route.subnet, i->route.parent));
+    }
+    while ((interface = link_next_interface(link, interface)) != NULL) {
+        if (entrances_may_be_uplink(interface)) {
+            entrances_add(out, interface);
+        }
+    }
+}
+
 void routes_write(const struct routes *routes, struct json_writer *w)
 {
     json_write_array_begin(w);

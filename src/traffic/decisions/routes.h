@@ -5,6 +5,7 @@
 #include "base/json_writer.h"
 #include "traffic/decisions/catalog.h"
 #include "traffic/kernel/bridges.h"
+#include "traffic/kernel/entrances.h"
 #include "traffic/link/link.h"
 
 #define ROUTES_MAX 1024 /* Working ones; a lease can't have more. */
@@ -31,6 +32,10 @@ const char *routes_failure(const struct routes *routes);
 
 /* Adds the bridges of the routes to OUT. */
 void routes_find_bridges(const struct routes *routes, const struct link *link, struct bridges *out);
+
+/* Adds the interfaces on which clients may arrive to OUT. */
+void routes_find_entrances(const struct routes *routes, const struct link *link,
+                           struct entrances *out);
 
 /* Writes the working routes as an array. */
 void routes_write(const struct routes *routes, struct json_writer *w);

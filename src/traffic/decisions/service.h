@@ -31,6 +31,10 @@ struct target {
     uint32_t backend; /* Its index in the record's backends. */
     uint32_t check;   /* For service_check_of(). */
     bool is_backup;
+
+    /* Only under direct return. The owner of the service sets them (target_places.h). */
+    bool is_own;
+    uint32_t interface; /* The index of that with its subnet; 0: none. */
 };
 
 /* Listen ports that have the same targets. */
@@ -70,6 +74,7 @@ struct service {
     enum service_source source;     /* The catalog applies the network's default. */
     struct source_keys source_keys; /* Of the record itself. */
     bool has_own_target; /* A port's target is this node. The owner of the service sets it. */
+    bool is_bgp;         /* Only under direct return. The owner sets it, too. */
     bool has_affinity;   /* A client's address alone chooses the target. */
     bool closes_offline; /* Ends the flows of offline targets, and of backups that aren't in use. */
     bool has_default;    /* A forward sends all other packets to DEFAULT_TARGET. */

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "traffic/decisions/oddities.h"
 #include "traffic/decisions/open_ports.h"
+#include "traffic/decisions/target_places.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -217,21 +218,6 @@ static int update_clearance(struct site *site, const struct facts *facts, struct
                             &site->sites->findings, &site->findings, error);
 }
 
-/* True: SERVICE has changed. */
-static bool note_own_target(struct service *service, const struct link *link)
-{
-    bool had_one = service->has_own_target;
-
-    service->has_own_target = false;
-    for (size_t i = 0; i < service->n_ports; i++) {
-        for (size_t j = 0; j < service->ports[i].n_targets; j++) {
-            service->has_own_target |=
-                link_is_own_address(link, &service->ports[i].targets[j].address);
-        }
-    }
-    return service->has_own_target != had_one;
-}
-
 /* An interface that is down doesn't end the translation, so that the flows survive its restart. It
  * ends the probes, which would blame the targets. They also wait until neighbours get answers. */
 static int update_rules(struct site *site, const struct facts *facts, struct error *error)
@@ -246,7 +232,8 @@ static int update_rules(struct site *site, const struct facts *facts, struct err
         site->are_rules_stale |= service_set_parent(site->health->service, facts->route->parent);
     }
     if (rv == ERROR_NONE) {
-        site->are_rules_stale |= note_own_target(site->health->service, sites->link);
+        rv = target_places_note(site->health->service, sites->link, facts->record->is_bgp,
+                                &site->are_rules_stale, error);
     }
     if (rv == ERROR_NONE && site->are_rules_stale) {
         site->are_rules_stale = false;

@@ -177,10 +177,13 @@ static void commit(struct sites *sites)
 static int check_routes(struct sites *sites, struct error *error)
 {
     struct bridges bridges = {0};
+    struct entrances entrances = {0};
     bool has_changed;
     int rv = routes_check(&sites->routes, &sites->catalog, sites->link, &has_changed, error);
 
     routes_find_bridges(&sites->routes, sites->link, &bridges);
+    routes_find_entrances(&sites->routes, sites->link, &entrances);
+    forwarding_set_entrances(sites->forwarding, &entrances);
     forwarding_set_bridges(sites->forwarding, &bridges);
     sites->catalog.routes_changed = false;
     sites->has_news = true;

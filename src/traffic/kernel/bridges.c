@@ -1,5 +1,7 @@
 #include "traffic/kernel/bridges.h"
 
+#include "traffic/kernel/rule_text.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -71,19 +73,43 @@ void bridges_add(struct bridges *bridges, const struct interface *interface)
     bridges->n++;
 }
 
+static void write_match(const struct bridges *bridges, struct buffer *text)
+{
+    buffer_append_string(text, "    iif {");
+    for (size_t i = 0; i < bridges->n; i++) {
+        buffer_printf(text, "%s %d", i == 0 ? "" : ",", bridges->all[i].index);
+    }
+    buffer_append_string(text, " } ");
+}
+
+/* Without br_netfilter, the table for direct return has taken such packets before they get here. */
+void bridges_write_exceptions(const struct bridges *bridges, struct buffer *text)
+{
+    static const char *const rules[][2] = {
+        {"chain translate_$ {\n", "$ daddr @passed_$ meta l4proto tcp accept\n}\n"},
+        {"chain refuse {\n", "$ daddr @passed_$ meta l4proto tcp accept\n}\n"},
+        {"chain refuse {\n", "$ daddr @passed_$ ^ accept\n}\n"},
+    };
+
+    for (size_t i = 0; bridges->n > 0 && i < sizeof rules / sizeof rules[0]; i++) {
+        for (size_t k = 0; k < 2; k++) {
+            rule_text_expand(text, &rule_families[k], rules[i][0]);
+            write_match(bridges, text);
+            rule_text_expand(text, &rule_families[k], rules[i][1]);
+        }
+    }
+}
+
 /* Writes a chain of the hook prerouting whose one RULE is for packets from BRIDGES. */
 static void write_prerouting(const struct bridges *bridges, const char *name, int priority,
                              const char *rule, struct buffer *text)
 {
     buffer_printf(text,
                   "chain %s {\n"
-                  "    type filter hook prerouting priority %d; policy accept;\n"
-                  "    iif {",
+                  "    type filter hook prerouting priority %d; policy accept;\n",
                   name, priority);
-    for (size_t i = 0; i < bridges->n; i++) {
-        buffer_printf(text, "%s %d", i == 0 ? "" : ",", bridges->all[i].index);
-    }
-    buffer_printf(text, " } %s\n}\n", rule);
+    write_match(bridges, text);
+    buffer_printf(text, "%s\n}\n", rule);
 }
 
 void bridges_write_chains(const struct bridges *bridges, struct buffer *text)

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "traffic/kernel/direct.h"
 #include "traffic/kernel/flows.h"
 #include "traffic/kernel/sets.h"
 
@@ -36,10 +37,41 @@ static void add_count(void *data, const struct element *element, uint64_t n_pack
     buffer_append(data, &count, sizeof count);
 }
 
+/* A service with direct return has each counter in both tables. */
+static void add_direct_totals(struct counts *counts)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < counts->n; i++) {
+        n += !set_is_direct(counts->all[i].key.set);
+    }
+    if (n == counts->n) {
+        return;
+    }
+    for (size_t i = 0; i < counts->n; i++) {
+        if (!set_is_direct(counts->all[i].key.set)) {
+            const struct element key = direct_counter(&counts->all[i].key);
+            const struct count *direct = find(counts, &key);
+
+            counts->all[i].n_total += direct == NULL ? 0 : direct->n_total;
+        }
+    }
+    n = 0;
+    for (size_t i = 0; i < counts->n; i++) {
+        if (!set_is_direct(counts->all[i].key.set)) {
+            counts->all[n++] = counts->all[i];
+        }
+    }
+    counts->n = n;
+}
+
 static int read_totals(struct counters *counters, struct error *error)
 {
-    static const enum set_id sets[] = {SET_CONNECTIONS, SET_REFUSED, SET_DENIED, SET_SENT_PORTS,
-                                       SET_SENT_HOSTS};
+    static const enum set_id sets[] = {
+        SET_CONNECTIONS,      SET_REFUSED,       SET_DENIED,
+        SET_SENT_PORTS,       SET_SENT_HOSTS,    SET_DIRECT_CONNECTIONS,
+        SET_DIRECT_REFUSED,   SET_DIRECT_DENIED, SET_DIRECT_SENT_PORTS,
+        SET_DIRECT_SENT_HOSTS};
     struct counts *counts = &counters->counts;
     struct mnl_socket *socket = NULL;
     int rv = nfnetlink_open(&socket, error);
@@ -63,6 +95,7 @@ static int read_totals(struct counters *counters, struct error *error)
             counts->all[counts->n++] = counts->all[i];
         }
     }
+    add_direct_totals(counts);
     return ERROR_NONE;
 }
 

@@ -10,6 +10,9 @@ static_assert(sizeof(struct element) == 2 * sizeof(struct ip) + 12,
 /* A slot has no named type in nft. The modulus is no part of its type. */
 #define SLOT_KEY "typeof $ daddr . meta priority . numgen random mod 1"
 
+/* The connections of a removed target go on for a day. */
+#define FORMER " flags timeout; timeout 1d; size 262144;"
+
 const struct set_layout set_layouts[SET_ID_MAX] = {
     [SET_HELD] = {"held", "type ~;", {FIELD_ADDRESS}, {FIELD_NONE}},
     [SET_CONNECTIONS] = {"connections", "type ~; counter;", {FIELD_ADDRESS}, {FIELD_NONE}},
@@ -66,6 +69,61 @@ const struct set_layout set_layouts[SET_ID_MAX] = {
                       "type ~ . inet_proto . inet_service;",
                       {FIELD_ADDRESS, FIELD_PROTOCOL, FIELD_PORT},
                       {FIELD_NONE}},
+    [SET_PASSED] = {"passed", "type ~;", {FIELD_ADDRESS}, {FIELD_NONE}},
+    [SET_DIRECT_HELD] = {"held", "type ~ : classid;", {FIELD_ADDRESS}, {FIELD_POOL}},
+    [SET_DIRECT_CONNECTIONS] = {"connections", "type ~; counter;", {FIELD_ADDRESS}, {FIELD_NONE}},
+    [SET_DIRECT_REFUSED] = {"refused", "type ~; counter;", {FIELD_ADDRESS}, {FIELD_NONE}},
+    [SET_DIRECT_DENIED] = {"denied", "type ~; counter;", {FIELD_ADDRESS}, {FIELD_NONE}},
+    [SET_DIRECT_SENT_PORTS] = {"sent_ports",
+                               "type ~ . classid . inet_service; counter;",
+                               {FIELD_ADDRESS, FIELD_POOL, FIELD_PORT},
+                               {FIELD_NONE}},
+    [SET_DIRECT_SENT_HOSTS] = {"sent_hosts",
+                               "type ~ . classid; counter;",
+                               {FIELD_ADDRESS, FIELD_POOL},
+                               {FIELD_NONE}},
+    [SET_DIRECT_ALLOWED] = {"allowed",
+                            "typeof $ daddr . $ saddr . numgen random mod 1;",
+                            {FIELD_ADDRESS, FIELD_TARGET, FIELD_SLOT},
+                            {FIELD_NONE}},
+    [SET_DIRECT_PORTS] = {"ports",
+                          "typeof $ daddr . @th,224,16 : meta priority;",
+                          {FIELD_ADDRESS, FIELD_PORT},
+                          {FIELD_POOL}},
+    [SET_DIRECT_INTERVALS] = {"intervals",
+                              "typeof $ daddr . @th,224,8 : meta priority;",
+                              {FIELD_ADDRESS, FIELD_PORT},
+                              {FIELD_POOL}},
+    [SET_DIRECT_SLOTS] = {"slots",
+                          SLOT_KEY " : meta priority;",
+                          {FIELD_ADDRESS, FIELD_POOL, FIELD_SLOT},
+                          {FIELD_NUMBER}},
+    [SET_DIRECT_SPARES] = {"spares",
+                           "type ~ . classid : classid;",
+                           {FIELD_ADDRESS, FIELD_POOL},
+                           {FIELD_NUMBER}},
+    [SET_DIRECT_HOSTS] = {"hosts",
+                          "type ~ . classid : ~;",
+                          {FIELD_ADDRESS, FIELD_POOL},
+                          {FIELD_TARGET}},
+    [SET_DIRECT_DEVICES] = {"devices",
+                            "type ~ . classid : iface_index;",
+                            {FIELD_ADDRESS, FIELD_POOL},
+                            {FIELD_SLOT}},
+    [SET_DIRECT_OWN] = {"own", "type ~ . classid;", {FIELD_ADDRESS, FIELD_POOL}, {FIELD_NONE}},
+    [SET_DIRECT_AWAY] = {"away", "type ~ . classid;", {FIELD_ADDRESS, FIELD_POOL}, {FIELD_NONE}},
+    [SET_FORMER_HOSTS] = {"former_hosts",
+                          "type ~ . classid : ~;" FORMER,
+                          {FIELD_ADDRESS, FIELD_POOL},
+                          {FIELD_TARGET}},
+    [SET_FORMER_DEVICES] = {"former_devices",
+                            "type ~ . classid : iface_index;" FORMER,
+                            {FIELD_ADDRESS, FIELD_POOL},
+                            {FIELD_SLOT}},
+    [SET_FORMER_OWN] = {"former_own",
+                        "type ~ . classid;" FORMER,
+                        {FIELD_ADDRESS, FIELD_POOL},
+                        {FIELD_NONE}},
 };
 
 void elements_add(struct elements *elements, const struct element *element)
@@ -81,6 +139,11 @@ void elements_clear(struct elements *elements)
 void elements_close(struct elements *elements)
 {
     buffer_close(&elements->buffer);
+}
+
+void elements_fail(struct elements *elements)
+{
+    buffer_reserve(&elements->buffer, SIZE_MAX);
 }
 
 bool elements_failed(const struct elements *elements)

@@ -1,4 +1,4 @@
-/* element.h - the sets and maps of the nftables table, and their elements as values.
+/* element.h - the sets and maps of the nftables tables, and their elements as values.
  *
  * Each set exists once for each family. The key of every element begins with a listen address, so
  * the elements of a service don't depend on other services. */
@@ -30,8 +30,42 @@ enum set_id {
     SET_UNCHECKED, /* Held addresses without service_trusts_checks(), for trace.h. */
     SET_PARENTS,   /* No rule uses it. It tells the next run on which interface to answer. */
     SET_FLOATING,  /* The checked ports of floating addresses, for trace.h. */
+    SET_PASSED,    /* Addresses with direct return. */
+
+    /* The table for direct return has the others. Those that have a namesake above are like it. A
+     * target is named by its id, in POOL. */
+    SET_DIRECT_HELD, /* To the flags of direct.h. */
+    SET_DIRECT_CONNECTIONS,
+    SET_DIRECT_REFUSED,
+    SET_DIRECT_DENIED,
+    SET_DIRECT_SENT_PORTS,
+    SET_DIRECT_SENT_HOSTS,
+    SET_DIRECT_ALLOWED,
+    SET_DIRECT_PORTS,
+    SET_DIRECT_INTERVALS,
+    SET_DIRECT_SLOTS,   /* A slot of a pool, to a target. */
+    SET_DIRECT_SPARES,  /* A pool, to the one for the flows of its empty slots. */
+    SET_DIRECT_HOSTS,   /* A target, to its address, */
+    SET_DIRECT_DEVICES, /* and to the index of its interface, in SLOT. */
+    SET_DIRECT_OWN,     /* Targets on this node. */
+    SET_DIRECT_AWAY,    /* Targets on no link of this node. */
+
+    /* What three of those have lost. No service has these elements: they expire. */
+    SET_FORMER_HOSTS,
+    SET_FORMER_DEVICES,
+    SET_FORMER_OWN,
     SET_ID_MAX
 };
+
+static inline bool set_is_direct(enum set_id set)
+{
+    return set >= SET_DIRECT_HELD;
+}
+
+static inline bool set_is_former(enum set_id set)
+{
+    return set >= SET_FORMER_HOSTS;
+}
 
 /* The members of struct element. */
 enum element_field {
@@ -43,13 +77,14 @@ enum element_field {
     FIELD_SLOT,
     FIELD_TARGET,
     FIELD_PARENT, /* The name of an interface, in the bytes of TARGET. */
+    FIELD_NUMBER, /* 32 bits in the bytes of TARGET. */
 };
 
 #define SET_FIELDS_MAX 4
 
 struct set_layout {
     const char *name;
-    const char *declaration; /* In nft's syntax, with the placeholders of ruleset.c. */
+    const char *declaration; /* In nft's syntax, with the placeholders of rule_text.h. */
     enum element_field key[SET_FIELDS_MAX + 1]; /* Both end with FIELD_NONE. */
     enum element_field value[SET_FIELDS_MAX + 1];
 };
@@ -85,6 +120,7 @@ static inline size_t elements_count(const struct elements *elements)
 void elements_add(struct elements *elements, const struct element *element);
 void elements_clear(struct elements *elements);
 void elements_close(struct elements *elements);
+void elements_fail(struct elements *elements);
 bool elements_failed(const struct elements *elements);
 
 /* Orders by listen address first, and removes duplicates. */

@@ -43,6 +43,7 @@ struct job {
     bool rebuilds;
     bool keeps_alive;
     struct bridges bridges;
+    struct entrances entrances;
     struct ruleset_extras extras;
     struct load_change *changes;
     size_t n_changes;
@@ -66,6 +67,8 @@ struct forwarding {
 
     struct bridges bridges;
     bool lacks_bridges;
+    struct entrances entrances;
+    bool has_new_entrances;
     bool has_own_targets; /* A service has had one. */
     size_t n_floating;    /* Of the noted services. */
     bool needs_rebuild;
@@ -251,10 +254,22 @@ static void report_adopted(const struct forwarding_options *options, const struc
     }
 }
 
+/* Under direct return the sweeper sees only the node's own clients. */
+static void on_drained(void *data, const struct ip *address, int64_t tag, size_t backend)
+{
+    const struct forwarding *forwarding = data;
+    const struct frontend *frontend = find_frontend(forwarding, address);
+
+    if (frontend == NULL || frontend->loaded.shared == NULL ||
+        !frontend->loaded.shared->service->is_direct) {
+        forwarding->options.on_drained(forwarding->options.data, address, tag, backend);
+    }
+}
+
 static int open_handles(struct forwarding *forwarding, struct error *error)
 {
     const struct forwarding_options *options = &forwarding->options;
-    struct sweeper_options sweeper = {options->loop, options->data, options->on_drained};
+    struct sweeper_options sweeper = {options->loop, forwarding, on_drained};
     int result =
         uv_poll_init(options->loop, &forwarding->events, loader_get_event_fd(forwarding->loader));
 
@@ -406,6 +421,15 @@ void forwarding_set_bridges(struct forwarding *forwarding, const struct bridges 
     }
 }
 
+void forwarding_set_entrances(struct forwarding *forwarding, const struct entrances *entrances)
+{
+    if (memcmp(entrances, &forwarding->entrances, sizeof(*entrances)) != 0) {
+        forwarding->entrances = *entrances;
+        forwarding->has_new_entrances = true;
+        start_job(forwarding);
+    }
+}
+
 bool forwarding_lacks_bridges(const struct forwarding *forwarding)
 {
     return forwarding->lacks_bridges;
@@ -436,6 +460,7 @@ static void run_job(uv_work_t *work)
         error_no_memory(&job->error);
         return;
     }
+    loader_set_entrances(forwarding->loader, &job->entrances);
     code = job->rebuilds
                ? loader_rebuild(forwarding->loader, &job->bridges, job->extras, job->changes,
                                 job->n_changes, &job->error)
@@ -590,7 +615,7 @@ static bool needs_change(const struct forwarding *forwarding)
     }
     return !forwarding->needs_rebuild &&
            (forwarding->needs_keep_alive || !queue_empty(&forwarding->committed) ||
-            loader_has_postponed(forwarding->loader) ||
+            forwarding->has_new_entrances || loader_has_postponed(forwarding->loader) ||
             forwarding->last_number != forwarding->reported_number);
 }
 
@@ -619,6 +644,7 @@ static void start_job(struct forwarding *forwarding)
         .number = forwarding->last_number,
         .rebuilds = rebuilds,
         .bridges = forwarding->bridges,
+        .entrances = forwarding->entrances,
         .extras = {forwarding->has_own_targets, forwarding->n_floating > 0},
         .keeps_alive = forwarding->needs_keep_alive && !rebuilds,
         .changes =
@@ -635,6 +661,7 @@ static void start_job(struct forwarding *forwarding)
     forwarding->may_rebuild &= !rebuilds;
     forwarding->needs_rebuild &= !rebuilds;
     forwarding->needs_keep_alive = false;
+    forwarding->has_new_entrances = false;
     forwarding->is_running = true;
     forwarding->n_open++;
     uv_queue_work(forwarding->options.loop, &job->work, run_job, finish_job);

@@ -9,6 +9,7 @@
 #include "base/buffer.h"
 #include "traffic/decisions/service.h"
 #include "traffic/kernel/bridges.h"
+#include "traffic/kernel/entrances.h"
 
 #include <uv.h>
 
@@ -64,7 +65,10 @@ MUST_CHECK int forwarding_remove(struct forwarding *forwarding, const struct ip 
 /* Names the bridges that have listen addresses. A change rebuilds the rules. */
 void forwarding_set_bridges(struct forwarding *forwarding, const struct bridges *bridges);
 
-/* True: the kernel has refused the rules for those bridges. The log says why. */
+/* Names the interfaces on which packets for direct return arrive. */
+void forwarding_set_entrances(struct forwarding *forwarding, const struct entrances *entrances);
+
+/* True: the kernel has refused the rules for the bridges. The log says why. */
 bool forwarding_lacks_bridges(const struct forwarding *forwarding);
 
 /* Has the noted changes applied atomically; thousands of elements go in parts, of whole services.

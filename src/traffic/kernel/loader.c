@@ -1,5 +1,6 @@
 #include "traffic/kernel/loader.h"
 
+#include "traffic/kernel/direct.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sets.h"
@@ -9,6 +10,7 @@
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
+#include <net/if.h>
 #include <pthread.h>
 #include <stdalign.h>
 #include <stdatomic.h>
@@ -36,6 +38,10 @@ struct loader {
     struct ruleset_extras extras; /* Of the last rebuild. */
     struct elements postponed;    /* The loaded services lack these. */
     struct error bridges_error;
+
+    size_t n_direct;            /* Of the loaded services. */
+    struct entrances entrances; /* As they should be. */
+    bool has_direct_rules;      /* For those entrances. */
 };
 
 /* The memory of one call. */
@@ -48,7 +54,19 @@ struct load {
     struct elements added;
     bool postpones;
     struct elements postponed; /* Taken from ADDED. */
+    struct elements former;    /* What DELETED leaves behind. */
 };
+
+static bool is_direct(const struct service *service)
+{
+    return service != NULL && service->is_direct;
+}
+
+/* NULL: there is none, or it is refused. */
+static const struct service *get_accepted(const struct load_change *change)
+{
+    return change->refusal == NULL ? change->new_service : NULL;
+}
 
 static void read_generation(void *data, const struct nlmsghdr *message)
 {
@@ -157,10 +175,9 @@ int loader_send(struct loader *loader, struct mnl_socket *socket, const struct b
 {
     int code = buffer_failed(batch) ? error_no_memory(error) : begin_transaction(loader, error);
 
-    return code != ERROR_NONE
-               ? code
-               : end_transaction(loader,
-                                 nfnetlink_send_batch(socket, batch->data, batch->size, error));
+    return code != ERROR_NONE ? code
+                              : end_transaction(loader, nfnetlink_send_batch(socket, batch->data,
+                                                                             batch->size, error));
 }
 
 static int run_ruleset(struct loader *loader, bool replaces, const struct bridges *bridges,
@@ -189,12 +206,25 @@ static size_t count_pending(const struct load *load)
     return elements_count(&load->deleted) + elements_count(&load->added);
 }
 
+/* A failure costs only the connections of removed targets, so it doesn't keep a change back. */
+static void keep_former(struct load *load)
+{
+    struct loader *loader = load->loader;
+    struct error error = ERROR_INIT;
+
+    if (elements_count(&load->former) > 0 && begin_transaction(loader, &error) == ERROR_NONE) {
+        end_transaction(loader, sets_renew(loader->socket, &load->former, &error));
+    }
+    elements_clear(&load->former);
+}
+
 /* Sends the pending difference, and forgets it. */
 static int flush(struct load *load, struct error *error)
 {
     struct loader *loader = load->loader;
     int code = ERROR_NONE;
 
+    keep_former(load);
     if (elements_failed(&load->deleted) || elements_failed(&load->added)) {
         code = error_no_memory(error);
     } else if (count_pending(load) > 0) {
@@ -225,7 +255,8 @@ static void postpone(struct load *load, size_t first)
     for (size_t i = first; i < elements_count(&load->added); i++) {
         const struct element *element = elements_at(&load->added, i);
 
-        if (element->set == SET_SENT_PORTS || element->set == SET_SENT_HOSTS) {
+        if (element->set == SET_SENT_PORTS || element->set == SET_SENT_HOSTS ||
+            element->set == SET_DIRECT_SENT_PORTS || element->set == SET_DIRECT_SENT_HOSTS) {
             elements_add(&load->postponed, element);
         } else {
             *elements_at(&load->added, n_kept++) = *element;
@@ -255,6 +286,7 @@ static int add_difference(struct load *load, const struct load_change *change,
                           const struct service *service, struct error *error)
 {
     size_t n_added = elements_count(&load->added);
+    size_t n_deleted = elements_count(&load->deleted);
 
     if (load->found != NULL) {
         elements_clear(&load->old);
@@ -268,6 +300,9 @@ static int add_difference(struct load *load, const struct load_change *change,
     }
     elements_subtract(&load->old, &load->new, &load->deleted);
     elements_subtract(&load->new, &load->old, &load->added);
+    if (is_direct(service)) {
+        direct_add_former(&load->deleted, n_deleted, &load->new, &load->former);
+    }
     if (load->postpones) {
         postpone(load, n_added);
     }
@@ -291,7 +326,7 @@ static bool concerns_table(int code)
 /* ERROR is why the kernel has refused the change. */
 static int refuse(struct load *load, struct load_change *change, struct error *error)
 {
-    if (change->new_service == NULL) {
+    if (get_accepted(change) == NULL) {
         return (int)error->code;
     }
     change->refusal = strdup(error->message);
@@ -316,7 +351,8 @@ static int apply(struct load *load, struct load_change *changes, size_t n_change
 
         while (code == ERROR_NONE && first + n < n_changes && n < max_services &&
                count_pending(load) < PART_ELEMENTS) {
-            code = add_difference(load, &changes[first + n], changes[first + n].new_service, error);
+            code =
+                add_difference(load, &changes[first + n], get_accepted(&changes[first + n]), error);
             n++;
         }
         if (code != ERROR_NONE) {
@@ -345,6 +381,91 @@ static void load_close(struct load *load)
     elements_close(&load->deleted);
     elements_close(&load->added);
     elements_close(&load->postponed);
+    elements_close(&load->former);
+}
+
+void loader_set_entrances(struct loader *loader, const struct entrances *entrances)
+{
+    if (memcmp(entrances, &loader->entrances, sizeof *entrances) != 0) {
+        loader->entrances = *entrances;
+        loader->has_direct_rules = false;
+    }
+}
+
+/* An interface may have gone since it was named. */
+static int run_direct_rules(struct loader *loader, bool replaces, struct error *error)
+{
+    struct entrances present = {0};
+    int code;
+
+    for (size_t i = 0; i < loader->entrances.n; i++) {
+        const struct entrance *entrance = &loader->entrances.all[i];
+
+        if (if_nametoindex(entrance->name) == (unsigned)entrance->index) {
+            present.all[present.n++] = *entrance;
+        }
+    }
+    error_clear(error);
+    code = begin_transaction(loader, error);
+    return code != ERROR_NONE
+               ? code
+               : end_transaction(loader,
+                                 ruleset_load_direct(loader->ruleset, &present, replaces, error));
+}
+
+/* Loads the rules for direct return if they are needed. A table of the same name may have sets of other
+ * types, but only a rebuild may replace it. If the kernel refuses the rules, that concerns only the
+ * services with direct return. */
+static int prepare_direct(struct loader *loader, struct load_change *changes, size_t n_changes,
+                          bool rebuilds, struct error *error)
+{
+    bool is_needed = loader->n_direct > 0;
+    int code;
+
+    for (size_t i = 0; i < n_changes; i++) {
+        is_needed |= is_direct(changes[i].new_service);
+    }
+    if (!is_needed || loader->has_direct_rules) {
+        return ERROR_NONE;
+    }
+    code = run_direct_rules(loader, false, error);
+    code = code != ERROR_IO ? code : run_direct_rules(loader, false, error);
+    code = code != ERROR_IO || !rebuilds ? code : run_direct_rules(loader, true, error);
+    loader->has_direct_rules = code == ERROR_NONE;
+    if (code != ERROR_IO || loader->n_direct > 0) {
+        return code;
+    }
+    error_prefix(error, "Direct return needs the modules nft_fwd_netdev and nft_reject_netdev: ");
+    for (size_t i = 0; i < n_changes; i++) {
+        if (is_direct(changes[i].new_service)) {
+            changes[i].refusal = strdup(error->message);
+            if (changes[i].refusal == NULL) {
+                return error_no_memory(error);
+            }
+        }
+    }
+    error_clear(error);
+    return ERROR_NONE;
+}
+
+/* The table for direct return goes with its last service, so that its hooks cost nothing. HAS_TABLE
+ * says that it was there before CHANGES. */
+static int finish_direct(struct loader *loader, const struct load_change *changes, size_t n_changes,
+                         bool has_table, struct error *error)
+{
+    int code;
+
+    for (size_t i = 0; i < n_changes; i++) {
+        loader->n_direct += is_direct(get_accepted(&changes[i]));
+    }
+    if (loader->n_direct > 0 || (!has_table && !loader->has_direct_rules)) {
+        return ERROR_NONE;
+    }
+    loader->has_direct_rules = false;
+    code = begin_transaction(loader, error);
+    return code != ERROR_NONE
+               ? code
+               : end_transaction(loader, ruleset_delete_direct(loader->ruleset, error));
 }
 
 /* True: there are changes, and they only hold or release addresses, which concerns no counter. */
@@ -362,13 +483,16 @@ int loader_change(struct loader *loader, struct load_change *changes, size_t n_c
                   struct error *error)
 {
     struct load load = {.loader = loader};
+    bool had_direct = loader->n_direct > 0;
     int code = only_holds(changes, n_changes) ? ERROR_NONE : add_postponed(&load, error);
 
-    if (code == ERROR_NONE) {
-        code = apply(&load, changes, n_changes, error);
-    }
+    code = code != ERROR_NONE ? code : prepare_direct(loader, changes, n_changes, false, error);
+    code = code != ERROR_NONE ? code : apply(&load, changes, n_changes, error);
     load_close(&load);
-    return code;
+    for (size_t i = 0; code == ERROR_NONE && i < n_changes; i++) {
+        loader->n_direct -= is_direct(changes[i].old_service);
+    }
+    return code != ERROR_NONE ? code : finish_direct(loader, changes, n_changes, had_direct, error);
 }
 
 static int compare_addresses(const void *a, const void *b)
@@ -437,6 +561,17 @@ static int load_rules(struct loader *loader, const struct bridges *bridges, stru
     return code != ERROR_NONE ? code : loader_keep_alive(loader, error);
 }
 
+static bool has_direct_table(struct loader *loader)
+{
+    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
+    struct nlmsghdr *request =
+        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETTABLE, NFPROTO_NETDEV, NLM_F_ACK);
+    struct error error = ERROR_INIT;
+
+    mnl_attr_put_strz(request, NFTA_TABLE_NAME, RULESET_TABLE);
+    return nfnetlink_request(loader->socket, request, NULL, NULL, &error) == ERROR_NONE;
+}
+
 int loader_rebuild(struct loader *loader, const struct bridges *bridges,
                    struct ruleset_extras extras, struct load_change *changes, size_t n_changes,
                    struct error *error)
@@ -448,8 +583,11 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
     loader->is_in_doubt = false;
     loader->extras = extras;
     elements_close(&loader->postponed);
+    loader->n_direct = 0;
+    loader->has_direct_rules = false;
     code = load_rules(loader, bridges, error);
-    for (enum set_id set = 0; code == ERROR_NONE && set < SET_ID_MAX; set++) {
+    code = code != ERROR_NONE ? code : prepare_direct(loader, changes, n_changes, true, error);
+    for (enum set_id set = 0; code == ERROR_NONE && !set_is_former(set); set++) {
         code = sets_collect(loader->socket, set, &found, error);
     }
     if (code == ERROR_NONE) {
@@ -458,6 +596,9 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
     }
     if (code == ERROR_NONE) {
         code = apply(&load, changes, n_changes, error);
+    }
+    if (code == ERROR_NONE) {
+        code = finish_direct(loader, changes, n_changes, has_direct_table(loader), error);
     }
     load_close(&load);
     elements_close(&found);
@@ -488,7 +629,8 @@ int loader_get_event_fd(const struct loader *loader)
 static bool is_about_table(const struct nlmsghdr *message)
 {
     return NFNL_MSG_TYPE(message->nlmsg_type) != NFT_MSG_NEWGEN &&
-           nfnetlink_get_family(message) == NFPROTO_INET &&
+           (nfnetlink_get_family(message) == NFPROTO_INET ||
+            nfnetlink_get_family(message) == NFPROTO_NETDEV) &&
            nfnetlink_is_text(nfnetlink_find(message, NFTA_TABLE_NAME), RULESET_TABLE);
 }
 

@@ -31,6 +31,9 @@ void loader_close(struct loader *loader);
 /* Adds the elements of SET_HELD and SET_PARENTS to OUT. */
 MUST_CHECK int loader_read_held(struct loader *loader, struct elements *out, struct error *error);
 
+/* The next of the two calls below moves the hooks for direct return to ENTRANCES. */
+void loader_set_entrances(struct loader *loader, const struct entrances *entrances);
+
 /* Applies CHANGES in one transaction, or in several if they have thousands of elements. A service
  * is never split. After a failure the table needs loader_rebuild(). ERROR_NOT_FOUND and
  * ERROR_CONFLICT say that it wasn't as expected. */

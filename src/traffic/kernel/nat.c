@@ -1,5 +1,6 @@
 #include "traffic/kernel/nat.h"
 
+#include "traffic/kernel/direct.h"
 #include "traffic/kernel/slots.h"
 
 #include <assert.h>
@@ -9,15 +10,18 @@
 
 #define INTERVAL_SIZE 256
 
-static void add_range(const struct service *service, const struct service_port *port, uint32_t pool,
-                      struct elements *out)
+void nat_add_range(const struct service *service, const struct service_port *port, uint32_t pool,
+                   bool is_direct, struct elements *out)
 {
+    uint8_t intervals = is_direct ? SET_DIRECT_INTERVALS : SET_INTERVALS;
+    uint8_t ports = is_direct ? SET_DIRECT_PORTS : SET_PORTS;
+
     for (uint32_t first = port->first; first <= port->last;) {
         bool is_interval = first % INTERVAL_SIZE == 0 && first + INTERVAL_SIZE - 1 <= port->last;
         struct element element = {
             .address = service->address,
-            .set = is_interval ? SET_INTERVALS : SET_PORTS,
-            .protocol = port->protocol,
+            .set = is_interval ? intervals : ports,
+            .protocol = is_direct ? 0 : port->protocol,
             .port = (uint16_t)first,
             .pool = pool,
         };
@@ -44,7 +48,7 @@ static void add_port(const struct service *service, const struct service_port *p
     uint32_t targets[SLOTS_MAX];
     struct picker picker;
 
-    add_range(service, port, pool, out);
+    nat_add_range(service, port, pool, false, out);
     if (number == PICKER_NONE) {
         return;
     }
@@ -76,21 +80,34 @@ static void add_address(const struct service *service, enum set_id set, const st
     elements_add(out, &element);
 }
 
-static void add_allowed(const struct service *service, const struct ip_subnet *subnet,
-                        struct elements *out)
+static void add_subnet(const struct service *service, const struct ip_subnet *subnet,
+                       enum set_id set, struct elements *out)
 {
     unsigned prefix = MAX(roundup(subnet->prefix, NAT_PREFIX_STEP), NAT_PREFIX_STEP);
 
     static_assert(8 % NAT_PREFIX_STEP == 0, "the added bits are in one byte");
     for (unsigned i = 0; i < 1U << (prefix - subnet->prefix); i++) {
         struct element element = {.address = service->address,
-                                  .set = SET_ALLOWED,
+                                  .set = (uint8_t)set,
                                   .target = subnet->address,
                                   .slot = prefix};
 
         element.target.bytes[(prefix - 1) / 8] |= (uint8_t)(i << (roundup(prefix, 8U) - prefix));
         elements_add(out, &element);
     }
+}
+
+void nat_add_allowed(const struct service *service, enum set_id set, struct elements *out)
+{
+    for (size_t i = 0; i < service->allowed.n_subnets; i++) {
+        add_subnet(service, &service->allowed.subnets[i], set, out);
+    }
+}
+
+/* Under direct return only the node's own clients and guests are translated. */
+static enum service_source get_source(const struct service *service)
+{
+    return service->is_direct ? SOURCE_NODE : service->source;
 }
 
 /* The default target becomes a pool with one slot. */
@@ -109,9 +126,7 @@ static void add_guarded_default(const struct service *service, struct elements *
 static void add_guard(const struct service *service, struct elements *out)
 {
     add_address(service, SET_DENIED, NULL, out);
-    for (size_t i = 0; i < service->allowed.n_subnets; i++) {
-        add_allowed(service, &service->allowed.subnets[i], out);
-    }
+    nat_add_allowed(service, SET_ALLOWED, out);
     if (service->has_default) {
         add_guarded_default(service, out);
     }
@@ -179,7 +194,7 @@ void nat_elements(const struct service *service, bool is_held, struct elements *
     add_counters(service, out);
     if (is_held) {
         add_address(service, SET_HELD, NULL, out);
-    } else if (service->has_own_target) {
+    } else if (service->has_own_target && !service->is_direct) {
         add_address(service, SET_VISITORS, NULL, out);
     }
     if (is_held && !service_trusts_checks(service)) {
@@ -197,9 +212,9 @@ void nat_elements(const struct service *service, bool is_held, struct elements *
     } else if (service->has_default) {
         add_address(service, SET_DEFAULTS, &service->default_target, out);
     }
-    if (service->source == SOURCE_CLIENT) {
+    if (get_source(service) == SOURCE_CLIENT) {
         add_kept_source(service, out);
-    } else if (service->source == SOURCE_NODE) {
+    } else if (get_source(service) == SOURCE_NODE) {
         add_address(service, SET_NODE_SOURCE, NULL, out);
     }
     for (size_t i = 0; i < service->n_ports; i++) {
@@ -211,6 +226,10 @@ void nat_elements(const struct service *service, bool is_held, struct elements *
         const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
 
         add_port(service, &in_use, slots_per_target * in_use.n_targets, out);
+    }
+    if (service->is_direct) {
+        add_address(service, SET_PASSED, NULL, out);
+        direct_add_elements(service, is_held, out);
     }
     elements_sort(out);
 }
@@ -304,7 +323,7 @@ static bool has_former_source(const struct service *service, const struct flow *
     bool is_listen = ip_compare(&flow->source, &flow->address) == 0;
     bool is_client = ip_compare(&flow->source, &flow->client) == 0;
 
-    switch (service->source) {
+    switch (get_source(service)) {
     case SOURCE_LISTEN:
         return !is_listen;
     case SOURCE_NODE:
@@ -323,8 +342,9 @@ bool nat_keeps_flow(const struct service *service, const struct flow *flow, bool
         return flow->is_translated && service != NULL;
     }
     if (!flow->is_translated) {
-        /* It began before this node held the address, and would never be translated. */
-        return service == NULL;
+        /* It began before this node held the address, and would never be translated. Under direct
+         * return it is one of a backend on this node. */
+        return service == NULL || service->is_direct;
     }
     if (service != NULL && !allow_has(&service->allowed, &flow->client)) {
         return false;

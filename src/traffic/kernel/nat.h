@@ -24,9 +24,15 @@
  * A client is looked up once for each such length. */
 #define NAT_PREFIX_STEP 4U
 
-/* Replaces OUT by the sorted elements. SERVICE may be NULL, which has none. Check
- * elements_failed(). */
+/* Replaces OUT by the sorted elements, with those of direct.h. SERVICE may be NULL, which has none.
+ * Check elements_failed(). */
 void nat_elements(const struct service *service, bool is_held, struct elements *out);
+
+/* These append the elements that lead from the listen ports of PORT to POOL, and those of the allowed
+ * subnets. */
+void nat_add_range(const struct service *service, const struct service_port *port, uint32_t pool,
+                   bool is_direct, struct elements *out);
+void nat_add_allowed(const struct service *service, enum set_id set, struct elements *out);
 
 /* Returns the element that counts the connections of TARGET, which belongs to PORT. It depends on
  * nothing else, so the count survives other changes. All ranges of ports of a host share one. */

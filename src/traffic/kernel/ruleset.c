@@ -1,7 +1,8 @@
 #include "traffic/kernel/ruleset.h"
 
-#include "traffic/kernel/element.h"
+#include "traffic/kernel/direct_rules.h"
 #include "traffic/kernel/nat.h"
+#include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/slots.h"
 #include "traffic/passage/trace.h"
 
@@ -15,6 +16,10 @@
 #define FLUSH_TABLE  ADD_TABLE "flush table inet " RULESET_TABLE "\n"
 #define DELETE_TABLE ADD_TABLE "delete table inet " RULESET_TABLE "\n"
 
+#define ADD_DIRECT    "add table netdev " RULESET_TABLE "\n"
+#define FLUSH_DIRECT  ADD_DIRECT "flush table netdev " RULESET_TABLE "\n"
+#define DELETE_DIRECT ADD_DIRECT "delete table netdev " RULESET_TABLE "\n"
+
 /* Without a range, the kernel replaces a port below 512 only by another such port. */
 #define HIGH_PORTS ": 1024-65535"
 
@@ -26,22 +31,13 @@ struct ruleset {
     struct nft_ctx *context;
 };
 
-/* In the templates, $ is the protocol, ~ the type of an address, and ^ matches "packet too big". */
-static const struct family {
-    int number;
-    const char *protocol;
-    const char *type;
-    const char *icmp;
-    const char *too_big;
-} families[] = {{4, "ip", "ipv4_addr", "icmp", "icmp type 3 icmp code 4"},
-                {6, "ip6", "ipv6_addr", "icmpv6", "icmpv6 type 2"}};
-
 /* The packet's priority carries the pool from one lookup to the next. Marks aren't used, because
  * firewalls and policy routing have their own meanings for them. The high byte of the port is
  * a raw expression, because nft lists a mask in a form that it can't load again.
  *
  * Only a SYN opens a flow. Otherwise a client could continue another's orphaned connection. */
 static const char translate_rules[] =
+    "    meta priority " DIRECT_RULES_LOCAL " accept\n"
     "    tcp flags & (fin | syn | rst | ack) != syn accept\n"
     "    meta priority set $ daddr . meta l4proto . th dport map @ports_$ goto pick_$\n"
     "    meta priority set $ daddr . meta l4proto . @th,16,8 map @intervals_$ goto pick_$\n"
@@ -148,7 +144,11 @@ static const char shared_chains[] =
     "    drop\n"
     "}\n"
 
+    /* A connection with direct return must outlive a moment without its hook. */
     "chain refuse {\n"
+    "    meta priority " DIRECT_RULES_LOCAL " accept\n"
+    "    iiftype ether ip daddr @passed_ip tcp flags & syn == 0 drop\n"
+    "    iiftype ether ip6 daddr @passed_ip6 tcp flags & syn == 0 drop\n"
     "    ct state invalid,untracked drop\n"
     "    meta l4proto { 1, 58 } drop\n" /* The names of ICMP would need /etc/protocols. */
     "    meta l4proto tcp reject with tcp reset\n"
@@ -226,42 +226,7 @@ static const char shared_chains[] =
     "    meta nfproto @" RULESET_ALIVE_SET " goto screen\n"
     "}\n";
 
-static void expand(struct buffer *text, const struct family *family, const char *template)
-{
-    for (const char *c = template; *c != '\0'; c++) {
-        if (*c == '$') {
-            buffer_append_string(text, family->protocol);
-        } else if (*c == '~') {
-            buffer_append_string(text, family->type);
-        } else if (*c == '^') {
-            buffer_append_string(text, family->too_big);
-        } else {
-            buffer_append_char(text, *c);
-        }
-    }
-}
-
-static void write_sets(struct buffer *text, const struct family *family)
-{
-    for (size_t i = 0; i < SET_ID_MAX; i++) {
-        const struct set_layout *layout = &set_layouts[i];
-
-        buffer_printf(text, "%s %s_%s { ", layout->value[0] == FIELD_NONE ? "set" : "map",
-                      layout->name, family->protocol);
-        expand(text, family, layout->declaration);
-        buffer_append_string(text, " }\n");
-    }
-}
-
-static void write_picker_name(struct buffer *text, const struct family *family, unsigned number)
-{
-    struct picker picker = picker_get(number);
-
-    buffer_printf(text, "%s_%u_%s", picker.is_by_client ? "by_client" : "random", picker.n_slots,
-                  family->protocol);
-}
-
-static void write_picker(struct buffer *text, const struct family *family, unsigned number)
+static void write_picker(struct buffer *text, const struct rule_family *family, unsigned number)
 {
     /* nft 1.0.6 can't load a map to `th dport` twice, so each protocol has its own. */
     static const char *const lookups[][2] = {
@@ -270,7 +235,7 @@ static void write_picker(struct buffer *text, const struct family *family, unsig
     const char *ip = family->protocol;
 
     buffer_append_string(text, "chain ");
-    write_picker_name(text, family, number);
+    rule_text_picker(text, family, number);
     buffer_append_string(text, " {\n");
     for (size_t i = 0; i < sizeof(lookups) / sizeof(lookups[0]); i++) {
         buffer_printf(text, "    %sdnat %s to %s daddr . meta priority . ", lookups[i][0], ip, ip);
@@ -285,62 +250,40 @@ static void write_picker(struct buffer *text, const struct family *family, unsig
     buffer_append_string(text, "}\n");
 }
 
-/* Writes the rule that goes to the picker of a pool. FLAG is 0 or NAT_GUARDED. */
-static void write_dispatch(struct buffer *text, const struct family *family, unsigned flag)
-{
-    buffer_append_string(text, "    meta priority & ff00:0 vmap {");
-    for (unsigned number = 1; number <= PICKER_LAST; number++) {
-        buffer_printf(text, "%s %x:0 : goto ", number == 1 ? "" : ",",
-                      (number + flag) << (NAT_PICKER_SHIFT - 16));
-        write_picker_name(text, family, number);
-    }
-    buffer_append_string(text, " }\n");
-}
-
 /* The chain returns only for an allowed client. Any other packet stays as it is, so that the chain
- * screen refuses it. A key can't have a constant, so a number modulo 1 stands for the length. */
-static void write_admission(struct buffer *text, const struct family *family)
+ * screen refuses it. */
+static void write_admission(struct buffer *text, const struct rule_family *family)
 {
-    struct ip mask = {.family = family->number};
-
-    expand(text, family, "chain admit_$ {\n");
-    for (unsigned n_bits = 1; n_bits <= (family->number == 4 ? 32U : 128U); n_bits++) {
-        char digits[IP_TEXT_SIZE];
-
-        mask.bytes[(n_bits - 1) / 8] |= (uint8_t)(0x80U >> (n_bits - 1) % 8);
-        if (n_bits % NAT_PREFIX_STEP == 0) {
-            ip_format(&mask, digits);
-            expand(text, family, "    $ daddr . $ saddr");
-            buffer_printf(text, " & %s . numgen random mod 1 offset %u", digits, n_bits);
-            expand(text, family, " @allowed_$ return\n");
-        }
-    }
-    expand(text, family, "    jump trace_denied_$\n    $ daddr @denied_$\n    accept\n}\n");
+    rule_text_expand(text, family, "chain admit_$ {\n");
+    rule_text_allowed(text, family);
+    rule_text_expand(text, family,
+                     "    jump trace_denied_$\n    $ daddr @denied_$\n    accept\n}\n");
 }
 
-static void write_family(struct buffer *text, const struct family *family)
+static void write_family(struct buffer *text, const struct rule_family *family)
 {
-    write_sets(text, family);
+    rule_text_sets(text, family, false);
     for (unsigned number = 1; number <= PICKER_LAST; number++) {
         write_picker(text, family, number);
     }
 
-    expand(text, family, "chain pick_$ {\n");
-    write_dispatch(text, family, 0);
+    rule_text_expand(text, family, "chain pick_$ {\n");
+    rule_text_dispatch(text, family, 0);
     buffer_printf(text, "    meta priority & %x:0 != 0:0", NAT_GUARDED << (NAT_PICKER_SHIFT - 16));
-    expand(text, family, " goto guard_$\n    $ daddr @refused_$\n}\n");
+    rule_text_expand(text, family, " goto guard_$\n    $ daddr @refused_$\n}\n");
 
     write_admission(text, family);
-    expand(text, family, "chain guard_$ {\n    jump admit_$\n    jump trace_admitted_$\n");
-    write_dispatch(text, family, NAT_GUARDED);
-    expand(text, family, "    $ daddr @refused_$\n}\n");
+    rule_text_expand(text, family,
+                     "chain guard_$ {\n    jump admit_$\n    jump trace_admitted_$\n");
+    rule_text_dispatch(text, family, NAT_GUARDED);
+    rule_text_expand(text, family, "    $ daddr @refused_$\n}\n");
 
-    expand(text, family, "chain translate_$ {\n");
+    rule_text_expand(text, family, "chain translate_$ {\n");
     buffer_printf(text, "    %s type echo-request redirect\n", family->icmp);
-    expand(text, family, translate_rules);
+    rule_text_expand(text, family, translate_rules);
     buffer_append_string(text, "}\n");
-    expand(text, family, family_chains);
-    expand(text, family, apart_chains);
+    rule_text_expand(text, family, family_chains);
+    rule_text_expand(text, family, apart_chains);
 }
 
 static void write_table(struct buffer *text, const struct bridges *bridges,
@@ -349,8 +292,11 @@ static void write_table(struct buffer *text, const struct bridges *bridges,
     buffer_append_string(text, "table inet " RULESET_TABLE " {\n");
     buffer_printf(text, "set %s { type nf_proto; flags timeout; timeout %ds; }\n",
                   RULESET_ALIVE_SET, RULESET_ALIVE_S);
-    write_family(text, &families[0]);
-    write_family(text, &families[1]);
+    if (bridges != NULL) {
+        bridges_write_exceptions(bridges, text);
+    }
+    write_family(text, &rule_families[0]);
+    write_family(text, &rule_families[1]);
     buffer_append_string(text, shared_chains);
     trace_write_rules(text, extras.has_floating);
     if (extras.has_own_targets) {
@@ -455,14 +401,35 @@ int ruleset_replace(struct ruleset *ruleset, const struct bridges *bridges,
     return run_with_table(ruleset, DELETE_TABLE, bridges, extras, error);
 }
 
-int ruleset_check(struct error *error)
+int ruleset_load_direct(struct ruleset *ruleset, const struct entrances *entrances, bool replaces,
+                        struct error *error)
+{
+    struct buffer text = {0};
+    int code;
+
+    buffer_append_string(&text, replaces ? DELETE_DIRECT : FLUSH_DIRECT);
+    buffer_append_string(&text, "table netdev " RULESET_TABLE " {\n");
+    direct_rules_write(entrances, &text);
+    buffer_append_string(&text, "}\n");
+    code = run(ruleset, buffer_string(&text), error);
+    buffer_close(&text);
+    return code;
+}
+
+int ruleset_delete_direct(struct ruleset *ruleset, struct error *error)
+{
+    return run(ruleset, DELETE_DIRECT, error);
+}
+
+int ruleset_check(bool is_direct, struct error *error)
 {
     struct ruleset *ruleset = NULL;
     int code = ruleset_open(&ruleset, error);
 
     if (ruleset != NULL) {
         nft_ctx_set_dry_run(ruleset->context, true);
-        code = ruleset_load(ruleset, NULL, (struct ruleset_extras){true, true}, error);
+        code = is_direct ? ruleset_load_direct(ruleset, &(struct entrances){0}, false, error)
+                         : ruleset_load(ruleset, NULL, (struct ruleset_extras){true, true}, error);
     }
     ruleset_close(ruleset);
     return code;
@@ -473,7 +440,7 @@ int ruleset_delete(struct error *error)
     struct ruleset *ruleset = NULL;
     int code = ruleset_open(&ruleset, error);
 
-    code = ruleset == NULL ? code : run(ruleset, DELETE_TABLE, error);
+    code = ruleset == NULL ? code : run(ruleset, DELETE_TABLE DELETE_DIRECT, error);
     ruleset_close(ruleset);
     return code;
 }

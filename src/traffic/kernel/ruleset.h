@@ -1,4 +1,4 @@
-/* ruleset.h - the chains and rules of the nftables table, through libnftables.
+/* ruleset.h - the chains and rules of the nftables tables, through libnftables.
  *
  * They are the same for all records, which are only elements (element.h). The functions block.
  * Errors: ERROR_IO with nft's message, ERROR_NO_MEMORY. libnftables ends the process if it gets no
@@ -8,8 +8,9 @@
 
 #include "base/error.h"
 #include "traffic/kernel/bridges.h"
+#include "traffic/kernel/entrances.h"
 
-/* Its family is inet. */
+/* Its family is inet. The table for direct return has the same name, and the family netdev. */
 #define RULESET_TABLE "lbstate"
 
 /* The node's own clients are translated only while this set has their protocol family. Elements
@@ -51,10 +52,17 @@ MUST_CHECK int ruleset_load(struct ruleset *ruleset, const struct bridges *bridg
 MUST_CHECK int ruleset_replace(struct ruleset *ruleset, const struct bridges *bridges,
                                struct ruleset_extras extras, struct error *error);
 
-/* Asks the kernel whether it would accept the rules. */
-MUST_CHECK int ruleset_check(struct error *error);
+/* As those two, for the table for direct return. The maps of flows stay, unless it REPLACES. */
+MUST_CHECK int ruleset_load_direct(struct ruleset *ruleset, const struct entrances *entrances,
+                                   bool replaces, struct error *error);
 
-/* Succeeds also if there is no table. */
+/* Succeeds also if there is no such table. */
+MUST_CHECK int ruleset_delete_direct(struct ruleset *ruleset, struct error *error);
+
+/* Asks the kernel whether it would accept the rules of one table. */
+MUST_CHECK int ruleset_check(bool is_direct, struct error *error);
+
+/* Deletes both tables. Succeeds also if there are none. */
 MUST_CHECK int ruleset_delete(struct error *error);
 
 #endif

@@ -40,6 +40,11 @@ static void format_name(enum set_id set, int family, char out[SET_NAME_SIZE])
     snprintf(out, SET_NAME_SIZE, "%s_%s", set_layouts[set].name, family == 4 ? "ip" : "ip6");
 }
 
+static uint8_t get_table_family(enum set_id set)
+{
+    return set_is_direct(set) ? NFPROTO_NETDEV : NFPROTO_INET;
+}
+
 static size_t padded(size_t size)
 {
     return (size + 3) / 4 * 4;
@@ -67,6 +72,9 @@ static void *locate(struct element *element, enum element_field field, size_t *r
         return element->target.bytes;
     case FIELD_PARENT:
         *ret_size = sizeof(element->target.bytes);
+        return element->target.bytes;
+    case FIELD_NUMBER:
+        *ret_size = sizeof(uint32_t);
         return element->target.bytes;
     default:
         return element->address.bytes;
@@ -131,7 +139,7 @@ static void batch_put_mark(struct batch *batch, unsigned type)
     }
 }
 
-static void batch_begin_message(struct batch *batch, unsigned type, const char *set)
+static void batch_begin_message(struct batch *batch, unsigned type, uint8_t family, const char *set)
 {
     char *room;
 
@@ -140,7 +148,7 @@ static void batch_begin_message(struct batch *batch, unsigned type, const char *
     if (room == NULL) {
         return;
     }
-    batch->message = nfnetlink_begin(room, NFNL_SUBSYS_NFTABLES, type, NFPROTO_INET,
+    batch->message = nfnetlink_begin(room, NFNL_SUBSYS_NFTABLES, type, family,
                                      type == NFT_MSG_NEWSETELEM ? NLM_F_CREATE : 0);
     mnl_attr_put_strz(batch->message, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
     mnl_attr_put_strz(batch->message, NFTA_SET_ELEM_LIST_SET, set);
@@ -184,7 +192,7 @@ static void batch_put_set(struct batch *batch, unsigned type, enum set_id set, i
         if (batch->message == NULL ||
             batch->message->nlmsg_len > MESSAGE_SIZE_MAX - ELEMENT_SIZE_MAX) {
             format_name(set, family, name);
-            batch_begin_message(batch, type, name);
+            batch_begin_message(batch, type, get_table_family(set), name);
         }
         batch_put_element(batch, pack(*element, layout->key),
                           type == NFT_MSG_NEWSETELEM ? pack(*element, layout->value)
@@ -194,9 +202,19 @@ static void batch_put_set(struct batch *batch, unsigned type, enum set_id set, i
 
 static void batch_put_elements(struct batch *batch, unsigned type, const struct elements *elements)
 {
+    bool is_used[SET_ID_MAX][2] = {0};
+
+    for (size_t i = 0; i < elements_count(elements); i++) {
+        const struct element *element = elements_at(elements, i);
+
+        is_used[element->set][element->address.family == 6] = true;
+    }
     for (enum set_id set = 0; set < SET_ID_MAX; set++) {
-        batch_put_set(batch, type, set, 4, elements);
-        batch_put_set(batch, type, set, 6, elements);
+        for (int family = 4; family <= 6; family += 2) {
+            if (is_used[set][family == 6]) {
+                batch_put_set(batch, type, set, family, elements);
+            }
+        }
     }
 }
 
@@ -224,19 +242,31 @@ int sets_change(struct mnl_socket *socket, const struct elements *deleted,
     return batch_send(&batch, socket, error);
 }
 
+/* A deletion fails without the element, and an addition doesn't restart its timeout. */
+int sets_renew(struct mnl_socket *socket, const struct elements *elements, struct error *error)
+{
+    struct batch batch = {0};
+
+    batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
+    batch_put_elements(&batch, NFT_MSG_NEWSETELEM, elements);
+    batch_put_elements(&batch, NFT_MSG_DELSETELEM, elements);
+    batch_put_elements(&batch, NFT_MSG_NEWSETELEM, elements);
+    return batch_send(&batch, socket, error);
+}
+
 int sets_keep_alive(struct mnl_socket *socket, struct error *error)
 {
     struct batch batch = {0};
 
     batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
     /* A deletion without elements empties the set. */
-    batch_begin_message(&batch, NFT_MSG_DELSETELEM, RULESET_ALIVE_SET);
+    batch_begin_message(&batch, NFT_MSG_DELSETELEM, NFPROTO_INET, RULESET_ALIVE_SET);
     if (batch.message != NULL) {
         mnl_attr_nest_cancel(batch.message, batch.list);
         batch.buffer.size += batch.message->nlmsg_len;
         batch.message = NULL;
     }
-    batch_begin_message(&batch, NFT_MSG_NEWSETELEM, RULESET_ALIVE_SET);
+    batch_begin_message(&batch, NFT_MSG_NEWSETELEM, NFPROTO_INET, RULESET_ALIVE_SET);
     batch_put_element(&batch, (struct packed){{NFPROTO_IPV4}, 1}, (struct packed){0});
     batch_put_element(&batch, (struct packed){{NFPROTO_IPV6}, 1}, (struct packed){0});
     return batch_send(&batch, socket, error);
@@ -280,7 +310,7 @@ int sets_read(struct mnl_socket *socket, enum set_id set,
         struct reader reader = {set, family, on_element, data};
         alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
         struct nlmsghdr *request = nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM,
-                                                   NFPROTO_INET, NLM_F_DUMP);
+                                                   get_table_family(set), NLM_F_DUMP);
         char name[SET_NAME_SIZE];
         int code;
 

@@ -12,6 +12,10 @@
 MUST_CHECK int sets_change(struct mnl_socket *socket, const struct elements *deleted,
                            const struct elements *added, struct error *error);
 
+/* Adds ELEMENTS, or restarts their timeouts, in one transaction. */
+MUST_CHECK int sets_renew(struct mnl_socket *socket, const struct elements *elements,
+                          struct error *error);
+
 /* Restarts the timeouts in RULESET_ALIVE_SET. */
 MUST_CHECK int sets_keep_alive(struct mnl_socket *socket, struct error *error);
 

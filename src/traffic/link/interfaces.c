@@ -519,6 +519,22 @@ int interfaces_check(const struct interfaces *interfaces, const struct ip_subnet
     return ERROR_NONE;
 }
 
+const struct interface *interfaces_locate(const struct interfaces *interfaces,
+                                          const struct ip_subnet *subnet, const char *parent)
+{
+    const struct interface *interface = choose(&interfaces->now, subnet, parent);
+
+    return interface != NULL && interface->is_ethernet ? interface : NULL;
+}
+
+const struct interface *interfaces_next(const struct interfaces *interfaces,
+                                        const struct interface *previous)
+{
+    size_t i = previous == NULL ? 0 : (size_t)(previous - interfaces->now.interfaces) + 1;
+
+    return i < interfaces->now.n_interfaces ? &interfaces->now.interfaces[i] : NULL;
+}
+
 const struct interface *interfaces_get(const struct interfaces *interfaces, int index)
 {
     return find_index(&interfaces->now, index);

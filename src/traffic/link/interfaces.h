@@ -58,6 +58,14 @@ const struct interface *interfaces_find(const struct interfaces *interfaces,
 MUST_CHECK int interfaces_check(const struct interfaces *interfaces, const struct ip_subnet *subnet,
                                 const char *parent, struct error *error);
 
+/* As interfaces_find(), whether the interface works or not. */
+const struct interface *interfaces_locate(const struct interfaces *interfaces,
+                                          const struct ip_subnet *subnet, const char *parent);
+
+/* Returns the interface after PREVIOUS, or for NULL the first one. NULL: there is none. */
+const struct interface *interfaces_next(const struct interfaces *interfaces,
+                                        const struct interface *previous);
+
 /* NULL: there is none. */
 const struct interface *interfaces_get(const struct interfaces *interfaces, int index);
 

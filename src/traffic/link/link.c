@@ -555,6 +555,18 @@ const struct interface *link_find_place(const struct link *link, const struct ip
     return link_find_interface(link, &host, parent);
 }
 
+const struct interface *link_locate(const struct link *link, const struct ip_subnet *subnet,
+                                    const char *parent)
+{
+    return interfaces_locate(link->interfaces, subnet, parent);
+}
+
+const struct interface *link_next_interface(const struct link *link,
+                                            const struct interface *previous)
+{
+    return interfaces_next(link->interfaces, previous);
+}
+
 void link_expect_neighbour(struct link *link, int index, const struct ip *address)
 {
     segments_expect(&link->segments, index, address);

@@ -80,6 +80,12 @@ const struct interface *link_find_interface(const struct link *link, const struc
 const struct interface *link_find_place(const struct link *link, const struct ip *address,
                                         const char *parent);
 
+/* See interfaces_locate() and interfaces_next(). The results are valid until the loop goes on. */
+const struct interface *link_locate(const struct link *link, const struct ip_subnet *subnet,
+                                    const char *parent);
+const struct interface *link_next_interface(const struct link *link,
+                                            const struct interface *previous);
+
 /* See segments_expect(). */
 void link_expect_neighbour(struct link *link, int index, const struct ip *address);
 

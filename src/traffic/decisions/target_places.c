@@ -1,0 +1,39 @@
+#include "traffic/decisions/target_places.h"
+
+/* The rules know the other nodes by their answers to this node's calls. So the link of a target on
+ * this node needs calls. False: out of memory. */
+static bool place(struct target *target, bool is_own, struct link *link, bool *is_stale)
+{
+    const struct ip_subnet host = {target->address, target->address.family == 4 ? 32 : 128};
+    const struct interface *interface = link_locate(link, &host, "");
+    uint32_t index = interface == NULL ? 0 : (uint32_t)interface->index;
+    bool is_cut_off;
+
+    *is_stale |= target->is_own != is_own || target->interface != index;
+    target->is_own = is_own;
+    target->interface = index;
+    return !is_own || interface == NULL || link_check_backends(link, interface->index, &is_cut_off);
+}
+
+int target_places_note(struct service *service, struct link *link, bool is_bgp, bool *is_stale,
+                       struct error *error)
+{
+    bool has_own_target = false;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t j = 0; j < service->ports[i].n_targets; j++) {
+            struct target *target = &service->ports[i].targets[j];
+            bool is_own = link_is_own_address(link, &target->address);
+
+            has_own_target |= is_own;
+            if (service->is_direct && !place(target, is_own, link, is_stale)) {
+                return error_no_memory(error);
+            }
+        }
+    }
+    is_bgp = is_bgp && service->is_direct;
+    *is_stale |= service->has_own_target != has_own_target || service->is_bgp != is_bgp;
+    service->has_own_target = has_own_target;
+    service->is_bgp = is_bgp;
+    return ERROR_NONE;
+}

@@ -1,0 +1,302 @@
+/* The packet's priority carries a number from one lookup to the next: first the flags of the listen
+ * address, then a pool, and then the id of a target (direct.h). */
+#include "traffic/kernel/direct_rules.h"
+
+#include "traffic/kernel/direct.h"
+#include "traffic/kernel/rule_text.h"
+#include "traffic/kernel/slots.h"
+
+#include <assert.h>
+#include <string.h>
+
+static_assert(DIRECT_GUARDED == 1 && DIRECT_HAS_OWN == 2 && DIRECT_HAS_PEERS == 4 &&
+                  DIRECT_LEVEL_MASK == 0xf && FRAME_PRIVATE_TYPE == 0x88b5,
+              "the rules have these numbers");
+
+/* nft 1.0.6 can't update a map whose key has more than 16 bytes. */
+#define SHORT(FIELD) "jhash " FIELD " mod 4294967295 seed 1"
+
+/* The templates name these words in angle brackets. An ICMP error quotes the backend's packet, in
+ * which the client is the destination. Its fields have no types in nft, so those of a segment must
+ * have none either. That is why the ports are at fixed offsets. */
+static const struct word {
+    const char *name;
+    const char *texts[2];
+} words[] = {
+    {"<flow>",
+     {"@nh,96,32 . @nh,160,16 . @nh,128,32 . @nh,176,16",
+      SHORT("@nh,64,128") " . @nh,320,16 . " SHORT("@nh,192,128") " . @nh,336,16"}},
+    {"<quoted flow>",
+     {"@th,192,32 . @th,240,16 . @nh,128,32 . @th,224,16",
+      SHORT("@th,256,128") " . @th,400,16 . " SHORT("@nh,192,128") " . @th,384,16"}},
+    {"<port>", {"@nh,176,16", "@nh,336,16"}},
+    {"<interval>", {"@nh,176,8", "@nh,336,8"}},
+    {"<quoted port>", {"@th,224,16", "@th,384,16"}},
+    {"<quoted interval>", {"@th,224,8", "@th,384,8"}},
+    {"<quoted client>", {"@th,192,32", "@th,256,128"}},
+    {"<quoted client port>", {"@th,240,16", "@th,400,16"}},
+    {"<quotes tcp>", {"@th,136,8 6", "@th,112,8 6"}},
+    {"<has options>", {"ip hdrlength != 5", "ip6 nexthdr != 6"}},
+    {"<ttl>", {"ip ttl", "ip6 hoplimit"}},
+};
+
+#define FLOW_MAP(NAME, OPTIONS)                                                                    \
+    "map " NAME "_$ { typeof @nh,96,32 . @nh,160,16 . @nh,128,32 . @nh,176,16 : meta priority;"    \
+    " " OPTIONS " }\n"
+
+#define FIND(MAP)   " meta priority set <flow> map @" MAP "_$"
+#define UPDATE(MAP) " update @" MAP "_$ { <flow> : meta priority }"
+#define DELETE(MAP) " delete @" MAP "_$ { <flow> : meta priority }"
+#define END_KEPT    FIND("kept") " add @ended_$ { <flow> : meta priority }" DELETE("kept")
+
+// clang-format off
+
+/* A statement that finds its map full ends the rule. So none of them shares a rule with the
+ * verdict, unless it has just found its element. */
+static const char flow_chains[] =
+    FLOW_MAP("opening", "flags dynamic, timeout; timeout 10s; size 65536;")
+    FLOW_MAP("flows", "flags dynamic, timeout; timeout 15m; size 262144;")
+    FLOW_MAP("closing", "flags dynamic, timeout; timeout 10s; size 262144;")
+    FLOW_MAP("kept", "flags dynamic, timeout; timeout 5d; size 524288;")
+    FLOW_MAP("ended", "flags dynamic; size 524288;")
+
+    /* A client may use its port again, so a SYN ends what the maps know. */
+    "chain first_$ {\n"
+    "   " END_KEPT "\n"
+    "   " DELETE("flows") DELETE("closing") DELETE("opening") "\n"
+    "    jump choose_$\n"
+    "   " UPDATE("opening") "\n"
+    "    jump count_$\n"
+    "    goto send_$\n"
+    "}\n"
+
+    "chain opened_$ {\n"
+    "   " UPDATE("flows") DELETE("opening") "\n"
+    "    goto send_$\n"
+    "}\n"
+
+    /* An unknown segment may be a stray one. Only a second one makes its entry last. */
+    "chain middle_$ {\n"
+    "   " FIND("kept") UPDATE("kept") " goto send_$\n"
+    "   " FIND("flows") UPDATE("flows") " goto send_$\n"
+    "   " FIND("closing") UPDATE("closing") " goto send_$\n"
+    "   " FIND("opening") " goto opened_$\n"
+    "    jump choose_$\n"
+    "    update @flows_$ { <flow> timeout 10s : meta priority }\n"
+    "    goto send_$\n"
+    "}\n"
+
+    "chain close_$ {\n"
+    "   " DELETE("flows") UPDATE("closing") "\n"
+    "    goto send_$\n"
+    "}\n"
+
+    "chain last_$ {\n"
+    "   " END_KEPT " goto close_$\n"
+    "   " FIND("flows") " goto close_$\n"
+    "   " FIND("closing") " goto close_$\n"
+    "   " FIND("opening") DELETE("opening") " goto close_$\n"
+    "    jump choose_$\n"
+    "    goto close_$\n"
+    "}\n";
+
+static const char target_chains[] =
+    "chain local_$ {\n"
+    "    meta priority set " DIRECT_RULES_LOCAL " accept\n"
+    "}\n"
+
+    "chain refuse_$ {\n"
+    "    meta l4proto tcp reject with tcp reset\n"
+    "    drop\n"
+    "}\n"
+
+    "chain unserved_$ {\n"
+    "    tcp flags & (syn | ack) == syn $ daddr @refused_$\n"
+    "    goto refuse_$\n"
+    "}\n"
+
+    "chain count_$ {\n"
+    "    $ daddr @connections_$\n"
+    "    $ daddr . meta priority . tcp dport @sent_ports_$ return\n"
+    "    $ daddr . meta priority @sent_hosts_$\n"
+    "}\n"
+
+    /* A target without an interface may get one again, so its connections aren't reset. */
+    "chain send_$ {\n"
+    "    fwd $ to $ daddr . meta priority map @hosts_$"
+    " device $ daddr . meta priority map @devices_$\n"
+    "    $ daddr . meta priority @own_$ goto local_$\n"
+    "    $ daddr . meta priority @away_$ drop\n"
+    "    fwd $ to $ daddr . meta priority map @former_hosts_$"
+    " device $ daddr . meta priority map @former_devices_$\n"
+    "    $ daddr . meta priority @former_own_$ goto local_$\n"
+    "    goto refuse_$\n"
+    "}\n"
+
+    /* These three return only with the id of a target. */
+    "chain pick_$ {\n"
+    "    jump dispatch_$\n"
+    "    meta priority & 0:f == 0:0 return\n"
+    "    meta priority set $ daddr . meta priority map @spares_$ jump dispatch_$\n"
+    "    meta priority & 0:f == 0:0 return\n"
+    "    goto unserved_$\n"
+    "}\n"
+
+    "chain choose_$ {\n"
+    "    meta priority set $ daddr . <port> map @ports_$ goto pick_$\n"
+    "    meta priority set $ daddr . <interval> map @intervals_$ goto pick_$\n"
+    "    goto unserved_$\n"
+    "}\n"
+
+    "chain choose_quoted_$ {\n"
+    "    meta priority set $ daddr . <quoted port> map @ports_$ goto pick_$\n"
+    "    meta priority set $ daddr . <quoted interval> map @intervals_$ goto pick_$\n"
+    "    drop\n"
+    "}\n";
+
+static const char arrival_chains[] =
+    "chain visit_$ {\n"
+    "    meta priority set $ daddr . <port> map @ports_$ goto local_$\n"
+    "    meta priority set $ daddr . <interval> map @intervals_$ goto local_$\n"
+    "    goto refuse_$\n"
+    "}\n"
+
+    /* What another node has balanced, and its probes, are for this node's own backend. Anybody can
+     * choose a TTL, so that alone doesn't admit a client. */
+    "chain special_$ {\n"
+    "    meta priority & 0:4 != 0:0 ether saddr @nodes goto visit_$\n"
+    "    meta priority & 0:2 != 0:0 <ttl> 2 ether saddr @nodes goto visit_$\n"
+    "    meta priority & 0:1 != 0:0 jump admit_$\n"
+    "    meta priority & 0:2 != 0:0 <ttl> 2 goto visit_$\n"
+    "}\n"
+
+    /* Older kernels forward a packet whatever its TTL is. Probes have a TTL of 2. */
+    "chain segment_$ {\n"
+    "    <has options> drop\n"
+    "    meta priority != none jump special_$\n"
+    "    <ttl> lt 3 drop\n"
+    "    tcp flags & (fin | syn | rst) == 0 goto middle_$\n"
+    "    tcp flags & (fin | syn | rst | ack) == syn goto first_$\n"
+    "    tcp flags & syn == 0 goto last_$\n"
+    "    goto refuse_$\n"
+    "}\n"
+
+    "chain too_big_$ {\n"
+    "    meta priority & 0:4 != 0:0 ether saddr @nodes goto local_$\n"
+    "    <ttl> lt 2 drop\n"
+    "    meta priority set <quoted flow> map @kept_$ goto send_$\n"
+    "    meta priority set <quoted flow> map @flows_$ goto send_$\n"
+    "    meta priority set <quoted flow> map @closing_$ goto send_$\n"
+    "    jump choose_quoted_$\n"
+    "    goto send_$\n"
+    "}\n"
+
+    /* The other table answers echo requests, and refuses other protocols. */
+    "chain arrive_$ {\n"
+    "    meta l4proto tcp meta priority set $ daddr map @held_$ goto segment_$\n"
+    "    ^ <quotes tcp> meta priority set $ daddr map @held_$ goto too_big_$\n"
+    "}\n";
+
+/* The type in the frame itself leaves out those with a VLAN tag. They come again on their own
+ * interface. Each lbtrafficd calls the others several times a second (segments.h). */
+static const char shared_chains[] =
+    "set nodes { type ether_addr; flags dynamic, timeout; timeout 1d; size 4096; }\n"
+
+    "chain arrive {\n"
+    "    meta pkttype host @ll,96,16 0x0800 goto arrive_ip\n"
+    "    meta pkttype host @ll,96,16 0x86dd goto arrive_ip6\n"
+    "    meta protocol 0x88b5 update @nodes { ether saddr }\n"
+    "}\n";
+
+// clang-format on
+
+static const struct word *find_word(const char *text)
+{
+    size_t i = 0;
+
+    while (strncmp(text, words[i].name, strlen(words[i].name)) != 0) {
+        i++;
+        assert(i < sizeof words / sizeof words[0]);
+    }
+    return &words[i];
+}
+
+static void expand(struct buffer *text, const struct rule_family *family, const char *template)
+{
+    for (const char *c = template; *c != '\0';) {
+        if (*c == '<') {
+            const struct word *word = find_word(c);
+
+            buffer_append_string(text, word->texts[family->number == 6]);
+            c += strlen(word->name);
+        } else {
+            rule_text_expand(text, family, (const char[]){*c++, '\0'});
+        }
+    }
+}
+
+/* The pool is part of the hash, so that the spare pool spreads the clients of a slot evenly. Without
+ * a seed, each kernel would choose its own. */
+static void write_picker(struct buffer *text, const struct rule_family *family, unsigned number)
+{
+    static const char *const rules[][3] = {
+        {"meta l4proto tcp", "$ saddr", " . tcp sport . meta priority"},
+        {"meta l4proto != tcp", "<quoted client>", " . <quoted client port> . meta priority"},
+    };
+    struct picker picker = picker_get(number);
+
+    buffer_append_string(text, "chain ");
+    rule_text_picker(text, family, number);
+    buffer_append_string(text, " {\n");
+    for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
+        buffer_printf(text, "    %s", rules[i][0]);
+        expand(text, family, " meta priority set $ daddr . meta priority . jhash ");
+        expand(text, family, rules[i][1]);
+        expand(text, family, picker.is_by_client ? "" : rules[i][2]);
+        buffer_printf(text, " mod %u seed 1 map @slots_%s\n", picker.n_slots, family->protocol);
+    }
+    buffer_append_string(text, "}\n");
+}
+
+static void write_family(struct buffer *text, const struct rule_family *family)
+{
+    rule_text_sets(text, family, true);
+    for (unsigned number = 1; number <= PICKER_LAST; number++) {
+        write_picker(text, family, number);
+    }
+    expand(text, family, "chain dispatch_$ {\n");
+    rule_text_dispatch(text, family, 0);
+    expand(text, family, "}\nchain admit_$ {\n");
+    rule_text_allowed(text, family);
+    expand(text, family,
+           "    tcp flags & (syn | ack) == syn $ daddr @denied_$\n    goto refuse_$\n}\n");
+    expand(text, family, target_chains);
+    expand(text, family, flow_chains);
+    expand(text, family, arrival_chains);
+}
+
+/* A chain can't change its interface, so its name has the index and the name's bytes. It comes after
+ * the ingress filters of other programs. */
+static void write_hook(struct buffer *text, const struct entrance *entrance)
+{
+    buffer_printf(text, "chain ingress_%d_", entrance->index);
+    for (const char *c = entrance->name; *c != '\0'; c++) {
+        buffer_printf(text, "%02x", (unsigned char)*c);
+    }
+    buffer_printf(text,
+                  " {\n"
+                  "    type filter hook ingress device \"%s\" priority 1000; policy accept;\n"
+                  "    goto arrive\n"
+                  "}\n",
+                  entrance->name);
+}
+
+void direct_rules_write(const struct entrances *entrances, struct buffer *text)
+{
+    write_family(text, &rule_families[0]);
+    write_family(text, &rule_families[1]);
+    buffer_append_string(text, shared_chains);
+    for (size_t i = 0; i < entrances->n; i++) {
+        write_hook(text, &entrances->all[i]);
+    }
+}

@@ -1,0 +1,15 @@
+/* direct_rules.h - the text of the table for direct return (doc/development/direct-return.md). Pure
+ * functions. */
+#ifndef LBSTATE_TRAFFIC_DIRECT_RULES_H
+#define LBSTATE_TRAFFIC_DIRECT_RULES_H
+
+#include "base/buffer.h"
+#include "traffic/kernel/entrances.h"
+
+/* The priority of a packet that this table has left to a backend on the node itself. */
+#define DIRECT_RULES_LOCAL "fffb:0"
+
+/* Appends the body of the table, with a hook on each of ENTRANCES. */
+void direct_rules_write(const struct entrances *entrances, struct buffer *text);
+
+#endif
