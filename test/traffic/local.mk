@@ -39,3 +39,8 @@ $(traffic_source_tests:%=%.log) $(traffic_code_tests:%=%.log) test/traffic/tortu
 traffic-torture: lbstated$(EXEEXT) lbtrafficd$(EXEEXT) lbctl$(EXEEXT)
 	$(top_srcdir)/test/traffic/torture/torture.py --time $(TIME) $(SEED:%=--seed %) $(TORTURE_FLAGS)
 .PHONY: traffic-torture
+
+EXTRA_DIST += test/traffic/kernels/guest.sh test/traffic/kernels/run
+traffic-kernels: lbstated$(EXEEXT) lbtrafficd$(EXEEXT) lbctl$(EXEEXT)
+	$(top_srcdir)/test/traffic/kernels/run $(CODENAMES)
+.PHONY: traffic-kernels

@@ -1,0 +1,176 @@
+#!/bin/sh
+# The first process of the guest: one node, a client and two backends on a bridge. It needs only
+# busybox, iproute2 and nft, because Python is too slow under emulation.
+set -eu
+
+limit_s=180 # For something that hangs, not for something slow.
+export PATH=/bin:/applets LBSTATE_SOCKET=/run/lbstate.socket
+
+finish() {
+    if [ $? -ne 0 ]; then
+        set +e
+        lbctl status
+        tail -n 30 /tmp/*.log
+        dmesg | tail -n 10
+    fi
+    reboot -f
+}
+
+fail() {
+    echo "FAILED: $*"
+    exit 1
+}
+
+# Repeats a command until it succeeds.
+await() {
+    deadline=$(($(date +%s) + limit_s))
+    until "$@" >/tmp/attempt.log 2>&1; do
+        [ "$(date +%s)" -lt "$deadline" ] || fail "waited in vain for: $*"
+        sleep 0.3
+    done
+}
+
+on() {
+    host=$1
+    shift
+    nsenter "-n/run/netns/$host" "$@"
+}
+
+# -- The LAN -------------------------------------------------------------------
+
+# plug_in HOST NUMBER
+plug_in() {
+    ip link add "$1" up master switch type veth peer name eth0 address "02:00:00:00:00:$2" netns "$1"
+    on "$1" ip -batch - <<END
+link set lo up
+link set eth0 up
+address add 192.0.2.$2/24 dev eth0
+address add 2001:db8::$2/64 dev eth0 nodad
+END
+}
+
+# It answers each line with its name and the client's address.
+start_server() {
+    nsenter "-n/run/netns/$1" nc -ll -p 80 -e sh -c \
+        "read -r line && echo $1 && while read -r line; do echo $1; done" >>"/tmp/$1.log" 2>&1 &
+    echo $! >"/run/$1.pid"
+}
+
+start_traffic() {
+    nsenter -n/run/netns/node lbtrafficd --socket "$LBSTATE_SOCKET" 2>>/tmp/lbtrafficd.log \
+        3>&- 4<&- &
+    traffic=$!
+}
+
+set_up() {
+    ip link add switch up type bridge
+    for pair in node:11 client:20 b1:31 b2:32; do
+        ip netns add "${pair%:*}"
+        plug_in "${pair%:*}" "${pair#*:}"
+    done
+    start_server b1
+    start_server b2
+    on node sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1
+    on node lbtrafficd --check
+    on node lbstated --socket "$LBSTATE_SOCKET" --state-dir /run/lbstate 2>/tmp/lbstated.log &
+    await lbctl network create lan --type lan ipv4.routes=192.0.2.128/25 \
+        ipv6.routes=2001:db8::100/120
+    start_traffic
+}
+
+# -- The cases -----------------------------------------------------------------
+
+# Twelve new connections reach exactly the backends $1.
+reaches() {
+    : >/tmp/answers
+    for _ in $(seq 12); do
+        echo | on client timeout 5 nc "$address" 80 >>/tmp/answers || return
+    done
+    [ "$(sort -u /tmp/answers | xargs)" = "$1" ] && [ "$(wc -l </tmp/answers)" -eq 12 ]
+}
+
+open_connection() {
+    rm -f /run/requests /run/answers
+    mkfifo /run/requests /run/answers
+    on client nc "$address" 80 </run/requests >/run/answers &
+    exec 3>/run/requests 4</run/answers
+}
+
+# The open connection still reaches b1.
+check_connection() {
+    echo >&3
+    answer=$(timeout "$limit_s" head -n 1 <&4) || true
+    [ "$answer" = b1 ] || fail "the open connection has got '$answer'"
+}
+
+# try MODE ADDRESS PREFIX SOURCE: the backends' addresses begin with PREFIX, and they see SOURCE.
+try() {
+    mode=$1 address=$2 prefix=$3 source=$4
+    echo "$(cut -d . -f 1 /proc/uptime) s: $mode, $address"
+    keys=
+    [ "$mode" = nat ] || keys=traffic.mode=$mode
+    lbctl lb create lan "$address" --port tcp:80 --backend "${prefix}31" $keys healthcheck=true \
+        healthcheck.interval=2 healthcheck.timeout=10 healthcheck.failure_count=1 >/dev/null
+    if [ "$mode" = direct ]; then
+        for backend in b1 b2; do
+            on $backend sysctl -qw net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2
+            on $backend ip address add "$address" dev lo
+        done
+    fi
+    await reaches b1
+    open_connection
+    check_connection
+    on b1 ss -Htn "sport = :80" | grep -q "$source]:[0-9]* *$" || fail "b1 does not see $source"
+
+    lbctl lb backend add lan "$address" "${prefix}32" >/dev/null
+    await reaches "b1 b2"
+    lbctl lb backend drain lan "$address" "${prefix}31" >/dev/null
+    await reaches b2
+    check_connection
+    if lbctl lb backend wait lan "$address" "${prefix}31" --timeout 3 >/tmp/wait.log 2>&1; then
+        fail "backend wait misses the open connection"
+    fi
+
+    kill -KILL "$traffic"
+    wait "$traffic" 2>/dev/null || true
+    check_connection
+    start_traffic
+    await lbctl lb check lan "$address"
+    check_connection
+    exec 3>&- 4<&-
+    await lbctl lb backend wait lan "$address" "${prefix}31" --timeout 5
+
+    lbctl lb backend enable lan "$address" "${prefix}31" >/dev/null
+    kill "$(cat /run/b2.pid)"
+    await reaches b1
+    start_server b2
+    await reaches "b1 b2"
+    await lbctl status --check
+}
+
+# Linux 6.1 deletes an ingress chain with its interface, and later kernels keep it.
+replace_interface() {
+    echo "$(cut -d . -f 1 /proc/uptime) s: the node gets a new interface"
+    ip link delete node
+    plug_in node 11
+    for address in "$@"; do
+        await reaches "b1 b2"
+    done
+    await lbctl status --check
+}
+
+busybox mkdir /applets
+/bin/busybox --install -s /applets
+mount -t proc proc /proc
+mount -t sysfs sysfs /sys
+mount -t devtmpfs devtmpfs /dev
+trap finish EXIT
+echo "Linux $(uname -r), $(nft --version)"
+set_up
+try nat 192.0.2.129 192.0.2. 192.0.2.129
+try nat 2001:db8::101 2001:db8:: 2001:db8::101
+replace_interface 192.0.2.129 2001:db8::101
+if dmesg | grep -E 'WARNING:|BUG:'; then
+    fail "the kernel has complained"
+fi
+echo "All cases have passed after $(cut -d . -f 1 /proc/uptime) s."
