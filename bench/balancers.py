@@ -40,7 +40,7 @@ def backends(number: int, group: int = 0) -> list[str]:
 
 
 @contextlib.contextmanager
-def new_lab(directory: str, build: str) -> Iterator[Lab]:
+def new_lab(directory: str, build: str, subnet: str = SUBNET) -> Iterator[Lab]:
     """Unlike running_lab(), it keeps the nodes' files in DIRECTORY, and ends them by `kill -9`."""
     try:
         leave_network()
@@ -48,7 +48,7 @@ def new_lab(directory: str, build: str) -> Iterator[Lab]:
         raise BenchError(f"network namespaces can't be made: {error.strerror}") from error
     with contextlib.ExitStack() as cleanup:
         folder = cleanup.enter_context(tempfile.TemporaryDirectory(dir=directory))
-        lab = Lab(pathlib.Path(build), pathlib.Path(folder), cleanup, SUBNET, "2001:db8::/64")
+        lab = Lab(pathlib.Path(build), pathlib.Path(folder), cleanup, subnet, "2001:db8::/64")
         try:
             yield lab
         except Exception:
@@ -62,15 +62,23 @@ class Lan:
     def __init__(self, lab: Lab) -> None:
         self.lab = lab
         self.nodes: Sequence[Host] = []
-        self.client = lab.add_host("client", 100)
-        self.server = lab.add_host("server", 101)
-        self.server.ip(f"route add local {BACKENDS} dev lo")
-        self.server.sysctl("net.ipv4.conf.eth0.arp_announce", 2)
-        for host in (self.client, self.server):
+        self.client = self.add_client()
+        self.servers = self.add_servers()
+        self.server = self.servers[0]
+        for host in (self.client, *self.servers):
             self.prepare(host)
+
+    def add_client(self) -> Host:
+        return self.lab.add_host("client", 100)
+
+    def add_servers(self) -> list[Host]:
+        server = self.lab.add_host("server", 101)
+        server.ip(f"route add local {BACKENDS} dev lo")
+        server.sysctl("net.ipv4.conf.eth0.arp_announce", 2)
         for _ in range(PROCESSORS):
-            self.server.spawn("backend", lab.build / "bench" / "backend", TARGET_PORT)
-        wait_for("the server", lambda: self.server.run("ss", "-Hltn").count("\n") == PROCESSORS)
+            server.spawn("backend", self.lab.build / "bench" / "backend", TARGET_PORT)
+        wait_for("the server", lambda: server.run("ss", "-Hltn").count("\n") == PROCESSORS)
+        return [server]
 
     def prepare(self, host: Host) -> None:
         if host is not self.server:
@@ -88,7 +96,7 @@ class Lan:
         log = self.client.log("connect")
         log.write_text("")
         clients = [self.client.spawn("connect", self.lab.build / "bench" / "connect", first,
-                                     addresses, port, seconds) for _ in range(PROCESSORS)]
+                                     addresses, port, 1000 * seconds) for _ in range(PROCESSORS)]
         if any([client.wait() != 0 for client in clients]):
             raise BenchError(f"connections failed: {' '.join(log.read_text().split())}")
         lines = (line.split() for line in log.read_text().splitlines())
@@ -145,7 +153,7 @@ class Balancer(Lan):
 
     def forget_neighbours(self) -> None:
         """ip gives up if health checks make a new entry in each of its ten rounds."""
-        for host in (self.client, self.server):
+        for host in (self.client, *self.servers):
             wait_for("an empty table of neighbours", lambda: host.attempt(
                 "ip", "neighbour", "flush", "dev", "eth0").returncode == 0)
 
@@ -213,8 +221,7 @@ class Lbtraffic(Balancer):
             "POST", "/1.0/networks",
             {"name": "lan", "type": "lan", "config": {"ipv4.routes": str(LISTEN)}}))
 
-    @staticmethod
-    def record(number: int, group: int = 0, is_checked: bool = False) -> dict[str, Any]:
+    def record(self, number: int, group: int = 0, is_checked: bool = False) -> dict[str, Any]:
         targets = [{"name": f"b{i}", "target_address": address, "target_port": str(TARGET_PORT)}
                    for i, address in enumerate(backends(number, group))]
         return {"listen_address": listen_address(number),

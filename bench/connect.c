@@ -137,7 +137,7 @@ int main(int argc, char **argv)
     uint64_t begin_us = clock_monotonic_us();
 
     if (argc != 5 || inet_pton(AF_INET, argv[1], &first) != 1) {
-        fprintf(stderr, "usage: connect FIRST_ADDRESS ADDRESSES PORT SECONDS\n"
+        fprintf(stderr, "usage: connect FIRST_ADDRESS ADDRESSES PORT MILLISECONDS\n"
                         "Each address gets a connection, even if the time is up.\n"
                         "Exit codes: 0 if all answers were right; 1 if not; 2 usage.\n");
         return 2;
@@ -145,7 +145,7 @@ int main(int argc, char **argv)
     first_address = ntohl(first.s_addr);
     n_addresses = program_read_number(argv[2], 1, NUMBER_MASK);
     port = (uint16_t)program_read_number(argv[3], 1, UINT16_MAX);
-    end_us = begin_us + program_read_number(argv[4], 0, 3600) * 1000000;
+    end_us = begin_us + program_read_number(argv[4], 0, 3600000) * 1000;
     run();
     printf("good %" PRIu64 "\nbad %" PRIu64 "\nrate %.1f\n", n_good, n_bad,
            (double)n_good * 1e6 / (double)(clock_monotonic_us() - begin_us));

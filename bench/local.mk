@@ -3,7 +3,8 @@ EXTRA_DIST += bench/README.md bench/balancers.py bench/baseline.py bench/cells.p
 	bench/change_log.py bench/elections.py bench/failover.py bench/files.py bench/goals.py \
 	bench/growth.py bench/lab.py bench/report.py bench/results bench/run bench/stalls.py \
 	bench/systems.py bench/traffic.py bench/traffic_baseline.py bench/traffic_failover.py \
-	bench/checks.py bench/https.py
+	bench/checks.py bench/https.py bench/direct.py bench/direct_costs.py bench/farms.py \
+	bench/direct_failover.py bench/routing.py
 
 bench_common = \
 	bench/load.h \
@@ -15,14 +16,17 @@ bench_common = \
 	bench/record.c bench/record.h
 
 # make bench builds what bench/run needs; make check builds it, too, so that it stays in order.
-bench_programs = bench/backend$(EXEEXT) bench/connect$(EXEEXT) bench/load$(EXEEXT) bench/watch$(EXEEXT)
-check_PROGRAMS += bench/backend bench/connect bench/load bench/watch
+bench_programs = bench/backend$(EXEEXT) bench/connect$(EXEEXT) bench/load$(EXEEXT) \
+	bench/stream$(EXEEXT) bench/watch$(EXEEXT)
+check_PROGRAMS += bench/backend bench/connect bench/load bench/stream bench/watch
 bench_backend_SOURCES = bench/backend.c bench/program.c bench/program.h
 bench_backend_LDADD = $(base_libraries)
 bench_connect_SOURCES = bench/connect.c bench/program.c bench/program.h
 bench_connect_LDADD = $(base_libraries)
 bench_load_SOURCES = bench/load.c bench/tls.c bench/tls.h $(bench_common)
 bench_load_LDADD = $(SSL_LIBS) $(base_libraries)
+bench_stream_SOURCES = bench/stream.c bench/program.c bench/program.h
+bench_stream_LDADD = $(base_libraries)
 bench_watch_SOURCES = bench/watch.c $(bench_common)
 bench_watch_LDADD = $(base_libraries)
 

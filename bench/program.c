@@ -68,6 +68,34 @@ int program_connect(const char *server)
     return fd;
 }
 
+int program_listen(uint16_t port)
+{
+    const struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(port)};
+    const int on = 1;
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    if (fd == -1 || setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on) == -1 ||
+        bind(fd, (const struct sockaddr *)&address, sizeof address) == -1 ||
+        listen(fd, SOMAXCONN) == -1) {
+        program_fail("listen");
+    }
+    return fd;
+}
+
+int program_accept(int listener)
+{
+    for (;;) {
+        int fd = accept(listener, NULL, NULL);
+
+        if (fd != -1) {
+            return fd;
+        }
+        if (errno != ECONNABORTED && errno != EINTR) {
+            program_fail("accept");
+        }
+    }
+}
+
 static int compare(const void *a, const void *b)
 {
     uint32_t x = *(const uint32_t *)a;

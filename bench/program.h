@@ -14,6 +14,12 @@ void program_fail(const char *what) __attribute__((noreturn));
 /* Returns a blocking connection to SERVER: the path of a socket, or an IPv4 address with a port. */
 int program_connect(const char *server);
 
+/* Returns a socket that listens on all IPv4 addresses. Several processes may share the port. */
+int program_listen(uint16_t port);
+
+/* Waits for a connection, and returns it. */
+int program_accept(int listener);
+
 /* Sorts the times, of which there is at least one, and prints PREFIXp50_ms, PREFIXp99_ms and
  * PREFIXmax_ms. */
 void program_print_times(const char *prefix, uint32_t *times_us, size_t n_times);

@@ -63,7 +63,7 @@ def check_machine() -> None:
     """Call it before the first lab: only the machine's own namespace shows this limit."""
     limit = pathlib.Path("/proc/sys/net/ipv4/neigh/default/gc_thresh3")
     if limit.exists() and int(limit.read_text()) < NEIGHBOURS:
-        raise BenchError(f"the part traffic needs room for the neighbours of {MANY:,} addresses: "
+        raise BenchError(f"this part needs room for the neighbours of {MANY:,} addresses: "
                          f"sysctl net.ipv4.neigh.default.gc_thresh3={NEIGHBOURS}")
 
 
@@ -137,12 +137,12 @@ def count_held(node: Node) -> int:
 
 
 class LoneNode:
-    """One node with MANY checked load balancers. Its lbtrafficd doesn't run yet."""
+    """One node with SIZE checked load balancers. Its lbtrafficd doesn't run yet."""
 
-    def __init__(self, lab: Lab) -> None:
-        self.lan = Lbtraffic(lab, 1)
+    def __init__(self, lan: Lbtraffic, size: int = MANY) -> None:
+        self.lan = lan
         self.node = self.lan.nodes[0]
-        self.lan.fill_up(MANY, is_checked=True)
+        self.lan.fill_up(size, is_checked=True)
         self.lan.client.sysctl("net.ipv4.neigh.eth0.retrans_time_ms", 20)
 
     def start(self) -> tuple[float, float]:
@@ -153,15 +153,15 @@ class LoneNode:
         self.node.traffic.start()
         wait_for("an address", lambda: count_held(self.node) > 0, 0.01)
         to_first = time.monotonic() - begin
-        wait_for("all addresses", lambda: count_held(self.node) == MANY, 0.01)
+        wait_for("all addresses", lambda: count_held(self.node) == self.lan.size, 0.01)
         await_all(self.lan)
         to_all = time.monotonic() - begin
-        self.lan.rate(MANY, 0)
+        self.lan.rate(self.lan.size, 0)
         return to_first, to_all
 
     def await_checks(self) -> None:
         def is_online(sample: int) -> bool:
-            address = listen_address(sample * MANY // START_SAMPLES)
+            address = listen_address(sample * self.lan.size // START_SAMPLES)
             health = self.node.request("GET", f"{RECORDS}/{address}/state")["backend_health"]
             return all(backend["ports"][0]["status"] == "online" for backend in health.values())
 
@@ -178,7 +178,7 @@ class LoneNode:
 
 def measure_start(table: Table, lab_of: NewLab, restarts: int, turns: int) -> None:
     with lab_of() as lab:
-        node = LoneNode(lab)
+        node = LoneNode(Lbtraffic(lab, 1))
         first = node.start()
         rates = [node.lan.rate(MANY, 1) for _ in range(turns)]
         node.await_checks()

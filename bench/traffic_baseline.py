@@ -94,6 +94,7 @@ def measure(directory: str, build: str, programs: str, turns: int) -> str:
     with new_lab(directory, build) as ours, new_lab(directory, str(baseline)) as theirs:
         rows += compare_clusters([start_cluster(ours), start_cluster(theirs)], RATE_TURNS * turns)
     with new_lab(directory, build) as ours, new_lab(directory, str(baseline)) as theirs:
-        rows += compare_starts([LoneNode(ours), LoneNode(theirs)], RATE_TURNS * turns)
+        rows += compare_starts([LoneNode(Lbtraffic(lab, 1)) for lab in (ours, theirs)],
+                               RATE_TURNS * turns)
     commit = os.path.basename(programs).split("-")[0]
     return f"## Traffic beside commit {commit}\n\n{markdown(rows)}"

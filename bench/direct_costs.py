@@ -1,0 +1,145 @@
+"""The processor time of direct return beside plain routing, NAT and HAProxy: the part direct-costs."""
+import contextlib
+import os
+import pathlib
+import resource
+import statistics
+import time
+from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple
+
+from balancers import PORT, listen_address, new_lab
+from farms import GROUP, STREAM_PORT, Bare, Direct, Farm, Nat, Proxy, Routed
+from lab import Argument
+from report import markdown, number
+
+TURN_MS = 200  # The speed of a virtual machine changes within seconds.
+MIB = 2 ** 20
+ROUTING_GOAL = 1.1
+PROXY_GOAL = 0.5
+PATHS = BARE, ROUTED, NAT, DIRECT, PROXY = "no node", "plain routing", "NAT", "direct", "HAProxy"
+LOADS = CONNECTION, DOWNLOAD, EXCHANGE = ("a connection", "a download of 1 MiB",
+                                          "a request and a response of one byte")
+
+
+class Cost(NamedTuple):
+    """Of one connection, download or exchange. BACKGROUND_US is a part of US."""
+
+    us: float
+    background_us: float
+    packets: float  # That the node has received.
+
+
+def kernel_threads() -> list[int]:
+    """They expire flows and free memory. A container sees none."""
+    with contextlib.suppress(OSError):
+        if pathlib.Path("/proc/2/comm").read_text() == "kthreadd\n":
+            found = []
+            for stat in pathlib.Path("/proc").glob("[0-9]*/stat"):
+                with contextlib.suppress(OSError):
+                    if stat.read_text().rpartition(")")[2].split()[1] == "2":
+                        found.append(int(stat.parent.name))
+            return found
+    return []
+
+
+def stopwatch(pids: Sequence[int]) -> Callable[[], float]:
+    """Returns a function that tells the processor time of PIDS from now on."""
+    def read() -> dict[int, float]:
+        times = {}
+        for pid in pids:
+            with contextlib.suppress(OSError):  # An idle worker of the kernel has ended.
+                times[pid] = time.clock_gettime(~pid << 3 | 2)  # As clock_getcpuclockid(3).
+        return times
+
+    before = read()
+    return lambda: sum(seconds - before[pid] for pid, seconds in read().items())
+
+
+def time_of_children() -> float:
+    return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+
+
+def take_turn(lan: Farm, load: str, turn: int, milliseconds: int) -> Cost:
+    server = f"{listen_address(1 + turn % GROUP)}:{STREAM_PORT}"
+    commands: dict[str, list[Argument]] = {
+        CONNECTION: ["connect", listen_address(1), GROUP, PORT],
+        DOWNLOAD: ["stream", "ask", server, MIB], EXCHANGE: ["stream", "ask", server, 1]}
+    program, *arguments = commands[load]
+    daemons = [daemon.process.pid for daemon in lan.lab.daemons if daemon.process]
+    packets = sum(map(lan.count_received, lan.nodes))
+    background, foreground = stopwatch(daemons + kernel_threads()), stopwatch(lan.pids)
+    client = time_of_children()
+    output = lan.client.run(lan.lab.build / "bench" / str(program), *arguments, milliseconds)
+    seconds, background_seconds = time_of_children() - client + foreground(), background()
+    n = int(output.split()[1])
+    return Cost(1e6 * (seconds + background_seconds) / n, 1e6 * background_seconds / n,
+                (sum(map(lan.count_received, lan.nodes)) - packets) / n)
+
+
+@contextlib.contextmanager
+def on_one_processor() -> Iterator[None]:
+    """Wake-ups across processors cost more than a node does, and the scheduler decides on them."""
+    allowed = os.sched_getaffinity(0)
+    os.sched_setaffinity(0, {max(allowed)})
+    try:
+        yield
+    finally:
+        os.sched_setaffinity(0, allowed)
+
+
+def with_quartiles(values: list[float]) -> str:
+    low, median, high = statistics.quantiles(values, method="inclusive")
+    return f"{median:.2f} ({low:.2f} to {high:.2f})"
+
+
+def describe(costs: dict[tuple[str, str], list[Cost]]) -> str:
+    def pairs(load: str, path: str, other: str) -> Iterator[tuple[Cost, Cost]]:
+        return zip(costs[load, path], costs[load, other])
+
+    whole = [["", *PATHS]]
+    whole += [[load, *(f"{number(statistics.median(cost.us for cost in costs[load, path]))} us"
+                       for path in PATHS)] for load in LOADS]
+    ratios = [["", "ratio", "goal", "reached"]]
+    for load in (CONNECTION, DOWNLOAD):
+        for path, other, goal in ((DIRECT, ROUTED, ROUTING_GOAL), (DIRECT, PROXY, PROXY_GOAL),
+                                  (NAT, ROUTED, None), (NAT, PROXY, None)):
+            values = [ours.us / theirs.us for ours, theirs in pairs(load, path, other)]
+            ratios.append([f"{load}: {path} / {other}", with_quartiles(values),
+                           f"≤ {goal}" if goal else "",
+                           "" if not goal else "yes" if statistics.median(values) <= goal else "no"])
+    paths = PATHS[1:]
+    own = [["", *paths]]
+    for load in LOADS:
+        own.append([f"{load}, us", *(with_quartiles(
+            [cost.us - bare.us for cost, bare in pairs(load, path, BARE)]) for path in paths)])
+        own.append([f"{load}, packets to the node", *(number(statistics.median(
+            cost.packets for cost in costs[load, path])) for path in paths)])
+    own.append(["a small packet of an open connection, us", *(with_quartiles(
+        [(cost.us - bare.us) / cost.packets for cost, bare in pairs(EXCHANGE, path, BARE)])
+        for path in paths)])
+    return (f"## Processor time of the whole path\n\n{markdown(whole)}\n{markdown(ratios)}\n"
+            f"## What the node adds to the path without a node\n\n{markdown(own)}")
+
+
+def measure(directory: str, build: str, turns: int, steady_seconds: int) -> str:
+    """Returns Markdown."""
+    with on_one_processor(), contextlib.ExitStack() as stack:
+        labs = [stack.enter_context(new_lab(directory, build)) for _ in PATHS]
+        nat, direct = Nat(labs[2], 1), Direct(labs[3], 1)
+        lans = dict(zip(PATHS, (Bare(labs[0]), Routed(labs[1]), nat, direct, Proxy(labs[4]))))
+        for cluster in (nat, direct):
+            cluster.serve(GROUP)
+        for lan in lans.values():
+            for address in range(1, GROUP + 1):
+                lan.await_answer(address)
+        costs: dict[tuple[str, str], list[Cost]] = {
+            (load, path): [] for load in LOADS for path in PATHS}
+        for load in LOADS[::-1]:  # The flows of ended connections would burden the other loads.
+            for turn in range(turns):
+                for path in PATHS[::-1 if turn % 2 else 1]:
+                    costs[load, path].append(take_turn(lans[path], load, turn, TURN_MS))
+        steady = take_turn(direct, CONNECTION, 0, 1000 * steady_seconds)
+    return (f"{describe(costs)}\nWith {steady_seconds} s of direct connections without a pause, "
+            f"a connection takes {number(steady.us)} us. The daemons and the kernel's threads have "
+            f"{number(steady.background_us)} us of that.\n")
