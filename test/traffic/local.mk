@@ -26,6 +26,7 @@ EXTRA_DIST += \
 	test/traffic/torture/clients.py \
 	test/traffic/torture/faults.py \
 	test/traffic/torture/judge.py \
+	test/traffic/torture/lasting.py \
 	test/traffic/torture/layout.py \
 	test/traffic/torture/limits.py \
 	test/traffic/torture/model.py \

@@ -107,10 +107,9 @@ check_connection() {
 try() {
     mode=$1 address=$2 prefix=$3 source=$4
     echo "$(cut -d . -f 1 /proc/uptime) s: $mode, $address"
-    keys=
-    [ "$mode" = nat ] || keys=traffic.mode=$mode
-    lbctl lb create lan "$address" --port tcp:80 --backend "${prefix}31" $keys healthcheck=true \
-        healthcheck.interval=2 healthcheck.timeout=10 healthcheck.failure_count=1 >/dev/null
+    lbctl lb create lan "$address" --port tcp:80 --backend "${prefix}31" "traffic.mode=$mode" \
+        healthcheck=true healthcheck.interval=2 healthcheck.timeout=10 \
+        healthcheck.failure_count=1 >/dev/null
     if [ "$mode" = direct ]; then
         for backend in b1 b2; do
             on $backend sysctl -qw net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2
@@ -169,7 +168,9 @@ echo "Linux $(uname -r), $(nft --version)"
 set_up
 try nat 192.0.2.129 192.0.2. 192.0.2.129
 try nat 2001:db8::101 2001:db8:: 2001:db8::101
-replace_interface 192.0.2.129 2001:db8::101
+try direct 192.0.2.130 192.0.2. 192.0.2.20
+try direct 2001:db8::102 2001:db8:: 2001:db8::20
+replace_interface 192.0.2.129 2001:db8::101 192.0.2.130 2001:db8::102
 if dmesg | grep -E 'WARNING:|BUG:'; then
     fail "the kernel has complained"
 fi

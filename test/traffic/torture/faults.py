@@ -28,6 +28,14 @@ def kind(function):
     return function
 
 
+def fitting(names, layout):
+    """Returns those of NAMES that can occur in LAYOUT."""
+    unfit = {"address-in-use", "intruder"} if layout.is_bgp else {"dead-speaker"}
+    if not layout.has_direct:
+        unfit.add("bare-backend")
+    return [name for name in names if name not in unfit]
+
+
 def pick_record(network, rng):
     return rng.choice(list(network.records.values()))
 
@@ -87,6 +95,17 @@ def dead_server(network, rng):
     network.update_servers()
     yield
     network.update_servers()
+
+
+@kind
+def bare_backend(network, rng):
+    record = pick_record(network, rng)
+    name = rng.choice(record.backends)
+    if record.is_direct:
+        yield Plan(f"{name} lacks {record.address}", [("bare", record.number, name)])
+        network.update_accepted()
+        yield
+        network.update_accepted()
 
 
 def change_firewall(network, name, plan):
@@ -181,11 +200,22 @@ def restart(network, rng):
 
 
 @kind
+def dead_speaker(network, rng):
+    name = pick_node(network, rng).name
+    speaker = network.speakers[name]
+    yield Plan(f"{speaker.label} of {name}", [("speaker", name)])
+    speaker.kill()
+    yield
+    speaker.start()
+
+
+@kind
 def reboot(network, rng):
     node = pick_node(network, rng)
     is_clean = rng.random() < 0.5
+    speaker = network.speakers.get(node.name)
     yield Plan(f"{node} after a {'shutdown' if is_clean else 'power cut'}",
-               [("lbstated", node.name), ("lbtrafficd", node.name),
+               [("lbstated", node.name), ("lbtrafficd", node.name), ("speaker", node.name),
                 *(("port", node.name, link) for link in network.layout.links)])
     if is_clean:
         node.traffic.send(signal.SIGUSR1)  # As lbtrafficd-shutdown.service does.
@@ -196,9 +226,13 @@ def reboot(network, rng):
         node.pull_cable()
         node.traffic.stop(signal.SIGKILL)
         node.store.stop(signal.SIGKILL)
+    if speaker:
+        speaker.kill()
     network.clear_kernel(node.name)
     yield
     node.plug_in()
+    if speaker:
+        speaker.start()
     node.store.start()
     node.traffic.start()
 

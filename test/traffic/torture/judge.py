@@ -25,7 +25,7 @@ def is_as_configured(network, attempt):
     record, answer = attempt.record, attempt.answer
     sources = {"listen": [record.address], "client": [getattr(attempt.client, record.family)],
                "node": [getattr(interface, record.family) for node in network.lab.nodes
-                        for interface in node.interfaces.values()]}[record.source]
+                        for interface in node.interfaces.values()]}[record.seen_source]
     in_use = {name for node in network.layout.nodes for name in network.model.in_use(node, record)}
     return answer.source in sources and answer.backend in (
         in_use if answer.backend in record.backups else record.active)
@@ -44,7 +44,7 @@ def find_complaints(network, attempts, check, limits):
     for record in network.records.values():
         everybody = [each for each in attempts if each.record is record]
         own = [each for each in everybody if each.client is not network.outsider]
-        able = network.able_nodes(record)
+        able = [] if limits.has_stale_announcer() else network.able_nodes(record)
         if able and any(is_served(each) for each in everybody if each.client is network.outsider):
             complaints.append(f"{record.address} serves a client that it doesn't allow")
         if able and len({network.holders.get(each.address) for each in network.group(record)}) > 1:

@@ -5,6 +5,8 @@ SOURCES = ("listen", "node", "client")
 KEYS = ("backups", "closes_offline", "is_guarded", "tied_to", "preferred")
 KINDS = {"load-balancer": 3, "forward": 1, "address": 1}  # With their shares.
 CHECKS = ("plain", "expect", "https")
+SETUPS = ("arp", "arp-direct", "bgp", "bgp-direct")
+DIRECT_SHARE = 0.8  # Of the load balancers, in a set-up that has direct ones.
 CHECKED = {"healthcheck": "true", "healthcheck.interval": "1", "healthcheck.timeout": "1",
            "healthcheck.failure_count": "2", "healthcheck.success_count": "1"}
 
@@ -27,6 +29,12 @@ class Layout:
     checks: tuple  # Their kinds of health checks.
     kinds: tuple  # Of records, each as often as its share.
     failover_ms: str  # The network's key; "" is the default.
+    has_direct: bool = False
+    speakers: tuple = ()  # "bird" or "frr" for each node. Then all clients are outside.
+
+    @property
+    def is_bgp(self):
+        return bool(self.speakers)
 
     def __str__(self):
         return "\n".join(f"  {name}: {value}" for name, value in vars(self).items())
@@ -54,9 +62,14 @@ class Record:
     tied_to: int = 0  # The number of the record that traffic.with names. It may be gone.
     preferred: tuple = ()
     check: str = "plain"  # One of CHECKS, if it is checked.
+    is_direct: bool = False
+    is_routed: bool = False  # Its address is in no subnet, and is announced by BGP.
 
     @property
     def address(self):
+        if self.is_routed:
+            return (f"203.0.113.{self.number}" if self.family == "ipv4"
+                    else f"2001:db8:ffff::{self.number:x}")
         if self.family == "ipv4":
             return f"192.0.2.{128 + self.number}"
         return f"2001:db8::{256 + self.number:x}"
@@ -79,7 +92,12 @@ class Record:
 
     @property
     def listen_port(self):
-        return self.target_port if self.is_whole_address or self.is_floating else 80
+        keeps_port = self.is_whole_address or self.is_floating or self.is_direct
+        return self.target_port if keeps_port else 80
+
+    @property
+    def seen_source(self):
+        return "node" if self.is_routed and self.source == "listen" else self.source
 
     @property
     def active(self):
@@ -90,7 +108,8 @@ class Record:
         backends = [f"{name} ({states[name]})" if name in states else name
                     for name in self.backends]
         keys = "".join(f", {name} {value}" for name in KEYS if (value := getattr(self, name)))
-        return (f"{self.kind} {self.address} {'+'.join(self.protocols)}, "
+        return (f"{'direct ' * self.is_direct}{self.kind} {self.address} "
+                f"{'+'.join(self.protocols)}, "
                 f"{self.check if self.is_checked else 'no'} check, source {self.source}, "
                 f"to port {self.target_port} of {', '.join(backends)}{keys}")
 
@@ -99,7 +118,7 @@ def some(rng, items, share):
     return tuple(item for item in items if rng.random() < share)
 
 
-def draw_layout(rng, sources, checks, kinds):
+def draw_layout(rng, sources, checks, kinds, setups):
     size = rng.random()
     nodes = ("n1", "n2", "n3")[:1 if size < 0.2 else 2 if size < 0.4 else 3]
     links = ("front", *some(rng, ["back"], 0.6), *some(rng, ["cluster"], 0.5))
@@ -109,7 +128,7 @@ def draw_layout(rng, sources, checks, kinds):
     if "node" not in sources:  # Then only this link is sure to have a way back.
         backends["b1"] = "front"
     serving_nodes = nodes if rng.random() < 0.4 else ()
-    return Layout(
+    layout = Layout(
         nodes=nodes, links=links,
         cluster_link="cluster" if "cluster" in links else rng.choice(links),
         has_outside=has_outside, back_gateway="back" in links and rng.random() < 0.6,
@@ -119,6 +138,16 @@ def draw_layout(rng, sources, checks, kinds):
         firewalled=some(rng, nodes, rng.choice((0, 0, 1))), rp_filter=rng.choice((0, 1, 2)),
         sources=tuple(sources), checks=tuple(checks), failover_ms=rng.choice(("", "120")),
         kinds=tuple(kind for kind in kinds for _ in range(KINDS[kind])))
+    setup = rng.choice(setups)
+    layout = dataclasses.replace(layout, has_direct=setup.endswith("direct"))
+    if setup.startswith("arp"):
+        return layout
+    # With NAT, the answers to a client's address would have to find the node that has its flow.
+    return dataclasses.replace(
+        layout, has_outside=True,
+        speakers=tuple(rng.choice(("bird", "bird", "frr")) for _ in nodes),
+        sources=tuple(each for each in sources if each != "client") or ("node",),
+        kinds=tuple(kind for kind in layout.kinds if kind != "address") or ("load-balancer",))
 
 
 def draw_keys(rng, layout, record):
@@ -143,12 +172,16 @@ def draw_record(rng, layout, number, kind=None):
     if layout.nodes[0] in names and rng.random() < 0.5:
         names = layout.nodes
     n_backends = 1 if kind == "forward" else min(rng.choice((1, 2, 2, 3, 3)), len(names))
-    return Record(number=number, family=rng.choice(("ipv4", "ipv6")), kind=kind,
-                  protocols=rng.choice((("tcp",), ("udp",), ("tcp", "udp"), ("tcp", "udp"))),
-                  is_checked=kind != "forward" and rng.random() < 0.7,
-                  source=rng.choice(layout.sources),
-                  backends=tuple(sorted(rng.sample(names, n_backends))),
-                  check=layout.checks[(number + n_backends) % len(layout.checks)])
+    record = Record(number=number, family=rng.choice(("ipv4", "ipv6")), kind=kind,
+                    protocols=rng.choice((("tcp",), ("udp",), ("tcp", "udp"), ("tcp", "udp"))),
+                    is_checked=kind != "forward" and rng.random() < 0.7,
+                    source=rng.choice(layout.sources),
+                    backends=tuple(sorted(rng.sample(names, n_backends))),
+                    check=layout.checks[(number + n_backends) % len(layout.checks)],
+                    is_routed=layout.is_bgp)
+    if layout.has_direct and kind == "load-balancer" and rng.random() < DIRECT_SHARE:
+        return dataclasses.replace(record, is_direct=True, protocols=("tcp",), source="client")
+    return record
 
 
 def draw_edit(rng, layout, record):
@@ -163,5 +196,9 @@ def draw_edit(rng, layout, record):
                     "check": other.check},
                    {"is_checked": not record.is_checked, "check": other.check},
                    {"heavy": some(rng, record.backends, 0.5)}]
-    changes += [{"source": other.source}, {"protocols": other.protocols}]
+    if record.is_direct or other.is_direct:
+        changes += [{"is_direct": other.is_direct, "source": other.source,
+                     "protocols": other.protocols}]
+    else:
+        changes += [{"source": other.source}, {"protocols": other.protocols}]
     return dataclasses.replace(record, **rng.choice(changes))

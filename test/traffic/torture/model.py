@@ -3,7 +3,7 @@
 What is broken is a set of facts:
 
     ("port", HOST, LINK)          no frame passes
-    ("lbstated", NODE)            the daemon doesn't run; also "lbtrafficd"
+    ("lbstated", NODE)            the daemon doesn't run; also "lbtrafficd", and "speaker" for BGP
     ("forwarding", NODE)          it is off
     ("firewall", NODE)            it drops all forwarded packets
     ("evacuated", NODE)
@@ -11,6 +11,7 @@ What is broken is a set of facts:
     ("server", NUMBER, BACKEND)   nothing listens on the record's target port
     ("silent", NUMBER, BACKEND)   TCP to that port is dropped
     ("closed", NUMBER, NODE)      it drops the clients of a floating address, but not its own check
+    ("bare", NUMBER, BACKEND)     it lacks the listen address, which direct return needs
     ("owner", NUMBER)             another machine has the listen address
 
 An answer of "no" demands nothing of lbstate: clients may be served all the same.
@@ -38,7 +39,10 @@ class Model:
 
     def has_way_back(self, node, record, backend):
         link = self.layout.backends.get(backend)
-        if record.source == "node" or backend == node or record.is_floating:
+        if record.is_direct:  # It must also share a link with the nodes.
+            return link == "front" or (link == "back" and self.layout.back_gateway and
+                                       self.works("gateway"))
+        if record.seen_source == "node" or backend == node or record.is_floating:
             return True
         if record.source == "client":  # See Network.route_answers().
             return backend not in self.layout.nodes and (
@@ -58,6 +62,9 @@ class Model:
         if record.is_floating:
             return (backend == node and self.passes(record, backend) and
                     self.works("closed", record.number, node))
+        if record.is_direct and (backend in self.layout.published or
+                                 not self.works("bare", record.number, backend)):
+            return False
         if backend == node and node in self.layout.published:
             return False  # The kernel translates a connection's destination only once.
         return (self.passes(record, backend) and self.is_wired(node, backend) and
@@ -71,7 +78,8 @@ class Model:
         return [name for name in record.active if name in record.backups]
 
     def is_present(self, node):
-        return self.works("port", node, "front") and self.works("lbtrafficd", node)
+        return (self.works("port", node, "front") and self.works("lbtrafficd", node) and
+                self.works("speaker", node))
 
     def could_serve(self, node, record):
         reached = [self.reaches(node, record, backend) for backend in self.in_use(node, record)]

@@ -13,9 +13,12 @@ from lab import Failure, has_bridge_netfilter, wait_for
 from layout import CHECKED
 from model import Model
 from peers import Server
+from routing import PATIENT_BFD_MS, Bird, Frr, Router, read_example
 from servers import make_certificate
 
 PUBLISHED_OFFSET = 1000  # From a published port to the one of its server.
+BGP_CONFIG = {"traffic.announce": "bgp", "ipv4.routes": "203.0.113.0/24",
+              "ipv6.routes": "2001:db8:ffff::/120"}
 
 
 class Network:
@@ -26,6 +29,8 @@ class Network:
         self.records = {}  # By their numbers.
         self.families = {}  # Of all records so far, by their numbers.
         self.servers = {}  # By the record's number and the backend.
+        self.accepted = set()  # Pairs of a listen address and a backend that has it.
+        self.speakers = {}  # By the node's name.
         self.holders = {}  # The last known name for each address.
         self.last_majority = layout.nodes
         self.numbers = itertools.count(1)
@@ -53,7 +58,8 @@ class Network:
             node.traffic.start()
         self.write("POST", "networks", {
             "name": "lan", "type": "lan",
-            "config": ROUTES | {"traffic.failover_ms": layout.failover_ms}})
+            "config": (BGP_CONFIG if layout.is_bgp else ROUTES) |
+            {"traffic.failover_ms": layout.failover_ms}})
 
     def add_nodes(self):
         layout = self.layout
@@ -75,16 +81,20 @@ class Network:
             if name not in self.hosts:
                 self.add_host(name, number, link)
         self.stranger = self.add_host("stranger", 50, "front")
-        self.outsider = self.add_host("outsider", 99, "front")
-        self.newcomer = self.add_host("newcomer", 101, "front")
-        self.clients = [self.add_host("neighbour", 100, "front"), self.newcomer]
+        link = "outside" if self.layout.is_bgp else "front"
+        self.outsider = self.add_host("outsider", 99, link)
+        self.newcomer = self.add_host("newcomer", 101, link)
+        self.clients = [self.add_host("neighbour", 100, link), self.newcomer]
         if self.layout.has_outside:
             self.clients.append(self.add_host("remote", 102, "outside"))
 
     def add_routers(self):
         def add(name, number, other, sides):
             hosts = list(self.hosts.values())
-            router = self.lab.add_router(name, number, self.lab.lan, self.links[other])
+            if name == "router" and self.layout.is_bgp:
+                router = Router(self.lab, self.lab.nodes, self.links[other]).host
+            else:
+                router = self.lab.add_router(name, number, self.lab.lan, self.links[other])
             self.hosts[name] = router
             for host, link in itertools.product(hosts, [self.links[side] for side in sides]):
                 if link in host.interfaces and (link is self.lab.lan or host not in self.lab.nodes):
@@ -96,6 +106,10 @@ class Network:
             gateway = add("gateway", 2, "back", ["back"])
             if router:
                 gateway.route(router.on(self.lab.lan))
+        for node, speaker in zip(self.lab.nodes, self.layout.speakers):
+            config = "log stderr all;\n" + read_example("bird.conf", PATIENT_BFD_MS).replace(
+                "eth0", node.on(self.lab.lan).device)
+            self.speakers[node.name] = Frr(node) if speaker == "frr" else Bird(node, config=config)
 
     def interface(self, host, link):
         return self.hosts[host].on(self.links[link])
@@ -179,6 +193,9 @@ class Network:
         # An lbtrafficd of release 0.2.0 knows the default and the older key, too.
         config = {"listen": {}, "node": {"traffic.source": "node"},
                   "client": {"traffic.preserve_source": "true"}}[record.source]
+        if record.is_direct:
+            config = {"traffic.mode": "direct"} | ({} if record.is_checked
+                                                   else {"healthcheck": "false"})
         config |= self.keys_of(record)
         ports = [{"protocol": protocol, "listen_port": str(record.listen_port)}
                  for protocol in record.protocols]
@@ -197,15 +214,15 @@ class Network:
 
     def put(self, record):
         """Creates or replaces a record."""
-        is_new = record.number not in self.records
+        old = self.records.get(record.number)
         if record.tied_to not in self.families:  # That record was drawn, but never created.
             record = dataclasses.replace(record, tied_to=0)
         self.records[record.number] = record
         self.families[record.number] = record.family
         self.update_servers()
-        if is_new:
-            if not record.is_floating:
-                self.route_answers(record)
+        if self.needs_routes(record) != self.needs_routes(old):
+            self.route_answers(record, "add" if self.needs_routes(record) else "delete")
+        if not old:
             self.write("POST", record.path, self.body(record) | {"listen_address": record.address})
         else:
             self.write("PUT", f"{record.path}/{record.address}", self.body(record))
@@ -215,7 +232,11 @@ class Network:
         del self.records[record.number]
         self.update_servers()
 
-    def route_answers(self, record):
+    @staticmethod
+    def needs_routes(record):
+        return bool(record) and not (record.is_floating or record.is_direct or record.is_routed)
+
+    def route_answers(self, record, verb):
         """Lets backends answer clients through the holder, where a fixed route can do that."""
         option = "-4" if record.family == "ipv4" else "-6"
         for name, link in self.layout.backends.items():
@@ -226,8 +247,8 @@ class Network:
             else:
                 continue
             table = record.target_port
-            commands = [f"route add default via {gateway} dev eth0 table {table}"] + [
-                f"rule add to {getattr(client, record.family)} sport {record.target_port} "
+            commands = [f"route {verb} default via {gateway} dev eth0 table {table}"] + [
+                f"rule {verb} to {getattr(client, record.family)} sport {record.target_port} "
                 f"table {table}" for client in self.clients]
             self.hosts[name].run("ip", option, "-batch", "-", stdin="\n".join(commands) + "\n")
 
@@ -243,6 +264,21 @@ class Network:
                     offset = PUBLISHED_OFFSET if is_published else 0
                     self.servers[number, name] = Server(self.hosts[name],
                                                         record.target_port + offset, self.tls)
+        self.update_accepted()
+
+    def update_accepted(self):
+        """Each server of a direct record has the listen address on lo, and hides it from ARP."""
+        wanted = {(record.address, name) for number, record in self.records.items()
+                  for name in self.layout.backends
+                  if record.is_direct and self.model.works("bare", number, name) and
+                  (name in record.backends or (record.address, name) in self.accepted)}
+        for address, name in wanted - self.accepted:
+            self.hosts[name].sysctl("net.ipv4.conf.all.arp_ignore", 1)
+            self.hosts[name].sysctl("net.ipv4.conf.all.arp_announce", 2)
+            self.hosts[name].ip(f"address add {address} dev lo")
+        for address, name in self.accepted - wanted:
+            self.hosts[name].ip(f"address delete {address}/{128 if ':' in address else 32} dev lo")
+        self.accepted = wanted
 
     def close_servers(self):
         self.records.clear()

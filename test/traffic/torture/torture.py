@@ -19,7 +19,8 @@ import clients  # noqa: E402
 import faults  # noqa: E402
 from judge import Judge, Violation  # noqa: E402
 from lab import Failure, running_lab  # noqa: E402
-from layout import CHECKS, KINDS, SOURCES, draw_layout  # noqa: E402
+from lasting import Lasting  # noqa: E402
+from layout import CHECKS, KINDS, SETUPS, SOURCES, draw_layout  # noqa: E402
 from network import Network  # noqa: E402
 
 MAX_FAULTS = 2  # At a time.
@@ -37,7 +38,7 @@ class Trial:
         self.index = index
         self.delays = delays
         self.layout = draw_layout(self.random("layout"), options.sources, options.checks,
-                                  options.kinds)
+                                  options.kinds, options.setups)
         self.faults = []
         self.steps = []
 
@@ -50,6 +51,7 @@ class Trial:
         with running_lab() as lab:
             self.network = Network(lab, self.layout)
             self.judge = Judge(self.network, self.options.limit)
+            self.lasting = Lasting(self.network, self.options.limit)
             try:
                 self.run_steps(deadline)
             except (Violation, AssertionError, Failure) as error:
@@ -83,7 +85,8 @@ class Trial:
     def cause(self, rng):
         """Returns the kind of the new fault, or None if none fits."""
         model = self.network.model
-        for kind in rng.choices(self.options.faults, k=100):
+        names = faults.fitting(self.options.faults, self.layout)
+        for kind in rng.choices(names, k=100) if names else ():
             rest = faults.kinds[kind](self.network, rng)
             plan = next(rest, None)
             if (not plan or model.broken & {*plan.facts, *plan.needs} or
@@ -121,6 +124,19 @@ class Trial:
         print(f"         agreed after {delay_s:.1f} s; status --check "
               f"{'has nobody to ask' if not check else 'fails' if check.returncode else 'passes'}",
               flush=True)
+        self.check_lasting(kind)
+
+    def check_lasting(self, kind):
+        """Two faults may take all copies of a flow, and so may one if there is only one node."""
+        if (len(self.faults) > 1 or self.judge.limits.has_stale_announcer() or
+                (len(self.layout.nodes) == 1 and kind in ("flush", "reboot"))):
+            self.lasting.keep(lambda _: False)
+        if complaints := self.lasting.check():
+            raise Violation("; ".join(complaints))
+        if self.lasting.connections:
+            print(f"         {len(self.lasting.connections)} open connections have survived")
+        if not self.faults:
+            self.lasting.open_more()
 
     def report(self, error):
         def section(title, lines):
@@ -166,6 +182,7 @@ def parse_options():
                             help=f"{text} (default: {default})")
     parser.add_argument("--network", type=int, help="runs only this network, with all its steps")
     add_list_option(parser, "--faults", faults.kinds, "kinds")
+    add_list_option(parser, "--setups", SETUPS, "ways to announce and to pass packets")
     add_list_option(parser, "--kinds", KINDS, "kinds of records")
     add_list_option(parser, "--sources", SOURCES, "values of traffic.source")
     add_list_option(parser, "--checks", CHECKS, "kinds of health checks")
