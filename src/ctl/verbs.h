@@ -228,6 +228,7 @@ int verb_forward_port_remove(struct ctl *ctl, struct lbstate_error *error);
 int verb_load_balancer_list(struct ctl *ctl, struct lbstate_error *error);
 int verb_load_balancer_show(struct ctl *ctl, struct lbstate_error *error);
 int verb_load_balancer_check(struct ctl *ctl, struct lbstate_error *error);
+int verb_load_balancer_setup(struct ctl *ctl, struct lbstate_error *error);
 int verb_load_balancer_create(struct ctl *ctl, struct lbstate_error *error);
 int verb_load_balancer_get(struct ctl *ctl, struct lbstate_error *error);
 int verb_load_balancer_set(struct ctl *ctl, struct lbstate_error *error);

@@ -345,6 +345,36 @@ void link_inspect(const struct link *link, const struct ip *address, struct link
     ret_report->is_free = !world.is_blocked;
 }
 
+size_t link_get_squatters(const struct link *link, const struct ip *address,
+                          struct mac out[SQUATTERS_MAX])
+{
+    (void)link;
+    (void)address;
+    (void)out;
+    return 0;
+}
+
+void link_probe_soon(struct link *link, const struct ip *address)
+{
+    (void)link;
+    (void)address;
+}
+
+void link_excuse_forwarding(struct link *link, bool is_excused)
+{
+    (void)link;
+    (void)is_excused;
+}
+
+const char *link_find_excused_fault(const struct link *link, const struct ip *address,
+                                    const char *parent)
+{
+    (void)link;
+    (void)address;
+    (void)parent;
+    return NULL;
+}
+
 uint64_t link_get_heard_us(const struct link *link, uint64_t member_id)
 {
     (void)link;
@@ -458,6 +488,11 @@ int prober_add(struct prober *prober, struct probe_subscriber *subscriber,
     return note("probe", &check->address, (char[]){"?+-"[check->status], '\0'});
 }
 
+void prober_remind(struct probe_subscriber *subscriber)
+{
+    (void)subscriber;
+}
+
 void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
 {
     (void)prober;
@@ -514,6 +549,16 @@ int survey_set(struct survey *survey, struct surveyed *surveyed, const struct se
     snprintf(surveyed->parent, sizeof surveyed->parent, "%s", parent);
     world.surveyed = surveyed;
     return ERROR_NONE;
+}
+
+bool survey_has_mac(struct survey *survey, const struct ip *target, const struct mac *macs,
+                    size_t n)
+{
+    (void)survey;
+    (void)target;
+    (void)macs;
+    (void)n;
+    return false;
 }
 
 void survey_remove(struct surveyed *surveyed)

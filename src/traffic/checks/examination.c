@@ -88,7 +88,8 @@ static void on_looked_up(struct lookup *lookup)
 static bool are_findings_current(const struct examination *e, const struct site *site)
 {
     return passage_catch_up(site, e->started_us) && e->is_looked_up &&
-           (e->lookup.n_macs == 0 || site->findings.topics[FINDING_CONFLICT] != NULL);
+           (e->lookup.n_macs == 0 || site->findings.topics[FINDING_CONFLICT] != NULL ||
+            site->reach.squatter.family != 0);
 }
 
 static void on_tick(uv_timer_t *timer)
@@ -113,18 +114,22 @@ static void on_probed(void *data, enum probe_outcome outcome, const char *reason
     release(attempt->examination);
 }
 
-static int start_attempts(struct examination *e, struct trial *trial, const struct ip *source,
+/* SERVICE is NULL unless TRIAL has one of its targets. */
+static int start_attempts(struct examination *e, struct trial *trial, const struct service *service,
                           const struct check_settings *settings, struct error *error)
 {
     struct probe_once_options options = {.address = trial->address,
                                          .protocol = trial->protocol,
                                          .port = trial->port,
-                                         .source = source,
                                          .settings = settings,
                                          .timeout_ms = PROBE_MS,
                                          .done = on_probed};
     int rv = ERROR_NONE;
 
+    if (service != NULL) {
+        options.source = service->source == SOURCE_LISTEN ? &service->address : NULL;
+        options.destination = service->is_direct ? &service->address : NULL;
+    }
     for (unsigned i = 0; i < trial->n_attempts && rv == ERROR_NONE; i++) {
         struct attempt *attempt = &e->attempts[e->n_attempts++];
 
@@ -193,7 +198,7 @@ static int probe_service(struct examination *e, const struct service *service,
         struct trial *trial = &e->trials.all[i];
 
         rv = start_attempts(
-            e, trial, is_check && service->source == SOURCE_LISTEN ? &service->address : NULL,
+            e, trial, is_check ? service : NULL,
             trial->check == NULL ? NULL : &service->settings[trial->check->settings], error);
     }
     return rv;

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "traffic/checks/exchange.h"
+#include "traffic/kernel/direct_rules.h"
 
 #include <errno.h>
 #include <netinet/tcp.h>
@@ -105,15 +106,20 @@ static bool set_tcp_options(const struct probe_connection *c)
            (only_listens || setsockopt(c->fd, IPPROTO_TCP, TCP_QUICKACK, &off, sizeof off) == 0);
 }
 
+/* IS_LOCAL: the rules must leave the packets for a listen address to this node. */
 static struct probe_result open_socket(struct probe_connection *c, uv_loop_t *loop,
-                                       const struct probe_source *source)
+                                       const struct probe_source *source, bool is_local)
 {
+    const uint32_t local = DIRECT_RULES_LOCAL_NUMBER;
     const union socket_address address = probe_target_to_socket(&c->flow.target);
     const int type = c->exchange.is_datagram ? SOCK_DGRAM : SOCK_STREAM;
     int status;
 
     c->fd = socket(address.any.sa_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (c->fd < 0 || (type == SOCK_STREAM && !set_tcp_options(c)) || !probe_socket_mark(c->fd)) {
+        return probe_result_of_errno(errno);
+    }
+    if (is_local && setsockopt(c->fd, SOL_SOCKET, SO_PRIORITY, &local, sizeof local) != 0) {
         return probe_result_of_errno(errno);
     }
     if (source != NULL) {
@@ -144,7 +150,7 @@ static struct probe_result open_direct(struct probe_connection *c,
                 .verdict = PROBE_FAILED, .text = "Not on lo", .advice = ADVICE_ADDRESS};
         }
         c->flow.target.address = options->listen;
-        return open_socket(c, options->loop, NULL);
+        return open_socket(c, options->loop, NULL, true);
     }
     if (hop.kind == HOP_UNKNOWN) {
         return (struct probe_result){.verdict = PROBE_VOID, .text = "Can't read the node's routes"};
@@ -196,7 +202,7 @@ struct probe_result probe_connection_start(const struct probe_connection_options
     result = prepare_request(c, options);
     if (result.verdict == PROBE_PENDING) {
         result = options->streams != NULL ? open_direct(c, options)
-                                          : open_socket(c, options->loop, options->source);
+                                          : open_socket(c, options->loop, options->source, false);
     }
     if (result.verdict != PROBE_PENDING) {
         release(c);

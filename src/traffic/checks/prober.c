@@ -387,6 +387,24 @@ struct probe_tools *prober_get_tools(struct prober *prober)
     return &prober->tools;
 }
 
+static void introduce(struct probe_subscriber *subscriber, enum check_status known)
+{
+    struct probe *probe = subscriber->probe;
+
+    subscriber->outcome = PROBE_UNKNOWN;
+    subscriber->known = known;
+    if (probe->outcome != PROBE_UNKNOWN) {
+        queue_remove(&probe->news_link);
+        queue_push(&probe->prober->news, &probe->news_link);
+        want_work(probe->prober);
+    }
+}
+
+void prober_remind(struct probe_subscriber *subscriber)
+{
+    introduce(subscriber, CHECK_OFFLINE);
+}
+
 int prober_add(struct prober *prober, struct probe_subscriber *subscriber,
                const struct service_check *check, const struct check_settings *settings,
                struct error *error)
@@ -412,15 +430,9 @@ int prober_add(struct prober *prober, struct probe_subscriber *subscriber,
         return error_no_memory(error);
     }
     probe->subject.expects_answer |= subscriber->expects_answer;
-    subscriber->outcome = PROBE_UNKNOWN;
-    subscriber->known = check->status;
     subscriber->probe = probe;
     queue_push(&probe->subscribers, &subscriber->link);
-    if (probe->outcome != PROBE_UNKNOWN) {
-        queue_remove(&probe->news_link);
-        queue_push(&prober->news, &probe->news_link);
-        want_work(prober);
-    }
+    introduce(subscriber, check->status);
     return ERROR_NONE;
 }
 

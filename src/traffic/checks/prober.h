@@ -71,6 +71,11 @@ struct probe_tools *prober_get_tools(struct prober *prober);
 MUST_CHECK int prober_add(struct prober *prober, struct probe_subscriber *subscriber,
                           const struct service_check *check, const struct check_settings *settings,
                           struct error *error);
+
+/* The subscriber has ignored its callbacks, and takes the target for offline. They soon follow as if it
+ * were new. */
+void prober_remind(struct probe_subscriber *subscriber);
+
 void prober_remove(struct prober *prober, struct probe_subscriber *subscriber);
 
 #endif

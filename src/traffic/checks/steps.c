@@ -98,7 +98,8 @@ static void write_link(struct json_writer *w, const struct site *site, const str
             lookup->own_mac);
     }
     say_topic(&step, site, FINDING_LINK);
-    if (!has_conflict && lookup->n_macs > 0) {
+    /* The step of the backends names a squatter. */
+    if (!has_conflict && lookup->n_macs > 0 && site->reach.squatter.family == 0) {
         format_macs(lookup, macs);
         say(&step, WARNING, "Unless that is a router with proxy ARP, take the address from it",
             "Another machine answers for the address: %s", macs);
@@ -116,10 +117,11 @@ static void write_rules(struct json_writer *w, const struct site *site, bool has
     } else if (site->refusal != NULL && (has_interface || site->health == NULL)) {
         say(&step, FAILED, "Change the record", "It can't serve the address: %s", site->refusal);
     } else if (!site->is_held || site->commit != 0) {
-        say(&step, UNKNOWN, NULL,
-            "The kernel translates nothing until the holder uses the address");
+        say(&step, UNKNOWN, NULL, "The kernel %s nothing until the holder uses the address",
+            site->is_direct ? "balances" : "translates");
     } else {
-        say(&step, OK, NULL, "The kernel has the rules, and translates the address%s",
+        say(&step, OK, NULL, "The kernel has the rules, and %s%s",
+            site->is_direct ? "passes the packets on unchanged" : "translates the address",
             site->health->service->allowed.n_subnets > 0 ? " for the clients in " ALLOW_KEY : "");
     }
     say_topic(&step, site, FINDING_TRANSLATION);
@@ -136,7 +138,9 @@ static void write_forwarding(struct json_writer *w, const struct site *site,
     } else if (fault != NULL) {
         say(&step, FAILED, "Run `lbtrafficd --check` there", "%s", fault);
     } else if (!say_finding(&step, passage_get_verdict(site))) {
-        say(&step, OK, NULL, "It forwards, and no firewall is known to drop the packets");
+        say(&step, OK, NULL, "%s",
+            site->is_direct ? "Direct return passes by its routes and its forward rules"
+                            : "It forwards, and no firewall is known to drop the packets");
     }
 }
 
@@ -158,6 +162,8 @@ static const struct site *find_held(struct json_writer *w, const struct sites *s
     if (route != NULL &&
         link_check_route(sites->link, &route->subnet, route_parent(route), error) != ERROR_NONE) {
         *ret_fault = error->message;
+    } else if (route != NULL && !site->is_direct) {
+        *ret_fault = link_find_excused_fault(sites->link, address, route->parent);
     }
     return site;
 }
@@ -188,12 +194,21 @@ void steps_write_holder(struct json_writer *w, const struct sites *sites, const 
 
 static void write_failure(const struct step *step, const struct trial *trial)
 {
-    const char *remedy = "Repair the backend or the way to it";
+    static const char *const remedies[N_ADVICES] = {
+        [ADVICE_LINK] = "Put the backend on a link of the nodes, or set traffic.mode=nat",
+        [ADVICE_SOURCE] =
+            "Set traffic.source=node, or give the backend a way back to the listen address",
+        [ADVICE_ADDRESS] = "Run on the backend what `lbctl lb setup` prints, and let its firewall "
+                           "admit the listen address",
+        [ADVICE_SERVER] = "Let its server listen on the listen address, or on all addresses",
+    };
+    const char *remedy = remedies[probe_advice_of(trial->reason)];
 
-    if (trial->n_outcomes[PROBE_NO_WAY_BACK] > 0) {
-        remedy = "Set traffic.source=node, or give the backend a way back to the listen address";
-    } else if (!trial->is_checked && trial->name[0] != '\0') {
-        remedy = "Repair or drain the backend. With healthcheck=true it is taken out by itself";
+    if (remedy == NULL) {
+        remedy =
+            trial->is_checked || trial->name[0] == '\0'
+                ? "Repair the backend or the way to it"
+                : "Repair or drain the backend. With healthcheck=true it is taken out by itself";
     }
     if (trial->is_offline) {
         say(step, WARNING, remedy, "It is offline, and gets no connections: %s", trial->reason);
@@ -250,7 +265,9 @@ static void write_target(const struct step *step, const struct trials *trials,
             trial->has_payload ? "The" : "An empty");
     } else {
         say(step, OK, NULL, "It answers %s%s",
-            trials->source == SOURCE_LISTEN ? "the listen address" : "the holder's own address",
+            trials->is_direct                 ? "at the listen address"
+            : trials->source == SOURCE_LISTEN ? "the listen address"
+                                              : "the holder's own address",
             trial->is_waiting ? ", and gets connections when no other backend is usable" : "");
     }
 }
@@ -299,7 +316,7 @@ void steps_write_targets(struct json_writer *w, const struct trials *trials)
     if (trials->has_more) {
         say(&all, UNKNOWN, NULL, "Only the first %d targets are probed", TRIALS_MAX);
     }
-    if (trials->source == SOURCE_CLIENT) {
+    if (trials->source == SOURCE_CLIENT && !trials->is_direct) {
         say(&all, UNKNOWN, "Route the backends' answers through the holder",
             "Backends see the client's address, so only a client can test their way back");
     }
@@ -335,7 +352,9 @@ static void write_connection(const struct step *step, const struct trials *trial
 
     if (n[PROBE_DOWN] > 0) {
         say(step, FAILED,
-            trials->source == SOURCE_CLIENT
+            trials->is_direct ? "If no other step fails, see the backends' firewalls and their "
+                                "routes to this member"
+            : trials->source == SOURCE_CLIENT
                 ? "If no other step fails, route the backends' answers to this member through the "
                   "holder, or change traffic.source"
                 : "If no other step fails, see the holder's firewall and `ip rule`, and the "

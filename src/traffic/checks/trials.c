@@ -30,7 +30,9 @@ static size_t count_usable(const struct service *service, const struct service_p
 static int begin(struct trials *trials, const struct service *service, size_t n_max,
                  struct error *error)
 {
-    *trials = (struct trials){.all = calloc(n_max, sizeof *trials->all), .source = service->source};
+    *trials = (struct trials){.all = calloc(n_max, sizeof *trials->all),
+                              .source = service->source,
+                              .is_direct = service->is_direct};
     return trials->all != NULL ? ERROR_NONE : error_no_memory(error);
 }
 

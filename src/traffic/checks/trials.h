@@ -47,6 +47,7 @@ struct trials {
 
     /* Of the service. */
     enum service_source source;
+    bool is_direct;
     size_t n_closed_ports;           /* Those without a usable target, */
     struct service_port closed_port; /* and the first of them, without its targets. */
 };

@@ -19,9 +19,9 @@ struct clearance {
     /* This node may use the address if it is USAGE_SERVED. While it doesn't want the address, the
      * owner notes here what it hears. */
     enum usage usage;
+    bool is_guarded; /* Read-only. */
 
     /* Private. */
-    bool is_guarded;
     char parent[ROUTE_PARENT_SIZE];
     uint64_t holder; /* The last other one; 0: none. */
     uint64_t holder_since_us;

@@ -14,6 +14,7 @@ struct health_target {
     int64_t since;
     char *reason;           /* NULL: "", which most targets have. */
     bool has_former_reason; /* It is from before an edit, which may have changed the check. */
+    bool is_barred;
 };
 
 static const char *protocol_name(const struct service_check *check)
@@ -185,18 +186,51 @@ static void log_status(const struct service *service, const struct service_check
               LOG_TEXT(is_offline ? "reason" : NULL, reason));
 }
 
-static void on_status(struct probe_subscriber *subscriber, enum check_status status,
-                      const char *reason)
+static void set_status(struct health *health, struct health_target *target,
+                       enum check_status status, const char *reason)
 {
-    struct health *health = subscriber->data;
-    struct health_target *target = (struct health_target *)subscriber;
     struct service_check *check = &health->service->checks[target - health->targets];
 
     log_status(health->service, check, status, reason);
+    target->since = check->status == status ? target->since : clock_wall_s();
     check->status = status;
-    target->since = clock_wall_s();
     set_reason(health, target, reason);
     health->on_changed(health->data);
+}
+
+static void on_status(struct probe_subscriber *subscriber, enum check_status status,
+                      const char *reason)
+{
+    struct health_target *target = (struct health_target *)subscriber;
+
+    if (!target->is_barred) {
+        set_status(subscriber->data, target, status, reason);
+    }
+}
+
+void health_bar(struct health *health, size_t check, bool is_barred)
+{
+    static const struct probe_result taken = {.verdict = PROBE_FAILED,
+                                              .advice = ADVICE_ARP,
+                                              .text = "It takes the listen address on the link"};
+    struct health_target *target = &health->targets[check];
+    char reason[PROBE_REASON_SIZE];
+
+    if (is_barred == target->is_barred) {
+        return;
+    }
+    target->is_barred = is_barred;
+    if (is_barred) {
+        probe_result_format(&taken, reason, sizeof reason);
+        set_status(health, target, CHECK_OFFLINE, reason);
+    } else {
+        prober_remind(&target->subscriber);
+    }
+}
+
+const char *health_get_reason(const struct health *health, size_t check)
+{
+    return get_reason(&health->targets[check]);
 }
 
 /* Returns what REASON says of the listen address. */
@@ -215,7 +249,7 @@ static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
     struct health_target *target = (struct health_target *)subscriber;
     const struct service_check *check = &health->service->checks[target - health->targets];
 
-    if (check->status == CHECK_OFFLINE &&
+    if (check->status == CHECK_OFFLINE && !target->is_barred &&
         (subscriber->outcome == PROBE_DOWN || subscriber->outcome == PROBE_NO_WAY_BACK) &&
         (target->has_former_reason ? strcmp(reason, get_reason(target)) != 0
                                    : get_blame(reason) != get_blame(get_reason(target)))) {
@@ -263,6 +297,7 @@ int health_start_probes(struct health *health, struct prober *prober, struct err
         bool is_offline = service->checks[i].status == CHECK_OFFLINE;
         int rv;
 
+        health->targets[i].is_barred = false;
         *subscriber = (struct probe_subscriber){
             .data = health,
             .source = has_source ? &service->address : NULL,

@@ -57,6 +57,13 @@ enum probe_outcome health_get_outcome(const struct health *health, size_t check)
 /* True: the target is offline, and only because of the listen address. */
 bool health_lacks_way_back(const struct health *health, size_t check);
 
+/* Returns why the target is offline, until HEALTH changes. */
+const char *health_get_reason(const struct health *health, size_t check);
+
+/* While IS_BARRED, the target is offline whatever its probes say, because it takes the listen address
+ * on the link. HEALTH must probe, and forgets this when it stops. */
+void health_bar(struct health *health, size_t check, bool is_barred);
+
 void health_set_drained(struct health *health, size_t backend);
 
 /* True: a report would change the statuses, the reasons or the drained backends in the store. */

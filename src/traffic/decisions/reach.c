@@ -31,6 +31,7 @@ struct port_state {
     const struct ip *cut;
     enum way cut_way;
     const struct ip *without_way_back;
+    const char *reason;        /* Of that one. */
     const struct ip *unproven; /* On another link, and no probe has shown its way back. */
 };
 
@@ -49,7 +50,7 @@ struct summary {
 static void add_way(struct port_state *state, const struct ip *target, enum way way, bool is_proven)
 {
     state->n_active++;
-    if ((way == WAY_NO_ROUTE || way == WAY_NO_CARRIER || way == WAY_CUT_OFF) &&
+    if ((way == WAY_NO_ROUTE || way == WAY_NO_CARRIER || way == WAY_CUT_OFF || way == WAY_ROUTED) &&
         state->n_cut++ == 0) {
         state->cut = target;
         state->cut_way = way;
@@ -78,6 +79,7 @@ static void add_checked(struct port_state *state, const struct reach *reach,
         !is_cut && reach->scout != NULL && scout_reaches(reach->scout, target->check);
     if (lacks_way_back && state->without_way_back == NULL) {
         state->without_way_back = &target->address;
+        state->reason = health_get_reason(health, target->check);
     }
 }
 
@@ -168,6 +170,15 @@ static void say_cut(struct verdict *verdict, const struct port_state *state,
 
     ip_format(state->cut, target);
     name_port(state, port);
+    verdict->severity = severity;
+    if (state->cut_way == WAY_ROUTED) {
+        snprintf(verdict->cause, sizeof verdict->cause,
+                 "The node reaches %s, a backend of %s, only through a router, which direct return "
+                 "can't pass",
+                 target, port);
+        verdict->remedy = "Put the backend on a link of the nodes, or set traffic.mode=nat";
+        return;
+    }
     snprintf(verdict->cause, sizeof verdict->cause,
              state->cut_way == WAY_CUT_OFF ? "The node's interface towards %s, a backend of %s, "
                                              "has a carrier, but is cut off from the other members"
@@ -177,7 +188,6 @@ static void say_cut(struct verdict *verdict, const struct port_state *state,
     verdict->remedy = has_route
                           ? "Check the cable and the switch; `ip route get` names the interface"
                           : "Add a route on the node, or correct the backend's address";
-    verdict->severity = severity;
 }
 
 static void say_unreached(struct verdict *verdict, const struct port_state *state)
@@ -216,6 +226,29 @@ static void say_way_back(struct verdict *verdict, const struct summary *summary)
     }
 }
 
+static void say_setup(struct verdict *verdict, const struct port_state *state,
+                      const struct ip *squatter)
+{
+    char target[IP_TEXT_SIZE];
+
+    if (state->n_active > 0) {
+        ip_format(state->without_way_back, target);
+        snprintf(verdict->cause, sizeof verdict->cause,
+                 "The backend %s isn't ready for direct return: %s", target, state->reason);
+    } else if (squatter->family != 0) {
+        ip_format(squatter, target);
+        snprintf(verdict->cause, sizeof verdict->cause,
+                 "The backend %s takes the listen address on the link, so some clients pass by the "
+                 "load balancer",
+                 target);
+    } else {
+        return;
+    }
+    verdict->severity =
+        state->n_active > 0 && state->n_usable == 0 ? FINDING_UNSERVED : FINDING_WARNING;
+    verdict->remedy = "Give the backend what `lbctl lb setup` prints for this load balancer";
+}
+
 static void judge_holder(struct reach *reach, const struct reach_facts *facts,
                          const struct summary *summary, struct verdict *verdict)
 {
@@ -241,6 +274,8 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
         say_unreached(verdict, &summary->failing);
     } else if (facts->health->service->source == SOURCE_LISTEN) {
         say_way_back(verdict, summary);
+    } else if (facts->health->service->is_direct) {
+        say_setup(verdict, &summary->without_way_back, &reach->squatter);
     }
 }
 

@@ -13,6 +13,9 @@
 struct reach {
     struct surveyed surveyed;
 
+    struct ip
+        squatter; /* Set by the owner: a backend that takes the address on the link, or zero. */
+
     bool is_waiting; /* Read-only: time alone will change the finding. */
 
     /* Private. */

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "traffic/decisions/manners.h"
 #include "traffic/decisions/oddities.h"
 #include "traffic/decisions/open_ports.h"
 #include "traffic/decisions/target_places.h"
@@ -129,6 +130,23 @@ void site_note_release(struct site *site)
     floats_release(site);
 }
 
+static bool is_direct(const struct catalog_record *record)
+{
+    return record != NULL && record->service != NULL && record->service->is_direct;
+}
+
+/* The first and the last of these records change what a route needs. */
+static void count_direct(struct site *site, const struct catalog_record *record)
+{
+    struct sites *sites = site->sites;
+    bool had_none = sites->n_direct == 0;
+
+    sites->n_direct -= site->is_direct;
+    site->is_direct = is_direct(record);
+    sites->n_direct += site->is_direct;
+    sites->catalog.routes_changed |= had_none != (sites->n_direct == 0);
+}
+
 static struct facts gather(const struct sites *sites, const struct site *site)
 {
     struct facts facts = {0};
@@ -142,6 +160,9 @@ static struct facts gather(const struct sites *sites, const struct site *site)
     fault = facts.route == NULL ? NULL : routes_fault(&sites->routes, facts.route);
     if (facts.route == NULL || (facts.route->is_stray && fault != NULL)) {
         fault = "It isn't in a route of its network";
+    }
+    if (fault == NULL && !is_direct(facts.record)) {
+        fault = link_find_excused_fault(sites->link, &site->address, facts.route->parent);
     }
     is_own = link_is_own_address(sites->link, &site->address);
     facts.is_assigned =
@@ -228,6 +249,9 @@ static int update_rules(struct site *site, const struct facts *facts, struct err
                      (site->is_answered || facts->record->service->n_checks == 0);
     int rv = update_health(site, facts->record, is_probed, error);
 
+    if (rv == ERROR_NONE) {
+        manners_update(site);
+    }
     if (rv == ERROR_NONE && facts->route != NULL) {
         site->are_rules_stale |= service_set_parent(site->health->service, facts->route->parent);
     }
@@ -409,6 +433,7 @@ int site_update(struct site *site, struct error *error)
     if (rv != ERROR_NONE) {
         return rv;
     }
+    count_direct(site, facts.record);
     update_succession(site, &facts);
     rv = update_clearance(site, &facts, error);
     if (rv == ERROR_NONE) {

@@ -1,6 +1,7 @@
 #include "traffic/decisions/sites.h"
 
 #include "base/log.h"
+#include "traffic/decisions/manners.h"
 #include "traffic/decisions/site_update.h"
 
 #include <assert.h>
@@ -127,6 +128,11 @@ static void on_guarded(void *data, const struct ip *address)
     touch(data, address);
 }
 
+static bool is_backend(void *data, const struct ip *address, const struct mac *mac)
+{
+    return manners_is_backend(sites_find(data, address), mac);
+}
+
 static void on_announcing(void *data, const struct ip *address)
 {
     floats_on_announcing(sites_find(data, address));
@@ -179,8 +185,10 @@ static int check_routes(struct sites *sites, struct error *error)
     struct bridges bridges = {0};
     struct entrances entrances = {0};
     bool has_changed;
-    int rv = routes_check(&sites->routes, &sites->catalog, sites->link, &has_changed, error);
+    int rv;
 
+    link_excuse_forwarding(sites->link, sites->n_direct > 0);
+    rv = routes_check(&sites->routes, &sites->catalog, sites->link, &has_changed, error);
     routes_find_bridges(&sites->routes, sites->link, &bridges);
     routes_find_entrances(&sites->routes, sites->link, &entrances);
     forwarding_set_entrances(sites->forwarding, &entrances);
@@ -294,7 +302,8 @@ int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error)
                                       .on_guarded = on_guarded,
                                       .on_usage = on_usage,
                                       .on_silence = on_silence,
-                                      .on_announcing = on_announcing};
+                                      .on_announcing = on_announcing,
+                                      .is_backend = is_backend};
     int rv;
 
     /* The first commit removes what an earlier run has left, even if there are no records. */

@@ -50,6 +50,8 @@ struct site {
     struct witness_address witnessed;
     struct address_findings findings;
     struct reach reach;
+    int64_t probed_version;       /* Of the record for which manners.h has had the link probed. */
+    bool is_direct;               /* It counts in N_DIRECT. */
     struct passage_site *passage; /* Owned by passage.c. */
 
     struct queue in_marked;
@@ -83,6 +85,7 @@ struct sites {
     size_t n_yielded;  /* Of the assigned ones. */
     size_t n_missing;
     size_t n_refused; /* Without those that only a check refuses. */
+    size_t n_direct;  /* Their records have direct return. */
     size_t n_tied;    /* Their records have traffic.with. */
 
     /* Set by the owner. */

@@ -98,6 +98,10 @@ static bool find_way(struct survey *survey, const struct service *service, const
     if (memo->way == WAY_USUAL && memo->interface == listen_interface) {
         link_expect_neighbour(survey->link, (int)listen_interface, &memo->next_hop);
     }
+    if (service->is_direct && memo->way == WAY_USUAL && ip_compare(&memo->next_hop, target) != 0) {
+        *ret_way = WAY_ROUTED;
+        return true;
+    }
     if (memo->way != WAY_USUAL || memo->interface == 0 || listen_interface == 0 ||
         memo->interface == listen_interface) {
         *ret_way = (uint8_t)memo->way;
@@ -233,6 +237,24 @@ int survey_set(struct survey *survey, struct surveyed *surveyed, const struct se
     /* Otherwise a finding would end for a moment, in which the leader might act. */
     queue_push(&survey->done, &surveyed->link);
     return find_ways(survey, surveyed, &has_changed) ? ERROR_NONE : error_no_memory(error);
+}
+
+bool survey_has_mac(struct survey *survey, const struct ip *target, const struct mac *macs,
+                    size_t n)
+{
+    const struct memo *memo = look_up(survey, target, NULL, 0);
+    struct mac mac;
+
+    if (memo->interface == 0 || ip_compare(&memo->next_hop, target) != 0 ||
+        !hops_find_neighbour(survey->hops, memo->interface, target, mac.bytes)) {
+        return false;
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (mac_equal(&mac, &macs[i])) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void survey_remove(struct surveyed *surveyed)

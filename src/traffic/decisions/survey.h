@@ -13,12 +13,14 @@ enum way {
     WAY_USUAL,      /* Through the interface of the listen address, to this node, or unknown. */
     WAY_OTHER_LINK, /* Through another interface. */
     WAY_BROADCAST,
+    WAY_ROUTED, /* Through a gateway. Only with direct return, which can't pass one. */
     WAY_NO_ROUTE,
     WAY_NO_CARRIER,
     WAY_CUT_OFF, /* Through another interface, whose link is dead. Only without health checks. */
 };
 
 struct link;
+struct mac;
 struct prober;
 struct survey;
 
@@ -53,6 +55,11 @@ MUST_CHECK int survey_set(struct survey *survey, struct surveyed *surveyed,
 
 /* The link's interfaces or their faults have changed. */
 void survey_repeat(struct survey *survey);
+
+/* True: TARGET is on a link of this node, and has one of the N MACS. The kernel asks for an unknown
+ * one. */
+bool survey_has_mac(struct survey *survey, const struct ip *target, const struct mac *macs,
+                    size_t n);
 
 /* Does nothing unless it is surveyed. */
 void survey_remove(struct surveyed *surveyed);

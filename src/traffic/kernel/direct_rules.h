@@ -7,7 +7,8 @@
 #include "traffic/kernel/entrances.h"
 
 /* The priority of a packet that this table has left to a backend on the node itself. */
-#define DIRECT_RULES_LOCAL "fffb:0"
+#define DIRECT_RULES_LOCAL        "fffb:0"
+#define DIRECT_RULES_LOCAL_NUMBER 0xfffb0000U
 
 /* Appends the body of the table, with a hook on each of ENTRANCES. */
 void direct_rules_write(const struct entrances *entrances, struct buffer *text);

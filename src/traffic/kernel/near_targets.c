@@ -122,7 +122,7 @@ static void visit_site(struct round *round, struct site *site)
     struct sites *sites = round->near->sites;
     const struct ip *failing = NULL;
 
-    for (size_t i = 0; service != NULL && i < service->n_ports; i++) {
+    for (size_t i = 0; service != NULL && !service->is_direct && i < service->n_ports; i++) {
         const struct service_port *port = &service->ports[i];
         const struct service_port in_use = service_port_in_use(service, port);
 

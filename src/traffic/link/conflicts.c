@@ -9,6 +9,8 @@
 #define ROUND_GAP_US      (1000 * MS) /* For all resting addresses together. */
 #define MOVE_US           (3000 * MS)
 #define RECHECKS_PER_TURN 32
+#define QUESTIONS_PER_TURN                                                                         \
+    32 /* Each asks the kernel for the MAC addresses of a record's backends. */
 
 /* Missed probes after which a rival has left. One that has never answered needs time to speak. */
 #define GONE_AFTER      3
@@ -162,12 +164,52 @@ static void test_for_proxy(const struct conflicts *conflicts, const struct guard
     }
 }
 
+static bool is_backend(const struct conflicts *conflicts, const struct guard *guard,
+                       const struct mac *mac)
+{
+    return conflicts->is_backend != NULL &&
+           conflicts->is_backend(conflicts->outlet.data, &guard->place.address, mac);
+}
+
+static void note_squatter(struct conflicts *conflicts, struct guard *guard, const struct mac *mac,
+                          bool is_answer, uint64_t now_us)
+{
+    uint64_t added = squatters_note(&conflicts->squatters, &guard->place, mac, is_answer, now_us) &
+                     ~guard->squatters;
+
+    guard->squatters |= added;
+    if (added != 0 || !is_answer) {
+        conflicts->on_changed(conflicts->outlet.data, guard);
+    }
+}
+
+/* A daemon may answer for itself, and not as a backend. That shows only when it stays a rival. */
+static bool is_from_squatter(struct conflicts *conflicts, struct guard *guard,
+                             const struct frame *frame, bool is_daemon)
+{
+    uint64_t known = squatters_find(&conflicts->squatters, frame) & guard->squatters;
+
+    if (known != 0 && (conflicts->n_questions++ >= QUESTIONS_PER_TURN ||
+                       is_backend(conflicts, guard, &frame->sender))) {
+        return true;
+    }
+    guard->squatters &= ~known; /* It has left the record. */
+    return !is_daemon && !mac_equal(&frame->sender, &guard->proxy) &&
+           !(guard->has_rival && mac_equal(&frame->sender, &guard->rival.mac)) &&
+           conflicts->n_questions++ < QUESTIONS_PER_TURN &&
+           is_backend(conflicts, guard, &frame->sender);
+}
+
 static void note_rival(struct conflicts *conflicts, struct guard *guard, const struct frame *frame,
                        bool is_daemon, uint64_t now_us)
 {
     bool is_answer = frame->kind == FRAME_CLAIM && frame->is_unicast;
     struct rival *rival = &guard->rival;
 
+    if (is_from_squatter(conflicts, guard, frame, is_daemon)) {
+        note_squatter(conflicts, guard, &frame->sender, is_answer, now_us);
+        return;
+    }
     /* Daemons settle their announcements among themselves. One of release 0.2.0 may be unknown. */
     if (is_answer ? mac_equal(&frame->sender, &guard->proxy)
                   : frame->kind == FRAME_CLAIM && (is_daemon || now_us < guard->moved_until_us)) {
@@ -252,6 +294,8 @@ void conflicts_hear(struct conflicts *conflicts, const struct received_frame *re
     }
     if (frame->kind == FRAME_CLAIM && !frame->is_private && !frame->is_by_proxy) {
         note_rival(conflicts, guard, frame, is_daemon, now_us);
+    } else if (frame->kind == FRAME_REQUEST && guard->squatters != 0) {
+        conflicts->on_changed(conflicts->outlet.data, guard); /* Their answers aren't heard here. */
     } else if (frame->kind == FRAME_ECHO_REPLY) {
         guard->rival.is_owner = true;
     } else if (frame->kind == FRAME_PING && frame->is_private && !guard->is_free) {
@@ -290,6 +334,11 @@ static bool keeps_rival(struct conflicts *conflicts, struct guard *guard, uint64
     if (rival->n_missed >= (rival->is_named ? n_missed_max : 1)) {
         return false;
     }
+    if ((!rival->is_daemon || rival->n_answered > 1) && is_backend(conflicts, guard, &rival->mac)) {
+        note_squatter(conflicts, guard, &rival->mac, rival->n_answered > 0, now_us);
+        rival->is_squatter = true;
+        return false;
+    }
     if (!rival->is_named && (!rival->is_daemon || rival->n_answered > 1)) {
         rival->is_named = true;
         conflicts->on_changed(conflicts->outlet.data, guard);
@@ -299,6 +348,18 @@ static bool keeps_rival(struct conflicts *conflicts, struct guard *guard, uint64
         send_frame(conflicts, guard, place_make_private(&guard->place, FRAME_BLOCKED), false);
     }
     return true;
+}
+
+/* A squatter may have hidden a true rival, so a new address begins anew. */
+static void end_rival(struct conflicts *conflicts, struct guard *guard, uint64_t now_us)
+{
+    if (guard->has_rival && guard->rival.is_squatter && !guard->is_free) {
+        guard->has_rival = false;
+        schedule(conflicts, guard, GUARD_PROBE, now_us);
+        conflicts->on_changed(conflicts->outlet.data, guard);
+    } else {
+        set_free(conflicts, guard, now_us);
+    }
 }
 
 /* False: the frame wasn't sent, and the step will be taken again. */
@@ -320,7 +381,7 @@ static bool take_step(struct conflicts *conflicts, struct guard *guard, uint64_t
     } else if (!guard->has_rival && waits_for_link(conflicts, guard)) {
         schedule(conflicts, guard, GUARD_RECHECK, now_us);
     } else {
-        set_free(conflicts, guard, now_us);
+        end_rival(conflicts, guard, now_us);
     }
     return true;
 }
@@ -355,6 +416,7 @@ void conflicts_turn(struct conflicts *conflicts, uint64_t now_us)
     struct guard *guard;
     unsigned n = 0;
 
+    conflicts->n_questions = 0;
     while ((guard = first_due(conflicts, GUARD_RECHECK, now_us)) != NULL) {
         if (!guard->has_rival) {
             /* It starts again as a new address, for which the pace would be too slow. */
@@ -365,12 +427,42 @@ void conflicts_turn(struct conflicts *conflicts, uint64_t now_us)
         } else if (keeps_rival(conflicts, guard, now_us)) {
             schedule(conflicts, guard, GUARD_RECHECK, now_us);
         } else {
-            set_free(conflicts, guard, now_us);
+            end_rival(conflicts, guard, now_us);
         }
     }
     guard = first_due(conflicts, GUARD_REST, now_us);
     if (guard != NULL && now_us >= conflicts->next_round_us && probe(conflicts, guard, true)) {
         conflicts->next_round_us = now_us + ROUND_GAP_US;
         schedule(conflicts, guard, GUARD_REST, now_us);
+    }
+}
+
+static void hurry(struct conflicts *conflicts, struct guard *guard)
+{
+    if (guard->step == GUARD_REST && guard->place.interface != NULL) {
+        guard->due_us = 0;
+        queue_remove(&guard->link);
+        queue_push(conflicts->steps[GUARD_REST].next, &guard->link); /* Before the first. */
+    }
+}
+
+void conflicts_hurry(struct conflicts *conflicts, const struct ip *address)
+{
+    hurry(conflicts, find(conflicts, address));
+}
+
+/* A squatter may have given up only the address for which it was asked. */
+void conflicts_watch_squatters(struct conflicts *conflicts, const struct interfaces *interfaces,
+                               uint64_t now_us)
+{
+    uint64_t gone = squatters_turn(&conflicts->squatters, interfaces, &conflicts->outlet, now_us);
+
+    for (struct guard *guard = gone == 0 ? NULL : next(conflicts, NULL); guard != NULL;
+         guard = next(conflicts, guard)) {
+        if ((guard->squatters & gone) != 0) {
+            guard->squatters &= ~gone;
+            hurry(conflicts, guard);
+            conflicts->on_changed(conflicts->outlet.data, guard);
+        }
     }
 }

@@ -6,6 +6,7 @@
 #include "base/hash_table.h"
 #include "base/queue.h"
 #include "traffic/link/segments.h"
+#include "traffic/link/squatters.h"
 
 /* What is done next for a guard. */
 enum guard_step {
@@ -25,6 +26,7 @@ struct rival {
     /* Private. */
     bool is_daemon;      /* It runs lbtrafficd, so it may just be giving the address up. */
     bool is_owner;       /* It is no proxy. */
+    bool is_squatter;    /* It has turned out to be one. */
     unsigned decoys;     /* A bit for each that it has answered for. */
     bool was_heard;      /* Since the last probe, */
     bool has_answered;   /* and by an answer. */
@@ -38,7 +40,8 @@ struct guard {
     bool is_free; /* The node may use it. It then stays so. */
     bool has_rival;
     struct rival rival;
-    struct mac proxy; /* Its answers are ignored. All zeros: none is known. */
+    struct mac proxy;   /* Its answers are ignored. All zeros: none is known. */
+    uint64_t squatters; /* The set of those that take this address. */
 
     /* Private. */
     struct hash_entry entry;
@@ -51,11 +54,17 @@ struct guard {
 struct conflicts {
     struct outlet outlet;
     const struct segments *segments; /* Borrowed. */
-    /* IS_FREE or the named rival has changed. It gets the data of OUTLET, and may remove no guard. */
+    /* IS_FREE, the named rival or the squatters have changed, or a neighbour may have learnt one of
+     * those. It gets the data of OUTLET, and may remove no guard. */
     void (*on_changed)(void *data, const struct guard *guard);
+    /* As in struct link_options, with the data of OUTLET. It may be NULL. */
+    bool (*is_backend)(void *data, const struct ip *address, const struct mac *mac);
     uint64_t confirmed_until_us; /* See link_confirm(). */
 
+    struct squatters squatters; /* Read-only. */
+
     /* Private. */
+    unsigned n_questions; /* To IS_BACKEND for frames, in this turn. */
     struct hash_table guards;
     struct queue steps[GUARD_STEPS]; /* Each is ordered by the time that its guards are due. */
     uint64_t next_round_us;          /* The earliest time of a probe of a resting guard. */
@@ -90,5 +99,12 @@ uint64_t conflicts_due_us(const struct conflicts *conflicts);
 
 /* Probes the other addresses, as far as the pace allows. Call it several times a second. */
 void conflicts_turn(struct conflicts *conflicts, uint64_t now_us);
+
+/* Call it as often. */
+void conflicts_watch_squatters(struct conflicts *conflicts, const struct interfaces *interfaces,
+                               uint64_t now_us);
+
+/* ADDRESS is the next resting one that is probed. It must be guarded. */
+void conflicts_hurry(struct conflicts *conflicts, const struct ip *address);
 
 #endif

@@ -23,6 +23,9 @@ struct interface_address {
 };
 
 /* The arrays are zeroed before they are filled, so that inventories can be compared as bytes. */
+#define NO_IPV4_FORWARDING "does not forward IPv4: set net.ipv4.ip_forward=1"
+#define NO_IPV6_FORWARDING "does not forward IPv6: set net.ipv6.conf.all.forwarding=1"
+
 struct inventory {
     struct interface *interfaces; /* Ordered by index. */
     size_t n_interfaces;
@@ -489,8 +492,17 @@ const struct interface *interfaces_find(const struct interfaces *interfaces,
                                                                                     : interface;
 }
 
+const char *interfaces_find_forwarding_fault(const struct interfaces *interfaces,
+                                             const struct interface *interface, int family)
+{
+    if (family == 4) {
+        return interface->forwards_ipv4 ? NULL : "Its interface " NO_IPV4_FORWARDING;
+    }
+    return interfaces->now.forwards_ipv6 ? NULL : "Its interface " NO_IPV6_FORWARDING;
+}
+
 int interfaces_check(const struct interfaces *interfaces, const struct ip_subnet *subnet,
-                     const char *parent, struct error *error)
+                     const char *parent, bool forwards, struct error *error)
 {
     const struct interface *interface = choose(&interfaces->now, subnet, parent);
     int family = subnet->address.family;
@@ -508,10 +520,9 @@ int interfaces_check(const struct interfaces *interfaces, const struct ip_subnet
                          text);
     }
     fault = fault_of(interface, family);
-    if (fault == NULL && family == 4 && !interface->forwards_ipv4) {
-        fault = "does not forward IPv4: set net.ipv4.ip_forward=1";
-    } else if (fault == NULL && family == 6 && !interfaces->now.forwards_ipv6) {
-        fault = "does not forward IPv6: set net.ipv6.conf.all.forwarding=1";
+    if (fault == NULL && forwards &&
+        interfaces_find_forwarding_fault(interfaces, interface, family) != NULL) {
+        fault = family == 4 ? NO_IPV4_FORWARDING : NO_IPV6_FORWARDING;
     }
     if (fault != NULL) {
         return error_set(error, ERROR_UNAVAILABLE, "The interface %s %s", interface->name, fault);

@@ -53,10 +53,14 @@ MUST_CHECK int interfaces_reload(struct interfaces *interfaces, bool *ret_has_ch
 const struct interface *interfaces_find(const struct interfaces *interfaces,
                                         const struct ip_subnet *subnet, const char *parent);
 
-/* Checks that interfaces_find() finds one, and that it forwards the family. ERROR_UNAVAILABLE says
- * what is missing. */
+/* Checks that interfaces_find() finds one, and with FORWARDS that it forwards the family.
+ * ERROR_UNAVAILABLE says what is missing. */
 MUST_CHECK int interfaces_check(const struct interfaces *interfaces, const struct ip_subnet *subnet,
-                                const char *parent, struct error *error);
+                                const char *parent, bool forwards, struct error *error);
+
+/* Returns the sentence that INTERFACE doesn't forward FAMILY. NULL: it does. */
+const char *interfaces_find_forwarding_fault(const struct interfaces *interfaces,
+                                             const struct interface *interface, int family);
 
 /* As interfaces_find(), whether the interface works or not. */
 const struct interface *interfaces_locate(const struct interfaces *interfaces,

@@ -38,6 +38,7 @@ struct link {
     struct segments segments;
     struct queue lookups;
     struct speaker speaker;
+    bool excuses_forwarding;
 
     /* The timer ticks several times in a turn while pings are quick. */
     unsigned turn_left_ms;
@@ -118,6 +119,14 @@ static void on_guard_changed(void *data, const struct guard *guard)
         holdings_repeat(&link->holdings, &guard->place.address, clock_monotonic_us());
     }
     link->options.on_guarded(link->options.data, &guard->place.address);
+}
+
+static bool is_backend(void *data, const struct ip *address, const struct mac *mac)
+{
+    const struct link *link = data;
+
+    return link->options.is_backend != NULL &&
+           link->options.is_backend(link->options.data, address, mac);
 }
 
 /* Returns the time. Requests that have waited for a frozen process must not be answered blindly. */
@@ -310,6 +319,7 @@ static void on_tick(uv_timer_t *timer)
     link->turn_left_ms -= delay_ms;
     if (ends_turn) {
         conflicts_turn(&link->conflicts, clock_monotonic_us());
+        conflicts_watch_squatters(&link->conflicts, link->interfaces, clock_monotonic_us());
     }
     if (have_faults_changed) {
         holdings_refresh(&link->holdings); /* A stand-in that isn't heard here may have given up. */
@@ -431,8 +441,10 @@ int link_open(const struct link_options *options, struct link **ret_link, struct
                                        .on_announcing = on_announcing};
     link->pings = (struct pings){.segments = &link->segments, .own = &link->speaker};
     pings_init(&link->pings);
-    link->conflicts = (struct conflicts){
-        .outlet = outlet, .segments = &link->segments, .on_changed = on_guard_changed};
+    link->conflicts = (struct conflicts){.outlet = outlet,
+                                         .segments = &link->segments,
+                                         .on_changed = on_guard_changed,
+                                         .is_backend = is_backend};
     holdings_init(&link->holdings);
     conflicts_init(&link->conflicts);
     segments_init(&link->segments);
@@ -497,11 +509,27 @@ void link_forget_routes(struct link *link)
     segments_clear_routes(&link->segments);
 }
 
+void link_excuse_forwarding(struct link *link, bool is_excused)
+{
+    link->excuses_forwarding = is_excused;
+}
+
+const char *link_find_excused_fault(const struct link *link, const struct ip *address,
+                                    const char *parent)
+{
+    const struct interface *interface =
+        link->excuses_forwarding ? link_find_place(link, address, parent) : NULL;
+
+    return interface == NULL
+               ? NULL
+               : interfaces_find_forwarding_fault(link->interfaces, interface, address->family);
+}
+
 int link_check_route(struct link *link, const struct ip_subnet *route, const char *parent,
                      struct error *error)
 {
     const char *name = parent == NULL ? "" : parent;
-    int code = interfaces_check(link->interfaces, route, name, error);
+    int code = interfaces_check(link->interfaces, route, name, !link->excuses_forwarding, error);
     const struct interface *interface;
 
     if (code != ERROR_NONE) {
@@ -617,6 +645,23 @@ void link_inspect(const struct link *link, const struct ip *address, struct link
         memcpy(ret_report->interface, guard->place.interface->name, sizeof ret_report->interface);
         ret_report->fault = segments_fault(&link->segments, guard->place.interface->index);
     }
+}
+
+size_t link_get_squatters(const struct link *link, const struct ip *address,
+                          struct mac out[SQUATTERS_MAX])
+{
+    size_t n = 0;
+
+    for (uint64_t set = conflicts_find(&link->conflicts, address)->squatters; set != 0;
+         set &= set - 1) {
+        out[n++] = link->conflicts.squatters.all[__builtin_ctzll(set)].mac;
+    }
+    return n;
+}
+
+void link_probe_soon(struct link *link, const struct ip *address)
+{
+    conflicts_hurry(&link->conflicts, address);
 }
 
 int link_hold(struct link *link, const struct ip *address, const char *parent,

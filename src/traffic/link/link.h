@@ -10,6 +10,7 @@
 #include "traffic/link/lookups.h"
 #include "traffic/link/pings.h"
 #include "traffic/link/segments.h"
+#include "traffic/link/squatters.h"
 
 #include <uv.h>
 
@@ -39,6 +40,10 @@ struct link_options {
 
     /* The held ADDRESS is about to be announced. It may call no function of the link. */
     void (*on_announcing)(void *data, const struct ip *address);
+
+    /* True: the machine with MAC, which has taken the guarded ADDRESS, is one of its backends of direct
+     * return. It may call no function of the link. NULL: none is. */
+    bool (*is_backend)(void *data, const struct ip *address, const struct mac *mac);
 };
 
 struct link_report {
@@ -62,6 +67,13 @@ void link_close(struct link *link, void (*closed)(void *data), void *data);
 MUST_CHECK int link_check_route(struct link *link, const struct ip_subnet *route,
                                 const char *parent, struct error *error);
 void link_forget_routes(struct link *link);
+
+/* Direct return needs no forwarding. While IS_EXCUSED, link_check_route() doesn't demand it. */
+void link_excuse_forwarding(struct link *link, bool is_excused);
+
+/* Returns what was excused for the route of ADDRESS, or NULL. PARENT may be "". */
+const char *link_find_excused_fault(const struct link *link, const struct ip *address,
+                                    const char *parent);
 
 /* Says whether the interface with INDEX, which leads to backends, is cut off. The node calls the
  * other daemons there from now on. False: out of memory. */
@@ -108,6 +120,14 @@ void link_unguard(struct link *link, const struct ip *address);
 /* ADDRESS must be guarded. */
 void link_inspect(const struct link *link, const struct ip *address,
                   struct link_report *ret_report);
+
+/* Gets the backends that take the guarded ADDRESS, and returns their number. ON_GUARDED follows a
+ * change. */
+size_t link_get_squatters(const struct link *link, const struct ip *address,
+                          struct mac out[SQUATTERS_MAX]);
+
+/* The guarded ADDRESS is the next one that is probed. */
+void link_probe_soon(struct link *link, const struct ip *address);
 
 /* Answers for ADDRESS from now on, whenever it has an interface, and announces it some times. Calling
  * it again changes only the parent and IS_STAND_IN. ERROR_NO_MEMORY. */

@@ -73,7 +73,7 @@ static struct path begin_paths(const struct obstacle_scene *scene, struct hop fr
     path.way.family = service->address.family;
     path.way.listen = service->address;
     path.way.front = front.interface;
-    path.way.is_floating = service->is_floating;
+    path.way.is_floating = service->is_floating || service->is_direct; /* No translation. */
     path.way.protocol = IPPROTO_TCP;
     if (lane < service->n_ports) {
         path.port = service_port_in_use(service, &service->ports[lane]);
@@ -106,10 +106,19 @@ static bool next_target(struct path *path)
     return false;
 }
 
+/* With direct return, only the packets for a backend on this node meet its firewall. */
 static bool next_path(struct path *path)
 {
-    if (!next_target(path)) {
-        return false;
+    const struct service *service = path->scene->service;
+
+    do {
+        if (!next_target(path)) {
+            return false;
+        }
+    } while (service->is_direct &&
+             hops_find(path->scene->hops, &path->way.target).kind != HOP_LOCAL);
+    if (service->is_direct) {
+        path->way.target = service->address;
     }
     /* A node that doesn't have a floating address is judged as if it had. */
     path->back = path->way.is_floating
@@ -157,6 +166,9 @@ static bool blame_firewall(const struct path *path, const struct firewall_verdic
         verdict->effect == FIREWALL_BLOCKS ? "in" : "probably in", verdict->chain);
     if (path->way.is_floating && is_answer) {
         SAY(obstacle->remedy, "Let that chain accept the packets from that port");
+    } else if (path->scene->service->is_direct) {
+        SAY(obstacle->remedy,
+            "The node is a backend itself, so let that chain accept the packets for that port");
     } else if (path->way.is_floating) {
         SAY(obstacle->remedy,
             "Let that chain accept the packets for that port, as by \"ufw allow %u/%s\"; "
@@ -243,6 +255,9 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
 
     /* Without rules only blame_forwarding() is left, which needs another source. */
     if (firewall_is_empty(scene->firewall) && service->source == SOURCE_LISTEN) {
+        return false;
+    }
+    if (service->is_direct && !service->has_own_target) {
         return false;
     }
     if (n_lanes > 0 && n_lanes < OBSTACLES_TARGETS_MAX) {

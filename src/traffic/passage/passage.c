@@ -430,7 +430,11 @@ static void add_samples(struct passage *passage, const struct trace *traces, siz
     unsigned stages = 0;
     size_t lane = 0;
 
-    for (size_t i = 0; i < n && entry != NULL && entry->was_held; i++) {
+    /* Of direct return, only the node's own clients are traced. They say nothing of the others. */
+    if (entry == NULL || !entry->was_held || get_service(entry)->is_direct) {
+        return;
+    }
+    for (size_t i = 0; i < n; i++) {
         size_t next_lane;
 
         if (!obstacles_find_lane(get_service(entry), traces[i].protocol, traces[i].port,
@@ -479,11 +483,16 @@ static void take_traces(struct passage *passage, const struct buffer *buffer)
 /* A node that has lost its addresses has room again, but would fill up as before. */
 static void take_tracking(struct passage *passage, const struct tracking_sample *sample)
 {
-    struct findings *findings = &passage->sites->findings;
+    struct sites *sites = passage->sites;
+    struct findings *findings = &sites->findings;
     uint64_t now_us = passage->reading.started_us;
 
     crowding_add_sample(&passage->crowding, sample);
-    if (passage->crowding.is_full && passage->crowded_max == 0) {
+    if (sites->n_direct > 0 &&
+        sites->n_direct == sites->table.n_entries) { /* They need no flows. */
+        passage->crowded_max = 0;
+        findings_clear(findings, &findings->all, FINDING_PASSAGE);
+    } else if (passage->crowding.is_full && passage->crowded_max == 0) {
         passage->crowded_max = sample->max_flows;
         backoff_add_fault(&passage->crowding_backoff, now_us);
         findings_set(findings, &findings->all, FINDING_PASSAGE, FINDING_UNFIT,
@@ -729,7 +738,8 @@ void passage_forget(struct site *site)
 
 const struct finding *passage_get_verdict(const struct site *site)
 {
-    const struct finding *of_host = site->sites->findings.all.topics[FINDING_PASSAGE];
+    const struct finding *of_host =
+        site->is_direct ? NULL : site->sites->findings.all.topics[FINDING_PASSAGE];
     const struct finding *own = site->findings.topics[FINDING_PASSAGE];
 
     if (of_host != NULL || own == NULL) {

@@ -1,0 +1,15 @@
+/* manners.h - takes a backend of direct return out while it answers for the listen address on the link,
+ * or asks from it. Only the node that guards the address learns of that (link/squatters.h). */
+#ifndef LBSTATE_TRAFFIC_MANNERS_H
+#define LBSTATE_TRAFFIC_MANNERS_H
+
+#include "traffic/decisions/sites.h"
+
+/* True: MAC is that of a backend of SITE, which has direct return. A backend whose MAC address the
+ * kernel doesn't know is asked for it, so a later call may know more. SITE may be NULL. */
+bool manners_is_backend(const struct site *site, const struct mac *mac);
+
+/* Follows what the link says. Call it after the clearance and the health of SITE are updated. */
+void manners_update(struct site *site);
+
+#endif
