@@ -22,6 +22,7 @@ struct inquiry {
     struct buffer answer;
     struct json_writer writer; /* Of ANSWER, within its object. */
     struct counters_request reading;
+    struct keeper_question flows;
     struct examination *examination; /* NULL: none runs. */
 };
 
@@ -125,6 +126,17 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
     finish(inquiry);
 }
 
+static void on_flows_written(void *data)
+{
+    struct inquiry *inquiry = data;
+
+    if (inquiry->inquiries->sites == NULL) {
+        free_inquiry(inquiry);
+    } else {
+        finish(inquiry);
+    }
+}
+
 static void on_examined(void *data)
 {
     struct inquiry *inquiry = data;
@@ -178,7 +190,14 @@ static void begin(struct inquiries *inquiries, const json_t *item)
     json_write_object_begin(&inquiry->writer);
     json_write_integer_member(&inquiry->writer, "id",
                               json_integer_value(json_object_get(item, "id")));
-    if (!ip_parse(text_of(item, "address"), &inquiry->address)) {
+    if (strcmp(question, INQUIRY_FLOWS) == 0) {
+        inquiry->flows =
+            (struct keeper_question){.cursor = json_integer_value(json_object_get(item, "cursor")),
+                                     .writer = &inquiry->writer,
+                                     .data = inquiry,
+                                     .done = on_flows_written};
+        keeper_ask(inquiries->keeper, &inquiry->flows);
+    } else if (!ip_parse(text_of(item, "address"), &inquiry->address)) {
         refuse(inquiry, "The inquiry has no address");
     } else if (strcmp(question, INQUIRY_BACKENDS) == 0) {
         inquiry->reading = (struct counters_request){.data = inquiry, .done = on_counted};
@@ -217,7 +236,8 @@ static void on_polled(void *data, const json_t *metadata)
 }
 
 int inquiries_open(struct inquiries *inquiries, uv_loop_t *loop, const char *socket,
-                   const struct sites *sites, struct counters *counters, struct error *error)
+                   const struct sites *sites, struct counters *counters, struct keeper *keeper,
+                   struct error *error)
 {
     /* The lease already logs that lbstated is away, and one of release 0.2.0 refuses every poll. */
     const struct caller_options poll = {.loop = loop,
@@ -237,7 +257,7 @@ int inquiries_open(struct inquiries *inquiries, uv_loop_t *loop, const char *soc
                                           .done = on_answer_sent};
     int rv;
 
-    *inquiries = (struct inquiries){.sites = sites, .counters = counters};
+    *inquiries = (struct inquiries){.sites = sites, .counters = counters, .keeper = keeper};
     queue_init(&inquiries->examined);
     queue_init(&inquiries->answered);
     uv_timer_init(loop, &inquiries->timer);

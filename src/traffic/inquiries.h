@@ -1,4 +1,4 @@
-/* inquiries.h - takes the questions of lbctl from lbstated, and sends their answers
+/* inquiries.h - takes the questions of lbctl and of other members from lbstated, and sends their answers
  * (doc/development/traffic-protocol.md). All functions run on the loop. */
 #ifndef LBSTATE_TRAFFIC_INQUIRIES_H
 #define LBSTATE_TRAFFIC_INQUIRIES_H
@@ -6,11 +6,13 @@
 #include "traffic/caller.h"
 #include "traffic/decisions/sites.h"
 #include "traffic/kernel/counters.h"
+#include "traffic/sharing/keeper.h"
 
 /* Private. */
 struct inquiries {
     const struct sites *sites; /* NULL: it is closed. */
     struct counters *counters;
+    struct keeper *keeper;
     struct caller poll;
     struct caller answer;
     uv_timer_t timer; /* Starts the next poll. */
@@ -24,7 +26,7 @@ struct inquiries {
  * ERROR_NO_MEMORY. */
 MUST_CHECK int inquiries_open(struct inquiries *inquiries, uv_loop_t *loop, const char *socket,
                               const struct sites *sites, struct counters *counters,
-                              struct error *error);
+                              struct keeper *keeper, struct error *error);
 
 /* Comes before sites_close(). INQUIRIES may be zeroed. It must live until the loop has ended. */
 void inquiries_close(struct inquiries *inquiries);

@@ -6,6 +6,7 @@
 #include "traffic/kernel/floods.h"
 #include "traffic/kernel/near_targets.h"
 #include "traffic/metrics.h"
+#include "traffic/sharing/partners.h"
 
 #include <signal.h>
 #include <systemd/sd-daemon.h>
@@ -23,6 +24,8 @@ struct run {
     struct sites sites;
     struct session session;
     struct counters counters;
+    struct keeper *keeper;
+    struct partners partners;
     struct inquiries inquiries;
     struct floods *floods;
     struct metrics metrics;
@@ -35,6 +38,7 @@ static void on_prepare(uv_prepare_t *prepare)
 {
     struct run *run = prepare->data;
 
+    partners_advance(&run->partners);
     run->result = session_advance(&run->session, run->error);
     if (run->result != ERROR_NONE || session_has_stopped(&run->session)) {
         uv_stop(&run->loop);
@@ -78,17 +82,35 @@ static int catch_signals(struct run *run, struct error *error)
     return rv == 0 ? ERROR_NONE : error_errno(error, ERROR_IO, -rv, "Failed catching signals");
 }
 
+static void add_open(void *data, struct counts *counts)
+{
+    keeper_add_open(data, counts);
+}
+
+static int share_flows(struct run *run, const char *socket, struct error *error)
+{
+    int rv = keeper_open(&run->loop, &run->sites, &run->keeper, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    run->counters.add_open = add_open;
+    run->counters.data = run->keeper;
+    return partners_open(&run->partners, &run->loop, socket, &run->sites, run->keeper, error);
+}
+
 static int start(struct run *run, const char *socket, int metrics_fd, struct error *error)
 {
     int rv = sites_open(&run->sites, &run->loop, error);
 
+    rv = rv != ERROR_NONE ? rv : share_flows(run, socket, error);
     rv = rv != ERROR_NONE ? rv : floods_open(&run->loop, &run->floods, error);
     rv = rv != ERROR_NONE ? rv : catch_signals(run, error);
     rv =
         rv != ERROR_NONE ? rv : session_open(&run->session, &run->loop, socket, &run->sites, error);
     rv = rv != ERROR_NONE ? rv
                           : inquiries_open(&run->inquiries, &run->loop, socket, &run->sites,
-                                           &run->counters, error);
+                                           &run->counters, run->keeper, error);
     if (metrics_fd >= 0 && rv != ERROR_NONE) {
         close(metrics_fd);
     } else if (metrics_fd >= 0) {
@@ -122,6 +144,9 @@ static void finish(struct run *run)
     near_targets_stop(&run->near_targets);
     metrics_stop(&run->metrics);
     inquiries_close(&run->inquiries);
+    partners_close(&run->partners);
+    run->counters.add_open = NULL;
+    keeper_close(run->keeper);
     session_close(&run->session);
     sites_close(&run->sites);
     for (size_t i = 0; i < run->n_signals; i++) {
@@ -130,6 +155,7 @@ static void finish(struct run *run)
     uv_close((uv_handle_t *)&run->watchdog, NULL);
     uv_close((uv_handle_t *)&run->prepare, NULL);
     uv_run(&run->loop, UV_RUN_DEFAULT);
+    partners_free(&run->partners);
     counters_close(&run->counters);
     uv_loop_close(&run->loop);
 }

@@ -7,6 +7,7 @@ traffic_code_tests += test/traffic/sources.py test/traffic/floating.py
 traffic_code_tests += test/traffic/allow.py test/traffic/backups.py test/traffic/ties.py
 traffic_code_tests += test/traffic/checks.py
 traffic_code_tests += test/traffic/direct.py test/traffic/direct_backends.py
+traffic_code_tests += test/traffic/direct_survival.py
 traffic_source_tests += test/traffic/services.py test/traffic/pairs.py
 traffic_code_tests += test/traffic/near_targets.py
 traffic_code_tests += test/traffic/inquiries.py

@@ -31,7 +31,7 @@ struct inquiry {
     const char *question;
     char address[IP_TEXT_SIZE];
     int64_t cursor; /* Of INQUIRY_FLOWS, which has no address. */
-    int64_t id; /* 0: lbtrafficd hasn't got it yet. */
+    int64_t id;     /* 0: lbtrafficd hasn't got it yet. */
     uint64_t deadline_us;
     struct peer_request request; /* If it is for another member. */
 };

@@ -101,7 +101,7 @@ struct health *health_new(const struct catalog_record *record, const struct heal
 {
     size_t n_checks = record->service->n_checks;
     struct health *health =
-        calloc(1, sizeof *health + n_checks * sizeof *health->targets + record->n_backends);
+        calloc(1, sizeof *health + n_checks * sizeof *health->targets + 2 * record->n_backends);
 
     if (health == NULL) {
         return NULL;
@@ -111,6 +111,7 @@ struct health *health_new(const struct catalog_record *record, const struct heal
     health->version = record->version;
     health->targets = (void *)(health + 1);
     health->is_drained = (void *)(health->targets + n_checks);
+    health->is_swept = health->is_drained + record->n_backends;
     health->n_backends = record->n_backends;
 
     /* A backend that no port leads to has no connections. */

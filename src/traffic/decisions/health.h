@@ -26,6 +26,7 @@ struct health {
     /* Private. */
     struct health_target *targets; /* One for each check. */
     bool *is_drained;              /* One for each of the record's N_BACKENDS. */
+    bool *is_swept; /* The same for connection tracking, which lacks direct connections. */
     size_t n_backends;
     enum { HEALTH_TRUSTED, HEALTH_OFFLINE_DOUBTED, HEALTH_DOUBTED } trust; /* Until it probes. */
 };

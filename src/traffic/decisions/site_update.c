@@ -412,12 +412,23 @@ static int update_floating(struct site *site, struct facts *facts, struct error 
     return rv;
 }
 
+static void update_awaited_flows(struct site *site, const struct facts *facts)
+{
+    bool is_direct = facts->has_rules && facts->record->service->is_direct;
+
+    if (is_direct && site->was_cut_off && facts->has_interface) {
+        sites_doubt_flows(site->sites);
+    }
+    site->was_cut_off = is_direct && !facts->has_interface;
+    site->awaits_flows = is_direct && site->sites->lacks_flows;
+}
+
 static bool is_ready(const struct site *site, const struct facts *facts)
 {
     if (facts->is_floating) {
         return facts->is_mine && site->clearance.usage == USAGE_SERVED && floats_is_ready(site);
     }
-    return site->is_held && site->commit == 0;
+    return site->is_held && site->commit == 0 && (site->is_answered || !site->awaits_flows);
 }
 
 int site_update(struct site *site, struct error *error)
@@ -440,6 +451,7 @@ int site_update(struct site *site, struct error *error)
         rv = facts.has_rules ? update_rules(site, &facts, error) : remove_rules(site, error);
     }
     rv = rv != ERROR_NONE ? rv : update_traced(site, &facts, error);
+    update_awaited_flows(site, &facts);
     is_answered = is_ready(site, &facts) && facts.refusal == NULL && sites->failure[0] == '\0';
     rv = rv != ERROR_NONE ? rv : update_link(site, is_answered ? facts.route : NULL, error);
     rv = rv != ERROR_NONE

@@ -96,7 +96,12 @@ static void on_drained(void *data, const struct ip *address, int64_t tag, size_t
 {
     struct site *site = sites_find(data, address);
 
-    if (site != NULL && site->health != NULL && site->health->version == tag) {
+    if (site == NULL || site->health == NULL || site->health->version != tag ||
+        backend >= site->health->n_backends) {
+        return;
+    }
+    site->health->is_swept[backend] = true;
+    if (!site->health->service->is_direct) {
         health_set_drained(site->health, backend);
         sites_mark(site);
     }
@@ -272,6 +277,17 @@ void sites_set_member(struct sites *sites, uint64_t member_id)
     if (member_id != sites->member_id) {
         sites->member_id = member_id;
         mark_all(sites);
+    }
+}
+
+void sites_note_flows(struct sites *sites)
+{
+    sites->lacks_flows = false;
+    for (struct site *site = sites_next(sites, NULL); site != NULL;
+         site = sites_next(sites, site)) {
+        if (site->awaits_flows) {
+            sites_mark(site);
+        }
     }
 }
 

@@ -33,6 +33,8 @@ struct site {
     struct site_tie tie;
     struct clearance clearance;
     char *kernel_refusal;
+    bool was_cut_off;          /* It is direct, and had no interface at the last update. */
+    bool awaits_flows;         /* See sites_doubt_flows(). */
     struct floating *floating; /* NULL: it is no floating address. One has no HEALTH. */
 
     /* What was done. */
@@ -92,6 +94,11 @@ struct sites {
     bool is_evacuated;
     bool is_stopping; /* The daemon expects to be back soon, */
     bool is_leaving;  /* or it doesn't. */
+
+    /* For partners.h. */
+    bool shares_flows; /* Somebody calls sites_note_flows(). */
+    bool lacks_flows;
+    unsigned n_flow_doubts;
 
     /* For reports.h. */
     struct findings findings;
@@ -160,6 +167,16 @@ static inline bool sites_is_willing(const struct sites *sites)
     return sites->member_id != 0 && sites->has_committed && sites->failure[0] == '\0' &&
            !sites->is_evacuated && !sites->is_stopping && !sites->is_leaving;
 }
+
+/* The node may lack connections of direct return that other nodes have had. It would reset them, so it
+ * begins to attract no direct address until sites_note_flows(). */
+static inline void sites_doubt_flows(struct sites *sites)
+{
+    sites->lacks_flows = sites->shares_flows;
+    sites->n_flow_doubts++;
+}
+
+void sites_note_flows(struct sites *sites);
 
 void sites_set_member(struct sites *sites, uint64_t member_id);
 

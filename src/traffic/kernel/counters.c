@@ -30,6 +30,15 @@ const struct count *counts_find(const struct counts *counts, const struct elemen
     return find(counts, key);
 }
 
+void counts_add_open(struct counts *counts, const struct count *open)
+{
+    struct count *count = find(counts, &open->key);
+
+    if (count != NULL) {
+        count->n_open += open->n_open;
+    }
+}
+
 static void add_count(void *data, const struct element *element, uint64_t n_packets)
 {
     const struct count count = {.key = *element, .n_total = n_packets};
@@ -184,6 +193,9 @@ static void finish(uv_work_t *work, int status)
     if (counters->duration_ms > QUICK_MS) {
         counters->kept_until_ms =
             uv_now(counters->loop) + KEEP_FACTOR * (counters->duration_ms - QUICK_MS);
+    }
+    if (counters->add_open != NULL) {
+        counters->add_open(counters->data, &counters->counts);
     }
     respond(counters, &counters->served);
     counters->is_running = false;

@@ -26,6 +26,9 @@ struct counts {
 /* NULL: the kernel has no such element. */
 const struct count *counts_find(const struct counts *counts, const struct element *key);
 
+/* Adds N_OPEN of OPEN to the count with its key, if there is one. */
+void counts_add_open(struct counts *counts, const struct count *open);
+
 /* Embedded in its owner. */
 struct counters_request {
     void *data;
@@ -35,8 +38,12 @@ struct counters_request {
     struct queue link; /* Private. */
 };
 
-/* Private. */
 struct counters {
+    /* Set by the owner; may be NULL. It adds the connections that aren't tracked to each reading. */
+    void (*add_open)(void *data, struct counts *counts);
+    void *data;
+
+    /* Private. */
     uv_loop_t *loop;
     struct queue waiting; /* For the next reading. */
     struct queue served;  /* By the running one. */

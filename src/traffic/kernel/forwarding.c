@@ -254,22 +254,10 @@ static void report_adopted(const struct forwarding_options *options, const struc
     }
 }
 
-/* Under direct return the sweeper sees only the node's own clients. */
-static void on_drained(void *data, const struct ip *address, int64_t tag, size_t backend)
-{
-    const struct forwarding *forwarding = data;
-    const struct frontend *frontend = find_frontend(forwarding, address);
-
-    if (frontend == NULL || frontend->loaded.shared == NULL ||
-        !frontend->loaded.shared->service->is_direct) {
-        forwarding->options.on_drained(forwarding->options.data, address, tag, backend);
-    }
-}
-
 static int open_handles(struct forwarding *forwarding, struct error *error)
 {
     const struct forwarding_options *options = &forwarding->options;
-    struct sweeper_options sweeper = {options->loop, forwarding, on_drained};
+    struct sweeper_options sweeper = {options->loop, options->data, options->on_drained};
     int result =
         uv_poll_init(options->loop, &forwarding->events, loader_get_event_fd(forwarding->loader));
 

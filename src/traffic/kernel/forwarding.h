@@ -37,7 +37,8 @@ struct forwarding_options {
     /* A target of this held service, whose state isn't TARGET_ACTIVE, has no connection left. TAG
      * is that of forwarding_set(). Called once for each tag and backend while the address is held.
      * A TCP connection counts until it is closed. A UDP flow goes on and counts until it has been
-     * idle for the kernel's timeout, or its target fails. */
+     * idle for the kernel's timeout, or its target fails. Under direct return only the node's own clients
+     * count. */
     void (*on_drained)(void *data, const struct ip *address, int64_t tag, size_t backend);
 };
 

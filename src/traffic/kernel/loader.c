@@ -207,15 +207,14 @@ static size_t count_pending(const struct load *load)
 }
 
 /* A failure costs only the connections of removed targets, so it doesn't keep a change back. */
-static void keep_former(struct load *load)
+void loader_keep_former(struct loader *loader, struct mnl_socket *socket,
+                        const struct elements *former)
 {
-    struct loader *loader = load->loader;
     struct error error = ERROR_INIT;
 
-    if (elements_count(&load->former) > 0 && begin_transaction(loader, &error) == ERROR_NONE) {
-        end_transaction(loader, sets_renew(loader->socket, &load->former, &error));
+    if (elements_count(former) > 0 && begin_transaction(loader, &error) == ERROR_NONE) {
+        end_transaction(loader, sets_renew(socket, former, &error));
     }
-    elements_clear(&load->former);
 }
 
 /* Sends the pending difference, and forgets it. */
@@ -224,7 +223,8 @@ static int flush(struct load *load, struct error *error)
     struct loader *loader = load->loader;
     int code = ERROR_NONE;
 
-    keep_former(load);
+    loader_keep_former(loader, loader->socket, &load->former);
+    elements_clear(&load->former);
     if (elements_failed(&load->deleted) || elements_failed(&load->added)) {
         code = error_no_memory(error);
     } else if (count_pending(load) > 0) {

@@ -52,6 +52,10 @@ MUST_CHECK int loader_rebuild(struct loader *loader, const struct bridges *bridg
 MUST_CHECK int loader_send(struct loader *loader, struct mnl_socket *socket,
                            const struct buffer *batch, struct error *error);
 
+/* Adds or renews elements of the sets for removed targets, if it can. It is like loader_send(). */
+void loader_keep_former(struct loader *loader, struct mnl_socket *socket,
+                        const struct elements *former);
+
 /* Returns why the last rebuild has left out the rules for bridges; NULL if it hasn't. */
 const char *loader_get_bridges_failure(const struct loader *loader);
 

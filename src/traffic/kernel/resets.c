@@ -78,8 +78,10 @@ static int provoke_family(int family, const struct flow *flows, size_t n_flows, 
         }
         provoke(fd, (struct probe_target){flow->address, flow->port},
                 (struct probe_target){flow->client, flow->client_port});
-        provoke(fd, (struct probe_target){flow->source, flow->source_port},
-                (struct probe_target){flow->target, flow->target_port});
+        if (flow->is_translated) {
+            provoke(fd, (struct probe_target){flow->source, flow->source_port},
+                    (struct probe_target){flow->target, flow->target_port});
+        }
     }
     if (fd >= 0) {
         close(fd);

@@ -1,0 +1,43 @@
+/* formers.h - the targets that a record has lost, while they have direct connections. A note names its
+ * target only by an id. So a node that has never had the target needs its address from the others. All
+ * functions run on the loop. */
+#ifndef LBSTATE_TRAFFIC_FORMERS_H
+#define LBSTATE_TRAFFIC_FORMERS_H
+
+#include "base/hash_table.h"
+#include "base/json_writer.h"
+#include "traffic/kernel/element.h"
+#include "traffic/link/link.h"
+#include "traffic/sharing/audit.h"
+
+#include <jansson.h>
+
+#define FORMERS_MAX 4096 /* In one list. */
+
+/* A zeroed one is empty. */
+struct formers {
+    size_t n_new; /* Read-only: received ones that formers_take_due() hasn't returned. */
+    struct hash_table table;
+};
+
+void formers_close(struct formers *formers);
+
+/* Adds the targets of BEFORE that AFTER lacks. False: out of memory. */
+bool formers_note_change(struct formers *formers, const struct service *before,
+                         const struct service *after, int64_t now_s);
+
+/* ORPHANS are those of an audit. Targets that have had no connection for a while are forgotten. */
+void formers_note_use(struct formers *formers, const struct buffer *orphans, int64_t now_s);
+
+/* Writes an array of those that have connections. */
+void formers_write(const struct formers *formers, struct json_writer *w);
+
+/* Takes such an array, or NULL. ERROR_INVALID, ERROR_NO_MEMORY. */
+MUST_CHECK int formers_read(struct formers *formers, const json_t *list, int64_t now_s,
+                            struct error *error);
+
+/* Appends the elements that the kernel should get, or get again because they expire. */
+void formers_take_due(struct formers *formers, const struct link *link, int64_t now_s,
+                      struct elements *out);
+
+#endif

@@ -1,0 +1,66 @@
+/* note.h - what a node knows of one direct connection, and its text between the nodes
+ * (doc/development/direct-return.md). */
+#ifndef LBSTATE_TRAFFIC_NOTE_H
+#define LBSTATE_TRAFFIC_NOTE_H
+
+#include "base/buffer.h"
+#include "base/error.h"
+
+#include <stdint.h>
+
+/* A connection is forgotten after this silence, as connection tracking does by default. */
+#define NOTE_LIFETIME_S (5 * 24 * 3600)
+
+#define NOTES_PAGE_MAX 4096 /* In one text. */
+#define NOTE_TEXT_SIZE 44
+
+/* The key of the kernel's maps. The addresses are results of direct_key_address(). The ports are in
+ * network order. */
+struct map_key {
+    uint8_t client[4];
+    uint16_t client_port;
+    uint16_t zero_1;
+    uint8_t address[4];
+    uint16_t port;
+    uint16_t zero_2;
+};
+
+struct note {
+    struct map_key key;
+    uint8_t family; /* 4 or 6. */
+    bool is_closed;
+    uint32_t target;  /* A result of direct_target_id(). */
+    uint64_t version; /* Of two notes with one key, the higher one is true. Below 2^63. */
+    int64_t seen_s;   /* The time of its last known packet, by this node's monotonic clock. */
+};
+
+/* Returns the time for SEEN_S. */
+int64_t note_clock_s(void);
+
+/* A list of notes is a struct buffer. */
+static inline size_t notes_count(const struct buffer *notes)
+{
+    return notes->size / sizeof(struct note);
+}
+
+static inline struct note *notes_at(const struct buffer *notes, size_t i)
+{
+    return (struct note *)(void *)notes->data + i;
+}
+
+static inline void notes_add(struct buffer *notes, const struct note *note)
+{
+    buffer_append(notes, note, sizeof *note);
+}
+
+/* Orders notes by their families and keys, for qsort(). */
+int note_compare_keys(const void *a, const void *b);
+
+/* Appends NOTE_TEXT_SIZE characters of base64. */
+void note_write(const struct note *note, int64_t now_s, struct buffer *text);
+
+/* Appends the notes in TEXT to NOTES, or none after an error. ERROR_INVALID, ERROR_NO_MEMORY. */
+MUST_CHECK int notes_read(const char *text, size_t size, int64_t now_s, struct buffer *notes,
+                          struct error *error);
+
+#endif

@@ -1,0 +1,288 @@
+#include "traffic/sharing/round.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/random.h"
+#include "traffic/kernel/resets.h"
+
+/* An element of MAP_KEPT whose packets pass another node is renewed when it is so far behind. */
+#define RENEW_S (NOTE_LIFETIME_S / 5)
+
+/* The notes of one run. */
+struct lists {
+    struct buffer fresh;
+    struct buffer ended;
+    struct buffer deleted;
+    struct buffer added;
+    struct buffer found;
+};
+
+int round_init(struct round *round, struct loader *loader, struct error *error)
+{
+    uint64_t seeds[2];
+    int rv = random_bytes(seeds, sizeof seeds, error);
+
+    if (rv == ERROR_NONE) {
+        *round = (struct round){.maps.loader = loader};
+        ledger_init(&round->ledger, (uint32_t)seeds[0], seeds[1]);
+    }
+    return rv;
+}
+
+void round_clear(struct round *round)
+{
+    ledger_clear(&round->ledger);
+    buffer_close(&round->received);
+    elements_close(&round->formers);
+    audit_close(&round->audit);
+    nfnetlink_close(round->maps.socket);
+    round->maps.socket = NULL;
+    round->table = 0;
+    round->is_full = false;
+}
+
+/* A full ledger is no failure: the connections that it lacks go on without it. */
+static int allow_full(int rv, struct error *error)
+{
+    if (rv != ERROR_TOO_LARGE) {
+        return rv;
+    }
+    error_clear(error);
+    return ERROR_NONE;
+}
+
+static int merge_all(struct round *round, const struct buffer *notes, struct error *error)
+{
+    int rv = ERROR_NONE;
+
+    for (size_t i = 0; i < notes_count(notes) && rv == ERROR_NONE; i++) {
+        rv = allow_full(ledger_merge(&round->ledger, notes_at(notes, i), error), error);
+    }
+    return rv;
+}
+
+static void doubt_entry(void *data, struct ledger_entry *entry)
+{
+    (void)data;
+    entry->is_kept = false;
+}
+
+/* Reads MAP_KEPT after a start, a failure, or the loss of the table. Its notes have the version 0, so
+ * what other nodes know of them is true. */
+static int adopt(struct round *round, struct buffer *found, struct error *error)
+{
+    uint64_t table;
+    int rv = maps_identify(&round->maps, &table, error);
+
+    if (rv != ERROR_NONE || table == round->table) {
+        return rv;
+    }
+    rv = maps_read(&round->maps, MAP_KEPT, found, error);
+    rv = rv != ERROR_NONE ? rv : merge_all(round, found, error);
+    ledger_visit(&round->ledger, 0, doubt_entry, NULL);
+    for (size_t i = 0; i < notes_count(found); i++) {
+        struct ledger_entry *entry = ledger_find(&round->ledger, notes_at(found, i));
+
+        if (entry != NULL) {
+            entry->is_kept = true;
+            entry->kept_target = notes_at(found, i)->target;
+        }
+    }
+    round->table = table;
+    round->written = 0;
+    round->audit.next_s = 0;
+    return rv;
+}
+
+static int record_ends(struct round *round, const struct buffer *ended, struct error *error)
+{
+    int64_t wall_s = clock_wall_s();
+    int rv = ERROR_NONE;
+
+    for (size_t i = 0; i < notes_count(ended) && rv == ERROR_NONE; i++) {
+        struct note note = *notes_at(ended, i);
+        struct ledger_entry *entry = ledger_find(&round->ledger, &note);
+
+        if (entry != NULL) {
+            entry->is_kept = false;
+        }
+        note.is_closed = true;
+        rv = ledger_record(&round->ledger, note, wall_s, error);
+    }
+    return rv != ERROR_NONE ? rv : maps_delete(&round->maps, MAP_KEPT, ended, error);
+}
+
+/* Leaves in FRESH those that the ledger has taken. */
+static int record_fresh(struct round *round, struct buffer *fresh, struct error *error)
+{
+    int64_t wall_s = clock_wall_s();
+    size_t n = 0;
+    int rv = ERROR_NONE;
+
+    for (size_t i = 0; i < notes_count(fresh) && rv == ERROR_NONE; i++) {
+        const struct note note = *notes_at(fresh, i);
+
+        rv = ledger_record(&round->ledger, note, wall_s, error);
+        if (rv == ERROR_NONE) {
+            /* Its packets have missed MAP_KEPT. */
+            struct ledger_entry *entry = ledger_find(&round->ledger, &note);
+
+            entry->is_kept &= entry->kept_target != note.target;
+            *notes_at(fresh, n++) = note;
+        }
+        rv = allow_full(rv, error);
+    }
+    round->is_full = n < notes_count(fresh);
+    fresh->size = n * sizeof(struct note);
+    return rv;
+}
+
+/* A client may use its port again. The end of the old connection is in MAP_ENDED before the new one is
+ * in MAP_FLOWS. So that map is read last, and counts first. */
+static int read_news(struct round *round, struct lists *lists, struct error *error)
+{
+    uint64_t start_us = clock_thread_cpu_us();
+    int rv = adopt(round, &lists->found, error);
+
+    rv = rv != ERROR_NONE ? rv : maps_read(&round->maps, MAP_FLOWS, &lists->fresh, error);
+    rv = rv != ERROR_NONE ? rv : maps_read(&round->maps, MAP_ENDED, &lists->ended, error);
+    round->search_us = clock_thread_cpu_us() - start_us;
+    rv = rv != ERROR_NONE ? rv : record_ends(round, &lists->ended, error);
+    rv = rv != ERROR_NONE ? rv : maps_delete(&round->maps, MAP_ENDED, &lists->ended, error);
+    return rv != ERROR_NONE ? rv : record_fresh(round, &lists->fresh, error);
+}
+
+static void compare_entry(void *data, struct ledger_entry *entry)
+{
+    struct lists *lists = data;
+    struct note kept = entry->note;
+    bool is_wanted = !entry->note.is_closed && !entry->is_cut;
+
+    kept.target = entry->kept_target;
+    if (entry->is_kept && (!is_wanted || kept.target != entry->note.target)) {
+        notes_add(&lists->deleted, &kept);
+        entry->is_kept = false;
+    }
+    if (is_wanted && !entry->is_kept) {
+        notes_add(&lists->added, &entry->note);
+        entry->is_kept = true;
+        entry->kept_target = entry->note.target;
+    }
+}
+
+/* The rules don't report the end of a connection that MAP_KEPT lacks. So those that have ended on their
+ * way there are looked for afterwards. */
+static int write_changes(struct round *round, struct lists *lists, struct error *error)
+{
+    const struct maps *maps = &round->maps;
+    int rv;
+
+    buffer_reset(&lists->found);
+    round->written = ledger_visit(&round->ledger, round->written, compare_entry, lists);
+    rv = maps_delete(maps, MAP_KEPT, &lists->deleted, error);
+    rv = rv != ERROR_NONE ? rv : maps_keep(maps, &lists->added, false, error);
+    rv = rv != ERROR_NONE ? rv : maps_delete(maps, MAP_FLOWS, &lists->fresh, error);
+    rv = rv != ERROR_NONE ? rv
+                          : maps_look_up(maps, MAP_CLOSING, &lists->added, &lists->found, error);
+    return rv != ERROR_NONE ? rv : record_ends(round, &lists->found, error);
+}
+
+/* Takes the times of the last packets from the kernel, and gives it those of other nodes. */
+static int check_packets(struct round *round, const struct buffer *checked, struct buffer *found,
+                         struct error *error)
+{
+    struct buffer behind = {0};
+    size_t n = 0;
+    int rv;
+
+    buffer_reset(found);
+    rv = maps_look_up(&round->maps, MAP_KEPT, checked, found, error);
+    for (size_t i = 0; i < notes_count(checked) && rv == ERROR_NONE; i++) {
+        struct note note = *notes_at(checked, i);
+        const struct note *kept = n < notes_count(found) ? notes_at(found, n) : NULL;
+
+        if (kept == NULL || note_compare_keys(kept, &note) != 0) {
+            notes_add(&behind, &note);
+            continue;
+        }
+        n++;
+        if (kept->seen_s + RENEW_S < note.seen_s) {
+            notes_add(&behind, &note);
+        }
+        note.seen_s = kept->seen_s;
+        rv = ledger_merge(&round->ledger, &note, error);
+    }
+    rv = rv != ERROR_NONE ? rv : maps_keep(&round->maps, &behind, true, error);
+    buffer_close(&behind);
+    return rv;
+}
+
+/* The next audit wouldn't find these connections, so a failure is only logged. */
+static void provoke(const struct buffer *flows)
+{
+    struct error error;
+
+    if (resets_provoke((const void *)flows->data, flows->size / sizeof(struct flow), &error) !=
+        ERROR_NONE) {
+        log_event(LOG_LEVEL_WARNING, "sharing", "Can't reach the clients of a backend",
+                  LOG_TEXT("error", error.message));
+    }
+}
+
+static int audit(struct round *round, struct buffer *found, struct error *error)
+{
+    uint64_t start_us = clock_thread_cpu_us();
+    struct audit *audit = &round->audit;
+    int rv;
+
+    audit_close(audit);
+    rv = audit_run(&round->ledger, round->services, round->n_services, round->maps.now_s, audit,
+                   error);
+    round->search_us += clock_thread_cpu_us() - start_us;
+    round->audited = round->ledger.last;
+    round->has_new_services = false;
+    rv = rv != ERROR_NONE ? rv : maps_delete(&round->maps, MAP_KEPT, &audit->dropped, error);
+    rv = rv != ERROR_NONE ? rv : check_packets(round, &audit->checked, found, error);
+    if (rv == ERROR_NONE) {
+        provoke(&audit->provoked);
+        round->has_audited = true;
+    }
+    return rv;
+}
+
+int round_run(struct round *round, struct error *error)
+{
+    struct lists lists = {0};
+    int rv = merge_all(round, &round->received, error);
+
+    buffer_close(&round->received);
+    round->has_audited = false;
+    round->maps.now_s = note_clock_s();
+    if (rv == ERROR_NONE && round->maps.socket == NULL) {
+        rv = nfnetlink_open(&round->maps.socket, error);
+    }
+    if (rv == ERROR_NONE) {
+        loader_keep_former(round->maps.loader, round->maps.socket, &round->formers);
+    }
+    elements_close(&round->formers);
+    if (rv == ERROR_NONE && round->reads) {
+        rv = read_news(round, &lists, error);
+    }
+    if (rv == ERROR_NONE && round->table != 0) {
+        rv = write_changes(round, &lists, error);
+    }
+    if (rv == ERROR_NONE && round->reads &&
+        (round->has_new_services || round->audited != round->ledger.last ||
+         round->maps.now_s >= round->audit.next_s)) {
+        rv = audit(round, &lists.found, error);
+    }
+    if (rv != ERROR_NONE) {
+        round->table = 0;
+    }
+    buffer_close(&lists.fresh);
+    buffer_close(&lists.ended);
+    buffer_close(&lists.deleted);
+    buffer_close(&lists.added);
+    buffer_close(&lists.found);
+    return rv;
+}

@@ -1,0 +1,207 @@
+#!/usr/bin/env python3
+"""Three nodes: direct connections through changes of backends, and deaths and returns of nodes."""
+import collections
+import json
+import signal
+import socket
+
+from fixture import CHECKED, FAMILIES, case, run_cases, running_site
+
+import direct_lab
+from direct_lab import PORT, direct_backend
+from lab import Failure, wait_for
+from peers import Connections, Server, exchange, outcome, read_answer
+
+PAUSE_S = 0.2
+TCP_REPAIR = 19  # Such a socket closes without a packet.
+N_EACH = 250  # Connections of each family, in each of two batches.
+ROUTED = {"ipv4": "203.0.113.80", "ipv6": "2001:db8:113::80"}
+
+
+def count_kept(node):
+    return sum(len(json.loads(node.run("nft", "-j", "list", "map", "netdev", "lbstate", name))
+                   ["nftables"][1]["map"].get("elem", [])) for name in ("kept_ip", "kept_ip6"))
+
+
+def await_shared(nodes, n):
+    """A connection survives a node only once the others have heard of it."""
+    def attempt():
+        counts = [count_kept(node) for node in nodes]
+        if set(counts) != {n}:
+            raise Failure(str(counts))
+        return True
+    wait_for(f"{n} connections on {nodes}", attempt, PAUSE_S)
+
+
+def await_open(site, address, answers, network="lan"):
+    expected = collections.Counter(answer.backend for answer in answers)
+
+    def attempt():
+        info = json.loads(site.node.lbctl("lb", "info", network, address, "-f", "json"))
+        found = {row["name"]: row["open_connections"] for row in info["backends"]}
+        if found != {name: expected[name] for name in found}:
+            raise Failure(str(info))
+        return True
+    wait_for(f"the open connections {expected}", attempt, PAUSE_S)
+
+
+def drained(site, address):
+    return wait_for("the health", lambda: [site.node.records("health")])[0].get(
+        address, {}).get("drained", [])
+
+
+def kill(node):
+    """As a loss of power."""
+    node.pull_cable()
+    node.traffic.stop(signal.SIGKILL)
+    node.store.stop(signal.SIGKILL)
+    node.run("nft", "flush", "ruleset")
+    for name in ("lbstate0", "lbstate1"):
+        node.attempt("ip", "link", "delete", name)
+
+
+def boot(site, node):
+    node.plug_in()
+    node.route(site.router.on(site.front))
+    node.store.start()
+    node.traffic.start()
+
+
+def set_backends(site, addresses, client, hosts, network="lan", **states):
+    for family, address in addresses.items():
+        direct_lab.set_backends(site, address, *(
+            direct_backend(host, family, state=states.get(host.name, "active")) for host in hosts),
+            network=network)
+    for address in addresses.values():
+        direct_lab.await_backends(client, address,
+                                  *(host for host in hosts if host.name not in states))
+
+
+def holds(node, address):
+    name = "held_ip6" if ":" in address else "held_ip"
+    return address in node.attempt("nft", "list", "map", "netdev", "lbstate", name).stdout.split()
+
+
+@case
+def moving_holder(site):
+    b1, b2, b3 = site.backends
+    first = direct_lab.serve(site, [b1, b2])
+    addresses = {"ipv4": first,
+                 "ipv6": direct_lab.serve(site, [b1, b2], "ipv6", config={"traffic.with": first})}
+    both = list(addresses.values())
+    with Connections(site.client, both, PORT, 2 * N_EACH) as idle, \
+            Connections(site.client, both, PORT, 2 * N_EACH) as busy:
+        await_shared(site.nodes, 4 * N_EACH)
+
+        # The change comes after the death, and the node that returns has never had b1.
+        dead = site.holder(first)
+        others = [node for node in site.nodes if node is not dead]
+        kill(dead)
+        set_backends(site, addresses, site.client, [b2, b3])
+        busy.check()
+        boot(site, dead)
+        dead.await_ready()
+        for node in others:
+            wait_for("the evacuation", lambda: [node.lbctl("cluster", "evacuate", node.name)])
+        wait_for("the move", lambda: all(holds(dead, each) and not any(
+            holds(node, each) for node in others) for each in both), PAUSE_S)
+        busy.check()
+        for node in others:
+            wait_for("the return", lambda: [node.lbctl("cluster", "restore", node.name)])
+
+        # The death comes after the change.
+        set_backends(site, addresses, site.client, [b1, b2, b3], b2="drain")
+        kill(dead)
+        direct_lab.await_backends(site.client, first, b1, b3)
+        busy.check()
+        idle.check()
+        boot(site, dead)
+        dead.await_ready()
+        await_open(site, first, idle.answers[::2] + busy.answers[::2])
+    await_shared(site.nodes, 0)
+
+
+@case
+def ends(site):
+    b1, b2, _ = site.backends
+    address = direct_lab.serve(site, [b1, b2])
+    with Connections(site.client, [address], PORT, 60) as held:
+        await_shared(site.nodes, 60)
+        await_open(site, address, held.answers)
+        of_b1 = [client for client, answer in zip(held.clients, held.answers)
+                 if answer.backend == "b1"]
+        of_b2 = [client for client in held.clients if client not in of_b1]
+
+        # A table that another program removes comes back with its connections.
+        for node in site.nodes:
+            node.run("nft", "delete", "table", "netdev", "lbstate")
+        await_shared(site.nodes, 60)
+
+        # Silent clients learn that their backend is disabled.
+        set_backends(site, {"ipv4": address}, site.client, [b1, b2], b1="off")
+        assert {outcome(read_answer, client) for client in of_b1} == {"reset"}
+        assert {exchange(client).backend for client in of_b2} == {"b2"}
+        await_shared(site.nodes, len(of_b2))
+        wait_for("the drain", lambda: drained(site, address) == ["b1"], PAUSE_S)
+
+        # No node sees the end of a connection that its client only forgets.
+        for client in of_b2[1:]:
+            client.setsockopt(socket.IPPROTO_TCP, TCP_REPAIR, 1)
+            client.close()
+        set_backends(site, {"ipv4": address}, site.client, [b1, b2], b2="drain")
+        await_shared(site.nodes, 1)
+        assert drained(site, address) == []
+        assert exchange(of_b2[0]).backend == "b2"
+    site.node.lbctl("lb", "backend", "wait", "lan", address, "b2")
+    await_shared(site.nodes, 0)
+
+
+@case
+def offline(site):
+    b1, b2, _ = site.backends
+    address = direct_lab.serve(site, [b1, b2], config={**CHECKED, "traffic.close_offline": "true"})
+    with Connections(site.client, [address], PORT, 40) as held:
+        await_shared(site.nodes, 40)
+        site.servers[0].close()
+        await_shared(site.nodes, sum(answer.backend == "b2" for answer in held.answers))
+        for client, answer in zip(held.clients, held.answers):
+            assert outcome(exchange, client) == ("reset" if answer.backend == "b1" else "b2")
+    site.servers[0] = Server(b1, PORT)
+    await_shared(site.nodes, 0)
+
+
+@case
+def bad_questions(site):
+    partner = site.node.request("GET", "/internal/traffic/partners")[0]
+    path = "/internal/traffic/partners"
+    for tail in ("x/flows/0", f"{partner}/flows/-1", f"{partner}/flows/{2**63}"):
+        try:
+            site.node.request("GET", f"{path}/{tail}")
+        except Failure as failure:
+            assert ": 400 " in str(failure), failure
+        else:
+            raise AssertionError(tail)
+    assert "unanswered" in site.node.request("GET", f"{path}/99/flows/0")
+    wait_for("an empty list", lambda: site.node.request(
+        "GET", f"{path}/{partner}/flows/{2**63 - 1}").get("flows") == "")
+
+
+def main():
+    with running_site(3) as site:
+        outside = site.lab.add_link("outside")
+        site.router = site.lab.add_router("router", 254, site.front, outside)
+        site.remote = site.lab.add_host("remote", 100, outside)
+        site.remote.route(site.router.on(outside))
+        for family in FAMILIES:
+            site.router.sysctl(f"net.{family}.fib_multipath_hash_policy", 1)
+        for name in ("all", "eth0"):
+            site.router.sysctl(f"net.ipv4.conf.{name}.rp_filter", 0)
+        for host in (*site.nodes, *site.backends):
+            host.route(site.router.on(site.front))
+        site.add_network()
+        site.lab.await_serving()
+        run_cases(site)
+
+
+if __name__ == "__main__":
+    main()

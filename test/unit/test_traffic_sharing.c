@@ -1,0 +1,434 @@
+/* The notes, the ledger, the audit and the removed targets of src/traffic/sharing. */
+#include "traffic/kernel/counters.h"
+#include "traffic/kernel/direct.h"
+#include "traffic/kernel/nat.h"
+#include "traffic/sharing/formers.h"
+
+#include <arpa/inet.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define NOW_S  1000000
+#define WALL_S 1800000000
+
+static struct error error;
+
+static struct ip ip(const char *text)
+{
+    struct ip parsed;
+
+    assert_true(ip_parse(text, &parsed));
+    return parsed;
+}
+
+static uint32_t id(const char *text)
+{
+    const struct ip address = ip(text);
+
+    return direct_target_id(&address);
+}
+
+/* A connection to 192.0.2.80:80. */
+static struct note make_note(uint32_t client, const char *target)
+{
+    struct note note = {
+        .key = {.client_port = htons(1024), .address = {192, 0, 2, 80}, .port = htons(80)},
+        .family = 4,
+        .target = id(target),
+        .version = 5,
+        .seen_s = NOW_S};
+
+    client = htonl(client);
+    memcpy(note.key.client, &client, sizeof client);
+    return note;
+}
+
+static void merge(struct ledger *ledger, struct note note)
+{
+    assert_int_equal(ledger_merge(ledger, &note, &error), ERROR_NONE);
+}
+
+/* Returns the number of notes that TO has got. The way takes DELAY_S. */
+static size_t pass_on(const struct ledger *from, int64_t *cursor, struct ledger *to,
+                      int64_t delay_s)
+{
+    struct buffer notes = {0};
+    bool has_more = true;
+    size_t n;
+
+    while (has_more) {
+        struct buffer text = {0};
+
+        has_more = ledger_write_page(from, cursor, NOW_S + 1000, &text);
+        assert_int_equal(notes_read(text.data, text.size, NOW_S + 1000 + delay_s, &notes, &error),
+                         ERROR_NONE);
+        buffer_close(&text);
+    }
+    n = notes_count(&notes);
+    for (size_t i = 0; i < n; i++) {
+        merge(to, *notes_at(&notes, i));
+    }
+    buffer_close(&notes);
+    return n;
+}
+
+/* Other versions of lbtrafficd must read this text. */
+static void test_text(void **state)
+{
+    struct note note = make_note(0xc6336401, "192.0.2.4");
+    struct buffer notes = {0};
+    struct buffer text = {0};
+
+    (void)state;
+    note.target = 0x01020304;
+    note.is_closed = true;
+    note_write(&note, NOW_S + 7, &text);
+    assert_string_equal(buffer_string(&text), "hMYzZAEEAAAAwAACUABQAAABAgMEAAAAAAAAAAUAAAAH");
+    assert_int_equal(notes_read(text.data, text.size, 50, &notes, &error), ERROR_NONE);
+    assert_int_equal(notes_count(&notes), 1);
+    assert_int_equal(note_compare_keys(notes_at(&notes, 0), &note), 0);
+    assert_int_equal(notes_at(&notes, 0)->target, note.target);
+    assert_int_equal(notes_at(&notes, 0)->version, 5);
+    assert_int_equal(notes_at(&notes, 0)->seen_s, 43);
+    assert_true(notes_at(&notes, 0)->is_closed);
+    buffer_close(&notes);
+    buffer_close(&text);
+}
+
+static void assert_refused(const char *text, size_t size)
+{
+    struct buffer notes = {0};
+
+    assert_int_equal(notes_read(text, size, NOW_S, &notes, &error), ERROR_INVALID);
+    assert_int_equal(notes.size, 0);
+    buffer_close(&notes);
+}
+
+static void test_bad_texts(void **state)
+{
+    const struct note good = make_note(1, "192.0.2.4");
+    struct note bad[] = {good, good, good, good};
+    struct buffer text = {0};
+
+    (void)state;
+    bad[0].family = 5;
+    bad[1].key.zero_1 = 1;
+    bad[2].key.zero_2 = 1;
+    bad[3].version = (uint64_t)INT64_MAX + 1;
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+        buffer_reset(&text);
+        note_write(&good, NOW_S, &text);
+        note_write(&bad[i], NOW_S, &text);
+        assert_refused(text.data, text.size);
+    }
+    for (size_t i = 0; i < NOTE_TEXT_SIZE; i++) {
+        static const char strangers[] = "= \n-\xff";
+
+        for (size_t j = 0; j < sizeof strangers; j++) {
+            buffer_reset(&text);
+            note_write(&good, NOW_S, &text);
+            assert_refused(text.data, i + (i == 0));
+            text.data[i] = strangers[j];
+            assert_refused(text.data, text.size);
+        }
+    }
+    buffer_reset(&text);
+    note_write(&good, NOW_S, &text);
+    text.data[NOTE_TEXT_SIZE - 5] = '/'; /* Its age. */
+    assert_refused(text.data, text.size);
+    buffer_reset(&text);
+    for (size_t i = 0; i <= NOTES_PAGE_MAX; i++) {
+        note_write(&good, NOW_S, &text);
+    }
+    assert_refused(text.data, text.size);
+    buffer_close(&text);
+}
+
+static void test_echo_is_no_news(void **state)
+{
+    struct note note = make_note(1, "192.0.2.4");
+    struct ledger a;
+    struct ledger b;
+    int64_t of_a = 0;
+    int64_t of_b = 0;
+
+    (void)state;
+    ledger_init(&a, 1, UINT64_MAX);
+    ledger_init(&b, 2, 0);
+    merge(&a, note);
+    assert_int_equal(pass_on(&a, &of_a, &b, 10), 1);
+    assert_int_equal(pass_on(&b, &of_b, &a, 10), 1);
+    assert_int_equal(pass_on(&a, &of_a, &b, 10), 0);
+    assert_int_equal(ledger_find(&a, &note)->note.seen_s, NOW_S);
+
+    note.seen_s += LEDGER_NEWS_S + 10;
+    merge(&a, note);
+    assert_int_equal(pass_on(&a, &of_a, &b, 0), 1);
+    assert_int_equal(ledger_find(&b, &note)->note.seen_s, note.seen_s);
+
+    /* The cursor of another ledger gets everything, whichever side it is on. */
+    assert_int_equal(pass_on(&b, &of_a, &a, 0), 1);
+    assert_int_equal(pass_on(&a, &of_b, &b, 0), 1);
+    ledger_clear(&a);
+    ledger_clear(&b);
+}
+
+static void test_versions(void **state)
+{
+    struct note open = make_note(1, "192.0.2.4");
+    struct note other = make_note(1, "192.0.2.5");
+    struct note closed = open;
+    struct ledger ledger;
+
+    (void)state;
+    ledger_init(&ledger, 1, 1);
+    open.version = (uint64_t)WALL_S * 2000; /* That node's clock is far ahead. */
+    merge(&ledger, open);
+    closed.is_closed = true;
+    assert_int_equal(ledger_record(&ledger, closed, WALL_S, &error), ERROR_NONE);
+    open.seen_s += 1000;
+    merge(&ledger, open);
+    assert_int_equal(ledger.n_open, 0);
+
+    assert_int_equal(ledger_record(&ledger, other, WALL_S, &error), ERROR_NONE);
+    assert_int_equal(ledger.n_open, 1);
+    assert_int_equal(ledger_find(&ledger, &open)->note.target, other.target);
+    closed.version = open.version + 2;
+    merge(&ledger, closed);
+    assert_int_equal(ledger.n_open, 0);
+    ledger_clear(&ledger);
+}
+
+struct bench {
+    struct ledger ledger;
+    struct target targets[2];
+    struct service_port port;
+    struct service service;
+    struct shared_service shared;
+    struct audited audited;
+    bool is_busy[2];
+    struct audit audit;
+};
+
+static void open_bench(struct bench *bench)
+{
+    *bench = (struct bench){
+        .targets = {{.address = ip("192.0.2.4"), .weight = 1},
+                    {.address = ip("192.0.2.5"), .weight = 1, .backend = 1}},
+        .port = {.protocol = IPPROTO_TCP,
+                 .first = 80,
+                 .last = 80,
+                 .targets = bench->targets,
+                 .n_targets = 2},
+        .service = {.address = ip("192.0.2.80"),
+                    .is_direct = true,
+                    .ports = &bench->port,
+                    .n_ports = 1},
+        .shared = {.service = &bench->service},
+        .audited = {.shared = &bench->shared,
+                    .family = 4,
+                    .address = {192, 0, 2, 80},
+                    .is_held = true,
+                    .n_backends = 2,
+                    .is_busy = bench->is_busy},
+    };
+    ledger_init(&bench->ledger, 1, 1);
+}
+
+static void close_bench(struct bench *bench)
+{
+    audit_close(&bench->audit);
+    ledger_clear(&bench->ledger);
+}
+
+/* Returns the number of open connections. */
+static uint64_t audit_at(struct bench *bench, int64_t after_s)
+{
+    struct audited *services[] = {&bench->audited};
+    uint64_t n = 0;
+
+    audit_close(&bench->audit);
+    assert_int_equal(audit_run(&bench->ledger, services, 1, NOW_S + after_s, &bench->audit, &error),
+                     ERROR_NONE);
+    for (size_t i = 0; i < bench->audit.counts.size / sizeof(struct count); i++) {
+        n += ((const struct count *)(void *)bench->audit.counts.data)[i].n_open;
+    }
+    return n;
+}
+
+static void test_silence(void **state)
+{
+    const struct note note = make_note(1, "192.0.2.4");
+    struct bench bench;
+
+    (void)state;
+    open_bench(&bench);
+    bench.targets[0].state = TARGET_DRAIN;
+    merge(&bench.ledger, note);
+    ledger_find(&bench.ledger, &note)->is_kept = true;
+    assert_int_equal(audit_at(&bench, 0), 1);
+    assert_int_equal(bench.audit.provoked.size + bench.audit.checked.size, 0);
+    assert_int_equal(audit_at(&bench, AUDIT_OPEN_S - 1), 1);
+    assert_int_equal(bench.audit.provoked.size, sizeof(struct flow));
+    assert_int_equal(notes_count(&bench.audit.checked), 1);
+    assert_true(bench.is_busy[0] && !bench.is_busy[1]);
+
+    assert_int_equal(audit_at(&bench, AUDIT_OPEN_S), 0);
+    assert_false(bench.is_busy[0]);
+    assert_int_equal(audit_at(&bench, NOTE_LIFETIME_S - 1), 0);
+    assert_int_equal(bench.audit.dropped.size, 0);
+    assert_int_equal(audit_at(&bench, NOTE_LIFETIME_S), 0);
+    assert_int_equal(notes_count(&bench.audit.dropped), 1);
+    assert_int_equal(audit_at(&bench, NOTE_LIFETIME_S + AUDIT_OPEN_S), 0);
+    assert_null(ledger_find(&bench.ledger, &note));
+    close_bench(&bench);
+}
+
+static void test_disabled_and_removed(void **state)
+{
+    const struct note disabled = make_note(1, "192.0.2.4");
+    struct buffer text = {0};
+    struct bench bench;
+    int64_t cursor = 0;
+
+    (void)state;
+    open_bench(&bench);
+    merge(&bench.ledger, disabled);
+    merge(&bench.ledger, make_note(2, "192.0.2.5"));
+    merge(&bench.ledger, make_note(3, "192.0.2.6"));
+    bench.targets[0].state = TARGET_OFF;
+    atomic_store(&bench.audited.is_outdated, true);
+    assert_int_equal(audit_at(&bench, 0), 2);
+
+    atomic_store(&bench.audited.is_outdated, false);
+    assert_int_equal(audit_at(&bench, 0), 1);
+    assert_int_equal(bench.audit.provoked.size, sizeof(struct flow));
+    assert_int_equal(bench.audit.orphans.size, sizeof(struct orphan));
+    merge(&bench.ledger, disabled);
+    assert_true(ledger_find(&bench.ledger, &disabled)->is_cut);
+    assert_false(ledger_write_page(&bench.ledger, &cursor, NOW_S, &text));
+    assert_int_equal(text.size, 2 * NOTE_TEXT_SIZE);
+    buffer_close(&text);
+    close_bench(&bench);
+}
+
+static void test_limits(void **state)
+{
+    struct note note = make_note(0, "192.0.2.4");
+    struct bench bench;
+    struct ledger other;
+    int64_t cursor = 0;
+
+    (void)state;
+    open_bench(&bench);
+    ledger_init(&other, 2, 2);
+    for (uint32_t i = 1; i <= LEDGER_OPEN_MAX; i++) {
+        memcpy(note.key.client, &i, sizeof i);
+        merge(&bench.ledger, note);
+    }
+    note.key.client_port++;
+    assert_int_equal(ledger_merge(&bench.ledger, &note, &error), ERROR_TOO_LARGE);
+    assert_int_equal(audit_at(&bench, 0), LEDGER_OPEN_MAX);
+    assert_int_equal(pass_on(&bench.ledger, &cursor, &other, 0), LEDGER_OPEN_MAX);
+    assert_int_equal(other.n_open, LEDGER_OPEN_MAX);
+
+    /* Silent connections make room, but only as many as must. */
+    assert_int_equal(audit_at(&bench, AUDIT_OPEN_S), 0);
+    assert_int_equal(bench.ledger.n_open, LEDGER_OPEN_MAX / 8 * 7);
+    merge(&bench.ledger, note);
+
+    ledger_clear(&other);
+    note.is_closed = true;
+    for (uint32_t i = 0; i <= LEDGER_CLOSED_MAX; i++) {
+        memcpy(note.key.client, &i, sizeof i);
+        merge(&other, note);
+    }
+    assert_non_null(ledger_find(&other, &note));
+    memset(note.key.client, 0, sizeof note.key.client);
+    assert_null(ledger_find(&other, &note));
+    ledger_clear(&other);
+    close_bench(&bench);
+}
+
+static int read_formers(struct formers *formers, const char *text)
+{
+    json_t *list = json_loads(text, JSON_DECODE_ANY, NULL);
+    int rv;
+
+    assert_non_null(list);
+    rv = formers_read(formers, list, NOW_S, &error);
+    json_decref(list);
+    return rv;
+}
+
+static void assert_formers(const struct formers *formers, const char *expected)
+{
+    struct buffer text = {0};
+    struct json_writer w;
+
+    json_writer_init(&w, &text, false);
+    formers_write(formers, &w);
+    assert_string_equal(buffer_string(&text), expected);
+    buffer_close(&text);
+}
+
+static void test_formers(void **state)
+{
+    static const char good[] = "[[\"192.0.2.80\",\"192.0.2.6\"]]";
+    static const char *const bad[] = {"{}",
+                                      "7",
+                                      "[7]",
+                                      "[[\"192.0.2.80\"]]",
+                                      "[[\"192.0.2.80\",\"b1\"]]",
+                                      "[[\"192.0.2.80\",\"2001:db8::4\"]]"};
+    struct formers formers = {0};
+    struct buffer many = {0};
+    struct bench bench;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+        assert_int_equal(read_formers(&formers, bad[i]), ERROR_INVALID);
+    }
+    for (size_t i = 0; i <= FORMERS_MAX; i++) {
+        buffer_printf(&many, "%c[\"192.0.2.80\",\"192.0.2.6\"]", i == 0 ? '[' : ',');
+    }
+    buffer_append_char(&many, ']');
+    assert_int_equal(read_formers(&formers, buffer_string(&many)), ERROR_INVALID);
+    assert_int_equal(formers.n_new, 0);
+
+    /* Only connections keep one, so two nodes can't keep it for each other. */
+    assert_int_equal(read_formers(&formers, good), ERROR_NONE);
+    assert_int_equal(formers.n_new, 1);
+    assert_formers(&formers, "[]");
+    open_bench(&bench);
+    merge(&bench.ledger, make_note(1, "192.0.2.6"));
+    assert_int_equal(audit_at(&bench, 0), 0);
+    formers_note_use(&formers, &bench.audit.orphans, NOW_S + 1);
+    assert_formers(&formers, good);
+    formers_note_use(&formers, &(struct buffer){0}, NOW_S + 2);
+    assert_formers(&formers, "[]");
+    formers_note_use(&formers, &(struct buffer){0}, NOW_S + 3600);
+    assert_int_equal(formers.table.n_entries, 0);
+    close_bench(&bench);
+    formers_close(&formers);
+    buffer_close(&many);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_text),
+        cmocka_unit_test(test_bad_texts),
+        cmocka_unit_test(test_echo_is_no_news),
+        cmocka_unit_test(test_versions),
+        cmocka_unit_test(test_silence),
+        cmocka_unit_test(test_disabled_and_removed),
+        cmocka_unit_test(test_limits),
+        cmocka_unit_test(test_formers),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
