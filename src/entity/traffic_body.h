@@ -14,6 +14,8 @@
 //generate-database:mapper json -e lease_stand_in *
 //generate-database:mapper json -e lease_finding *
 //generate-database:mapper json -e lease_link *
+//generate-database:mapper json -e lease_offer_route *
+//generate-database:mapper json -e lease_offer *
 //generate-database:mapper json -e lease_body *
 
 /* What both daemons understand. Release 0.2.0 has the level 0. */
@@ -76,9 +78,10 @@ enum finding_topic {
     FINDING_PORT,
     FINDING_TRANSLATION,
     FINDING_RECORD,
+    FINDING_OFFER,
 };
 
-#define FINDING_TOPICS (FINDING_RECORD + 1)
+#define FINDING_TOPICS (FINDING_OFFER + 1)
 
 enum finding_severity {
     FINDING_WARNING,  /* Clients are served, as far as the node knows. */
@@ -90,13 +93,33 @@ enum finding_severity {
 
 struct lease_finding {
     /* "": it concerns all addresses. */
-    const char *address;      //db: max=64
-    enum finding_topic topic; //db: values=link,conflict,passage,backends,port,translation,record
+    const char *address; //db: max=64
+    enum finding_topic
+        topic; //db: values=link,conflict,passage,backends,port,translation,record,offer
     enum finding_severity severity; //db: values=warning,unserved,unfit
     const char *cause;              //db: max=400
     const char *remedy;             //db: max=400
     /* The node serves the address in place of its holder. */
     bool stands_in;
+};
+
+enum offer_rank {
+    OFFER_NONE,
+    OFFER_STANDBY,   /* On lbstate1. */
+    OFFER_PREFERRED, /* On lbstate0. */
+};
+
+/* A route of a network with traffic.announce=bgp. */
+struct lease_offer_route {
+    const char *route; //db: max=64
+    /* Why no router learns of its addresses from this node. "": nothing is known. */
+    const char *fault;  //db: max=1024
+    const char *remedy; //db: max=400
+};
+
+struct lease_offer {
+    const char *address;  //db: max=64
+    enum offer_rank rank; //db: values=none,standby,preferred
 };
 
 struct lease_body {
@@ -122,6 +145,15 @@ struct lease_body {
     /* How many of its addresses the node answers for, or has yielded to a machine that isn't in
      * STAND_INS. -1: it doesn't say. */
     int64_t answered; //db: default=-1
+
+    /* Only with a network that has BGP. The addresses of these routes have their usual ranks
+     * (rules/offer.h), but for the exceptions. */
+    struct lease_offer_route *offer_routes; //db: max=1024
+    size_t n_offer_routes;
+    bool offers_only_held;
+    struct lease_offer *offer_exceptions; //db: max=256
+    size_t n_offer_exceptions;
+    bool omits_exceptions;
 };
 
 #endif

@@ -5,6 +5,7 @@
 #include "records/lookup.h"
 #include "rules/config_key.h"
 #include "rules/external_subnet.h"
+#include "rules/mode.h"
 #include "rules/network.h"
 #include "rules/project.h"
 #include "rules/restricted_subnet.h"
@@ -460,11 +461,31 @@ static int check_uplink(struct store_tx *tx, const struct network *current,
     return rv != ERROR_NONE ? rv : refuse(&obstacles, "Used by ", error);
 }
 
+static int check_announce_key(struct store_tx *tx, const struct network *current,
+                              const struct network *changed, struct error *error)
+{
+    struct store_user *users = NULL;
+    size_t n_users = 0;
+    int rv = network_has_bgp(changed) && !network_has_bgp(current)
+                 ? store_find_network_users(tx, current, &users, &n_users, error)
+                 : ERROR_NONE;
+
+    for (size_t i = 0; rv == ERROR_NONE && i < n_users; i++) {
+        if (users[i].listen_address != NULL && users[i].kind == RECORD_ADDRESS) {
+            error_set(error, ERROR_INVALID, ANNOUNCE_NO_FLOATING ". Delete %s first",
+                      users[i].listen_address);
+            rv = error_in_field(error, "config." ANNOUNCE_KEY);
+        }
+    }
+    return rv;
+}
+
 int store_dependents_check_network(struct store_tx *tx, const struct network *current,
                                    const struct network *changed, struct error *error)
 {
     int rv = check_targets_key(tx, current, changed, error);
 
+    rv = rv != ERROR_NONE ? rv : check_announce_key(tx, current, changed, error);
     if (rv != ERROR_NONE) {
         return rv;
     }

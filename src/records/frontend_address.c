@@ -4,6 +4,7 @@
 #include "records/external_address.h"
 #include "records/served.h"
 #include "records/uplink.h"
+#include "rules/mode.h"
 #include "rules/network.h"
 #include "rules/project.h"
 #include "rules/rights.h"
@@ -117,6 +118,10 @@ int frontend_address_check_network(const struct frontend_address *address, struc
     if (address->network->type == NETWORK_OVN && !address->network->uplink_id.set) {
         error_set(error, ERROR_INVALID, "Isolated OVN network cannot use network %s",
                   record_entity(address->kind)->plural);
+        return error_in_field(error, "network");
+    }
+    if (address->kind == RECORD_ADDRESS && network_has_bgp(address->network)) {
+        error_set(error, ERROR_INVALID, ANNOUNCE_NO_FLOATING);
         return error_in_field(error, "network");
     }
     return ERROR_NONE;

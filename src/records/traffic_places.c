@@ -3,6 +3,7 @@
 #include "entity/network_frontend.mapper.h"
 #include "records/traffic_health.h"
 #include "rules/health.h"
+#include "rules/mode.h"
 
 #include <stdlib.h>
 
@@ -23,7 +24,10 @@ static const struct db_stmt of_addresses = {
 
 static const struct db_stmt of_member = {
     "traffic_places.member",
-    HOLDINGS NAMES " WHERE h.member_id = ? AND (h.stranded IS TRUE) >= ? LIMIT ?", 3, N_COLUMNS};
+    HOLDINGS NAMES " WHERE h.member_id = ? AND (h.stranded IS TRUE) >= ? AND NOT EXISTS (SELECT 1"
+                   " FROM networks_config WHERE network_id = n.id AND key = '" ANNOUNCE_KEY "'"
+                   " AND value = 'bgp') LIMIT ?",
+    3, N_COLUMNS};
 
 /* A port can lack a backend only if one is offline, has a state (marked_backends.c), or if its list
  * is empty. A user's text can't match, because its quotes are escaped. */

@@ -25,7 +25,7 @@ MUST_CHECK int traffic_places_of_addresses(struct store_tx *tx, const char *addr
                                            struct traffic_holdings *ret_holdings,
                                            struct error *error);
 
-/* Gets up to LIMIT addresses of a member, or only its stranded ones. */
+/* Gets up to LIMIT addresses of a member, or only its stranded ones. Those with BGP are left out. */
 MUST_CHECK int traffic_places_of_member(struct store_tx *tx, int64_t member_id, bool only_stranded,
                                         size_t limit, struct traffic_holdings *ret_holdings,
                                         struct error *error);

@@ -3,6 +3,7 @@
 #include "records/frontend_stmt.h"
 #include "records/traffic_health.h"
 #include "records/traffic_records.h"
+#include "rules/mode.h"
 #include "rules/network.h"
 #include "store/schema.h"
 
@@ -57,7 +58,8 @@ static int add_addresses(struct store_tx *tx, const struct network *network, boo
             .member = row[1].bytes.data,
             .since = row[2].integer,
             .is_stranded = row[3].integer,
-            .is_floating = row[4].integer};
+            .is_floating = row[4].integer,
+            .is_routed = network_has_bgp(network)};
     }
     return rv;
 }
@@ -103,6 +105,10 @@ static int add_network(struct store_tx *tx, const struct network *network,
         return rv;
     }
     summary->n_addresses += addresses.values[0].integer;
+    if (network_has_bgp(network)) {
+        summary->routed_networks[summary->n_routed_networks++] = network;
+        summary->n_routed += addresses.values[0].integer;
+    }
     summary->n_unheld += addresses.values[1].integer;
     summary->n_offline += offline.values[0].integer;
     if (addresses.values[1].integer > 0) {
@@ -126,7 +132,9 @@ static int add_networks(struct store_tx *tx, struct traffic_summary *summary, st
         return rv;
     }
     served = arena_calloc(tx->arena, rows.n_rows + 1, sizeof *served);
-    if (served == NULL) {
+    summary->routed_networks =
+        (const struct network **)arena_calloc(tx->arena, rows.n_rows + 1, sizeof(void *));
+    if (served == NULL || summary->routed_networks == NULL) {
         return error_no_memory(error);
     }
     for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {

@@ -8,6 +8,8 @@
 
 #define TRAFFIC_LISTED_MAX 100 /* Items of each list. */
 
+struct network;
+
 struct traffic_place {
     const char *project;
     const char *network;
@@ -20,6 +22,7 @@ struct traffic_listed_address {
     int64_t since;
     bool is_stranded;
     bool is_floating;
+    bool is_routed; /* Its network has traffic.announce=bgp. */
 };
 
 struct traffic_listed_target {
@@ -32,6 +35,11 @@ struct traffic_summary {
     int64_t n_addresses;            /* Of served records. */
     int64_t n_unheld;               /* Without a holder, or stranded. */
     int64_t n_offline;              /* Targets. */
+
+    /* The served networks with traffic.announce=bgp, and how many addresses they have. */
+    const struct network **routed_networks;
+    size_t n_routed_networks;
+    int64_t n_routed;
 
     struct traffic_listed_address addresses[TRAFFIC_LISTED_MAX]; /* Unheld ones first. */
     size_t n_listed_addresses;

@@ -1,5 +1,6 @@
 #include "rules/mode.h"
 
+#include "entity/network.h"
 #include "entity/network_frontend.h"
 #include "rules/port.h"
 #include "rules/source.h"
@@ -95,6 +96,11 @@ static int check_port(const struct network_load_balancer *lb, size_t index, stru
         }
     }
     return ERROR_NONE;
+}
+
+bool network_has_bgp(const struct network *network)
+{
+    return announce_is_bgp(string_map_get_or_empty(&network->config, ANNOUNCE_KEY));
 }
 
 int mode_check(const struct network_load_balancer *lb, struct error *error)

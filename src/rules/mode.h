@@ -14,6 +14,10 @@
 #define ANNOUNCE_KEY   "traffic.announce"
 #define ANNOUNCE_WORDS "arp bgp"
 
+#define ANNOUNCE_NO_FLOATING                                                                       \
+    "A floating address moves by ARP, so its network can't have " ANNOUNCE_KEY "=bgp"
+
+struct network;
 struct network_load_balancer;
 
 /* These take the value of their key. "" and an invalid value count as the default. */
@@ -26,6 +30,8 @@ static inline bool announce_is_bgp(const char *announce)
 {
     return strcmp(announce, "bgp") == 0;
 }
+
+bool network_has_bgp(const struct network *network);
 
 /* LB has passed the other checks. ERROR_INVALID: its mode can't serve it, and the message says why. */
 MUST_CHECK int mode_check(const struct network_load_balancer *lb, struct error *error);

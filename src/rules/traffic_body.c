@@ -52,8 +52,41 @@ static int check_findings(struct lease *lease, struct arena *arena, struct error
     return ERROR_NONE;
 }
 
+static int check_offers(struct lease *lease, struct arena *arena, struct error *error)
+{
+    const struct lease_body *body = &lease->body;
+
+    lease->n_unannounced = 0;
+    lease->unannounced = arena_calloc(arena, body->n_offer_routes + 1, sizeof(struct ip_subnet));
+    lease->offer_routes = arena_calloc(arena, body->n_offer_routes + 1, sizeof(struct ip_subnet));
+    lease->offer_exceptions = arena_calloc(arena, body->n_offer_exceptions + 1, sizeof(struct ip));
+    if (lease->unannounced == NULL || lease->offer_routes == NULL ||
+        lease->offer_exceptions == NULL) {
+        return error_no_memory(error);
+    }
+    for (size_t i = 0; i < body->n_offer_routes; i++) {
+        if (!ip_subnet_parse(body->offer_routes[i].route, &lease->offer_routes[i])) {
+            return refuse("offer_routes", i, "a subnet", error);
+        }
+        if (body->offer_routes[i].fault[0] != '\0') {
+            lease->unannounced[lease->n_unannounced++] = lease->offer_routes[i];
+        }
+    }
+    for (size_t i = 0; i < body->n_offer_exceptions; i++) {
+        if (!ip_parse(body->offer_exceptions[i].address, &lease->offer_exceptions[i])) {
+            return refuse("offer_exceptions", i, "an IP address", error);
+        }
+    }
+    return ERROR_NONE;
+}
+
 bool lease_is_unfit(const struct lease *lease, const struct ip *address)
 {
+    for (size_t i = 0; i < lease->n_unannounced; i++) {
+        if (ip_subnet_contains(&lease->unannounced[i], address)) {
+            return true;
+        }
+    }
     return lease->n_unfit > 0 &&
            (lease->unfit[0].family == 0 || bsearch(address, lease->unfit, lease->n_unfit,
                                                    sizeof *address, compare_addresses) != NULL);
@@ -105,7 +138,8 @@ static int check_lease(struct lease *lease, struct arena *arena, struct error *e
     if (body->n_links > 0) {
         qsort(body->links, body->n_links, sizeof *body->links, compare_links);
     }
-    return check_findings(lease, arena, error);
+    return check_offers(lease, arena, error) != ERROR_NONE ? (int)error->code
+                                                           : check_findings(lease, arena, error);
 }
 
 int traffic_body_lease(const char *text, size_t size, struct arena *arena, struct lease *ret_lease,
@@ -217,6 +251,11 @@ int traffic_body_reports(const char *text, size_t size, struct arena *arena,
 const char *lease_neighbours_name(enum lease_neighbours neighbours)
 {
     return json_type_find(&lease_link_json, "neighbours")->names[neighbours];
+}
+
+const char *offer_rank_name(enum offer_rank rank)
+{
+    return json_type_find(&lease_offer_json, "rank")->names[rank];
 }
 
 const char *finding_topic_name(enum finding_topic topic)

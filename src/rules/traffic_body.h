@@ -18,6 +18,10 @@ struct lease {
     /* The addresses of the findings that are unfit, sorted. The family 0 stands for all. */
     struct ip *unfit;
     size_t n_unfit;
+    struct ip_subnet *offer_routes; /* Those of BODY, parsed. */
+    struct ip *offer_exceptions;    /* The same. */
+    struct ip_subnet *unannounced;  /* The offer routes that have a fault. */
+    size_t n_unannounced;
 };
 
 struct health_report {
@@ -33,13 +37,15 @@ MUST_CHECK int traffic_body_reports(const char *text, size_t size, struct arena 
                                     struct health_report **ret_reports, size_t *ret_n_reports,
                                     struct error *error);
 
-/* True: LEASE has a finding of the severity unfit that concerns ADDRESS. */
+/* True: LEASE has a finding of the severity unfit that concerns ADDRESS, or says that no router learns
+ * of ADDRESS. */
 bool lease_is_unfit(const struct lease *lease, const struct ip *address);
 
 /* NULL: LEASE has no link with that NAME. */
 const struct lease_link *lease_find_link(const struct lease *lease, const char *name);
 
 const char *lease_neighbours_name(enum lease_neighbours neighbours);
+const char *offer_rank_name(enum offer_rank rank);
 const char *finding_topic_name(enum finding_topic topic);
 const char *finding_severity_name(enum finding_severity severity);
 

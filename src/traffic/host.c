@@ -1,4 +1,5 @@
 /* The two functions of forwarding.h that work without the module: the check and the clean-up. */
+#include "traffic/bgp/showcase.h"
 #include "traffic/firewall_check.h"
 #include "traffic/kernel/addresses.h"
 #include "traffic/kernel/flows.h"
@@ -135,8 +136,13 @@ int forwarding_clean_up(struct error *error)
 {
     struct elements services = {0};
     struct mnl_socket *socket = NULL;
-    int code = nfnetlink_open(&socket, error);
+    struct showcase showcase = {0};
+    int code = showcase_remove(&showcase, error); /* First, so that the router turns away. */
 
+    showcase_close(&showcase);
+    if (code == ERROR_NONE) {
+        code = nfnetlink_open(&socket, error);
+    }
     if (code == ERROR_NONE) {
         code = sets_collect(socket, SET_CONNECTIONS, &services, error);
     }

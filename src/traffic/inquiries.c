@@ -94,6 +94,18 @@ static void write_backends(struct json_writer *w, const struct catalog_record *r
     json_write_object_end(w);
 }
 
+static void write_offer(struct json_writer *w, const struct site *site,
+                        const struct catalog_record *record)
+{
+    const char *remedy;
+    const char *obstacle = offering_get_obstacle(site, &remedy);
+
+    json_write_member(w, "offer",
+                      offer_rank_name(obstacle == NULL ? site->offering.rank : OFFER_NONE));
+    json_write_member(w, "offer_reason", log_text_or_empty(obstacle));
+    json_write_integer_member(w, "revision", record->revision);
+}
+
 static void on_counted(void *data, const struct counts *counts, const char *failure)
 {
     struct inquiry *inquiry = data;
@@ -120,6 +132,9 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
     if (tallies == NULL) {
         refuse(inquiry, "Its lbtrafficd is out of memory");
         return;
+    }
+    if (site->offering.is_routed) {
+        write_offer(&inquiry->writer, site, record);
     }
     write_backends(&inquiry->writer, record, tallies);
     free(tallies);

@@ -80,6 +80,7 @@ uint64_t reports_write_lease(struct sites *sites, const char *phase, struct buff
         json_write_key(&w, "links");
         link_write_segments(sites->link, &w);
         findings_write(&sites->findings, &w);
+        offering_write(sites, &w);
     }
     json_write_object_end(&w);
     sites->has_news = false;

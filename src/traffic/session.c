@@ -105,7 +105,7 @@ static void on_lease_done(void *data, const json_t *metadata)
     if (member_id == 0) {
         return;
     }
-    session->sites->is_evacuated = json_is_true(json_object_get(metadata, "evacuated"));
+    sites_set_evacuated(session->sites, json_is_true(json_object_get(metadata, "evacuated")));
     take_verdicts(session->sites->link, json_object_get(metadata, "links"));
     if (session->stop == SESSION_LEAVE_SENT) {
         session->stop = SESSION_LEFT;
@@ -258,8 +258,7 @@ void session_leave(struct session *session)
     if (session->stop == SESSION_RUNNING) {
         session->stop = SESSION_LEAVE_WANTED;
         session->leaves_us = after_ms(clock_monotonic_us(), HAND_OVER_MS);
-        session->sites->is_leaving = true;
-        session->sites->has_news = true;
+        sites_leave(session->sites);
     }
 }
 

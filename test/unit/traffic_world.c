@@ -1,6 +1,7 @@
 #include "test/unit/traffic_world.h"
 
 #include "test/lib/cmocka_all.h"
+#include "traffic/bgp/offers.h"
 #include "traffic/kernel/sockets.h"
 #include "traffic/passage/passage.h"
 
@@ -576,4 +577,65 @@ void world_survey(const uint8_t *ways, size_t n_ways)
         memcpy(world.surveyed->ways, ways, n_ways);
     }
     world.surveyed->on_changed(world.surveyed->data);
+}
+
+/* -- BGP, which test/traffic/bgp.py covers ---------------------------------- */
+
+int link_check_interface(const struct link *link, const struct ip_subnet *route, const char *parent,
+                         struct error *error)
+{
+    (void)link;
+    return link_check_route(NULL, route, parent, error);
+}
+
+const char *link_name_only_interface(const struct link *link, int family)
+{
+    (void)link;
+    (void)family;
+    return "";
+}
+
+bool link_is_on_loopback(const struct link *link, const struct ip *address)
+{
+    (void)link;
+    (void)address;
+    return false;
+}
+
+int offers_open(uv_loop_t *loop, void (*on_adopted)(void *data, const struct shown_address *shown),
+                void *data, struct offers **ret_offers, struct error *error)
+{
+    (void)loop;
+    (void)on_adopted;
+    (void)data;
+    (void)error;
+    *ret_offers = NULL;
+    return ERROR_NONE;
+}
+
+void offers_close(struct offers *offers, bool withdraws)
+{
+    (void)offers;
+    (void)withdraws;
+}
+
+int offers_set(struct offers *offers, const struct ip *address, enum offer_rank rank,
+               struct error *error)
+{
+    (void)offers;
+    (void)address;
+    (void)rank;
+    return error_set(error, ERROR_IO, "A node without BGP has made an offer");
+}
+
+void offers_apply(struct offers *offers)
+{
+    (void)offers;
+}
+
+const char *offers_get_failure(const struct offers *offers, int family)
+{
+    (void)offers;
+    (void)family;
+    return NULL;
 }

@@ -61,6 +61,9 @@ static bool serve_the_same(const struct lease *a, const struct lease *b)
     return a->body.n_routes == b->body.n_routes && a->body.n_refused == b->body.n_refused &&
            a->n_unfit == b->n_unfit && a->body.omits_unfit == b->body.omits_unfit &&
            a->body.level == b->body.level && a->body.n_stand_ins == b->body.n_stand_ins &&
+           a->n_unannounced == b->n_unannounced &&
+           (a->n_unannounced == 0 || memcmp(a->unannounced, b->unannounced,
+                                            a->n_unannounced * sizeof *a->unannounced) == 0) &&
            memcmp(a->unfit, b->unfit, a->n_unfit * sizeof *a->unfit) == 0 &&
            memcmp(a->routes, b->routes, a->body.n_routes * sizeof *a->routes) == 0 &&
            memcmp(a->refused, b->refused, a->body.n_refused * sizeof *a->refused) == 0;
@@ -187,7 +190,13 @@ static const struct lease *copy_lease(const struct lease *lease, struct arena *a
     copy->body.omits_unfit = lease->body.omits_unfit;
     copy->n_unfit = lease->n_unfit;
     copy->unfit = (void *)arena_memdup(arena, lease->unfit, lease->n_unfit * sizeof *lease->unfit);
-    return copy->routes != NULL && copy->refused != NULL && copy->unfit != NULL ? copy : NULL;
+    copy->n_unannounced = lease->n_unannounced;
+    copy->unannounced = (void *)arena_memdup(arena, lease->unannounced,
+                                             lease->n_unannounced * sizeof *lease->unannounced);
+    return copy->routes != NULL && copy->refused != NULL && copy->unfit != NULL &&
+                   copy->unannounced != NULL
+               ? copy
+               : NULL;
 }
 
 /* Returns the member that says that it has the most addresses of HOLDER_ID; 0: none does. */

@@ -120,6 +120,26 @@ static void find_stand_ins(struct problem_search *search, struct search_node *ho
     holder->is_idle = holder->is_covered && n_own == 0;
 }
 
+/* No holder answers for such an address on a link. */
+static void set_routed_aside(struct problem_search *search)
+{
+    const struct traffic_summary *summary = &search->request->summary.summary;
+
+    if (search->rv == ERROR_NONE && summary->n_routed > 0) {
+        search->rv = traffic_routed_read(search->tx, summary, &search->routed, search->error);
+    }
+    for (size_t i = 0; i < search->routed.n; i++) {
+        const struct traffic_holding *holding = &search->routed.all[i].holding;
+
+        for (size_t j = 0; j < search->n_nodes; j++) {
+            if (search->nodes[j].stored->id == holding->member_id) {
+                search->nodes[j].n_assigned--;
+                search->nodes[j].n_held -= !holding->is_stranded;
+            }
+        }
+    }
+}
+
 void search_prepare_nodes(struct problem_search *search)
 {
     const struct traffic_summary *summary = &search->request->summary.summary;
@@ -140,8 +160,10 @@ void search_prepare_nodes(struct problem_search *search)
             .body = seen->lease == NULL ? NULL : &seen->lease->body,
             .is_running = seen->lease != NULL && seen->age_ms < ROSTER_SILENT_MS,
             .n_assigned = assigned.all[i].n_held,
+            .n_held = stored->n_held,
         };
     }
+    set_routed_aside(search);
     for (size_t i = 0; i < search->n_nodes; i++) {
         for (size_t j = 0; j < search->n_nodes; j++) {
             if (search->nodes[j].is_running) {
@@ -208,4 +230,12 @@ const struct traffic_holding *search_find_named(const struct problem_search *sea
     char address[IP_TEXT_SIZE];
 
     return canonicalize(text, address) ? traffic_places_find(&search->named, address) : NULL;
+}
+
+const struct routed_address *search_find_routed(const struct problem_search *search,
+                                                const char *text)
+{
+    char address[IP_TEXT_SIZE];
+
+    return canonicalize(text, address) ? traffic_routed_find(&search->routed, address) : NULL;
 }

@@ -4,7 +4,7 @@
 #define LBSTATE_API_TRAFFIC_PROBLEM_SEARCH_H
 
 #include "api/traffic/problems.h"
-#include "records/traffic_places.h"
+#include "records/traffic_routed.h"
 
 /* What is known of one member's lbtrafficd. */
 struct search_node {
@@ -17,8 +17,9 @@ struct search_node {
     bool is_unheard;               /* or by none of those that listen for it. */
     bool says_failing;             /* There it says that its clients fail, */
     bool says_serving;             /* or that they don't. */
-    int64_t n_assigned;            /* With the stranded ones. */
-    int64_t n_refused;             /* Of those. */
+    int64_t n_assigned;            /* With the stranded ones, and without those that have BGP. */
+    int64_t n_held;                /* Of those, the ones that aren't stranded, */
+    int64_t n_refused;             /* and the refused ones. */
     bool is_explained;             /* A problem says why it doesn't answer for some. */
 
     /* All zero unless it doesn't serve all its addresses itself. */
@@ -37,13 +38,14 @@ struct problem_search {
     struct search_node nodes[MEMBERS_MAX];
     size_t n_nodes;
     struct traffic_holdings named; /* The addresses that leases name. */
+    struct routed_addresses routed;
 
     /* The first failure. The work goes on after it, and its result is dropped. */
     int rv;
     struct error *error;
 };
 
-/* Fills NODES from the summary and the roster. */
+/* Fills NODES and ROUTED from the summary and the roster. */
 void search_prepare_nodes(struct problem_search *search);
 
 /* Fills NAMED with one query. */
@@ -51,6 +53,10 @@ void search_prepare_named(struct problem_search *search);
 
 /* NULL: the address TEXT, which a lease names, has no holder. */
 const struct traffic_holding *search_find_named(const struct problem_search *search,
+                                                const char *text);
+
+/* NULL: the network of the address TEXT has no BGP. */
+const struct routed_address *search_find_routed(const struct problem_search *search,
                                                 const char *text);
 
 void search_lack_memory(struct problem_search *search);

@@ -1,6 +1,6 @@
 #include "api/traffic/problems.h"
 
-#include "api/traffic/problem_search.h"
+#include "api/traffic/problem_offers.h"
 #include "api/traffic/problem_ties.h"
 #include "records/traffic_records.h"
 #include "store/schema.h"
@@ -31,7 +31,7 @@ static void add_holdings(struct problem_search *search, struct traffic_problem *
     for (size_t i = 0; i < holdings.n; i++) {
         problem_add_place(problem, &holdings.all[i].place);
     }
-    problem->n_addresses = node->n_assigned - (only_stranded ? node->stored->n_held : 0);
+    problem->n_addresses = node->n_assigned - (only_stranded ? node->n_held : 0);
 }
 
 /* -- Addresses without a holder -------------------------------------------- */
@@ -125,7 +125,7 @@ static void check_unassigned(struct problem_search *search)
 {
     const struct traffic_summary *summary = &search->request->summary.summary;
     struct traffic_problem *problem = NULL;
-    int64_t n = summary->n_addresses;
+    int64_t n = summary->n_addresses - summary->n_routed;
 
     for (size_t i = 0; i < search->n_nodes; i++) {
         n -= search->nodes[i].n_assigned;
@@ -134,7 +134,7 @@ static void check_unassigned(struct problem_search *search)
     for (size_t i = 0; i < summary->n_listed_addresses; i++) {
         const struct traffic_listed_address *listed = &summary->addresses[i];
 
-        if (listed->member[0] == '\0') {
+        if (listed->member[0] == '\0' && !listed->is_routed) {
             problem = explain_no_holder(search, &listed->place);
             problem_add_place(problem, &listed->place);
             n--;
@@ -218,7 +218,7 @@ static bool check_presence(struct problem_search *search, struct search_node *no
         cause = search_say(search, "The holder, %s, doesn't answer on the link", node->name);
     } else if (node->seen->is_online && node->seen->is_lease_known) {
         cause = search_say(search, "lbtrafficd is silent on the holder, %s", node->name);
-    } else if (node->stored->n_held == 0) {
+    } else if (node->n_held == 0) {
         cause = search_say(search, "The holder, %s, is lost, and no other member can take over",
                            node->name);
     } else {
@@ -258,8 +258,11 @@ static void check_refusals(struct problem_search *search, struct search_node *no
 
     for (size_t i = 0; i < node->body->n_refused; i++) {
         const struct lease_refusal *refusal = &node->body->refused[i];
-        const struct traffic_holding *holding = search_find_named(search, refusal->address);
-        bool holds = holding != NULL && holding->member_id == node->stored->id && !node->is_covered;
+        const struct routed_address *routed = search_find_routed(search, refusal->address);
+        const struct traffic_holding *holding =
+            routed != NULL ? &routed->holding : search_find_named(search, refusal->address);
+        bool holds = routed == NULL && holding != NULL && holding->member_id == node->stored->id &&
+                     !node->is_covered;
 
         /* A service that fails also has a finding, unless that didn't fit into the lease. */
         if (holding != NULL &&
@@ -296,12 +299,15 @@ static void check_findings(struct problem_search *search, struct search_node *no
     for (size_t i = 0; i < node->body->n_findings; i++) {
         const struct lease_finding *finding = &node->body->findings[i];
         const struct traffic_holding *holding = search_find_named(search, finding->address);
+        const struct routed_address *routed = search_find_routed(search, finding->address);
         const char *topic = finding_topic_name(finding->topic);
         bool fails = finding->severity != FINDING_WARNING;
 
         if (finding->address[0] == '\0') {
             add_for_all(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING, topic, node,
                         finding->cause, finding->remedy);
+        } else if (routed != NULL) {
+            problem_offers_add_finding(search, node, finding, routed);
         } else if (holding != NULL) {
             fails &= gets_clients(search, node, finding, holding);
             problem_add_place(search_add(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING, topic,
@@ -317,7 +323,7 @@ static void check_findings(struct problem_search *search, struct search_node *no
 static void check_answers(struct problem_search *search, struct search_node *node)
 {
     bool trusts_store = search->request->roster.has_leader || !node->is_running;
-    int64_t n_stranded = trusts_store ? node->n_assigned - node->stored->n_held : 0;
+    int64_t n_stranded = trusts_store ? node->n_assigned - node->n_held : 0;
     int64_t n_missing =
         node->is_running && node->body->answered >= 0 ? node->n_assigned - node->body->answered : 0;
     struct traffic_problem *problem;
@@ -557,6 +563,7 @@ int problems_find(struct store_request *request, struct store_tx *tx, struct err
             check_lbtrafficd(&search, &search.nodes[i]);
         }
         check_stored_ports(&search);
+        problem_offers_check(&search);
     }
     if (r->summary.summary.n_addresses > 0 && !r->omits_cluster) {
         problem_ties_check(&search);

@@ -16,6 +16,8 @@ struct problems_request {
     bool omits_cluster; /* No warnings about lbstated, its copies and the database are wanted. */
 
     struct traffic_problems problems; /* Output; in the request's arena, and in the roster. */
+    /* Output: an enum offer_rank for each listed address and each member of the summary. */
+    uint8_t listed_ranks[TRAFFIC_LISTED_MAX][MEMBERS_MAX];
 };
 
 /* For store_request.run of a read. It also fills the summary. Errors are those of the store. */

@@ -12,6 +12,7 @@
 #include "records/traffic_records.h"
 #include "records/traffic_summary.h"
 #include "rules/assignment.h"
+#include "rules/mode.h"
 #include "rules/network.h"
 #include "store/schema.h"
 
@@ -66,8 +67,26 @@ static void write_place(struct json_writer *w, const struct traffic_place *place
     json_write_member(w, "listen_address", place->address);
 }
 
-static void write_lists(struct json_writer *w, const struct traffic_summary *summary)
+static void write_offers(struct json_writer *w, const struct traffic_members *members,
+                         const uint8_t ranks[MEMBERS_MAX])
 {
+    json_write_key(w, "offers");
+    json_write_array_begin(w);
+    for (size_t i = 0; i < members->n; i++) {
+        if (ranks[i] != OFFER_NONE) {
+            json_write_object_begin(w);
+            json_write_member(w, "member", members->all[i].name);
+            json_write_member(w, "rank", offer_rank_name((enum offer_rank)ranks[i]));
+            json_write_object_end(w);
+        }
+    }
+    json_write_array_end(w);
+}
+
+static void write_lists(struct json_writer *w, const struct problems_request *found)
+{
+    const struct traffic_summary *summary = &found->summary.summary;
+
     json_write_key(w, "addresses");
     json_write_array_begin(w);
     for (size_t i = 0; i < summary->n_listed_addresses; i++) {
@@ -80,6 +99,9 @@ static void write_lists(struct json_writer *w, const struct traffic_summary *sum
         json_write_bool_member(w, "stranded", address->is_stranded);
         if (address->is_floating) {
             json_write_bool_member(w, "floating", true);
+        }
+        if (address->is_routed) {
+            write_offers(w, &summary->members, found->listed_ranks[i]);
         }
         json_write_object_end(w);
     }
@@ -153,7 +175,7 @@ static void finish_status(struct api_call *call, struct store_request *done)
     json_write_integer_member(w, "offline_targets", summary->n_offline);
     json_write_key(w, "members");
     write_members(w, &summary->members, &r->found.roster);
-    write_lists(w, summary);
+    write_lists(w, &r->found);
     write_backends(w, "inactive_backends", "inactive", &r->marked[MARK_INACTIVE]);
     write_backends(w, "weighted_backends", "weighted", &r->marked[MARK_WEIGHTED]);
     write_backends(w, "backup_backends", "backups", &r->marked[MARK_BACKUP]);
@@ -275,6 +297,9 @@ static int write_frontend(struct api_call *call, struct store_request *done, str
     }
     json_write_object_begin(w);
     json_write_bool_member(w, "served", network_is_served(&network));
+    if (network_has_bgp(&network)) {
+        json_write_bool_member(w, "bgp", true);
+    }
     write_optional(w, RECORD_HOLDER, &holder, holder.listen_address != NULL);
     write_optional(w, RECORD_HEALTH, &health, health.listen_address != NULL);
     json_write_object_end(w);

@@ -1,6 +1,7 @@
 #include "ctl/commands/backend_figures.h"
 
 #include "base/inquiry.h"
+#include "ctl/commands/offerers.h"
 #include "ctl/commands/traffic_text.h"
 #include "ctl/io/format.h"
 
@@ -65,15 +66,75 @@ static json_t *new_reason(const struct traffic_question *question)
                         member_text(question->answer, "remedy"));
 }
 
-static int ask(const struct traffic_reader *reader, struct traffic_question *question,
-               struct lbstate_error *error)
+static unsigned choose_timeout_ms(const struct traffic_reader *reader)
 {
     unsigned timeout_ms = reader->ctl->arguments->timeout_ms;
     unsigned default_ms = reader->is_own_view ? HOLDER_WAIT_OWN_VIEW_MS : HOLDER_WAIT_MS;
-    int rv = traffic_ask(reader, question, INQUIRY_BACKENDS,
-                         timeout_ms != 0 ? timeout_ms : default_ms, error);
+
+    return timeout_ms != 0 ? timeout_ms : default_ms;
+}
+
+static int ask_holder(const struct traffic_reader *reader, struct traffic_question *question,
+                      struct lbstate_error *error)
+{
+    int rv = traffic_ask(reader, question, INQUIRY_BACKENDS, choose_timeout_ms(reader), error);
 
     return rv != LBSTATE_OK ? rv : traffic_await(reader, question, 1, error);
+}
+
+/* Adds the connections in ANSWER to those in SUM. */
+static void add_connections(json_t *sum, const json_t *answer)
+{
+    static const char *const keys[] = {"open_connections", "total_connections"};
+    json_t *backends = json_object_get(sum, "backends");
+    const char *name;
+    json_t *figures;
+
+    json_object_foreach(backends, name, figures)
+    {
+        const json_t *more = json_object_get(json_object_get(answer, "backends"), name);
+
+        for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+            json_integer_set(json_object_get(figures, keys[i]),
+                             member_integer(figures, keys[i]) + member_integer(more, keys[i]));
+        }
+    }
+}
+
+/* Adds "offers" to INFO. QUESTION gets the holder's answer, or else that of a member that offers the
+ * address, with the connections of all that do. */
+static int ask_offerers(const struct traffic_reader *reader, json_t *info,
+                        struct traffic_question *question, struct lbstate_error *error)
+{
+    json_t *answers = NULL;
+    int rv = offerers_ask(reader, choose_timeout_ms(reader), &answers, error);
+    json_t *sum = json_object_get(answers, question->member);
+    const char *member;
+    json_t *answer;
+
+    if (rv == LBSTATE_OK && json_object_set_new(info, "offers", offerers_describe(answers)) != 0) {
+        rv = client_no_memory(error);
+    }
+    json_object_foreach(answers, member, answer)
+    {
+        if (offerers_has_offer(answer) && json_object_get(sum, "backends") == NULL) {
+            sum = answer;
+        } else if (offerers_has_offer(answer) && answer != sum) {
+            add_connections(sum, answer);
+        }
+    }
+    question->answer = json_incref(sum);
+    json_decref(answers);
+    return rv;
+}
+
+static int ask(const struct traffic_reader *reader, json_t *info, struct traffic_question *question,
+               struct lbstate_error *error)
+{
+    if (member_flag(info, "bgp")) {
+        return ask_offerers(reader, info, question, error);
+    }
+    return question->member[0] != '\0' ? ask_holder(reader, question, error) : LBSTATE_OK;
 }
 
 int backend_figures_add(const struct traffic_reader *reader, json_t *info, const json_t *lb,
@@ -83,7 +144,7 @@ int backend_figures_add(const struct traffic_reader *reader, json_t *info, const
                                             member_text(json_object_get(info, "holder"), "member")};
     const json_t *backends = json_object_get(lb, "backends");
     const json_t *health = json_object_get(info, "backend_health");
-    int rv = question.member[0] != '\0' ? ask(reader, &question, error) : LBSTATE_OK;
+    int rv = ask(reader, info, &question, error);
     json_t *rows = json_array();
     bool ok = json_object_set_new(info, "backends", rows) == 0 &&
               json_object_set_new(info, "connections_unknown", new_reason(&question)) == 0;

@@ -4,6 +4,7 @@
 #include "ctl/commands/backend_state.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/text.h"
+#include "ctl/commands/offerers.h"
 #include "ctl/commands/traffic_text.h"
 
 #include <arpa/inet.h>
@@ -88,6 +89,7 @@ static int print_holder(struct ctl *ctl, const json_t *info, struct lbstate_erro
     int rv;
 
     traffic_text_holder_line(&text, json_object_get(info, "holder"));
+    offerers_append(&text, json_object_get(info, "offers"));
     rv = traffic_text_print(ctl, &text, error);
     return rv != LBSTATE_OK ? rv : backend_figures_print(ctl, info, error);
 }

@@ -3,12 +3,17 @@
 #include "ctl/commands/load_balancer.h"
 
 #include "base/clock.h"
+#include "ctl/commands/offerers.h"
 #include "lbstate/watch.h"
+#include "rules/mode.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define NO_HOLDER "No lbtrafficd holds the address, so none reports on its connections"
+
+#define ANSWER_WAIT_MS 6000 /* Longer than lbstated waits. */
+#define ASK_PAUSE_MS   500
 
 struct waiter {
     struct ctl *ctl;
@@ -19,7 +24,8 @@ struct waiter {
      * older ones may be about an earlier drain. 0: the watch hasn't shown the load balancer. */
     int64_t revision;
     bool is_held;
-    bool is_drained;
+    bool is_drained;                    /* By the holder's report. */
+    bool is_awaited;                    /* Behind BGP: the other members haven't agreed yet. */
     struct lbstate_error disconnection; /* Its code is LBSTATE_OK while the watch is connected. */
 };
 
@@ -168,6 +174,47 @@ static int time_out(const struct waiter *waiter, unsigned timeout_ms, struct lbs
                        why);
 }
 
+static bool has_connections(const struct waiter *waiter, const json_t *answer)
+{
+    bool has = member_integer(answer, "revision") < waiter->revision;
+
+    for (size_t i = 0; i < json_array_size(waiter->backends); i++) {
+        has |=
+            member_integer(json_object_get(json_object_get(answer, "backends"), name_at(waiter, i)),
+                           "open_connections") > 0;
+    }
+    return has;
+}
+
+/* A router may send clients to any member that offers the address. One that doesn't answer is usually
+ * dead, so it is only named. */
+static int ask_offerers(struct waiter *waiter, struct lbstate_error *error)
+{
+    const struct traffic_reader reader = {.ctl = waiter->ctl};
+    json_t *answers = NULL;
+    int rv = offerers_ask(&reader, ANSWER_WAIT_MS, &answers, error);
+    const char *member;
+    json_t *answer;
+
+    waiter->is_awaited = false;
+    json_object_foreach(answers, member, answer)
+    {
+        waiter->is_awaited |= offerers_has_offer(answer) && has_connections(waiter, answer);
+    }
+    json_object_foreach(answers, member, answer)
+    {
+        if (!waiter->is_awaited && json_object_get(answer, "unanswered") != NULL &&
+            waiter->ctl->arguments->values[OPTION_QUIET] == NULL) {
+            fprintf(waiter->ctl->err,
+                    "Warning: %s doesn't answer. If it still announces the address, its "
+                    "connections are unknown\n",
+                    traffic_member_name(member));
+        }
+    }
+    json_decref(answers);
+    return rv;
+}
+
 static int follow(struct waiter *waiter, struct lbstate_watch *watch, struct lbstate_error *error)
 {
     const unsigned given_ms = waiter->ctl->arguments->timeout_ms;
@@ -175,7 +222,7 @@ static int follow(struct waiter *waiter, struct lbstate_watch *watch, struct lbs
     const uint64_t deadline_ms = clock_monotonic_us() / 1000 + timeout_ms;
     int rv = LBSTATE_OK;
 
-    while (rv == LBSTATE_OK && !waiter->is_drained) {
+    while (rv == LBSTATE_OK && (!waiter->is_drained || waiter->is_awaited)) {
         const uint64_t now_ms = clock_monotonic_us() / 1000;
         const struct lbstate_watch_event *event;
         struct lbstate_problem problem;
@@ -183,13 +230,18 @@ static int follow(struct waiter *waiter, struct lbstate_watch *watch, struct lbs
         if (now_ms >= deadline_ms) {
             return time_out(waiter, timeout_ms, error);
         }
-        rv = lbstate_watch_next(watch, (int)(deadline_ms - now_ms), &event, &problem);
+        rv = lbstate_watch_next(watch,
+                                waiter->is_drained ? ASK_PAUSE_MS : (int)(deadline_ms - now_ms),
+                                &event, &problem);
         if (rv == LBSTATE_OK) {
             rv = take_event(waiter, event, error);
         } else if (rv == LBSTATE_TIMEOUT) {
             rv = LBSTATE_OK;
         } else {
             *error = problem.error;
+        }
+        if (rv == LBSTATE_OK && waiter->is_drained && waiter->is_awaited) {
+            rv = ask_offerers(waiter, error);
         }
     }
     return rv;
@@ -229,6 +281,8 @@ int verb_backend_wait(struct ctl *ctl, struct lbstate_error *error)
         rv = load_balancer_find_backends(ctl, waiter.lb, &waiter.backends, error);
     }
     if (rv == LBSTATE_OK) {
+        waiter.is_awaited =
+            announce_is_bgp(member_text(json_object_get(waiter.network, "config"), ANNOUNCE_KEY));
         rv = await(&waiter, error);
     }
     json_decref(waiter.backends);

@@ -70,6 +70,8 @@ static int print_members(struct ctl *ctl, const json_t *status, struct lbstate_e
 
 static void append_address(struct buffer *out, const json_t *address)
 {
+    const json_t *offers = json_object_get(address, "offers");
+
     buffer_append_string(out, "  ");
     traffic_text_place(out, address);
     buffer_append_string(out, member_flag(address, "floating") ? " (floating)" : "");
@@ -78,6 +80,16 @@ static void append_address(struct buffer *out, const json_t *address)
     } else {
         buffer_append_string(out, ": ");
         traffic_text_holder(out, address);
+    }
+    for (size_t i = 0; i < json_array_size(offers); i++) {
+        const json_t *offer = json_array_get(offers, i);
+
+        buffer_append_string(out, i == 0 ? "; offered by " : ", ");
+        traffic_text_name(out, offer);
+        buffer_append_string(out, member_is(offer, "rank", "standby") ? " (standby)" : "");
+    }
+    if (offers != NULL && json_array_size(offers) == 0) {
+        buffer_append_string(out, "; no member is known to offer it");
     }
 }
 

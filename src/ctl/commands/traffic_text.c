@@ -53,14 +53,19 @@ void traffic_text_transition(struct buffer *out, const json_t *target)
     }
 }
 
-void traffic_text_holder(struct buffer *out, const json_t *holder)
+void traffic_text_name(struct buffer *out, const json_t *object)
 {
     /* A single server has no name. */
-    if (member_is(holder, "member", "none")) {
+    if (member_is(object, "member", "none")) {
         buffer_append_string(out, "this server");
     } else {
-        traffic_text_member(out, holder, "member");
+        traffic_text_member(out, object, "member");
     }
+}
+
+void traffic_text_holder(struct buffer *out, const json_t *holder)
+{
+    traffic_text_name(out, holder);
     if (member_flag(holder, "stranded")) {
         buffer_append_string(out, ", which doesn't serve it");
     } else {

@@ -10,6 +10,9 @@
 /* Appends the text of the member KEY of OBJECT, escaped for a terminal. */
 void traffic_text_member(struct buffer *out, const json_t *object, const char *key);
 
+/* Appends the member "member" of OBJECT, or "this server". */
+void traffic_text_name(struct buffer *out, const json_t *object);
+
 /* Appends the network and listen address of OBJECT, after its project unless that is the default. */
 void traffic_text_place(struct buffer *out, const json_t *object);
 

@@ -31,6 +31,7 @@ struct examination {
     bool was_ready;
     bool stood_in;
     bool is_floating;
+    bool is_routed;   /* Each member balances the address, so a visit is a check, too. */
     size_t n_pending; /* Attempts, the lookup and the timer. */
     size_t n_attempts;
     struct attempt attempts[TRIALS_MAX];
@@ -46,6 +47,9 @@ static void write_answer(const struct examination *e)
     } else {
         json_write_integer_member(w, "revision", e->revision);
         json_write_bool_member(w, "ready", e->was_ready);
+    }
+    if (e->is_routed) {
+        json_write_bool_member(w, "reached", e->was_ready);
     }
     json_write_key(w, "steps");
     json_write_array_begin(w);
@@ -151,7 +155,8 @@ static const struct service *choose_service(const struct examination *e, const s
         return NULL;
     }
     if (e->options.kind == EXAMINATION_CHECK) {
-        return site->is_answered ? site_service(site, record) : NULL;
+        return site->is_answered || (e->is_routed && site->is_held) ? site_service(site, record)
+                                                                    : NULL;
     }
     link = site->findings.topics[FINDING_LINK];
     return site->is_held || !lookup_has_link(&e->lookup) ||
@@ -247,20 +252,22 @@ int examination_start(const struct examination_options *options,
     }
     e->options = *options;
     e->revision = record == NULL ? 0 : record->revision;
-    e->was_ready = site != NULL && site->is_answered;
+    e->is_routed = site != NULL && site->offering.is_routed;
+    e->options.kind = e->is_routed ? EXAMINATION_CHECK : options->kind;
+    e->was_ready = site != NULL && site_attracts(site);
     e->stood_in = site != NULL && site->is_borrowed;
     e->is_floating = record != NULL && record->is_floating;
     e->started_us = clock_monotonic_us();
     e->n_pending = 1;
     uv_timer_init(options->loop, &e->timer);
     e->timer.data = e;
-    if (options->kind == EXAMINATION_CHECK) {
+    if (e->options.kind == EXAMINATION_CHECK) {
         e->n_pending++;
         uv_timer_start(&e->timer, on_tick, 0, TICK_MS);
     }
-    e->lookup = (struct lookup){.data = e, .done = on_looked_up};
+    e->lookup = (struct lookup){.data = e, .done = on_looked_up, .only_locates = e->is_routed};
     link_look_up(sites->link, &e->lookup, &options->address,
-                 route == NULL ? NULL : route_parent(route));
+                 route == NULL ? NULL : route_parent(routes_resolve(&sites->routes, route)));
     service = choose_service(e, site, record);
     if (service != NULL) {
         rv = probe_service(e, service, record, error);

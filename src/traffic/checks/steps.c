@@ -79,6 +79,21 @@ static const char *protocol_name(uint8_t protocol)
 
 /* -- The holder ------------------------------------------------------------ */
 
+static void write_offer(const struct step *step, const struct site *site)
+{
+    const char *remedy;
+    const char *obstacle = offering_get_obstacle(site, &remedy);
+
+    if (obstacle != NULL) {
+        say(step, site->sites->is_evacuated && !site->is_assigned ? WARNING : FAILED, remedy,
+            "It doesn't announce the address: %s", obstacle);
+    } else {
+        say(step, OK, NULL, "It offers the address as %s, and has a BGP session",
+            offer_rank_name(site->offering.rank));
+    }
+    say_topic(step, site, FINDING_OFFER);
+}
+
 /* FAULT is that of the interface, or NULL. */
 static void write_link(struct json_writer *w, const struct site *site, const struct lookup *lookup,
                        const char *fault)
@@ -90,6 +105,8 @@ static void write_link(struct json_writer *w, const struct site *site, const str
     if (!lookup_has_link(lookup) && fault != NULL) {
         say(&step, FAILED, "Repair the interface, or correct the network's routes or parent", "%s",
             fault);
+    } else if (site->offering.is_routed) {
+        write_offer(&step, site);
     } else if (!site->is_answered && !has_conflict) {
         say(&step, FAILED, "Correct what the other steps name",
             "It doesn't answer for the address");
@@ -154,13 +171,15 @@ static const struct site *find_held(struct json_writer *w, const struct sites *s
 
     *ret_fault = NULL;
     if (catalog_find(&sites->catalog, address, &route) == NULL || site == NULL ||
-        !(site->is_assigned || site->succession.stands_in)) {
+        !(site->is_assigned || site->succession.stands_in || site->offering.is_routed)) {
         say(&(struct step){w, "holder", NULL}, FAILED, "See `lbctl status`",
             "Its lbtrafficd doesn't know that it holds the address");
         return NULL;
     }
-    if (route != NULL &&
-        link_check_route(sites->link, &route->subnet, route_parent(route), error) != ERROR_NONE) {
+    if (route != NULL && route->is_bgp) {
+        *ret_fault = routes_fault(&sites->routes, route);
+    } else if (route != NULL && link_check_route(sites->link, &route->subnet, route_parent(route),
+                                                 error) != ERROR_NONE) {
         *ret_fault = error->message;
     } else if (route != NULL && !site->is_direct) {
         *ret_fault = link_find_excused_fault(sites->link, address, route->parent);

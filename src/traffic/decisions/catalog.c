@@ -36,7 +36,7 @@ struct listing {
     struct hash_entry in_catalog;
     struct ip address;
     struct queue entries;
-    struct route stray; /* What catalog_find() has returned. */
+    struct route route; /* What catalog_find() has returned. */
 };
 
 struct entry {
@@ -128,13 +128,17 @@ const struct catalog_record *catalog_find(const struct catalog *catalog, const s
         for (size_t i = 0; i < n && *ret_route == NULL; i++) {
             *ret_route = ip_subnet_contains(&routes[i].subnet, address) ? &routes[i] : NULL;
         }
-        if (*ret_route == NULL && best->record.fault == NULL &&
-            best->network->type == LBSTATE_NETWORK_TYPE_LAN) {
-            listing->stray = (struct route){.subnet = {*address, address->family == 4 ? 32 : 128},
+        if (*ret_route != NULL) {
+            listing->route = **ret_route;
+        } else if (best->record.fault == NULL && best->network->type == LBSTATE_NETWORK_TYPE_LAN) {
+            listing->route = (struct route){.subnet = {*address, address->family == 4 ? 32 : 128},
                                             .is_stray = 1};
-            memcpy(listing->stray.parent, best->network->parent, ROUTE_PARENT_SIZE);
-            *ret_route = &listing->stray;
+            memcpy(listing->route.parent, best->network->parent, ROUTE_PARENT_SIZE);
+        } else {
+            return &best->record;
         }
+        listing->route.is_bgp = best->network->is_bgp;
+        *ret_route = &listing->route;
     }
     return &best->record;
 }
@@ -158,7 +162,10 @@ void catalog_visit_routes(const struct catalog *catalog,
         const struct route *routes = pool == NULL ? NULL : routes_of(pool, &n);
 
         for (size_t i = 0; i < n; i++) {
-            visit(data, &routes[i]);
+            struct route route = routes[i];
+
+            route.is_bgp = network->is_bgp;
+            visit(data, &route);
         }
     }
     for (struct hash_entry *at = hash_table_next(&catalog->listings, NULL); at != NULL;
@@ -331,7 +338,9 @@ static bool resolve_source(struct catalog *catalog, struct entry *entry)
         return true;
     }
     source = source_resolve(service->source_keys, entry->network->source);
-    if (source == service->source) {
+    /* Answers to the listen address would go to the router's choice, which may be another node. */
+    source = source == SOURCE_LISTEN && entry->network->is_bgp ? SOURCE_NODE : source;
+    if (source == service->source && service->is_bgp == entry->network->is_bgp) {
         return true;
     }
     service = service_copy(service);
@@ -339,6 +348,7 @@ static bool resolve_source(struct catalog *catalog, struct entry *entry)
         return false;
     }
     service->source = source;
+    service->is_bgp = entry->network->is_bgp;
     service_release(entry->record.service);
     entry->record.service = service;
     entry->record.version = ++catalog->last_version;
@@ -661,6 +671,7 @@ static bool change_entry(struct catalog *catalog, struct network *network,
     } else if (change->kind == LBSTATE_KIND_HEALTH) {
         free(entry->record.health);
         entry->record.health = NULL;
+        entry->record.n_reports++;
         return change->record.health == NULL || read_health(&entry->record, change->record.health);
     } else if (change->kind == entry->kind) {
         catalog->routes_changed |= find_stray_route(catalog, &address) != NULL;

@@ -15,7 +15,8 @@
 struct route {
     struct ip_subnet subnet;
     char parent[ROUTE_PARENT_SIZE]; /* "": the interface is found by the subnet. */
-    uint32_t is_stray; /* 1: it is only a record's address, outside the routes of a lan network. */
+    uint16_t is_stray; /* 1: it is only a record's address, outside the routes of a lan network. */
+    uint16_t is_bgp;   /* 1: the network that uses it has traffic.announce=bgp. */
 };
 
 struct catalog_backend {
@@ -60,6 +61,7 @@ struct catalog_record {
     bool is_bgp;                  /* Its network has traffic.announce=bgp. */
     uint16_t failover_ms;         /* Of its network. */
     struct stored_health *health; /* NULL: none is stored. */
+    uint64_t n_reports;           /* Counts the changes of HEALTH. */
 };
 
 #define CATALOG_MEMBERS_MAX 64

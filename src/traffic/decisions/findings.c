@@ -78,6 +78,19 @@ static bool is_text(const char *kept, const char *text, size_t size)
     return strncmp(kept, text, size) == 0 && kept[size] == '\0';
 }
 
+static bool is_unfit(const struct finding *finding)
+{
+    return finding != NULL && finding->severity == FINDING_UNFIT;
+}
+
+static void note_change(struct findings *findings, struct address_findings *of,
+                        const struct finding *before, const struct finding *after)
+{
+    if (findings->on_unfit != NULL && is_unfit(before) != is_unfit(after)) {
+        findings->on_unfit(findings, of);
+    }
+}
+
 void findings_set(struct findings *findings, struct address_findings *of, enum finding_topic topic,
                   enum finding_severity severity, const char *cause, const char *remedy)
 {
@@ -100,6 +113,7 @@ void findings_set(struct findings *findings, struct address_findings *of, enum f
     finding->cause = memcpy(finding->texts, cause, cause_size);
     finding->remedy = memcpy(finding->texts + cause_size + 1, remedy, remedy_size);
     finding->owner = of;
+    note_change(findings, of, of->topics[topic], finding);
     drop(findings, &of->topics[topic]);
     of->topics[topic] = finding;
     queue_push(&findings->queues[of->is_assigned][severity], &finding->link);
@@ -112,6 +126,7 @@ void findings_clear(struct findings *findings, struct address_findings *of,
 {
     if (of->topics[topic] != NULL) {
         log_finding(findings, of->topics[topic], true);
+        note_change(findings, of, of->topics[topic], NULL);
         drop(findings, &of->topics[topic]);
     }
 }

@@ -35,6 +35,9 @@ struct address_findings {
 struct findings {
     struct address_findings all; /* Those that concern every address. */
 
+    /* Set by the owner, or NULL. OF has got or lost a finding of the severity unfit. */
+    void (*on_unfit)(struct findings *findings, struct address_findings *of);
+
     bool has_news;     /* Until findings_write(). */
     bool lacks_memory; /* A finding was lost. */
 

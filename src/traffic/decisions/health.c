@@ -10,7 +10,7 @@
 
 struct health_target {
     struct probe_subscriber subscriber;
-    enum check_status stored; /* For health_follow_store(). */
+    enum check_status stored; /* See note_stored(). */
     int64_t since;
     char *reason;           /* NULL: "", which most targets have. */
     bool has_former_reason; /* It is from before an edit, which may have changed the check. */
@@ -142,15 +142,31 @@ void health_free(struct health *health)
     }
 }
 
+/* Sets the field STORED of each target. */
+static void note_stored(const struct health *health, const struct catalog_record *record)
+{
+    const struct service *service = health->service;
+
+    for (size_t i = 0; i < service->n_checks; i++) {
+        health->targets[i].stored = CHECK_UNKNOWN;
+    }
+    for (size_t i = 0; record->health != NULL && i < record->health->n_targets; i++) {
+        const struct service_check *stored = &record->health->targets[i].check;
+        const struct service_check *check = service_find_check(service, stored);
+
+        if (check != NULL) {
+            health->targets[check - service->checks].stored = stored->status;
+        }
+    }
+}
+
 bool health_follow_store(struct health *health, const struct catalog_record *record)
 {
     struct service *service = health->service;
     bool has_changed = false;
 
     assert(health->prober == NULL && health->version == record->version);
-    for (size_t i = 0; i < service->n_checks; i++) {
-        health->targets[i].stored = CHECK_UNKNOWN;
-    }
+    note_stored(health, record);
     for (size_t i = 0; record->health != NULL && i < record->health->n_targets; i++) {
         const struct stored_target *stored = &record->health->targets[i];
         const struct service_check *check = service_find_check(service, &stored->check);
@@ -158,7 +174,6 @@ bool health_follow_store(struct health *health, const struct catalog_record *rec
         if (check != NULL) {
             struct health_target *target = &health->targets[check - service->checks];
 
-            target->stored = stored->check.status;
             target->since = stored->since;
             set_reason(health, target, stored->reason);
         }
@@ -277,6 +292,28 @@ void health_doubt_offline(struct health *health)
     if (health->trust == HEALTH_TRUSTED && health->prober == NULL) {
         health->trust = HEALTH_OFFLINE_DOUBTED;
     }
+}
+
+void health_doubt_all(struct health *health)
+{
+    health_stop_probes(health);
+    health->trust = HEALTH_DOUBTED;
+}
+
+const struct service_check *health_find_dissent(const struct health *health,
+                                                const struct catalog_record *record,
+                                                enum check_status status)
+{
+    const struct service *service = health->service;
+
+    note_stored(health, record);
+    for (size_t i = 0; i < service->n_checks; i++) {
+        if (service->checks[i].status == status &&
+            (status == CHECK_OFFLINE) != (health->targets[i].stored == CHECK_OFFLINE)) {
+            return &service->checks[i];
+        }
+    }
+    return NULL;
 }
 
 static void unsubscribe(struct health *health, struct prober *prober, size_t n_targets)

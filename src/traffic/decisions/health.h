@@ -46,6 +46,15 @@ bool health_follow_store(struct health *health, const struct catalog_record *rec
 /* When the probes start, the first result decides for each offline target. */
 void health_doubt_offline(struct health *health);
 
+/* Stops the probes. When they start again, the first result decides for each target. */
+void health_doubt_all(struct health *health);
+
+/* Returns a check that has STATUS here, but not in the store. NULL: there is none. One that is online
+ * counts only if the store has it offline, because a report may leave the others out. */
+const struct service_check *health_find_dissent(const struct health *health,
+                                                const struct catalog_record *record,
+                                                enum check_status status);
+
 /* The probes have the source of the service's traffic, or the node's for SOURCE_CLIENT. So this node
  * must answer for the address, except with direct return. ERROR_NO_MEMORY. */
 MUST_CHECK int health_start_probes(struct health *health, struct prober *prober,

@@ -369,6 +369,7 @@ int reach_update(struct reach *reach, const struct reach_facts *facts, struct fi
     if (update_scout(reach, facts, is_outdated, &summary, error) != ERROR_NONE) {
         return (int)error->code;
     }
+    reach->is_cut = summary.cut.n_active > 0;
     if (is_taken && summary.down.n_active > 0) {
         health_doubt_offline(facts->health); /* The fault may have been the earlier holder's. */
     }
@@ -392,4 +393,5 @@ void reach_stop(struct reach *reach)
     reach->version = 0;
     reach->unfit_us = 0;
     reach->is_waiting = false;
+    reach->is_cut = false;
 }

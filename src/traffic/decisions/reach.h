@@ -16,7 +16,9 @@ struct reach {
     struct ip
         squatter; /* Set by the owner: a backend that takes the address on the link, or zero. */
 
-    bool is_waiting; /* Read-only: time alone will change the finding. */
+    /* Read-only. */
+    bool is_waiting; /* Time alone will change the finding. */
+    bool is_cut;     /* The kernel has no working route to the backends of some port. */
 
     /* Private. */
     int64_t version; /* Of the record that SURVEYED and SCOUT have. */

@@ -2,13 +2,14 @@
 
 #include "base/log.h"
 
-#include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 struct checked_route {
     struct hash_entry entry;
     struct route route;
+    struct route resolved;
     char fault[]; /* "": it works. */
 };
 
@@ -16,6 +17,7 @@ struct check {
     const struct routes *before;
     struct routes after;
     struct link *link;
+    const struct uplinks *uplinks;
     bool has_changed;
     bool lacks_memory;
 };
@@ -58,10 +60,31 @@ static void log_route(const struct checked_route *checked)
     }
 }
 
+/* Such a route is in no subnet of an interface, and the nodes needn't share a link. Sets the parent of
+ * ROUTE if it has none. */
+static int check_bgp_route(const struct check *check, struct route *route, struct error *error)
+{
+    int family = route->subnet.address.family;
+    const char *name = uplinks_get_name(check->uplinks, family);
+
+    if (route->parent[0] == '\0') {
+        snprintf(route->parent, sizeof route->parent, "%s",
+                 name[0] != '\0' ? name : link_name_only_interface(check->link, family));
+    }
+    if (route->parent[0] == '\0') {
+        return error_set(error, ERROR_UNAVAILABLE,
+                         "No default route of IPv%d shows the interface towards the router: add "
+                         "one, or set the network's parent",
+                         family);
+    }
+    return link_check_interface(check->link, &route->subnet, route->parent, error);
+}
+
 static void check_route(void *data, const struct route *route)
 {
     struct check *check = data;
     const struct checked_route *before = find(check->before, route);
+    struct route resolved = *route;
     struct checked_route *checked;
     struct error error;
     const char *fault;
@@ -71,7 +94,8 @@ static void check_route(void *data, const struct route *route)
     if (find(&check->after, route) != NULL) {
         return;
     }
-    rv = link_check_route(check->link, &route->subnet, route_parent(route), &error);
+    rv = route->is_bgp ? check_bgp_route(check, &resolved, &error)
+                       : link_check_route(check->link, &route->subnet, route_parent(route), &error);
     check->lacks_memory |= rv == ERROR_NO_MEMORY;
     if (rv == ERROR_NONE && check->after.n_working == ROUTES_MAX) {
         rv = error_set(&error, ERROR_TOO_LARGE, "A node serves at most %d routes", ROUTES_MAX);
@@ -84,6 +108,8 @@ static void check_route(void *data, const struct route *route)
         return;
     }
     checked->route = *route;
+    checked->resolved = resolved;
+    check->has_changed |= before != NULL && strcmp(before->resolved.parent, resolved.parent) != 0;
     memcpy(checked->fault, fault, size);
     hash_table_add(&check->after.checked, &checked->entry, &checked->route, sizeof *route);
     check->after.n_working += rv == ERROR_NONE;
@@ -94,9 +120,9 @@ static void check_route(void *data, const struct route *route)
 } /* NOLINT(clang-analyzer-unix.Malloc): the table owns CHECKED. */
 
 int routes_check(struct routes *routes, const struct catalog *catalog, struct link *link,
-                 bool *ret_changed, struct error *error)
+                 const struct uplinks *uplinks, bool *ret_changed, struct error *error)
 {
-    struct check check = {.before = routes, .link = link};
+    struct check check = {.before = routes, .link = link, .uplinks = uplinks};
 
     link_forget_routes(link);
     catalog_visit_routes(catalog, check_route, &check);
@@ -110,8 +136,28 @@ const char *routes_fault(const struct routes *routes, const struct route *route)
 {
     const struct checked_route *checked = find(routes, route);
 
-    assert(checked != NULL);
+    if (checked == NULL) {
+        return "The route is new, and hasn't been checked yet";
+    }
     return checked->fault[0] == '\0' ? NULL : checked->fault;
+}
+
+const struct route *routes_resolve(const struct routes *routes, const struct route *route)
+{
+    const struct checked_route *checked = route->is_bgp ? find(routes, route) : NULL;
+
+    return checked != NULL ? &checked->resolved : route;
+}
+
+void routes_visit_bgp(const struct routes *routes,
+                      void (*visit)(void *data, const struct route *route, const char *fault),
+                      void *data)
+{
+    for (const struct checked_route *i = next(routes, NULL); i != NULL; i = next(routes, i)) {
+        if (i->route.is_bgp) {
+            visit(data, &i->route, i->fault[0] == '\0' ? NULL : i->fault);
+        }
+    }
 }
 
 const char *routes_failure(const struct routes *routes)
@@ -124,7 +170,7 @@ const char *routes_failure(const struct routes *routes)
 void routes_find_bridges(const struct routes *routes, const struct link *link, struct bridges *out)
 {
     for (const struct checked_route *i = next(routes, NULL); i != NULL; i = next(routes, i)) {
-        bridges_add(out, link_find_interface(link, &i->route.subnet, route_parent(&i->route)));
+        bridges_add(out, link_find_interface(link, &i->route.subnet, route_parent(&i->resolved)));
     }
 }
 
@@ -135,7 +181,7 @@ void routes_find_entrances(const struct routes *routes, const struct link *link,
     const struct interface *interface = NULL;
 
     for (const struct checked_route *i = next(routes, NULL); i != NULL; i = next(routes, i)) {
-        entrances_add(out, link_locate(link, &i->route.subnet, i->route.parent));
+        entrances_add(out, link_locate(link, &i->route.subnet, i->resolved.parent));
     }
     while ((interface = link_next_interface(link, interface)) != NULL) {
         if (entrances_may_be_uplink(interface)) {

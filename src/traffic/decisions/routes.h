@@ -3,6 +3,7 @@
 #define LBSTATE_TRAFFIC_ROUTES_H
 
 #include "base/json_writer.h"
+#include "traffic/bgp/uplinks.h"
 #include "traffic/decisions/catalog.h"
 #include "traffic/kernel/bridges.h"
 #include "traffic/kernel/entrances.h"
@@ -20,12 +21,22 @@ struct routes {
 void routes_close(struct routes *routes);
 
 /* Checks the routes of CATALOG, and logs what differs from the last time. RET_CHANGED: a route has
- * another fault than before. After ERROR_NO_MEMORY some routes are missing. */
+ * another fault or interface than before. UPLINKS may be NULL if no route has BGP. After
+ * ERROR_NO_MEMORY some routes are missing. */
 MUST_CHECK int routes_check(struct routes *routes, const struct catalog *catalog, struct link *link,
-                            bool *ret_changed, struct error *error);
+                            const struct uplinks *uplinks, bool *ret_changed, struct error *error);
 
-/* Returns why ROUTE, which was checked, doesn't work; NULL if it does. */
+/* Returns why ROUTE doesn't work; NULL if it does. */
 const char *routes_fault(const struct routes *routes, const struct route *route);
+
+/* Returns ROUTE with the parent that was chosen for it, if it has BGP and was checked. The result is
+ * valid until the next check, and is no argument for the other functions. */
+const struct route *routes_resolve(const struct routes *routes, const struct route *route);
+
+/* Calls VISIT for each route with BGP. FAULT is that of routes_fault(). */
+void routes_visit_bgp(const struct routes *routes,
+                      void (*visit)(void *data, const struct route *route, const char *fault),
+                      void *data);
 
 /* Returns the fault of a route if none works. Otherwise, and without routes, NULL. */
 const char *routes_failure(const struct routes *routes);

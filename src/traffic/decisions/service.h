@@ -15,6 +15,9 @@
 
 #define SERVICE_NO_CHECK UINT32_MAX
 
+/* In the kernel it stands for the parent of a service with IS_BGP. No parent has such a name. */
+#define SERVICE_PARENT_BGP "(bgp)"
+
 #define SERVICE_PARENT_SIZE 16 /* The name of an interface, with the NUL. */
 
 enum target_state {
@@ -74,7 +77,7 @@ struct service {
     enum service_source source;     /* The catalog applies the network's default. */
     struct source_keys source_keys; /* Of the record itself. */
     bool has_own_target; /* A port's target is this node. The owner of the service sets it. */
-    bool is_bgp;         /* Only under direct return. The owner sets it, too. */
+    bool is_bgp;         /* Its network has traffic.announce=bgp. The catalog sets it. */
     bool has_affinity;   /* A client's address alone chooses the target. */
     bool closes_offline; /* Ends the flows of offline targets, and of backups that aren't in use. */
     bool has_default;    /* A forward sends all other packets to DEFAULT_TARGET. */

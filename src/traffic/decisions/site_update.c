@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "rules/mode.h"
 #include "traffic/decisions/manners.h"
 #include "traffic/decisions/oddities.h"
 #include "traffic/decisions/open_ports.h"
@@ -16,6 +17,7 @@ struct facts {
     const struct catalog_record *record; /* NULL: it isn't served. */
     const struct route *route;
     bool is_assigned; /* To this node. */
+    bool is_routed;   /* Its network has BGP: every node balances it, and none answers for it. */
     bool is_mine;     /* It is, and isn't yielded; or the node stands in for its holder. */
     bool has_rules;   /* The kernel should have its rules. */
     bool is_floating; /* It has none, and goes on the interface instead. */
@@ -65,13 +67,13 @@ struct site *site_add(struct sites *sites, const struct ip *address)
     queue_init(&site->in_refused);
     queue_init(&site->in_reports);
     queue_init(&site->in_waiting);
+    queue_init(&site->offering.in_exceptions);
     hash_table_add(&sites->table, &site->entry, &site->address, sizeof *address);
     return site;
 }
 
 void site_remove(struct site *site)
 {
-    queue_remove(&site->in_marked);
     queue_remove(&site->in_commit);
     queue_remove(&site->in_yielded);
     queue_remove(&site->in_refused);
@@ -82,6 +84,8 @@ void site_remove(struct site *site)
     passage_forget(site);
     floats_forget(site);
     findings_forget(&site->sites->findings, &site->findings);
+    queue_remove(&site->offering.in_exceptions);
+    queue_remove(&site->in_marked); /* Last, because the end of a finding may mark it. */
     hash_table_remove(&site->sites->table, &site->entry);
     health_free(site->health);
     free(site->traced);
@@ -161,17 +165,24 @@ static struct facts gather(const struct sites *sites, const struct site *site)
     if (facts.route == NULL || (facts.route->is_stray && fault != NULL)) {
         fault = "It isn't in a route of its network";
     }
+    facts.route = facts.route == NULL ? NULL : routes_resolve(&sites->routes, facts.route);
     if (fault == NULL && !is_direct(facts.record)) {
         fault = link_find_excused_fault(sites->link, &site->address, facts.route->parent);
     }
-    is_own = link_is_own_address(sites->link, &site->address);
+    facts.is_routed = facts.record->is_bgp;
+    /* A node that is a backend of direct return has the address as any other does. */
+    is_own = link_is_own_address(sites->link, &site->address) &&
+             !(is_direct(facts.record) && link_is_on_loopback(sites->link, &site->address));
     facts.is_assigned =
         sites->member_id == 0 ? site->is_adopted : facts.record->holder == sites->member_id;
     facts.has_rules = facts.record->service != NULL && !is_own;
-    facts.is_floating = facts.record->is_floating && facts.record->fault == NULL && !is_own;
+    facts.is_floating =
+        facts.record->is_floating && facts.record->fault == NULL && !is_own && !facts.is_routed;
     facts.is_valid = facts.has_rules || facts.is_floating;
     facts.has_interface = fault == NULL;
-    if (!facts.is_valid) {
+    if (facts.record->is_floating && facts.is_routed) {
+        facts.refusal = ANNOUNCE_NO_FLOATING;
+    } else if (!facts.is_valid) {
         facts.refusal = is_own ? "It is an address of this node" : facts.record->fault;
     } else {
         facts.refusal = fault != NULL ? fault : site->kernel_refusal;
@@ -198,6 +209,9 @@ static int update_health(struct site *site, const struct catalog_record *record,
         health->on_outcome = on_site_changed;
         site->health = health;
         site->are_rules_stale = true;
+    }
+    if (was_probed && record->is_bgp && !site->is_assigned) {
+        offering_follow_holder(site, record);
     }
     if (!is_probed || !was_probed) {
         health_stop_probes(site->health);
@@ -230,9 +244,11 @@ static int remove_rules(struct site *site, struct error *error)
 
 static int update_clearance(struct site *site, const struct facts *facts, struct error *error)
 {
-    bool is_wanted = facts->is_mine && facts->is_valid && facts->has_interface;
+    bool is_wanted = facts->is_mine && facts->is_valid && facts->has_interface && !facts->is_routed;
 
-    if (!facts->is_assigned) {
+    if (facts->is_routed) {
+        site->clearance.usage = USAGE_UNKNOWN;
+    } else if (!facts->is_assigned) {
         clearance_follow(&site->clearance, facts->record);
     }
     return clearance_update(&site->clearance, site->sites->link, is_wanted ? facts->route : NULL,
@@ -244,9 +260,11 @@ static int update_clearance(struct site *site, const struct facts *facts, struct
 static int update_rules(struct site *site, const struct facts *facts, struct error *error)
 {
     struct sites *sites = site->sites;
-    bool is_held = facts->is_mine && site->clearance.usage == USAGE_SERVED;
-    bool is_probed = is_held && facts->has_interface &&
-                     (site->is_answered || facts->record->service->n_checks == 0);
+    bool is_held = facts->is_routed ? facts->route != NULL
+                                    : facts->is_mine && site->clearance.usage == USAGE_SERVED;
+    bool is_probed =
+        is_held && facts->has_interface &&
+        (site->is_answered || facts->is_routed || facts->record->service->n_checks == 0);
     int rv = update_health(site, facts->record, is_probed, error);
 
     if (rv == ERROR_NONE) {
@@ -256,8 +274,7 @@ static int update_rules(struct site *site, const struct facts *facts, struct err
         site->are_rules_stale |= service_set_parent(site->health->service, facts->route->parent);
     }
     if (rv == ERROR_NONE) {
-        rv = target_places_note(site->health->service, sites->link, facts->record->is_bgp,
-                                &site->are_rules_stale, error);
+        rv = target_places_note(site->health->service, sites->link, &site->are_rules_stale, error);
     }
     if (rv == ERROR_NONE && site->are_rules_stale) {
         site->are_rules_stale = false;
@@ -265,8 +282,8 @@ static int update_rules(struct site *site, const struct facts *facts, struct err
         rv = forwarding_set(sites->forwarding, site->health->service, site->health->version, error);
     }
     if (rv == ERROR_NONE && is_held != site->is_held) {
-        /* One that is answered already was adopted: the kernel still has the earlier rules. */
-        bool must_wait = is_held && !site->is_answered;
+        /* One that attracts clients already was adopted: the kernel still has the earlier rules. */
+        bool must_wait = is_held && !site_attracts(site);
 
         site->is_held = is_held;
         site->commit = must_wait ? UINT64_MAX : 0;
@@ -360,7 +377,8 @@ static void update_succession(struct site *site, struct facts *facts)
     bool is_yielded;
 
     ties_set(site, facts->record == NULL ? NULL : &facts->record->with);
-    facts->is_mine = succession_follow(site, facts->record, facts->is_assigned, can_serve);
+    facts->is_mine = succession_follow(site, facts->is_routed ? NULL : facts->record,
+                                       facts->is_assigned, can_serve);
     is_yielded = facts->is_assigned && !facts->is_mine;
     enqueue(&sites->yielded, &site->in_yielded, is_yielded);
     sites->n_yielded -= site->findings.is_yielded;
@@ -379,7 +397,7 @@ static int update_reach(struct site *site, const struct facts *facts, struct err
         .record = facts->record,
         .health = site->health,
         .parent = facts->has_interface ? facts->route->parent : "",
-        .is_held = site->is_held,
+        .is_held = site->is_held && facts->is_mine,
         .now_us = clock_monotonic_us(),
         .survey = sites->survey,
         .prober = sites->prober,
@@ -390,7 +408,7 @@ static int update_reach(struct site *site, const struct facts *facts, struct err
     enqueue(&sites->waiting, &site->in_waiting, site->reach.is_waiting);
     if (rv == ERROR_NONE) {
         oddities_check(&sites->findings, &site->findings,
-                       site->is_held ? site->health->service : NULL,
+                       known.is_held ? site->health->service : NULL,
                        facts->route != NULL && facts->route->is_stray, site->reach.surveyed.ways);
     }
     return rv;
@@ -428,7 +446,8 @@ static bool is_ready(const struct site *site, const struct facts *facts)
     if (facts->is_floating) {
         return facts->is_mine && site->clearance.usage == USAGE_SERVED && floats_is_ready(site);
     }
-    return site->is_held && site->commit == 0 && (site->is_answered || !site->awaits_flows);
+    return !facts->is_routed && site->is_held && site->commit == 0 &&
+           (site->is_answered || !site->awaits_flows);
 }
 
 int site_update(struct site *site, struct error *error)
@@ -456,8 +475,10 @@ int site_update(struct site *site, struct error *error)
     rv = rv != ERROR_NONE ? rv : update_link(site, is_answered ? facts.route : NULL, error);
     rv = rv != ERROR_NONE
              ? rv
-             : succession_watch(site, facts.record,
-                                facts.is_valid && facts.has_interface ? facts.route : NULL, error);
+             : succession_watch(
+                   site, facts.record,
+                   facts.is_valid && facts.has_interface && !facts.is_routed ? facts.route : NULL,
+                   error);
     /* A floating address has its own finding of that topic. */
     if (rv == ERROR_NONE && (!facts.is_floating || had_rules)) {
         rv = update_reach(site, &facts, error);
@@ -470,12 +491,15 @@ int site_update(struct site *site, struct error *error)
         floats_update(site, facts.is_mine && facts.has_interface ? facts.route : NULL);
     }
     sites->n_missing -= site->is_missing;
-    site->is_missing = facts.is_mine && !site->is_answered;
+    site->is_missing = facts.is_mine && !facts.is_routed && !site->is_answered;
     sites->n_missing += site->is_missing;
     assert(!site->is_held || site->health != NULL);
     held = site->is_held ? site->health->service : NULL;
     open_ports_check(&sites->findings, &site->findings, held);
     findings_assign(&sites->findings, &site->findings, facts.is_mine);
+    rv = offering_update(site, facts.is_routed ? facts.record : NULL,
+                         site->is_held && facts.refusal == NULL && sites->failure[0] == '\0',
+                         facts.has_interface, error);
     if ((facts.has_rules || site->traced != NULL) && facts.has_interface) {
         passage_follow(sites->passage, site, facts.route->parent);
     } else {
@@ -491,7 +515,7 @@ int site_update(struct site *site, struct error *error)
     } else if (site->is_answered != was_answered && held != NULL && held->n_checks > 0) {
         sites_mark(site); /* To start or stop its probes. */
     }
-    return ERROR_NONE;
+    return rv;
 }
 
 int site_resume(struct site *site, struct error *error)

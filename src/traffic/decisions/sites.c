@@ -16,6 +16,16 @@ static void mark_all(struct sites *sites)
     }
 }
 
+static void mark_routed(struct sites *sites)
+{
+    for (struct site *site = sites->offerings.uplinks == NULL ? NULL : sites_next(sites, NULL);
+         site != NULL; site = sites_next(sites, site)) {
+        if (site->offering.is_routed) {
+            sites_mark(site);
+        }
+    }
+}
+
 /* Finds or adds a site, and marks it. NULL: out of memory, which sites_settle() reports. */
 static struct site *touch(struct sites *sites, const struct ip *address)
 {
@@ -51,7 +61,40 @@ static struct site *adopt(struct sites *sites, const struct ip *address, const c
 
 static void on_adopted(void *data, const struct ip *address, const char *parent)
 {
-    adopt(data, address, parent);
+    struct site *site = adopt(data, address, parent);
+
+    if (site != NULL) {
+        site->offering.is_routed = strcmp(parent, SERVICE_PARENT_BGP) == 0;
+    }
+}
+
+static void on_offer_adopted(void *data, const struct shown_address *shown)
+{
+    struct sites *sites = data;
+    struct site *site = touch(sites, &shown->address);
+
+    if (site != NULL) {
+        site->offering.is_routed = true;
+        site->offering.rank = shown->rank;
+        sites->offerings.n_offered++;
+    }
+}
+
+static void on_unfit(struct findings *findings, struct address_findings *of)
+{
+    struct sites *sites = queue_object(findings, struct sites, findings);
+    struct site *site = sites_find(sites, &of->address);
+
+    if (of == &findings->all) {
+        mark_routed(sites);
+    } else if (site != NULL && site->offering.is_routed) {
+        sites_mark(site);
+    }
+}
+
+static void on_uplinks(void *data)
+{
+    ((struct sites *)data)->catalog.routes_changed = true;
 }
 
 static void on_committed(void *data, uint64_t number, const char *failure)
@@ -147,7 +190,7 @@ static void on_usage(void *data, const struct frame *frame)
 {
     struct site *site = sites_find(data, &frame->address);
 
-    if (site == NULL) {
+    if (site == NULL || site->offering.is_routed) {
         return;
     }
     if (frame->kind == FRAME_OFFER) {
@@ -185,15 +228,39 @@ static void commit(struct sites *sites)
     sites->needs_commit = false;
 }
 
+static void note_bgp(void *data, const struct route *route)
+{
+    *(bool *)data |= route->is_bgp != 0;
+}
+
+static int follow_uplinks(struct sites *sites, struct error *error)
+{
+    struct uplinks **uplinks = &sites->offerings.uplinks;
+    bool has_bgp = false;
+
+    catalog_visit_routes(&sites->catalog, note_bgp, &has_bgp);
+    if (!has_bgp) {
+        uplinks_close(*uplinks);
+        *uplinks = NULL;
+    }
+    return has_bgp && *uplinks == NULL
+               ? uplinks_open(sites->loop, on_uplinks, sites, uplinks, error)
+               : ERROR_NONE;
+}
+
 static int check_routes(struct sites *sites, struct error *error)
 {
     struct bridges bridges = {0};
     struct entrances entrances = {0};
     bool has_changed;
-    int rv;
+    int rv = follow_uplinks(sites, error);
 
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
     link_excuse_forwarding(sites->link, sites->n_direct > 0);
-    rv = routes_check(&sites->routes, &sites->catalog, sites->link, &has_changed, error);
+    rv = routes_check(&sites->routes, &sites->catalog, sites->link, sites->offerings.uplinks,
+                      &has_changed, error);
     routes_find_bridges(&sites->routes, sites->link, &bridges);
     routes_find_entrances(&sites->routes, sites->link, &entrances);
     forwarding_set_entrances(sites->forwarding, &entrances);
@@ -258,6 +325,7 @@ int sites_settle(struct sites *sites, struct error *error)
     if (rv != ERROR_NONE) {
         return rv;
     }
+    offers_apply(sites->offerings.offers);
     if (sites->needs_commit) {
         commit(sites);
     }
@@ -289,6 +357,21 @@ void sites_note_flows(struct sites *sites)
             sites_mark(site);
         }
     }
+}
+
+void sites_set_evacuated(struct sites *sites, bool is_evacuated)
+{
+    if (is_evacuated != sites->is_evacuated) {
+        sites->is_evacuated = is_evacuated;
+        mark_routed(sites);
+    }
+}
+
+void sites_leave(struct sites *sites)
+{
+    sites->is_leaving = true;
+    sites->has_news = true;
+    mark_routed(sites);
 }
 
 void sites_confirm(struct sites *sites, uint64_t until_us)
@@ -325,8 +408,11 @@ int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error)
     /* The first commit removes what an earlier run has left, even if there are no records. */
     *sites = (struct sites){.catalog = {.data = sites, .on_changed = on_record_changed},
                             .leader_level = LEASE_LEVEL,
+                            .loop = loop,
                             .needs_commit = true};
     findings_init(&sites->findings);
+    sites->findings.on_unfit = on_unfit;
+    queue_init(&sites->offerings.exceptions);
     floats_init(&sites->floats);
     queue_init(&sites->refused);
     queue_init(&sites->reports);
@@ -338,13 +424,16 @@ int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error)
     rv = forwarding_open(&forwarding, &sites->forwarding, error);
     rv = rv != ERROR_NONE ? rv : link_open(&link, &sites->link, error);
     rv = rv != ERROR_NONE ? rv : floats_adopt(sites, adopt, error);
+    rv = rv != ERROR_NONE
+             ? rv
+             : offers_open(loop, on_offer_adopted, sites, &sites->offerings.offers, error);
     rv = rv != ERROR_NONE ? rv : prober_open(loop, &sites->prober, error);
     rv = rv != ERROR_NONE ? rv
                           : survey_open(loop, sites->link, sites->prober, &sites->survey, error);
     rv = rv != ERROR_NONE ? rv : passage_open(loop, sites, &sites->passage, error);
     for (struct site *site = sites_next(sites, NULL); site != NULL && rv == ERROR_NONE;
          site = sites_next(sites, site)) {
-        rv = site_resume(site, error);
+        rv = site->offering.is_routed ? ERROR_NONE : site_resume(site, error);
     }
     sites->n_logged = sites->n_answered;
     return rv;
@@ -361,6 +450,9 @@ void sites_close(struct sites *sites)
     struct site *following;
 
     floats_part(sites);
+    offers_close(sites->offerings.offers, sites->is_leaving);
+    uplinks_close(sites->offerings.uplinks);
+    sites->findings.on_unfit = NULL;
     for (struct site *site = sites_next(sites, NULL); site != NULL; site = following) {
         following = sites_next(sites, site);
         site_remove(site);

@@ -12,6 +12,7 @@
 #include "traffic/decisions/findings.h"
 #include "traffic/decisions/floats.h"
 #include "traffic/decisions/health.h"
+#include "traffic/decisions/offering.h"
 #include "traffic/decisions/reach.h"
 #include "traffic/decisions/routes.h"
 #include "traffic/decisions/succession.h"
@@ -49,6 +50,7 @@ struct site {
     bool is_missing;                /* The node should answer, and doesn't. */
     char *refusal;                  /* Why this node can't serve it. */
     bool is_refused_by_check;       /* That is the check of a floating address' service. */
+    struct offering offering;
     struct witness_address witnessed;
     struct address_findings findings;
     struct reach reach;
@@ -77,6 +79,7 @@ struct sites {
     struct witness witness;
     struct successions successions;
     struct floats floats;
+    struct offerings offerings;
     uint64_t member_id;               /* 0: unknown. */
     bool has_committed;               /* The kernel has taken or refused the first commit. */
     char failure[ERROR_MESSAGE_SIZE]; /* Why it refuses the table; "": it doesn't. */
@@ -91,9 +94,11 @@ struct sites {
     size_t n_tied;    /* Their records have traffic.with. */
 
     /* Set by the owner. */
+    bool is_stopping; /* The daemon expects to be back soon. */
+
+    /* Read-only. */
     bool is_evacuated;
-    bool is_stopping; /* The daemon expects to be back soon, */
-    bool is_leaving;  /* or it doesn't. */
+    bool is_leaving;
 
     /* For partners.h. */
     bool shares_flows; /* Somebody calls sites_note_flows(). */
@@ -109,6 +114,7 @@ struct sites {
     struct queue yielded; /* They are assigned to this node, and have a successor. */
 
     /* Private. */
+    uv_loop_t *loop;
     struct hash_table table;
     struct queue marked;
     struct queue uncommitted; /* Held, and waiting for the next commit, */
@@ -119,7 +125,8 @@ struct sites {
 };
 
 /* Answers at once for the addresses that an earlier run held. SITES must be closed after an error,
- * too. The errors are those of forwarding_open(), link_open(), floats_adopt(), prober_open() and survey_open(). */
+ * too. The errors are those of forwarding_open(), link_open(), floats_adopt(), offers_open(),
+ * prober_open() and survey_open(). */
 MUST_CHECK int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error);
 
 /* Leaves the rules in the kernel. The loop must run afterwards, to free all memory. */
@@ -161,6 +168,17 @@ static inline void sites_mark(struct site *site)
     }
 }
 
+/* True: the node means clients of SITE to come here, by ARP or by BGP. */
+static inline bool site_attracts(const struct site *site)
+{
+    return site->is_answered || site->offering.rank != OFFER_NONE;
+}
+
+static inline bool sites_attract(const struct sites *sites)
+{
+    return sites->n_answered > 0 || sites->offerings.n_offered > 0;
+}
+
 /* True: this node would stand in for a holder. */
 static inline bool sites_is_willing(const struct sites *sites)
 {
@@ -179,6 +197,10 @@ static inline void sites_doubt_flows(struct sites *sites)
 void sites_note_flows(struct sites *sites);
 
 void sites_set_member(struct sites *sites, uint64_t member_id);
+void sites_set_evacuated(struct sites *sites, bool is_evacuated);
+
+/* The daemon will stop, and doesn't expect to be back. */
+void sites_leave(struct sites *sites);
 
 /* The store confirms the catalog's holders until UNTIL_US. SITES must be settled, and must be
  * settled again afterwards. */

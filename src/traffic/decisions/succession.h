@@ -27,8 +27,9 @@ struct succession {
 struct successions {
     bool has_silence; /* Set by the owner: see on_silence() of the link. */
 
+    uint64_t confirmed_until_us; /* Read-only. */
+
     /* Private. */
-    uint64_t confirmed_until_us;
     size_t n_yielded;       /* At the last confirmation. */
     uint64_t takes_back_us; /* The end of the wait for the leader. */
     uint64_t log_period_us; /* The start of the time in which */

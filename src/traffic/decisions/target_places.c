@@ -15,7 +15,7 @@ static bool place(struct target *target, bool is_own, struct link *link, bool *i
     return !is_own || interface == NULL || link_check_backends(link, interface->index, &is_cut_off);
 }
 
-int target_places_note(struct service *service, struct link *link, bool is_bgp, bool *is_stale,
+int target_places_note(struct service *service, struct link *link, bool *is_stale,
                        struct error *error)
 {
     bool has_own_target = false;
@@ -31,9 +31,7 @@ int target_places_note(struct service *service, struct link *link, bool is_bgp, 
             }
         }
     }
-    is_bgp = is_bgp && service->is_direct;
-    *is_stale |= service->has_own_target != has_own_target || service->is_bgp != is_bgp;
+    *is_stale |= service->has_own_target != has_own_target;
     service->has_own_target = has_own_target;
-    service->is_bgp = is_bgp;
     return ERROR_NONE;
 }

@@ -5,9 +5,9 @@
 #include "traffic/decisions/service.h"
 #include "traffic/link/link.h"
 
-/* Sets HAS_OWN_TARGET. Under direct return it also sets IS_BGP, and IS_OWN and INTERFACE of each target.
+/* Sets HAS_OWN_TARGET. Under direct return it also sets IS_OWN and INTERFACE of each target.
  * Sets *IS_STALE if that changes SERVICE. ERROR_NO_MEMORY. */
-MUST_CHECK int target_places_note(struct service *service, struct link *link, bool is_bgp,
-                                  bool *is_stale, struct error *error);
+MUST_CHECK int target_places_note(struct service *service, struct link *link, bool *is_stale,
+                                  struct error *error);
 
 #endif

@@ -96,7 +96,7 @@ void forwarding_unobserve(struct forwarding *forwarding);
  * number. Changes nothing. */
 unsigned forwarding_check_host(struct buffer *report);
 
-/* Deletes the table and the flows that it has translated. */
+/* Deletes the offers, the table and the flows that it has translated. */
 MUST_CHECK int forwarding_clean_up(struct error *error);
 
 #endif

@@ -200,11 +200,12 @@ void nat_elements(const struct service *service, bool is_held, struct elements *
     if (is_held && !service_trusts_checks(service)) {
         add_address(service, SET_UNCHECKED, NULL, out);
     }
-    if (is_held && service->parent[0] != '\0') {
+    if (is_held && (service->is_bgp || service->parent[0] != '\0')) {
         struct ip name = {0};
 
         static_assert(sizeof name.bytes == sizeof service->parent, "FIELD_PARENT");
-        memcpy(name.bytes, service->parent, sizeof name.bytes);
+        memcpy(name.bytes, service->is_bgp ? SERVICE_PARENT_BGP : service->parent,
+               service->is_bgp ? sizeof SERVICE_PARENT_BGP : sizeof name.bytes);
         add_address(service, SET_PARENTS, &name, out);
     }
     if (service->allowed.n_subnets > 0) {

@@ -1,5 +1,6 @@
 #include "traffic/link/interfaces.h"
 
+#include "traffic/bgp/showcase.h"
 #include "traffic/kernel/addresses.h"
 
 #include <errno.h>
@@ -20,6 +21,7 @@ struct interface_address {
     struct ip own;
     struct ip_subnet subnet; /* For a point-to-point address, that of the peer. */
     int interface;
+    uint32_t scope;
 };
 
 /* The arrays are zeroed before they are filled, so that inventories can be compared as bytes. */
@@ -159,6 +161,7 @@ static int add_interface(const struct nlmsghdr *message, void *data)
         strcmp(get_kind(attribute_of(message, sizeof *header, IFLA_LINKINFO), IFLA_INFO_KIND),
                "bridge") == 0;
     interface->is_port = is_port(attribute_of(message, sizeof *header, IFLA_LINKINFO));
+    interface->is_loopback = (header->ifi_flags & IFF_LOOPBACK) != 0;
     interface->is_up = (header->ifi_flags & IFF_UP) != 0;
     interface->has_carrier = (header->ifi_flags & CARRIER_FLAGS) == CARRIER_FLAGS;
     get_value(attribute_of(message, sizeof *header, IFLA_CARRIER_CHANGES),
@@ -176,7 +179,7 @@ static int add_address(const struct nlmsghdr *message, void *data)
     struct interface_address *address;
 
     if ((header->ifa_family != AF_INET && header->ifa_family != AF_INET6) || interface == NULL ||
-        addresses_is_floating(message) ||
+        addresses_is_floating(message) || showcase_has(message) ||
         !get_value(attribute_of(message, sizeof *header, IFA_ADDRESS), ip.bytes, size)) {
         return MNL_CB_OK;
     }
@@ -187,6 +190,7 @@ static int add_address(const struct nlmsghdr *message, void *data)
     inventory->addresses = address;
     address += inventory->n_addresses++;
     address->interface = interface->index;
+    address->scope = header->ifa_scope;
     address->subnet = (struct ip_subnet){.address = ip, .prefix = header->ifa_prefixlen};
     address->own = ip;
     get_value(attribute_of(message, sizeof *header, IFA_LOCAL), address->own.bytes, size);
@@ -383,13 +387,13 @@ int interfaces_fd(const struct interfaces *interfaces)
     return mnl_socket_get_fd(interfaces->notifications);
 }
 
-/* An interface may be up again before the next dump. Each renewal of a floating address is notified. */
+/* An interface may be up again before the next dump. Each renewal of an address is notified. */
 static int note_change(const struct nlmsghdr *message, void *data)
 {
     struct interfaces *interfaces = data;
     const struct ifinfomsg *header = mnl_nlmsg_get_payload(message);
 
-    interfaces->has_news |= !addresses_is_floating(message);
+    interfaces->has_news |= !addresses_is_floating(message) && !showcase_has(message);
     if (message->nlmsg_type == RTM_NEWLINK && (header->ifi_flags & IFF_UP) == 0) {
         struct interface *interface = find_index(&interfaces->now, header->ifi_index);
 
@@ -584,13 +588,50 @@ struct ip interfaces_find_own(const struct interfaces *interfaces,
     return best;
 }
 
-bool interfaces_have_address(const struct interfaces *interfaces, const struct ip *address)
+const char *interfaces_name_only(const struct interfaces *interfaces, int family)
 {
-    const struct inventory *now = &interfaces->now;
+    const struct interface *only = NULL;
+
+    for (size_t i = 0; i < interfaces->now.n_addresses; i++) {
+        const struct interface_address *address = &interfaces->now.addresses[i];
+        const struct interface *interface = find_index(&interfaces->now, address->interface);
+
+        if (address->own.family == family && address->scope == RT_SCOPE_UNIVERSE &&
+            interface->is_ethernet) {
+            if (only != NULL && only != interface) {
+                return "";
+            }
+            only = interface;
+        }
+    }
+    return only == NULL ? "" : only->name;
+}
+
+static const struct interface_address *find_address(const struct inventory *inventory,
+                                                    const struct ip *address)
+{
     const struct interface_address key = {.own = *address};
 
-    return now->n_addresses > 0 &&
-           bsearch(&key, now->addresses, now->n_addresses, sizeof key, compare_addresses) != NULL;
+    return inventory->n_addresses == 0 ? NULL
+                                       : bsearch(&key, inventory->addresses, inventory->n_addresses,
+                                                 sizeof key, compare_addresses);
+}
+
+/* Equal addresses are side by side, and the loopback interface has an address only once. */
+bool interfaces_loop_back(const struct interfaces *interfaces, const struct ip *address)
+{
+    const struct inventory *now = &interfaces->now;
+    const struct interface_address *found = find_address(now, address);
+
+    return found != NULL && find_index(now, found->interface)->is_loopback &&
+           (found == now->addresses || compare_addresses(found - 1, found) != 0) &&
+           (found + 1 == now->addresses + now->n_addresses ||
+            compare_addresses(found + 1, found) != 0);
+}
+
+bool interfaces_have_address(const struct interfaces *interfaces, const struct ip *address)
+{
+    return find_address(&interfaces->now, address) != NULL;
 }
 
 bool interfaces_have_mac(const struct interfaces *interfaces, const struct mac *mac)

@@ -1,5 +1,5 @@
 /* interfaces.h - the network interfaces of this machine and their addresses, from rtnetlink.
- * Floating addresses aren't among them. */
+ * Floating and offered addresses aren't among them. */
 #ifndef LBSTATE_TRAFFIC_INTERFACES_H
 #define LBSTATE_TRAFFIC_INTERFACES_H
 
@@ -14,6 +14,7 @@ struct interface {
     struct mac mac;
     bool is_ethernet; /* It uses ARP and neighbour discovery. */
     bool is_bridge;
+    bool is_loopback;
     bool is_port; /* Of a bridge or bond, which takes its frames. */
     bool is_up;
     bool has_carrier;
@@ -80,6 +81,13 @@ const struct ip_subnet *interfaces_get_subnet(const struct interfaces *interface
  * any that needs no scope, or else the loopback address. */
 struct ip interfaces_find_own(const struct interfaces *interfaces,
                               const struct interface *interface, const struct ip *near);
+
+/* Returns the name of the only Ethernet interface that has a global address of FAMILY, which is 4 or 6.
+ * "": there is none, or there are several. */
+const char *interfaces_name_only(const struct interfaces *interfaces, int family);
+
+/* True: ADDRESS is on the loopback interface, and on no other. */
+bool interfaces_loop_back(const struct interfaces *interfaces, const struct ip *address);
 
 bool interfaces_have_address(const struct interfaces *interfaces, const struct ip *address);
 bool interfaces_have_mac(const struct interfaces *interfaces, const struct mac *mac);

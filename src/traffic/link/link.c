@@ -616,6 +616,22 @@ bool link_is_own_address(const struct link *link, const struct ip *address)
     return interfaces_have_address(link->interfaces, address);
 }
 
+bool link_is_on_loopback(const struct link *link, const struct ip *address)
+{
+    return interfaces_loop_back(link->interfaces, address);
+}
+
+int link_check_interface(const struct link *link, const struct ip_subnet *route, const char *parent,
+                         struct error *error)
+{
+    return interfaces_check(link->interfaces, route, parent, !link->excuses_forwarding, error);
+}
+
+const char *link_name_only_interface(const struct link *link, int family)
+{
+    return interfaces_name_only(link->interfaces, family);
+}
+
 int link_guard(struct link *link, const struct ip *address, const char *parent, bool is_new,
                struct error *error)
 {

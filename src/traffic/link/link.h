@@ -75,6 +75,13 @@ void link_excuse_forwarding(struct link *link, bool is_excused);
 const char *link_find_excused_fault(const struct link *link, const struct ip *address,
                                     const char *parent);
 
+/* Checks only the interface, for a route whose addresses aren't on its link. ERROR_UNAVAILABLE. */
+MUST_CHECK int link_check_interface(const struct link *link, const struct ip_subnet *route,
+                                    const char *parent, struct error *error);
+
+/* See interfaces_name_only(). */
+const char *link_name_only_interface(const struct link *link, int family);
+
 /* Says whether the interface with INDEX, which leads to backends, is cut off. The node calls the
  * other daemons there from now on. False: out of memory. */
 MUST_CHECK bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off);
@@ -110,6 +117,9 @@ struct ip link_find_own_address(const struct link *link, const struct ip *addres
 
 /* True: ADDRESS is on an interface of this machine, and not as a floating address. */
 bool link_is_own_address(const struct link *link, const struct ip *address);
+
+/* True: ADDRESS is on the loopback interface, and on no other. */
+bool link_is_on_loopback(const struct link *link, const struct ip *address);
 
 /* Watches for foreign machines that have ADDRESS. With IS_NEW it isn't free before a probe of 0.2 s
  * has found none. Calling it again changes only the parent. ERROR_NO_MEMORY. */

@@ -20,8 +20,10 @@ static void locate(struct lookup *lookup, const struct interfaces *interfaces)
 void lookups_add(struct queue *lookups, struct lookup *lookup, const struct interfaces *interfaces,
                  const struct ip *address, const char *parent)
 {
-    *lookup =
-        (struct lookup){.data = lookup->data, .done = lookup->done, .place.address = *address};
+    *lookup = (struct lookup){.data = lookup->data,
+                              .done = lookup->done,
+                              .only_locates = lookup->only_locates,
+                              .place.address = *address};
     place_set_parent(&lookup->place, parent);
     locate(lookup, interfaces);
     queue_push(lookups, &lookup->link);
@@ -73,7 +75,8 @@ void lookups_turn(struct queue *lookups, const struct outlet *outlet)
     while ((link = queue_pop(&waiting)) != NULL) {
         struct lookup *lookup = queue_object(link, struct lookup, link);
 
-        if (lookup->n_turns++ == N_TURNS || lookup->place.interface == NULL) {
+        if (lookup->n_turns++ == N_TURNS || lookup->only_locates ||
+            lookup->place.interface == NULL) {
             lookup->done(lookup);
         } else {
             struct frame frame = place_make_frame(&lookup->place, FRAME_REQUEST);

@@ -7,10 +7,11 @@
 
 #define LOOKUP_MACS_MAX 4
 
-/* Belongs to the caller, who sets DATA and DONE. */
+/* Belongs to the caller, who sets the first three members. */
 struct lookup {
     void *data;
     void (*done)(struct lookup *lookup);
+    bool only_locates; /* It finds the interface, and asks nobody. */
 
     /* The result. */
     char interface[INTERFACE_NAME_SIZE];       /* "": the address has no working one. */

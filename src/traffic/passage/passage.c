@@ -499,7 +499,7 @@ static void take_tracking(struct passage *passage, const struct tracking_sample 
                      "The kernel's table of connection tracking is full, and drops new connections",
                      "Raise net.netfilter.nf_conntrack_max");
     } else if (!passage->crowding.is_full && passage->crowded_max != 0 &&
-               (sample->max_flows > passage->crowded_max || passage->sites->n_answered > 0 ||
+               (sample->max_flows > passage->crowded_max || sites_attract(passage->sites) ||
                 backoff_has_ended(&passage->crowding_backoff,
                                   passage->crowding_backoff.n_faults == 1, now_us))) {
         passage->crowded_max = 0;
@@ -632,7 +632,7 @@ static void on_reading_due(uv_timer_t *timer)
     passage->reading = (struct reading){
         .work.data = passage,
         .insists = passage->insists,
-        .traces_since_us = passage->sites->n_answered > 0 ? last_us : 0,
+        .traces_since_us = sites_attract(passage->sites) ? last_us : 0,
         .started_us = clock_monotonic_us(),
     };
     passage->n_open++;
@@ -697,7 +697,8 @@ void passage_follow(struct passage *passage, struct site *site, const char *pare
 {
     struct passage_site *entry = site->passage != NULL ? site->passage : add_site(passage, site);
     int64_t version = site->traced != NULL ? site->traced_version : site->health->version;
-    bool is_held = site->traced != NULL ? site->is_answered : site->is_held;
+    bool is_held =
+        site->traced != NULL || site->offering.is_routed ? site_attracts(site) : site->is_held;
 
     if (entry == NULL) {
         passage->sites->findings.lacks_memory = true;

@@ -1,0 +1,225 @@
+#include "api/traffic/problem_offers.h"
+
+#include "rules/offer.h"
+
+#include <sys/param.h>
+
+#define TOPIC "offer"
+
+/* What the members do for one address. The arrays are in the order of the search's nodes. */
+struct offerers {
+    struct ip address;
+    enum offer_rank ranks[MEMBERS_MAX];
+    const struct lease_offer_route *routes[MEMBERS_MAX]; /* NULL: it names none. */
+    enum offer_rank best;
+    const struct search_node *unknown; /* The first of which it can't be told. */
+    const struct search_node *holder;  /* NULL: there is none. */
+};
+
+static const struct lease_offer_route *find_route(const struct search_node *node,
+                                                  const struct ip *address)
+{
+    const struct lease_offer_route *found = NULL;
+
+    for (size_t i = 0; node->is_running && i < node->body->n_offer_routes; i++) {
+        if (ip_subnet_contains(&node->seen->lease->offer_routes[i], address) &&
+            (found == NULL || found->fault[0] != '\0')) {
+            found = &node->body->offer_routes[i];
+        }
+    }
+    return found;
+}
+
+/* The route of ADDRESS works at NODE. False: its lease doesn't tell. */
+static bool find_rank(const struct search_node *node, const struct routed_address *routed,
+                      const struct ip *address, enum offer_rank *ret_rank)
+{
+    const struct lease_body *body = node->body;
+
+    for (size_t i = 0; i < body->n_offer_exceptions; i++) {
+        if (ip_compare(&node->seen->lease->offer_exceptions[i], address) == 0) {
+            *ret_rank = body->offer_exceptions[i].rank;
+            return true;
+        }
+    }
+    if (!body->omits_exceptions) {
+        *ret_rank = offer_usual_rank(routed->holding.member_id == node->stored->id,
+                                     routed->is_direct, !body->offers_only_held);
+    }
+    return !body->omits_exceptions;
+}
+
+/* A node goes on offering without its lbstated, but not without its lbtrafficd. */
+static void survey(const struct problem_search *search, const struct routed_address *routed,
+                   struct offerers *out)
+{
+    bool is_address;
+
+    *out = (struct offerers){0};
+    is_address = ip_parse(routed->holding.place.address, &out->address);
+    for (size_t i = 0; i < search->n_nodes && is_address; i++) {
+        const struct search_node *node = &search->nodes[i];
+        bool is_known = node->is_running || (node->seen->is_online && node->seen->is_lease_known);
+
+        out->routes[i] = find_route(node, &out->address);
+        if (out->routes[i] != NULL && out->routes[i]->fault[0] == '\0' &&
+            node->body->failure[0] == '\0') {
+            is_known = find_rank(node, routed, &out->address, &out->ranks[i]);
+        }
+        out->best = MAX(out->best, out->ranks[i]);
+        out->unknown = !is_known && out->unknown == NULL ? node : out->unknown;
+        out->holder = node->stored->id == routed->holding.member_id ? node : out->holder;
+    }
+}
+
+/* A router that has a preferred offer uses no standby. */
+static bool gets_clients(const struct offerers *offerers, size_t index)
+{
+    return offerers->best != OFFER_NONE && offerers->ranks[index] == offerers->best;
+}
+
+static bool has_topic(const struct search_node *node, const struct lease_finding *finding)
+{
+    for (size_t i = 0; node != NULL && node->is_running && i < node->body->n_findings; i++) {
+        const struct lease_finding *other = &node->body->findings[i];
+
+        if (other->topic == finding->topic && strcmp(other->address, finding->address) == 0 &&
+            strcmp(other->cause, finding->cause) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* All nodes probe, so they would repeat what the holder says of the backends. */
+void problem_offers_add_finding(struct problem_search *search, const struct search_node *node,
+                                const struct lease_finding *finding,
+                                const struct routed_address *routed)
+{
+    struct offerers offerers;
+    bool fails;
+
+    survey(search, routed, &offerers);
+    if (node != offerers.holder && has_topic(offerers.holder, finding) &&
+        gets_clients(&offerers, (size_t)(offerers.holder - search->nodes))) {
+        return;
+    }
+    /* Of another node than the holder, that topic only says whether it would be a better one. */
+    fails = finding->severity != FINDING_WARNING &&
+            (finding->topic != FINDING_BACKENDS || node == offerers.holder) &&
+            gets_clients(&offerers, (size_t)(node - search->nodes));
+    problem_add_place(search_add(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
+                                 finding_topic_name(finding->topic), node, finding->cause,
+                                 finding->remedy),
+                      &routed->holding.place);
+}
+
+/* The texts of one member's problem, which usually concerns many addresses. */
+struct words {
+    const char *fault;
+    const char *cause;
+};
+
+static void check_member(struct problem_search *search, const struct offerers *offerers,
+                         size_t index, const struct traffic_place *place, struct words *words)
+{
+    const struct lease_offer_route *route = offerers->routes[index];
+    const struct search_node *node = &search->nodes[index];
+
+    if (route != NULL && route->fault[0] != '\0') {
+        if (words->fault != route->fault) {
+            *words = (struct words){route->fault,
+                                    search_say(search, "%s doesn't announce the address: %s",
+                                               node->name, route->fault)};
+        }
+        problem_add_place(
+            search_add(search, PROBLEM_WARNING, TOPIC, node, words->cause, route->remedy), place);
+    }
+    for (size_t i = 0; gets_clients(offerers, index) && i < node->body->n_findings; i++) {
+        const struct lease_finding *finding = &node->body->findings[i];
+
+        if (finding->address[0] != '\0') {
+            break; /* Those that concern all addresses come first. */
+        }
+        if (finding->severity != FINDING_WARNING) {
+            problem_add_place(search_add(search, PROBLEM_ERROR, finding_topic_name(finding->topic),
+                                         node, finding->cause, finding->remedy),
+                              place);
+        }
+    }
+}
+
+static struct traffic_problem *explain_no_offer(struct problem_search *search,
+                                                const struct offerers *offerers)
+{
+    const char *remedy = "Install lbstate-traffic, and run `systemctl start lbtrafficd`";
+    const char *reason = "no lbtrafficd runs";
+    char cause[ERROR_MESSAGE_SIZE];
+
+    if (offerers->unknown != NULL) {
+        search->request->problems.n_unknown++;
+        return search_add(search, PROBLEM_UNKNOWN,
+                          offerers->unknown->seen->is_new ? "start" : TOPIC, offerers->unknown,
+                          "It is unknown whether this member offers the address, and no other one "
+                          "is known to",
+                          "Run `lbctl status` on that member, and see the other problems");
+    }
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        const struct lease_offer_route *route = offerers->routes[i];
+
+        if (route != NULL && route->fault[0] != '\0') {
+            reason = route->fault;
+            remedy = route->remedy;
+            break;
+        }
+        if (search->nodes[i].is_running) {
+            reason = "each is evacuated, can't serve it, or hasn't loaded it yet";
+            remedy = "See the other problems; `lbctl lb check` tests each member";
+        }
+    }
+    search->request->problems.n_unheld++;
+    snprintf(cause, sizeof cause, "No member announces the address: %s", reason);
+    return search_add(search, PROBLEM_ERROR, TOPIC, NULL, cause, remedy);
+}
+
+static void check_address(struct problem_search *search, const struct routed_address *routed,
+                          struct words words[MEMBERS_MAX])
+{
+    const struct traffic_place *place = &routed->holding.place;
+    struct offerers offerers;
+
+    survey(search, routed, &offerers);
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        check_member(search, &offerers, i, place, &words[i]);
+    }
+    if (offerers.best == OFFER_NONE) {
+        problem_add_place(explain_no_offer(search, &offerers), place);
+    } else if (offerers.best == OFFER_STANDBY && offerers.holder != offerers.unknown) {
+        problem_add_place(search_add(search, PROBLEM_WARNING, TOPIC, NULL,
+                                     "Only standbys offer the address, so the router chooses",
+                                     "See the other problems. A leader will name another holder"),
+                          place);
+    }
+}
+
+void problem_offers_check(struct problem_search *search)
+{
+    const struct traffic_summary *summary = &search->request->summary.summary;
+    struct words words[MEMBERS_MAX] = {0};
+
+    for (size_t i = 0; i < search->routed.n; i++) {
+        check_address(search, &search->routed.all[i], words);
+    }
+    for (size_t i = 0; i < summary->n_listed_addresses; i++) {
+        const struct routed_address *routed =
+            traffic_routed_find(&search->routed, summary->addresses[i].place.address);
+        struct offerers offerers = {0};
+
+        if (routed != NULL) {
+            survey(search, routed, &offerers);
+        }
+        for (size_t j = 0; j < search->n_nodes; j++) {
+            search->request->listed_ranks[i][j] = (uint8_t)offerers.ranks[j];
+        }
+    }
+}

@@ -1,0 +1,142 @@
+#include "ctl/commands/offerers.h"
+
+#include "base/inquiry.h"
+#include "ctl/commands/record.h"
+#include "ctl/commands/traffic_text.h"
+#include "ctl/io/text.h"
+
+#include <stdlib.h>
+
+static int read_members(struct ctl *ctl, json_t **ret_members, struct lbstate_error *error)
+{
+    struct lbstate_response response;
+    int rv = record_read(ctl, NULL, "/internal/traffic/members", &response, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = record_decode(&response, JSON_ARRAY, ret_members, error);
+        lbstate_response_close(&response);
+    }
+    return rv;
+}
+
+/* After an error the questions that were started still end, because they refer to QUESTIONS. */
+static int ask_all(const struct traffic_reader *reader, const json_t *members,
+                   struct traffic_question *questions, unsigned timeout_ms,
+                   struct lbstate_error *error)
+{
+    struct lbstate_error later;
+    int rv = LBSTATE_OK;
+    size_t n = 0;
+    int waited;
+
+    for (; rv == LBSTATE_OK && n < json_array_size(members); n++) {
+        const char *member = json_string_value(json_array_get(members, n));
+
+        questions[n].member = member != NULL ? member : "";
+        rv = traffic_ask(reader, &questions[n], INQUIRY_BACKENDS, timeout_ms, error);
+    }
+    waited = traffic_await(reader, questions, n, rv == LBSTATE_OK ? error : &later);
+    return rv != LBSTATE_OK ? rv : waited;
+}
+
+int offerers_ask(const struct traffic_reader *reader, unsigned timeout_ms, json_t **ret_answers,
+                 struct lbstate_error *error)
+{
+    json_t *members = NULL;
+    int rv = read_members(reader->ctl, &members, error);
+    size_t n = json_array_size(members);
+    struct traffic_question *questions = calloc(n + 1, sizeof *questions);
+    json_t *answers = json_object();
+
+    if (questions == NULL || answers == NULL) {
+        rv = rv != LBSTATE_OK ? rv : client_no_memory(error);
+    } else if (rv == LBSTATE_OK) {
+        rv = ask_all(reader, members, questions, timeout_ms, error);
+    }
+    for (size_t i = 0; questions != NULL && i < n; i++) {
+        if (rv == LBSTATE_OK &&
+            json_object_set(answers, questions[i].member, questions[i].answer) != 0) {
+            rv = client_no_memory(error);
+        }
+        json_decref(questions[i].answer);
+    }
+    free(questions);
+    json_decref(members);
+    if (rv != LBSTATE_OK) {
+        json_decref(answers);
+        return rv;
+    }
+    *ret_answers = answers;
+    return LBSTATE_OK;
+}
+
+bool offerers_has_offer(const json_t *answer)
+{
+    return member_is(answer, "offer", "preferred") || member_is(answer, "offer", "standby");
+}
+
+/* Returns the names of the backends that fail a check of the member with ANSWER, or NULL. */
+static json_t *list_failing(const json_t *answer)
+{
+    json_t *backends = json_object_get(answer, "backends");
+    json_t *names = json_array();
+    const char *name;
+    json_t *backend;
+
+    json_object_foreach(backends, name, backend)
+    {
+        if ((member_is(backend, "health", "offline") || member_is(backend, "health", "degraded")) &&
+            json_array_append_new(names, json_string(name)) != 0) {
+            json_decref(names);
+            return NULL;
+        }
+    }
+    return names;
+}
+
+json_t *offerers_describe(json_t *answers)
+{
+    json_t *offers = json_array();
+    const char *member;
+    json_t *answer;
+
+    json_object_foreach(answers, member, answer)
+    {
+        bool is_known = json_object_get(answer, "offer") != NULL;
+        json_t *item = json_pack("{ss ss ss so}", "member", member, "rank",
+                                 is_known ? member_text(answer, "offer") : "unknown", "reason",
+                                 member_text(answer, is_known ? "offer_reason" : "unanswered"),
+                                 "failing_backends", list_failing(answer));
+
+        if (json_array_append_new(offers, item) != 0) {
+            json_decref(offers);
+            return NULL;
+        }
+    }
+    return offers;
+}
+
+void offerers_append(struct buffer *out, const json_t *offers)
+{
+    buffer_append_string(out, offers != NULL ? "Offers:\n" : "");
+    for (size_t i = 0; i < json_array_size(offers); i++) {
+        const json_t *offer = json_array_get(offers, i);
+        const json_t *failing = json_object_get(offer, "failing_backends");
+
+        buffer_append_string(out, "  ");
+        traffic_text_name(out, offer);
+        buffer_append_string(out, ": ");
+        traffic_text_member(out, offer, "rank");
+        if (member_text(offer, "reason")[0] != '\0') {
+            buffer_append_string(out, ". ");
+            traffic_text_member(out, offer, "reason");
+        }
+        for (size_t j = 0; j < json_array_size(failing); j++) {
+            const json_t *name = json_array_get(failing, j);
+
+            buffer_append_string(out, j == 0 ? ". Failing its checks: " : ", ");
+            text_escape(out, json_string_value(name), json_string_length(name));
+        }
+        buffer_append_char(out, '\n');
+    }
+}

@@ -1,0 +1,342 @@
+#include "traffic/bgp/offers.h"
+
+#include "base/clock.h"
+#include "base/hash_table.h"
+#include "base/log.h"
+#include "base/queue.h"
+#include "rules/failover.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+/* A turn has at most this many changes, and as many renewals. A larger burst could overflow the
+ * socket on which the routing daemon hears of them. */
+#define TURN_MAX 32
+#define TURN_MS  10
+
+#define RENEWALS_PER_S 1000
+#define SPARE_S        2 /* Of a lifetime, for a daemon that stalls, or crashes and starts again. */
+#define STOPPING_S     (FAILOVER_STOPPING_MS / 1000)
+
+#define SECOND_US UINT64_C(1000000)
+
+struct offer {
+    struct hash_entry entry;
+    struct ip address;
+    enum offer_rank wanted;
+    enum offer_rank shown;
+    uint64_t renewed_us;
+    struct queue in_changes;
+    struct queue in_renewals;
+};
+
+struct offers {
+    uv_timer_t timer;
+    struct showcase showcase;
+    struct hash_table table;
+    size_t n_offers;
+    struct queue changes;
+    struct queue renewals; /* The oldest first. */
+
+    unsigned period_s;    /* Of renewals. */
+    uint64_t outdated_us; /* What was renewed until then is due. */
+    uint64_t turn_us;     /* The earliest time of the next turn. */
+    uint64_t repair_us;   /* The same for the next look at the bridges. */
+    bool has_bridges;
+
+    /* Their codes are ERROR_NONE while all is well. */
+    struct error of_bridges;
+    struct error of_family[2];
+};
+
+static struct offer *find(const struct offers *offers, const struct ip *address)
+{
+    return hash_table_object(hash_table_find(&offers->table, address, sizeof *address),
+                             struct offer, entry);
+}
+
+static struct offer *next(const struct offers *offers, const struct offer *offer)
+{
+    return hash_table_object(hash_table_next(&offers->table, offer == NULL ? NULL : &offer->entry),
+                             struct offer, entry);
+}
+
+/* NULL: out of memory. */
+static struct offer *add(struct offers *offers, const struct ip *address)
+{
+    struct offer *offer = calloc(1, sizeof *offer);
+
+    if (offer != NULL) {
+        offer->address = *address;
+        queue_init(&offer->in_changes);
+        queue_init(&offer->in_renewals);
+        hash_table_add(&offers->table, &offer->entry, &offer->address, sizeof *address);
+        offers->n_offers++;
+    }
+    return offer;
+}
+
+static void drop(struct offers *offers, struct offer *offer)
+{
+    queue_remove(&offer->in_changes);
+    queue_remove(&offer->in_renewals);
+    hash_table_remove(&offers->table, &offer->entry);
+    offers->n_offers--;
+    free(offer);
+}
+
+static unsigned get_lifetime_s(const struct offers *offers)
+{
+    return offers->period_s + offers->period_s / 2 + SPARE_S;
+}
+
+/* The old offer goes first: FRR 8 confuses the routes of an address that is on both bridges. One that
+ * fails is tried again as a renewal. */
+static void show(struct offers *offers, struct offer *offer, unsigned lifetime_s)
+{
+    struct error *failure = &offers->of_family[offer->address.family == 6];
+    int errno_value;
+
+    if (offer->shown != offer->wanted && offer->shown != OFFER_NONE) {
+        showcase_take(&offers->showcase, &offer->address, offer->shown);
+    }
+    if (offer->wanted == OFFER_NONE) {
+        drop(offers, offer);
+        return;
+    }
+    errno_value = showcase_put(&offers->showcase, &offer->address, offer->wanted, lifetime_s);
+    failure->code = ERROR_NONE;
+    if (errno_value != 0) {
+        error_errno(failure, ERROR_IO, errno_value,
+                    "Can't put IPv%d addresses on the bridges lbstate0 and lbstate1",
+                    offer->address.family);
+    }
+    offer->shown = offer->wanted;
+    offer->renewed_us = clock_monotonic_us();
+    queue_remove(&offer->in_changes);
+    queue_remove(&offer->in_renewals);
+    queue_push(&offers->renewals, &offer->in_renewals);
+}
+
+/* After a change all offers are renewed, so that the oldest one is again the first to expire. */
+static void choose_period(struct offers *offers, uint64_t now_us)
+{
+    unsigned period_s = (unsigned)MAX(howmany(offers->n_offers, RENEWALS_PER_S), 1);
+
+    if (period_s > offers->period_s || period_s <= offers->period_s / 2) {
+        offers->period_s = period_s;
+        offers->outdated_us = now_us;
+    }
+}
+
+static void repair(struct offers *offers, uint64_t now_us)
+{
+    bool is_new;
+
+    offers->has_bridges = true;
+    offers->repair_us = now_us + SECOND_US;
+    if (showcase_repair(&offers->showcase, &is_new, &offers->of_bridges) == ERROR_NONE) {
+        offers->of_bridges.code = ERROR_NONE;
+    }
+    if (is_new) {
+        offers->outdated_us = now_us;
+    }
+}
+
+static struct offer *get_oldest(const struct offers *offers)
+{
+    return queue_empty(&offers->renewals)
+               ? NULL
+               : queue_object(offers->renewals.next, struct offer, in_renewals);
+}
+
+static uint64_t get_renewal_us(const struct offers *offers)
+{
+    const struct offer *oldest = get_oldest(offers);
+
+    if (oldest == NULL) {
+        return CLOCK_NEVER_US;
+    }
+    return oldest->renewed_us < offers->outdated_us
+               ? 0
+               : oldest->renewed_us + offers->period_s * SECOND_US;
+}
+
+static void take_turn(struct offers *offers, uint64_t now_us)
+{
+    if (now_us >= offers->repair_us) {
+        repair(offers, now_us);
+    }
+    choose_period(offers, now_us);
+    for (unsigned n = 0; n < TURN_MAX && !queue_empty(&offers->changes); n++) {
+        show(offers, queue_object(queue_pop(&offers->changes), struct offer, in_changes),
+             get_lifetime_s(offers));
+    }
+    /* Those that are due soon come along, so that a few offers need few turns. */
+    for (unsigned n = 0; n < TURN_MAX && get_renewal_us(offers) <= now_us + SECOND_US / 10; n++) {
+        show(offers, get_oldest(offers), get_lifetime_s(offers));
+    }
+    offers->turn_us = now_us + TURN_MS * UINT64_C(1000);
+}
+
+static void on_timer(uv_timer_t *timer);
+
+static void advance(struct offers *offers)
+{
+    uint64_t now_us = clock_monotonic_us();
+    uint64_t due_us;
+
+    if (now_us >= offers->turn_us) {
+        take_turn(offers, now_us);
+    }
+    if (offers->n_offers == 0) {
+        offers->repair_us = 0;
+        uv_timer_stop(&offers->timer);
+        return;
+    }
+    due_us = queue_empty(&offers->changes) ? MIN(get_renewal_us(offers), offers->repair_us) : 0;
+    uv_update_time(offers->timer.loop);
+    uv_timer_start(&offers->timer, on_timer,
+                   (uint64_t)MAX(clock_poll_timeout_ms(MAX(due_us, offers->turn_us)), 1), 0);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    advance(timer->data);
+}
+
+void offers_apply(struct offers *offers)
+{
+    if (!queue_empty(&offers->changes)) {
+        advance(offers);
+    }
+}
+
+int offers_set(struct offers *offers, const struct ip *address, enum offer_rank rank,
+               struct error *error)
+{
+    struct offer *offer = find(offers, address);
+
+    if (rank == (offer == NULL ? OFFER_NONE : offer->wanted)) {
+        return ERROR_NONE;
+    }
+    offer = offer != NULL ? offer : add(offers, address);
+    if (offer == NULL) {
+        return error_no_memory(error);
+    }
+    offer->wanted = rank;
+    if (queue_empty(&offer->in_changes)) {
+        queue_push(&offers->changes, &offer->in_changes);
+    }
+    return ERROR_NONE; /* NOLINT(clang-analyzer-unix.Malloc): the table owns OFFER. */
+}
+
+const char *offers_get_failure(const struct offers *offers, int family)
+{
+    const struct error *failure = offers->of_bridges.code != ERROR_NONE
+                                      ? &offers->of_bridges
+                                      : &offers->of_family[family == 6];
+
+    return offers->n_offers > 0 && failure->code != ERROR_NONE ? failure->message : NULL;
+}
+
+static int compare_lifetimes(const void *left, const void *right)
+{
+    const struct shown_address *a = left;
+    const struct shown_address *b = right;
+
+    return (a->left_s > b->left_s) - (a->left_s < b->left_s);
+}
+
+/* An address that the list repeats, or that is on both bridges, is adopted once. */
+static int adopt(struct offers *offers,
+                 void (*on_adopted)(void *data, const struct shown_address *shown), void *data,
+                 struct error *error)
+{
+    struct buffer all = {0};
+    int errno_value = showcase_adopt(&offers->showcase, &all);
+    struct shown_address *shown = (void *)all.data;
+    size_t n = buffer_failed(&all) ? 0 : all.size / sizeof *shown;
+    bool lacks_memory = buffer_failed(&all);
+
+    if (n > 0) {
+        qsort(shown, n, sizeof *shown, compare_lifetimes);
+    }
+    for (size_t i = 0; i < n && !lacks_memory; i++) {
+        struct offer *offer;
+
+        if (find(offers, &shown[i].address) != NULL) {
+            continue;
+        }
+        offer = add(offers, &shown[i].address);
+        lacks_memory = offer == NULL;
+        if (offer != NULL) {
+            offer->wanted = offer->shown = shown[i].rank;
+            queue_push(&offers->renewals, &offer->in_renewals);
+            on_adopted(data, &shown[i]);
+        }
+    }
+    buffer_close(&all);
+    showcase_close(&offers->showcase);
+    if (errno_value != 0) {
+        log_event(LOG_LEVEL_WARNING, "traffic", "Can't read all offers of the last run",
+                  LOG_TEXT("reason", strerror(errno_value)));
+    }
+    return lacks_memory ? error_no_memory(error) : ERROR_NONE;
+}
+
+int offers_open(uv_loop_t *loop, void (*on_adopted)(void *data, const struct shown_address *shown),
+                void *data, struct offers **ret_offers, struct error *error)
+{
+    struct offers *offers = calloc(1, sizeof *offers);
+    int rv;
+
+    if (offers == NULL) {
+        return error_no_memory(error);
+    }
+    queue_init(&offers->changes);
+    queue_init(&offers->renewals);
+    uv_timer_init(loop, &offers->timer);
+    offers->timer.data = offers;
+    rv = adopt(offers, on_adopted, data, error);
+    if (rv != ERROR_NONE) {
+        offers_close(offers, false);
+        return rv;
+    }
+    if (offers->n_offers > 0) {
+        advance(offers);
+    }
+    *ret_offers = offers;
+    return ERROR_NONE;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    free(handle->data);
+}
+
+void offers_close(struct offers *offers, bool withdraws)
+{
+    struct offer *following;
+    struct error error;
+
+    if (offers == NULL) {
+        return;
+    }
+    if (withdraws && offers->has_bridges &&
+        showcase_remove(&offers->showcase, &error) != ERROR_NONE) {
+        log_event(LOG_LEVEL_WARNING, "traffic", "The offers stay until they expire",
+                  LOG_TEXT("reason", error.message));
+    }
+    for (struct offer *offer = next(offers, NULL); offer != NULL; offer = following) {
+        following = next(offers, offer);
+        if (!withdraws && offer->shown != OFFER_NONE && get_lifetime_s(offers) < STOPPING_S) {
+            (void)!showcase_put(&offers->showcase, &offer->address, offer->shown, STOPPING_S);
+        }
+        drop(offers, offer);
+    }
+    hash_table_close(&offers->table);
+    showcase_close(&offers->showcase);
+    uv_close((uv_handle_t *)&offers->timer, on_closed);
+}

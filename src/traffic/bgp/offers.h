@@ -1,0 +1,36 @@
+/* offers.h - keeps the addresses that this node offers on the bridges of showcase.h.
+ *
+ * The kernel and the routing daemon search all addresses for each change and each renewal. So both
+ * are paced, and the lifetime grows with the number of addresses. Without an offer there is no bridge
+ * and no timer. All functions run on the loop. */
+#ifndef LBSTATE_TRAFFIC_OFFERS_H
+#define LBSTATE_TRAFFIC_OFFERS_H
+
+#include "traffic/bgp/showcase.h"
+
+#include <uv.h>
+
+struct offers;
+
+/* Adopts the offers of an earlier run, and renews them until they are set otherwise. ON_ADOPTED gets
+ * each before this returns. ERROR_IO, ERROR_NO_MEMORY. */
+MUST_CHECK int offers_open(uv_loop_t *loop,
+                           void (*on_adopted)(void *data, const struct shown_address *shown),
+                           void *data, struct offers **ret_offers, struct error *error);
+
+/* With WITHDRAWS all offers end now. Otherwise they last long enough for a restart. OFFERS may be
+ * NULL. The loop must run afterwards. */
+void offers_close(struct offers *offers, bool withdraws);
+
+/* Notes a change. ERROR_NO_MEMORY. */
+MUST_CHECK int offers_set(struct offers *offers, const struct ip *address, enum offer_rank rank,
+                          struct error *error);
+
+/* Applies the first changes at once, and the others soon. Cheap if there are none. */
+void offers_apply(struct offers *offers);
+
+/* Returns why the kernel refuses the offers of FAMILY, which is 4 or 6. NULL: it doesn't. The text is
+ * valid until the loop goes on. */
+const char *offers_get_failure(const struct offers *offers, int family);
+
+#endif

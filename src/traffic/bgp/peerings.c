@@ -1,0 +1,42 @@
+#include "traffic/bgp/peerings.h"
+
+#include <libmnl/libmnl.h>
+#include <linux/inet_diag.h>
+#include <linux/sock_diag.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdalign.h>
+
+#define BGP_PORT 179
+
+/* True: the first answer to a dump is its end, without an error. */
+static bool is_missing(uint8_t family, bool is_local_port)
+{
+    alignas(struct nlmsghdr) char buffer[4096];
+    struct nlmsghdr *message = mnl_nlmsg_put_header(buffer);
+    struct inet_diag_req_v2 *request = mnl_nlmsg_put_extra_header(message, sizeof *request);
+    struct mnl_socket *socket = mnl_socket_open2(NETLINK_SOCK_DIAG, SOCK_CLOEXEC);
+    bool is_empty;
+
+    if (socket == NULL) {
+        return false;
+    }
+    message->nlmsg_type = SOCK_DIAG_BY_FAMILY;
+    message->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
+    request->sdiag_family = family;
+    request->sdiag_protocol = IPPROTO_TCP;
+    request->idiag_states = 1U << TCP_ESTABLISHED;
+    *(is_local_port ? &request->id.idiag_sport : &request->id.idiag_dport) = htons(BGP_PORT);
+    is_empty = mnl_socket_sendto(socket, message, message->nlmsg_len) > 0 &&
+               mnl_socket_recvfrom(socket, buffer, sizeof buffer) > 0 &&
+               message->nlmsg_type == NLMSG_DONE &&
+               *(const int *)mnl_nlmsg_get_payload(message) == 0;
+    mnl_socket_close(socket);
+    return is_empty;
+}
+
+bool peerings_are_missing(void)
+{
+    return is_missing(AF_INET, false) && is_missing(AF_INET, true) && is_missing(AF_INET6, false) &&
+           is_missing(AF_INET6, true);
+}

@@ -1,0 +1,11 @@
+/* peerings.h - whether a routing daemon of this machine can be announcing anything. */
+#ifndef LBSTATE_TRAFFIC_PEERINGS_H
+#define LBSTATE_TRAFFIC_PEERINGS_H
+
+#include <stdbool.h>
+
+/* True: no TCP connection from or to the port of BGP is established. False also if the kernel doesn't
+ * tell. It walks the kernel's table of connections, which may take milliseconds. */
+bool peerings_are_missing(void);
+
+#endif

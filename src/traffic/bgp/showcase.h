@@ -1,0 +1,54 @@
+/* showcase.h - the two bridges on which a routing daemon finds the offered addresses, through
+ * rtnetlink (doc/development/traffic-protocol.md).
+ *
+ * The bridges have no ports. Each address on them has a lifetime, and a metric that marks it as an
+ * offer. The functions block only for the kernel's lock. Those that return an int without an ERROR
+ * return 0 or an errno. */
+#ifndef LBSTATE_TRAFFIC_SHOWCASE_H
+#define LBSTATE_TRAFFIC_SHOWCASE_H
+
+#include "base/buffer.h"
+#include "base/error.h"
+#include "entity/traffic_body.h"
+#include "rules/ip.h"
+
+struct nlmsghdr;
+
+struct shown_address {
+    struct ip address;
+    enum offer_rank rank;
+    uint32_t left_s; /* Of its lifetime. */
+};
+
+/* A zeroed struct has no bridges. */
+struct showcase {
+    /* Private. */
+    struct mnl_socket *socket;
+    uint32_t indexes[OFFER_PREFERRED + 1]; /* By rank. 0: there is no such bridge. */
+};
+
+/* Leaves the bridges and their addresses. */
+void showcase_close(struct showcase *showcase);
+
+/* Finds the bridges of an earlier run, and appends a struct shown_address to ALL for each of their
+ * addresses. Changes nothing. */
+MUST_CHECK int showcase_adopt(struct showcase *showcase, struct buffer *all);
+
+/* Makes each bridge that is missing, and replaces one that is down or has no carrier. RET_IS_NEW: one
+ * has lost its addresses. ERROR_CONFLICT: another kind of interface has the name. ERROR_IO. */
+MUST_CHECK int showcase_repair(struct showcase *showcase, bool *ret_is_new, struct error *error);
+
+/* Removes the bridges with all their addresses. It is no error if there are none. ERROR_IO. */
+MUST_CHECK int showcase_remove(struct showcase *showcase, struct error *error);
+
+/* Adds or renews ADDRESS. RANK isn't OFFER_NONE, here and below. */
+MUST_CHECK int showcase_put(struct showcase *showcase, const struct ip *address,
+                            enum offer_rank rank, unsigned lifetime_s);
+
+/* An address that can't be taken away expires. */
+void showcase_take(struct showcase *showcase, const struct ip *address, enum offer_rank rank);
+
+/* True: MESSAGE describes an offered address. It may be any message of rtnetlink. */
+bool showcase_has(const struct nlmsghdr *message);
+
+#endif

@@ -1,0 +1,102 @@
+#include "traffic/bgp/uplinks.h"
+
+#include "base/log.h"
+#include "traffic/bgp/peerings.h"
+#include "traffic/passage/hops.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define INTERVAL_MS 1000
+
+struct uplinks {
+    uv_timer_t timer;
+    void (*on_changed)(void *data);
+    void *data;
+    struct hops *hops;
+    char names[2][IF_NAMESIZE];
+    bool lack_peering;
+};
+
+/* The name outlasts the route, which may have come from the router. True: it has changed. */
+static bool find_name(struct uplinks *uplinks, int family)
+{
+    const struct hop hop = hops_find_default(uplinks->hops, family);
+    char *name = uplinks->names[family == 6];
+
+    if (hop.kind != HOP_INTERFACE || strcmp(name, hop.interface.name) == 0) {
+        return false;
+    }
+    memcpy(name, hop.interface.name, IF_NAMESIZE);
+    return true;
+}
+
+static bool look(struct uplinks *uplinks)
+{
+    bool lack_peering = peerings_are_missing();
+    bool has_changed;
+
+    if (lack_peering != uplinks->lack_peering) {
+        uplinks->lack_peering = lack_peering;
+        log_event(lack_peering ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, "traffic",
+                  lack_peering ? "No routing daemon has a BGP session"
+                               : "A routing daemon has a BGP session");
+    }
+    hops_refresh(uplinks->hops);
+    has_changed = find_name(uplinks, 4);
+    return find_name(uplinks, 6) || has_changed;
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct uplinks *uplinks = timer->data;
+
+    if (look(uplinks)) {
+        uplinks->on_changed(uplinks->data);
+    }
+}
+
+int uplinks_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
+                 struct uplinks **ret_uplinks, struct error *error)
+{
+    struct uplinks *uplinks = calloc(1, sizeof *uplinks);
+
+    if (uplinks == NULL) {
+        return error_no_memory(error);
+    }
+    if (hops_open(&uplinks->hops, error) != ERROR_NONE) {
+        free(uplinks);
+        return (int)error->code;
+    }
+    uplinks->on_changed = on_changed;
+    uplinks->data = data;
+    uv_timer_init(loop, &uplinks->timer);
+    uplinks->timer.data = uplinks;
+    uv_timer_start(&uplinks->timer, on_timer, INTERVAL_MS, INTERVAL_MS);
+    look(uplinks);
+    *ret_uplinks = uplinks;
+    return ERROR_NONE;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    free(handle->data);
+}
+
+void uplinks_close(struct uplinks *uplinks)
+{
+    if (uplinks != NULL) {
+        hops_close(uplinks->hops);
+        uv_close((uv_handle_t *)&uplinks->timer, on_closed);
+    }
+}
+
+const char *uplinks_get_name(const struct uplinks *uplinks, int family)
+{
+    return uplinks->names[family == 6];
+}
+
+bool uplinks_lack_peering(const struct uplinks *uplinks)
+{
+    return uplinks->lack_peering;
+}

@@ -1,0 +1,246 @@
+#include "traffic/decisions/offering.h"
+
+#include "base/clock.h"
+#include "rules/offer.h"
+#include "traffic/decisions/sites.h"
+
+#include <stdio.h>
+
+enum fitness {
+    FITNESS_NONE,
+    FITNESS_PARTIAL, /* Some ports work. */
+    FITNESS_FULL,    /* As far as it is known, no node is better. */
+};
+
+static bool is_willing(const struct sites *sites)
+{
+    return !sites->is_evacuated && !sites->is_leaving;
+}
+
+/* The topic `backends` is left out: it compares the node with the holder, for the leader. */
+static bool is_unfit(const struct address_findings *of)
+{
+    for (size_t i = 0; i < FINDING_TOPICS; i++) {
+        if (i != FINDING_BACKENDS && of->topics[i] != NULL &&
+            of->topics[i]->severity == FINDING_UNFIT) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_online_target(const struct service *service)
+{
+    for (size_t i = 0; i < service->n_checks; i++) {
+        if (service->checks[i].status == CHECK_ONLINE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A port that is down everywhere is no reason to turn clients to another node. A confirmed holder is
+ * about to report its own, and the leader then moves the address if that helps. */
+static enum fitness judge(const struct site *site, const struct catalog_record *record)
+{
+    const struct finding *port = site->findings.topics[FINDING_PORT];
+    const struct sites *sites = site->sites;
+
+    if (is_unfit(&site->findings) || is_unfit(&sites->findings.all) || site->reach.is_cut) {
+        return FITNESS_NONE;
+    }
+    if (port == NULL || port->severity == FINDING_WARNING ||
+        health_find_dissent(site->health, record, CHECK_OFFLINE) == NULL ||
+        (site->is_assigned && clock_monotonic_us() < sites->successions.confirmed_until_us)) {
+        return FITNESS_FULL;
+    }
+    return has_online_target(site->health->service) ? FITNESS_PARTIAL : FITNESS_NONE;
+}
+
+/* The holder always offers, because the leader has found no better node, or can't be asked. */
+static enum offer_rank choose_rank(const struct site *site, const struct catalog_record *record)
+{
+    enum fitness fitness = judge(site, record);
+    bool is_direct = record->service->is_direct;
+    bool wants = is_willing(site->sites);
+
+    if (site->is_assigned) {
+        return fitness == FITNESS_FULL && (wants || !is_direct) ? OFFER_PREFERRED : OFFER_STANDBY;
+    }
+    if (!wants || fitness == FITNESS_NONE) {
+        return OFFER_NONE;
+    }
+    return fitness == FITNESS_FULL ? offer_usual_rank(false, is_direct, true) : OFFER_STANDBY;
+}
+
+/* The store has only the holder's results. */
+static void report_dissent(struct site *site, const struct catalog_record *record)
+{
+    const struct service_check *check =
+        record == NULL || record->health == NULL || site->is_assigned || site->health == NULL
+            ? NULL
+            : health_find_dissent(site->health, record, CHECK_OFFLINE);
+    char cause[FINDING_TEXT_MAX];
+    char target[IP_TEXT_SIZE];
+
+    if (check == NULL) {
+        findings_clear(&site->sites->findings, &site->findings, FINDING_OFFER);
+        return;
+    }
+    ip_format(&check->address, target);
+    snprintf(cause, sizeof cause,
+             "The backend %s fails this node's health check of port %u, but not the holder's last "
+             "one, so this node sends it no clients",
+             target, check->first);
+    findings_set(&site->sites->findings, &site->findings, FINDING_OFFER, FINDING_WARNING, cause,
+                 "Check the backend, and the node's link and routes to it");
+}
+
+int offering_update(struct site *site, const struct catalog_record *record, bool can_serve,
+                    bool has_interface, struct error *error)
+{
+    struct offering *offering = &site->offering;
+    struct sites *sites = site->sites;
+    struct offerings *all = &sites->offerings;
+    enum offer_rank rank = OFFER_NONE;
+    bool is_exception;
+
+    if (record == NULL && !offering->is_routed) {
+        return ERROR_NONE;
+    }
+    if (record != NULL && can_serve) {
+        /* An adopted offer stays as it is until the node knows better. */
+        rank = sites->member_id == 0 ? offering->rank : choose_rank(site, record);
+        rank = offering->rank == OFFER_NONE && (site->commit != 0 || site->awaits_flows)
+                   ? OFFER_NONE
+                   : rank;
+    }
+    is_exception = record != NULL && has_interface &&
+                   rank != offer_usual_rank(site->is_assigned,
+                                            record->service != NULL && record->service->is_direct,
+                                            is_willing(sites));
+    if (is_exception == queue_empty(&offering->in_exceptions)) {
+        sites->has_news = true;
+        queue_remove(&offering->in_exceptions);
+        if (is_exception) {
+            queue_push(&all->exceptions, &offering->in_exceptions);
+        }
+    }
+    all->n_offered -= offering->rank != OFFER_NONE;
+    all->n_offered += rank != OFFER_NONE;
+    offering->is_routed = record != NULL;
+    offering->rank = rank;
+    report_dissent(site, record);
+    return offers_set(all->offers, &site->address, rank, error);
+}
+
+void offering_follow_holder(struct site *site, const struct catalog_record *record)
+{
+    struct health *health = site->health;
+
+    if (site->offering.n_reports != record->n_reports && health->version == record->version &&
+        (health_find_dissent(health, record, CHECK_ONLINE) != NULL ||
+         health_find_dissent(health, record, CHECK_OFFLINE) != NULL)) {
+        health_doubt_all(health);
+    }
+    site->offering.n_reports = record->n_reports;
+}
+
+/* Returns why no router can learn of any offer of FAMILY, or NULL. */
+static const char *get_fault(const struct sites *sites, int family, const char **ret_remedy)
+{
+    const char *failure = offers_get_failure(sites->offerings.offers, family);
+
+    if (failure != NULL) {
+        *ret_remedy = "Let lbtrafficd have the interfaces lbstate0 and lbstate1: they need the "
+                      "module bridge, and net.ipv6.conf.default.disable_ipv6=0 for IPv6";
+        return failure;
+    }
+    *ret_remedy = "Start BIRD or FRR, and check its session with the router; see doc/bgp.md";
+    return sites->offerings.uplinks != NULL && uplinks_lack_peering(sites->offerings.uplinks)
+               ? "No routing daemon has a BGP session"
+               : NULL;
+}
+
+const char *offering_get_obstacle(const struct site *site, const char **ret_remedy)
+{
+    const struct sites *sites = site->sites;
+
+    if (site->offering.rank != OFFER_NONE) {
+        return get_fault(sites, site->address.family, ret_remedy);
+    }
+    *ret_remedy = "See `lbctl status`";
+    if (site->refusal != NULL || sites->failure[0] != '\0') {
+        return site->refusal != NULL ? site->refusal : sites->failure;
+    }
+    if (!is_willing(sites)) {
+        return sites->is_evacuated ? "It is evacuated" : "It shuts down";
+    }
+    for (size_t i = 0; i < FINDING_TOPICS; i++) {
+        const struct finding *own = site->findings.topics[i];
+        const struct finding *finding = own != NULL ? own : sites->findings.all.topics[i];
+
+        if (finding != NULL && finding->severity != FINDING_WARNING) {
+            *ret_remedy = finding->remedy;
+            return finding->cause;
+        }
+    }
+    return "It isn't ready yet";
+}
+
+struct route_writer {
+    const struct sites *sites;
+    struct json_writer *w;
+    size_t n;
+};
+
+static void write_route(void *data, const struct route *route, const char *fault)
+{
+    struct route_writer *writer = data;
+    const char *remedy = "Repair the interface, or correct the network's parent";
+    char text[IP_TEXT_SIZE];
+
+    if (writer->n++ >= ROUTES_MAX) {
+        return;
+    }
+    if (fault == NULL) {
+        fault = get_fault(writer->sites, route->subnet.address.family, &remedy);
+    }
+    ip_subnet_format(&route->subnet, text);
+    json_write_object_begin(writer->w);
+    json_write_member(writer->w, "route", text);
+    if (fault != NULL) {
+        json_write_member(writer->w, "fault", fault);
+        json_write_member(writer->w, "remedy", remedy);
+    }
+    json_write_object_end(writer->w);
+}
+
+void offering_write(const struct sites *sites, struct json_writer *w)
+{
+    const struct queue *exceptions = &sites->offerings.exceptions;
+    const struct queue *link = exceptions->next;
+
+    if (sites->offerings.uplinks == NULL) {
+        return;
+    }
+    json_write_key(w, "offer_routes");
+    json_write_array_begin(w);
+    routes_visit_bgp(&sites->routes, write_route, &(struct route_writer){sites, w, 0});
+    json_write_array_end(w);
+    json_write_bool_member(w, "offers_only_held", !is_willing(sites));
+    json_write_key(w, "offer_exceptions");
+    json_write_array_begin(w);
+    for (size_t n = 0; link != exceptions && n < OFFER_EXCEPTIONS_MAX; link = link->next, n++) {
+        const struct site *site = queue_object(link, struct site, offering.in_exceptions);
+        char address[IP_TEXT_SIZE];
+
+        ip_format(&site->address, address);
+        json_write_object_begin(w);
+        json_write_member(w, "address", address);
+        json_write_member(w, "rank", offer_rank_name(site->offering.rank));
+        json_write_object_end(w);
+    }
+    json_write_array_end(w);
+    json_write_bool_member(w, "omits_exceptions", link != exceptions);
+}

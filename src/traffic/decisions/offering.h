@@ -1,0 +1,50 @@
+/* offering.h - whether this node offers an address of a network with traffic.announce=bgp, and at which
+ * rank (doc/development/traffic-protocol.md). A part of sites.h. */
+#ifndef LBSTATE_TRAFFIC_OFFERING_H
+#define LBSTATE_TRAFFIC_OFFERING_H
+
+#include "base/json_writer.h"
+#include "traffic/bgp/offers.h"
+#include "traffic/bgp/uplinks.h"
+#include "traffic/decisions/catalog.h"
+
+struct site;
+struct sites;
+
+/* Embedded in a site. */
+struct offering {
+    bool is_routed; /* Its network has BGP, so the link knows nothing of it. */
+    enum offer_rank rank;
+
+    /* Private. */
+    uint64_t n_reports; /* Of its record, when its probes last started or were compared. */
+    struct queue in_exceptions;
+};
+
+/* Embedded in the sites. */
+struct offerings {
+    struct offers *offers;
+    struct uplinks *uplinks; /* NULL: no network has BGP. */
+    size_t n_offered;
+
+    /* Private. */
+    struct queue exceptions; /* Their ranks aren't the usual ones. */
+};
+
+/* Sets the rank of SITE from its findings, which must be up to date. RECORD is NULL unless its network
+ * has BGP. CAN_SERVE: the node has no refusal of it. HAS_INTERFACE: its route works. ERROR_NO_MEMORY. */
+MUST_CHECK int offering_update(struct site *site, const struct catalog_record *record,
+                               bool can_serve, bool has_interface, struct error *error);
+
+/* SITE probes, and isn't the holder. If the holder has reported something else since the last call,
+ * this stops the probes, and their next start decides at once. So all nodes agree soon. */
+void offering_follow_holder(struct site *site, const struct catalog_record *record);
+
+/* Returns why no router learns of SITE from this node, or NULL. RET_REMEDY gets what helps. Both texts
+ * are valid until the loop goes on. */
+const char *offering_get_obstacle(const struct site *site, const char **ret_remedy);
+
+/* Writes the members of a lease that describe the offers. Without a network with BGP there are none. */
+void offering_write(const struct sites *sites, struct json_writer *w);
+
+#endif

@@ -1,0 +1,184 @@
+#!/usr/bin/env -S python3 -B
+"""Three nodes behind a router: traffic.announce=bgp, with BIRD on n1 and n3, and FRR on n2."""
+import json
+import signal
+
+import direct_lab
+from bgp_lab import RoutedSite, await_offers, await_status
+from fixture import CHECKED, FAMILIES, await_text, backend, case, run_cases
+from lab import Failure, running_lab, wait_for
+from peers import Server, ask, await_outcomes, connect, exchange
+from routing import Bird, Frr
+
+PREFERRED, STANDBY = 0, 100  # The MEDs of the examples.
+
+
+def await_holder_preferred(site, address, *nodes):
+    """Waits until of NODES the holder is preferred, and the others are standbys. Returns it."""
+    def attempt():
+        holder = site.holder(address)
+        found = site.router.announcers(address)
+        if found != {node: PREFERRED if node is holder else STANDBY for node in nodes} or \
+                site.router.next_hops(address) != {holder}:
+            raise Failure(f"{found} with the holder {holder}")
+        return holder
+    return wait_for(f"the holder of {address} to be preferred among {nodes}", attempt)
+
+
+def serve_direct(site, hosts, family):
+    address = direct_lab.create(site, hosts, family, CHECKED)
+    site.router.await_next_hops(address, *site.nodes)
+    direct_lab.await_backends(site.client, address, *hosts)
+    return address
+
+
+@case
+def holder_of_nat_is_preferred_and_standbys_serve(site):
+    b1 = site.backends[0]
+    addresses = [site.create([b1], family, config=CHECKED) for family in FAMILIES]
+    for address, family in zip(addresses, FAMILIES):
+        await_holder_preferred(site, address, *site.nodes)
+        site.await_backends(address, b1)
+        assert ask(site.client, address, 80).source in {getattr(n, family) for n in site.nodes}
+    await_text("the status", lambda: site.node.lbctl("status"), "offered by n1", " (standby)")
+    await_text("lb info", lambda: site.node.lbctl("lb", "info", "lan", addresses[0]),
+               ": preferred\n", ": standby\n")
+    await_text("lb check", lambda: site.node.lbctl("lb", "check", "lan", addresses[1]),
+               "offers the address as preferred", "offers the address as standby")
+
+    # Each daemon withdraws both families. The evacuation also makes each a holder in turn.
+    for node in site.nodes[:2]:
+        others = [other for other in site.nodes if other is not node]
+        wait_for("the evacuation", lambda: node.lbctl("cluster", "evacuate", node.name) or True)
+        for address in addresses:
+            await_holder_preferred(site, address, *others)
+            site.await_backends(address, b1)
+        await_text("lb info", lambda: node.lbctl("lb", "info", "lan", addresses[0]),
+                   f"{node.name}: none. It is evacuated")
+        wait_for("the return", lambda: node.lbctl("cluster", "restore", node.name) or True)
+    site.delete_all()
+    for address in addresses:
+        site.router.await_next_hops(address)
+
+
+@case
+def wait_covers_a_standby(site):
+    b1, b2, _ = site.backends
+    address = site.serve([b1])
+    wait = ("lb", "backend", "wait", "lan", address, "b1")
+
+    def scenario():
+        holder = await_holder_preferred(site, address, *site.nodes)
+        standby = next(node for node in site.nodes if node is not holder)
+        site.set_backends(address, backend(b1))
+        site.router.host.ip(f"route replace {address} via {standby.ipv4} metric 1")
+        site.await_backends(address, b1)
+        for node in site.nodes:  # A change of the route may have left half of a connection.
+            node.attempt("conntrack", "-D", "-d", address)
+        with connect(site.client, address, 80) as client:
+            assert exchange(client).source == standby.ipv4
+            site.set_backends(address, backend(b1, state="drain"), backend(b2))
+            wait_for("the holder's report", lambda: site.node.records("health").get(
+                address, {}).get("drained") or site.holder(address) is not holder)
+            await_offers(site.node, address, {node.name for node in site.nodes})
+            result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket,
+                                       *wait, "--timeout", "1")
+            assert result.returncode != 0 or "doesn't answer" in result.stderr, result
+            assert exchange(client).backend == "b1"
+        wait_for("the drain", lambda: site.node.lbctl(*wait) or True)
+    site.unless_moved(scenario)
+    site.router.host.ip(f"route delete {address} metric 1")
+
+
+@case
+def all_fit_nodes_announce_direct_return(site):
+    b1, b2, _ = site.backends
+    n1, n2, n3 = site.nodes
+    addresses = [serve_direct(site, [b1, b2], family) for family in FAMILIES]
+    assert ask(site.client, addresses[0], direct_lab.PORT).source == site.client.ipv4
+    await_status(n1, "served")
+
+    # Only n2 loses its way to the backends.
+    for host in (b1, b2):
+        host.run("nft", "-f", "-", stdin=f"""table inet cut {{ chain c {{
+            type filter hook input priority 0; ip saddr {n2.ipv4} reject with tcp reset
+            ip6 saddr {n2.ipv6} meta l4proto tcp reject with tcp reset; }}; }}""")
+    for address in addresses:
+        site.router.await_next_hops(address, n1, n3)
+        await_offers(n1, address, {"n1", "n3"})
+    await_status(n1, "served", "fails this node's health check")
+    for host in (b1, b2):
+        host.run("nft", "delete", "table", "inet", "cut")
+    for address in addresses:
+        site.router.await_next_hops(address, *site.nodes)
+
+    # The kernel withdraws for a dead daemon, and a node that shuts down does so itself.
+    n2.traffic.stop(signal.SIGKILL)
+    n3.traffic.send(signal.SIGUSR1)
+    n3.traffic.reap()
+    assert "lbstate" not in n3.run("ip", "link")
+    for address in addresses:
+        site.router.await_next_hops(address, n1)
+        direct_lab.await_backends(site.client, address, b1, b2)
+    await_status(n1, "served", "lbtrafficd doesn't run on n2")
+    n2.traffic.start()
+    n3.traffic.start()
+    for address in addresses:
+        site.router.await_next_hops(address, *site.nodes)
+
+
+@case
+def traffic_and_checks_go_on_without_the_store(site):
+    b1, b2, _ = site.backends
+    n1, n2, n3 = site.nodes
+    direct = serve_direct(site, [b1, b2], "ipv4")
+    with Server(b2, 8081) as server, Server(b1, 8081):
+        nat = site.serve([b1, b2], "ipv6", target_port="8081", config=CHECKED)
+        await_holder_preferred(site, nat, *site.nodes)
+        n2.store.stop(signal.SIGKILL)
+        n3.store.stop(signal.SIGKILL)
+        assert await_status(n1, "served", "No leader answered")["own_view"]
+        server.close()
+        for node in site.nodes:  # Each has noticed it by itself.
+            site.router.host.ip(f"route replace {nat} via {node.ipv6} metric 1")
+            site.await_backends(nat, b1)
+        site.router.host.ip(f"route delete {nat} metric 1")
+        site.router.await_next_hops(direct, *site.nodes)
+
+        site.router.await_bfd(*site.nodes)
+        n1.pull_cable()
+        site.router.await_next_hops(direct, n2, n3)
+        direct_lab.await_backends(site.client, direct, b1, b2)
+        site.await_backends(nat, b1)
+        await_status(n1, "unknown", "unknown whether this member offers", "has no carrier")
+        n1.plug_in()
+    n2.store.start()
+    n3.store.start()
+    site.router.await_next_hops(direct, *site.nodes)
+
+
+@case
+def status_knows_when_nothing_is_announced(site):
+    b1 = site.backends[0]
+    address = site.serve([b1])
+    holder = await_holder_preferred(site, address, *site.nodes)
+    for speaker in site.speakers:
+        if speaker.host is holder:
+            speaker.kill()
+    await_holder_preferred(site, address, *(node for node in site.nodes if node is not holder))
+    await_status(site.node, "served", f"{holder.name} doesn't announce the address")
+
+    site.router.bird.kill()
+    status = await_status(site.node, "unserved", "No member announces the address: No routing")
+    assert status["unheld_addresses"] == 1 and status["addresses"][0]["offers"] == [], \
+        json.dumps(status)
+    await_outcomes(site.client, address, 80, {"b1"})  # A killed BIRD leaves its routes.
+
+
+def main():
+    with running_lab() as lab:
+        site = RoutedSite(lab, 3, [Bird, Frr, Bird])
+        run_cases(site)
+
+
+main()

@@ -1,0 +1,159 @@
+#!/usr/bin/env -S python3 -B
+"""One node behind a router: the bridges for BGP, restarts, many addresses, and refusals."""
+import json
+import re
+import signal
+import time
+
+import direct_lab
+from bgp_lab import RoutedSite, await_status
+from fixture import CHECKED, FAMILIES, backend, case, run_cases
+from lab import TWO_CAPABILITIES, Failure, running_lab, wait_for
+from peers import Server, await_outcomes
+from routing import Bird
+
+LIFETIME_S = 3
+MANY = 1100  # More than are renewed in a second.
+
+
+def offers(node, bridge="lbstate0"):
+    """Returns the remaining lifetime of each offered address."""
+    text = node.run("ip", "-o", "address", "show", "dev", bridge)
+    return {address: int(left) for address, left in
+            re.findall(r" (\S+)/\d+ metric .*valid_lft (\d+)sec", text)}
+
+
+def refusal(node, *arguments):
+    result = node.attempt(node.lab.build / "lbctl", "--socket", node.socket, *arguments)
+    assert result.returncode != 0, result
+    return result.stderr
+
+
+@case
+def restart_withdraws_nothing(site):
+    node, b1 = site.node, site.backends[0]
+    addresses = [site.serve([b1], family) for family in FAMILIES]
+
+    def timed_restart():
+        """Returns the deleted addresses, unless the machine was too slow to tell."""
+        monitor = node.spawn("monitor", "ip", "-o", "monitor", "address")
+        log = node.log("monitor")
+
+        def await_renewals():
+            start = len(log.read_text())
+            wait_for("renewals", lambda: all(f" {address}/" in log.read_text()[start:]
+                                             for address in addresses))
+        await_renewals()
+        start, started = len(log.read_text()), time.monotonic()
+        node.traffic.stop()
+        node.traffic.start()
+        wait_for("the records", lambda: node.lbctl("lb", "check", "lan", addresses[0]))
+        await_renewals()
+        is_quick = time.monotonic() - started < LIFETIME_S
+        monitor.kill()
+        deleted = re.findall("^Deleted.*", log.read_text()[start:], re.MULTILINE)
+        return [deleted] if is_quick or not deleted else None
+    assert wait_for("a restart in time", timed_restart) == [[]]
+
+    # Without lbstated, the offers and rules of the last run go on, and nothing answers by ARP.
+    def restart_alone():
+        wait_for("the offers", lambda: offers(node).keys() == set(addresses))
+        node.store.stop()
+        node.traffic.stop()
+        start = len(node.traffic.log.read_text())
+        node.traffic.start()
+        line = wait_for("the start", lambda: re.search(
+            ".*adopted_addresses.*", node.traffic.log.read_text()[start:]))
+        assert re.search(r"adopted_addresses\W+0", line[0]), line[0]
+        deadline = time.monotonic() + 2 * LIFETIME_S
+        while offers(node).keys() == set(addresses) and time.monotonic() < deadline:
+            time.sleep(0.5)
+        has_lasted = offers(node).keys() == set(addresses)
+        if has_lasted:
+            site.await_backends(addresses[1], b1)
+        node.store.start()
+        node.await_ready()
+        return has_lasted
+    wait_for("offers that outlast their lifetime", restart_alone)
+
+
+@case
+def bridges_are_repaired_and_cleaned_up(site):
+    node = site.node
+    address = site.serve(site.backends[:1])
+    for damage in ("link delete lbstate0", "link set lbstate0 address 02:00:00:00:01:01"):
+        index = json.loads(node.run("ip", "-j", "link", "show", "lbstate0"))[0]["ifindex"]
+        node.ip(damage)
+        wait_for("a new bridge", lambda: address in offers(node) and json.loads(
+            node.run("ip", "-j", "link", "show", "lbstate0"))[0]["ifindex"] != index)
+
+    node.traffic.stop()
+    node.run(*TWO_CAPABILITIES, site.lab.build / "lbtrafficd", "--cleanup")
+    assert "lbstate" not in node.run("ip", "link")
+    site.router.await_next_hops(address)
+    await_status(node, "unserved", "No member announces the address: no lbtrafficd runs")
+    node.ip("link add lbstate1 type veth peer name other")
+    node.traffic.start()
+    await_status(node, "unserved", "The interface lbstate1 is no bridge")
+    node.ip("link delete lbstate1")
+    site.router.await_next_hops(address, node)
+    await_status(node, "served")
+
+
+@case
+def node_is_a_backend_of_direct_return(site):
+    with Server(site.node, direct_lab.PORT):
+        for family in FAMILIES:
+            address = direct_lab.create(site, [site.node], family, CHECKED)
+            direct_lab.await_backends(site.client, address, site.node)
+        await_status(site.node, "served")
+
+
+@case
+def forward_is_announced_and_floating_address_refused(site):
+    node, b1 = site.node, site.backends[0]
+    address = site.free_address()
+    site.write("POST", "networks/lan/forwards",
+               {"listen_address": address, "config": {"target_address": b1.ipv4}})
+    await_outcomes(site.client, address, 8080, {"b1"})
+    assert "moves by ARP" in refusal(node, "address", "create", "lan", site.free_address())
+
+    node.lbctl("network", "set", "lan", "traffic.announce=arp")
+    site.router.await_next_hops(address)
+    floating = site.free_address()
+    node.lbctl("address", "create", "lan", floating)
+    assert f"Delete {floating} first" in refusal(node, "network", "set", "lan",
+                                                 "traffic.announce=bgp")
+    node.lbctl("address", "delete", "lan", floating)
+    node.lbctl("network", "set", "lan", "traffic.announce=bgp")
+    await_outcomes(site.client, address, 8080, {"b1"})
+
+
+@case
+def many_addresses_live_longer(site):
+    node = site.node
+    addresses = {site.free_address() for _ in range(MANY)}
+    for address in addresses:
+        site.write("POST", "networks/lan/load-balancers",
+                   {"listen_address": address, **site.targets([backend(site.backends[0])])})
+
+    def attempt():
+        found = offers(node)
+        text = site.router.bird.ask("show", "route", "count", "table", "master4")
+        if found.keys() != addresses or max(found.values()) <= LIFETIME_S or \
+                f" {MANY} networks" not in text:
+            raise Failure(f"{len(found)} offers; {text}")
+        return True
+    wait_for("all offers", attempt, pause_s=0.5)
+    await_status(node, "served")
+    node.traffic.send(signal.SIGUSR1)  # Spares the deletion of each.
+    node.traffic.reap()
+
+
+def main():
+    with running_lab() as lab:
+        site = RoutedSite(lab, 1, [Bird])
+        run_cases(site)
+
+
+main()
