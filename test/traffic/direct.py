@@ -1,18 +1,437 @@
-#!/usr/bin/env python3
-"""Direct return on one node."""
-from fixture import FAMILIES, case, run_cases, running_site
-from direct_lab import PORT, serve
-from peers import ask
+#!/usr/bin/env -S python3 -B
+"""The rules of direct return: on one node, and then on two that balance side by side.
+
+The backends b1 to b3 are on a link of their own, and answer through a router. NEAR is a backend on the
+link of the listen addresses, and FAR a client behind the router.
+"""
+import collections
+import contextlib
+import pathlib
+import re
+import signal
+import socket
+import struct
+import time
+
+from fixture import FAMILIES, await_text, case, run_cases, running_site
+from direct_lab import (DIRECT, PORT, await_backends, create, direct_backend, prepare, serve,
+                        set_backends, targets)
+from lab import has_bridge_netfilter, wait_for
+from peers import (ATTEMPT_S, UDP, Connections, Server, ask, await_answer, await_outcomes, connect,
+                   exchange, outcome)
+
+LBS = "networks/lan/load-balancers"
+UNCHECKED = {"healthcheck": "false"}
+SYN, ACK = 0x02, 0x10
+PATIENT = {"healthcheck.timeout": "30"}
+
+
+def list_set(node, name, address):
+    suffix = "ip6" if ":" in address else "ip"
+    return node.run("nft", "list", "map" if name in ("opening", "flows") else "set",
+                    "netdev", "lbstate", f"{name}_{suffix}")
+
+
+def count(node, name, address):
+    return int(re.search(rf"{address} counter packets (\d+)", list_set(node, name, address))[1])
+
+
+def is_root():
+    return pathlib.Path("/proc/self/uid_map").read_text().split()[2] != "1"
+
+
+def await_direct(client, address, *sources):
+    """Until a node has its hook, it translates."""
+    def attempt():
+        with contextlib.suppress(OSError):
+            return ask(client, address, PORT, timeout_s=ATTEMPT_S).source in (
+                sources or [client_address(client, address)])
+    wait_for(f"direct return at {address}", attempt)
+
+
+def client_address(host, address):
+    return host.ipv6 if ":" in address else host.ipv4
+
+
+def ask_from_port(host, address, port):
+    with host.make_socket(address) as client:
+        client.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        client.settimeout(30)
+        client.bind(("", port))
+        client.connect((address, PORT))
+        return exchange(client).backend
+
+
+def choices(host, address):
+    return [ask_from_port(host, address, port) for port in range(20000, 20100)]
 
 
 @case
 def backends_see_clients(site):
     for family in FAMILIES:
-        address = serve(site, site.backends, family)
-        assert ask(site.client, address, PORT).source == getattr(site.client, family)
+        address = serve(site, [*site.backends, site.near], family, config=PATIENT)
+        for client in site.client, site.far:
+            assert ask(client, address, PORT).source == getattr(client, family)
+        wait_for("an echo", lambda: site.client.run("ping", "-c1", "-W1", address))
+        assert f"dport={PORT}" not in "".join(
+            line for line in site.node.run("conntrack", "-L", "-f", family).splitlines()
+            if getattr(site.far, family) in line)
+        assert ask(site.node, address, PORT).source in (
+            getattr(site.node.on(link), family) for link in (site.front, site.back))
+    if is_root():  # In a user namespace, nft can't send so many rules.
+        saved = site.node.run("nft", "list", "table", "netdev", "lbstate")
+        site.node.run("nft", "--check", "-f", "-", stdin=saved)
 
 
-if __name__ == "__main__":
-    with running_site(1) as running:
-        running.add_network()
-        run_cases(running)
+@case
+def only_its_ports_are_served(site):
+    b1 = site.backends[0]
+    with Server(b1, 7936), Server(b1, 7935), Server(b1, 7934):
+        for family in FAMILIES:
+            address = serve(site, [b1], family, config=UNCHECKED)
+            site.write("PATCH", f"{LBS}/{address}",
+                       targets([direct_backend(b1, family)], "7935-8200"))
+            await_answer(site.client, address, 7936)
+            assert [outcome(ask, site.client, address, port) for port in (7934, 7935, PORT)] == [
+                "refused", "b1", "b1"]
+            await_outcomes(site.client, address, PORT, {"refused"}, UDP)
+
+
+@case
+def weights_and_affinity(site):
+    b1, b2, b3 = site.backends
+    address = serve(site, [b3], config=UNCHECKED)
+    set_backends(site, address, direct_backend(b1, weight=3), direct_backend(b2),
+                 direct_backend(b3, state="drain"))
+    await_backends(site.client, address, b1, b2)
+    counts = collections.Counter(ask_from_port(site.client, address, port)
+                                 for port in range(21000, 21400))
+    assert 260 < counts["b1"] < 340 and counts["b3"] == 0, counts
+
+    sources = [f"192.0.2.{number}" for number in range(30, 50)]
+    site.client.ip(*(f"address replace {source}/24 dev eth0" for source in sources))
+    address = create(site, site.backends, config={**UNCHECKED, "traffic.affinity": "true"})
+    await_answer(site.client, address, PORT)
+    chosen = [{ask(site.client, address, PORT, source=source).backend for _ in range(4)}
+              for source in sources]
+    assert all(len(backends) == 1 for backends in chosen) and len(set.union(*chosen)) > 1, chosen
+
+
+@case
+def the_hash_depends_only_on_the_record(site):
+    b1, b2, b3 = site.backends
+    for family in FAMILIES:
+        address = serve(site, [b1, b2, b3], family, config=UNCHECKED)
+        before = choices(site.client, address)
+        backends = [direct_backend(host, family) for host in (b3, b2, b1)]
+        set_backends(site, address, {**backends[0], "state": "drain"}, *backends[1:])
+        await_backends(site.client, address, b1, b2)
+        moves = set(zip(before, choices(site.client, address)))
+        assert moves == {("b1", "b1"), ("b2", "b2"), ("b3", "b1"), ("b3", "b2")}, moves
+        set_backends(site, address, *backends)
+        await_backends(site.client, address, b1, b2, b3)
+        assert choices(site.client, address) == before
+
+
+@case
+def connections_outlive_changes(site):
+    b1, b2, b3 = site.backends
+    for family in FAMILIES:
+        address = serve(site, [b1, b2], family, config=UNCHECKED)
+        with Connections(site.client, [address], PORT, 30) as connections:
+            for backends, hosts in (
+                    ([direct_backend(host, family) for host in (b1, b2, b3)], [b1, b2, b3]),
+                    ([direct_backend(b1, family, state="drain"),
+                      direct_backend(b2, family, backup=True)], [b2]),
+                    ([direct_backend(b3, family)], [b3])):
+                set_backends(site, address, *backends)
+                await_backends(site.client, address, *hosts)
+                connections.check()
+            set_backends(site, address, direct_backend(b3, family, state="drain"))
+            await_outcomes(site.client, address, PORT, {"refused"})
+            assert count(site.node, "refused", address) > 0
+            connections.check()
+
+
+@case
+def a_handshake_outlives_a_drain(site):
+    """The client's ACK is held back. A node remembers a handshake for ten seconds, so a slow run proves
+    nothing."""
+    b1, b2, _ = site.backends
+
+    def attempt():
+        address = serve(site, [b1], config=UNCHECKED)
+        site.client.run("nft", "-f", "-", stdin="""table ip hold { chain out {
+            type filter hook output priority 0; tcp flags & syn == 0 tcp dport 8080 drop; }; }""")
+        start = time.monotonic()
+        with connect(site.client, address, PORT) as client:
+            set_backends(site, address, direct_backend(b1, state="drain"), direct_backend(b2))
+            await_backends(site.far, address, b2)
+            site.client.run("nft", "delete table ip hold")
+            seen = outcome(exchange, client)
+        assert seen == "b1" or time.monotonic() - start > 9, seen
+        return seen == "b1"
+    wait_for("a quick run", attempt)
+
+
+@case
+def only_allowed_clients_are_served(site):
+    for family in FAMILIES:
+        address = serve(site, site.backends, family, config=UNCHECKED)
+        with Connections(site.client, [address], PORT, 3) as kept, \
+                connect(site.far, address, PORT) as ended:
+            exchange(ended)
+            site.write("PATCH", f"{LBS}/{address}",
+                       {"config": {"traffic.allow": str(getattr(site.front, family)).replace(
+                           "::/64", "::/120")}})
+            await_outcomes(site.far, address, PORT, {"refused"})
+            assert count(site.node, "denied", address) > 0
+            assert outcome(exchange, ended) == "reset"
+            kept.check()
+            await_backends(site.client, address, *site.backends)
+
+
+@case
+def connections_are_counted(site):
+    b1 = site.backends[0]
+    for family in FAMILIES:
+        address = create(site, [b1], family, config=UNCHECKED)
+        wait_for("an echo", lambda: site.client.run("ping", "-c1", "-W1", address))
+        for host in site.client, site.client, site.far, site.node:
+            ask(host, address, PORT)
+        # A client that waits long for its answer repeats its SYN, which counts again.
+        n = count(site.node, "connections", address)
+        assert n >= 3
+        wait_for("the total", lambda: re.search(
+            rf"\| b1 .*\| +{n + 1} +\|$", site.node.lbctl("lb", "info", "lan", address), re.M))
+
+
+def download(site, address, before=lambda: None):
+    """Returns the backend, after it has sent more than fits the link of FAR."""
+    with connect(site.far, address, PORT) as client:
+        name = exchange(client).backend
+        before()
+        host, server = next((host, server) for host, server in zip(site.backends, site.servers)
+                            if host.name == name)
+        for connection in list(server.connections):
+            with contextlib.suppress(OSError):
+                if connection.getpeername()[1] == client.getsockname()[1]:
+                    connection.sendall(bytes(8000))
+        assert len(client.makefile("rb").read(8000)) == 8000
+    assert "mtu 1280" in host.run("ip", "route", "get", client_address(site.far, address))
+    host.run("ip", "-6" if ":" in address else "-4", "route", "flush", "cache")
+    return name
+
+
+@case
+def errors_about_the_mtu_reach_the_backend(site):
+    b1, b2, _ = site.backends
+    site.router.ip(f"link set {site.router.on(site.outside).name} mtu 1280")
+    for family, suffix in zip(FAMILIES, ("ip", "ip6")):
+        address = serve(site, site.backends, family, config=UNCHECKED)
+
+        def forget_flows():
+            site.node.run("nft", f"flush map netdev lbstate flows_{suffix};"
+                          f"flush map netdev lbstate kept_{suffix}")
+
+        def replace_backend():
+            set_backends(site, address, direct_backend(b2, family))
+            await_backends(site.client, address, b2)
+
+        for _ in range(5):
+            download(site, address, forget_flows)
+        set_backends(site, address, direct_backend(b1, family))
+        await_backends(site.client, address, b1)
+        assert download(site, address, replace_backend) == "b1"
+
+
+@case
+def a_packet_needs_hops_left(site):
+    for family, option in (("ipv4", (socket.SOL_IP, socket.IP_TTL)),
+                           ("ipv6", (socket.IPPROTO_IPV6, socket.IPV6_UNICAST_HOPS))):
+        address = serve(site, [site.near], family, config=UNCHECKED)
+        before = count(site.node, "connections", address)
+        with contextlib.ExitStack() as stack:
+            for ttl in 1, 2:
+                client = stack.enter_context(site.client.make_socket(address))
+                client.setsockopt(*option, ttl)
+                client.setblocking(False)
+                client.connect_ex((address, PORT))
+            assert count(site.node, "connections", address) == before
+        with site.client.make_socket(address) as client:
+            client.setsockopt(*option, 3)
+            client.connect((address, PORT))
+            assert exchange(client).backend == "near"
+
+
+def send_segments(site, address, flags, n, tag=b""):
+    """Sends N segments from as many forged clients. Their checksums are wrong, so nobody answers."""
+    with site.client.entered():
+        raw = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
+    with raw:
+        raw.bind(("eth0", 0))
+        head = bytes.fromhex((site.node.mac + site.client.mac).replace(":", "")) + tag
+        head += bytes.fromhex("0800 45000028 00000000 40060000")
+        tail = socket.inet_aton(address) + struct.pack("!HHIIBBHHH", 700, PORT, 0, 0, 5 << 4, flags,
+                                                       512, 0, 0)
+        for i in range(n):
+            source = (0x0a800000 + i).to_bytes(4, "big")
+            checksum = -int.from_bytes(head[-12:] + source + tail[:4], "big") % 0xffff
+            raw.send(head[:-2] + checksum.to_bytes(2, "big") + source + tail)
+
+
+def shrink(node, name):
+    """Returns the size of a map. Older kernels keep it, and then the test takes longer."""
+    declaration = re.search(r"typeof .*", list_set(node, name, ""))[0]
+    node.run("nft", f"flush map netdev lbstate {name}_ip; add map netdev lbstate {name}_ip"
+             f"{{ {declaration}; flags dynamic, timeout; timeout 15m; size 500; }}")
+    return int(re.search(r"size (\d+)", list_set(node, name, ""))[1])
+
+
+@case
+def floods_keep_no_client_out(site):
+    node = site.node
+    address = serve(site, site.backends, config=UNCHECKED)
+    site.client.ip(f"neighbour replace {address} lladdr {node.mac} dev eth0")
+    node.traffic.stop()  # It would restore the sizes.
+    n_opening, n_flows = shrink(node, "opening"), shrink(node, "flows")
+    send_segments(site, address, SYN, n_opening + n_flows)
+    with Connections(site.client, [address], PORT, 10) as connections:
+        flows = list_set(node, "flows", address)
+        assert "0xa80" not in flows
+        assert all(f". {client.getsockname()[1]:#x} ." in flows for client in connections.clients)
+    assert count(node, "connections", address) > n_opening
+    send_segments(site, address, ACK, 2 * n_flows)
+    assert "0xa80" in list_set(node, "flows", address)
+    with Connections(site.client, [address], PORT, 30) as connections:
+        connections.check()
+    node.run(site.lab.build / "lbtrafficd", "--cleanup")
+    assert node.run("nft", "list", "tables") == ""
+    node.traffic.start()
+    await_direct(site.client, address)
+
+
+@case
+def a_tagged_frame_is_left_to_its_vlan(site):
+    address = serve(site, [site.near], config=UNCHECKED)
+    before = count(site.node, "connections", address)
+    send_segments(site, address, SYN, 5, tag=bytes.fromhex("81000007"))
+    send_segments(site, address, SYN, 1)
+    after = wait_for("a count", lambda: count(site.node, "connections", address) - before)
+    assert after == 1
+
+
+@case
+def a_restart_keeps_the_flows(site):
+    b1, b2, _ = site.backends
+    addresses = [serve(site, [b1], family, config=UNCHECKED) for family in FAMILIES]
+    with Connections(site.client, addresses, PORT, 4) as connections:
+        for how, host in (signal.SIGKILL, b2), (signal.SIGTERM, site.near):
+            site.node.traffic.stop(how)
+            connections.check()
+            for family, address in zip(FAMILIES, addresses):
+                prepare(host, address)
+                set_backends(site, address, direct_backend(host, family))
+            site.node.traffic.start()
+            for address in addresses:
+                await_backends(site.client, address, host)
+            connections.check()
+
+
+@case
+def the_table_is_repaired(site):
+    node = site.node
+    address = serve(site, site.backends, config=UNCHECKED)
+
+    with Connections(site.client, [address], PORT, 6) as connections:
+        for damage in ("delete table netdev lbstate", "flush map netdev lbstate held_ip",
+                       "delete table netdev lbstate;"
+                       "table netdev lbstate { set flows_ip { type mark; }; }"):
+            node.run("nft", damage)
+            await_direct(site.client, address)
+            connections.check()
+
+
+@case
+def the_mode_changes(site):
+    node = site.node
+    b1 = site.backends[0]
+    address = serve(site, [b1], config=UNCHECKED)
+    b1.ip(f"address delete {address}/32 dev lo")  # With it, b1 would keep its answers to the holder.
+    site.write("PATCH", f"{LBS}/{address}", {"config": {"traffic.mode": "nat"}})
+    wait_for("one table", lambda: node.run("nft", "list", "tables") == "table inet lbstate\n")
+    await_answer(site.client, address, PORT)
+    assert ask(site.client, address, PORT).source == address
+    prepare(b1, address)
+    site.write("PATCH", f"{LBS}/{address}", {"config": {"traffic.mode": "direct"}})
+    await_direct(site.client, address)
+
+
+@case
+def an_interface_is_made_again(site):
+    link = site.lab.add_link("spare")
+    own, other = site.client.attach(link), site.near.attach(link)
+    site.write("POST", "networks", {"name": "spare", "type": "lan",
+                                    "config": {"ipv4.routes": f"{link.ipv4[128]}/25"}})
+    address = str(link.ipv4[129])
+    prepare(site.near, address)
+    site.write("POST", "networks/spare/load-balancers", {
+        "listen_address": address, "config": {**DIRECT, **UNCHECKED},
+        **targets([{"name": "near", "target_address": other.ipv4}])})
+    for _ in range(2):
+        site.node.attach(link)
+        await_direct(site.client, address, own.ipv4)
+        site.node.ip(f"link delete {site.node.interfaces.pop(link).name}")
+    site.write("DELETE", f"networks/spare/load-balancers/{address}")
+    site.write("DELETE", "networks/spare")
+
+
+@case
+def the_holder_is_a_backend(site):
+    node = site.node
+    with Server(node, PORT):
+        for family in FAMILIES:
+            address = serve(site, [node, site.near], family, config=PATIENT)
+            with Connections(site.client, [address], PORT, 20) as connections:
+                assert {answer.source for answer in connections.answers} == {
+                    getattr(site.client, family)}
+                await_backends(node, address, node, site.near)
+                assert outcome(ask, site.client, address, 8443) == "refused"  # lbstated's port
+                set_backends(site, address, direct_backend(site.near, family))
+                await_backends(site.client, address, site.near)
+                connections.check()
+
+
+@case
+def a_bridge_serves(site):
+    site.node.on(site.front).put_on_bridge()
+    await_text("the rules", lambda: site.node.run("nft", "list", "chains"), 'device "br0"')
+    hosts = [site.near, site.backends[0]]
+    addresses = [serve(site, hosts, family, config=UNCHECKED) for family in FAMILIES]
+    has_rules = "rules for bridges" not in site.node.traffic.log.read_text()
+    with Connections(site.client, addresses, PORT, 8) as connections:
+        for is_on in (True, False) if has_bridge_netfilter() and has_rules else (False,):
+            site.node.set_bridge_netfilter(is_on)
+            connections.check()
+            for family, address in zip(FAMILIES, addresses):
+                await_backends(site.client, address, *hosts)
+                assert ask(site.client, address, PORT).source == getattr(site.client, family)
+                assert outcome(ask, site.client, address, 81) == "refused"
+
+
+def main():
+    with running_site(1, back=True) as site:
+        lab = site.lab
+        site.outside = lab.add_link("outside")
+        site.router = lab.add_router("router", 1, site.front, site.back, site.outside)
+        site.far = lab.add_host("far", 100, site.outside)
+        site.near = lab.add_host("near", 7)
+        site.servers.append(Server(site.near, PORT))
+        for host in site.far, site.near, site.client, *site.backends:
+            host.route(site.router.on(next(iter(host.interfaces))))
+        site.add_network()
+        run_cases(site)
+
+
+main()
