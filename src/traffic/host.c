@@ -67,6 +67,19 @@ static unsigned check_tracking(struct buffer *report)
     return n;
 }
 
+/* It doesn't count, because most nodes only translate. */
+static void remark_on_direct(struct buffer *report)
+{
+    struct error error = ERROR_INIT;
+
+    if (ruleset_check(true, &error) != ERROR_NONE) {
+        buffer_printf(report,
+                      "The kernel refuses the rules for direct return (%s): load the module "
+                      "nft_fwd_netdev if you use traffic.mode=direct.\n",
+                      error.message);
+    }
+}
+
 static unsigned check_netfilter(struct buffer *report)
 {
     struct error error = ERROR_INIT;
@@ -83,15 +96,12 @@ static unsigned check_netfilter(struct buffer *report)
             "nft_reject_inet.\n",
             error.message);
         n++;
-    } else if (ruleset_check(true, &error) != ERROR_NONE) {
-        buffer_printf(report,
-                      "The kernel refuses the rules for direct return (%s): load the modules "
-                      "nft_fwd_netdev and nft_reject_netdev.\n",
-                      error.message);
-        n++;
     } else if (firewall_check(report, &n_drops, &error) != ERROR_NONE) {
         buffer_printf(report, "Can't read the firewall's rules (%s): try again.\n", error.message);
         n++;
+    }
+    if (n == 0) {
+        remark_on_direct(report);
     }
     if (socket != NULL && flows_check(&error) != ERROR_NONE) {
         buffer_printf(report, "Can't read flows (%s): load the module nf_conntrack_netlink.\n",

@@ -31,7 +31,8 @@ static int check_host(void)
 {
     struct buffer report = {0};
     unsigned n_lacks = forwarding_check_host(&report);
-    const char *text = n_lacks == 0 ? "This host lacks nothing.\n" : buffer_string(&report);
+    const char *text =
+        n_lacks == 0 && report.size == 0 ? "This host lacks nothing.\n" : buffer_string(&report);
 
     fputs(text != NULL ? text : "Out of memory.\n", stdout);
     buffer_close(&report);

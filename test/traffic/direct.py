@@ -387,7 +387,6 @@ def an_interface_is_made_again(site):
     site.write("DELETE", "networks/spare")
 
 
-@case
 def the_holder_is_a_backend(site):
     node = site.node
     with Server(node, PORT):
@@ -406,6 +405,7 @@ def the_holder_is_a_backend(site):
 @case
 def a_bridge_serves(site):
     site.node.on(site.front).put_on_bridge()
+    site.node.route(site.router.on(site.front))
     await_text("the rules", lambda: site.node.run("nft", "list", "chains"), 'device "br0"')
     hosts = [site.near, site.backends[0]]
     addresses = [serve(site, hosts, family, config=UNCHECKED) for family in FAMILIES]
@@ -428,7 +428,7 @@ def main():
         site.far = lab.add_host("far", 100, site.outside)
         site.near = lab.add_host("near", 7)
         site.servers.append(Server(site.near, PORT))
-        for host in site.far, site.near, site.client, *site.backends:
+        for host in site.far, site.near, site.client, site.node, *site.backends:
             host.route(site.router.on(next(iter(host.interfaces))))
         site.add_network()
         run_cases(site)

@@ -1,5 +1,6 @@
 #include "traffic/kernel/bridges.h"
 
+#include "traffic/kernel/direct_rules.h"
 #include "traffic/kernel/rule_text.h"
 
 #include <stdio.h>
@@ -134,6 +135,8 @@ void bridges_write_chains(const struct bridges *bridges, struct buffer *text)
                       " {\n"
                       "    type filter hook ingress device \"%s\" priority -1000; policy accept;\n"
                       "    meta priority " IS_HIDDEN " goto reveal\n"
+                      "    meta priority " DIRECT_RULES_REFUSED
+                      " meta l4proto tcp reject with tcp reset\n"
                       "    meta priority none meta priority set " PASSED_BRIDGE "\n"
                       "}\n",
                       bridge->name);

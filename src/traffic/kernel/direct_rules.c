@@ -106,7 +106,7 @@ static const char target_chains[] =
     "}\n"
 
     "chain refuse_$ {\n"
-    "    meta l4proto tcp reject with tcp reset\n"
+    "    meta l4proto tcp meta priority set " DIRECT_RULES_REFUSED " accept\n"
     "    drop\n"
     "}\n"
 
@@ -276,7 +276,7 @@ static void write_family(struct buffer *text, const struct rule_family *family)
 }
 
 /* A chain can't change its interface, so its name has the index and the name's bytes. It comes after
- * the ingress filters of other programs. */
+ * the ingress filters of other programs, but on a bridge before the chain of bridges.h. */
 static void write_hook(struct buffer *text, const struct entrance *entrance)
 {
     buffer_printf(text, "chain ingress_%d_", entrance->index);
@@ -285,10 +285,10 @@ static void write_hook(struct buffer *text, const struct entrance *entrance)
     }
     buffer_printf(text,
                   " {\n"
-                  "    type filter hook ingress device \"%s\" priority 1000; policy accept;\n"
+                  "    type filter hook ingress device \"%s\" priority %d; policy accept;\n"
                   "    goto arrive\n"
                   "}\n",
-                  entrance->name);
+                  entrance->name, entrance->is_bridge ? -1010 : 1000);
 }
 
 void direct_rules_write(const struct entrances *entrances, struct buffer *text)

@@ -6,9 +6,11 @@
 #include "base/buffer.h"
 #include "traffic/kernel/entrances.h"
 
-/* The priority of a packet that this table has left to a backend on the node itself. */
+/* The priorities of the packets that this table leaves to the other one: for a backend on the node
+ * itself, and for a reset. Debian's kernels can't reject in this table's family. */
 #define DIRECT_RULES_LOCAL        "fffb:0"
 #define DIRECT_RULES_LOCAL_NUMBER 0xfffb0000U
+#define DIRECT_RULES_REFUSED      "fffb:1"
 
 /* Appends the body of the table, with a hook on each of ENTRANCES. */
 void direct_rules_write(const struct entrances *entrances, struct buffer *text);

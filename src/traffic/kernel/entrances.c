@@ -19,7 +19,7 @@ void entrances_add(struct entrances *entrances, const struct interface *interfac
         return;
     }
     memmove(&all[at + 1], &all[at], (entrances->n - at) * sizeof *all);
-    all[at] = (struct entrance){.index = interface->index};
+    all[at] = (struct entrance){.index = interface->index, .is_bridge = interface->is_bridge};
     snprintf(all[at].name, sizeof all[at].name, "%s", interface->name);
     entrances->n++;
 }

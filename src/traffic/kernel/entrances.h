@@ -10,6 +10,7 @@
 struct entrances {
     struct entrance {
         int index;
+        int is_bridge; /* A bool would need padding. */
         char name[INTERFACE_NAME_SIZE];
     } all[ENTRANCES_MAX]; /* Ordered by index. */
     size_t n;

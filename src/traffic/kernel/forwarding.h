@@ -93,7 +93,7 @@ struct loader *forwarding_observe(struct forwarding *forwarding,
 void forwarding_unobserve(struct forwarding *forwarding);
 
 /* Appends a line to REPORT for each thing that this host lacks, with the remedy. Returns their
- * number. Changes nothing. */
+ * number, without what only direct return needs. Changes nothing. */
 unsigned forwarding_check_host(struct buffer *report);
 
 /* Deletes the offers, the table and the flows that it has translated. */

@@ -435,7 +435,7 @@ static int prepare_direct(struct loader *loader, struct load_change *changes, si
     if (code != ERROR_IO || loader->n_direct > 0) {
         return code;
     }
-    error_prefix(error, "Direct return needs the modules nft_fwd_netdev and nft_reject_netdev: ");
+    error_prefix(error, "Direct return needs the module nft_fwd_netdev: ");
     for (size_t i = 0; i < n_changes; i++) {
         if (is_direct(changes[i].new_service)) {
             changes[i].refusal = strdup(error->message);

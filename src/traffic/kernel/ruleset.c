@@ -37,7 +37,7 @@ struct ruleset {
  *
  * Only a SYN opens a flow. Otherwise a client could continue another's orphaned connection. */
 static const char translate_rules[] =
-    "    meta priority " DIRECT_RULES_LOCAL " accept\n"
+    "    meta priority & ffff:0 == " DIRECT_RULES_LOCAL " accept\n"
     "    tcp flags & (fin | syn | rst | ack) != syn accept\n"
     "    meta priority set $ daddr . meta l4proto . th dport map @ports_$ goto pick_$\n"
     "    meta priority set $ daddr . meta l4proto . @th,16,8 map @intervals_$ goto pick_$\n"
@@ -147,6 +147,7 @@ static const char shared_chains[] =
     /* A connection with direct return must outlive a moment without its hook. */
     "chain refuse {\n"
     "    meta priority " DIRECT_RULES_LOCAL " accept\n"
+    "    meta priority " DIRECT_RULES_REFUSED " meta l4proto tcp reject with tcp reset\n"
     "    iiftype ether ip daddr @passed_ip tcp flags & syn == 0 drop\n"
     "    iiftype ether ip6 daddr @passed_ip6 tcp flags & syn == 0 drop\n"
     "    ct state invalid,untracked drop\n"
