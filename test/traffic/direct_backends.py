@@ -7,7 +7,7 @@ import types
 
 from direct_lab import await_backends, prepare
 from fixture import CHECKED, FAMILIES, await_text, backend, case, run_cases, running_site
-from lab import Failure, wait_for
+from lab import LIMIT_S, Failure, wait_for
 from peers import await_answer, await_outcomes
 from servers import haproxy, make_certificate, require
 
@@ -22,6 +22,19 @@ REDIRECT = """table inet direct {{
         {match} daddr {address} redirect
     }}
 }}"""
+
+# The first SYN, the first segment of a request, and the first answer to it.
+LOSSY = """table inet lossy {
+    chain input {
+        type filter hook input priority 0;
+        tcp dport 8080 tcp flags syn numgen inc mod 2 0 drop
+        tcp dport 8080 meta length > 580 numgen inc mod 2 0 drop
+    }
+    chain output {
+        type filter hook output priority 0;
+        tcp sport 8080 tcp flags & psh != 0 numgen inc mod 2 0 drop
+    }
+}"""
 
 CLOSED = """table inet closed {
     chain input {
@@ -125,6 +138,23 @@ def each_type_of_check_reaches_a_server_at_the_listen_address(site):
             create(site, [b1], address, port, **config)
         for address, _, _, expected in addresses:
             await_reasons(site, address, expected)
+
+
+@case
+def a_probe_survives_losses_and_hears_a_greeting(site):
+    b1 = site.backends[0]
+    address, greeted = site.free_address("ipv6"), site.free_address()
+    prepare(b1, address, greeted)
+    b1.run("nft", "-f", "-", stdin=LOSSY)
+    create(site, [b1], address, send="x" * 1000 + "\\n", expect="b1 8080")
+    with listening(b1, greeted, 25) as server:
+        create(site, [b1], greeted, 25, expect="220 ready", interval="100")
+        server.settimeout(LIMIT_S)
+        with server.accept()[0] as connection:
+            connection.sendall(b"220 ready\r\n")
+            await_reasons(site, greeted, "online")
+    await_reasons(site, address, "online")
+    b1.run("nft", "delete", "table", "inet", "lossy")
 
 
 @case

@@ -3,6 +3,7 @@
 #include "base/hash_table.h"
 #include "base/log.h"
 #include "traffic/checks/alarms.h"
+#include "traffic/checks/crowd.h"
 #include "traffic/checks/probe_attempt.h"
 #include "traffic/checks/probe_udp.h"
 
@@ -41,11 +42,20 @@ struct lane {
     size_t limit;
 };
 
+struct members {
+    struct hash_entry entry;
+    struct probe_key key; /* That of its probes, without their listen address. */
+    struct queue probes;
+    struct crowd crowd;
+};
+
 struct probe {
     struct probe_subject subject; /* First, for on_done(). */
     struct hash_entry entry;
     struct prober *prober;
     uint32_t serial;
+    struct members *members; /* Of its crowd. NULL: it has no direct return. */
+    struct queue members_link;
 
     struct queue subscribers;
     struct queue news_link; /* In the prober's news. */
@@ -66,6 +76,7 @@ struct prober {
     uv_loop_t *loop;
     struct probe_tools tools;
     struct hash_table probes;
+    struct hash_table crowds; /* Of struct members. */
     uint32_t last_serial;
 
     struct lane lanes[LANES];
@@ -187,11 +198,47 @@ static bool may_have_recovered(const struct probe *probe)
            !probe->is_repeated;
 }
 
+static bool is_idle(const struct probe *probe)
+{
+    return probe->subject.attempt == NULL && queue_empty(&probe->lane_link);
+}
+
+/* PROBE has just changed its status by RESULT. */
+static void tell_crowd(const struct probe *probe, const struct probe_result *result,
+                       enum crowd_effect effect)
+{
+    struct members *members = probe->members;
+    uint32_t interval_ms = probe->subject.key.settings->interval_ms;
+
+    for (struct queue *at = members->probes.next; at != &members->probes; at = at->next) {
+        struct probe *other = queue_object(at, struct probe, members_link);
+
+        if (other->count.status != (effect == CROWD_FAILS ? CHECK_ONLINE : CHECK_OFFLINE)) {
+            continue;
+        }
+        if (effect == CROWD_FAILS && keep_reason(other, result)) {
+            members->crowd.n_members[CHECK_ONLINE]--;
+            members->crowd.n_members[CHECK_OFFLINE]++;
+            other->count = probe->count;
+            other->outcome = probe->outcome;
+            other->advice = probe->advice;
+            tell_subscribers(other);
+        }
+        if (other->count.n_against == 0 && is_idle(other)) {
+            wait_for_turn(other,
+                          probe_turn_ms(other->serial, interval_ms, uv_now(probe->prober->loop)));
+        }
+    }
+}
+
 static void count_result(struct probe *probe, const struct probe_result *result)
 {
     const struct check_settings *settings = probe->subject.key.settings;
     enum probe_outcome outcome = probe_result_outcome(result);
     bool has_passed = result->verdict == PROBE_PASSED;
+    enum check_status before = probe->count.status;
+    uint32_t interval_ms = settings->interval_ms;
+    enum crowd_effect effect = CROWD_NONE;
     bool has_changed;
 
     assert(result->verdict != PROBE_PENDING);
@@ -210,12 +257,20 @@ static void count_result(struct probe *probe, const struct probe_result *result)
         return;
     }
     has_changed = probe_count(&probe->count, has_passed, settings);
-    wait_for_turn(probe, probe_next_ms(probe->serial, settings->interval_ms, probe->started_ms,
-                                       &probe->count));
+    if (probe->members != NULL) {
+        effect = crowd_count(&probe->members->crowd, before, probe->count.status, has_passed,
+                             interval_ms, uv_now(probe->prober->loop));
+        interval_ms = crowd_interval_ms(&probe->members->crowd, &probe->count, interval_ms);
+    }
+    wait_for_turn(probe,
+                  probe_next_ms(probe->serial, interval_ms, probe->started_ms, &probe->count));
     if (has_changed || outcome != probe->outcome || result->advice != probe->advice) {
         probe->advice = result->advice;
         probe->outcome = outcome;
         tell_subscribers(probe);
+    }
+    if (effect != CROWD_NONE) {
+        tell_crowd(probe, result, effect);
     }
 }
 
@@ -321,6 +376,42 @@ static void on_work(uv_timer_t *timer)
     }
 }
 
+/* False: out of memory. */
+static bool join_crowd(struct probe *probe)
+{
+    struct hash_table *crowds = &probe->prober->crowds;
+    struct probe_key key = probe->subject.key;
+    struct members *members;
+
+    key.listen = (struct ip){0};
+    members = hash_table_object(hash_table_find(crowds, &key, sizeof key), struct members, entry);
+    if (members == NULL) {
+        members = calloc(1, sizeof *members);
+        if (members == NULL) {
+            return false;
+        }
+        members->key = key;
+        queue_init(&members->probes);
+        hash_table_add(crowds, &members->entry, &members->key, sizeof key);
+    }
+    probe->members = members;
+    members->crowd.n_members[probe->count.status]++;
+    queue_push(&members->probes, &probe->members_link);
+    return true;
+}
+
+static void leave_crowd(struct probe *probe)
+{
+    struct members *members = probe->members;
+
+    members->crowd.n_members[probe->count.status]--;
+    queue_remove(&probe->members_link);
+    if (queue_empty(&members->probes)) {
+        hash_table_remove(&probe->prober->crowds, &members->entry);
+        free(members);
+    }
+}
+
 /* Takes over the settings of KEY. NULL: out of memory. */
 static struct probe *probe_new(struct prober *prober, const struct probe_key *key,
                                enum check_status status)
@@ -338,6 +429,11 @@ static struct probe *probe_new(struct prober *prober, const struct probe_key *ke
         .count = {.status = status},
     };
     if (!probe_subject_init(&probe->subject, &prober->tools)) {
+        free(probe);
+        return NULL;
+    }
+    if (key->is_direct && !join_crowd(probe)) {
+        probe_subject_close(&probe->subject);
         free(probe);
         return NULL;
     }
@@ -370,7 +466,7 @@ void prober_hurry(struct prober *prober)
         struct probe *probe = hash_table_object(entry, struct probe, entry);
 
         if (probe->count.status == CHECK_ONLINE && now_ms >= probe->next_hurry_ms &&
-            probe->subject.attempt == NULL && queue_empty(&probe->lane_link)) {
+            is_idle(probe)) {
             probe->next_hurry_ms = now_ms + probe->subject.key.settings->interval_ms;
             wake_after(probe, 0, on_turn);
         }
@@ -448,6 +544,9 @@ void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
     if (probe->subject.attempt != NULL) {
         leave_lane(probe);
     }
+    if (probe->members != NULL) {
+        leave_crowd(probe);
+    }
     probe_subject_close(&probe->subject);
     queue_remove(&probe->news_link);
     queue_remove(&probe->lane_link);
@@ -514,6 +613,7 @@ void prober_close(struct prober *prober, void (*closed)(void *data), void *data)
     prober->closed = closed;
     prober->closed_data = data;
     hash_table_close(&prober->probes);
+    hash_table_close(&prober->crowds);
     probe_tools_close(&prober->tools);
     prober->n_closing = 2;
     uv_close((uv_handle_t *)&prober->timer, on_closed);
