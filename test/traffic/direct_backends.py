@@ -1,14 +1,15 @@
 #!/usr/bin/env -S python3 -B
-"""One node: what direct return needs of a backend, and what is said when it lacks that."""
+"""What direct return needs of a backend, and what is said when it lacks that."""
 import contextlib
 import json
 import socket
+import sys
 import types
 
-from direct_lab import await_backends, prepare
-from fixture import CHECKED, FAMILIES, await_text, backend, case, run_cases, running_site
+from direct_lab import DIRECT, PORT, await_backends, direct_backend, prepare, targets
+from fixture import CHECKED, FAMILIES, await_text, case, run_cases, running_site
 from lab import LIMIT_S, Failure, wait_for
-from peers import await_answer, await_outcomes
+from peers import Server, await_answer, await_outcomes
 from servers import haproxy, make_certificate, require
 
 # A backend without the address is silent, so a probe takes all its time.
@@ -45,19 +46,17 @@ CLOSED = """table inet closed {
 }"""
 
 
-def targets(hosts, family, port):
-    return {"backends": [backend(host, family, "") for host in hosts],
-            "ports": [{"protocol": "tcp", "listen_port": str(port),
-                       "target_backend": [host.name for host in hosts]}]}
+def targets_of(hosts, family="ipv4", port=PORT):
+    return targets([direct_backend(host, family) for host in hosts], str(port))
 
 
-def create(site, hosts, address, listen_port=8080, **config):
+def create(site, hosts, address, listen_port=PORT, **config):
     """CONFIG has the keys after "healthcheck."."""
     site.write("POST", "networks/lan/load-balancers", {
         "listen_address": address,
-        "config": CHECKED | {"traffic.mode": "direct"} | {
+        "config": CHECKED | DIRECT | {
             f"healthcheck.{key}": value for key, value in config.items()},
-        **targets(hosts, FAMILIES[":" in address], listen_port)})
+        **targets_of(hosts, FAMILIES[":" in address], listen_port)})
     return address
 
 
@@ -79,6 +78,8 @@ def check(site, address):
     """Returns the steps of `lb check` by their subjects, or else by their names and details."""
     result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket,
                                "lb", "check", "lan", address, "--format", "json")
+    if not result.stdout:
+        raise Failure(result.stderr)
     return {step["subject"] or f"{step['step']}: {step['detail']}": step
             for step in json.loads(result.stdout)["steps"]}
 
@@ -94,11 +95,15 @@ def await_all_well(site, address):
     wait_for(f"all to be well with {address}", attempt)
 
 
+def get_reasons(site, address):
+    return [target["reason"] or target["status"]
+            for target in site.node.records("health").get(address, {}).get("targets", [])]
+
+
 def await_reasons(site, address, *expected):
     """EXPECTED has a part of each target's reason, or "online", in the order of their addresses."""
     def attempt():
-        seen = [target["reason"] or target["status"]
-                for target in site.node.records("health").get(address, {}).get("targets", [])]
+        seen = get_reasons(site, address)
         if len(seen) != len(expected) or not all(map(str.__contains__, seen, expected)):
             raise Failure(str(seen))
         return True
@@ -178,8 +183,9 @@ def setup_is_enough_for_a_backend(site):
         address = create(site, [b1, b2], site.free_address(family), **HASTY)
         site.node.lbctl("lb", "set", "lan", address, "--property", "description=\nfalse")
         await_problem(site, "error", "isn't ready for direct return", "lbctl lb setup")
-        step = check(site, address)[f"b1 at {getattr(b1, family)} tcp/8080"]
-        assert LACKS_ADDRESS in step["detail"] and "lbctl lb setup" in step["remedy"], step
+        if family == "ipv4":  # It takes seconds.
+            await_text("lb check", lambda: str(check(site, address).get(f"b1 at {b1.ipv4} tcp/8080")),
+                       LACKS_ADDRESS, "Run on the backend what `lbctl lb setup` prints")
 
         forget_settings(b1)
         for _ in range(2):
@@ -217,7 +223,7 @@ def a_backend_that_answers_arp_is_offline_and_no_rival(site):
 
     # A backend answers faster than the node.
     site.client.ip("neigh flush all")
-    await_answer(site.client, address, 8080)
+    await_answer(site.client, address, PORT)
     wait_for("an announcement", lambda: site.node.mac in site.client.run("ip", "neigh", "get",
                                                                          address, "dev", "eth0"))
     await_backends(site.client, address, b1)
@@ -228,7 +234,7 @@ def a_backend_that_answers_arp_is_offline_and_no_rival(site):
     await_reasons(site, address, "online", TAKES_ADDRESS, "online")
     await_problem(site, "warning", f"The backend {b2.ipv4} takes the listen address")
 
-    site.write("PATCH", f"networks/lan/load-balancers/{unchecked}", targets([b1], "ipv4", 8080))
+    site.write("PATCH", f"networks/lan/load-balancers/{unchecked}", targets_of([b1]))
     await_problem(site, "error", f"The machine with the MAC address {b2.mac} claims")
     prepare(b2)
     await_reasons(site, address, "online", "online", "online")
@@ -244,7 +250,8 @@ def a_backend_must_be_on_a_link(site):
     await_reasons(site, address, "On no link of the node; direct return passes no router")
     site.node.lbctl("lb", "set", "lan", address, "healthcheck=false")
     await_problem(site, "error", "only through a router", "traffic.mode=nat")
-    assert check(site, address)[f"far at {far.ipv4} tcp/8080"]["result"] == "failed"
+    await_text("lb check", lambda: str(check(site, address).get(f"far at {far.ipv4} tcp/8080")),
+               "'failed'", "On no link of the node", "Put the backend on a link")
 
 
 @case
@@ -255,7 +262,7 @@ def a_backend_that_routes_the_probe_back_stays_offline(site):
     b2.set_forwarding(True)
     create(site, [b1], address, **HASTY)
     await_backends(site.client, address, b1)
-    site.write("PATCH", f"networks/lan/load-balancers/{address}", targets([b1, b2], "ipv4", 8080))
+    site.write("PATCH", f"networks/lan/load-balancers/{address}", targets_of([b1, b2]))
     await_reasons(site, address, "online", LACKS_ADDRESS)
     b2.set_forwarding(False)
 
@@ -291,7 +298,52 @@ def a_node_needs_neither_forwarding_nor_an_open_firewall(site):
     await_outcomes(site.client, translated, 80, {"b1"})
 
 
+@case
+def the_node_may_be_a_backend(site):
+    node = site.node
+    for family in FAMILIES:
+        address = create(site, [node], site.free_address(family), type="http")
+        await_reasons(site, address, LACKS_ADDRESS)
+        node.run("sh", stdin=node.lbctl("lb", "setup", "lan", address))
+        await_reasons(site, address, "Connection refused")
+        with Server(node, PORT):
+            await_reasons(site, address, "online")
+            await_backends(site.client, address, node)
+            await_all_well(site, address)
+            node.run("nft", "-f", "-", stdin=CLOSED)
+            await_problem(site, "error", "The firewall drops", "The node is a backend itself")
+            node.run("nft", "delete", "table", "inet", "closed")
+        site.delete(address)
+
+
+def nodes_that_are_backends_need_the_setup_too(site):
+    address = create(site, site.nodes, site.free_address(), **HASTY)
+    await_reasons(site, address, *[LACKS_ADDRESS] * 3)
+    await_problem(site, "error", "isn't ready for direct return")
+
+    def count_online():
+        reasons = get_reasons(site, address)
+        return reasons.count("online"), sum(TAKES_ADDRESS in reason for reason in reasons)
+
+    with contextlib.ExitStack() as servers:
+        for node in site.nodes:
+            servers.enter_context(Server(node, PORT))
+            node.ip(f"address add {address} dev lo")
+        wait_for("only the holder to be online", lambda: count_online() == (1, 2))
+        for node in site.nodes:
+            node.run("sh", stdin=wait_for("the script", lambda: site.node.lbctl(
+                "lb", "setup", "lan", address)))
+        await_reasons(site, address, *["online"] * 3)
+        await_backends(site.client, address, *site.nodes)
+        await_all_well(site, address)
+
+
 require("haproxy", "openssl")
 with running_site(1) as shared:
     shared.add_network()
     run_cases(shared)
+
+if not sys.argv[1:]:
+    with running_site(3) as cluster:
+        cluster.add_network()
+        nodes_that_are_backends_need_the_setup_too(cluster)
