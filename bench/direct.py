@@ -95,7 +95,7 @@ def measure_changes(table: Table, lab: Lab, size: int) -> None:
             leader.request("PUT", f"{RECORDS}/{listen_address(changed)}",
                            cluster.record(changed, group))
             times.append(1000 * cluster.await_answer(changed, group, CHANGE_PERIOD))
-    text = f"{size:,} direct load balancers on three nodes: changed backends to the first connection"
+    text = f"{size:,} direct load balancers on three nodes: a change to the first connection"
     table.add_times(f"{text}, median", [statistics.median(times)], "ms", CHANGE_GOAL_MS)
     table.add_times(f"{text}, longest", [max(times)], "ms")
 

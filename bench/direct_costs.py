@@ -1,4 +1,4 @@
-"""The processor time of direct return beside plain routing, NAT and HAProxy: the part direct-costs."""
+"""The processor time of direct return beside other paths: the part direct-costs."""
 import contextlib
 import os
 import pathlib
@@ -103,11 +103,11 @@ def describe(costs: dict[tuple[str, str], list[Cost]]) -> str:
     ratios = [["", "ratio", "goal", "reached"]]
     for load in (CONNECTION, DOWNLOAD):
         for path, other, goal in ((DIRECT, ROUTED, ROUTING_GOAL), (DIRECT, PROXY, PROXY_GOAL),
-                                  (NAT, ROUTED, None), (NAT, PROXY, None)):
+                                  (NAT, ROUTED, 0), (NAT, PROXY, 0)):
             values = [ours.us / theirs.us for ours, theirs in pairs(load, path, other)]
+            verdict = [f"≤ {goal}", "yes" if statistics.median(values) <= goal else "no"]
             ratios.append([f"{load}: {path} / {other}", with_quartiles(values),
-                           f"≤ {goal}" if goal else "",
-                           "" if not goal else "yes" if statistics.median(values) <= goal else "no"])
+                           *(verdict if goal else ["", ""])])
     paths = PATHS[1:]
     own = [["", *paths]]
     for load in LOADS:

@@ -95,7 +95,7 @@ class Direct(Cluster):
 
 
 class Routed(Farm):
-    """A node without rules routes both directions. Each of the first GROUP addresses has a server."""
+    """A node without rules routes both directions, between the client and GROUP servers."""
 
     def __init__(self, lab: Lab) -> None:
         super().__init__(lab)

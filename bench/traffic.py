@@ -144,6 +144,7 @@ class LoneNode:
         self.node = self.lan.nodes[0]
         self.lan.fill_up(size, is_checked=True)
         self.lan.client.sysctl("net.ipv4.neigh.eth0.retrans_time_ms", 20)
+        self.lan.client.sysctl("net.ipv4.neigh.eth0.mcast_solicit", 150)  # It gives up after 3 s.
 
     def start(self) -> tuple[float, float]:
         """Returns the seconds until the node serves its first address, and until all answer."""
