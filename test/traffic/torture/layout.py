@@ -139,7 +139,8 @@ def draw_layout(rng, sources, checks, kinds, setups):
         sources=tuple(sources), checks=tuple(checks), failover_ms=rng.choice(("", "120")),
         kinds=tuple(kind for kind in kinds for _ in range(KINDS[kind])))
     setup = rng.choice(setups)
-    layout = dataclasses.replace(layout, has_direct=setup.endswith("direct"))
+    if setup.endswith("direct"):  # Each backend answers the clients itself.
+        layout = dataclasses.replace(layout, has_direct=True, back_gateway="back" in links)
     if setup.startswith("arp"):
         return layout
     # With NAT, the answers to a client's address would have to find the node that has its flow.
