@@ -4,6 +4,7 @@
 set -eu
 
 limit_s=180 # For something that hangs, not for something slow.
+addresses=  # Of the load balancers so far.
 export PATH=/bin:/applets LBSTATE_SOCKET=/run/lbstate.socket
 
 finish() {
@@ -19,6 +20,10 @@ finish() {
 fail() {
     echo "FAILED: $*"
     exit 1
+}
+
+say() {
+    echo "$(cut -d . -f 1 /proc/uptime) s: $*"
 }
 
 # Repeats a command until it succeeds.
@@ -106,7 +111,8 @@ check_connection() {
 # try MODE ADDRESS PREFIX SOURCE: the backends' addresses begin with PREFIX, and they see SOURCE.
 try() {
     mode=$1 address=$2 prefix=$3 source=$4
-    echo "$(cut -d . -f 1 /proc/uptime) s: $mode, $address"
+    addresses="$addresses $address"
+    say "$mode, $address"
     lbctl lb create lan "$address" --port tcp:80 --backend "${prefix}31" "traffic.mode=$mode" \
         healthcheck=true healthcheck.interval=2 healthcheck.timeout=10 \
         healthcheck.failure_count=1 >/dev/null
@@ -147,15 +153,58 @@ try() {
     await lbctl status --check
 }
 
-# Linux 6.1 deletes an ingress chain with its interface, and later kernels keep it.
-replace_interface() {
-    echo "$(cut -d . -f 1 /proc/uptime) s: the node gets a new interface"
-    ip link delete node
-    plug_in node 11
-    for address in "$@"; do
+await_all() {
+    for address in $addresses; do
         await reaches "b1 b2"
     done
     await lbctl status --check
+}
+
+# Linux 6.1 deletes an ingress chain with its interface, and later kernels keep it.
+replace_interface() {
+    say "the node gets a new interface"
+    ip link delete node
+    plug_in node 11
+    await_all
+}
+
+use_bridge() {
+    say "the node's addresses move to a bridge"
+    on node ip -batch - <<END
+address flush dev eth0
+link add br0 address 02:00:00:00:00:11 up type bridge
+link set eth0 master br0
+address add 192.0.2.11/24 dev br0
+address add 2001:db8::11/64 dev br0 nodad
+END
+    await_all
+    if grep -i 'rules for bridges' /tmp/lbtrafficd.log; then
+        fail "the kernel refuses the rules for bridges"
+    fi
+}
+
+is_offered() {
+    on node ip address show dev lbstate0 | grep -q " $1/"
+}
+
+# The client's routes stand in for a router.
+offer() {
+    say "the node offers the addresses for BGP"
+    lbctl network set lan traffic.announce=bgp parent=br0
+    for address in $addresses; do
+        await is_offered "$address"
+        case $address in
+        *:*) on client ip route add "$address" via 2001:db8::11 ;;
+        *) on client ip route add "$address" via 192.0.2.11 ;;
+        esac
+    done
+    await_all
+    kill -KILL "$traffic"
+    await offers_nothing
+}
+
+offers_nothing() {
+    [ -z "$(on node ip -oneline address show dev lbstate0 dynamic)" ]
 }
 
 busybox mkdir /applets
@@ -170,7 +219,9 @@ try nat 192.0.2.129 192.0.2. 192.0.2.129
 try nat 2001:db8::101 2001:db8:: 2001:db8::101
 try direct 192.0.2.130 192.0.2. 192.0.2.20
 try direct 2001:db8::102 2001:db8:: 2001:db8::20
-replace_interface 192.0.2.129 2001:db8::101 192.0.2.130 2001:db8::102
+replace_interface
+use_bridge
+offer
 if dmesg | grep -E 'WARNING:|BUG:'; then
     fail "the kernel has complained"
 fi
