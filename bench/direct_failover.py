@@ -1,6 +1,5 @@
 """Direct return while nodes and backends change: the part direct-failover."""
 import contextlib
-import select
 import signal
 import socket
 import struct
@@ -70,7 +69,7 @@ class Site(Direct):
             with contextlib.ExitStack() as stack:
                 seen = set()
                 for connection in [stack.enter_context(self.connect(1)) for _ in range(100)]:
-                    select.select([connection], [], [], 0.5)
+                    connection.settimeout(0.5)
                     try:
                         seen.add(socket.inet_ntoa(connection.recv(4)))
                     except OSError:

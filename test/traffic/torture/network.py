@@ -268,6 +268,12 @@ class Network:
 
     def update_accepted(self):
         """Each server of a direct record has the listen address on lo, and hides it from ARP."""
+        def command(verb, address, name):
+            prefix = f"{address}/{128 if ':' in address else 32}"
+            if isinstance(self.speakers.get(name), Frr):  # An address would hide the offer from it.
+                return f"route {verb} local {prefix} dev lo"
+            return f"address {verb} {prefix} dev lo"
+
         wanted = {(record.address, name) for number, record in self.records.items()
                   for name in self.layout.backends
                   if record.is_direct and self.model.works("bare", number, name) and
@@ -275,9 +281,9 @@ class Network:
         for address, name in wanted - self.accepted:
             self.hosts[name].sysctl("net.ipv4.conf.all.arp_ignore", 1)
             self.hosts[name].sysctl("net.ipv4.conf.all.arp_announce", 2)
-            self.hosts[name].ip(f"address add {address} dev lo")
+            self.hosts[name].ip(command("add", address, name))
         for address, name in self.accepted - wanted:
-            self.hosts[name].ip(f"address delete {address}/{128 if ':' in address else 32} dev lo")
+            self.hosts[name].ip(command("delete", address, name))
         self.accepted = wanted
 
     def close_servers(self):
