@@ -39,12 +39,13 @@ protocol bgp {name}_{family} from node {{
 
 # FRR has fixed paths and changes its ids, so it gets namespaces for mounts and processes.
 FRR_SCRIPT = """
+exec 3<{config}
 for folder in /run /var/tmp /var/lib /etc/frr; do mount -t tmpfs tmpfs $folder; done
 mkdir /run/frr /var/lib/frr
 printf 'root:x:0:\\nfrrvty:x:0:\\n' >/run/group
 mount --bind /run/group /etc/group
 touch /etc/frr/vtysh.conf
-cp {config} /etc/frr/frr.conf
+cat <&3 >/etc/frr/frr.conf
 for daemon in mgmtd zebra bfdd bgpd; do
     [ -x /usr/lib/frr/$daemon ] || continue
     /usr/lib/frr/$daemon -u root -g root -P 0 --log stdout --log-level warn --limit-fds 1024 &
