@@ -28,7 +28,7 @@ PATIENT = {"healthcheck.timeout": "30"}
 
 def list_set(node, name, address):
     suffix = "ip6" if ":" in address else "ip"
-    return node.run("nft", "list", "map" if name in ("opening", "flows") else "set",
+    return node.run("nft", "list", "map" if name in ("opening", "flows", "held") else "set",
                     "netdev", "lbstate", f"{name}_{suffix}")
 
 
@@ -387,6 +387,7 @@ def an_interface_is_made_again(site):
     site.write("DELETE", "networks/spare")
 
 
+@case
 def the_holder_is_a_backend(site):
     node = site.node
     with Server(node, PORT):
@@ -418,6 +419,36 @@ def a_bridge_serves(site):
                 await_backends(site.client, address, *hosts)
                 assert ask(site.client, address, PORT).source == getattr(site.client, family)
                 assert outcome(ask, site.client, address, 81) == "refused"
+
+
+@case
+def a_node_serves_what_another_has_balanced(site):
+    """Both nodes balance, but the router uses only the first. The second is a backend,
+    and the listen addresses are in no subnet."""
+    first = site.node
+    site.nodes += site.lab.add_cluster(1, links=(site.front, site.back))
+    second = site.nodes[1]
+    second.route(site.router.on(site.front))
+    site.write("POST", "networks", {"name": "routed", "type": "lan", "config": {
+        "traffic.announce": "bgp", "ipv4.routes": "203.0.113.0/24",
+        "ipv6.routes": "2001:db8:ff::/120"}})
+    with Server(second, PORT):
+        for family, address, link in (("ipv4", "203.0.113.1", site.front),
+                                      ("ipv6", "2001:db8:ff::1", site.back)):
+            site.router.ip(f"route add {address} via {getattr(first, family)}")
+            for host in second, site.near:
+                prepare(host, address)
+            site.write("POST", "networks/routed/load-balancers", {
+                "listen_address": address, "config": {**DIRECT, **PATIENT}, **targets([
+                    direct_backend(site.near, family),
+                    {"name": "n2", "target_address": getattr(second.on(link), family)}])})
+            wait_for("the first node", lambda: first.on(link).mac in second.run(
+                "nft", "list", "set", "netdev", "lbstate", "nodes"))
+            wait_for("the rules", lambda: f"{address} :" in list_set(second, "held", address))
+            before = count(second, "connections", address)
+            await_backends(site.far, address, second, site.near)
+            assert count(second, "connections", address) == before
+            site.write("DELETE", f"networks/routed/load-balancers/{address}")
 
 
 def main():
