@@ -10,11 +10,13 @@ EXTRA_DIST += \
 	doc/development/add-a-kind.md \
 	doc/development/cluster-protocol.md \
 	doc/development/dependencies.md \
+	doc/development/direct-return.md \
 	doc/development/engine.md \
 	doc/development/generate-database.md \
 	doc/development/terms.md \
 	doc/development/threads.md \
 	doc/development/traffic-protocol.md \
+	doc/direct.md \
 	doc/failover.md \
 	doc/files.md \
 	doc/firewalls.md \
