@@ -41,7 +41,8 @@ static unsigned check_forwarding(struct buffer *report)
     }
     buffer_append_string(report,
                          "IP forwarding is off: run \"sysctl -w net.ipv4.ip_forward=1\", and for "
-                         "IPv6 \"sysctl -w net.ipv6.conf.all.forwarding=1\".\n");
+                         "IPv6 \"sysctl -w net.ipv6.conf.all.forwarding=1\". Only direct return "
+                         "works without it.\n");
     return 1;
 }
 

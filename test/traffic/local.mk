@@ -6,7 +6,8 @@ traffic_code_tests += test/traffic/stand_ins.py
 traffic_code_tests += test/traffic/sources.py test/traffic/floating.py
 traffic_code_tests += test/traffic/allow.py test/traffic/backups.py test/traffic/ties.py
 traffic_code_tests += test/traffic/checks.py
-traffic_code_tests += test/traffic/direct.py test/traffic/direct_backends.py
+traffic_code_tests += test/traffic/direct.py
+traffic_code_tests += test/traffic/direct_backends.py test/traffic/direct_checks.py
 traffic_code_tests += test/traffic/direct_survival.py
 traffic_source_tests += test/traffic/services.py test/traffic/pairs.py
 traffic_code_tests += test/traffic/bgp.py test/traffic/offers.py
@@ -22,7 +23,7 @@ dist_check_SCRIPTS += $(traffic_source_tests) $(traffic_code_tests)
 EXTRA_DIST += test/traffic/docker.rules test/traffic/bgp_lab.py
 EXTRA_DIST += test/traffic/README.md test/traffic/fixture.py test/traffic/peers.py
 EXTRA_DIST += test/traffic/conntrackd.py test/traffic/servers.py test/traffic/holders.py
-EXTRA_DIST += test/traffic/recipe_files.py test/traffic/direct_lab.py
+EXTRA_DIST += test/traffic/recipe_files.py test/traffic/direct_health.py test/traffic/direct_lab.py
 EXTRA_DIST += \
 	test/traffic/torture/README.md \
 	test/traffic/torture/clients.py \

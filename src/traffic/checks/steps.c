@@ -371,8 +371,8 @@ static void write_connection(const struct step *step, const struct trials *trial
 
     if (n[PROBE_DOWN] > 0) {
         say(step, FAILED,
-            trials->is_direct ? "If no other step fails, see the backends' firewalls and their "
-                                "routes to this member"
+            trials->is_direct ? "If no other step fails, see the holder's ingress filters, and the "
+                                "backends' firewalls and routes to this member"
             : trials->source == SOURCE_CLIENT
                 ? "If no other step fails, route the backends' answers to this member through the "
                   "holder, or change traffic.source"
