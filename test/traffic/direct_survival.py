@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Three nodes: direct connections through changes of backends, and deaths and returns of nodes."""
 import collections
+import contextlib
 import json
 import signal
 import socket
@@ -14,7 +15,6 @@ from peers import Connections, Server, exchange, outcome, read_answer
 
 PAUSE_S = 0.2
 TCP_REPAIR = 19  # Such a socket closes without a packet.
-N_EACH = 250  # Connections of each family, in each of two batches.
 ROUTED = {"ipv4": "203.0.113.80", "ipv6": "2001:db8:113::80"}
 
 
@@ -33,6 +33,34 @@ def await_shared(nodes, n):
     wait_for(f"{n} connections on {nodes}", attempt, PAUSE_S)
 
 
+class Crowd(contextlib.ExitStack):
+    """Connections of HOST to both ADDRESSES. The first 500 send nothing until check_all()."""
+
+    def __init__(self, site, host, addresses):
+        super().__init__()
+        self.site, self.host, self.addresses = site, host, addresses
+        self.batches = []
+        self.add(500)
+        self.add(500)
+
+    def add(self, n):
+        """Once the nodes have heard of these, they have also heard of all earlier ends."""
+        self.batches.append(self.enter_context(Connections(self.host, self.addresses, PORT, n)))
+        await_shared(self.site.nodes, sum(len(batch.clients) for batch in self.batches))
+
+    def check_busy(self):
+        for batch in self.batches[1:]:
+            batch.check()
+
+    def check_all(self):
+        self.batches[0].check()
+        self.check_busy()
+
+    def first_answers(self):
+        """Returns those of the first address."""
+        return [answer for batch in self.batches for answer in batch.answers[::2]]
+
+
 def await_open(site, address, answers, network="lan"):
     expected = collections.Counter(answer.backend for answer in answers)
 
@@ -40,7 +68,7 @@ def await_open(site, address, answers, network="lan"):
         info = json.loads(site.node.lbctl("lb", "info", network, address, "-f", "json"))
         found = {row["name"]: row["open_connections"] for row in info["backends"]}
         if found != {name: expected[name] for name in found}:
-            raise Failure(str(info))
+            raise Failure(str(found))
         return True
     wait_for(f"the open connections {expected}", attempt, PAUSE_S)
 
@@ -89,36 +117,89 @@ def moving_holder(site):
     addresses = {"ipv4": first,
                  "ipv6": direct_lab.serve(site, [b1, b2], "ipv6", config={"traffic.with": first})}
     both = list(addresses.values())
-    with Connections(site.client, both, PORT, 2 * N_EACH) as idle, \
-            Connections(site.client, both, PORT, 2 * N_EACH) as busy:
-        await_shared(site.nodes, 4 * N_EACH)
-
+    with Crowd(site, site.client, both) as crowd:
         # The change comes after the death, and the node that returns has never had b1.
         dead = site.holder(first)
         others = [node for node in site.nodes if node is not dead]
         kill(dead)
         set_backends(site, addresses, site.client, [b2, b3])
-        busy.check()
+        crowd.check_busy()
         boot(site, dead)
         dead.await_ready()
         for node in others:
             wait_for("the evacuation", lambda: [node.lbctl("cluster", "evacuate", node.name)])
         wait_for("the move", lambda: all(holds(dead, each) and not any(
             holds(node, each) for node in others) for each in both), PAUSE_S)
-        busy.check()
+        crowd.check_busy()
         for node in others:
             wait_for("the return", lambda: [node.lbctl("cluster", "restore", node.name)])
 
         # The death comes after the change.
         set_backends(site, addresses, site.client, [b1, b2, b3], b2="drain")
+        crowd.add(20)
         kill(dead)
         direct_lab.await_backends(site.client, first, b1, b3)
-        busy.check()
-        idle.check()
+        crowd.check_all()
         boot(site, dead)
         dead.await_ready()
-        await_open(site, first, idle.answers[::2] + busy.answers[::2])
+        await_open(site, first, crowd.first_answers())
     await_shared(site.nodes, 0)
+
+
+def offers(node):
+    listed = node.attempt("ip", "address", "show", "dev", "lbstate0").stdout
+    return all(f" {address}/" in listed for address in ROUTED.values())
+
+
+def spread(site, nodes):
+    """Does what a routing daemon would."""
+    for node in nodes:
+        wait_for(f"the offers of {node}", lambda: offers(node), 0.01)
+    site.router.ip(*(f"route replace {address} " + " ".join(
+        f"nexthop via {getattr(node, family)}" for node in nodes)
+        for family, address in ROUTED.items()))
+
+
+@case
+def all_nodes(site):
+    b1, b2, b3 = site.backends
+    n1, n2, n3 = site.nodes
+    both = list(ROUTED.values())
+    site.write("POST", "networks", {"name": "routed", "type": "lan", "config": {
+        "traffic.announce": "bgp", "ipv4.routes": "203.0.113.0/24",
+        "ipv6.routes": "2001:db8:113::/64"}})
+    for family, address in ROUTED.items():
+        direct_lab.create(site, [b1, b2], family, address=address, network="routed")
+    spread(site, site.nodes)
+    set_backends(site, ROUTED, site.remote, [b1, b2], "routed")
+    with Crowd(site, site.remote, both) as crowd:
+        kill(n3)
+        spread(site, [n1, n2])
+        set_backends(site, ROUTED, site.remote, [b2, b3], "routed")
+        crowd.check_busy()
+
+        # It gets packets from the moment of its offer.
+        boot(site, n3)
+        spread(site, [n3])
+        crowd.check_busy()
+
+        set_backends(site, ROUTED, site.remote, [b1, b2, b3], "routed", b2="drain")
+        crowd.add(20)
+        n3.traffic.stop()
+        n3.traffic.start()
+        kill(n2)
+        spread(site, [n1, n3])
+        crowd.check_all()
+        boot(site, n2)
+        spread(site, site.nodes)
+        await_open(site, both[0], crowd.first_answers(), "routed")
+        assert drained(site, both[0]) == []
+
+    # Most connections end on another node than they began.
+    await_shared(site.nodes, 0)
+    for address in both:
+        wait_for("the drain", lambda: drained(site, address) == ["b2"], PAUSE_S)
+        site.write("DELETE", f"networks/routed/load-balancers/{address}")
 
 
 @case

@@ -277,6 +277,7 @@ static void visit(void *data, struct ledger_entry *entry)
     }
     if (group->first == group->end) {
         /* Another node may have got the record first. */
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the table has the group. */
         if (entry->is_served || !is_recent) {
             cut(pass, entry, false);
         }

@@ -69,6 +69,7 @@ static bool add(struct formers *formers, const struct ip *address, const struct 
         hash_table_add(&formers->table, &former->entry, &former->name, sizeof former->name);
     }
     former->used_s = now_s;
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the table has it. */
     return true;
 }
 
