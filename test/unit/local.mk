@@ -232,6 +232,8 @@ test_unit_test_traffic_losses_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_stand_ins_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_sharing_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_sharing_OBJECTS): $(client_header)
+test_unit_test_traffic_direct_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_direct_OBJECTS): $(client_header)
 test_unit_test_traffic_nat_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_forwarding_OBJECTS) $(test_unit_test_traffic_nat_OBJECTS): $(client_header)
 traffic_watch_sources = test/unit/traffic_watch.c test/unit/traffic_watch.h \

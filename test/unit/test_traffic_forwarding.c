@@ -490,6 +490,27 @@ static void many_services_load_in_parts(void **state)
     assert_counts(1, 0);
 }
 
+static void the_translation_of_many_direct_services_follows(void **state)
+{
+    struct error error = ERROR_INIT;
+    struct web web;
+
+    (void)state;
+    web_init(&web);
+    web.service.is_direct = true;
+    web.service.n_ports = 1;
+    for (int i = 1; i <= 1000; i++) {
+        web.service.address.bytes[8] = (uint8_t)(i >> 8);
+        web.service.address.bytes[9] = (uint8_t)i;
+        assert_int_equal(forwarding_set(fixture.forwarding, &web.service, 1, &error), ERROR_NONE);
+    }
+    web.service.address = lan_address(LISTEN_ADDRESS);
+    fixture_serve(&web.service);
+    while (read_sums().n_elements[SET_SENT_PORTS] < 3003) {
+    }
+    assert_int_equal(try(CLIENTS, 0, 80).source, NODE_ADDRESS); /* No interface has a hook. */
+}
+
 static void a_restart_keeps_flows_and_counters(void **state)
 {
     int fd = open_udp(80);
@@ -696,6 +717,7 @@ int main(void)
         IN_FAMILY(clients_with_the_same_port_dont_collide, 4),
         IN_FAMILY(only_a_live_holder_translates_its_own_clients, 4),
         IN_FAMILY(many_services_load_in_parts, 6),
+        IN_FAMILY(the_translation_of_many_direct_services_follows, 6),
         IN_BOTH(a_restart_keeps_flows_and_counters),
         IN_FAMILY(a_floating_address_keeps_the_flows_of_other_programs, 4),
         IN_FAMILY(the_table_is_repaired, 4),

@@ -247,16 +247,39 @@ static int flush(struct load *load, struct error *error)
     return code;
 }
 
-/* Takes the counters of targets out of the added elements from the index FIRST on. */
-static void postpone(struct load *load, size_t first)
+/* Until a new direct service has all its elements, only the node's own clients fail. */
+static bool can_wait(enum set_id set, bool is_new_direct)
+{
+    switch (set) {
+    case SET_SENT_PORTS:
+    case SET_SENT_HOSTS:
+    case SET_DIRECT_SENT_PORTS:
+    case SET_DIRECT_SENT_HOSTS:
+        return true;
+    case SET_CONNECTIONS:
+    case SET_REFUSED:
+    case SET_PORTS:
+    case SET_INTERVALS:
+    case SET_TCP_TARGETS:
+    case SET_HOSTS:
+    case SET_NODE_SOURCE:
+    case SET_DIRECT_CONNECTIONS:
+    case SET_DIRECT_REFUSED:
+        return is_new_direct;
+    default:
+        return false;
+    }
+}
+
+/* Takes what clients don't need out of the added elements from the index FIRST on. */
+static void postpone(struct load *load, size_t first, bool is_new_direct)
 {
     size_t n_kept = first;
 
     for (size_t i = first; i < elements_count(&load->added); i++) {
         const struct element *element = elements_at(&load->added, i);
 
-        if (element->set == SET_SENT_PORTS || element->set == SET_SENT_HOSTS ||
-            element->set == SET_DIRECT_SENT_PORTS || element->set == SET_DIRECT_SENT_HOSTS) {
+        if (can_wait(element->set, is_new_direct)) {
             elements_add(&load->postponed, element);
         } else {
             *elements_at(&load->added, n_kept++) = *element;
@@ -265,19 +288,30 @@ static void postpone(struct load *load, size_t first)
     load->added.buffer.size = n_kept * sizeof(struct element);
 }
 
-static int add_postponed(struct load *load, struct error *error)
+/* Adds all postponed elements, or only one part, so that no takeover waits long. A part has whole
+ * services. */
+static int add_postponed(struct load *load, bool adds_all, struct error *error)
 {
     struct elements *postponed = &load->loader->postponed;
-    size_t n = elements_count(postponed);
     int code = ERROR_NONE;
 
-    for (size_t i = 0; i < n && code == ERROR_NONE; i++) {
-        elements_add(&load->added, elements_at(postponed, i));
-        if (count_pending(load) >= PART_ELEMENTS || i == n - 1) {
+    while (code == ERROR_NONE && elements_count(postponed) > 0) {
+        const struct element *last = elements_at(postponed, elements_count(postponed) - 1);
+
+        elements_add(&load->added, last);
+        postponed->buffer.size -= sizeof *last;
+        if (elements_count(postponed) == 0 ||
+            (count_pending(load) >= PART_ELEMENTS &&
+             ip_compare(&last[-1].address, &last->address) != 0)) {
             code = flush(load, error);
+            if (!adds_all) {
+                break;
+            }
         }
     }
-    elements_close(postponed);
+    if (elements_count(postponed) == 0) {
+        elements_close(postponed);
+    }
     return code;
 }
 
@@ -304,7 +338,7 @@ static int add_difference(struct load *load, const struct load_change *change,
         direct_add_former(&load->deleted, n_deleted, &load->new, &load->former);
     }
     if (load->postpones) {
-        postpone(load, n_added);
+        postpone(load, n_added, is_direct(service) && elements_count(&load->old) == 0);
     }
     return ERROR_NONE;
 }
@@ -484,7 +518,8 @@ int loader_change(struct loader *loader, struct load_change *changes, size_t n_c
 {
     struct load load = {.loader = loader};
     bool had_direct = loader->n_direct > 0;
-    int code = only_holds(changes, n_changes) ? ERROR_NONE : add_postponed(&load, error);
+    int code =
+        only_holds(changes, n_changes) ? ERROR_NONE : add_postponed(&load, n_changes > 0, error);
 
     code = code != ERROR_NONE ? code : prepare_direct(loader, changes, n_changes, false, error);
     code = code != ERROR_NONE ? code : apply(&load, changes, n_changes, error);

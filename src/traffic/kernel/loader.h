@@ -62,9 +62,10 @@ const char *loader_get_bridges_failure(const struct loader *loader);
 /* See RULESET_ALIVE_SET. A rebuild includes it. */
 MUST_CHECK int loader_keep_alive(struct loader *loader, struct error *error);
 
-/* True: a call had over a thousand changes, and has left out the new counters of targets. The next
- * loader_change() adds them first, unless it only holds or releases addresses. Connections aren't
- * counted for a target until then. */
+/* True: a call had over a thousand changes, and has left out the new counters of targets, and the
+ * translation of new direct services. The next loader_change() adds them first, unless it only holds or
+ * releases addresses. One without changes adds a part. Connections aren't counted for a target until
+ * then. */
 bool loader_has_postponed(const struct loader *loader);
 
 /* True: another program committed to some table at the same time as this loader, so that it wasn't
