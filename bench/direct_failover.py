@@ -18,6 +18,7 @@ ADDRESS = listen_address(1)
 EXAMPLE_SUBNET = "192.0.2.0/24"  # The examples of contrib/bgp name the router's address.
 CONNECTIONS = 1000
 SILENCE_S = 10  # Then a connection counts as lost.
+SHARING_S = 2  # Only its own node knows a connection in its first second.
 
 CABLE_GOAL_S = 0.2
 CABLE_PERIOD = 0.002
@@ -150,6 +151,7 @@ def measure_survival(table: Table, site: Site, setting: str) -> None:
             connection.connect((ADDRESS, STREAM_PORT))
         if len(find_survivors(connections)) < CONNECTIONS:
             raise BenchError("connections fail without any event")
+        time.sleep(SHARING_S)
         for row in ([add, death], [comeback], [drain], [death], [add, comeback],
                     [death, add], [comeback, drain], [death, comeback]):
             for event in row:

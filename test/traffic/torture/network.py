@@ -140,7 +140,8 @@ class Network:
         for name in self.layout.nodes:
             if self.model.works("port", name, "front"):
                 listed = self.hosts[name].run("ip", "-oneline", "address")
-                for address in re.findall(r"inet6? (\S+)/(?:32|128) .*dynamic", listed):
+                for address in re.findall(r"(?:eth|br)\d +inet6? (\S+)/(?:32|128) .*dynamic",
+                                          listed):
                     found[address].append(name)
         return found
 
