@@ -62,7 +62,7 @@ def await_all_well(site, address):
         steps = check(site, address)
         if faults := get_problems(site) + [
                 step for step in steps.values()
-                if step["result"] != "ok" and step["step"] != "connection"]:
+                if step["result"] in ("warning", "failed")]:
             raise Failure(str(faults))
         return any(step["detail"] == "It answers at the listen address" for step in steps.values())
     wait_for(f"all to be well with {address}", attempt)
@@ -99,7 +99,18 @@ def setup_is_enough_for_a_backend(site):
                                 "lb", "setup", "lan", address)
     assert (refusal.returncode, refusal.stdout) == (1, "") and "uses NAT" in refusal.stderr, refusal
     site.node.lbctl("lb", "set", "lan", address, "traffic.source=node")
-    assert f"replace {address}/32 dev lo" in site.node.lbctl("lb", "setup", "lan", address)
+    script = site.node.lbctl("lb", "setup", "lan", address)
+    assert "only after traffic.mode=direct" in site.node.attempt("sh", stdin=script).stderr
+    assert address not in site.node.run("ip", "address")
+
+    b1.sysctl("net.ipv4.conf.eth0.rp_filter", 1)
+    warnings = b1.attempt("sh", stdin=script).stderr
+    assert "no default route" in warnings and "behind eth0, set its rp_filter" in warnings, warnings
+    b1.route(site.client.on(site.front))
+    result = b1.attempt("sh", stdin=script)
+    assert (result.returncode, result.stderr) == (0, "") and address in b1.run("ip", "address")
+    b1.ip("route delete default", "route delete ::/0")
+    b1.sysctl("net.ipv4.conf.eth0.rp_filter", 0)
 
 
 @case
@@ -139,11 +150,24 @@ def a_backend_must_be_on_a_link(site):
     far = types.SimpleNamespace(name="far", ipv4="198.51.100.4")
     site.node.ip(f"route add {far.ipv4} via {b1.ipv4}")
     address = create(site, [far], site.free_address())
-    await_reasons(site, address, "On no link of the node; direct return passes no router")
+    await_reasons(site, address, "In no subnet of the node; direct return passes no router")
     site.node.lbctl("lb", "set", "lan", address, "healthcheck=false")
-    await_problem(site, "error", "only through a router", "traffic.mode=nat")
+    await_problem(site, "error", "isn't in the subnet of an Ethernet interface", "traffic.mode=nat")
     await_step(site, address, f"far at {far.ipv4} tcp/8080",
-               "'failed'", "On no link of the node", "Put the backend on a link")
+               "'failed'", "In no subnet of the node", "Put the backend into a subnet")
+
+    # A route without a gateway lets the probes pass, but not the clients.
+    near = types.SimpleNamespace(name="near", ipv4="198.51.100.5")
+    address = site.free_address()
+    prepare(b1, address, near.ipv4)
+    site.node.ip(f"route add {near.ipv4} dev eth0",
+                 f"neigh add {near.ipv4} lladdr {b1.mac} dev eth0")
+    create(site, [near], address)
+    await_reasons(site, address, "In no subnet of the node")
+    site.node.ip("address add 198.51.100.11/24 dev eth0")
+    await_reasons(site, address, "online")
+    await_backends(site.client, address, b1)
+    site.node.ip("address delete 198.51.100.11/24 dev eth0")
 
 
 @case

@@ -6,7 +6,7 @@ import socket
 from direct_health import HASTY, LACKS_ADDRESS, await_reasons, create, targets_of
 from direct_lab import await_backends, prepare
 from fixture import FAMILIES, case, run_cases, running_site
-from lab import LIMIT_S
+from lab import LIMIT_S, wait_for
 from servers import haproxy, make_certificate, require
 
 # The first SYN, the first segment of a request, and the first answer to it.
@@ -52,6 +52,7 @@ def each_type_of_check_reaches_a_server_at_the_listen_address(site):
              for address, port, *_ in addresses if port != 81]
     with haproxy(b1, 443, *binds,
                  f"http-request return content-type text/plain file {site.lab.folder}/page"):
+        wait_for("all ports", lambda: b1.run("ss", "-Hltn").count("\n") == len(binds) + 1)
         for address, port, config, _ in addresses:
             create(site, [b1], address, port, **config)
         for address, _, _, expected in addresses:

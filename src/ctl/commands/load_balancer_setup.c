@@ -2,16 +2,36 @@
  * it has nothing of the record but a valid listen address. */
 #include "ctl/commands/load_balancer.h"
 
-#include "rules/mode.h"
-
 #include <arpa/inet.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* In the templates, @ is the address. */
 #define HEADING                                                                                    \
     "# Direct return for @. Run this as root on each backend.\n"                                   \
     "# Its server must listen on that address or on all, at the listen port.\n"                    \
     "set -e\n"
+
+/* No probe finds these faults, because a node is on the backend's link. */
+#define WARN_OF_ROUTE(family)                                                                      \
+    "ip " family " route show default | grep -q . ||\n"                                            \
+    "    echo 'Warning: no default route; the backend needs a route to each client' >&2\n"
+
+#define WARN_OF_FILTER                                                                             \
+    "for file in /proc/sys/net/ipv4/conf/*/rp_filter; do\n"                                        \
+    "    name=$(basename \"${file%/*}\")\n"                                                        \
+    "    case $name in all | default | lo) continue ;; esac\n"                                     \
+    "    filter=$(sort -n \"$file\" /proc/sys/net/ipv4/conf/all/rp_filter | tail -n 1)\n"          \
+    "    [ \"$filter\" != 1 ] || ip route show default | grep -qF \" dev $name \" ||\n"            \
+    "        echo \"Warning: if the nodes are behind $name, set its rp_filter to 2\" >&2\n"        \
+    "done\n"
+
+/* A node refuses to translate an address that it has itself. */
+static const char not_on_nodes[] =
+    "if nft list chain inet lbstate screen >/dev/null 2>&1; then\n"
+    "    echo 'Error: a node of lbstate gets this only after traffic.mode=direct' >&2\n"
+    "    exit 1\n"
+    "fi\n";
 
 #define PERMANENT_ADDRESS(family, prefix)                                                          \
     "# With ifupdown, put into /etc/network/interfaces:\n"                                         \
@@ -24,38 +44,39 @@
     "#   Address=@" prefix "\n"
 
 /* The settings come first, so that the backend never answers ARP for the address. */
-static const char ipv4_script[] =
-    HEADING "sysctl -q -w net.ipv4.conf.all.arp_ignore=1\n"
-            "sysctl -q -w net.ipv4.conf.all.arp_announce=2\n"
-            "ip address replace @/32 dev lo\n"
-            "\n"
-            "# That lasts until a reboot. To keep it, put into /etc/sysctl.d/60-direct.conf:\n"
-            "#   net.ipv4.conf.all.arp_ignore = 1\n"
-            "#   net.ipv4.conf.all.arp_announce = 2\n" PERMANENT_ADDRESS("inet", "/32");
+static const char ipv4_script[] = HEADING "sysctl -q -w net.ipv4.conf.all.arp_ignore=1\n"
+                                          "sysctl -q -w net.ipv4.conf.all.arp_announce=2\n"
+                                          "ip address replace @/32 dev lo\n"
+                                          "\n" WARN_OF_ROUTE("-4") WARN_OF_FILTER
+    "\n"
+    "# That lasts until a reboot. To keep it, put into /etc/sysctl.d/60-direct.conf:\n"
+    "#   net.ipv4.conf.all.arp_ignore = 1\n"
+    "#   net.ipv4.conf.all.arp_announce = 2\n" PERMANENT_ADDRESS("inet", "/32");
 
-static const char ipv6_script[] =
-    HEADING "ip address replace @/128 dev lo nodad\n"
-            "\n"
-            "# That lasts until a reboot.\n" PERMANENT_ADDRESS("inet6", "/128");
+static const char ipv6_script[] = HEADING
+    "ip address replace @/128 dev lo nodad\n"
+    "\n" WARN_OF_ROUTE("-6") "\n"
+                             "# That lasts until a reboot.\n" PERMANENT_ADDRESS("inet6", "/128");
 
 static int print_script(struct ctl *ctl, const json_t *lb, struct lbstate_error *error)
 {
     const json_t *config = json_object_get(lb, "config");
     const char *address = member_text(lb, "listen_address");
     bool is_ipv6 = strchr(address, ':') != NULL;
+    bool is_direct = member_is(config, "traffic.mode", "direct");
     struct in6_addr parsed;
 
     /* A host drops the packets that have one of its own addresses as their source. */
-    if (!mode_is_direct(member_text(config, MODE_KEY)) &&
-        !member_is(config, "traffic.source", "node")) {
+    if (!is_direct && !member_is(config, "traffic.source", "node")) {
         return client_fail(error, LBSTATE_REFUSED,
                            "The load balancer uses NAT, for which backends need no setup. Set "
-                           "traffic.mode=direct, or first traffic.source=node to prepare them "
-                           "while they serve");
+                           "traffic.mode=direct, or first traffic.source=node to prepare other "
+                           "machines than the nodes while they serve");
     }
     if (inet_pton(is_ipv6 ? AF_INET6 : AF_INET, address, &parsed) != 1) {
         return client_fail(error, LBSTATE_PROTOCOL, "The listen address is invalid");
     }
+    fputs(is_direct ? "" : not_on_nodes, ctl->out);
     for (const char *c = is_ipv6 ? ipv6_script : ipv4_script; *c != '\0'; c++) {
         if (*c == '@') {
             fputs(address, ctl->out);

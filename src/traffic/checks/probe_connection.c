@@ -157,7 +157,7 @@ static struct probe_result open_direct(struct probe_connection *c,
     }
     if (hop.kind == HOP_NONE || hop.gateway.family != 0) {
         return (struct probe_result){
-            .verdict = PROBE_FAILED, .text = "On no link of the node", .advice = ADVICE_LINK};
+            .verdict = PROBE_FAILED, .text = PROBE_NO_LINK, .advice = ADVICE_LINK};
     }
     errno_value = stream_open(
         options->streams,

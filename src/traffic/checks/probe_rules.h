@@ -8,6 +8,7 @@
 #define PROBE_DEAD_HOST     "The host doesn't answer"
 #define PROBE_SOURCE_ADVICE ", but only from the listen address: set traffic.source=node"
 
+#define PROBE_NO_LINK     "In no subnet of the node"
 #define PROBE_INVALID_KEY "A key of the check has an invalid value"
 
 #define PROBE_TEXT_SIZE   136

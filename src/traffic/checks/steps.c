@@ -214,11 +214,10 @@ void steps_write_holder(struct json_writer *w, const struct sites *sites, const 
 static void write_failure(const struct step *step, const struct trial *trial)
 {
     static const char *const remedies[N_ADVICES] = {
-        [ADVICE_LINK] = "Put the backend on a link of the nodes, or set traffic.mode=nat",
+        [ADVICE_LINK] = "Put the backend into a subnet of the nodes, or set traffic.mode=nat",
         [ADVICE_SOURCE] =
             "Set traffic.source=node, or give the backend a way back to the listen address",
-        [ADVICE_ADDRESS] = "Run on the backend what `lbctl lb setup` prints, and let its firewall "
-                           "admit the listen address",
+        [ADVICE_ADDRESS] = "Run on the backend what `lbctl lb setup` prints, and see its firewall",
         [ADVICE_SERVER] = "Let its server listen on the listen address, or on all addresses",
     };
     const char *remedy = remedies[probe_advice_of(trial->reason)];
@@ -335,7 +334,10 @@ void steps_write_targets(struct json_writer *w, const struct trials *trials)
     if (trials->has_more) {
         say(&all, UNKNOWN, NULL, "Only the first %d targets are probed", TRIALS_MAX);
     }
-    if (trials->source == SOURCE_CLIENT && !trials->is_direct) {
+    if (trials->is_direct) {
+        say(&all, UNKNOWN, "Connect from a client in another subnet",
+            "Backends answer clients directly, so only a client can test their way back");
+    } else if (trials->source == SOURCE_CLIENT) {
         say(&all, UNKNOWN, "Route the backends' answers through the holder",
             "Backends see the client's address, so only a client can test their way back");
     }

@@ -281,7 +281,7 @@ int stream_open(struct streams *streams, const struct stream_options *options,
     }
     *stream = (struct stream){.streams = streams,
                               .wire = *wire,
-                              .ends = {options->listen, options->backend},
+                              .ends = {.listen = options->listen, .backend = options->backend},
                               .source = options->hop.source,
                               .interface = options->hop.interface.index,
                               .on_ready = options->on_ready,

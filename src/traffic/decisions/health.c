@@ -14,7 +14,7 @@ struct health_target {
     int64_t since;
     char *reason;           /* NULL: "", which most targets have. */
     bool has_former_reason; /* It is from before an edit, which may have changed the check. */
-    bool is_barred;
+    uint8_t bar;            /* An enum probe_advice; see health_bar(). */
 };
 
 static const char *protocol_name(const struct service_check *check)
@@ -219,28 +219,28 @@ static void on_status(struct probe_subscriber *subscriber, enum check_status sta
 {
     struct health_target *target = (struct health_target *)subscriber;
 
-    if (!target->is_barred) {
+    if (target->bar == ADVICE_NONE) {
         set_status(subscriber->data, target, status, reason);
     }
 }
 
-void health_bar(struct health *health, size_t check, bool is_barred)
+void health_bar(struct health *health, size_t check, enum probe_advice bar)
 {
-    static const struct probe_result taken = {.verdict = PROBE_FAILED,
-                                              .advice = ADVICE_ARP,
+    static const struct probe_result taken = {.advice = ADVICE_ARP,
                                               .text = "It takes the listen address on the link"};
+    static const struct probe_result away = {.advice = ADVICE_LINK, .text = PROBE_NO_LINK};
     struct health_target *target = &health->targets[check];
     char reason[PROBE_REASON_SIZE];
 
-    if (is_barred == target->is_barred) {
+    if (bar == target->bar) {
         return;
     }
-    target->is_barred = is_barred;
-    if (is_barred) {
-        probe_result_format(&taken, reason, sizeof reason);
-        set_status(health, target, CHECK_OFFLINE, reason);
-    } else {
+    target->bar = (uint8_t)bar;
+    if (bar == ADVICE_NONE) {
         prober_remind(&target->subscriber);
+    } else {
+        probe_result_format(bar == ADVICE_ARP ? &taken : &away, reason, sizeof reason);
+        set_status(health, target, CHECK_OFFLINE, reason);
     }
 }
 
@@ -265,7 +265,7 @@ static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
     struct health_target *target = (struct health_target *)subscriber;
     const struct service_check *check = &health->service->checks[target - health->targets];
 
-    if (check->status == CHECK_OFFLINE && !target->is_barred &&
+    if (check->status == CHECK_OFFLINE && target->bar == ADVICE_NONE &&
         (subscriber->outcome == PROBE_DOWN || subscriber->outcome == PROBE_NO_WAY_BACK) &&
         (target->has_former_reason ? strcmp(reason, get_reason(target)) != 0
                                    : get_blame(reason) != get_blame(get_reason(target)))) {
@@ -335,7 +335,7 @@ int health_start_probes(struct health *health, struct prober *prober, struct err
         bool is_offline = service->checks[i].status == CHECK_OFFLINE;
         int rv;
 
-        health->targets[i].is_barred = false;
+        health->targets[i].bar = ADVICE_NONE;
         *subscriber = (struct probe_subscriber){
             .data = health,
             .source = has_source ? &service->address : NULL,

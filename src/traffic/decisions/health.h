@@ -70,9 +70,9 @@ bool health_lacks_way_back(const struct health *health, size_t check);
 /* Returns why the target is offline, until HEALTH changes. */
 const char *health_get_reason(const struct health *health, size_t check);
 
-/* While IS_BARRED, the target is offline whatever its probes say, because it takes the listen address
- * on the link. HEALTH must probe, and forgets this when it stops. */
-void health_bar(struct health *health, size_t check, bool is_barred);
+/* With ADVICE_ARP or ADVICE_LINK, the target is offline for that reason, whatever its probes say.
+ * ADVICE_NONE ends that. HEALTH must probe, and forgets this when it stops. */
+void health_bar(struct health *health, size_t check, enum probe_advice bar);
 
 void health_set_drained(struct health *health, size_t backend);
 

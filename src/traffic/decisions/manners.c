@@ -27,6 +27,30 @@ bool manners_is_backend(const struct site *site, const struct mac *mac)
            find_target(site, site->health->service, mac, 1) != NULL;
 }
 
+/* MACS are those of N squatters. */
+static void bar_targets(const struct site *site, const struct mac *macs, size_t n)
+{
+    const struct service *service = site->health->service;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t k = 0; k < service->ports[i].n_targets; k++) {
+            const struct target *target = &service->ports[i].targets[k];
+            enum probe_advice bar = ADVICE_NONE;
+
+            if (service_check_of(service, target) == NULL) {
+                continue;
+            }
+            if (service_target_is_away(service, target)) {
+                bar = ADVICE_LINK;
+            } else if (n > 0 && target->check < TARGETS_MAX &&
+                       survey_has_mac(site->sites->survey, &target->address, macs, n)) {
+                bar = ADVICE_ARP;
+            }
+            health_bar(site->health, target->check, bar);
+        }
+    }
+}
+
 void manners_update(struct site *site)
 {
     struct health *health = site->health;
@@ -42,9 +66,7 @@ void manners_update(struct site *site)
     }
     site->probed_version = is_guarded ? health->version : 0;
     site->reach.squatter = target == NULL ? (struct ip){0} : *target;
-    for (size_t i = 0; service->is_direct && health->prober != NULL && i < service->n_checks; i++) {
-        health_bar(health, i,
-                   target != NULL && i < TARGETS_MAX &&
-                       survey_has_mac(site->sites->survey, &service->checks[i].address, macs, n));
+    if (service->is_direct && health->prober != NULL) {
+        bar_targets(site, macs, target == NULL ? 0 : n);
     }
 }

@@ -1,5 +1,8 @@
-/* manners.h - takes a backend of direct return out while it answers for the listen address on the link,
- * or asks from it. Only the node that guards the address learns of that (link/squatters.h). */
+/* manners.h - takes a backend of direct return out for the faults that its probes can't find.
+ *
+ * - It answers for the listen address on the link, or asks from it. Only the node that guards the
+ *   address learns of that (link/squatters.h).
+ * - The rules have no interface for it, although a route may lead there. */
 #ifndef LBSTATE_TRAFFIC_MANNERS_H
 #define LBSTATE_TRAFFIC_MANNERS_H
 
@@ -9,7 +12,7 @@
  * kernel doesn't know is asked for it, so a later call may know more. SITE may be NULL. */
 bool manners_is_backend(const struct site *site, const struct mac *mac);
 
-/* Follows what the link says. Call it after the clearance and the health of SITE are updated. */
+/* Follows what the link says. Call it after SITE's clearance, health and places of targets are updated. */
 void manners_update(struct site *site);
 
 #endif

@@ -127,6 +127,9 @@ static struct summary summarize(const struct reach *reach, const struct health *
             const struct target *target = &state.port->targets[k];
             enum way way = ways == NULL ? WAY_USUAL : (enum way)ways[at];
 
+            if (way <= WAY_OTHER_LINK && service_target_is_away(service, target)) {
+                way = WAY_ROUTED;
+            }
             if (target->state == TARGET_ACTIVE && is_checked) {
                 add_checked(&state, reach, health, target, way);
             } else if (target->state == TARGET_ACTIVE &&
@@ -173,10 +176,10 @@ static void say_cut(struct verdict *verdict, const struct port_state *state,
     verdict->severity = severity;
     if (state->cut_way == WAY_ROUTED) {
         snprintf(verdict->cause, sizeof verdict->cause,
-                 "The node reaches %s, a backend of %s, only through a router, which direct return "
-                 "can't pass",
+                 "%s, a backend of %s, isn't in the subnet of an Ethernet interface of the node, "
+                 "as direct return needs",
                  target, port);
-        verdict->remedy = "Put the backend on a link of the nodes, or set traffic.mode=nat";
+        verdict->remedy = "Put the backend into a subnet of the nodes, or set traffic.mode=nat";
         return;
     }
     snprintf(verdict->cause, sizeof verdict->cause,

@@ -164,6 +164,13 @@ static inline bool service_target_has_failed(const struct service *service,
                              (check->status == CHECK_UNKNOWN && check->starts_offline));
 }
 
+/* True: direct return has no interface that leads to TARGET. */
+static inline bool service_target_is_away(const struct service *service,
+                                          const struct target *target)
+{
+    return service->is_direct && !target->is_own && target->interface == 0;
+}
+
 /* True: health checks take a target out that fails its clients. They can't if the traffic has a source
  * that they can't have. */
 static inline bool service_trusts_checks(const struct service *service)

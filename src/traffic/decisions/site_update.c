@@ -267,14 +267,14 @@ static int update_rules(struct site *site, const struct facts *facts, struct err
         (site->is_answered || facts->is_routed || facts->record->service->n_checks == 0);
     int rv = update_health(site, facts->record, is_probed, error);
 
-    if (rv == ERROR_NONE) {
-        manners_update(site);
-    }
     if (rv == ERROR_NONE && facts->route != NULL) {
         site->are_rules_stale |= service_set_parent(site->health->service, facts->route->parent);
     }
     if (rv == ERROR_NONE) {
         rv = target_places_note(site->health->service, sites->link, &site->are_rules_stale, error);
+    }
+    if (rv == ERROR_NONE) {
+        manners_update(site);
     }
     if (rv == ERROR_NONE && site->are_rules_stale) {
         site->are_rules_stale = false;

@@ -13,7 +13,7 @@ enum way {
     WAY_USUAL,      /* Through the interface of the listen address, to this node, or unknown. */
     WAY_OTHER_LINK, /* Through another interface. */
     WAY_BROADCAST,
-    WAY_ROUTED, /* Through a gateway. Only with direct return, which can't pass one. */
+    WAY_ROUTED, /* Only with direct return: through a gateway, or in no subnet of the node. */
     WAY_NO_ROUTE,
     WAY_NO_CARRIER,
     WAY_CUT_OFF, /* Through another interface, whose link is dead. Only without health checks. */
