@@ -14,6 +14,7 @@ from lab import Argument
 from report import markdown, number
 
 TURN_MS = 200  # The speed of a virtual machine changes within seconds.
+EXPIRY_MS = 11000  # Then flows expire as fast as they come.
 MIB = 2 ** 20
 ROUTING_GOAL = 1.1
 PROXY_GOAL = 0.5
@@ -23,10 +24,10 @@ LOADS = CONNECTION, DOWNLOAD, EXCHANGE = ("a connection", "a download of 1 MiB",
 
 
 class Cost(NamedTuple):
-    """Of one connection, download or exchange. BACKGROUND_US is a part of US."""
+    """Of one connection, download or exchange."""
 
-    us: float
-    background_us: float
+    us: float  # Of the client, the servers and the proxy.
+    background: float  # The time of the daemons and the kernel's threads, as a share of US.
     packets: float  # That the node has received.
 
 
@@ -73,7 +74,7 @@ def take_turn(lan: Farm, load: str, turn: int, milliseconds: int) -> Cost:
     output = lan.client.run(lan.lab.build / "bench" / str(program), *arguments, milliseconds)
     seconds, background_seconds = time_of_children() - client + foreground(), background()
     n = int(output.split()[1])
-    return Cost(1e6 * (seconds + background_seconds) / n, 1e6 * background_seconds / n,
+    return Cost(1e6 * seconds / n, background_seconds / seconds,
                 (sum(map(lan.count_received, lan.nodes)) - packets) / n)
 
 
@@ -100,6 +101,9 @@ def describe(costs: dict[tuple[str, str], list[Cost]]) -> str:
     whole = [["", *PATHS]]
     whole += [[load, *(f"{number(statistics.median(cost.us for cost in costs[load, path]))} us"
                        for path in PATHS)] for load in LOADS]
+    whole += [[f"{load}: share of daemons and kernel threads",
+               *(f"{100 * (1 - 1 / (1 + costs[load, path][0].background)):.1f} %"
+                 for path in PATHS)] for load in LOADS]
     ratios = [["", "ratio", "goal", "reached"]]
     for load in (CONNECTION, DOWNLOAD):
         for path, other, goal in ((DIRECT, ROUTED, ROUTING_GOAL), (DIRECT, PROXY, PROXY_GOAL),
@@ -122,7 +126,19 @@ def describe(costs: dict[tuple[str, str], list[Cost]]) -> str:
             f"## What the node adds to the path without a node\n\n{markdown(own)}")
 
 
-def measure(directory: str, build: str, turns: int, steady_seconds: int) -> str:
+def measure_background(lans: dict[str, Farm], seconds: int) -> dict[tuple[str, str], float]:
+    """Work that is put off would fall into the turn of another path, so it has runs of its own."""
+    shares = {}
+    for load in (EXCHANGE, DOWNLOAD, CONNECTION):
+        for path in (BARE, ROUTED, PROXY, NAT, DIRECT):  # Those that leave work behind come last.
+            if load == CONNECTION and path in (NAT, DIRECT):
+                take_turn(lans[path], load, 0, EXPIRY_MS)
+            milliseconds = seconds * (1000 if load == CONNECTION else 500)
+            shares[load, path] = take_turn(lans[path], load, 0, milliseconds).background
+    return shares
+
+
+def measure(directory: str, build: str, turns: int, seconds: int) -> str:
     """Returns Markdown."""
     with on_one_processor(), contextlib.ExitStack() as stack:
         labs = [stack.enter_context(new_lab(directory, build)) for _ in PATHS]
@@ -135,11 +151,11 @@ def measure(directory: str, build: str, turns: int, steady_seconds: int) -> str:
                 lan.await_answer(address)
         costs: dict[tuple[str, str], list[Cost]] = {
             (load, path): [] for load in LOADS for path in PATHS}
-        for load in LOADS[::-1]:  # The flows of ended connections would burden the other loads.
+        shares = measure_background(lans, seconds)
+        for load in LOADS:
             for turn in range(turns):
                 for path in PATHS[::-1 if turn % 2 else 1]:
-                    costs[load, path].append(take_turn(lans[path], load, turn, TURN_MS))
-        steady = take_turn(direct, CONNECTION, 0, 1000 * steady_seconds)
-    return (f"{describe(costs)}\nWith {steady_seconds} s of direct connections without a pause, "
-            f"a connection takes {number(steady.us)} us. The daemons and the kernel's threads have "
-            f"{number(steady.background_us)} us of that.\n")
+                    cost, share = take_turn(lans[path], load, turn, TURN_MS), shares[load, path]
+                    costs[load, path].append(Cost(cost.us * (1 + share), share, cost.packets))
+    return describe(costs) + ("" if kernel_threads() else
+                              "\nThe kernel's threads aren't visible here, and aren't counted.\n")

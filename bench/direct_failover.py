@@ -179,6 +179,8 @@ def pull_cable(site: Site, node: Node) -> float:
     node.plug_in()
     if not failed:
         raise BenchError(f"{node} had no connections when it lost its cable")
+    if max(failed) > CABLE_WATCH_S - 0.1:
+        raise BenchError(f"connections still fail {CABLE_WATCH_S} s after {node} lost its cable")
     return max(failed) + CABLE_PERIOD
 
 
