@@ -44,7 +44,7 @@ def find_complaints(network, attempts, check, limits):
     for record in network.records.values():
         everybody = [each for each in attempts if each.record is record]
         own = [each for each in everybody if each.client is not network.outsider]
-        able = [] if limits.has_stale_announcer() else network.able_nodes(record)
+        able = [] if limits.has_stale_announcer(record) else network.able_nodes(record)
         if able and any(is_served(each) for each in everybody if each.client is network.outsider):
             complaints.append(f"{record.address} serves a client that it doesn't allow")
         if able and len({network.holders.get(each.address) for each in network.group(record)}) > 1:

@@ -1,5 +1,4 @@
 """The faults that no node can tell from a working network. The manual states each of them."""
-from model import Model
 
 
 class Limits:
@@ -8,22 +7,21 @@ class Limits:
         self.asked = None  # The node that has run the last `status --check`.
         self.informed = set()  # The processes of lbtrafficd that have heard the clients.
         self.updated = set()  # Those that have all records.
-        self.behind = set()  # The nodes that have missed a write.
+        self.known = {}  # For each node, the records as it has last got them.
 
     def note_write(self):
-        model = self.network.model
         self.updated.clear()
-        self.behind |= {name for name in model.layout.nodes if not self.follows(name)}
 
     def follows(self, name):
         model = self.network.model
         return name in model.majority() and model.works("lbtrafficd", name)
 
-    def has_stale_announcer(self):
-        """The loss of the store withdraws nothing, so a node may announce with old records."""
+    def has_stale_announcer(self, record):
+        """The loss of the store withdraws nothing, so a node may announce an old record."""
         model = self.network.model
-        return model.layout.is_bgp and any(model.is_present(name) and not self.follows(name)
-                                           for name in self.behind)
+        return model.layout.is_bgp and any(
+            model.is_present(name) and not self.follows(name) and
+            records.get(record.number, record) != record for name, records in self.known.items())
 
     def with_records(self, names):
         """Returns NAMES if the lbtrafficd of each has all records, and else none."""
@@ -32,7 +30,8 @@ class Limits:
 
     def end_step(self):
         model = self.network.model
-        self.behind = {name for name in self.behind if not self.follows(name)}
+        self.known |= {name: dict(self.network.records) for name in model.layout.nodes
+                       if self.follows(name)}
         # An address that no node can take may have no holder to stand in for.
         if all(map(self.network.able_nodes, self.network.records.values())):
             self.updated |= {self.network.hosts[name].traffic.process for name in model.majority()
@@ -44,14 +43,7 @@ class Limits:
     def excuse(self, record):
         """Whether `status --check` may pass although clients of RECORD fail."""
         return (self.may_be_one_way(record) or self.may_be_closed_on_purpose(record) or
-                self.knows_no_neighbour() or self.lacks_only_speakers(record))
-
-    def lacks_only_speakers(self, record):
-        """lbtrafficd offers addresses, and doesn't see whether a routing daemon announces them."""
-        model = self.network.model
-        mended = Model(model.layout, {fact for fact in model.broken if fact[0] != "speaker"})
-        return (not any(model.could_serve(node, record) for node in model.layout.nodes) and
-                any(mended.could_serve(node, record) for node in model.layout.nodes))
+                self.knows_no_neighbour())
 
     def hears_no_holder(self):
         """Whether `status --check` may fail, as unknown, although all clients are served."""

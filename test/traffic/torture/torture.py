@@ -128,8 +128,7 @@ class Trial:
 
     def check_lasting(self, kind):
         """Two faults may take all copies of a flow, and so may one if there is only one node."""
-        if (len(self.faults) > 1 or self.judge.limits.has_stale_announcer() or
-                (len(self.layout.nodes) == 1 and kind in ("flush", "reboot"))):
+        if len(self.faults) > 1 or (len(self.layout.nodes) == 1 and kind in ("flush", "reboot")):
             self.lasting.keep(lambda _: False)
         if complaints := self.lasting.check():
             raise Violation("; ".join(complaints))
