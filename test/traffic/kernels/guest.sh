@@ -3,7 +3,7 @@
 # busybox, iproute2 and nft, because Python is too slow under emulation.
 set -eu
 
-limit_s=180 # For something that hangs, not for something slow.
+limit_s=300 # For something that hangs, not for something slow.
 addresses=  # Of the load balancers so far.
 export PATH=/bin:/applets LBSTATE_SOCKET=/run/lbstate.socket
 
@@ -187,10 +187,17 @@ is_offered() {
     on node ip address show dev lbstate0 | grep -q " $1/"
 }
 
-# The client's routes stand in for a router.
+misses_session() {
+    lbctl status | grep -q 'No routing daemon'
+}
+
+# The client stands in for a router, with static routes and a silent connection to the port of BGP.
 offer() {
     say "the node offers the addresses for BGP"
     lbctl network set lan traffic.announce=bgp parent=br0
+    await misses_session
+    on client nc -l -p 179 -e sleep 86400 &
+    until on node nc 192.0.2.20 179 -e sleep 86400; do sleep 1; done &
     for address in $addresses; do
         await is_offered "$address"
         case $address in
@@ -215,10 +222,10 @@ mount -t devtmpfs devtmpfs /dev
 trap finish EXIT
 echo "Linux $(uname -r), $(nft --version)"
 set_up
-try nat 192.0.2.129 192.0.2. 192.0.2.129
-try nat 2001:db8::101 2001:db8:: 2001:db8::101
 try direct 192.0.2.130 192.0.2. 192.0.2.20
 try direct 2001:db8::102 2001:db8:: 2001:db8::20
+try nat 192.0.2.129 192.0.2. 192.0.2.129
+try nat 2001:db8::101 2001:db8:: 2001:db8::101
 replace_interface
 use_bridge
 offer
