@@ -8,9 +8,10 @@
 #define INQUIRY_FLOWS    "flows" /* Only another lbtrafficd asks this. */
 #define INQUIRY_VISIT    "visit"
 
-#define INQUIRIES_MAX     32    /* Open ones, at one lbstated or lbtrafficd. */
-#define INQUIRY_POLL_MS   20000 /* lbstated ends a poll without inquiries after this time. */
-#define INQUIRY_RETRY_MS  250   /* lbtrafficd's pause after a poll has failed. */
-#define INQUIRY_ANSWER_MS 5500  /* From the delivery of an inquiry to its answer. */
+#define INQUIRIES_MAX      32    /* Open ones, at one lbstated or lbtrafficd. */
+#define FLOW_INQUIRIES_MAX 32    /* Those for flows count apart. */
+#define INQUIRY_POLL_MS    20000 /* lbstated ends a poll without inquiries after this time. */
+#define INQUIRY_RETRY_MS   250   /* lbtrafficd's pause after a poll has failed. */
+#define INQUIRY_ANSWER_MS  5500  /* From the delivery of an inquiry to its answer. */
 
 #endif

@@ -79,9 +79,10 @@ enum finding_topic {
     FINDING_TRANSLATION,
     FINDING_RECORD,
     FINDING_OFFER,
+    FINDING_CONNECTIONS,
 };
 
-#define FINDING_TOPICS (FINDING_OFFER + 1)
+#define FINDING_TOPICS (FINDING_CONNECTIONS + 1)
 
 enum finding_severity {
     FINDING_WARNING,  /* Clients are served, as far as the node knows. */
@@ -95,7 +96,7 @@ struct lease_finding {
     /* "": it concerns all addresses. */
     const char *address; //db: max=64
     enum finding_topic
-        topic; //db: values=link,conflict,passage,backends,port,translation,record,offer
+        topic; //db: values=link,conflict,passage,backends,port,translation,record,offer,connections
     enum finding_severity severity; //db: values=warning,unserved,unfit
     const char *cause;              //db: max=400
     const char *remedy;             //db: max=400

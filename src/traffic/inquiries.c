@@ -191,7 +191,7 @@ static const char *text_of(const json_t *object, const char *key)
 static void begin(struct inquiries *inquiries, const json_t *item)
 {
     const char *question = text_of(item, "question");
-    bool is_full = inquiries->n_open == INQUIRIES_MAX;
+    bool is_full = inquiries->n_open == INQUIRIES_MAX + FLOW_INQUIRIES_MAX;
     struct inquiry *inquiry = is_full ? NULL : calloc(1, sizeof *inquiry);
 
     if (inquiry == NULL) {

@@ -5,6 +5,7 @@ import contextlib
 import json
 import signal
 import socket
+import time
 
 from fixture import CHECKED, FAMILIES, case, run_cases, running_site
 
@@ -14,6 +15,7 @@ from lab import Failure, wait_for
 from peers import Connections, Server, exchange, outcome, read_answer
 
 PAUSE_S = 0.2
+PATIENCE_S = 2.5
 TCP_REPAIR = 19  # Such a socket closes without a packet.
 ROUTED = {"ipv4": "203.0.113.80", "ipv6": "2001:db8:113::80"}
 
@@ -199,6 +201,19 @@ def all_nodes(site):
     await_shared(site.nodes, 0)
     for address in both:
         wait_for("the drain", lambda: drained(site, address) == ["b2"], PAUSE_S)
+
+    # A node that starts waits for the others' connections, but not for ever.
+    for node in site.nodes:
+        node.traffic.stop()
+    n3.run("nft", "flush", "ruleset")
+    n3.ip("link delete lbstate0")
+    start = time.monotonic()
+    n3.traffic.start()
+    spread(site, [n3])
+    assert time.monotonic() - start >= PATIENCE_S
+    for node in (n1, n2):
+        node.traffic.start()
+    for address in both:
         site.write("DELETE", f"networks/routed/load-balancers/{address}")
 
 

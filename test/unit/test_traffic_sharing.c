@@ -335,9 +335,11 @@ static void test_limits(void **state)
     assert_int_equal(pass_on(&bench.ledger, &cursor, &other, 0), LEDGER_OPEN_MAX);
     assert_int_equal(other.n_open, LEDGER_OPEN_MAX);
 
+    assert_true(bench.is_busy[1]);
+
     /* Silent connections make room, but only as many as must. */
     assert_int_equal(audit_at(&bench, AUDIT_OPEN_S), 0);
-    assert_int_equal(bench.ledger.n_open, LEDGER_OPEN_MAX / 8 * 7);
+    assert_int_equal(bench.ledger.n_open, AUDIT_TIGHT);
     merge(&bench.ledger, note);
 
     ledger_clear(&other);
@@ -351,6 +353,34 @@ static void test_limits(void **state)
     assert_null(ledger_find(&other, &note));
     ledger_clear(&other);
     close_bench(&bench);
+}
+
+static void test_flood_spares_others(void **state)
+{
+    struct note quiet = make_note(1, "192.0.2.4");
+    struct note forged = quiet;
+    struct bench flooded;
+    struct bench other;
+    struct audited *services[] = {&flooded.audited, &other.audited};
+    struct ledger *ledger = &flooded.ledger;
+
+    (void)state;
+    open_bench(&flooded);
+    open_bench(&other);
+    quiet.key.address[3] = other.audited.address[3] = 81;
+    quiet.seen_s -= AUDIT_OPEN_S;
+    merge(ledger, quiet);
+    for (uint32_t i = 1; i < AUDIT_CROWDED; i++) {
+        memcpy(forged.key.client, &i, sizeof i);
+        merge(ledger, forged);
+    }
+    assert_int_equal(audit_run(ledger, services, 2, NOW_S, &flooded.audit, &error), ERROR_NONE);
+    assert_non_null(ledger_find(ledger, &quiet));
+    assert_true(audit_refuses(ledger, audit_find(services, 2, &forged)));
+    assert_false(audit_refuses(ledger, audit_find(services, 2, &quiet)));
+    assert_true(flooded.is_busy[1] && !other.is_busy[1]);
+    close_bench(&flooded);
+    close_bench(&other);
 }
 
 static int read_formers(struct formers *formers, const char *text)
@@ -427,6 +457,7 @@ int main(void)
         cmocka_unit_test(test_silence),
         cmocka_unit_test(test_disabled_and_removed),
         cmocka_unit_test(test_limits),
+        cmocka_unit_test(test_flood_spares_others),
         cmocka_unit_test(test_formers),
     };
 

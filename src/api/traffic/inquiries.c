@@ -32,6 +32,7 @@ struct inquiry {
     char address[IP_TEXT_SIZE];
     int64_t cursor; /* Of INQUIRY_FLOWS, which has no address. */
     int64_t id;     /* 0: lbtrafficd hasn't got it yet. */
+    size_t *n_open; /* The counter of its kind. */
     uint64_t deadline_us;
     struct peer_request request; /* If it is for another member. */
 };
@@ -40,6 +41,7 @@ struct inquiries {
     uv_timer_t timer;
     struct queue own; /* For this member's lbtrafficd. */
     size_t n_open;    /* With those for other members. */
+    size_t n_flows_open;
     int64_t last_id;
     struct api_call *poll; /* NULL: lbtrafficd doesn't wait. */
 };
@@ -57,10 +59,10 @@ static void respond_unanswered(struct api_call *call, const char *cause, const c
     response_send(&response, call, NULL, 0);
 }
 
-static struct api_call *take(struct inquiries *inquiries, struct inquiry *inquiry)
+static struct api_call *take(struct inquiry *inquiry)
 {
     queue_remove(&inquiry->link);
-    inquiries->n_open--;
+    --*inquiry->n_open;
     return inquiry->call;
 }
 
@@ -121,11 +123,10 @@ static void advance(struct inquiries *inquiries)
         if (now_us < inquiry->deadline_us) {
             due_us = MIN(due_us, inquiry->deadline_us);
         } else if (inquiry->id == 0) {
-            respond_unanswered(take(inquiries, inquiry),
-                               "Its lbtrafficd doesn't run, or is of release 0.2.0",
+            respond_unanswered(take(inquiry), "Its lbtrafficd doesn't run, or is of release 0.2.0",
                                "See `systemctl status lbtrafficd` there, or upgrade it");
         } else {
-            respond_unanswered(take(inquiries, inquiry), "Its lbtrafficd didn't answer in time",
+            respond_unanswered(take(inquiry), "Its lbtrafficd didn't answer in time",
                                "See `journalctl -u lbtrafficd` there");
         }
     }
@@ -204,7 +205,7 @@ void handle_traffic_answers_post(struct api_call *call)
         if (inquiry->id == id) {
             response_begin(&response);
             json_write_raw(&response.json, call->http->body, call->http->body_size);
-            response_send(&response, take(inquiries, inquiry), NULL, 0);
+            response_send(&response, take(inquiry), NULL, 0);
             break;
         }
     }
@@ -216,11 +217,12 @@ void handle_traffic_answers_post(struct api_call *call)
 static void on_relayed(struct peer_request *request)
 {
     static const struct http_header header = {"Content-Type", "application/json"};
-    struct api_call *call = request->data;
+    const struct inquiry *inquiry = request->data;
+    struct api_call *call = inquiry->call;
     struct error cause = request->error;
 
     if (call->api->inquiries != NULL) {
-        call->api->inquiries->n_open--;
+        --*inquiry->n_open;
     }
     arena_take(&call->http->arena, &request->arena);
     if (cause.code != ERROR_NONE) {
@@ -242,7 +244,7 @@ static void relay(struct inquiry *inquiry, uint64_t member_id)
     const struct http_request *http = inquiry->call->http;
 
     peer_request_init(request);
-    request->data = inquiry->call;
+    request->data = inquiry;
     request->member_id = member_id;
     request->method = http->method;
     request->target = http->path;
@@ -275,23 +277,25 @@ static void submit(struct api_call *call, uint64_t member_id, const struct inqui
     size_t max = call->caller == CALLER_READER || call->http->peer.kind == HTTP_PEER_REMOTE
                      ? READERS_INQUIRIES_MAX
                      : INQUIRIES_MAX;
+    bool is_for_flows = strcmp(wanted->question, INQUIRY_FLOWS) == 0;
+    size_t *n_open = is_for_flows ? &inquiries->n_flows_open : &inquiries->n_open;
     struct inquiry *inquiry;
 
     if (member_id == 0) {
         respond_unanswered(call, "It isn't a member of the cluster", "See `lbctl status`");
         return;
     }
-    if (inquiries->n_open >= max) {
-        api_fail(call, ERROR_UNAVAILABLE, "%zu inquiries are open already; try again",
-                 inquiries->n_open);
+    if (*n_open >= (is_for_flows ? FLOW_INQUIRIES_MAX : max)) {
+        api_fail(call, ERROR_UNAVAILABLE, "%zu inquiries are open already; try again", *n_open);
         return;
     }
     inquiry = api_alloc(call, sizeof *inquiry);
     if (inquiry == NULL) {
         return;
     }
-    inquiries->n_open++;
+    ++*n_open;
     *inquiry = *wanted;
+    inquiry->n_open = n_open;
     inquiry->call = call;
     if (member_id != cluster_own_id(call->api->cluster)) {
         relay(inquiry, member_id);
@@ -478,8 +482,8 @@ void inquiries_close(struct api *api)
         api_fail(inquiries->poll, ERROR_UNAVAILABLE, "lbstate is shutting down");
     }
     while (!queue_empty(&inquiries->own)) {
-        api_fail(take(inquiries, queue_object(inquiries->own.next, struct inquiry, link)),
-                 ERROR_UNAVAILABLE, "lbstate is shutting down");
+        api_fail(take(queue_object(inquiries->own.next, struct inquiry, link)), ERROR_UNAVAILABLE,
+                 "lbstate is shutting down");
     }
     uv_close((uv_handle_t *)&inquiries->timer, on_closed);
 }

@@ -22,9 +22,6 @@
 
 #define DRAIN_PROVOKE_S 60
 
-/* Beyond this, connections that don't count as open make room, the oldest first. */
-#define CROWDED (LEDGER_OPEN_MAX / 8 * 7)
-
 /* The connections to one port of one target. */
 struct group {
     struct {
@@ -49,6 +46,7 @@ struct pass {
     int64_t now_s;
     struct audit *audit;
     struct hash_table groups;
+    bool has_excess; /* A service exceeds its share. */
     bool lacks_memory;
 };
 
@@ -65,19 +63,65 @@ int audited_compare(const void *a, const void *b)
     return compare_address(*(struct audited *const *)a, other->family, other->address);
 }
 
-static void find_services(const struct pass *pass, struct group *group)
+static size_t find_first(struct audited *const *services, size_t n_services, unsigned family,
+                         const uint8_t *address)
 {
-    size_t high = pass->n_services;
+    size_t low = 0;
+    size_t high = n_services;
 
-    while (group->first < high) {
-        size_t middle = group->first + (high - group->first) / 2;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
 
-        if (compare_address(pass->services[middle], group->name.family, group->name.address) < 0) {
-            group->first = middle + 1;
+        if (compare_address(services[middle], family, address) < 0) {
+            low = middle + 1;
         } else {
             high = middle;
         }
     }
+    return low;
+}
+
+struct audited *audit_find(struct audited *const *services, size_t n_services,
+                           const struct note *note)
+{
+    size_t i = find_first(services, n_services, note->family, note->key.address);
+
+    return i < n_services && compare_address(services[i], note->family, note->key.address) == 0
+               ? services[i]
+               : NULL;
+}
+
+static void count_entry(void *data, struct ledger_entry *entry)
+{
+    struct pass *pass = data;
+    struct audited *service = audit_find(pass->services, pass->n_services, &entry->note);
+
+    if (service != NULL && !entry->note.is_closed) {
+        pass->has_excess |= ++service->n_entries > AUDIT_SHARE;
+    }
+}
+
+bool audit_count(const struct ledger *ledger, struct audited *const *services, size_t n_services)
+{
+    struct pass pass = {.services = services, .n_services = n_services};
+
+    for (size_t i = 0; i < n_services; i++) {
+        services[i]->n_entries = 0;
+    }
+    ledger_visit(ledger, 0, count_entry, &pass);
+    return pass.has_excess;
+}
+
+bool audit_refuses(const struct ledger *ledger, const struct audited *service)
+{
+    return ledger->n_open >=
+           (service != NULL && service->n_entries > AUDIT_SHARE ? AUDIT_CROWDED : LEDGER_OPEN_MAX);
+}
+
+static void find_services(const struct pass *pass, struct group *group)
+{
+    group->first =
+        find_first(pass->services, pass->n_services, group->name.family, group->name.address);
     group->end = group->first;
     while (group->end < pass->n_services &&
            compare_address(pass->services[group->end], group->name.family, group->name.address) ==
@@ -267,10 +311,6 @@ static void visit(void *data, struct ledger_entry *entry)
         }
         return;
     }
-    if (!is_recent && pass->ledger->n_open > CROWDED) {
-        forget(pass, entry);
-        return;
-    }
     group = get_group(pass, &entry->note);
     if (group == NULL) {
         return;
@@ -284,7 +324,10 @@ static void visit(void *data, struct ledger_entry *entry)
         return;
     }
     entry->is_served = true;
-    if (group->is_ended || silence_s >= NOTE_LIFETIME_S) {
+    if (!is_recent && pass->ledger->n_open > AUDIT_TIGHT &&
+        (!pass->has_excess || pass->services[group->first]->n_entries > AUDIT_SHARE)) {
+        forget(pass, entry);
+    } else if (group->is_ended || silence_s >= NOTE_LIFETIME_S) {
         cut(pass, entry, group->is_ended && group->is_held);
     } else {
         keep(pass, entry, group, is_recent);
@@ -323,8 +366,9 @@ int audit_run(struct ledger *ledger, struct audited *const *services, size_t n_s
     struct hash_entry *next;
 
     *ret_audit = (struct audit){.next_s = now_s + REPEAT_S};
+    pass.has_excess = ledger->n_open > AUDIT_TIGHT && audit_count(ledger, services, n_services);
     for (size_t i = 0; i < n_services; i++) {
-        memset(services[i]->is_busy, 0, services[i]->n_backends);
+        memset(services[i]->is_busy, audit_refuses(ledger, services[i]), services[i]->n_backends);
     }
     ledger_visit(ledger, 0, visit, &pass);
     for (struct hash_entry *i = hash_table_next(&pass.groups, NULL); i != NULL; i = next) {

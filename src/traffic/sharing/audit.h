@@ -15,6 +15,15 @@
 /* The kernel is asked so often for the last packet of a connection. */
 #define AUDIT_CHECK_S (5 * 60)
 
+/* Anybody can forge connections. So an address that has over AUDIT_SHARE of them gets no more once the
+ * ledger has AUDIT_CROWDED. The rest of its room is for the other addresses. */
+#define AUDIT_CROWDED 262144
+#define AUDIT_SHARE   16384
+
+/* Beyond this, connections that don't count as open make room, the oldest first. Those of an address
+ * within its share stay while another one exceeds it. */
+#define AUDIT_TIGHT (AUDIT_CROWDED / 8 * 7)
+
 /* One version of a direct service that the kernel has. */
 struct audited {
     struct shared_service *shared;
@@ -23,11 +32,24 @@ struct audited {
     bool is_held;
     atomic_bool is_outdated; /* The kernel may have newer rules. */
     size_t n_backends;       /* Of nat_count_backends(). */
-    bool *is_busy;           /* For each of those: it drains, and has an open connection. */
+    bool *is_busy;           /* For each of those: it drains, and may have a connection. */
+    size_t n_entries;        /* Its open ones, at the last audit_count(). */
 };
 
 /* For qsort() of pointers to struct audited. */
 int audited_compare(const void *a, const void *b);
+
+/* Below, SERVICES are sorted. */
+
+/* Returns the first service with the address of NOTE, or NULL. */
+struct audited *audit_find(struct audited *const *services, size_t n_services,
+                           const struct note *note);
+
+/* Sets N_ENTRIES of SERVICES. True: one exceeds its share. */
+bool audit_count(const struct ledger *ledger, struct audited *const *services, size_t n_services);
+
+/* True: LEDGER takes no further connection of SERVICE, which may be NULL. */
+bool audit_refuses(const struct ledger *ledger, const struct audited *service);
 
 /* A target that has connections, and that the service of ADDRESS lacks. */
 struct orphan {
@@ -44,7 +66,7 @@ struct audit {
     int64_t next_s;         /* The next pass is due then, even if nothing changes. */
 };
 
-/* SERVICES are sorted. This sets their IS_BUSY, and removes the entries that have expired. RET_AUDIT
+/* Sets IS_BUSY of SERVICES, and removes the entries that have expired. RET_AUDIT
  * must be closed after an error, too. ERROR_NO_MEMORY. */
 MUST_CHECK int audit_run(struct ledger *ledger, struct audited *const *services, size_t n_services,
                          int64_t now_s, struct audit *ret_audit, struct error *error);

@@ -42,7 +42,6 @@ struct keeper {
     int64_t horizon;
     int64_t last_revision; /* Of the records when the last reading began. */
     unsigned n_failures;   /* In a row. */
-    bool was_full;
 
     /* While a round runs, its thread owns these. */
     bool is_running;
@@ -182,7 +181,7 @@ static void run(uv_work_t *work)
     struct keeper *keeper = work->data;
 
     if (round_run(&keeper->round, &keeper->error) == ERROR_NONE && keeper->round.reads &&
-        !keeper->round.is_full) {
+        !keeper->round.is_flooded) {
         keeper->read_revision = keeper->round_revision;
     }
     for (struct queue *i = keeper->answered.next; i != &keeper->answered; i = i->next) {
@@ -225,7 +224,7 @@ static void report_drained(const struct keeper *keeper, const struct version *ve
     }
 }
 
-static void log_trouble(struct keeper *keeper)
+static void log_failure(struct keeper *keeper)
 {
     bool has_failed = keeper->error.code != ERROR_NONE;
 
@@ -235,13 +234,21 @@ static void log_trouble(struct keeper *keeper)
     } else if (!has_failed && keeper->round.reads) {
         keeper->n_failures = 0;
     }
-    if (keeper->round.is_full && !keeper->was_full) {
-        log_event(LOG_LEVEL_WARNING, "sharing",
-                  "Too many direct connections are open; further ones aren't shared or counted, "
-                  "and drains wait",
-                  LOG_INTEGER("limit", LEDGER_OPEN_MAX));
+}
+
+static void report_room(const struct keeper *keeper)
+{
+    struct findings *findings = &keeper->sites->findings;
+
+    if (keeper->round.is_flooded || keeper->round.ledger.n_open >= AUDIT_CROWDED) {
+        findings_set(findings, &findings->all, FINDING_CONNECTIONS, FINDING_WARNING,
+                     "There is no room for further connections of direct return, so a change of "
+                     "backends may reset those, and drains wait",
+                     "Find the address in `lbctl lb info`. If it is a flood, filter it before the "
+                     "nodes, or set traffic.allow");
+    } else {
+        findings_clear(findings, &findings->all, FINDING_CONNECTIONS);
     }
-    keeper->was_full = keeper->round.is_full;
 }
 
 static void take_results(struct keeper *keeper)
@@ -249,7 +256,8 @@ static void take_results(struct keeper *keeper)
     struct round *round = &keeper->round;
     uint64_t pause_ms = MIN(MAX(PAUSE_FACTOR * round->search_us / 1000, PAUSE_MS), PAUSE_MAX_MS);
 
-    log_trouble(keeper);
+    log_failure(keeper);
+    report_room(keeper);
     if (round->has_audited) {
         buffer_close(&keeper->counts);
         keeper->counts = round->audit.counts;
@@ -259,7 +267,7 @@ static void take_results(struct keeper *keeper)
     for (size_t i = 0; i < round->n_services && round->reads; i++) {
         const struct version *version = (const struct version *)round->services[i];
 
-        if (version->audited.n_backends > 0 && version->audited.is_held && !round->is_full &&
+        if (version->audited.n_backends > 0 && version->audited.is_held && !round->is_flooded &&
             keeper->error.code == ERROR_NONE && !atomic_load(&version->audited.is_outdated)) {
             report_drained(keeper, version);
         }
@@ -343,6 +351,7 @@ static void rest(struct keeper *keeper)
 {
     uv_timer_stop(&keeper->timer);
     forget_all(keeper);
+    report_room(keeper);
     keeper->read_revision = keeper->last_revision;
     keeper->last_revision = keeper->sites->has_committed ? keeper->sites->catalog.revision : 0;
     keeper->is_current = false;

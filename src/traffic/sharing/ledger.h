@@ -7,7 +7,7 @@
 #include "base/queue.h"
 #include "traffic/sharing/note.h"
 
-#define LEDGER_OPEN_MAX   262144
+#define LEDGER_OPEN_MAX   294912
 #define LEDGER_CLOSED_MAX 131072 /* The oldest ones make room. */
 
 /* A later packet is news only after this time. It exceeds any delay between the nodes, so a note that

@@ -20,6 +20,9 @@
 /* An element of MAP_FLOWS that expires sooner has had only one packet. */
 #define STRAY_MS 60000
 
+/* Half of the size of MAP_FLOWS. Expired elements take room, too, and aren't read. */
+#define FLOODED 131072
+
 #define NAME_SIZE 16
 
 enum step { STEP_NONE, STEP_ADD, STEP_DELETE };
@@ -29,6 +32,7 @@ struct reader {
     enum map map;
     uint8_t family;
     struct buffer *out;
+    size_t n_seen;
 };
 
 struct part {
@@ -91,7 +95,7 @@ int maps_identify(const struct maps *maps, uint64_t *ret_table, struct error *er
 
 static void read_elements(void *data, const struct nlmsghdr *message)
 {
-    const struct reader *reader = data;
+    struct reader *reader = data;
     const struct nlattr *list = nfnetlink_find(message, NFTA_SET_ELEM_LIST_ELEMENTS);
     const struct nlattr *item = NULL;
 
@@ -102,6 +106,7 @@ static void read_elements(void *data, const struct nlmsghdr *message)
         (void)get_payload(nfnetlink_find_nested(item, NFTA_SET_ELEM_EXPIRATION), &left_ms,
                           sizeof left_ms);
         left_ms = be64toh(left_ms);
+        reader->n_seen++;
         if (reader->map == MAP_KEPT) {
             note.seen_s -= NOTE_LIFETIME_S - (int64_t)MIN(left_ms / 1000, NOTE_LIFETIME_S);
         }
@@ -130,20 +135,35 @@ static void drop_repeated(struct buffer *notes)
     notes->size = n * sizeof(struct note);
 }
 
-int maps_read(const struct maps *maps, enum map map, struct buffer *out, struct error *error)
+static int dump(struct reader *reader, struct error *error)
 {
     int rv = ERROR_NONE;
 
-    for (uint8_t family = 4; family <= 6 && rv == ERROR_NONE; family += 2) {
+    for (reader->family = 4; reader->family <= 6 && rv == ERROR_NONE; reader->family += 2) {
         alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
-        struct reader reader = {maps, map, family, out};
 
-        rv = nfnetlink_request(maps->socket,
-                               begin_message(buffer, NFT_MSG_GETSETELEM, NLM_F_DUMP, map, family),
-                               read_elements, &reader, error);
+        rv = nfnetlink_request(
+            reader->maps->socket,
+            begin_message(buffer, NFT_MSG_GETSETELEM, NLM_F_DUMP, reader->map, reader->family),
+            read_elements, reader, error);
     }
-    drop_repeated(out);
-    return rv == ERROR_NONE && buffer_failed(out) ? error_no_memory(error) : rv;
+    drop_repeated(reader->out);
+    return rv == ERROR_NONE && buffer_failed(reader->out) ? error_no_memory(error) : rv;
+}
+
+int maps_read(const struct maps *maps, enum map map, struct buffer *out, struct error *error)
+{
+    return dump(&(struct reader){.maps = maps, .map = map, .out = out}, error);
+}
+
+int maps_read_fresh(const struct maps *maps, struct buffer *out, bool *ret_is_flooded,
+                    struct error *error)
+{
+    struct reader reader = {.maps = maps, .map = MAP_FLOWS, .out = out};
+    int rv = dump(&reader, error);
+
+    *ret_is_flooded = reader.n_seen >= FLOODED;
+    return rv;
 }
 
 static void put_element(struct nlmsghdr *message, const struct maps *maps, enum map map,
@@ -170,7 +190,8 @@ static int look_up(const struct maps *maps, enum map map, struct part part, stru
 {
     for (size_t i = 0; i < part.n; i++) {
         alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
-        struct reader reader = {maps, map, part.notes[i].family, out};
+        struct reader reader = {
+            .maps = maps, .map = map, .family = part.notes[i].family, .out = out};
         struct nlmsghdr *request =
             begin_message(buffer, NFT_MSG_GETSETELEM, NLM_F_ACK, map, reader.family);
         struct nlattr *list = mnl_attr_nest_start(request, NFTA_SET_ELEM_LIST_ELEMENTS);

@@ -24,10 +24,14 @@ struct maps {
 MUST_CHECK int maps_identify(const struct maps *maps, uint64_t *ret_table, struct error *error);
 
 /* Appends the elements of MAP to OUT, which is empty, each once. One may be missed while the map changes. The
- * kernel's time grows with the square of their number. MAP_FLOWS is read without the elements that a
- * single stray packet has made. */
+ * kernel's time grows with the square of their number. */
 MUST_CHECK int maps_read(const struct maps *maps, enum map map, struct buffer *out,
                          struct error *error);
+
+/* The same for MAP_FLOWS, without the elements that a single stray packet has made. RET_IS_FLOODED says
+ * whether all its elements nearly fill it. */
+MUST_CHECK int maps_read_fresh(const struct maps *maps, struct buffer *out, bool *ret_is_flooded,
+                               struct error *error);
 
 /* Appends the elements of MAP that have a key of WANTED to OUT, in that order. */
 MUST_CHECK int maps_look_up(const struct maps *maps, enum map map, const struct buffer *wanted,

@@ -25,8 +25,8 @@
  * Earlier ones may have met a link that wasn't up yet. */
 #define PATIENCE_US (2500 * 1000)
 
-/* Inquiries of lbctl need room, too. */
-#define ASKED_MAX (INQUIRIES_MAX / 4)
+/* The other members' questions need room, too. */
+#define ASKED_MAX (FLOW_INQUIRIES_MAX / 4)
 
 /* No member is asked while so many notes wait for the kernel. */
 #define WAITING_MAX (8 * NOTES_PAGE_MAX)

@@ -38,7 +38,7 @@ void round_clear(struct round *round)
     nfnetlink_close(round->maps.socket);
     round->maps.socket = NULL;
     round->table = 0;
-    round->is_full = false;
+    round->is_flooded = false;
 }
 
 /* A full ledger is no failure: the connections that it lacks go on without it. */
@@ -112,28 +112,32 @@ static int record_ends(struct round *round, const struct buffer *ended, struct e
     return rv != ERROR_NONE ? rv : maps_delete(&round->maps, MAP_KEPT, ended, error);
 }
 
-/* Leaves in FRESH those that the ledger has taken. */
-static int record_fresh(struct round *round, struct buffer *fresh, struct error *error)
+/* A connection that finds no room leaves MAP_FLOWS, too, because all addresses need that. */
+static int record_fresh(struct round *round, const struct buffer *fresh, struct error *error)
 {
     int64_t wall_s = clock_wall_s();
-    size_t n = 0;
     int rv = ERROR_NONE;
 
-    for (size_t i = 0; i < notes_count(fresh) && rv == ERROR_NONE; i++) {
-        const struct note note = *notes_at(fresh, i);
-
-        rv = ledger_record(&round->ledger, note, wall_s, error);
-        if (rv == ERROR_NONE) {
-            /* Its packets have missed MAP_KEPT. */
-            struct ledger_entry *entry = ledger_find(&round->ledger, &note);
-
-            entry->is_kept &= entry->kept_target != note.target;
-            *notes_at(fresh, n++) = note;
-        }
-        rv = allow_full(rv, error);
+    if (fresh->size > 0 && round->ledger.n_open + notes_count(fresh) > AUDIT_CROWDED) {
+        (void)audit_count(&round->ledger, round->services, round->n_services);
     }
-    round->is_full = n < notes_count(fresh);
-    fresh->size = n * sizeof(struct note);
+    for (size_t i = 0; i < notes_count(fresh) && rv == ERROR_NONE; i++) {
+        const struct note *note = notes_at(fresh, i);
+        struct audited *service = audit_find(round->services, round->n_services, note);
+        struct ledger_entry *entry = ledger_find(&round->ledger, note);
+
+        if (entry != NULL) {
+            /* Its packets have missed MAP_KEPT. */
+            entry->is_kept &= entry->kept_target != note->target;
+        }
+        if ((entry == NULL || entry->note.is_closed) && audit_refuses(&round->ledger, service)) {
+            continue;
+        }
+        if (service != NULL) {
+            service->n_entries++;
+        }
+        rv = ledger_record(&round->ledger, *note, wall_s, error);
+    }
     return rv;
 }
 
@@ -144,7 +148,8 @@ static int read_news(struct round *round, struct lists *lists, struct error *err
     uint64_t start_us = clock_thread_cpu_us();
     int rv = adopt(round, &lists->found, error);
 
-    rv = rv != ERROR_NONE ? rv : maps_read(&round->maps, MAP_FLOWS, &lists->fresh, error);
+    rv = rv != ERROR_NONE ? rv
+                          : maps_read_fresh(&round->maps, &lists->fresh, &round->is_flooded, error);
     rv = rv != ERROR_NONE ? rv : maps_read(&round->maps, MAP_ENDED, &lists->ended, error);
     round->search_us = clock_thread_cpu_us() - start_us;
     rv = rv != ERROR_NONE ? rv : record_ends(round, &lists->ended, error);

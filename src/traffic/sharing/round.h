@@ -19,7 +19,7 @@ struct round {
     struct ledger ledger;
     bool has_audited;
     struct audit audit; /* The last one. */
-    bool is_full;       /* The ledger lacks connections that the last reading has found. */
+    bool is_flooded;    /* At the last reading, MAP_FLOWS may have had no room for a connection. */
     uint64_t search_us; /* The CPU time of the last reading that even old connections cause. */
 
     /* Private. */
