@@ -3,9 +3,9 @@
 /* A record's first so many targets are looked at. Ranges of ports repeat them. */
 #define TARGETS_MAX 1024
 
-/* Returns the address of a target that has one of the N MACS, or NULL. */
-static const struct ip *find_target(const struct site *site, const struct service *service,
-                                    const struct mac *macs, size_t n)
+/* Returns the address of a target that has one of the N MACS. The family 0: there is none. */
+static struct ip find_target(const struct site *site, const struct service *service,
+                             const struct mac *macs, size_t n)
 {
     size_t n_seen = 0;
 
@@ -14,17 +14,17 @@ static const struct ip *find_target(const struct site *site, const struct servic
             const struct ip *target = &service->ports[i].targets[k].address;
 
             if (survey_has_mac(site->sites->survey, target, macs, n)) {
-                return target;
+                return *target;
             }
         }
     }
-    return NULL;
+    return (struct ip){0};
 }
 
 bool manners_is_backend(const struct site *site, const struct mac *mac)
 {
     return site != NULL && site->health != NULL && site->health->service->is_direct &&
-           find_target(site, site->health->service, mac, 1) != NULL;
+           find_target(site, site->health->service, mac, 1).family != 0;
 }
 
 /* MACS are those of N squatters. */
@@ -58,15 +58,14 @@ void manners_update(struct site *site)
     bool is_guarded = service->is_direct && site->clearance.is_guarded;
     struct mac macs[SQUATTERS_MAX];
     size_t n = is_guarded ? link_get_squatters(site->sites->link, &site->address, macs) : 0;
-    const struct ip *target = n == 0 ? NULL : find_target(site, service, macs, n);
 
     /* The record may have a new backend, and a new holder knows of none. */
     if (is_guarded && site->probed_version != health->version) {
         link_probe_soon(site->sites->link, &site->address);
     }
     site->probed_version = is_guarded ? health->version : 0;
-    site->reach.squatter = target == NULL ? (struct ip){0} : *target;
+    site->reach.squatter = n == 0 ? (struct ip){0} : find_target(site, service, macs, n);
     if (service->is_direct && health->prober != NULL) {
-        bar_targets(site, macs, target == NULL ? 0 : n);
+        bar_targets(site, macs, n);
     }
 }
