@@ -1,13 +1,14 @@
 #!/usr/bin/env -S python3 -B
 """The rules of direct return: on one node, and then on two that balance side by side.
 
-The backends b1 to b3 are on a link of their own, and answer through a router. NEAR is a backend on the
-link of the listen addresses, and FAR a client behind the router.
+The backends b1 to b3 are on a link of their own, and answer through a router. NEAR is a backend on
+the link of the listen addresses, and FAR a client behind the router.
 """
 import collections
 import contextlib
 import pathlib
 import re
+import select
 import signal
 import socket
 import struct
@@ -16,24 +17,29 @@ import time
 from fixture import FAMILIES, await_text, case, run_cases, running_site
 from direct_lab import (DIRECT, PORT, await_backends, create, direct_backend, prepare, serve,
                         set_backends, targets)
-from lab import has_bridge_netfilter, wait_for
+from lab import LIMIT_S, has_bridge_netfilter, wait_for
 from peers import (ATTEMPT_S, UDP, Connections, Server, ask, await_answer, await_outcomes, connect,
                    exchange, outcome)
 
 LBS = "networks/lan/load-balancers"
 UNCHECKED = {"healthcheck": "false"}
+FORGED = r"0xa8[0-9a-f]{5}\b"  # A client of send_segments(), as nft lists it.
 SYN, ACK = 0x02, 0x10
 PATIENT = {"healthcheck.timeout": "30"}
 
 
 def list_set(node, name, address):
     suffix = "ip6" if ":" in address else "ip"
-    return node.run("nft", "list", "map" if name in ("opening", "flows", "held") else "set",
-                    "netdev", "lbstate", f"{name}_{suffix}")
+    kind = "map" if name in ("opening", "flows", "held", "hosts") else "set"
+    return node.run("nft", "list", kind, "netdev", "lbstate", f"{name}_{suffix}")
 
 
 def count(node, name, address):
     return int(re.search(rf"{address} counter packets (\d+)", list_set(node, name, address))[1])
+
+
+def holds(node, address):
+    return f"{address} :" in list_set(node, "held", address)
 
 
 def is_root():
@@ -156,8 +162,8 @@ def connections_outlive_changes(site):
 
 @case
 def a_handshake_outlives_a_drain(site):
-    """The client's ACK is held back. A node remembers a handshake for ten seconds, so a slow run proves
-    nothing."""
+    """The client's ACK is held back. A node remembers a handshake for ten seconds, so a slow run
+    proves nothing."""
     b1, b2, _ = site.backends
 
     def attempt():
@@ -246,27 +252,40 @@ def errors_about_the_mtu_reach_the_backend(site):
         assert download(site, address, replace_backend) == "b1"
 
 
+def send_syn(host, address, ttl):
+    client = host.make_socket(address)
+    client.setsockopt(*((socket.IPPROTO_IPV6, socket.IPV6_UNICAST_HOPS) if ":" in address else
+                        (socket.SOL_IP, socket.IP_TTL)), ttl)
+    client.setblocking(False)
+    client.connect_ex((address, PORT))
+    return client
+
+
 @case
 def a_packet_needs_hops_left(site):
-    for family, option in (("ipv4", (socket.SOL_IP, socket.IP_TTL)),
-                           ("ipv6", (socket.IPPROTO_IPV6, socket.IPV6_UNICAST_HOPS))):
+    for family in FAMILIES:
         address = serve(site, [site.near], family, config=UNCHECKED)
         before = count(site.node, "connections", address)
-        with contextlib.ExitStack() as stack:
-            for ttl in 1, 2:
-                client = stack.enter_context(site.client.make_socket(address))
-                client.setsockopt(*option, ttl)
-                client.setblocking(False)
-                client.connect_ex((address, PORT))
+        with send_syn(site.client, address, 1), send_syn(site.client, address, 2):
             assert count(site.node, "connections", address) == before
-        with site.client.make_socket(address) as client:
-            client.setsockopt(*option, 3)
-            client.connect((address, PORT))
+        with send_syn(site.client, address, 3) as client:
+            client.settimeout(LIMIT_S)
             assert exchange(client).backend == "near"
 
 
+@case
+def a_route_may_name_the_link_of_a_backend(site):
+    b1 = site.backends[0]
+    b1.ip("address add 198.18.0.1/32 dev eth0")
+    address = serve(site, [site.near], config=UNCHECKED)
+    set_backends(site, address, {"name": "b1", "target_address": "198.18.0.1"})
+    await_outcomes(site.client, address, PORT, {"silent"})
+    site.node.ip(f"route add 198.18.0.0/24 dev {site.node.on(site.back).name}")
+    await_backends(site.client, address, b1)
+
+
 def send_segments(site, address, flags, n, tag=b""):
-    """Sends N segments from as many forged clients. Their checksums are wrong, so nobody answers."""
+    """Sends N segments from as many forged clients. Nobody answers: TCP's checksum is wrong."""
     with site.client.entered():
         raw = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
     with raw:
@@ -299,11 +318,11 @@ def floods_keep_no_client_out(site):
     send_segments(site, address, SYN, n_opening + n_flows)
     with Connections(site.client, [address], PORT, 10) as connections:
         flows = list_set(node, "flows", address)
-        assert "0xa80" not in flows
+        assert not re.search(FORGED, flows)
         assert all(f". {client.getsockname()[1]:#x} ." in flows for client in connections.clients)
     assert count(node, "connections", address) > n_opening
     send_segments(site, address, ACK, 2 * n_flows)
-    assert "0xa80" in list_set(node, "flows", address)
+    assert re.search(FORGED, list_set(node, "flows", address))
     with Connections(site.client, [address], PORT, 30) as connections:
         connections.check()
     node.run(site.lab.build / "lbtrafficd", "--cleanup")
@@ -358,7 +377,7 @@ def the_mode_changes(site):
     node = site.node
     b1 = site.backends[0]
     address = serve(site, [b1], config=UNCHECKED)
-    b1.ip(f"address delete {address}/32 dev lo")  # With it, b1 would keep its answers to the holder.
+    b1.ip(f"address delete {address}/32 dev lo")  # Or b1 would keep its answers.
     site.write("PATCH", f"{LBS}/{address}", {"config": {"traffic.mode": "nat"}})
     wait_for("one table", lambda: node.run("nft", "list", "tables") == "table inet lbstate\n")
     await_answer(site.client, address, PORT)
@@ -382,6 +401,13 @@ def an_interface_is_made_again(site):
     for _ in range(2):
         site.node.attach(link)
         await_direct(site.client, address, own.ipv4)
+        with Connections(site.client, [address], PORT, 1) as connections:
+            for target in "198.18.9.9", other.ipv4:  # Each removal stores an interface.
+                set_backends(site, address, {"name": "near", "target_address": target},
+                             network="spare")
+                wait_for("the change", lambda: (target == other.ipv4) == (
+                    other.ipv4 in list_set(site.node, "hosts", address)))
+                connections.check()
         site.node.ip(f"link delete {site.node.interfaces.pop(link).name}")
     site.write("DELETE", f"networks/spare/load-balancers/{address}")
     site.write("DELETE", "networks/spare")
@@ -398,6 +424,9 @@ def the_holder_is_a_backend(site):
                     getattr(site.client, family)}
                 await_backends(node, address, node, site.near)
                 assert outcome(ask, site.client, address, 8443) == "refused"  # lbstated's port
+                with send_syn(site.client, address, 2) as client:  # As a probe, but from no node.
+                    connections.check()
+                    assert select.select([], [client], [], 0)[1] == []
                 set_backends(site, address, direct_backend(site.near, family))
                 await_backends(site.client, address, site.near)
                 connections.check()
@@ -421,14 +450,23 @@ def a_bridge_serves(site):
                 assert outcome(ask, site.client, address, 81) == "refused"
 
 
+def grow(site):
+    if len(site.nodes) == 1:
+        site.nodes += site.lab.add_cluster(1, links=(site.front, site.back))
+        site.nodes[1].route(site.router.on(site.front))
+    site.lab.await_serving()
+
+
+def list_nodes(node):
+    return node.run("nft", "list", "set", "netdev", "lbstate", "nodes")
+
+
 @case
 def a_node_serves_what_another_has_balanced(site):
     """Both nodes balance, but the router uses only the first. The second is a backend,
     and the listen addresses are in no subnet."""
-    first = site.node
-    site.nodes += site.lab.add_cluster(1, links=(site.front, site.back))
-    second = site.nodes[1]
-    second.route(site.router.on(site.front))
+    grow(site)
+    first, second = site.nodes
     site.write("POST", "networks", {"name": "routed", "type": "lan", "config": {
         "traffic.announce": "bgp", "ipv4.routes": "203.0.113.0/24",
         "ipv6.routes": "2001:db8:ff::/120"}})
@@ -442,13 +480,31 @@ def a_node_serves_what_another_has_balanced(site):
                 "listen_address": address, "config": {**DIRECT, **PATIENT}, **targets([
                     direct_backend(site.near, family),
                     {"name": "n2", "target_address": getattr(second.on(link), family)}])})
-            wait_for("the first node", lambda: first.on(link).mac in second.run(
-                "nft", "list", "set", "netdev", "lbstate", "nodes"))
-            wait_for("the rules", lambda: f"{address} :" in list_set(second, "held", address))
+            wait_for("the first node", lambda: first.on(link).mac in list_nodes(second))
+            wait_for("the rules", lambda: holds(second, address))
             before = count(second, "connections", address)
             await_backends(site.far, address, second, site.near)
             assert count(second, "connections", address) == before
             site.write("DELETE", f"networks/routed/load-balancers/{address}")
+
+
+@case
+def a_table_without_its_daemon_balances_nothing_again(site):
+    """The former holder stays a backend after its lbtrafficd has ended."""
+    grow(site)
+    with Server(site.nodes[0], PORT), Server(site.nodes[1], PORT):
+        address = serve(site, [*site.nodes, site.near], config=UNCHECKED)
+        old = wait_for("a holder", lambda: next(
+            (node for node in site.nodes if holds(node, address)), None))
+        new = next(node for node in site.nodes if node is not old)
+        wait_for("the other node", lambda: new.mac in list_nodes(old))
+        old.traffic.stop(signal.SIGKILL)
+        old.run("nft", "flush set netdev lbstate alive")  # As after 15 s.
+        set_backends(site, address, direct_backend(old))
+        site.client.ip(f"neighbour replace {address} lladdr {new.mac} dev eth0")
+        wait_for("a takeover", lambda: holds(new, address))
+        await_backends(site.client, address, old)
+        old.traffic.start()
 
 
 def main():

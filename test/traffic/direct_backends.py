@@ -156,18 +156,15 @@ def a_backend_must_be_on_a_link(site):
     await_step(site, address, f"far at {far.ipv4} tcp/8080",
                "'failed'", "In no subnet of the node", "Put the backend into a subnet")
 
-    # A route without a gateway lets the probes pass, but not the clients.
+    # A route without a gateway names a link as a subnet does.
     near = types.SimpleNamespace(name="near", ipv4="198.51.100.5")
     address = site.free_address()
     prepare(b1, address, near.ipv4)
     site.node.ip(f"route add {near.ipv4} dev eth0",
                  f"neigh add {near.ipv4} lladdr {b1.mac} dev eth0")
     create(site, [near], address)
-    await_reasons(site, address, "In no subnet of the node")
-    site.node.ip("address add 198.51.100.11/24 dev eth0")
     await_reasons(site, address, "online")
     await_backends(site.client, address, b1)
-    site.node.ip("address delete 198.51.100.11/24 dev eth0")
 
 
 @case

@@ -552,6 +552,13 @@ int survey_set(struct survey *survey, struct surveyed *surveyed, const struct se
     return ERROR_NONE;
 }
 
+uint32_t survey_find_link(struct survey *survey, const struct ip *target)
+{
+    (void)survey;
+    (void)target;
+    return 0;
+}
+
 bool survey_has_mac(struct survey *survey, const struct ip *target, const struct mac *macs,
                     size_t n)
 {

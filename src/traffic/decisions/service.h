@@ -37,7 +37,7 @@ struct target {
 
     /* Only under direct return. The owner of the service sets them (target_places.h). */
     bool is_own;
-    uint32_t interface; /* The index of that with its subnet; 0: none. */
+    uint32_t interface; /* The index of that on its link; 0: none. */
 };
 
 /* Listen ports that have the same targets. */

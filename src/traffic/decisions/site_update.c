@@ -271,7 +271,8 @@ static int update_rules(struct site *site, const struct facts *facts, struct err
         site->are_rules_stale |= service_set_parent(site->health->service, facts->route->parent);
     }
     if (rv == ERROR_NONE) {
-        rv = target_places_note(site->health->service, sites->link, &site->are_rules_stale, error);
+        rv = target_places_note(site->health->service, sites->link, sites->survey,
+                                site->reach.surveyed.odd_links != 0, &site->are_rules_stale, error);
     }
     if (rv == ERROR_NONE) {
         manners_update(site);

@@ -1,5 +1,6 @@
 #include "traffic/decisions/survey.h"
 
+#include "base/fnv.h"
 #include "traffic/checks/prober.h"
 #include "traffic/link/link.h"
 #include "traffic/passage/hops.h"
@@ -117,11 +118,38 @@ static bool find_way(struct survey *survey, const struct service *service, const
     return memo->is_checked;
 }
 
+uint32_t survey_find_link(struct survey *survey, const struct ip *target)
+{
+    const struct memo *memo = look_up(survey, target, NULL, 0);
+
+    return ip_compare(&memo->next_hop, target) == 0 ? memo->interface : 0;
+}
+
+static uint64_t hash_odd_links(struct survey *survey, const struct service *service)
+{
+    uint64_t hash = FNV_START;
+
+    for (size_t i = 0; service->is_direct && i < service->n_ports; i++) {
+        for (size_t k = 0; k < service->ports[i].n_targets; k++) {
+            const struct ip *target = &service->ports[i].targets[k].address;
+            const struct ip_subnet host = {*target, target->family == 4 ? 32 : 128};
+            const struct interface *usual = link_locate(survey->link, &host, "");
+            uint32_t index = survey_find_link(survey, target);
+
+            if (index != 0 && (usual == NULL || (uint32_t)usual->index != index)) {
+                hash = fnv_add(fnv_add(hash, target, sizeof *target), &index, sizeof index);
+            }
+        }
+    }
+    return hash - FNV_START;
+}
+
 /* False: out of memory. */
 static bool find_ways(struct survey *survey, struct surveyed *surveyed, bool *ret_has_changed)
 {
     const struct service *service = surveyed->service;
     uint32_t interface = find_listen_interface(survey, surveyed);
+    uint64_t odd_links = hash_odd_links(survey, service);
     bool is_usual = true;
     bool has_memory = true;
     uint8_t *ways;
@@ -154,6 +182,8 @@ static bool find_ways(struct survey *survey, struct surveyed *surveyed, bool *re
         is_usual &= ways[i] == WAY_USUAL;
     }
     *ret_has_changed = surveyed->ways == NULL ? !is_usual : memcmp(ways, surveyed->ways, n) != 0;
+    *ret_has_changed |= odd_links != surveyed->odd_links;
+    surveyed->odd_links = odd_links;
     free(surveyed->ways);
     surveyed->ways = is_usual ? NULL : ways;
     if (is_usual) {
@@ -224,6 +254,7 @@ int survey_set(struct survey *survey, struct surveyed *surveyed, const struct se
                const char *parent, struct error *error)
 {
     bool was_usual = surveyed->ways == NULL;
+    uint64_t odd_links = surveyed->odd_links;
     bool has_changed;
 
     survey_remove(surveyed);
@@ -236,7 +267,13 @@ int survey_set(struct survey *survey, struct surveyed *surveyed, const struct se
     }
     /* Otherwise a finding would end for a moment, in which the leader might act. */
     queue_push(&survey->done, &surveyed->link);
-    return find_ways(survey, surveyed, &has_changed) ? ERROR_NONE : error_no_memory(error);
+    if (!find_ways(survey, surveyed, &has_changed)) {
+        return error_no_memory(error);
+    }
+    if (surveyed->odd_links != odd_links) {
+        surveyed->on_changed(surveyed->data);
+    }
+    return ERROR_NONE;
 }
 
 bool survey_has_mac(struct survey *survey, const struct ip *target, const struct mac *macs,

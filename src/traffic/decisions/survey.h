@@ -34,6 +34,10 @@ struct surveyed {
     uint8_t *ways;
     char parent[ROUTE_PARENT_SIZE]; /* Read-only. */
 
+    /* Read-only. 0: with direct return, each target on a link is in a subnet of that link's interface.
+     * Otherwise a hash of the others' interfaces, which only survey_find_link() tells. */
+    uint64_t odd_links;
+
     /* Private. */
     const struct service *service;
     struct queue link;
@@ -55,6 +59,9 @@ MUST_CHECK int survey_set(struct survey *survey, struct surveyed *surveyed,
 
 /* The link's interfaces or their faults have changed. */
 void survey_repeat(struct survey *survey);
+
+/* Returns the index of the interface through which TARGET is reached without a gateway; 0: none. */
+uint32_t survey_find_link(struct survey *survey, const struct ip *target);
 
 /* True: TARGET is on a link of this node, and has one of the N MACS. The kernel asks for an unknown
  * one. */

@@ -2,21 +2,26 @@
 
 /* The rules know the other nodes by their answers to this node's calls. So the link of a target on
  * this node needs calls. False: out of memory. */
-static bool place(struct target *target, bool is_own, struct link *link, bool *is_stale)
+static bool place(struct target *target, bool is_own, struct link *link, struct survey *survey,
+                  bool has_odd_links, bool *is_stale)
 {
     const struct ip_subnet host = {target->address, target->address.family == 4 ? 32 : 128};
     const struct interface *interface = link_locate(link, &host, "");
-    uint32_t index = interface == NULL ? 0 : (uint32_t)interface->index;
+    uint32_t index =
+        interface != NULL && !has_odd_links ? 0 : survey_find_link(survey, &target->address);
     bool is_cut_off;
 
+    if (index == 0 && interface != NULL) {
+        index = (uint32_t)interface->index;
+    }
     *is_stale |= target->is_own != is_own || target->interface != index;
     target->is_own = is_own;
     target->interface = index;
     return !is_own || interface == NULL || link_check_backends(link, interface->index, &is_cut_off);
 }
 
-int target_places_note(struct service *service, struct link *link, bool *is_stale,
-                       struct error *error)
+int target_places_note(struct service *service, struct link *link, struct survey *survey,
+                       bool has_odd_links, bool *is_stale, struct error *error)
 {
     bool has_own_target = false;
 
@@ -26,7 +31,8 @@ int target_places_note(struct service *service, struct link *link, bool *is_stal
             bool is_own = link_is_own_address(link, &target->address);
 
             has_own_target |= is_own;
-            if (service->is_direct && !place(target, is_own, link, is_stale)) {
+            if (service->is_direct &&
+                !place(target, is_own, link, survey, has_odd_links, is_stale)) {
                 return error_no_memory(error);
             }
         }

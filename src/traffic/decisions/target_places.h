@@ -2,12 +2,13 @@
 #ifndef LBSTATE_TRAFFIC_TARGET_PLACES_H
 #define LBSTATE_TRAFFIC_TARGET_PLACES_H
 
-#include "traffic/decisions/service.h"
+#include "traffic/decisions/survey.h"
 #include "traffic/link/link.h"
 
 /* Sets HAS_OWN_TARGET. Under direct return it also sets IS_OWN and INTERFACE of each target.
+ * The interfaces' subnets are asked first, which is faster than the routes, unless the survey HAS_ODD_LINKS.
  * Sets *IS_STALE if that changes SERVICE. ERROR_NO_MEMORY. */
-MUST_CHECK int target_places_note(struct service *service, struct link *link, bool *is_stale,
-                                  struct error *error);
+MUST_CHECK int target_places_note(struct service *service, struct link *link, struct survey *survey,
+                                  bool has_odd_links, bool *is_stale, struct error *error);
 
 #endif

@@ -4,13 +4,14 @@
 
 #include "traffic/kernel/direct.h"
 #include "traffic/kernel/rule_text.h"
+#include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/slots.h"
 
 #include <assert.h>
 #include <string.h>
 
 static_assert(DIRECT_GUARDED == 1 && DIRECT_HAS_OWN == 2 && DIRECT_HAS_PEERS == 4 &&
-                  DIRECT_LEVEL_MASK == 0xf && FRAME_PRIVATE_TYPE == 0x88b5,
+                  DIRECT_LEVEL_MASK == 0xf && FRAME_PRIVATE_TYPE == 0x88b5 && RULESET_ALIVE_S == 15,
               "the rules have these numbers");
 
 /* nft 1.0.6 can't update a map whose key has more than 16 bytes. */
@@ -161,13 +162,19 @@ static const char arrival_chains[] =
     "    goto refuse_$\n"
     "}\n"
 
-    /* What another node has balanced, and its probes, are for this node's own backend. Anybody can
-     * choose a TTL, so that alone doesn't admit a client. */
-    "chain special_$ {\n"
-    "    meta priority & 0:4 != 0:0 ether saddr @nodes goto visit_$\n"
-    "    meta priority & 0:2 != 0:0 <ttl> 2 ether saddr @nodes goto visit_$\n"
+    /* The probes of other nodes, and what they have balanced, are for this node's own backend.
+     * Without BGP that is so only if this table has outlived its daemon: otherwise the other nodes
+     * send their own clients here. */
+    "chain visitor_$ {\n"
+    "    <ttl> 2 goto visit_$\n"
     "    meta priority & 0:1 != 0:0 jump admit_$\n"
-    "    meta priority & 0:2 != 0:0 <ttl> 2 goto visit_$\n"
+    "    meta priority & 0:4 != 0:0 goto visit_$\n"
+    "    meta l4proto != @" RULESET_ALIVE_SET " goto visit_$\n"
+    "}\n"
+
+    "chain special_$ {\n"
+    "    meta priority & 0:2 != 0:0 ether saddr @nodes goto visitor_$\n"
+    "    meta priority & 0:1 != 0:0 goto admit_$\n"
     "}\n"
 
     /* Older kernels forward a packet whatever its TTL is. Probes have a TTL of 2. */
@@ -183,6 +190,8 @@ static const char arrival_chains[] =
 
     "chain too_big_$ {\n"
     "    meta priority & 0:4 != 0:0 ether saddr @nodes goto local_$\n"
+    "    meta priority & 0:2 != 0:0 meta l4proto != @" RULESET_ALIVE_SET
+    " ether saddr @nodes goto local_$\n"
     "    <ttl> lt 2 drop\n"
     "    meta priority set <quoted flow> map @kept_$ goto send_$\n"
     "    meta priority set <quoted flow> map @flows_$ goto send_$\n"
@@ -200,6 +209,7 @@ static const char arrival_chains[] =
 /* The type in the frame itself leaves out those with a VLAN tag. They come again on their own
  * interface. Each lbtrafficd calls the others several times a second (segments.h). */
 static const char shared_chains[] =
+    "set " RULESET_ALIVE_SET " { type inet_proto; flags timeout; timeout 15s; }\n"
     "set nodes { type ether_addr; flags dynamic, timeout; timeout 1d; size 4096; }\n"
 
     "chain arrive {\n"

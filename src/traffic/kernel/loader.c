@@ -1,5 +1,6 @@
 #include "traffic/kernel/loader.h"
 
+#include "base/log.h"
 #include "traffic/kernel/direct.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/ruleset.h"
@@ -193,12 +194,18 @@ static int run_ruleset(struct loader *loader, bool replaces, const struct bridge
     return end_transaction(loader, code);
 }
 
-int loader_keep_alive(struct loader *loader, struct error *error)
+static int keep_alive(struct loader *loader, bool has_direct, struct error *error)
 {
     int code = begin_transaction(loader, error);
 
-    return code != ERROR_NONE ? code
-                              : end_transaction(loader, sets_keep_alive(loader->socket, error));
+    return code != ERROR_NONE
+               ? code
+               : end_transaction(loader, sets_keep_alive(loader->socket, has_direct, error));
+}
+
+int loader_keep_alive(struct loader *loader, struct error *error)
+{
+    return keep_alive(loader, sets_have_direct_table(loader->socket), error);
 }
 
 static size_t count_pending(const struct load *load)
@@ -212,8 +219,10 @@ void loader_keep_former(struct loader *loader, struct mnl_socket *socket,
 {
     struct error error = ERROR_INIT;
 
-    if (elements_count(former) > 0 && begin_transaction(loader, &error) == ERROR_NONE) {
-        end_transaction(loader, sets_renew(socket, former, &error));
+    if (elements_count(former) > 0 && begin_transaction(loader, &error) == ERROR_NONE &&
+        end_transaction(loader, sets_renew(socket, former, &error)) != ERROR_NONE) {
+        log_event(LOG_LEVEL_WARNING, "forwarding", "Can't keep the connections of removed backends",
+                  LOG_TEXT("error", error.message));
     }
 }
 
@@ -467,7 +476,7 @@ static int prepare_direct(struct loader *loader, struct load_change *changes, si
     code = code != ERROR_IO || !rebuilds ? code : run_direct_rules(loader, true, error);
     loader->has_direct_rules = code == ERROR_NONE;
     if (code != ERROR_IO || loader->n_direct > 0) {
-        return code;
+        return code != ERROR_NONE ? code : keep_alive(loader, true, error);
     }
     error_prefix(error, "Direct return needs the module nft_fwd_netdev: ");
     for (size_t i = 0; i < n_changes; i++) {
@@ -593,18 +602,7 @@ static int load_rules(struct loader *loader, const struct bridges *bridges, stru
         error_clear(error);
         code = try_bridges(loader, true, bridges, error);
     }
-    return code != ERROR_NONE ? code : loader_keep_alive(loader, error);
-}
-
-static bool has_direct_table(struct loader *loader)
-{
-    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
-    struct nlmsghdr *request =
-        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETTABLE, NFPROTO_NETDEV, NLM_F_ACK);
-    struct error error = ERROR_INIT;
-
-    mnl_attr_put_strz(request, NFTA_TABLE_NAME, RULESET_TABLE);
-    return nfnetlink_request(loader->socket, request, NULL, NULL, &error) == ERROR_NONE;
+    return code != ERROR_NONE ? code : keep_alive(loader, false, error);
 }
 
 int loader_rebuild(struct loader *loader, const struct bridges *bridges,
@@ -633,7 +631,8 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
         code = apply(&load, changes, n_changes, error);
     }
     if (code == ERROR_NONE) {
-        code = finish_direct(loader, changes, n_changes, has_direct_table(loader), error);
+        code = finish_direct(loader, changes, n_changes, sets_have_direct_table(loader->socket),
+                             error);
     }
     load_close(&load);
     elements_close(&found);

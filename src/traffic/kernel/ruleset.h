@@ -14,7 +14,8 @@
 #define RULESET_TABLE "lbstate"
 
 /* The node's own clients are translated only while this set has their protocol family. Elements
- * expire, so a node whose daemon is dead sends its clients to the new holder. */
+ * expire, so a node whose daemon is dead sends its clients to the new holder. The table for direct return
+ * has such a set of protocols. */
 #define RULESET_ALIVE_SET "alive"
 #define RULESET_ALIVE_S   15
 

@@ -9,6 +9,7 @@
 #include <linux/netfilter/nfnetlink.h>
 #include <stdalign.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* The list of elements is an attribute, whose length has 16 bits. */
@@ -242,33 +243,101 @@ int sets_change(struct mnl_socket *socket, const struct elements *deleted,
     return batch_send(&batch, socket, error);
 }
 
-/* A deletion fails without the element, and an addition doesn't restart its timeout. */
-int sets_renew(struct mnl_socket *socket, const struct elements *elements, struct error *error)
+static int compare_places(const void *left, const void *right)
 {
-    struct batch batch = {0};
+    const struct element *a = left;
+    const struct element *b = right;
+    int order = ip_compare(&a->address, &b->address);
 
-    batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
-    batch_put_elements(&batch, NFT_MSG_NEWSETELEM, elements);
-    batch_put_elements(&batch, NFT_MSG_DELSETELEM, elements);
-    batch_put_elements(&batch, NFT_MSG_NEWSETELEM, elements);
-    return batch_send(&batch, socket, error);
+    order = order != 0 ? order : a->set - b->set;
+    return order != 0 ? order : (a->pool > b->pool) - (a->pool < b->pool);
 }
 
-int sets_keep_alive(struct mnl_socket *socket, struct error *error)
+/* Deletes the kernel's elements that have the keys of FORMER, and adds those. */
+static int replace_former(struct mnl_socket *socket, const struct elements *former,
+                          struct error *error)
+{
+    struct elements found = {0};
+    struct elements deleted = {0};
+    int code = ERROR_NONE;
+
+    for (enum set_id set = SET_FORMER_HOSTS; code == ERROR_NONE && set < SET_ID_MAX; set++) {
+        code = sets_collect(socket, set, &found, error);
+    }
+    if (code == ERROR_NONE && elements_count(&found) > 0) {
+        qsort(elements_at(&found, 0), elements_count(&found), sizeof(struct element),
+              compare_places);
+        for (size_t i = 0; i < elements_count(former); i++) {
+            const struct element *old =
+                bsearch(elements_at(former, i), elements_at(&found, 0), elements_count(&found),
+                        sizeof *old, compare_places);
+
+            if (old != NULL) {
+                elements_add(&deleted, old);
+            }
+        }
+        elements_sort(&deleted);
+    }
+    code = code != ERROR_NONE ? code : sets_change(socket, &deleted, former, error);
+    elements_close(&found);
+    elements_close(&deleted);
+    return code;
+}
+
+/* A deletion fails without the element, and an addition doesn't restart its timeout. The addition
+ * fails if an element has another value, as after its interface was made again. */
+int sets_renew(struct mnl_socket *socket, const struct elements *former, struct error *error)
 {
     struct batch batch = {0};
 
     batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
-    /* A deletion without elements empties the set. */
-    batch_begin_message(&batch, NFT_MSG_DELSETELEM, NFPROTO_INET, RULESET_ALIVE_SET);
-    if (batch.message != NULL) {
-        mnl_attr_nest_cancel(batch.message, batch.list);
-        batch.buffer.size += batch.message->nlmsg_len;
-        batch.message = NULL;
+    batch_put_elements(&batch, NFT_MSG_NEWSETELEM, former);
+    batch_put_elements(&batch, NFT_MSG_DELSETELEM, former);
+    batch_put_elements(&batch, NFT_MSG_NEWSETELEM, former);
+    if (batch_send(&batch, socket, error) == ERROR_NONE) {
+        return ERROR_NONE;
     }
-    batch_begin_message(&batch, NFT_MSG_NEWSETELEM, NFPROTO_INET, RULESET_ALIVE_SET);
-    batch_put_element(&batch, (struct packed){{NFPROTO_IPV4}, 1}, (struct packed){0});
-    batch_put_element(&batch, (struct packed){{NFPROTO_IPV6}, 1}, (struct packed){0});
+    error_clear(error);
+    return replace_former(socket, former, error);
+}
+
+static void batch_put_alive(struct batch *batch, uint8_t family, const uint8_t *keys, size_t n)
+{
+    /* A deletion without elements empties the set. */
+    batch_begin_message(batch, NFT_MSG_DELSETELEM, family, RULESET_ALIVE_SET);
+    if (batch->message != NULL) {
+        mnl_attr_nest_cancel(batch->message, batch->list);
+        batch->buffer.size += batch->message->nlmsg_len;
+        batch->message = NULL;
+    }
+    batch_begin_message(batch, NFT_MSG_NEWSETELEM, family, RULESET_ALIVE_SET);
+    for (size_t i = 0; i < n; i++) {
+        batch_put_element(batch, (struct packed){{keys[i]}, 1}, (struct packed){0});
+    }
+}
+
+bool sets_have_direct_table(struct mnl_socket *socket)
+{
+    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
+    struct nlmsghdr *request =
+        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETTABLE, NFPROTO_NETDEV, NLM_F_ACK);
+    struct error error = ERROR_INIT;
+
+    mnl_attr_put_strz(request, NFTA_TABLE_NAME, RULESET_TABLE);
+    return nfnetlink_request(socket, request, NULL, NULL, &error) == ERROR_NONE;
+}
+
+int sets_keep_alive(struct mnl_socket *socket, bool has_direct, struct error *error)
+{
+    static const uint8_t families[] = {NFPROTO_IPV4, NFPROTO_IPV6};
+    static const uint8_t protocols[] = {IPPROTO_TCP, IPPROTO_ICMP, IPPROTO_ICMPV6};
+    struct batch batch = {0};
+
+    batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
+    batch_put_alive(&batch, NFPROTO_INET, families, sizeof families);
+    if (has_direct) {
+        batch_put_alive(&batch, NFPROTO_NETDEV, protocols, sizeof protocols);
+    }
     return batch_send(&batch, socket, error);
 }
 

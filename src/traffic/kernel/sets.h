@@ -12,12 +12,14 @@
 MUST_CHECK int sets_change(struct mnl_socket *socket, const struct elements *deleted,
                            const struct elements *added, struct error *error);
 
-/* Adds ELEMENTS, or restarts their timeouts, in one transaction. */
-MUST_CHECK int sets_renew(struct mnl_socket *socket, const struct elements *elements,
+/* Adds elements to the sets of set_is_former(), or replaces them, in one transaction. */
+MUST_CHECK int sets_renew(struct mnl_socket *socket, const struct elements *former,
                           struct error *error);
 
-/* Restarts the timeouts in RULESET_ALIVE_SET. */
-MUST_CHECK int sets_keep_alive(struct mnl_socket *socket, struct error *error);
+bool sets_have_direct_table(struct mnl_socket *socket);
+
+/* Restarts the timeouts in RULESET_ALIVE_SET; with HAS_DIRECT, in both tables. */
+MUST_CHECK int sets_keep_alive(struct mnl_socket *socket, bool has_direct, struct error *error);
 
 /* Calls ON_ELEMENT for the elements of SET in both families. N_PACKETS is the element's counter, or
  * 0. A set that doesn't exist is empty. An element may come twice. */
