@@ -3,6 +3,7 @@ EXTRA_DIST += \
 	doc/api-2.md \
 	doc/api.md \
 	doc/architecture.md \
+	doc/bgp.md \
 	doc/checks.md \
 	doc/cluster.md \
 	doc/damage.md \

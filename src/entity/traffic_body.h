@@ -116,6 +116,9 @@ struct lease_offer_route {
     /* Why no router learns of its addresses from this node. "": nothing is known. */
     const char *fault;  //db: max=1024
     const char *remedy; //db: max=400
+    /* It is offered as a whole, with RANK. */
+    bool is_whole;
+    enum offer_rank rank; //db: values=none,standby,preferred
 };
 
 struct lease_offer {

@@ -101,7 +101,7 @@ static void write_offer(struct json_writer *w, const struct site *site,
     const char *obstacle = offering_get_obstacle(site, &remedy);
 
     json_write_member(w, "offer",
-                      offer_rank_name(obstacle == NULL ? site->offering.rank : OFFER_NONE));
+                      offer_rank_name(obstacle == NULL ? offering_get_rank(site) : OFFER_NONE));
     json_write_member(w, "offer_reason", log_text_or_empty(obstacle));
     json_write_integer_member(w, "revision", record->revision);
 }

@@ -50,6 +50,9 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
 
     prometheus_single(&out, "lbtraffic_held_addresses", PROMETHEUS_GAUGE,
                       "Listen addresses for which this node answers.", sites->n_answered);
+    prometheus_single(&out, "lbtraffic_offered_addresses", PROMETHEUS_GAUGE,
+                      "Listen addresses that this node offers to its routing daemon.",
+                      sites->offerings.n_offered);
     prometheus_single(&out, "lbtraffic_refused_records", PROMETHEUS_GAUGE,
                       "Records that this node can't serve, other than for a failed check.",
                       sites->n_refused);

@@ -2,25 +2,23 @@
 """One node behind a router: the bridges for BGP, restarts, many addresses, and refusals."""
 import json
 import re
-import signal
 import time
 
 import direct_lab
-from bgp_lab import RoutedSite, await_status
-from fixture import CHECKED, FAMILIES, backend, case, run_cases
+from bgp_lab import ROUTES, RoutedSite, await_offers, await_status
+from fixture import CHECKED, FAMILIES, case, run_cases
 from lab import TWO_CAPABILITIES, Failure, running_lab, wait_for
 from peers import Server, await_outcomes
 from routing import Bird
 
 LIFETIME_S = 3
-MANY = 1100  # More than are renewed in a second.
+SINGLY_MAX = 1000
 
 
 def offers(node, bridge="lbstate0"):
-    """Returns the remaining lifetime of each offered address."""
+    """Returns the offered addresses."""
     text = node.run("ip", "-o", "address", "show", "dev", bridge)
-    return {address: int(left) for address, left in
-            re.findall(r" (\S+)/\d+ metric .*valid_lft (\d+)sec", text)}
+    return set(re.findall(r" (\S+)/\d+ metric ", text))
 
 
 def refusal(node, *arguments):
@@ -57,7 +55,7 @@ def restart_withdraws_nothing(site):
 
     # Without lbstated, the offers and rules of the last run go on, and nothing answers by ARP.
     def restart_alone():
-        wait_for("the offers", lambda: offers(node).keys() == set(addresses))
+        wait_for("the offers", lambda: offers(node) == set(addresses))
         node.store.stop()
         node.traffic.stop()
         start = len(node.traffic.log.read_text())
@@ -66,9 +64,9 @@ def restart_withdraws_nothing(site):
             ".*adopted_addresses.*", node.traffic.log.read_text()[start:]))
         assert re.search(r"adopted_addresses\W+0", line[0]), line[0]
         deadline = time.monotonic() + 2 * LIFETIME_S
-        while offers(node).keys() == set(addresses) and time.monotonic() < deadline:
+        while offers(node) == set(addresses) and time.monotonic() < deadline:
             time.sleep(0.5)
-        has_lasted = offers(node).keys() == set(addresses)
+        has_lasted = offers(node) == set(addresses)
         if has_lasted:
             site.await_backends(addresses[1], b1)
         node.store.start()
@@ -130,24 +128,41 @@ def forward_is_announced_and_floating_address_refused(site):
 
 
 @case
-def many_addresses_live_longer(site):
-    node = site.node
-    addresses = {site.free_address() for _ in range(MANY)}
-    for address in addresses:
-        site.write("POST", "networks/lan/load-balancers",
-                   {"listen_address": address, **site.targets([backend(site.backends[0])])})
+def routes_are_offered_whole_beyond_the_limit(site):
+    node, b1 = site.node, site.backends[0]
+    routes = set(ROUTES.values())
 
-    def attempt():
-        found = offers(node)
-        text = site.router.bird.ask("show", "route", "count", "table", "master4")
-        if found.keys() != addresses or max(found.values()) <= LIFETIME_S or \
-                f" {MANY} networks" not in text:
-            raise Failure(f"{len(found)} offers; {text}")
-        return True
-    wait_for("all offers", attempt, pause_s=0.5)
+    def await_announced(expected):
+        def attempt():
+            found = set(re.findall(r"^(\S+/\d+) ", site.router.bird.ask("show route"),
+                                   re.MULTILINE))
+            if found != expected:
+                raise Failure(f"{len(found)} routes; {sorted(found ^ expected)[:5]} differ")
+            return True
+        wait_for("the routes", attempt, pause_s=0.3)
+
+    # The first address of each family stands for its route.
+    first = [site.serve([b1], family) for family in FAMILIES]
+    second = site.serve([b1], "ipv6")
+    others = [site.create([b1]) for _ in range(SINGLY_MAX - 3)]
+    await_announced({f"{address}/{128 if ':' in address else 32}"
+                     for address in (*first, second, *others)})
+    others += [site.create([b1]) for _ in range(3)]
+    await_announced(routes)
+    for address in first:
+        site.delete(address)
+    wait_for("other anchors", lambda: len(found := offers(node)) == 2 and second in found and
+             not found & set(first))
+    node.traffic.stop()
+    node.traffic.start()
+    await_announced(routes)
+    site.await_backends(second, b1)
+    site.await_backends(others[-1], b1)
+    await_offers(node, others[0], {"none"})
+
+    site.delete(second)
+    await_announced({f"{address}/32" for address in others})
     await_status(node, "served")
-    node.traffic.send(signal.SIGUSR1)  # Spares the deletion of each.
-    node.traffic.reap()
 
 
 def main():

@@ -626,12 +626,10 @@ void offers_close(struct offers *offers, bool withdraws)
     (void)withdraws;
 }
 
-int offers_set(struct offers *offers, const struct ip *address, enum offer_rank rank,
-               struct error *error)
+int offers_set(struct offers *offers, const struct shown_address *wanted, struct error *error)
 {
     (void)offers;
-    (void)address;
-    (void)rank;
+    (void)wanted;
     return error_set(error, ERROR_IO, "A node without BGP has made an offer");
 }
 

@@ -64,7 +64,9 @@ static void survey(const struct problem_search *search, const struct routed_addr
         out->routes[i] = find_route(node, &out->address);
         if (out->routes[i] != NULL && out->routes[i]->fault[0] == '\0' &&
             node->body->failure[0] == '\0') {
-            is_known = find_rank(node, routed, &out->address, &out->ranks[i]);
+            out->ranks[i] = out->routes[i]->rank;
+            is_known =
+                out->routes[i]->is_whole || find_rank(node, routed, &out->address, &out->ranks[i]);
         }
         out->best = MAX(out->best, out->ranks[i]);
         out->unknown = !is_known && out->unknown == NULL ? node : out->unknown;

@@ -15,17 +15,17 @@
 #define TURN_MAX 32
 #define TURN_MS  10
 
-#define RENEWALS_PER_S 1000
-#define SPARE_S        2 /* Of a lifetime, for a daemon that stalls, or crashes and starts again. */
-#define STOPPING_S     (FAILOVER_STOPPING_MS / 1000)
+/* Offers are renewed each second. The rest is for a daemon that stalls, or crashes and starts again. */
+#define LIFETIME_S 3
+#define STOPPING_S (FAILOVER_STOPPING_MS / 1000)
 
 #define SECOND_US UINT64_C(1000000)
 
 struct offer {
     struct hash_entry entry;
-    struct ip address;
-    enum offer_rank wanted;
-    enum offer_rank shown;
+    struct shown_address wanted;
+    struct shown_address shown;
+    bool has_waited; /* See get_next_change(). */
     uint64_t renewed_us;
     struct queue in_changes;
     struct queue in_renewals;
@@ -39,10 +39,8 @@ struct offers {
     struct queue changes;
     struct queue renewals; /* The oldest first. */
 
-    unsigned period_s;    /* Of renewals. */
-    uint64_t outdated_us; /* What was renewed until then is due. */
-    uint64_t turn_us;     /* The earliest time of the next turn. */
-    uint64_t repair_us;   /* The same for the next look at the bridges. */
+    uint64_t turn_us;   /* The earliest time of the next turn. */
+    uint64_t repair_us; /* The same for the next look at the bridges. */
     bool has_bridges;
 
     /* Their codes are ERROR_NONE while all is well. */
@@ -63,15 +61,16 @@ static struct offer *next(const struct offers *offers, const struct offer *offer
 }
 
 /* NULL: out of memory. */
-static struct offer *add(struct offers *offers, const struct ip *address)
+static struct offer *add(struct offers *offers, const struct ip_subnet *subnet)
 {
     struct offer *offer = calloc(1, sizeof *offer);
 
     if (offer != NULL) {
-        offer->address = *address;
+        offer->shown.subnet = *subnet;
         queue_init(&offer->in_changes);
         queue_init(&offer->in_renewals);
-        hash_table_add(&offers->table, &offer->entry, &offer->address, sizeof *address);
+        hash_table_add(&offers->table, &offer->entry, &offer->shown.subnet.address,
+                       sizeof subnet->address);
         offers->n_offers++;
     }
     return offer;
@@ -86,61 +85,67 @@ static void drop(struct offers *offers, struct offer *offer)
     free(offer);
 }
 
-static unsigned get_lifetime_s(const struct offers *offers)
+static bool are_same(const struct shown_address *a, const struct shown_address *b)
 {
-    return offers->period_s + offers->period_s / 2 + SPARE_S;
+    return a->rank == b->rank && (a->rank == OFFER_NONE || a->subnet.prefix == b->subnet.prefix);
+}
+
+static bool is_route(const struct shown_address *shown)
+{
+    return shown->rank != OFFER_NONE &&
+           shown->subnet.prefix < (shown->subnet.address.family == 4 ? 32 : 128);
 }
 
 /* The old offer goes first: FRR 8 confuses the routes of an address that is on both bridges. One that
  * fails is tried again as a renewal. */
-static void show(struct offers *offers, struct offer *offer, unsigned lifetime_s)
+static void show(struct offers *offers, struct offer *offer)
 {
-    struct error *failure = &offers->of_family[offer->address.family == 6];
+    int family = offer->wanted.subnet.address.family;
+    struct error *failure = &offers->of_family[family == 6];
     int errno_value;
 
-    if (offer->shown != offer->wanted && offer->shown != OFFER_NONE) {
-        showcase_take(&offers->showcase, &offer->address, offer->shown);
+    if (offer->shown.rank != OFFER_NONE && !are_same(&offer->shown, &offer->wanted)) {
+        showcase_take(&offers->showcase, &offer->shown);
     }
-    if (offer->wanted == OFFER_NONE) {
+    if (offer->wanted.rank == OFFER_NONE) {
         drop(offers, offer);
         return;
     }
-    errno_value = showcase_put(&offers->showcase, &offer->address, offer->wanted, lifetime_s);
+    errno_value = showcase_put(&offers->showcase, &offer->wanted, LIFETIME_S);
     failure->code = ERROR_NONE;
     if (errno_value != 0) {
         error_errno(failure, ERROR_IO, errno_value,
-                    "Can't put IPv%d addresses on the bridges lbstate0 and lbstate1",
-                    offer->address.family);
+                    "Can't put IPv%d addresses on the bridges lbstate0 and lbstate1", family);
     }
     offer->shown = offer->wanted;
+    offer->has_waited = false;
     offer->renewed_us = clock_monotonic_us();
     queue_remove(&offer->in_changes);
     queue_remove(&offer->in_renewals);
     queue_push(&offers->renewals, &offer->in_renewals);
 }
 
-/* After a change all offers are renewed, so that the oldest one is again the first to expire. */
-static void choose_period(struct offers *offers, uint64_t now_us)
+/* A new bridge gets its addresses back as renewals. */
+static void repair(struct offers *offers, uint64_t now_us)
 {
-    unsigned period_s = (unsigned)MAX(howmany(offers->n_offers, RENEWALS_PER_S), 1);
-
-    if (period_s > offers->period_s || period_s <= offers->period_s / 2) {
-        offers->period_s = period_s;
-        offers->outdated_us = now_us;
+    offers->has_bridges = true;
+    offers->repair_us = now_us + SECOND_US;
+    if (showcase_repair(&offers->showcase, &offers->of_bridges) == ERROR_NONE) {
+        offers->of_bridges.code = ERROR_NONE;
     }
 }
 
-static void repair(struct offers *offers, uint64_t now_us)
+/* The offer of a route ends after those that replace it have begun. There must be a change. */
+static struct offer *get_next_change(struct offers *offers)
 {
-    bool is_new;
+    for (;;) {
+        struct offer *offer = queue_object(queue_pop(&offers->changes), struct offer, in_changes);
 
-    offers->has_bridges = true;
-    offers->repair_us = now_us + SECOND_US;
-    if (showcase_repair(&offers->showcase, &is_new, &offers->of_bridges) == ERROR_NONE) {
-        offers->of_bridges.code = ERROR_NONE;
-    }
-    if (is_new) {
-        offers->outdated_us = now_us;
+        if (offer->has_waited || !is_route(&offer->shown) || is_route(&offer->wanted)) {
+            return offer;
+        }
+        offer->has_waited = true;
+        queue_push(&offers->changes, &offer->in_changes);
     }
 }
 
@@ -155,12 +160,7 @@ static uint64_t get_renewal_us(const struct offers *offers)
 {
     const struct offer *oldest = get_oldest(offers);
 
-    if (oldest == NULL) {
-        return CLOCK_NEVER_US;
-    }
-    return oldest->renewed_us < offers->outdated_us
-               ? 0
-               : oldest->renewed_us + offers->period_s * SECOND_US;
+    return oldest == NULL ? CLOCK_NEVER_US : oldest->renewed_us + SECOND_US;
 }
 
 static void take_turn(struct offers *offers, uint64_t now_us)
@@ -168,14 +168,12 @@ static void take_turn(struct offers *offers, uint64_t now_us)
     if (now_us >= offers->repair_us) {
         repair(offers, now_us);
     }
-    choose_period(offers, now_us);
     for (unsigned n = 0; n < TURN_MAX && !queue_empty(&offers->changes); n++) {
-        show(offers, queue_object(queue_pop(&offers->changes), struct offer, in_changes),
-             get_lifetime_s(offers));
+        show(offers, get_next_change(offers));
     }
     /* Those that are due soon come along, so that a few offers need few turns. */
     for (unsigned n = 0; n < TURN_MAX && get_renewal_us(offers) <= now_us + SECOND_US / 10; n++) {
-        show(offers, get_oldest(offers), get_lifetime_s(offers));
+        show(offers, get_oldest(offers));
     }
     offers->turn_us = now_us + TURN_MS * UINT64_C(1000);
 }
@@ -213,22 +211,21 @@ void offers_apply(struct offers *offers)
     }
 }
 
-int offers_set(struct offers *offers, const struct ip *address, enum offer_rank rank,
-               struct error *error)
+int offers_set(struct offers *offers, const struct shown_address *wanted, struct error *error)
 {
-    struct offer *offer = find(offers, address);
+    struct offer *offer = find(offers, &wanted->subnet.address);
 
-    if (rank == (offer == NULL ? OFFER_NONE : offer->wanted)) {
+    if (offer == NULL ? wanted->rank == OFFER_NONE : are_same(wanted, &offer->wanted)) {
         return ERROR_NONE;
     }
-    offer = offer != NULL ? offer : add(offers, address);
+    offer = offer != NULL ? offer : add(offers, &wanted->subnet);
     if (offer == NULL) {
         return error_no_memory(error);
     }
-    offer->wanted = rank;
-    if (queue_empty(&offer->in_changes)) {
-        queue_push(&offers->changes, &offer->in_changes);
-    }
+    offer->wanted = *wanted;
+    /* A route comes first, because it replaces the offers of its addresses. */
+    queue_remove(&offer->in_changes);
+    queue_push(is_route(wanted) ? offers->changes.next : &offers->changes, &offer->in_changes);
     return ERROR_NONE; /* NOLINT(clang-analyzer-unix.Malloc): the table owns OFFER. */
 }
 
@@ -241,14 +238,6 @@ const char *offers_get_failure(const struct offers *offers, int family)
     return offers->n_offers > 0 && failure->code != ERROR_NONE ? failure->message : NULL;
 }
 
-static int compare_lifetimes(const void *left, const void *right)
-{
-    const struct shown_address *a = left;
-    const struct shown_address *b = right;
-
-    return (a->left_s > b->left_s) - (a->left_s < b->left_s);
-}
-
 /* An address that the list repeats, or that is on both bridges, is adopted once. */
 static int adopt(struct offers *offers,
                  void (*on_adopted)(void *data, const struct shown_address *shown), void *data,
@@ -256,23 +245,20 @@ static int adopt(struct offers *offers,
 {
     struct buffer all = {0};
     int errno_value = showcase_adopt(&offers->showcase, &all);
-    struct shown_address *shown = (void *)all.data;
+    const struct shown_address *shown = (const void *)all.data;
     size_t n = buffer_failed(&all) ? 0 : all.size / sizeof *shown;
     bool lacks_memory = buffer_failed(&all);
 
-    if (n > 0) {
-        qsort(shown, n, sizeof *shown, compare_lifetimes);
-    }
     for (size_t i = 0; i < n && !lacks_memory; i++) {
         struct offer *offer;
 
-        if (find(offers, &shown[i].address) != NULL) {
+        if (find(offers, &shown[i].subnet.address) != NULL) {
             continue;
         }
-        offer = add(offers, &shown[i].address);
+        offer = add(offers, &shown[i].subnet);
         lacks_memory = offer == NULL;
         if (offer != NULL) {
-            offer->wanted = offer->shown = shown[i].rank;
+            offer->wanted = offer->shown = shown[i];
             queue_push(&offers->renewals, &offer->in_renewals);
             on_adopted(data, &shown[i]);
         }
@@ -331,8 +317,8 @@ void offers_close(struct offers *offers, bool withdraws)
     }
     for (struct offer *offer = next(offers, NULL); offer != NULL; offer = following) {
         following = next(offers, offer);
-        if (!withdraws && offer->shown != OFFER_NONE && get_lifetime_s(offers) < STOPPING_S) {
-            (void)!showcase_put(&offers->showcase, &offer->address, offer->shown, STOPPING_S);
+        if (!withdraws && offer->shown.rank != OFFER_NONE) {
+            (void)!showcase_put(&offers->showcase, &offer->shown, STOPPING_S);
         }
         drop(offers, offer);
     }

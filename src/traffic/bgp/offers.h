@@ -1,7 +1,7 @@
 /* offers.h - keeps the addresses that this node offers on the bridges of showcase.h.
  *
  * The kernel and the routing daemon search all addresses for each change and each renewal. So both
- * are paced, and the lifetime grows with the number of addresses. Without an offer there is no bridge
+ * are paced, and suit about a thousand addresses. Without an offer there is no bridge
  * and no timer. All functions run on the loop. */
 #ifndef LBSTATE_TRAFFIC_OFFERS_H
 #define LBSTATE_TRAFFIC_OFFERS_H
@@ -22,8 +22,8 @@ MUST_CHECK int offers_open(uv_loop_t *loop,
  * NULL. The loop must run afterwards. */
 void offers_close(struct offers *offers, bool withdraws);
 
-/* Notes a change. ERROR_NO_MEMORY. */
-MUST_CHECK int offers_set(struct offers *offers, const struct ip *address, enum offer_rank rank,
+/* Notes a change of the offer that has the address of WANTED. ERROR_NO_MEMORY. */
+MUST_CHECK int offers_set(struct offers *offers, const struct shown_address *wanted,
                           struct error *error);
 
 /* Applies the first changes at once, and the others soon. Cheap if there are none. */

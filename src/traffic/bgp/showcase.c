@@ -167,9 +167,8 @@ static int make_bridge(struct showcase *showcase, enum offer_rank rank, struct b
     return ask(showcase, &buffer, NULL, NULL);
 }
 
-int showcase_repair(struct showcase *showcase, bool *ret_is_new, struct error *error)
+int showcase_repair(struct showcase *showcase, struct error *error)
 {
-    *ret_is_new = false;
     for (enum offer_rank rank = OFFER_STANDBY; rank <= OFFER_PREFERRED; rank++) {
         struct bridge bridge;
         int errno_value = get_bridge(showcase, rank, &bridge);
@@ -188,7 +187,6 @@ int showcase_repair(struct showcase *showcase, bool *ret_is_new, struct error *e
             return error_errno(error, ERROR_IO, errno_value, "Can't make the bridge %s",
                                names[rank]);
         }
-        *ret_is_new |= bridge.index != showcase->indexes[rank];
         showcase->indexes[rank] = bridge.index;
     }
     return ERROR_NONE;
@@ -237,16 +235,16 @@ static int collect(const struct nlmsghdr *message, void *data)
 {
     const struct listing *listing = data;
     const struct ifaddrmsg *header = mnl_nlmsg_get_payload(message);
-    const struct ifa_cacheinfo *times = find(message, sizeof *header, IFA_CACHEINFO, sizeof *times);
-    struct shown_address shown = {.address.family = header->ifa_family == AF_INET ? 4 : 6};
-    const void *bytes = find(message, sizeof *header, IFA_ADDRESS, size_of(&shown.address));
+    struct shown_address shown = {
+        .subnet = {{.family = header->ifa_family == AF_INET ? 4 : 6}, header->ifa_prefixlen}};
+    struct ip *address = &shown.subnet.address;
+    const void *bytes = find(message, sizeof *header, IFA_ADDRESS, size_of(address));
 
     for (enum offer_rank rank = OFFER_STANDBY; rank <= OFFER_PREFERRED; rank++) {
         if (header->ifa_index == listing->showcase->indexes[rank] && showcase_has(message) &&
-            bytes != NULL && times != NULL) {
-            memcpy(shown.address.bytes, bytes, size_of(&shown.address));
+            bytes != NULL) {
+            memcpy(address->bytes, bytes, size_of(address));
             shown.rank = rank;
-            shown.left_s = times->ifa_valid;
             buffer_append(listing->all, &shown, sizeof shown);
         }
     }
@@ -277,41 +275,41 @@ int showcase_adopt(struct showcase *showcase, struct buffer *all)
 
 /* An IPv4 address is a peer, which doesn't make it local. FRR would never withdraw a peer of IPv6. */
 static void begin_change(const struct showcase *showcase, union message_buffer *buffer,
-                         uint16_t type, const struct ip *address, enum offer_rank rank)
+                         uint16_t type, const struct shown_address *shown)
 {
+    const struct ip *address = &shown->subnet.address;
     uint16_t flags = type == RTM_NEWADDR ? NLM_F_CREATE | NLM_F_REPLACE : 0;
     struct ifaddrmsg *header = begin(buffer, type, NLM_F_ACK | flags, sizeof *header);
     bool is_ipv4 = address->family == 4;
 
     header->ifa_family = is_ipv4 ? AF_INET : AF_INET6;
-    header->ifa_prefixlen = (uint8_t)(8 * size_of(address));
+    header->ifa_prefixlen = (uint8_t)shown->subnet.prefix;
     header->ifa_scope = is_ipv4 ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE;
-    header->ifa_index = showcase->indexes[rank];
+    header->ifa_index = showcase->indexes[shown->rank];
     mnl_attr_put(&buffer->header, IFA_LOCAL, size_of(address),
                  is_ipv4 ? local_ipv4 : address->bytes);
     mnl_attr_put(&buffer->header, IFA_ADDRESS, size_of(address), address->bytes);
 }
 
 /* An IPv6 address is deprecated, so that it isn't chosen as a source. */
-int showcase_put(struct showcase *showcase, const struct ip *address, enum offer_rank rank,
-                 unsigned lifetime_s)
+int showcase_put(struct showcase *showcase, const struct shown_address *shown, unsigned lifetime_s)
 {
-    bool is_ipv4 = address->family == 4;
+    bool is_ipv4 = shown->subnet.address.family == 4;
     const struct ifa_cacheinfo times = {.ifa_prefered = is_ipv4 ? lifetime_s : 0,
                                         .ifa_valid = lifetime_s};
     union message_buffer buffer;
 
-    begin_change(showcase, &buffer, RTM_NEWADDR, address, rank);
+    begin_change(showcase, &buffer, RTM_NEWADDR, shown);
     mnl_attr_put(&buffer.header, IFA_CACHEINFO, sizeof times, &times);
     mnl_attr_put_u32(&buffer.header, IFA_FLAGS, is_ipv4 ? 0 : IFA_F_NODAD);
     mnl_attr_put_u32(&buffer.header, IFA_RT_PRIORITY, MARK);
     return ask(showcase, &buffer, NULL, NULL);
 }
 
-void showcase_take(struct showcase *showcase, const struct ip *address, enum offer_rank rank)
+void showcase_take(struct showcase *showcase, const struct shown_address *shown)
 {
     union message_buffer buffer;
 
-    begin_change(showcase, &buffer, RTM_DELADDR, address, rank);
+    begin_change(showcase, &buffer, RTM_DELADDR, shown);
     (void)ask(showcase, &buffer, NULL, NULL);
 }

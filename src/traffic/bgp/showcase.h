@@ -15,9 +15,8 @@
 struct nlmsghdr;
 
 struct shown_address {
-    struct ip address;
+    struct ip_subnet subnet; /* A listen address, with the length of a host or of its route. */
     enum offer_rank rank;
-    uint32_t left_s; /* Of its lifetime. */
 };
 
 /* A zeroed struct has no bridges. */
@@ -34,19 +33,19 @@ void showcase_close(struct showcase *showcase);
  * addresses. Changes nothing. */
 MUST_CHECK int showcase_adopt(struct showcase *showcase, struct buffer *all);
 
-/* Makes each bridge that is missing, and replaces one that is down or has no carrier. RET_IS_NEW: one
- * has lost its addresses. ERROR_CONFLICT: another kind of interface has the name. ERROR_IO. */
-MUST_CHECK int showcase_repair(struct showcase *showcase, bool *ret_is_new, struct error *error);
+/* Makes each bridge that is missing, and replaces one that is down or has no carrier.
+ * ERROR_CONFLICT: another kind of interface has the name. ERROR_IO. */
+MUST_CHECK int showcase_repair(struct showcase *showcase, struct error *error);
 
 /* Removes the bridges with all their addresses. It is no error if there are none. ERROR_IO. */
 MUST_CHECK int showcase_remove(struct showcase *showcase, struct error *error);
 
-/* Adds or renews ADDRESS. RANK isn't OFFER_NONE, here and below. */
-MUST_CHECK int showcase_put(struct showcase *showcase, const struct ip *address,
-                            enum offer_rank rank, unsigned lifetime_s);
+/* Adds or renews SHOWN. Its rank isn't OFFER_NONE, here and below. */
+MUST_CHECK int showcase_put(struct showcase *showcase, const struct shown_address *shown,
+                            unsigned lifetime_s);
 
 /* An address that can't be taken away expires. */
-void showcase_take(struct showcase *showcase, const struct ip *address, enum offer_rank rank);
+void showcase_take(struct showcase *showcase, const struct shown_address *shown);
 
 /* True: MESSAGE describes an offered address. It may be any message of rtnetlink. */
 bool showcase_has(const struct nlmsghdr *message);

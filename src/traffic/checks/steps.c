@@ -89,7 +89,7 @@ static void write_offer(const struct step *step, const struct site *site)
             "It doesn't announce the address: %s", obstacle);
     } else {
         say(step, OK, NULL, "It offers the address as %s, and has a BGP session",
-            offer_rank_name(site->offering.rank));
+            offer_rank_name(offering_get_rank(site)));
     }
     say_topic(step, site, FINDING_OFFER);
 }

@@ -1,10 +1,12 @@
 #include "traffic/decisions/offering.h"
 
 #include "base/clock.h"
+#include "base/log.h"
 #include "rules/offer.h"
 #include "traffic/decisions/sites.h"
 
 #include <stdio.h>
+#include <string.h>
 
 enum fitness {
     FITNESS_NONE,
@@ -96,13 +98,66 @@ static void report_dissent(struct site *site, const struct catalog_record *recor
                  "Check the backend, and the node's link and routes to it");
 }
 
-int offering_update(struct site *site, const struct catalog_record *record, bool can_serve,
-                    bool has_interface, struct error *error)
+/* Marks the site that offers the route of COVER, which may be NULL, unless that is UPDATED. */
+static void mark_anchor(const struct cover *cover, const struct site *updated)
+{
+    struct cover_member *anchor = cover_get_anchor(cover);
+
+    if (anchor != NULL && updated->sites->offerings.are_whole &&
+        anchor != &updated->offering.in_cover) {
+        sites_mark(queue_object(anchor, struct site, offering.in_cover));
+    }
+}
+
+static enum cover_share judge_share(const struct site *site, const struct catalog_record *record,
+                                    bool is_pending)
+{
+    enum offer_rank rank = site->offering.rank;
+
+    if (rank == OFFER_NONE) {
+        return is_pending ? SHARE_PENDING : SHARE_NONE;
+    }
+    return is_willing(site->sites) &&
+                   rank >= offer_usual_rank(site->is_assigned, record->service->is_direct, true)
+               ? SHARE_FULL
+               : SHARE_WEAK;
+}
+
+/* A record that no node can serve doesn't count. */
+static int update_offer(struct site *site, const struct catalog_record *record,
+                        const struct route *route, bool is_pending, struct error *error)
+{
+    struct offerings *all = &site->sites->offerings;
+    struct cover_member *member = &site->offering.in_cover;
+    bool counts = record != NULL && record->service != NULL && route != NULL;
+    struct shown_address wanted = {{site->address, site->address.family == 4 ? 32 : 128},
+                                   site->offering.rank};
+
+    if (member->cover != NULL &&
+        (!counts || memcmp(&member->cover->route, &route->subnet, sizeof route->subnet) != 0)) {
+        mark_anchor(covers_leave(&all->covers, member), site);
+    }
+    if (counts &&
+        !covers_join(&all->covers, member, &route->subnet, judge_share(site, record, is_pending))) {
+        return error_no_memory(error);
+    }
+    mark_anchor(member->cover, site);
+    if (all->are_whole && counts) {
+        wanted.rank = cover_get_anchor(member->cover) == member ? member->cover->rank : OFFER_NONE;
+        wanted.subnet.prefix = route->subnet.prefix;
+    }
+    return offers_set(all->offers, &wanted, error);
+}
+
+int offering_update(struct site *site, const struct catalog_record *record,
+                    const struct route *route, bool can_serve, bool has_interface,
+                    struct error *error)
 {
     struct offering *offering = &site->offering;
     struct sites *sites = site->sites;
     struct offerings *all = &sites->offerings;
     enum offer_rank rank = OFFER_NONE;
+    bool is_pending = false;
     bool is_exception;
 
     if (record == NULL && !offering->is_routed) {
@@ -111,9 +166,9 @@ int offering_update(struct site *site, const struct catalog_record *record, bool
     if (record != NULL && can_serve) {
         /* An adopted offer stays as it is until the node knows better. */
         rank = sites->member_id == 0 ? offering->rank : choose_rank(site, record);
-        rank = offering->rank == OFFER_NONE && (site->commit != 0 || site->awaits_flows)
-                   ? OFFER_NONE
-                   : rank;
+        is_pending = offering->rank == OFFER_NONE &&
+                     (sites->member_id == 0 || site->commit != 0 || site->awaits_flows);
+        rank = is_pending ? OFFER_NONE : rank;
     }
     is_exception = record != NULL && has_interface &&
                    rank != offer_usual_rank(site->is_assigned,
@@ -131,7 +186,35 @@ int offering_update(struct site *site, const struct catalog_record *record, bool
     offering->is_routed = record != NULL;
     offering->rank = rank;
     report_dissent(site, record);
-    return offers_set(all->offers, &site->address, rank, error);
+    return update_offer(site, record, route, is_pending, error);
+}
+
+void offering_forget(struct site *site)
+{
+    covers_leave(&site->sites->offerings.covers, &site->offering.in_cover);
+    queue_remove(&site->offering.in_exceptions);
+}
+
+/* The number is the same on all nodes. Otherwise one with single addresses would get all clients. */
+bool offering_choose_scale(struct sites *sites)
+{
+    struct offerings *all = &sites->offerings;
+    bool were_whole = all->are_whole;
+
+    all->are_whole = all->covers.n_members > OFFERED_SINGLY_MAX;
+    if (all->are_whole != were_whole) {
+        log_event(LOG_LEVEL_INFO, "traffic",
+                  were_whole ? "Offering single addresses" : "Offering whole routes",
+                  LOG_INTEGER("addresses", all->covers.n_members));
+    }
+    return all->are_whole != were_whole;
+}
+
+enum offer_rank offering_get_rank(const struct site *site)
+{
+    const struct cover *cover = site->offering.in_cover.cover;
+
+    return site->sites->offerings.are_whole && cover != NULL ? cover->rank : site->offering.rank;
 }
 
 void offering_follow_holder(struct site *site, const struct catalog_record *record)
@@ -166,7 +249,7 @@ const char *offering_get_obstacle(const struct site *site, const char **ret_reme
 {
     const struct sites *sites = site->sites;
 
-    if (site->offering.rank != OFFER_NONE) {
+    if (offering_get_rank(site) != OFFER_NONE) {
         return get_fault(sites, site->address.family, ret_remedy);
     }
     *ret_remedy = "See `lbctl status`";
@@ -197,6 +280,8 @@ struct route_writer {
 static void write_route(void *data, const struct route *route, const char *fault)
 {
     struct route_writer *writer = data;
+    const struct offerings *all = &writer->sites->offerings;
+    const struct cover *cover = all->are_whole ? covers_find(&all->covers, &route->subnet) : NULL;
     const char *remedy = "Repair the interface, or correct the network's parent";
     char text[IP_TEXT_SIZE];
 
@@ -209,6 +294,10 @@ static void write_route(void *data, const struct route *route, const char *fault
     ip_subnet_format(&route->subnet, text);
     json_write_object_begin(writer->w);
     json_write_member(writer->w, "route", text);
+    if (cover != NULL) {
+        json_write_bool_member(writer->w, "is_whole", true);
+        json_write_member(writer->w, "rank", offer_rank_name(cover->rank));
+    }
     if (fault != NULL) {
         json_write_member(writer->w, "fault", fault);
         json_write_member(writer->w, "remedy", remedy);
@@ -219,7 +308,7 @@ static void write_route(void *data, const struct route *route, const char *fault
 void offering_write(const struct sites *sites, struct json_writer *w)
 {
     const struct queue *exceptions = &sites->offerings.exceptions;
-    const struct queue *link = exceptions->next;
+    const struct queue *link = sites->offerings.are_whole ? exceptions : exceptions->next;
 
     if (sites->offerings.uplinks == NULL) {
         return;

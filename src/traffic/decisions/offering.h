@@ -7,17 +7,22 @@
 #include "traffic/bgp/offers.h"
 #include "traffic/bgp/uplinks.h"
 #include "traffic/decisions/catalog.h"
+#include "traffic/decisions/covers.h"
+
+/* With more addresses that have BGP, routes are offered as a whole. */
+#define OFFERED_SINGLY_MAX 1000
 
 struct site;
 struct sites;
 
 /* Embedded in a site. */
 struct offering {
-    bool is_routed; /* Its network has BGP, so the link knows nothing of it. */
-    enum offer_rank rank;
+    bool is_routed;       /* Its network has BGP, so the link knows nothing of it. */
+    enum offer_rank rank; /* That it has if addresses are offered singly. */
 
     /* Private. */
     uint64_t n_reports; /* Of its record, when its probes last started or were compared. */
+    struct cover_member in_cover;
     struct queue in_exceptions;
 };
 
@@ -26,15 +31,28 @@ struct offerings {
     struct offers *offers;
     struct uplinks *uplinks; /* NULL: no network has BGP. */
     size_t n_offered;
+    struct covers covers;
 
     /* Private. */
+    bool are_whole;
     struct queue exceptions; /* Their ranks aren't the usual ones. */
 };
 
 /* Sets the rank of SITE from its findings, which must be up to date. RECORD is NULL unless its network
- * has BGP. CAN_SERVE: the node has no refusal of it. HAS_INTERFACE: its route works. ERROR_NO_MEMORY. */
+ * has BGP. ROUTE may be NULL. CAN_SERVE: the node has no refusal of it. HAS_INTERFACE: its route works. ERROR_NO_MEMORY. */
 MUST_CHECK int offering_update(struct site *site, const struct catalog_record *record,
-                               bool can_serve, bool has_interface, struct error *error);
+                               const struct route *route, bool can_serve, bool has_interface,
+                               struct error *error);
+
+/* For a site that is about to be freed. */
+void offering_forget(struct site *site);
+
+/* Decides between single addresses and whole routes, after the marked sites were updated. True: all
+ * with BGP must be updated again. */
+bool offering_choose_scale(struct sites *sites);
+
+/* Returns the rank of the offer that leads to SITE. */
+enum offer_rank offering_get_rank(const struct site *site);
 
 /* SITE probes, and isn't the holder. If the holder has reported something else since the last call,
  * this stops the probes, and their next start decides at once. So all nodes agree soon. */

@@ -84,7 +84,7 @@ void site_remove(struct site *site)
     passage_forget(site);
     floats_forget(site);
     findings_forget(&site->sites->findings, &site->findings);
-    queue_remove(&site->offering.in_exceptions);
+    offering_forget(site);
     queue_remove(&site->in_marked); /* Last, because the end of a finding may mark it. */
     hash_table_remove(&site->sites->table, &site->entry);
     health_free(site->health);
@@ -498,7 +498,7 @@ int site_update(struct site *site, struct error *error)
     held = site->is_held ? site->health->service : NULL;
     open_ports_check(&sites->findings, &site->findings, held);
     findings_assign(&sites->findings, &site->findings, facts.is_mine);
-    rv = offering_update(site, facts.is_routed ? facts.record : NULL,
+    rv = offering_update(site, facts.is_routed ? facts.record : NULL, facts.route,
                          site->is_held && facts.refusal == NULL && sites->failure[0] == '\0',
                          facts.has_interface, error);
     if ((facts.has_rules || site->traced != NULL) && facts.has_interface) {

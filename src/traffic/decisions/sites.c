@@ -71,7 +71,7 @@ static void on_adopted(void *data, const struct ip *address, const char *parent)
 static void on_offer_adopted(void *data, const struct shown_address *shown)
 {
     struct sites *sites = data;
-    struct site *site = touch(sites, &shown->address);
+    struct site *site = touch(sites, &shown->subnet.address);
 
     if (site != NULL) {
         site->offering.is_routed = true;
@@ -314,6 +314,10 @@ int sites_settle(struct sites *sites, struct error *error)
         rv = check_routes(sites, error);
     }
     rv = rv != ERROR_NONE ? rv : update_marked(sites, error);
+    if (rv == ERROR_NONE && offering_choose_scale(sites)) {
+        mark_routed(sites);
+        rv = update_marked(sites, error);
+    }
     if (rv == ERROR_NONE) {
         succession_take(sites);
         rv = update_marked(sites, error);
@@ -458,6 +462,7 @@ void sites_close(struct sites *sites)
         site_remove(site);
     }
     hash_table_close(&sites->table);
+    covers_close(&sites->offerings.covers);
     findings_forget(&sites->findings, &sites->findings.all);
     witness_close(&sites->witness);
     routes_close(&sites->routes);
