@@ -155,6 +155,7 @@ struct lease_body {
     struct lease_offer_route *offer_routes; //db: max=1024
     size_t n_offer_routes;
     bool offers_only_held;
+    bool offers_stale;
     struct lease_offer *offer_exceptions; //db: max=256
     size_t n_offer_exceptions;
     bool omits_exceptions;

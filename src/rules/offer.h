@@ -7,16 +7,21 @@
 
 #define OFFER_EXCEPTIONS_MAX 256
 
-/* IS_WILLING: the node is neither evacuated nor leaving. */
-static inline enum offer_rank offer_usual_rank(bool is_holder, bool is_direct, bool is_willing)
+struct offer_facts {
+    bool is_holder;
+    bool is_direct;
+    bool is_willing; /* The node is neither evacuated nor leaving. */
+    bool is_stale;   /* No leader has confirmed its records for a while. */
+};
+
+/* A node with stale records gives way to the others, but is their equal if all have lost the store. A
+ * holder of NAT can't: its connections would be spread over the standbys. */
+static inline enum offer_rank offer_usual_rank(struct offer_facts facts)
 {
-    if (is_holder) {
-        return OFFER_PREFERRED;
-    }
-    if (!is_willing) {
+    if (!facts.is_holder && !facts.is_willing) {
         return OFFER_NONE;
     }
-    return is_direct ? OFFER_PREFERRED : OFFER_STANDBY;
+    return (facts.is_direct ? !facts.is_stale : facts.is_holder) ? OFFER_PREFERRED : OFFER_STANDBY;
 }
 
 #endif

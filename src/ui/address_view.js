@@ -138,10 +138,18 @@ function holderView({isServed, holder}) {
                   : h("b", {}, "no holder");
 }
 
+function offersView(offers) {
+    const names = offers.map(
+        ({member, rank}) => memberName(member) + (rank === "standby" ? " (standby)" : ""));
+    return h("p.note.muted", {}, names.length > 0 ? `Offered through BGP by ${listText(names)}.`
+                                                  : "No member is known to offer it through BGP.");
+}
+
 function entryView(entry, context) {
     const {key, kind, name, record, ports, isServed} = entry;
     const severity = context.addresses.severityOf(entry);
     const faults = context.addresses.faultsOf(entry).filter(fault => !fault.isInRows);
+    const offers = context.addresses.offersOf(entry);
     const facts = [
         `${KIND_NAMES[kind]} in ${networkName(entry)}`,
         ...ports.slice(0, PORTS_SHOWN).map(portName),
@@ -160,6 +168,7 @@ function entryView(entry, context) {
                         "aria-label": `History of ${name}`}, "History"))),
         faults.map(fault => h(`p.fault.${fault.severity}`, {},
             fault.members.length > 0 && `On ${listText(fault.members)}: `, prose(fault.cause))),
+        offers !== undefined && offersView(offers),
         BODIES[kind](entry, context));
 }
 

@@ -154,6 +154,17 @@ export class Addresses {
         }
     }
 
+    // LISTED are the addresses of the status, which has only the first hundred.
+    setOffers(listed) {
+        this.offers = new Map(listed.map(
+            each => [keyOf(each.project, each.network, each.listen_address), each.offers]));
+    }
+
+    // Returns the members that offer ENTRY to their routers, or undefined if that is unknown.
+    offersOf(entry) {
+        return this.offers && this.offers.get(entry.key);
+    }
+
     // The status knows the causes better, but names only some addresses, and not to each client.
     faultsOf(entry) {
         const reported = this.reported.get(entry.key);

@@ -212,6 +212,7 @@ async function readStatus() {
     statusFailure = failure;
     hasAskedStatus = true;
     addresses.setProblems(status && status.problems || []);
+    addresses.setOffers(status && status.addresses || []);
     drawSoon();
 }
 

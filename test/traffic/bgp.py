@@ -143,7 +143,10 @@ def traffic_and_checks_go_on_without_the_store(site):
             site.router.host.ip(f"route replace {nat} via {node.ipv6} metric 1")
             site.await_backends(nat, b1)
         site.router.host.ip(f"route delete {nat} metric 1")
+        wait_for("equal standbys", lambda: site.router.announcers(direct) ==
+                 dict.fromkeys(site.nodes, STANDBY), pause_s=0.3)
         site.router.await_next_hops(direct, *site.nodes)
+        await_status(n1, "served")
 
         site.router.await_bfd(*site.nodes)
         n1.pull_cable()
@@ -152,7 +155,11 @@ def traffic_and_checks_go_on_without_the_store(site):
         site.await_backends(nat, b1)
         await_status(n1, "unknown", "unknown whether this member offers", "has no carrier")
         n1.plug_in()
-    n2.store.start()
+
+        # The node that stays without the store gives way.
+        n2.store.start()
+        site.router.await_next_hops(direct, n1, n2)
+        await_status(n1, "served", "n3 may still announce addresses")
     n3.store.start()
     site.router.await_next_hops(direct, *site.nodes)
 

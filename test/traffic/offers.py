@@ -8,7 +8,7 @@ import direct_lab
 from bgp_lab import ROUTES, RoutedSite, await_offers, await_status
 from fixture import CHECKED, FAMILIES, case, run_cases
 from lab import TWO_CAPABILITIES, Failure, running_lab, wait_for
-from peers import Server, await_outcomes
+from peers import Server, ask, await_outcomes, outcome
 from routing import Bird
 
 LIFETIME_S = 3
@@ -96,6 +96,28 @@ def bridges_are_repaired_and_cleaned_up(site):
     node.ip("link delete lbstate1")
     site.router.await_next_hops(address, node)
     await_status(node, "served")
+
+
+@case
+def offered_address_exposes_nothing(site):
+    node = site.node
+    node.run("nft", "-f", "-", stdin='''table inet docker { chain published {
+        type nat hook prerouting priority -100
+        fib daddr type local tcp dport 2000 redirect to 2222; }; }''')
+    with Server(node, 2222):
+        address = site.serve(site.backends[:1], "ipv6")
+        await_outcomes(site.client, node.ipv6, 2000, {"n1"})
+        for port in (2000, 2222):
+            assert outcome(ask, site.client, address, port) == "refused"
+
+    # The next run withdraws an offer whose rules are gone, although it gets no records.
+    node.store.stop()
+    node.traffic.stop()
+    node.run("nft", "flush", "ruleset")
+    node.traffic.start()
+    site.router.await_next_hops(address)
+    node.store.start()
+    node.await_ready()
 
 
 @case

@@ -609,11 +609,11 @@ bool link_is_on_loopback(const struct link *link, const struct ip *address)
     return false;
 }
 
-int offers_open(uv_loop_t *loop, void (*on_adopted)(void *data, const struct shown_address *shown),
+int offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct shown_address *shown),
                 void *data, struct offers **ret_offers, struct error *error)
 {
     (void)loop;
-    (void)on_adopted;
+    (void)adopts;
     (void)data;
     (void)error;
     *ret_offers = NULL;

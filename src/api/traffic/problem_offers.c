@@ -43,8 +43,11 @@ static bool find_rank(const struct search_node *node, const struct routed_addres
         }
     }
     if (!body->omits_exceptions) {
-        *ret_rank = offer_usual_rank(routed->holding.member_id == node->stored->id,
-                                     routed->is_direct, !body->offers_only_held);
+        *ret_rank = offer_usual_rank(
+            (struct offer_facts){.is_holder = routed->holding.member_id == node->stored->id,
+                                 .is_direct = routed->is_direct,
+                                 .is_willing = !body->offers_only_held,
+                                 .is_stale = body->offers_stale});
     }
     return !body->omits_exceptions;
 }
@@ -196,7 +199,8 @@ static void check_address(struct problem_search *search, const struct routed_add
     }
     if (offerers.best == OFFER_NONE) {
         problem_add_place(explain_no_offer(search, &offerers), place);
-    } else if (offerers.best == OFFER_STANDBY && offerers.holder != offerers.unknown) {
+    } else if (offerers.best == OFFER_STANDBY && !search->request->is_own_view &&
+               offerers.holder != offerers.unknown) {
         problem_add_place(search_add(search, PROBLEM_WARNING, TOPIC, NULL,
                                      "Only standbys offer the address, so the router chooses",
                                      "See the other problems. A leader will name another holder"),
@@ -211,6 +215,16 @@ void problem_offers_check(struct problem_search *search)
 
     for (size_t i = 0; i < search->routed.n; i++) {
         check_address(search, &search->routed.all[i], words);
+    }
+    for (size_t i = 0; i < search->n_nodes && search->routed.n > 0; i++) {
+        const struct search_node *node = &search->nodes[i];
+
+        if (!node->seen->is_online && !search->request->is_own_view) {
+            search_add(
+                search, PROBLEM_WARNING, TOPIC, node,
+                search_say(search, "%s may still announce addresses, with old records", node->name),
+                "If it runs, and its lbstated can't be repaired soon, stop its lbtrafficd");
+        }
     }
     for (size_t i = 0; i < summary->n_listed_addresses; i++) {
         const struct routed_address *routed =

@@ -283,6 +283,7 @@ static int write_frontend(struct api_call *call, struct store_request *done, str
     struct json_writer *w = &call->response.json;
     struct traffic_holder holder;
     struct traffic_health health;
+    struct traffic_members members = {.n = 0};
     struct network network;
     int rv = traffic_records_get_network(tx, lb->network_id, &network, error);
 
@@ -292,13 +293,21 @@ static int write_frontend(struct api_call *call, struct store_request *done, str
     if (rv == ERROR_NONE) {
         rv = store_health_get(tx, lb->network_id, lb->listen_address, &health, error);
     }
+    if (rv == ERROR_NONE && network_has_bgp(&network)) {
+        rv = traffic_members_read(tx, 0, &members, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }
     json_write_object_begin(w);
     json_write_bool_member(w, "served", network_is_served(&network));
-    if (network_has_bgp(&network)) {
-        json_write_bool_member(w, "bgp", true);
+    if (members.n > 0) {
+        json_write_key(w, "bgp_members");
+        json_write_array_begin(w);
+        for (size_t i = 0; i < members.n; i++) {
+            json_write_string(w, members.all[i].name);
+        }
+        json_write_array_end(w);
     }
     write_optional(w, RECORD_HOLDER, &holder, holder.listen_address != NULL);
     write_optional(w, RECORD_HEALTH, &health, health.listen_address != NULL);

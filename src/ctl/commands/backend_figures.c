@@ -107,7 +107,7 @@ static int ask_offerers(const struct traffic_reader *reader, json_t *info,
                         struct traffic_question *question, struct lbstate_error *error)
 {
     json_t *answers = NULL;
-    int rv = offerers_ask(reader, choose_timeout_ms(reader), &answers, error);
+    int rv = offerers_ask(reader, info, choose_timeout_ms(reader), &answers, error);
     json_t *sum = json_object_get(answers, question->member);
     const char *member;
     json_t *answer;
@@ -131,7 +131,7 @@ static int ask_offerers(const struct traffic_reader *reader, json_t *info,
 static int ask(const struct traffic_reader *reader, json_t *info, struct traffic_question *question,
                struct lbstate_error *error)
 {
-    if (member_flag(info, "bgp")) {
+    if (json_object_get(info, "bgp_members") != NULL) {
         return ask_offerers(reader, info, question, error);
     }
     return question->member[0] != '\0' ? ask_holder(reader, question, error) : LBSTATE_OK;

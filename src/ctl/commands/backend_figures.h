@@ -6,7 +6,7 @@
 
 /* Asks the holder, and adds the members "backends" and "connections_unknown" to INFO, which has
  * "holder" and "backend_health". LB is the record of /2.0. A holder that doesn't answer is no
- * error. If INFO has "bgp", it asks all members, and also adds "offers". */
+ * error. If INFO has "bgp_members", it asks all members, and also adds "offers". */
 int backend_figures_add(const struct traffic_reader *reader, json_t *info, const json_t *lb,
                         struct lbstate_error *error);
 

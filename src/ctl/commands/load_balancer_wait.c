@@ -190,12 +190,17 @@ static bool has_connections(const struct waiter *waiter, const json_t *answer)
  * dead, so it is only named. */
 static int ask_offerers(struct waiter *waiter, struct lbstate_error *error)
 {
-    const struct traffic_reader reader = {.ctl = waiter->ctl};
+    struct traffic_reader reader = {.ctl = waiter->ctl, .collection = "load-balancers"};
+    json_t *traffic = NULL;
     json_t *answers = NULL;
-    int rv = offerers_ask(&reader, ANSWER_WAIT_MS, &answers, error);
+    int rv = traffic_read_holder(&reader, &traffic, error);
     const char *member;
     json_t *answer;
 
+    if (rv == LBSTATE_OK) {
+        rv = offerers_ask(&reader, traffic, ANSWER_WAIT_MS, &answers, error);
+    }
+    json_decref(traffic);
     waiter->is_awaited = false;
     json_object_foreach(answers, member, answer)
     {

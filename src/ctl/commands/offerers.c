@@ -7,18 +7,6 @@
 
 #include <stdlib.h>
 
-static int read_members(struct ctl *ctl, json_t **ret_members, struct lbstate_error *error)
-{
-    struct lbstate_response response;
-    int rv = record_read(ctl, NULL, "/internal/traffic/members", &response, error);
-
-    if (rv == LBSTATE_OK) {
-        rv = record_decode(&response, JSON_ARRAY, ret_members, error);
-        lbstate_response_close(&response);
-    }
-    return rv;
-}
-
 /* After an error the questions that were started still end, because they refer to QUESTIONS. */
 static int ask_all(const struct traffic_reader *reader, const json_t *members,
                    struct traffic_question *questions, unsigned timeout_ms,
@@ -39,20 +27,17 @@ static int ask_all(const struct traffic_reader *reader, const json_t *members,
     return rv != LBSTATE_OK ? rv : waited;
 }
 
-int offerers_ask(const struct traffic_reader *reader, unsigned timeout_ms, json_t **ret_answers,
-                 struct lbstate_error *error)
+int offerers_ask(const struct traffic_reader *reader, const json_t *traffic, unsigned timeout_ms,
+                 json_t **ret_answers, struct lbstate_error *error)
 {
-    json_t *members = NULL;
-    int rv = read_members(reader->ctl, &members, error);
+    const json_t *members = json_object_get(traffic, "bgp_members");
     size_t n = json_array_size(members);
     struct traffic_question *questions = calloc(n + 1, sizeof *questions);
     json_t *answers = json_object();
+    int rv = questions == NULL || answers == NULL
+                 ? client_no_memory(error)
+                 : ask_all(reader, members, questions, timeout_ms, error);
 
-    if (questions == NULL || answers == NULL) {
-        rv = rv != LBSTATE_OK ? rv : client_no_memory(error);
-    } else if (rv == LBSTATE_OK) {
-        rv = ask_all(reader, members, questions, timeout_ms, error);
-    }
     for (size_t i = 0; questions != NULL && i < n; i++) {
         if (rv == LBSTATE_OK &&
             json_object_set(answers, questions[i].member, questions[i].answer) != 0) {
@@ -61,7 +46,6 @@ int offerers_ask(const struct traffic_reader *reader, unsigned timeout_ms, json_
         json_decref(questions[i].answer);
     }
     free(questions);
-    json_decref(members);
     if (rv != LBSTATE_OK) {
         json_decref(answers);
         return rv;

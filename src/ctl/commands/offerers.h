@@ -5,10 +5,11 @@
 #include "base/buffer.h"
 #include "ctl/commands/traffic_read.h"
 
-/* Asks all members for their backends. RET_ANSWERS gets an object of the answers by the members'
- * names, for json_decref(). A member that doesn't answer is no error. */
-int offerers_ask(const struct traffic_reader *reader, unsigned timeout_ms, json_t **ret_answers,
-                 struct lbstate_error *error);
+/* Asks the members that TRAFFIC, from traffic_read_holder(), names for their backends. RET_ANSWERS gets
+ * an object of the answers by the members' names, for json_decref(). A member that doesn't answer is no
+ * error. */
+int offerers_ask(const struct traffic_reader *reader, const json_t *traffic, unsigned timeout_ms,
+                 json_t **ret_answers, struct lbstate_error *error);
 
 /* True: the member with ANSWER says that it offers the address. */
 bool offerers_has_offer(const json_t *answer);

@@ -26,7 +26,7 @@ int traffic_read_record(struct traffic_reader *reader, json_t **ret_object,
 int traffic_read_state(struct traffic_reader *reader, json_t **ret_object,
                        struct lbstate_error *error);
 
-/* "served", "holder" and "health". */
+/* "served", "holder" and "health". With BGP also "bgp_members", which are all. */
 int traffic_read_holder(struct traffic_reader *reader, json_t **ret_object,
                         struct lbstate_error *error);
 

@@ -96,6 +96,19 @@ static bool is_route(const struct shown_address *shown)
            shown->subnet.prefix < (shown->subnet.address.family == 4 ? 32 : 128);
 }
 
+/* Another address may still stand for the route of OFFER. If that one left later, the kernel or the
+ * routing daemon would drop the route with it. */
+static void take_former_anchor(struct offers *offers, const struct offer *offer)
+{
+    for (struct offer *other = next(offers, NULL); other != NULL; other = next(offers, other)) {
+        if (is_route(&other->shown) && !is_route(&other->wanted) &&
+            ip_subnet_contains(&other->shown.subnet, &offer->wanted.subnet.address)) {
+            showcase_take(&offers->showcase, &other->shown);
+            other->shown.rank = OFFER_NONE;
+        }
+    }
+}
+
 /* The old offer goes first: FRR 8 confuses the routes of an address that is on both bridges. One that
  * fails is tried again as a renewal. */
 static void show(struct offers *offers, struct offer *offer)
@@ -110,6 +123,9 @@ static void show(struct offers *offers, struct offer *offer)
     if (offer->wanted.rank == OFFER_NONE) {
         drop(offers, offer);
         return;
+    }
+    if (is_route(&offer->wanted) && !is_route(&offer->shown)) {
+        take_former_anchor(offers, offer);
     }
     errno_value = showcase_put(&offers->showcase, &offer->wanted, LIFETIME_S);
     failure->code = ERROR_NONE;
@@ -240,7 +256,7 @@ const char *offers_get_failure(const struct offers *offers, int family)
 
 /* An address that the list repeats, or that is on both bridges, is adopted once. */
 static int adopt(struct offers *offers,
-                 void (*on_adopted)(void *data, const struct shown_address *shown), void *data,
+                 bool (*adopts)(void *data, const struct shown_address *shown), void *data,
                  struct error *error)
 {
     struct buffer all = {0};
@@ -260,7 +276,10 @@ static int adopt(struct offers *offers,
         if (offer != NULL) {
             offer->wanted = offer->shown = shown[i];
             queue_push(&offers->renewals, &offer->in_renewals);
-            on_adopted(data, &shown[i]);
+            if (!adopts(data, &shown[i])) {
+                offer->wanted.rank = OFFER_NONE;
+                queue_push(&offers->changes, &offer->in_changes);
+            }
         }
     }
     buffer_close(&all);
@@ -272,7 +291,7 @@ static int adopt(struct offers *offers,
     return lacks_memory ? error_no_memory(error) : ERROR_NONE;
 }
 
-int offers_open(uv_loop_t *loop, void (*on_adopted)(void *data, const struct shown_address *shown),
+int offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct shown_address *shown),
                 void *data, struct offers **ret_offers, struct error *error)
 {
     struct offers *offers = calloc(1, sizeof *offers);
@@ -285,7 +304,7 @@ int offers_open(uv_loop_t *loop, void (*on_adopted)(void *data, const struct sho
     queue_init(&offers->renewals);
     uv_timer_init(loop, &offers->timer);
     offers->timer.data = offers;
-    rv = adopt(offers, on_adopted, data, error);
+    rv = adopt(offers, adopts, data, error);
     if (rv != ERROR_NONE) {
         offers_close(offers, false);
         return rv;

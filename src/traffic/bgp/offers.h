@@ -12,10 +12,10 @@
 
 struct offers;
 
-/* Adopts the offers of an earlier run, and renews them until they are set otherwise. ON_ADOPTED gets
- * each before this returns. ERROR_IO, ERROR_NO_MEMORY. */
+/* Calls ADOPTS for each offer of an earlier run. If that returns true, the offer is renewed until it is
+ * set otherwise. The others end. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int offers_open(uv_loop_t *loop,
-                           void (*on_adopted)(void *data, const struct shown_address *shown),
+                           bool (*adopts)(void *data, const struct shown_address *shown),
                            void *data, struct offers **ret_offers, struct error *error);
 
 /* With WITHDRAWS all offers end now. Otherwise they last long enough for a restart. OFFERS may be

@@ -15,7 +15,7 @@
 
 static const char *const names[] = {[OFFER_STANDBY] = "lbstate1", [OFFER_PREFERRED] = "lbstate0"};
 
-/* The near end of each IPv4 address. */
+/* The near end of each peer. */
 static const uint8_t local_ipv4[] = {169, 254, 76, 1};
 
 union message_buffer {
@@ -273,7 +273,8 @@ int showcase_adopt(struct showcase *showcase, struct buffer *all)
     return errno_value;
 }
 
-/* An IPv4 address is a peer, which doesn't make it local. FRR would never withdraw a peer of IPv6. */
+/* A single IPv4 address is a peer, which doesn't make it local. FRR would never withdraw a peer of
+ * IPv6, and BIRD takes the subnet of a shorter prefix from the local address. */
 static void begin_change(const struct showcase *showcase, union message_buffer *buffer,
                          uint16_t type, const struct shown_address *shown)
 {
@@ -287,7 +288,7 @@ static void begin_change(const struct showcase *showcase, union message_buffer *
     header->ifa_scope = is_ipv4 ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE;
     header->ifa_index = showcase->indexes[shown->rank];
     mnl_attr_put(&buffer->header, IFA_LOCAL, size_of(address),
-                 is_ipv4 ? local_ipv4 : address->bytes);
+                 is_ipv4 && shown->subnet.prefix == 32 ? local_ipv4 : address->bytes);
     mnl_attr_put(&buffer->header, IFA_ADDRESS, size_of(address), address->bytes);
 }
 

@@ -7,6 +7,10 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
+
+/* Longer than an election, and than a restart of lbstated. */
+#define STALE_AFTER_US UINT64_C(10000000)
 
 enum fitness {
     FITNESS_NONE,
@@ -17,6 +21,15 @@ enum fitness {
 static bool is_willing(const struct sites *sites)
 {
     return !sites->is_evacuated && !sites->is_leaving;
+}
+
+static enum offer_rank get_usual_rank(const struct site *site, const struct catalog_record *record)
+{
+    return offer_usual_rank(
+        (struct offer_facts){.is_holder = site->is_assigned,
+                             .is_direct = record->service != NULL && record->service->is_direct,
+                             .is_willing = is_willing(site->sites),
+                             .is_stale = site->sites->offerings.is_stale});
 }
 
 /* The topic `backends` is left out: it compares the node with the holder, for the leader. */
@@ -67,12 +80,13 @@ static enum offer_rank choose_rank(const struct site *site, const struct catalog
     bool wants = is_willing(site->sites);
 
     if (site->is_assigned) {
-        return fitness == FITNESS_FULL && (wants || !is_direct) ? OFFER_PREFERRED : OFFER_STANDBY;
+        return fitness == FITNESS_FULL && (wants || !is_direct) ? get_usual_rank(site, record)
+                                                                : OFFER_STANDBY;
     }
     if (!wants || fitness == FITNESS_NONE) {
         return OFFER_NONE;
     }
-    return fitness == FITNESS_FULL ? offer_usual_rank(false, is_direct, true) : OFFER_STANDBY;
+    return fitness == FITNESS_FULL ? get_usual_rank(site, record) : OFFER_STANDBY;
 }
 
 /* The store has only the holder's results. */
@@ -117,8 +131,8 @@ static enum cover_share judge_share(const struct site *site, const struct catalo
     if (rank == OFFER_NONE) {
         return is_pending ? SHARE_PENDING : SHARE_NONE;
     }
-    return is_willing(site->sites) &&
-                   rank >= offer_usual_rank(site->is_assigned, record->service->is_direct, true)
+    return is_willing(site->sites) && !site->sites->offerings.is_stale &&
+                   rank == get_usual_rank(site, record)
                ? SHARE_FULL
                : SHARE_WEAK;
 }
@@ -170,10 +184,7 @@ int offering_update(struct site *site, const struct catalog_record *record,
                      (sites->member_id == 0 || site->commit != 0 || site->awaits_flows);
         rank = is_pending ? OFFER_NONE : rank;
     }
-    is_exception = record != NULL && has_interface &&
-                   rank != offer_usual_rank(site->is_assigned,
-                                            record->service != NULL && record->service->is_direct,
-                                            is_willing(sites));
+    is_exception = record != NULL && has_interface && rank != get_usual_rank(site, record);
     if (is_exception == queue_empty(&offering->in_exceptions)) {
         sites->has_news = true;
         queue_remove(&offering->in_exceptions);
@@ -196,7 +207,7 @@ void offering_forget(struct site *site)
 }
 
 /* The number is the same on all nodes. Otherwise one with single addresses would get all clients. */
-bool offering_choose_scale(struct sites *sites)
+static bool choose_scale(struct sites *sites)
 {
     struct offerings *all = &sites->offerings;
     bool were_whole = all->are_whole;
@@ -208,6 +219,25 @@ bool offering_choose_scale(struct sites *sites)
                   LOG_INTEGER("addresses", all->covers.n_members));
     }
     return all->are_whole != were_whole;
+}
+
+static bool judge_records(struct sites *sites)
+{
+    struct offerings *all = &sites->offerings;
+    uint64_t now_us = clock_monotonic_us();
+    bool was_stale = all->is_stale;
+
+    all->loaded_us = all->loaded_us != 0 ? all->loaded_us : now_us;
+    all->is_stale =
+        now_us >= MAX(all->loaded_us, sites->successions.confirmed_until_us) + STALE_AFTER_US;
+    return all->is_stale != was_stale;
+}
+
+bool offering_review(struct sites *sites)
+{
+    bool has_new_scale = choose_scale(sites);
+
+    return (sites->offerings.uplinks != NULL && judge_records(sites)) || has_new_scale;
 }
 
 enum offer_rank offering_get_rank(const struct site *site)
@@ -318,6 +348,7 @@ void offering_write(const struct sites *sites, struct json_writer *w)
     routes_visit_bgp(&sites->routes, write_route, &(struct route_writer){sites, w, 0});
     json_write_array_end(w);
     json_write_bool_member(w, "offers_only_held", !is_willing(sites));
+    json_write_bool_member(w, "offers_stale", sites->offerings.is_stale);
     json_write_key(w, "offer_exceptions");
     json_write_array_begin(w);
     for (size_t n = 0; link != exceptions && n < OFFER_EXCEPTIONS_MAX; link = link->next, n++) {

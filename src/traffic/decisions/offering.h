@@ -35,6 +35,8 @@ struct offerings {
 
     /* Private. */
     bool are_whole;
+    bool is_stale;
+    uint64_t loaded_us;      /* When the records came. 0: they haven't. */
     struct queue exceptions; /* Their ranks aren't the usual ones. */
 };
 
@@ -47,9 +49,10 @@ MUST_CHECK int offering_update(struct site *site, const struct catalog_record *r
 /* For a site that is about to be freed. */
 void offering_forget(struct site *site);
 
-/* Decides between single addresses and whole routes, after the marked sites were updated. True: all
- * with BGP must be updated again. */
-bool offering_choose_scale(struct sites *sites);
+/* Decides between single addresses and whole routes, and whether the records are stale. To be called
+ * after the marked sites were updated, and several times a second. True: all with BGP must be updated
+ * again. */
+bool offering_review(struct sites *sites);
 
 /* Returns the rank of the offer that leads to SITE. */
 enum offer_rank offering_get_rank(const struct site *site);

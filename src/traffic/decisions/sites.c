@@ -68,16 +68,18 @@ static void on_adopted(void *data, const struct ip *address, const char *parent)
     }
 }
 
-static void on_offer_adopted(void *data, const struct shown_address *shown)
+/* Somebody may have flushed the rules since. */
+static bool adopts_offer(void *data, const struct shown_address *shown)
 {
     struct sites *sites = data;
-    struct site *site = touch(sites, &shown->subnet.address);
+    struct site *site = sites_find(sites, &shown->subnet.address);
 
-    if (site != NULL) {
-        site->offering.is_routed = true;
-        site->offering.rank = shown->rank;
-        sites->offerings.n_offered++;
+    if (site == NULL || !site->offering.is_routed) {
+        return false;
     }
+    site->offering.rank = shown->rank;
+    sites->offerings.n_offered++;
+    return true;
 }
 
 static void on_unfit(struct findings *findings, struct address_findings *of)
@@ -314,7 +316,7 @@ int sites_settle(struct sites *sites, struct error *error)
         rv = check_routes(sites, error);
     }
     rv = rv != ERROR_NONE ? rv : update_marked(sites, error);
-    if (rv == ERROR_NONE && offering_choose_scale(sites)) {
+    if (rv == ERROR_NONE && offering_review(sites)) {
         mark_routed(sites);
         rv = update_marked(sites, error);
     }
@@ -428,9 +430,8 @@ int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error)
     rv = forwarding_open(&forwarding, &sites->forwarding, error);
     rv = rv != ERROR_NONE ? rv : link_open(&link, &sites->link, error);
     rv = rv != ERROR_NONE ? rv : floats_adopt(sites, adopt, error);
-    rv = rv != ERROR_NONE
-             ? rv
-             : offers_open(loop, on_offer_adopted, sites, &sites->offerings.offers, error);
+    rv = rv != ERROR_NONE ? rv
+                          : offers_open(loop, adopts_offer, sites, &sites->offerings.offers, error);
     rv = rv != ERROR_NONE ? rv : prober_open(loop, &sites->prober, error);
     rv = rv != ERROR_NONE ? rv
                           : survey_open(loop, sites->link, sites->prober, &sites->survey, error);

@@ -70,6 +70,7 @@ struct forwarding {
     struct entrances entrances;
     bool has_new_entrances;
     bool has_own_targets; /* A service has had one. */
+    bool has_bgp;         /* The same. */
     size_t n_floating;    /* Of the noted services. */
     bool needs_rebuild;
     bool may_rebuild; /* Once a tick, so that two programs can't fight at full speed. */
@@ -366,8 +367,10 @@ int forwarding_set(struct forwarding *forwarding, const struct service *service,
     if (frontend != NULL) {
         note(forwarding, frontend, (struct state){shared, frontend->noted.is_held});
     }
-    if (service->has_own_target && !forwarding->has_own_targets) {
-        forwarding->has_own_targets = true;
+    if ((service->has_own_target && !forwarding->has_own_targets) ||
+        (service->is_bgp && !forwarding->has_bgp)) {
+        forwarding->has_own_targets |= service->has_own_target;
+        forwarding->has_bgp |= service->is_bgp;
         forwarding->needs_rebuild = true;
         forwarding->may_rebuild = true;
     }
@@ -633,7 +636,7 @@ static void start_job(struct forwarding *forwarding)
         .rebuilds = rebuilds,
         .bridges = forwarding->bridges,
         .entrances = forwarding->entrances,
-        .extras = {forwarding->has_own_targets, forwarding->n_floating > 0},
+        .extras = {forwarding->has_own_targets, forwarding->n_floating > 0, forwarding->has_bgp},
         .keeps_alive = forwarding->needs_keep_alive && !rebuilds,
         .changes =
             calloc((rebuilds ? forwarding->frontends.n_entries : n) + 1, sizeof(*job->changes)),

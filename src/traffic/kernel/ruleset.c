@@ -128,6 +128,15 @@ static const char apart_hooks[] =
     "    ip6 daddr @visitors_ip6 goto to_visitor_ip6\n"
     "}\n";
 
+/* An address that is offered for BGP may be local. Docker would then translate what this table leaves
+ * to the chain screen. A translation that changes nothing prevents that. */
+static const char shield_hook[] = "chain shield_prerouting {\n"
+                                  "    type nat hook prerouting priority -109; policy accept;\n"
+                                  "    meta priority " DIRECT_RULES_LOCAL " accept\n"
+                                  "    ip daddr @held_ip dnat ip to ip daddr\n"
+                                  "    ip6 daddr @held_ip6 dnat ip6 to ip6 daddr\n"
+                                  "}\n";
+
 static const char shared_chains[] =
     "set " RULESET_DETOURS_SET
     " { type classid; flags dynamic, timeout; timeout 2s; size 65536; }\n"
@@ -300,6 +309,9 @@ static void write_table(struct buffer *text, const struct bridges *bridges,
     write_family(text, &rule_families[1]);
     buffer_append_string(text, shared_chains);
     trace_write_rules(text, extras.has_floating);
+    if (extras.has_bgp) {
+        buffer_append_string(text, shield_hook);
+    }
     if (extras.has_own_targets) {
         buffer_append_string(text, apart_hooks);
     }
@@ -429,8 +441,9 @@ int ruleset_check(bool is_direct, struct error *error)
 
     if (ruleset != NULL) {
         nft_ctx_set_dry_run(ruleset->context, true);
-        code = is_direct ? ruleset_load_direct(ruleset, &(struct entrances){0}, false, error)
-                         : ruleset_load(ruleset, NULL, (struct ruleset_extras){true, true}, error);
+        code = is_direct
+                   ? ruleset_load_direct(ruleset, &(struct entrances){0}, false, error)
+                   : ruleset_load(ruleset, NULL, (struct ruleset_extras){true, true, true}, error);
     }
     ruleset_close(ruleset);
     return code;
