@@ -26,7 +26,7 @@ static const struct db_stmt of_member = {
     "traffic_places.member",
     HOLDINGS NAMES " WHERE h.member_id = ? AND (h.stranded IS TRUE) >= ? AND NOT EXISTS (SELECT 1"
                    " FROM networks_config WHERE network_id = n.id AND key = '" ANNOUNCE_KEY "'"
-                   " AND value = 'bgp') LIMIT ?",
+                   " AND value IN ('bgp', 'bgp-routes')) LIMIT ?",
     3, N_COLUMNS};
 
 /* A port can lack a backend only if one is offline, has a state (marked_backends.c), or if its list

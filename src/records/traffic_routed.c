@@ -37,6 +37,7 @@ int traffic_routed_read(struct store_tx *tx, const struct traffic_summary *summa
     for (size_t i = 0; rv == ERROR_NONE && i < summary->n_routed_networks; i++) {
         const struct network *network = summary->routed_networks[i];
         const struct db_value id = db_integer(network->id);
+        bool is_whole = announce_is_whole(string_map_get_or_empty(&network->config, ANNOUNCE_KEY));
         struct db_rows rows;
 
         rv = frontend_query(tx->db, tx->schema, &list_addresses, &id, tx->arena, &rows, error);
@@ -48,7 +49,8 @@ int traffic_routed_read(struct store_tx *tx, const struct traffic_summary *summa
                 .holding = {{network->project_name, network->name, row[COLUMN_ADDRESS].bytes.data},
                             row[COLUMN_MEMBER_ID].integer,
                             row[COLUMN_STRANDED].integer},
-                .is_direct = row[COLUMN_DIRECT].integer};
+                .is_direct = row[COLUMN_DIRECT].integer,
+                .is_whole = is_whole};
         }
     }
     if (rv == ERROR_NONE) {

@@ -12,7 +12,7 @@
 #define MODE_KEY       "traffic.mode"
 #define MODE_WORDS     "nat direct"
 #define ANNOUNCE_KEY   "traffic.announce"
-#define ANNOUNCE_WORDS "arp bgp"
+#define ANNOUNCE_WORDS "arp bgp bgp-routes"
 
 #define ANNOUNCE_NO_FLOATING                                                                       \
     "A floating address moves by ARP, so its network can't have " ANNOUNCE_KEY "=bgp"
@@ -26,9 +26,14 @@ static inline bool mode_is_direct(const char *mode)
     return strcmp(mode, "direct") == 0;
 }
 
+static inline bool announce_is_whole(const char *announce)
+{
+    return strcmp(announce, "bgp-routes") == 0;
+}
+
 static inline bool announce_is_bgp(const char *announce)
 {
-    return strcmp(announce, "bgp") == 0;
+    return strcmp(announce, "bgp") == 0 || announce_is_whole(announce);
 }
 
 bool network_has_bgp(const struct network *network);

@@ -7,7 +7,7 @@ import direct_lab
 from bgp_lab import RoutedSite, await_offers, await_status
 from fixture import CHECKED, FAMILIES, await_text, backend, case, run_cases
 from lab import Failure, running_lab, wait_for
-from peers import Server, ask, await_outcomes, connect, exchange
+from peers import ATTEMPT_S, Server, ask, await_outcomes, connect, exchange
 from routing import Bird, Frr
 
 PREFERRED, STANDBY = 0, 100  # The MEDs of the examples.
@@ -25,6 +25,15 @@ def await_holder_preferred(site, address, *nodes):
     return wait_for(f"the holder of {address} to be preferred among {nodes}", attempt)
 
 
+def await_source(site, address, port):
+    def attempt():
+        try:
+            return ask(site.client, address, port, timeout_s=ATTEMPT_S).source
+        except OSError as error:
+            raise Failure(str(error)) from error
+    return wait_for(f"an answer at {address}", attempt)
+
+
 def serve_direct(site, hosts, family):
     address = direct_lab.create(site, hosts, family, CHECKED)
     site.router.await_next_hops(address, *site.nodes)
@@ -39,7 +48,7 @@ def holder_of_nat_is_preferred_and_standbys_serve(site):
     for address, family in zip(addresses, FAMILIES):
         await_holder_preferred(site, address, *site.nodes)
         site.await_backends(address, b1)
-        assert ask(site.client, address, 80).source in {getattr(n, family) for n in site.nodes}
+        assert await_source(site, address, 80) in {getattr(n, family) for n in site.nodes}
     await_text("the status", lambda: site.node.lbctl("status"), "offered by n1", " (standby)")
     await_text("lb info", lambda: site.node.lbctl("lb", "info", "lan", addresses[0]),
                ": preferred\n", ": standby\n")
@@ -62,32 +71,43 @@ def holder_of_nat_is_preferred_and_standbys_serve(site):
 
 
 @case
-def wait_covers_a_standby(site):
+def wait_covers_a_standby_until_the_holder_changes(site):
     b1, b2, _ = site.backends
-    address = site.serve([b1])
+    address = site.create([b1])
     wait = ("lb", "backend", "wait", "lan", address, "b1")
 
-    def scenario():
+    def open_on_standby():
+        """Returns a connection that holds up a drain. A late move of the address ends it."""
+        site.set_backends(address, backend(b1))
         holder = await_holder_preferred(site, address, *site.nodes)
         standby = next(node for node in site.nodes if node is not holder)
-        site.set_backends(address, backend(b1))
         site.router.host.ip(f"route replace {address} via {standby.ipv4} metric 1")
         site.await_backends(address, b1)
-        for node in site.nodes:  # A change of the route may have left half of a connection.
-            node.attempt("conntrack", "-D", "-d", address)
-        with connect(site.client, address, 80) as client:
+        try:
+            client = site.lab.cleanup.enter_context(connect(site.client, address, 80))
             assert exchange(client).source == standby.ipv4
             site.set_backends(address, backend(b1, state="drain"), backend(b2))
             wait_for("the holder's report", lambda: site.node.records("health").get(
                 address, {}).get("drained") or site.holder(address) is not holder)
-            await_offers(site.node, address, {node.name for node in site.nodes})
             result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket,
                                        *wait, "--timeout", "1")
-            assert result.returncode != 0 or "doesn't answer" in result.stderr, result
             assert exchange(client).backend == "b1"
-        wait_for("the drain", lambda: site.node.lbctl(*wait) or True)
-    site.unless_moved(scenario)
+        except ConnectionError as error:
+            raise Failure(str(error)) from error
+        if result.returncode == 0 and "doesn't answer" in result.stderr:
+            raise Failure(result.stderr)
+        assert "Not drained" in result.stderr, result
+        return holder, standby
+    holder, standby = wait_for("a connection on a standby", open_on_standby)
+
+    # The client stays silent. The standby forgets it when a third node gets the address.
     site.router.host.ip(f"route delete {address} metric 1")
+    for node in (standby, holder):
+        wait_for("the evacuation", lambda: node.lbctl("cluster", "evacuate", node.name) or True)
+    for node in (standby, holder):
+        wait_for("the return", lambda: node.lbctl("cluster", "restore", node.name) or True)
+    await_offers(site.node, address, {node.name for node in site.nodes})
+    wait_for("the drain", lambda: site.node.lbctl(*wait) or True)
 
 
 @case
@@ -95,7 +115,7 @@ def all_fit_nodes_announce_direct_return(site):
     b1, b2, _ = site.backends
     n1, n2, n3 = site.nodes
     addresses = [serve_direct(site, [b1, b2], family) for family in FAMILIES]
-    assert ask(site.client, addresses[0], direct_lab.PORT).source == site.client.ipv4
+    assert await_source(site, addresses[0], direct_lab.PORT) == site.client.ipv4
     await_status(n1, "served")
 
     # Only n2 loses its way to the backends.

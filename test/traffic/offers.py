@@ -5,14 +5,14 @@ import re
 import time
 
 import direct_lab
-from bgp_lab import ROUTES, RoutedSite, await_offers, await_status
+from bgp_lab import ROUTES, RoutedSite, await_status
 from fixture import CHECKED, FAMILIES, case, run_cases
 from lab import TWO_CAPABILITIES, Failure, running_lab, wait_for
-from peers import Server, ask, await_outcomes, outcome
+from peers import ATTEMPT_S, UDP, Server, ask, await_outcomes, outcome, read_answer
 from routing import Bird
 
 LIFETIME_S = 3
-SINGLY_MAX = 1000
+SINGLE_OFFERS_MAX = 1000
 
 
 def offers(node, bridge="lbstate0"):
@@ -41,8 +41,9 @@ def restart_withdraws_nothing(site):
             start = len(log.read_text())
             wait_for("renewals", lambda: all(f" {address}/" in log.read_text()[start:]
                                              for address in addresses))
+        started = time.monotonic()
         await_renewals()
-        start, started = len(log.read_text()), time.monotonic()
+        start = len(log.read_text())
         node.traffic.stop()
         node.traffic.start()
         wait_for("the records", lambda: node.lbctl("lb", "check", "lan", addresses[0]))
@@ -150,41 +151,64 @@ def forward_is_announced_and_floating_address_refused(site):
 
 
 @case
-def routes_are_offered_whole_beyond_the_limit(site):
+def routes_are_offered_whole(site):
     node, b1 = site.node, site.backends[0]
-    routes = set(ROUTES.values())
 
     def await_announced(expected):
         def attempt():
             found = set(re.findall(r"^(\S+/\d+) ", site.router.bird.ask("show route"),
                                    re.MULTILINE))
             if found != expected:
-                raise Failure(f"{len(found)} routes; {sorted(found ^ expected)[:5]} differ")
+                raise Failure(str(found))
             return True
-        wait_for("the routes", attempt, pause_s=0.3)
+        wait_for(f"the routes {expected}", attempt)
 
-    # The first address of each family stands for its route.
-    first = [site.serve([b1], family) for family in FAMILIES]
-    second = site.serve([b1], "ipv6")
-    others = [site.create([b1]) for _ in range(SINGLY_MAX - 3)]
-    await_announced({f"{address}/{128 if ':' in address else 32}"
-                     for address in (*first, second, *others)})
-    others += [site.create([b1]) for _ in range(3)]
-    await_announced(routes)
-    for address in first:
+    def transact(operations):
+        site.write("POST", "transactions", {"operations": [
+            {"kind": "forward", "network": "lan", **operation} for operation in operations]})
+
+    addresses = [site.serve([b1], family) for family in 2 * FAMILIES]
+    node.lbctl("network", "set", "lan", "traffic.announce=bgp-routes")
+    await_announced(set(ROUTES.values()))
+
+    with Server(node, 2222):
+        await_outcomes(site.client, node.ipv4, 2222, {"n1"}, UDP)
+        for address in ("198.18.255.255", "2001:db8:ff::"):
+            with site.client.make_socket(address, UDP) as client:
+                client.settimeout(ATTEMPT_S)
+                client.sendto(b"?\n", (address, 2222))
+                assert outcome(read_answer, client) == "silent", address
+
+    # One address of each family stands for its route, and the other one takes over.
+    anchors = wait_for("two anchors", lambda: len(found := offers(node)) == 2 and found)
+    for address in anchors:
         site.delete(address)
-    wait_for("other anchors", lambda: len(found := offers(node)) == 2 and second in found and
-             not found & set(first))
-    node.traffic.stop()
-    node.traffic.start()
-    await_announced(routes)
-    site.await_backends(second, b1)
-    site.await_backends(others[-1], b1)
-    await_offers(node, others[0], {"none"})
+    rest = set(addresses) - anchors
+    wait_for("other anchors", lambda: offers(node) == rest)
+    many = [site.free_address() for _ in range(SINGLE_OFFERS_MAX - 1)]
+    transact({"op": "create", "record": {"listen_address": address,
+                                         "config": {"target_address": b1.ipv4}}}
+             for address in many)
+    await_outcomes(site.client, many[-1], 8080, {"b1"})
+    await_announced(set(ROUTES.values()))
+    for address in rest:
+        site.await_backends(address, b1)
+    assert "singly" not in str(await_status(node, "served"))
 
-    site.delete(second)
-    await_announced({f"{address}/32" for address in others})
-    await_status(node, "served")
+    node.lbctl("network", "set", "lan", "traffic.announce=bgp")
+    await_status(node, "served", "More than 1000 addresses are announced singly")
+    transact({"op": "delete", "name": address} for address in many)
+    await_announced({f"{address}/{128 if ':' in address else 32}" for address in rest})
+
+
+@case
+def route_in_a_subnet_of_the_node_is_a_warning(site):
+    site.write("POST", "networks", {"name": "near", "type": "lan", "config": {
+        "ipv4.routes": "192.0.2.128/26", "traffic.announce": "bgp"}})
+    site.create(site.backends, address="192.0.2.130", network="near")
+    await_status(site.node, "served", "nobody answers neighbours for it")
+    site.write("DELETE", "networks/near/load-balancers/192.0.2.130")
+    site.write("DELETE", "networks/near")
 
 
 def main():

@@ -588,6 +588,12 @@ void world_survey(const uint8_t *ways, size_t n_ways)
 
 /* -- BGP, which test/traffic/bgp.py covers ---------------------------------- */
 
+void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address)
+{
+    (void)forwarding;
+    (void)address;
+}
+
 int link_check_interface(const struct link *link, const struct ip_subnet *route, const char *parent,
                          struct error *error)
 {

@@ -6,6 +6,9 @@
 
 #define TOPIC "offer"
 
+/* Each renewal makes the kernel and the routing daemon search all offers. */
+#define SINGLE_OFFERS_MAX 1000
+
 /* What the members do for one address. The arrays are in the order of the search's nodes. */
 struct offerers {
     struct ip address;
@@ -126,8 +129,9 @@ struct words {
 };
 
 static void check_member(struct problem_search *search, const struct offerers *offerers,
-                         size_t index, const struct traffic_place *place, struct words *words)
+                         size_t index, const struct routed_address *routed, struct words *words)
 {
+    const struct traffic_place *place = &routed->holding.place;
     const struct lease_offer_route *route = offerers->routes[index];
     const struct search_node *node = &search->nodes[index];
 
@@ -140,7 +144,8 @@ static void check_member(struct problem_search *search, const struct offerers *o
         problem_add_place(
             search_add(search, PROBLEM_WARNING, TOPIC, node, words->cause, route->remedy), place);
     }
-    for (size_t i = 0; gets_clients(offerers, index) && i < node->body->n_findings; i++) {
+    for (size_t i = 0;
+         !routed->is_direct && gets_clients(offerers, index) && i < node->body->n_findings; i++) {
         const struct lease_finding *finding = &node->body->findings[i];
 
         if (finding->address[0] != '\0') {
@@ -195,7 +200,7 @@ static void check_address(struct problem_search *search, const struct routed_add
 
     survey(search, routed, &offerers);
     for (size_t i = 0; i < search->n_nodes; i++) {
-        check_member(search, &offerers, i, place, &words[i]);
+        check_member(search, &offerers, i, routed, &words[i]);
     }
     if (offerers.best == OFFER_NONE) {
         problem_add_place(explain_no_offer(search, &offerers), place);
@@ -212,9 +217,19 @@ void problem_offers_check(struct problem_search *search)
 {
     const struct traffic_summary *summary = &search->request->summary.summary;
     struct words words[MEMBERS_MAX] = {0};
+    size_t n_single = 0;
 
     for (size_t i = 0; i < search->routed.n; i++) {
         check_address(search, &search->routed.all[i], words);
+        n_single += !search->routed.all[i].is_whole;
+    }
+    if (n_single > SINGLE_OFFERS_MAX) {
+        search_add(search, PROBLEM_WARNING, TOPIC, NULL,
+                   search_say(search,
+                              "More than %d addresses are announced singly, so a busy node may "
+                              "fail to renew their offers",
+                              SINGLE_OFFERS_MAX),
+                   "Set traffic.announce=bgp-routes for the large networks; see doc/bgp.md");
     }
     for (size_t i = 0; i < search->n_nodes && search->routed.n > 0; i++) {
         const struct search_node *node = &search->nodes[i];

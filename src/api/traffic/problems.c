@@ -259,15 +259,23 @@ static void check_refusals(struct problem_search *search, struct search_node *no
     for (size_t i = 0; i < node->body->n_refused; i++) {
         const struct lease_refusal *refusal = &node->body->refused[i];
         const struct routed_address *routed = search_find_routed(search, refusal->address);
-        const struct traffic_holding *holding =
-            routed != NULL ? &routed->holding : search_find_named(search, refusal->address);
+        const struct traffic_holding *holding = search_find_named(search, refusal->address);
         bool holds = routed == NULL && holding != NULL && holding->member_id == node->stored->id &&
                      !node->is_covered;
 
         /* A service that fails also has a finding, unless that didn't fit into the lease. */
-        if (holding != NULL &&
-            (!refusal->by_check ||
-             (holds && !lease_is_unfit(node->seen->lease, &node->seen->lease->refused[i])))) {
+        if (routed != NULL) {
+            const struct lease_finding finding = {.address = refusal->address,
+                                                  .topic = FINDING_OFFER,
+                                                  .severity = FINDING_UNFIT,
+                                                  .cause = describe_refusal(search, node, refusal),
+                                                  .remedy = remedy};
+
+            problem_offers_add_finding(search, node, &finding, routed);
+        } else if (holding != NULL &&
+                   (!refusal->by_check ||
+                    (holds &&
+                     !lease_is_unfit(node->seen->lease, &node->seen->lease->refused[i])))) {
             problem_add_place(search_add(search, holds ? PROBLEM_ERROR : PROBLEM_WARNING,
                                          TOPIC_HOLDER, node,
                                          describe_refusal(search, node, refusal),

@@ -5,7 +5,6 @@
 #include "base/clock.h"
 #include "ctl/commands/offerers.h"
 #include "lbstate/watch.h"
-#include "rules/mode.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -286,8 +285,9 @@ int verb_backend_wait(struct ctl *ctl, struct lbstate_error *error)
         rv = load_balancer_find_backends(ctl, waiter.lb, &waiter.backends, error);
     }
     if (rv == LBSTATE_OK) {
-        waiter.is_awaited =
-            announce_is_bgp(member_text(json_object_get(waiter.network, "config"), ANNOUNCE_KEY));
+        const json_t *config = json_object_get(waiter.network, "config");
+
+        waiter.is_awaited = strncmp(member_text(config, "traffic.announce"), "bgp", 3) == 0;
         rv = await(&waiter, error);
     }
     json_decref(waiter.backends);

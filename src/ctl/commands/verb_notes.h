@@ -90,7 +90,7 @@
     "  ipv4.routes                   its listen addresses\n"                                       \
     "  parent                        an interface\n"                                               \
     "  traffic.source                the default of its records\n"                                 \
-    "  traffic.announce              arp or bgp\n"                                                 \
+    "  traffic.announce              arp, bgp or bgp-routes\n"                                     \
     "  traffic.failover_ms           milliseconds, 100 to 800\n"                                   \
     "  traffic.targets               the subnets of its backends\n"                                \
     "Keys of an uplink (physical) are the first two, and:\n"                                       \
@@ -103,7 +103,7 @@
     "  ipv4.dhcp                     true or false\n"                                              \
     "  traffic.serve                 true or false\n"                                              \
     "  traffic.source                the default of its records\n"                                 \
-    "  traffic.announce              arp or bgp\n"                                                 \
+    "  traffic.announce              arp, bgp or bgp-routes\n"                                     \
     "  traffic.failover_ms           milliseconds, 100 to 800\n"                                   \
     "  traffic.targets               the subnets of its backends\n"                                \
     "The ipv4 keys also exist for ipv6. user.* is for your own use. lbctl(1) lists\n"              \

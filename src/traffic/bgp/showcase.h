@@ -9,7 +9,7 @@
 
 #include "base/buffer.h"
 #include "base/error.h"
-#include "entity/traffic_body.h"
+#include "rules/offer.h"
 #include "rules/ip.h"
 
 struct nlmsghdr;

@@ -25,6 +25,7 @@ struct network {
     enum service_source source;
     uint16_t failover_ms;
     bool is_bgp;
+    bool is_whole;
     struct buffer uplink; /* The key of its uplink, if it is a served OVN network; else empty. */
     struct buffer routes; /* Of struct route. */
     char parent[ROUTE_PARENT_SIZE];
@@ -312,6 +313,7 @@ static bool read_network(struct network *network, const struct lbstate_network *
     network->type = record->type;
     network->source = source_read(get(record, SOURCE_KEY), "").source;
     network->failover_ms = read_failover_ms(get(record, FAILOVER_KEY));
+    network->is_whole = announce_is_whole(get(record, ANNOUNCE_KEY));
     network->is_bgp = announce_is_bgp(get(record, ANNOUNCE_KEY));
     if (record->type == LBSTATE_NETWORK_TYPE_OVN) {
         if (config_is_true(get(record, "traffic.serve"))) {
@@ -371,6 +373,7 @@ static bool change_network(struct catalog *catalog, struct network *network,
 
         entry->record.failover_ms = network->failover_ms;
         entry->record.is_bgp = network->is_bgp;
+        entry->record.is_whole = network->is_whole;
         is_done &= resolve_source(catalog, entry);
     }
     note_entries(catalog, network);
@@ -430,6 +433,7 @@ static struct entry *add_entry(struct catalog *catalog, struct network *network,
     entry->record.network = network->key + strlen(network->key) + 1;
     entry->record.failover_ms = network->failover_ms;
     entry->record.is_bgp = network->is_bgp;
+    entry->record.is_whole = network->is_whole;
     entry->network = network;
     entry->listing = listing;
     queue_push(&network->entries, &entry->in_network);

@@ -58,7 +58,8 @@ struct catalog_record {
 
     uint64_t holder; /* A member's id; 0: none. */
     bool is_stranded;
-    bool is_bgp;                  /* Its network has traffic.announce=bgp. */
+    bool is_whole;                /* Its network has traffic.announce=bgp-routes. */
+    bool is_bgp;                  /* It has that, or bgp. */
     uint16_t failover_ms;         /* Of its network. */
     struct stored_health *health; /* NULL: none is stored. */
     uint64_t n_reports;           /* Counts the changes of HEALTH. */

@@ -47,7 +47,6 @@ bool covers_join(struct covers *covers, struct cover_member *member, const struc
     if (member->cover == NULL) {
         member->cover = cover;
         queue_init(&member->in_served);
-        covers->n_members++;
         /* One that never was pending is from an earlier run, whose offer goes on. */
         cover->rank = share >= SHARE_WEAK ? OFFER_STANDBY : cover->rank;
     } else {
@@ -74,7 +73,6 @@ struct cover *covers_leave(struct covers *covers, struct cover_member *member)
     member->cover = NULL;
     queue_remove(&member->in_served);
     cover->counts[member->share]--;
-    covers->n_members--;
     if (queue_empty(&cover->served) &&
         cover->counts[SHARE_PENDING] + cover->counts[SHARE_NONE] == 0) {
         hash_table_remove(&covers->table, &cover->entry);

@@ -1,4 +1,4 @@
-/* covers.h - the rank at which this node would offer each route with BGP as a whole
+/* covers.h - the rank at which this node offers each route of a network with bgp-routes
  * (doc/development/traffic-protocol.md). No I/O. */
 #ifndef LBSTATE_TRAFFIC_COVERS_H
 #define LBSTATE_TRAFFIC_COVERS_H
@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "base/hash_table.h"
 #include "base/queue.h"
-#include "entity/traffic_body.h"
+#include "rules/offer.h"
 #include "rules/ip.h"
 
 /* How well the node serves an address. */
@@ -38,8 +38,6 @@ struct cover_member {
 
 /* A zeroed struct has no covers. */
 struct covers {
-    size_t n_members; /* Read-only. */
-
     /* Private. */
     struct hash_table table;
 };

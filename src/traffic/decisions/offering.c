@@ -55,13 +55,15 @@ static bool has_online_target(const struct service *service)
 }
 
 /* A port that is down everywhere is no reason to turn clients to another node. A confirmed holder is
- * about to report its own, and the leader then moves the address if that helps. */
+ * about to report its own, and the leader then moves the address if that helps. What concerns all
+ * addresses is a fault of connection tracking, which direct return doesn't need. */
 static enum fitness judge(const struct site *site, const struct catalog_record *record)
 {
     const struct finding *port = site->findings.topics[FINDING_PORT];
     const struct sites *sites = site->sites;
 
-    if (is_unfit(&site->findings) || is_unfit(&sites->findings.all) || site->reach.is_cut) {
+    if (is_unfit(&site->findings) ||
+        (is_unfit(&sites->findings.all) && !record->service->is_direct) || site->reach.is_cut) {
         return FITNESS_NONE;
     }
     if (port == NULL || port->severity == FINDING_WARNING ||
@@ -90,7 +92,7 @@ static enum offer_rank choose_rank(const struct site *site, const struct catalog
 }
 
 /* The store has only the holder's results. */
-static void report_dissent(struct site *site, const struct catalog_record *record)
+static bool report_dissent(struct site *site, const struct catalog_record *record)
 {
     const struct service_check *check =
         record == NULL || record->health == NULL || site->is_assigned || site->health == NULL
@@ -100,8 +102,7 @@ static void report_dissent(struct site *site, const struct catalog_record *recor
     char target[IP_TEXT_SIZE];
 
     if (check == NULL) {
-        findings_clear(&site->sites->findings, &site->findings, FINDING_OFFER);
-        return;
+        return false;
     }
     ip_format(&check->address, target);
     snprintf(cause, sizeof cause,
@@ -110,6 +111,37 @@ static void report_dissent(struct site *site, const struct catalog_record *recor
              target, check->first);
     findings_set(&site->sites->findings, &site->findings, FINDING_OFFER, FINDING_WARNING, cause,
                  "Check the backend, and the node's link and routes to it");
+    return true;
+}
+
+static bool report_subnet(struct site *site, const struct catalog_record *record)
+{
+    if (record == NULL || !site->is_assigned ||
+        link_find_place(site->sites->link, &site->address, "") == NULL) {
+        return false;
+    }
+    findings_set(
+        &site->sites->findings, &site->findings, FINDING_OFFER, FINDING_WARNING,
+        "The address is in a subnet of the node, but nobody answers neighbours for it, so "
+        "clients on that link fail",
+        "Choose routes outside that subnet, or give those clients a route over the router");
+    return true;
+}
+
+/* The router has turned to the new holder, which resets the connections of NAT. Their flows here
+ * would hold up each drain for days. */
+static void note_holder(struct site *site, const struct catalog_record *record)
+{
+    struct offering *offering = &site->offering;
+    uint64_t holder = record == NULL ? 0 : record->holder;
+
+    if (offering->knows_holder && holder != offering->holder && holder != 0 && site->is_held &&
+        !site->is_assigned && !record->is_whole && !record->service->is_direct) {
+        forwarding_note_loss(site->sites->forwarding, &site->address);
+        site->sites->needs_commit = true;
+    }
+    offering->holder = holder;
+    offering->knows_holder = record != NULL;
 }
 
 /* Marks the site that offers the route of COVER, which may be NULL, unless that is UPDATED. */
@@ -117,12 +149,12 @@ static void mark_anchor(const struct cover *cover, const struct site *updated)
 {
     struct cover_member *anchor = cover_get_anchor(cover);
 
-    if (anchor != NULL && updated->sites->offerings.are_whole &&
-        anchor != &updated->offering.in_cover) {
+    if (anchor != NULL && anchor != &updated->offering.in_cover) {
         sites_mark(queue_object(anchor, struct site, offering.in_cover));
     }
 }
 
+/* Stale records lower no share: each change of a route's rank would move connections of NAT. */
 static enum cover_share judge_share(const struct site *site, const struct catalog_record *record,
                                     bool is_pending)
 {
@@ -131,10 +163,8 @@ static enum cover_share judge_share(const struct site *site, const struct catalo
     if (rank == OFFER_NONE) {
         return is_pending ? SHARE_PENDING : SHARE_NONE;
     }
-    return is_willing(site->sites) && !site->sites->offerings.is_stale &&
-                   rank == get_usual_rank(site, record)
-               ? SHARE_FULL
-               : SHARE_WEAK;
+    return is_willing(site->sites) && rank == get_usual_rank(site, record) ? SHARE_FULL
+                                                                           : SHARE_WEAK;
 }
 
 /* A record that no node can serve doesn't count. */
@@ -143,7 +173,7 @@ static int update_offer(struct site *site, const struct catalog_record *record,
 {
     struct offerings *all = &site->sites->offerings;
     struct cover_member *member = &site->offering.in_cover;
-    bool counts = record != NULL && record->service != NULL && route != NULL;
+    bool counts = record != NULL && record->is_whole && record->service != NULL && route != NULL;
     struct shown_address wanted = {{site->address, site->address.family == 4 ? 32 : 128},
                                    site->offering.rank};
 
@@ -156,7 +186,7 @@ static int update_offer(struct site *site, const struct catalog_record *record,
         return error_no_memory(error);
     }
     mark_anchor(member->cover, site);
-    if (all->are_whole && counts) {
+    if (counts) {
         wanted.rank = cover_get_anchor(member->cover) == member ? member->cover->rank : OFFER_NONE;
         wanted.subnet.prefix = route->subnet.prefix;
     }
@@ -184,7 +214,8 @@ int offering_update(struct site *site, const struct catalog_record *record,
                      (sites->member_id == 0 || site->commit != 0 || site->awaits_flows);
         rank = is_pending ? OFFER_NONE : rank;
     }
-    is_exception = record != NULL && has_interface && rank != get_usual_rank(site, record);
+    is_exception = record != NULL && (!record->is_whole || record->service == NULL) &&
+                   has_interface && rank != get_usual_rank(site, record);
     if (is_exception == queue_empty(&offering->in_exceptions)) {
         sites->has_news = true;
         queue_remove(&offering->in_exceptions);
@@ -196,7 +227,10 @@ int offering_update(struct site *site, const struct catalog_record *record,
     all->n_offered += rank != OFFER_NONE;
     offering->is_routed = record != NULL;
     offering->rank = rank;
-    report_dissent(site, record);
+    if (!report_dissent(site, record) && !report_subnet(site, record)) {
+        findings_clear(&sites->findings, &site->findings, FINDING_OFFER);
+    }
+    note_holder(site, record);
     return update_offer(site, record, route, is_pending, error);
 }
 
@@ -204,21 +238,6 @@ void offering_forget(struct site *site)
 {
     covers_leave(&site->sites->offerings.covers, &site->offering.in_cover);
     queue_remove(&site->offering.in_exceptions);
-}
-
-/* The number is the same on all nodes. Otherwise one with single addresses would get all clients. */
-static bool choose_scale(struct sites *sites)
-{
-    struct offerings *all = &sites->offerings;
-    bool were_whole = all->are_whole;
-
-    all->are_whole = all->covers.n_members > OFFERED_SINGLY_MAX;
-    if (all->are_whole != were_whole) {
-        log_event(LOG_LEVEL_INFO, "traffic",
-                  were_whole ? "Offering single addresses" : "Offering whole routes",
-                  LOG_INTEGER("addresses", all->covers.n_members));
-    }
-    return all->are_whole != were_whole;
 }
 
 static bool judge_records(struct sites *sites)
@@ -235,16 +254,21 @@ static bool judge_records(struct sites *sites)
 
 bool offering_review(struct sites *sites)
 {
-    bool has_new_scale = choose_scale(sites);
+    struct offerings *all = &sites->offerings;
 
-    return (sites->offerings.uplinks != NULL && judge_records(sites)) || has_new_scale;
+    if (all->n_offered != all->n_logged) {
+        log_event(LOG_LEVEL_INFO, "traffic", "Offering addresses",
+                  LOG_INTEGER("addresses", all->n_offered), LOG_INTEGER("before", all->n_logged));
+        all->n_logged = all->n_offered;
+    }
+    return all->uplinks != NULL && judge_records(sites);
 }
 
 enum offer_rank offering_get_rank(const struct site *site)
 {
     const struct cover *cover = site->offering.in_cover.cover;
 
-    return site->sites->offerings.are_whole && cover != NULL ? cover->rank : site->offering.rank;
+    return cover != NULL ? cover->rank : site->offering.rank;
 }
 
 void offering_follow_holder(struct site *site, const struct catalog_record *record)
@@ -310,8 +334,7 @@ struct route_writer {
 static void write_route(void *data, const struct route *route, const char *fault)
 {
     struct route_writer *writer = data;
-    const struct offerings *all = &writer->sites->offerings;
-    const struct cover *cover = all->are_whole ? covers_find(&all->covers, &route->subnet) : NULL;
+    const struct cover *cover = covers_find(&writer->sites->offerings.covers, &route->subnet);
     const char *remedy = "Repair the interface, or correct the network's parent";
     char text[IP_TEXT_SIZE];
 
@@ -338,7 +361,7 @@ static void write_route(void *data, const struct route *route, const char *fault
 void offering_write(const struct sites *sites, struct json_writer *w)
 {
     const struct queue *exceptions = &sites->offerings.exceptions;
-    const struct queue *link = sites->offerings.are_whole ? exceptions : exceptions->next;
+    const struct queue *link = exceptions->next;
 
     if (sites->offerings.uplinks == NULL) {
         return;

@@ -9,9 +9,6 @@
 #include "traffic/decisions/catalog.h"
 #include "traffic/decisions/covers.h"
 
-/* With more addresses that have BGP, routes are offered as a whole. */
-#define OFFERED_SINGLY_MAX 1000
-
 struct site;
 struct sites;
 
@@ -22,7 +19,9 @@ struct offering {
 
     /* Private. */
     uint64_t n_reports; /* Of its record, when its probes last started or were compared. */
-    struct cover_member in_cover;
+    uint64_t holder;
+    bool knows_holder;
+    struct cover_member in_cover; /* Only with bgp-routes. */
     struct queue in_exceptions;
 };
 
@@ -34,7 +33,7 @@ struct offerings {
     struct covers covers;
 
     /* Private. */
-    bool are_whole;
+    size_t n_logged; /* N_OFFERED as the log has last said it. */
     bool is_stale;
     uint64_t loaded_us;      /* When the records came. 0: they haven't. */
     struct queue exceptions; /* Their ranks aren't the usual ones. */
@@ -49,9 +48,8 @@ MUST_CHECK int offering_update(struct site *site, const struct catalog_record *r
 /* For a site that is about to be freed. */
 void offering_forget(struct site *site);
 
-/* Decides between single addresses and whole routes, and whether the records are stale. To be called
- * after the marked sites were updated, and several times a second. True: all with BGP must be updated
- * again. */
+/* Decides whether the records are stale. To be called after the marked sites were updated, and several
+ * times a second. True: all with BGP must be updated again. */
 bool offering_review(struct sites *sites);
 
 /* Returns the rank of the offer that leads to SITE. */

@@ -33,6 +33,7 @@ struct frontend {
     struct state loaded;
     struct queue noted_link; /* In the queue of its stage, or linked to itself. */
     struct queue committed_link;
+    bool has_loss; /* See forwarding_note_loss(). */
     bool is_refused;
 };
 
@@ -378,6 +379,16 @@ int forwarding_set(struct forwarding *forwarding, const struct service *service,
     return frontend == NULL ? error_no_memory(error) : ERROR_NONE;
 }
 
+void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address)
+{
+    struct frontend *frontend = find_frontend(forwarding, address);
+
+    if (frontend != NULL) {
+        frontend->has_loss = true;
+        enqueue(&forwarding->noted, &frontend->noted_link);
+    }
+}
+
 int forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held,
                     struct error *error)
 {
@@ -515,7 +526,13 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
     }
     code = sweeper_resume(forwarding->sweeper, &frontend->address,
                           get_translated(&frontend->loading), frontend->loading.is_held,
-                          get_sweep_need(frontend, forwarding->job.rebuilds), error);
+                          frontend->has_loss ? SWEEP_URGENT
+                                             : get_sweep_need(frontend, forwarding->job.rebuilds),
+                          error);
+    if (code == ERROR_NONE && frontend->has_loss) {
+        frontend->has_loss = false;
+        sweeper_note_loss(forwarding->sweeper, &frontend->address);
+    }
     if (code == ERROR_NONE && frontend->loading.is_held && !frontend->loaded.is_held) {
         sweeper_note_takeover(forwarding->sweeper, &frontend->address);
     }

@@ -63,6 +63,10 @@ MUST_CHECK int forwarding_hold(struct forwarding *forwarding, const struct ip *a
 MUST_CHECK int forwarding_remove(struct forwarding *forwarding, const struct ip *address,
                                  struct error *error);
 
+/* The clients of the held ADDRESS go to another node now. Soon after the next commit, their flows are
+ * deleted, and both ends are reset. */
+void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address);
+
 /* Names the bridges that have listen addresses. A change rebuilds the rules. */
 void forwarding_set_bridges(struct forwarding *forwarding, const struct bridges *bridges);
 

@@ -37,6 +37,7 @@ struct task {
     bool is_due;
     bool is_urgent; /* Until its next sweep has ended. */
     bool is_taken_over;
+    bool is_lost;
     bool is_paused;
     size_t n_backends;
     bool *is_awaited;  /* For each backend: it isn't active, and hasn't been reported. */
@@ -49,6 +50,7 @@ struct item {
     struct shared_service *shared;
     bool is_held;
     bool is_taken_over;
+    bool is_lost;
     bool *is_busy; /* For each backend. */
     atomic_bool is_outdated;
 };
@@ -263,6 +265,14 @@ void sweeper_note_takeover(struct sweeper *sweeper, const struct ip *address)
     task->is_taken_over = true;
 }
 
+void sweeper_note_loss(struct sweeper *sweeper, const struct ip *address)
+{
+    struct task *task = find_task(sweeper, address);
+
+    assert(task != NULL);
+    task->is_lost = true;
+}
+
 static int compare_addresses(const void *a, const void *b)
 {
     return ip_compare(a, b);
@@ -325,7 +335,8 @@ static bool keeps_flow(void *data, const struct flow *flow)
     if (item->shared != NULL && !item->is_held) {
         return !flow->is_translated || !is_own_address(sweeper, &flow->client);
     }
-    if (!is_from_other_node(sweeper, item, flow) &&
+    if (!(item->is_lost && !is_own_address(sweeper, &flow->client)) &&
+        !is_from_other_node(sweeper, item, flow) &&
         nat_keeps_flow(shared_service_get(item->shared), flow, item->is_busy)) {
         return true;
     }
@@ -371,6 +382,7 @@ static void finish_task(struct sweeper *sweeper, struct task *task, const struct
     task->is_due = false;
     task->is_urgent = false;
     task->is_taken_over = false;
+    task->is_lost = false;
     for (size_t i = 0; i < task->n_backends && sweeper->closed == NULL; i++) {
         if (task->is_awaited[i] && item->is_busy[i]) {
             task->is_due = true;
@@ -442,6 +454,7 @@ static bool make_items(struct sweeper *sweeper)
         item->address = task->address;
         item->shared = shared_service_ref(task->shared);
         item->is_held = task->is_held;
+        item->is_lost = task->is_lost;
         item->is_taken_over = task->is_taken_over && task->is_held;
         sweeper->n_items++;
     }

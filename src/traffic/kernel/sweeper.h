@@ -46,4 +46,7 @@ MUST_CHECK int sweeper_resume(struct sweeper *sweeper, const struct ip *address,
 /* After a sweeper_resume() that was needed: another node may have held ADDRESS until now. */
 void sweeper_note_takeover(struct sweeper *sweeper, const struct ip *address);
 
+/* The same: the clients of ADDRESS, but for the node's own, go to another node now. */
+void sweeper_note_loss(struct sweeper *sweeper, const struct ip *address);
+
 #endif
