@@ -107,7 +107,7 @@ def describe(costs: dict[tuple[str, str], list[Cost]]) -> str:
     ratios = [["", "ratio", "goal", "reached"]]
     for load in (CONNECTION, DOWNLOAD):
         for path, other, goal in ((DIRECT, ROUTED, ROUTING_GOAL), (DIRECT, PROXY, PROXY_GOAL),
-                                  (NAT, ROUTED, 0), (NAT, PROXY, 0)):
+                                  (NAT, ROUTED, 0), (NAT, PROXY, 0), (ROUTED, PROXY, 0)):
             values = [ours.us / theirs.us for ours, theirs in pairs(load, path, other)]
             verdict = [f"≤ {goal}", "yes" if statistics.median(values) <= goal else "no"]
             ratios.append([f"{load}: {path} / {other}", with_quartiles(values),
