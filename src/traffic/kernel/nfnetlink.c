@@ -83,16 +83,16 @@ static int get_result(const struct nlmsghdr *message)
 }
 
 /* mnl_cb_run() isn't used, because it abandons a dump at each commit to any table. */
-int nfnetlink_request(struct mnl_socket *socket, const struct nlmsghdr *request,
-                      void (*on_message)(void *data, const struct nlmsghdr *message), void *data,
-                      struct error *error)
+int nfnetlink_request_part(struct mnl_socket *socket, const struct nlmsghdr *request,
+                           void (*on_message)(void *data, const struct nlmsghdr *message),
+                           void *data, const bool *is_enough, struct error *error)
 {
     alignas(struct nlmsghdr) char buffer[RECEIVE_SIZE];
 
     if (mnl_socket_sendto(socket, request, request->nlmsg_len) < 0) {
         return set_error(errno, error);
     }
-    for (;;) {
+    while (!*is_enough) {
         int size = (int)mnl_socket_recvfrom(socket, buffer, sizeof(buffer));
 
         if (size < 0 && errno != EINTR) {
@@ -109,6 +109,16 @@ int nfnetlink_request(struct mnl_socket *socket, const struct nlmsghdr *request,
             }
         }
     }
+    return ERROR_NONE;
+}
+
+int nfnetlink_request(struct mnl_socket *socket, const struct nlmsghdr *request,
+                      void (*on_message)(void *data, const struct nlmsghdr *message), void *data,
+                      struct error *error)
+{
+    const bool never = false;
+
+    return nfnetlink_request_part(socket, request, on_message, data, &never, error);
 }
 
 /* A batch is one datagram. In a user namespace, only the second option is allowed. */

@@ -28,6 +28,12 @@ MUST_CHECK int nfnetlink_request(struct mnl_socket *socket, const struct nlmsghd
                                  void (*on_message)(void *data, const struct nlmsghdr *message),
                                  void *data, struct error *error);
 
+/* The same, until ON_MESSAGE sets *IS_ENOUGH. SOCKET can then only be closed. */
+MUST_CHECK int nfnetlink_request_part(struct mnl_socket *socket, const struct nlmsghdr *request,
+                                      void (*on_message)(void *data,
+                                                         const struct nlmsghdr *message),
+                                      void *data, const bool *is_enough, struct error *error);
+
 /* Sends a transaction of nftables, none of whose messages has NLM_F_ACK. */
 MUST_CHECK int nfnetlink_send_batch(struct mnl_socket *socket, const void *batch, size_t size,
                                     struct error *error);

@@ -15,6 +15,7 @@
 #define PAUSE_MS     400
 #define PAUSE_FACTOR 9
 #define PAUSE_MAX_MS 10000
+#define HURRY_FACTOR 10 /* While the kernel has more news than one reading takes. */
 
 /* A table that another program has removed is back sooner. */
 #define QUIET_FAILURES 8
@@ -176,12 +177,16 @@ static void write_answer(const struct keeper *keeper, struct keeper_question *qu
     buffer_close(&text);
 }
 
+static bool has_read_all(const struct round *round)
+{
+    return round->reads && !round->has_more && !round->is_flooded;
+}
+
 static void run(uv_work_t *work)
 {
     struct keeper *keeper = work->data;
 
-    if (round_run(&keeper->round, &keeper->error) == ERROR_NONE && keeper->round.reads &&
-        !keeper->round.is_flooded) {
+    if (round_run(&keeper->round, &keeper->error) == ERROR_NONE && has_read_all(&keeper->round)) {
         keeper->read_revision = keeper->round_revision;
     }
     for (struct queue *i = keeper->answered.next; i != &keeper->answered; i = i->next) {
@@ -264,16 +269,17 @@ static void take_results(struct keeper *keeper)
         round->audit.counts = (struct buffer){0};
         formers_note_use(&keeper->formers, &round->audit.orphans, note_clock_s());
     }
-    for (size_t i = 0; i < round->n_services && round->reads; i++) {
+    for (size_t i = 0; i < round->n_services && has_read_all(round); i++) {
         const struct version *version = (const struct version *)round->services[i];
 
-        if (version->audited.n_backends > 0 && version->audited.is_held && !round->is_flooded &&
+        if (version->audited.n_backends > 0 && version->audited.is_held &&
             keeper->error.code == ERROR_NONE && !atomic_load(&version->audited.is_outdated)) {
             report_drained(keeper, version);
         }
     }
     if (round->reads || !uv_is_active((uv_handle_t *)&keeper->timer)) {
-        uv_timer_start(&keeper->timer, on_timer, pause_ms, 0);
+        uv_timer_start(&keeper->timer, on_timer,
+                       round->has_more ? pause_ms / HURRY_FACTOR : pause_ms, 0);
     }
 }
 
@@ -378,7 +384,7 @@ static void advance(struct keeper *keeper)
     }
     round->reads = keeper->must_read && (!keeper->has_new_services || list_services(keeper));
     keeper->must_read = false;
-    if (round->reads) {
+    if (round->reads && !round->has_more) {
         /* One pause lets the rules reach the kernel, and the handshakes of the old ones end. */
         keeper->round_revision = keeper->last_revision;
         keeper->last_revision = keeper->sites->catalog.revision;

@@ -20,8 +20,7 @@
 /* An element of MAP_FLOWS that expires sooner has had only one packet. */
 #define STRAY_MS 60000
 
-/* Half of the size of MAP_FLOWS. Expired elements take room, too, and aren't read. */
-#define FLOODED 131072
+#define READING_MAX 8192
 
 #define NAME_SIZE 16
 
@@ -32,7 +31,9 @@ struct reader {
     enum map map;
     uint8_t family;
     struct buffer *out;
-    size_t n_seen;
+    size_t n_taken;
+    size_t n_strays;
+    bool is_enough;
 };
 
 struct part {
@@ -106,16 +107,18 @@ static void read_elements(void *data, const struct nlmsghdr *message)
         (void)get_payload(nfnetlink_find_nested(item, NFTA_SET_ELEM_EXPIRATION), &left_ms,
                           sizeof left_ms);
         left_ms = be64toh(left_ms);
-        reader->n_seen++;
         if (reader->map == MAP_KEPT) {
             note.seen_s -= NOTE_LIFETIME_S - (int64_t)MIN(left_ms / 1000, NOTE_LIFETIME_S);
         }
-        if ((reader->map != MAP_FLOWS || left_ms > STRAY_MS) &&
-            get_data(item, NFTA_SET_ELEM_KEY, &note.key, sizeof note.key) &&
-            get_data(item, NFTA_SET_ELEM_DATA, &note.target, sizeof note.target)) {
+        if (reader->map == MAP_FLOWS && left_ms <= STRAY_MS) {
+            reader->n_strays++;
+        } else if (get_data(item, NFTA_SET_ELEM_KEY, &note.key, sizeof note.key) &&
+                   get_data(item, NFTA_SET_ELEM_DATA, &note.target, sizeof note.target)) {
             notes_add(reader->out, &note);
+            reader->n_taken++;
         }
     }
+    reader->is_enough = reader->map != MAP_KEPT && reader->n_taken >= READING_MAX;
 }
 
 /* A dump repeats elements while its map changes. */
@@ -135,35 +138,29 @@ static void drop_repeated(struct buffer *notes)
     notes->size = n * sizeof(struct note);
 }
 
-static int dump(struct reader *reader, struct error *error)
+int maps_read(struct maps *maps, enum map map, struct buffer *out, struct map_reading *ret_reading,
+              struct error *error)
 {
     int rv = ERROR_NONE;
 
-    for (reader->family = 4; reader->family <= 6 && rv == ERROR_NONE; reader->family += 2) {
+    *ret_reading = (struct map_reading){0};
+    for (uint8_t family = 4; family <= 6 && rv == ERROR_NONE; family += 2) {
         alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
+        struct reader reader = {.maps = maps, .map = map, .family = family, .out = out};
 
-        rv = nfnetlink_request(
-            reader->maps->socket,
-            begin_message(buffer, NFT_MSG_GETSETELEM, NLM_F_DUMP, reader->map, reader->family),
-            read_elements, reader, error);
+        rv = nfnetlink_request_part(
+            maps->socket, begin_message(buffer, NFT_MSG_GETSETELEM, NLM_F_DUMP, map, family),
+            read_elements, &reader, &reader.is_enough, error);
+        ret_reading->n_strays += reader.n_strays;
+        if (rv == ERROR_NONE && reader.is_enough) {
+            ret_reading->has_more = true;
+            nfnetlink_close(maps->socket);
+            maps->socket = NULL;
+            rv = nfnetlink_open(&maps->socket, error);
+        }
     }
-    drop_repeated(reader->out);
-    return rv == ERROR_NONE && buffer_failed(reader->out) ? error_no_memory(error) : rv;
-}
-
-int maps_read(const struct maps *maps, enum map map, struct buffer *out, struct error *error)
-{
-    return dump(&(struct reader){.maps = maps, .map = map, .out = out}, error);
-}
-
-int maps_read_fresh(const struct maps *maps, struct buffer *out, bool *ret_is_flooded,
-                    struct error *error)
-{
-    struct reader reader = {.maps = maps, .map = MAP_FLOWS, .out = out};
-    int rv = dump(&reader, error);
-
-    *ret_is_flooded = reader.n_seen >= FLOODED;
-    return rv;
+    drop_repeated(out);
+    return rv == ERROR_NONE && buffer_failed(out) ? error_no_memory(error) : rv;
 }
 
 static void put_element(struct nlmsghdr *message, const struct maps *maps, enum map map,

@@ -23,15 +23,17 @@ struct maps {
 /* Gets a number that differs for each table that has had the maps. */
 MUST_CHECK int maps_identify(const struct maps *maps, uint64_t *ret_table, struct error *error);
 
-/* Appends the elements of MAP to OUT, which is empty, each once. One may be missed while the map changes. The
- * kernel's time grows with the square of their number. */
-MUST_CHECK int maps_read(const struct maps *maps, enum map map, struct buffer *out,
-                         struct error *error);
+struct map_reading {
+    size_t
+        n_strays; /* Elements of MAP_FLOWS that a single stray packet has made. They are left out. */
+    bool has_more;
+};
 
-/* The same for MAP_FLOWS, without the elements that a single stray packet has made. RET_IS_FLOODED says
- * whether all its elements nearly fill it. */
-MUST_CHECK int maps_read_fresh(const struct maps *maps, struct buffer *out, bool *ret_is_flooded,
-                               struct error *error);
+/* Appends the elements of MAP to OUT, which is empty, each once. One may be missed while the map
+ * changes. The kernel's time grows with the square of their number. So it ends after about 8,000 of each
+ * family, unless it is of MAP_KEPT. It may replace the socket, which is NULL if that fails. */
+MUST_CHECK int maps_read(struct maps *maps, enum map map, struct buffer *out,
+                         struct map_reading *ret_reading, struct error *error);
 
 /* Appends the elements of MAP that have a key of WANTED to OUT, in that order. */
 MUST_CHECK int maps_look_up(const struct maps *maps, enum map map, const struct buffer *wanted,

@@ -8,6 +8,9 @@
 /* An element of MAP_KEPT whose packets pass another node is renewed when it is so far behind. */
 #define RENEW_S (NOTE_LIFETIME_S / 5)
 
+/* Half of the size of MAP_FLOWS. Expired elements take room, too, and aren't read. */
+#define FLOODED 131072
+
 /* The notes of one run. */
 struct lists {
     struct buffer fresh;
@@ -71,13 +74,14 @@ static void doubt_entry(void *data, struct ledger_entry *entry)
  * what other nodes know of them is true. */
 static int adopt(struct round *round, struct buffer *found, struct error *error)
 {
+    struct map_reading reading;
     uint64_t table;
     int rv = maps_identify(&round->maps, &table, error);
 
     if (rv != ERROR_NONE || table == round->table) {
         return rv;
     }
-    rv = maps_read(&round->maps, MAP_KEPT, found, error);
+    rv = maps_read(&round->maps, MAP_KEPT, found, &reading, error);
     rv = rv != ERROR_NONE ? rv : merge_all(round, found, error);
     ledger_visit(&round->ledger, 0, doubt_entry, NULL);
     for (size_t i = 0; i < notes_count(found); i++) {
@@ -146,12 +150,18 @@ static int record_fresh(struct round *round, const struct buffer *fresh, struct 
 static int read_news(struct round *round, struct lists *lists, struct error *error)
 {
     uint64_t start_us = clock_thread_cpu_us();
+    struct map_reading fresh = {0};
+    struct map_reading ended = {0};
     int rv = adopt(round, &lists->found, error);
 
-    rv = rv != ERROR_NONE ? rv
-                          : maps_read_fresh(&round->maps, &lists->fresh, &round->is_flooded, error);
-    rv = rv != ERROR_NONE ? rv : maps_read(&round->maps, MAP_ENDED, &lists->ended, error);
+    rv = rv != ERROR_NONE ? rv : maps_read(&round->maps, MAP_FLOWS, &lists->fresh, &fresh, error);
     round->search_us = clock_thread_cpu_us() - start_us;
+    rv = rv != ERROR_NONE ? rv : maps_read(&round->maps, MAP_ENDED, &lists->ended, &ended, error);
+    round->is_flooded = fresh.n_strays >= FLOODED;
+    round->has_more = fresh.has_more || ended.has_more;
+    if (ended.has_more) {
+        buffer_reset(&lists->fresh);
+    }
     rv = rv != ERROR_NONE ? rv : record_ends(round, &lists->ended, error);
     rv = rv != ERROR_NONE ? rv : maps_delete(&round->maps, MAP_ENDED, &lists->ended, error);
     return rv != ERROR_NONE ? rv : record_fresh(round, &lists->fresh, error);
@@ -175,18 +185,42 @@ static void compare_entry(void *data, struct ledger_entry *entry)
     }
 }
 
+/* Leaves in NOTES those that PRESENT lacks. Both have the same order. */
+static void subtract(struct buffer *notes, const struct buffer *present)
+{
+    size_t n_present = 0;
+    size_t n = 0;
+
+    for (size_t i = 0; i < notes_count(notes); i++) {
+        if (n_present < notes_count(present) &&
+            note_compare_keys(notes_at(notes, i), notes_at(present, n_present)) == 0) {
+            n_present++;
+        } else {
+            *notes_at(notes, n++) = *notes_at(notes, i);
+        }
+    }
+    notes->size = n * sizeof(struct note);
+}
+
 /* The rules don't report the end of a connection that MAP_KEPT lacks. So those that have ended on their
- * way there are looked for afterwards. */
+ * way there are looked for afterwards. This node's own ones have left MAP_FLOWS. Those of other nodes are
+ * in MAP_CLOSING, if they have moved here. */
 static int write_changes(struct round *round, struct lists *lists, struct error *error)
 {
     const struct maps *maps = &round->maps;
     int rv;
 
-    buffer_reset(&lists->found);
     round->written = ledger_visit(&round->ledger, round->written, compare_entry, lists);
     rv = maps_delete(maps, MAP_KEPT, &lists->deleted, error);
     rv = rv != ERROR_NONE ? rv : maps_keep(maps, &lists->added, false, error);
-    rv = rv != ERROR_NONE ? rv : maps_delete(maps, MAP_FLOWS, &lists->fresh, error);
+
+    buffer_reset(&lists->found);
+    rv = rv != ERROR_NONE ? rv : maps_look_up(maps, MAP_FLOWS, &lists->fresh, &lists->found, error);
+    rv = rv != ERROR_NONE ? rv : maps_delete(maps, MAP_FLOWS, &lists->found, error);
+    subtract(&lists->fresh, &lists->found);
+    rv = rv != ERROR_NONE ? rv : record_ends(round, &lists->fresh, error);
+
+    buffer_reset(&lists->found);
     rv = rv != ERROR_NONE ? rv
                           : maps_look_up(maps, MAP_CLOSING, &lists->added, &lists->found, error);
     return rv != ERROR_NONE ? rv : record_ends(round, &lists->found, error);

@@ -17,6 +17,7 @@ struct round {
 
     /* Results. */
     struct ledger ledger;
+    bool has_more; /* The last reading has left some of the kernel's news. */
     bool has_audited;
     struct audit audit; /* The last one. */
     bool is_flooded;    /* At the last reading, MAP_FLOWS may have had no room for a connection. */
