@@ -213,10 +213,11 @@ void steps_write_holder(struct json_writer *w, const struct sites *sites, const 
 
 static void write_failure(const struct step *step, const struct trial *trial)
 {
+    static const char way_back[] = "Set traffic.source=node, or give the backend a way back to the "
+                                   "listen address. With NAT it must not have that address on lo";
     static const char *const remedies[N_ADVICES] = {
         [ADVICE_LINK] = "Put the backend into a subnet of the nodes, or set traffic.mode=nat",
-        [ADVICE_SOURCE] =
-            "Set traffic.source=node, or give the backend a way back to the listen address",
+        [ADVICE_SOURCE] = way_back,
         [ADVICE_ADDRESS] = "Run on the backend what `lbctl lb setup` prints, and see its firewall",
         [ADVICE_SERVER] = "Let its server listen on the listen address, or on all addresses",
     };
@@ -373,8 +374,9 @@ static void write_connection(const struct step *step, const struct trials *trial
 
     if (n[PROBE_DOWN] > 0) {
         say(step, FAILED,
-            trials->is_direct ? "If no other step fails, see the holder's ingress filters, and the "
-                                "backends' firewalls and routes to this member"
+            trials->is_direct
+                ? "If no other step fails, see the backends' rp_filter, firewalls and routes to "
+                  "this member; the script of `lbctl lb setup` warns of some faults"
             : trials->source == SOURCE_CLIENT
                 ? "If no other step fails, route the backends' answers to this member through the "
                   "holder, or change traffic.source"

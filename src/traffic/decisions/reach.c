@@ -17,7 +17,7 @@
 
 #define SOURCE_REMEDY                                                                              \
     "Set traffic.source=node, or let the backend admit the listen address and route it to the "    \
-    "holder"
+    "holder. With NAT it must not have that address on lo"
 
 /* What is known of the active targets of one port. Each pointer is the first such target. */
 struct port_state {

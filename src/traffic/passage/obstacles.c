@@ -367,7 +367,8 @@ static bool explain_backends(const struct path *path, const struct loss *loss,
                              struct obstacle *obstacle)
 {
     static const char *const ways_back[] = {
-        [SOURCE_LISTEN] = ". If they can't reach the listen address, set traffic.source=node",
+        [SOURCE_LISTEN] =
+            ". If they can't reach the listen address, or have it on lo, set traffic.source=node",
         [SOURCE_NODE] = "",
         [SOURCE_CLIENT] = ". Their route to the clients must lead through this node",
     };
