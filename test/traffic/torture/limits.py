@@ -43,7 +43,21 @@ class Limits:
     def excuse(self, record):
         """Whether `status --check` may pass although clients of RECORD fail."""
         return (self.may_be_one_way(record) or self.may_be_closed_on_purpose(record) or
-                self.knows_no_neighbour())
+                self.knows_no_neighbour() or self.fails_out_of_sight(record))
+
+    def fails_out_of_sight(self, record):
+        """With direct return no node sees the answers. A check goes only as far as the backend."""
+        def is_dead(backend):
+            link = layout.backends[backend]
+            return (not model.passes(record, backend) or backend in layout.published or
+                    not model.works("bare", record.number, backend) or
+                    (not model.works("port", backend, link) and layout.nodes != (backend,)))
+
+        model, layout = self.network.model, self.network.layout
+        return record.is_direct and any(
+            (layout.backends[backend] == "back" and not model.works("gateway")) or
+            (not record.is_checked and is_dead(backend))
+            for backend in {name for node in layout.nodes for name in model.in_use(node, record)})
 
     def hears_no_holder(self):
         """Whether `status --check` may fail, as unknown, although all clients are served."""
