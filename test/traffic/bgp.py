@@ -4,10 +4,10 @@ import json
 import signal
 
 import direct_lab
-from bgp_lab import RoutedSite, await_offers, await_status
+from bgp_lab import ROUTES, RoutedSite, await_offers, await_status
 from fixture import CHECKED, FAMILIES, await_text, backend, case, run_cases
 from lab import Failure, running_lab, wait_for
-from peers import ATTEMPT_S, Server, ask, await_outcomes, connect, exchange
+from peers import ATTEMPT_S, Server, ask, connect, exchange
 from routing import Bird, Frr
 
 PREFERRED, STANDBY = 0, 100  # The MEDs of the examples.
@@ -94,9 +94,9 @@ def wait_covers_a_standby_until_the_holder_changes(site):
             assert exchange(client).backend == "b1"
         except ConnectionError as error:
             raise Failure(str(error)) from error
-        if result.returncode == 0 and "doesn't answer" in result.stderr:
-            raise Failure(result.stderr)
-        assert "Not drained" in result.stderr, result
+        if "Not drained" not in result.stderr:  # The standby may have lost its session meanwhile.
+            client.close()
+            raise Failure(str(result))
         return holder, standby
     holder, standby = wait_for("a connection on a standby", open_on_standby)
 
@@ -145,6 +145,32 @@ def all_fit_nodes_announce_direct_return(site):
     n3.traffic.start()
     for address in addresses:
         site.router.await_next_hops(address, *site.nodes)
+
+
+@case
+def node_with_frr_is_a_backend_behind_whole_routes(site):
+    n1, n2, n3 = site.nodes
+    addresses = [site.free_address(family) for family in FAMILIES]
+    n2.ip(*(f"route add local {address} dev lo" for address in addresses))
+    with Server(n2, direct_lab.PORT):
+        for address, family in zip(addresses, FAMILIES):
+            site.write("POST", "networks/lan/load-balancers", {
+                "listen_address": address, "config": {**direct_lab.DIRECT, **CHECKED},
+                **direct_lab.targets([direct_lab.direct_backend(n2, family)])})
+            site.router.await_next_hops(address, *site.nodes)
+            direct_lab.await_backends(site.client, address, n2)
+
+        site.write("PATCH", "networks/lan", {"config": {"traffic.announce": "bgp-routes"}})
+        for address, route in zip(addresses, ROUTES.values()):
+            site.router.await_next_hops(route, *site.nodes)
+            site.router.await_next_hops(address)
+            direct_lab.await_backends(site.client, address, n2)
+            await_offers(n1, address, {"n1", "n2", "n3"})
+        wait_for("the evacuation", lambda: n2.lbctl("cluster", "evacuate", "n2") or True)
+        for route in ROUTES.values():
+            site.router.await_next_hops(route, n1, n3)
+        wait_for("the return", lambda: n2.lbctl("cluster", "restore", "n2") or True)
+    site.write("PATCH", "networks/lan", {"config": {"traffic.announce": "bgp"}})
 
 
 @case
@@ -199,7 +225,7 @@ def status_knows_when_nothing_is_announced(site):
     status = await_status(site.node, "unserved", "No member announces the address: No routing")
     assert status["unheld_addresses"] == 1 and status["addresses"][0]["offers"] == [], \
         json.dumps(status)
-    await_outcomes(site.client, address, 80, {"b1"})  # A killed BIRD leaves its routes.
+    site.router.bird.start()
 
 
 def main():

@@ -8,7 +8,7 @@ import direct_lab
 from bgp_lab import ROUTES, RoutedSite, await_status
 from fixture import CHECKED, FAMILIES, case, run_cases
 from lab import TWO_CAPABILITIES, Failure, running_lab, wait_for
-from peers import ATTEMPT_S, UDP, Server, ask, await_outcomes, outcome, read_answer
+from peers import ATTEMPT_S, UDP, Server, await_outcomes, outcome, read_answer
 from routing import Bird
 
 LIFETIME_S = 3
@@ -109,7 +109,7 @@ def offered_address_exposes_nothing(site):
         address = site.serve(site.backends[:1], "ipv6")
         await_outcomes(site.client, node.ipv6, 2000, {"n1"})
         for port in (2000, 2222):
-            assert outcome(ask, site.client, address, port) == "refused"
+            await_outcomes(site.client, address, port, {"refused"})
 
     # The next run withdraws an offer whose rules are gone, although it gets no records.
     node.store.stop()
