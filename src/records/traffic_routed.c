@@ -32,8 +32,11 @@ int traffic_routed_read(struct store_tx *tx, const struct traffic_summary *summa
 {
     struct routed_addresses routed = {
         .all = arena_calloc(tx->arena, (size_t)summary->n_routed + 1, sizeof *routed.all)};
-    int rv = routed.all == NULL ? error_no_memory(error) : ERROR_NONE;
+    int rv = ERROR_NONE;
 
+    if (routed.all == NULL) {
+        return error_no_memory(error);
+    }
     for (size_t i = 0; rv == ERROR_NONE && i < summary->n_routed_networks; i++) {
         const struct network *network = summary->routed_networks[i];
         const struct db_value id = db_integer(network->id);

@@ -34,6 +34,18 @@ def await_source(site, address, port):
     return wait_for(f"an answer at {address}", attempt)
 
 
+def reject(node, *backends):
+    for host in backends:
+        host.run("nft", "-f", "-", stdin=f"""table inet cut {{ chain c {{
+            type filter hook input priority 0; ip saddr {node.ipv4} reject with tcp reset
+            ip6 saddr {node.ipv6} meta l4proto tcp reject with tcp reset; }}; }}""")
+
+
+def admit(*backends):
+    for host in backends:
+        host.run("nft", "delete", "table", "inet", "cut")
+
+
 def serve_direct(site, hosts, family):
     address = direct_lab.create(site, hosts, family, CHECKED)
     site.router.await_next_hops(address, *site.nodes)
@@ -104,6 +116,7 @@ def wait_covers_a_standby_until_the_holder_changes(site):
     site.router.host.ip(f"route delete {address} metric 1")
     for node in (standby, holder):
         wait_for("the evacuation", lambda: node.lbctl("cluster", "evacuate", node.name) or True)
+    wait_for("the move", lambda: site.holder(address) not in (standby, holder))
     for node in (standby, holder):
         wait_for("the return", lambda: node.lbctl("cluster", "restore", node.name) or True)
     await_offers(site.node, address, {node.name for node in site.nodes})
@@ -119,16 +132,12 @@ def all_fit_nodes_announce_direct_return(site):
     await_status(n1, "served")
 
     # Only n2 loses its way to the backends.
-    for host in (b1, b2):
-        host.run("nft", "-f", "-", stdin=f"""table inet cut {{ chain c {{
-            type filter hook input priority 0; ip saddr {n2.ipv4} reject with tcp reset
-            ip6 saddr {n2.ipv6} meta l4proto tcp reject with tcp reset; }}; }}""")
+    reject(n2, b1, b2)
     for address in addresses:
         site.router.await_next_hops(address, n1, n3)
         await_offers(n1, address, {"n1", "n3"})
     await_status(n1, "served", "fails this node's health check")
-    for host in (b1, b2):
-        host.run("nft", "delete", "table", "inet", "cut")
+    admit(b1, b2)
     for address in addresses:
         site.router.await_next_hops(address, *site.nodes)
 
@@ -181,6 +190,8 @@ def traffic_and_checks_go_on_without_the_store(site):
     with Server(b2, 8081) as server, Server(b1, 8081):
         nat = site.serve([b1, b2], "ipv6", target_port="8081", config=CHECKED)
         await_holder_preferred(site, nat, *site.nodes)
+        holder = site.holder(direct)
+        site.await_health(n1, direct, {(host.ipv4, "tcp"): "online" for host in (b1, b2)})
         n2.store.stop(signal.SIGKILL)
         n3.store.stop(signal.SIGKILL)
         assert await_status(n1, "served", "No leader answered")["own_view"]
@@ -189,6 +200,10 @@ def traffic_and_checks_go_on_without_the_store(site):
             site.router.host.ip(f"route replace {nat} via {node.ipv6} metric 1")
             site.await_backends(nat, b1)
         site.router.host.ip(f"route delete {nat} metric 1")
+        reject(holder, b1, b2)
+        wait_for("the holder's withdrawal", lambda: site.router.announcers(direct).keys() ==
+                 set(site.nodes) - {holder})
+        admit(b1, b2)
         wait_for("equal standbys", lambda: site.router.announcers(direct) ==
                  dict.fromkeys(site.nodes, STANDBY), pause_s=0.3)
         site.router.await_next_hops(direct, *site.nodes)

@@ -13,6 +13,7 @@
 #define STALE_AFTER_US UINT64_C(10000000)
 
 enum fitness {
+    FITNESS_DOWN, /* No backend passes its checks, although the store has some online. */
     FITNESS_NONE,
     FITNESS_PARTIAL, /* Some ports work. */
     FITNESS_FULL,    /* As far as it is known, no node is better. */
@@ -71,16 +72,19 @@ static enum fitness judge(const struct site *site, const struct catalog_record *
         (site->is_assigned && clock_monotonic_us() < sites->successions.confirmed_until_us)) {
         return FITNESS_FULL;
     }
-    return has_online_target(site->health->service) ? FITNESS_PARTIAL : FITNESS_NONE;
+    return has_online_target(site->health->service) ? FITNESS_PARTIAL : FITNESS_DOWN;
 }
 
-/* The holder always offers, because the leader has found no better node, or can't be asked. */
+/* An unfit holder still offers, because the other nodes may have the same fault. */
 static enum offer_rank choose_rank(const struct site *site, const struct catalog_record *record)
 {
     enum fitness fitness = judge(site, record);
     bool is_direct = record->service->is_direct;
     bool wants = is_willing(site->sites);
 
+    if (fitness == FITNESS_DOWN) {
+        return OFFER_NONE;
+    }
     if (site->is_assigned) {
         return fitness == FITNESS_FULL && (wants || !is_direct) ? get_usual_rank(site, record)
                                                                 : OFFER_STANDBY;

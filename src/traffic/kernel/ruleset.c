@@ -131,13 +131,15 @@ static const char apart_hooks[] =
 /* An address that is offered for BGP may be local. Docker would then translate what this table leaves
  * to the chain screen. A translation that changes nothing prevents that. A whole route also has a
  * broadcast or anycast address, at which anybody would reach the node's services of UDP. */
-static const char shield_hook[] = "chain shield_prerouting {\n"
-                                  "    type nat hook prerouting priority -109; policy accept;\n"
-                                  "    meta priority " DIRECT_RULES_LOCAL " accept\n"
-                                  "    ip daddr @held_ip dnat ip to ip daddr\n"
-                                  "    ip6 daddr @held_ip6 dnat ip6 to ip6 daddr\n"
-    "    meta pkttype host fib daddr type { broadcast, anycast } drop\n"
-                                  "}\n";
+static const char shield_hook[] =
+    "chain shield_prerouting {\n"
+    "    type nat hook prerouting priority -109; policy accept;\n"
+    "    meta priority " DIRECT_RULES_LOCAL " accept\n"
+    "    ip daddr @held_ip dnat ip to ip daddr\n"
+    "    ip6 daddr @held_ip6 dnat ip6 to ip6 daddr\n"
+    "    fib daddr type broadcast fib daddr . iif type != broadcast drop\n"
+    "    meta nfproto ipv6 fib daddr type anycast drop\n"
+    "}\n";
 
 static const char shared_chains[] =
     "set " RULESET_DETOURS_SET
