@@ -17,6 +17,7 @@ EXTRA_DIST += \
 	doc/development/terms.md \
 	doc/development/threads.md \
 	doc/development/traffic-protocol.md \
+	doc/choices.md \
 	doc/direct.md \
 	doc/failover.md \
 	doc/files.md \
