@@ -54,10 +54,11 @@ class Limits:
                     (not model.works("port", backend, link) and layout.nodes != (backend,)))
 
         model, layout = self.network.model, self.network.layout
-        return record.is_direct and any(
-            (layout.backends[backend] == "back" and not model.works("gateway")) or
-            (not record.is_checked and is_dead(backend))
-            for backend in {name for node in layout.nodes for name in model.in_use(node, record)})
+        if not record.is_direct:
+            return False
+        if not model.works("gateway") and "back" in map(layout.backends.get, record.active):
+            return True
+        return not record.is_checked and any(map(is_dead, model.in_use(layout.nodes[0], record)))
 
     def hears_no_holder(self):
         """Whether `status --check` may fail, as unknown, although all clients are served."""
