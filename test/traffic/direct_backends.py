@@ -104,7 +104,10 @@ def setup_is_enough_for_a_backend(site):
     assert address not in site.node.run("ip", "address")
 
     b1.sysctl("net.ipv4.conf.eth0.rp_filter", 1)
+    b1.ip(f"address add {address}/30 dev lo")
     warnings = b1.attempt("sh", stdin=script).stderr
+    b1.run("sh", stdin=warnings.splitlines()[0].removeprefix("Warning: run: "))
+    assert f"{address}/30" not in b1.run("ip", "address")
     assert "no default route" in warnings and "behind eth0, set its rp_filter" in warnings, warnings
     b1.route(site.client.on(site.front))
     result = b1.attempt("sh", stdin=script)
@@ -165,6 +168,16 @@ def a_backend_must_be_on_a_link(site):
     create(site, [near], address)
     await_reasons(site, address, "online")
     await_backends(site.client, address, b1)
+
+
+@case
+def check_warns_of_a_small_mtu(site):
+    link = site.lab.add_link("small")
+    site.node.ip(f"link set {site.node.attach(link).name} mtu 1400")
+    b4, address = site.lab.add_host("b4", 7, link), site.free_address()
+    prepare(b4, address)
+    create(site, [b4], address)
+    await_text("lb check", lambda: str(check(site, address)), "eth1 has the MTU 1400, but eth0 has")
 
 
 @case

@@ -43,20 +43,44 @@ static const char not_on_nodes[] =
     "#   [Network]\n"                                                                              \
     "#   Address=@" prefix "\n"
 
+/* FRR doesn't announce an address that is on lo. Only a node behind BGP has lbstate0. */
+#define ADD_ADDRESS(prefix, options)                                                               \
+    "if ip link show lbstate0 >/dev/null 2>&1; then\n"                                             \
+    "    ip route replace local @ dev lo # On a node behind BGP. Repeat it at each boot.\n"        \
+    "else\n"                                                                                       \
+    "    ip address replace @" prefix " dev lo" options "\n"                                       \
+    "fi\n"                                                                                         \
+    "\n"                                                                                           \
+    "ip -o address show to @ | while read -r _ name _ found _; do\n"                               \
+    "    case \"$name $found\" in 'lo @" prefix "' | lbstate*) continue ;; esac\n"                 \
+    "    echo \"Warning: run: ip address delete $found dev $name\" >&2\n"                          \
+    "done\n"
+
+// clang-format off
+
 /* The settings come first, so that the backend never answers ARP for the address. */
-static const char ipv4_script[] = HEADING "sysctl -q -w net.ipv4.conf.all.arp_ignore=1\n"
-                                          "sysctl -q -w net.ipv4.conf.all.arp_announce=2\n"
-                                          "ip address replace @/32 dev lo\n"
-                                          "\n" WARN_OF_ROUTE("-4") WARN_OF_FILTER
+static const char ipv4_script[] =
+    HEADING
+    "sysctl -q -w net.ipv4.conf.all.arp_ignore=1\n"
+    "sysctl -q -w net.ipv4.conf.all.arp_announce=2\n"
+    ADD_ADDRESS("/32", "")
+    WARN_OF_ROUTE("-4")
+    WARN_OF_FILTER
     "\n"
     "# That lasts until a reboot. To keep it, put into /etc/sysctl.d/60-direct.conf:\n"
     "#   net.ipv4.conf.all.arp_ignore = 1\n"
-    "#   net.ipv4.conf.all.arp_announce = 2\n" PERMANENT_ADDRESS("inet", "/32");
+    "#   net.ipv4.conf.all.arp_announce = 2\n"
+    PERMANENT_ADDRESS("inet", "/32");
 
-static const char ipv6_script[] = HEADING
-    "ip address replace @/128 dev lo nodad\n"
-    "\n" WARN_OF_ROUTE("-6") "\n"
-                             "# That lasts until a reboot.\n" PERMANENT_ADDRESS("inet6", "/128");
+static const char ipv6_script[] =
+    HEADING
+    ADD_ADDRESS("/128", " nodad")
+    WARN_OF_ROUTE("-6")
+    "\n"
+    "# That lasts until a reboot.\n"
+    PERMANENT_ADDRESS("inet6", "/128");
+
+// clang-format on
 
 static int print_script(struct ctl *ctl, const json_t *lb, struct lbstate_error *error)
 {

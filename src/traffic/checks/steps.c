@@ -145,6 +145,31 @@ static void write_rules(struct json_writer *w, const struct site *site, bool has
     say_topic(&step, site, FINDING_RECORD);
 }
 
+/* Backends may ask their clients for small segments, so it is no finding. False: it has said nothing. */
+static bool say_small_mtu(const struct step *step, const struct site *site, const char *front_name)
+{
+    const struct link *link = site->sites->link;
+    const struct interface *front = link_find_place(link, &site->address, front_name);
+    const struct service *service = site->health == NULL ? NULL : site->health->service;
+
+    for (size_t i = 0; front != NULL && service != NULL && i < service->n_ports; i++) {
+        for (size_t k = 0; k < service->ports[i].n_targets; k++) {
+            const struct target *target = &service->ports[i].targets[k];
+            const struct interface *back = link_get_interface(link, (int)target->interface);
+
+            if (!target->is_own && back != NULL && back->mtu < front->mtu) {
+                say(step, WARNING,
+                    "Raise that MTU, or give the backends' routes to the clients an advmss that "
+                    "fits",
+                    "Large packets of clients are lost: %s has the MTU %u, but %s has %u",
+                    back->name, back->mtu, front->name, front->mtu);
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static void write_forwarding(struct json_writer *w, const struct site *site,
                              const struct lookup *lookup, const char *fault)
 {
@@ -154,7 +179,8 @@ static void write_forwarding(struct json_writer *w, const struct site *site,
         say(&step, UNKNOWN, NULL, "It has no working interface for the address");
     } else if (fault != NULL) {
         say(&step, FAILED, "Run `lbtrafficd --check` there", "%s", fault);
-    } else if (!say_finding(&step, passage_get_verdict(site))) {
+    } else if (!say_finding(&step, passage_get_verdict(site)) &&
+               !(site->is_direct && say_small_mtu(&step, site, lookup->interface))) {
         say(&step, OK, NULL, "%s",
             site->is_direct ? "Direct return passes by its routes and its forward rules"
                             : "It forwards, and no firewall is known to drop the packets");

@@ -164,6 +164,8 @@ static int add_interface(const struct nlmsghdr *message, void *data)
     interface->is_loopback = (header->ifi_flags & IFF_LOOPBACK) != 0;
     interface->is_up = (header->ifi_flags & IFF_UP) != 0;
     interface->has_carrier = (header->ifi_flags & CARRIER_FLAGS) == CARRIER_FLAGS;
+    get_value(attribute_of(message, sizeof *header, IFLA_MTU), &interface->mtu,
+              sizeof interface->mtu);
     get_value(attribute_of(message, sizeof *header, IFLA_CARRIER_CHANGES),
               &interface->n_carrier_changes, sizeof interface->n_carrier_changes);
     return MNL_CB_OK;

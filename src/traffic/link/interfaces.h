@@ -12,6 +12,7 @@ struct interface {
     int index;
     char name[INTERFACE_NAME_SIZE];
     struct mac mac;
+    uint32_t mtu;
     bool is_ethernet; /* It uses ARP and neighbour discovery. */
     bool is_bridge;
     bool is_loopback;
