@@ -14,7 +14,7 @@ import socket
 import struct
 import time
 
-from fixture import FAMILIES, await_text, case, run_cases, running_site
+from fixture import FAMILIES, case, run_cases, running_site
 from direct_lab import (DIRECT, PORT, await_backends, create, direct_backend, prepare, serve,
                         set_backends, targets)
 from lab import LIMIT_S, has_bridge_netfilter, wait_for
@@ -436,9 +436,10 @@ def the_holder_is_a_backend(site):
 def a_bridge_serves(site):
     site.node.on(site.front).put_on_bridge()
     site.node.route(site.router.on(site.front))
-    await_text("the rules", lambda: site.node.run("nft", "list", "chains"), 'device "br0"')
     hosts = [site.near, site.backends[0]]
     addresses = [serve(site, hosts, family, config=UNCHECKED) for family in FAMILIES]
+    for address in addresses:
+        await_direct(site.client, address)
     has_rules = "rules for bridges" not in site.node.traffic.log.read_text()
     with Connections(site.client, addresses, PORT, 8) as connections:
         for is_on in (True, False) if has_bridge_netfilter() and has_rules else (False,):
@@ -505,6 +506,7 @@ def a_table_without_its_daemon_balances_nothing_again(site):
         wait_for("a takeover", lambda: holds(new, address))
         await_backends(site.client, address, old)
         old.traffic.start()
+        wait_for("the start", lambda: "expires" in old.run("nft", "list set netdev lbstate alive"))
 
 
 def main():
