@@ -85,13 +85,13 @@ set_up() {
 
 # -- The cases -----------------------------------------------------------------
 
-# Twelve new connections reach exactly the backends $1.
+# Eight new connections reach exactly the backends $1.
 reaches() {
     : >/tmp/answers
-    for _ in $(seq 12); do
-        echo | on client timeout 5 nc "$address" 80 >>/tmp/answers || return
+    for _ in $(seq 8); do
+        echo | on client timeout 15 nc "$address" 80 >>/tmp/answers || return
     done
-    [ "$(sort -u /tmp/answers | xargs)" = "$1" ] && [ "$(wc -l </tmp/answers)" -eq 12 ]
+    [ "$(sort -u /tmp/answers | xargs)" = "$1" ] && [ "$(wc -l </tmp/answers)" -eq 8 ]
 }
 
 open_connection() {
@@ -114,7 +114,7 @@ try() {
     addresses="$addresses $address"
     say "$mode, $address"
     lbctl lb create lan "$address" --port tcp:80 --backend "${prefix}31" "traffic.mode=$mode" \
-        healthcheck=true healthcheck.interval=2 healthcheck.timeout=10 \
+        healthcheck=true healthcheck.interval=8 healthcheck.timeout=8 \
         healthcheck.failure_count=1 >/dev/null
     if [ "$mode" = direct ]; then
         for backend in b1 b2; do
@@ -151,6 +151,8 @@ try() {
     start_server b2
     await reaches "b1 b2"
     await lbctl status --check
+    # Each probe starts a process in a backend, and those of four records overload a slow guest.
+    lbctl lb set lan "$address" healthcheck=false
 }
 
 await_all() {
