@@ -169,6 +169,11 @@ def node_with_frr_is_a_backend_behind_whole_routes(site):
             site.router.await_next_hops(address, *site.nodes)
             direct_lab.await_backends(site.client, address, n2)
 
+        n2.ip(f"address add {addresses[1]} dev lo nodad preferred_lft 0")
+        await_status(n1, "served", "it is on the node's lo")
+        await_offers(n1, addresses[1], {"n1", "n3"})
+        n2.ip(f"address delete {addresses[1]} dev lo")
+
         site.write("PATCH", "networks/lan", {"config": {"traffic.announce": "bgp-routes"}})
         for address, route in zip(addresses, ROUTES.values()):
             site.router.await_next_hops(route, *site.nodes)
@@ -235,6 +240,8 @@ def status_knows_when_nothing_is_announced(site):
             speaker.kill()
     await_holder_preferred(site, address, *(node for node in site.nodes if node is not holder))
     await_status(site.node, "served", f"{holder.name} doesn't announce the address")
+    await_text("lb check", lambda: site.node.lbctl("lb", "check", "lan", address),
+               "No routing daemon")
 
     site.router.bird.kill()
     status = await_status(site.node, "unserved", "No member announces the address: No routing")

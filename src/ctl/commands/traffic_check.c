@@ -211,7 +211,8 @@ static bool has_visitor_reached(const struct check *check)
 {
     bool has_reached = false;
 
-    for (size_t i = 1; i < check->n_questions; i++) {
+    /* Behind BGP the holder says that, too. */
+    for (size_t i = 0; i < check->n_questions; i++) {
         has_reached |= member_flag(check->questions[i].answer, "reached");
     }
     return has_reached;

@@ -6,6 +6,8 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdalign.h>
+#include <stdio.h>
+#include <string.h>
 
 #define BGP_PORT 179
 
@@ -39,4 +41,20 @@ bool peerings_are_missing(void)
 {
     return is_missing(AF_INET, false) && is_missing(AF_INET, true) && is_missing(AF_INET6, false) &&
            is_missing(AF_INET6, true);
+}
+
+bool peerings_have_frr(void)
+{
+    FILE *file = fopen("/proc/self/net/unix", "re");
+    bool is_found = false;
+    char line[256];
+
+    if (file == NULL) {
+        return false;
+    }
+    while (!is_found && fgets(line, sizeof line, file) != NULL) {
+        is_found = strstr(line, "/zserv.api\n") != NULL;
+    }
+    fclose(file);
+    return is_found;
 }

@@ -8,4 +8,7 @@
  * tell. It walks the kernel's table of connections, which may take milliseconds. */
 bool peerings_are_missing(void);
 
+/* True: FRR's zebra listens at its usual socket. */
+bool peerings_have_frr(void);
+
 #endif

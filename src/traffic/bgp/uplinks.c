@@ -16,6 +16,7 @@ struct uplinks {
     struct hops *hops;
     char names[2][IF_NAMESIZE];
     bool lack_peering;
+    bool have_frr;
 };
 
 /* The name outlasts the route, which may have come from the router. True: it has changed. */
@@ -34,8 +35,10 @@ static bool find_name(struct uplinks *uplinks, int family)
 static bool look(struct uplinks *uplinks)
 {
     bool lack_peering = peerings_are_missing();
-    bool has_changed;
+    bool have_frr = !lack_peering && peerings_have_frr();
+    bool has_changed = have_frr != uplinks->have_frr;
 
+    uplinks->have_frr = have_frr;
     if (lack_peering != uplinks->lack_peering) {
         uplinks->lack_peering = lack_peering;
         log_event(lack_peering ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, "traffic",
@@ -43,7 +46,7 @@ static bool look(struct uplinks *uplinks)
                                : "A routing daemon has a BGP session");
     }
     hops_refresh(uplinks->hops);
-    has_changed = find_name(uplinks, 4);
+    has_changed |= find_name(uplinks, 4);
     return find_name(uplinks, 6) || has_changed;
 }
 
@@ -99,4 +102,9 @@ const char *uplinks_get_name(const struct uplinks *uplinks, int family)
 bool uplinks_lack_peering(const struct uplinks *uplinks)
 {
     return uplinks->lack_peering;
+}
+
+bool uplinks_have_frr(const struct uplinks *uplinks)
+{
+    return uplinks->have_frr;
 }

@@ -10,7 +10,7 @@
 
 struct uplinks;
 
-/* ON_CHANGED: uplinks_get_name() has another result. ERROR_IO, ERROR_NO_MEMORY. */
+/* ON_CHANGED: uplinks_get_name() or uplinks_have_frr() has another result. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int uplinks_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
                             struct uplinks **ret_uplinks, struct error *error);
 
@@ -23,5 +23,8 @@ const char *uplinks_get_name(const struct uplinks *uplinks, int family);
 
 /* See peerings_are_missing(). */
 bool uplinks_lack_peering(const struct uplinks *uplinks);
+
+/* True: the session is FRR's. */
+bool uplinks_have_frr(const struct uplinks *uplinks);
 
 #endif

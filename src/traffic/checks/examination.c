@@ -29,6 +29,7 @@ struct examination {
     uint64_t started_us;
     bool is_looked_up;
     bool was_ready;
+    bool announced; /* Through BGP. */
     bool stood_in;
     bool is_floating;
     bool is_routed;   /* Each member balances the address, so a visit is a check, too. */
@@ -49,7 +50,7 @@ static void write_answer(const struct examination *e)
         json_write_bool_member(w, "ready", e->was_ready);
     }
     if (e->is_routed) {
-        json_write_bool_member(w, "reached", e->was_ready);
+        json_write_bool_member(w, "reached", e->announced);
     }
     json_write_key(w, "steps");
     json_write_array_begin(w);
@@ -245,6 +246,7 @@ int examination_start(const struct examination_options *options,
     const struct catalog_record *record = catalog_find(&sites->catalog, &options->address, &route);
     struct examination *e = calloc(1, sizeof *e);
     const struct service *service;
+    const char *remedy;
     int rv = ERROR_NONE;
 
     if (e == NULL) {
@@ -253,6 +255,7 @@ int examination_start(const struct examination_options *options,
     e->options = *options;
     e->revision = record == NULL ? 0 : record->revision;
     e->is_routed = site != NULL && site->offering.is_routed;
+    e->announced = e->is_routed && offering_get_obstacle(site, &remedy) == NULL;
     e->options.kind = e->is_routed ? EXAMINATION_CHECK : options->kind;
     e->was_ready = site != NULL && site_attracts(site);
     e->stood_in = site != NULL && site->is_borrowed;

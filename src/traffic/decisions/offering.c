@@ -75,6 +75,16 @@ static enum fitness judge(const struct site *site, const struct catalog_record *
     return has_online_target(site->health->service) ? FITNESS_PARTIAL : FITNESS_DOWN;
 }
 
+/* FRR prefers the route of the loopback interface to that of a bridge, and FRR 8 confuses both. */
+static bool is_hidden(const struct site *site, const struct catalog_record *record)
+{
+    const struct sites *sites = site->sites;
+
+    return record != NULL && !record->is_whole && sites->offerings.uplinks != NULL &&
+           uplinks_have_frr(sites->offerings.uplinks) &&
+           link_is_on_loopback(sites->link, &site->address);
+}
+
 /* An unfit holder still offers, because the other nodes may have the same fault. */
 static enum offer_rank choose_rank(const struct site *site, const struct catalog_record *record)
 {
@@ -82,7 +92,7 @@ static enum offer_rank choose_rank(const struct site *site, const struct catalog
     bool is_direct = record->service->is_direct;
     bool wants = is_willing(site->sites);
 
-    if (fitness == FITNESS_DOWN) {
+    if (fitness == FITNESS_DOWN || is_hidden(site, record)) {
         return OFFER_NONE;
     }
     if (site->is_assigned) {
@@ -231,7 +241,11 @@ int offering_update(struct site *site, const struct catalog_record *record,
     all->n_offered += rank != OFFER_NONE;
     offering->is_routed = record != NULL;
     offering->rank = rank;
-    if (!report_dissent(site, record) && !report_subnet(site, record)) {
+    if (is_hidden(site, record)) {
+        findings_set(&sites->findings, &site->findings, FINDING_OFFER, FINDING_UNFIT,
+                     "FRR can't follow the offer of the address, because it is on the node's lo",
+                     "Take it from there, and run `ip route add local ADDRESS dev lo` instead");
+    } else if (!report_dissent(site, record) && !report_subnet(site, record)) {
         findings_clear(&sites->findings, &site->findings, FINDING_OFFER);
     }
     note_holder(site, record);

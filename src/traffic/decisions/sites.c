@@ -96,7 +96,10 @@ static void on_unfit(struct findings *findings, struct address_findings *of)
 
 static void on_uplinks(void *data)
 {
-    ((struct sites *)data)->catalog.routes_changed = true;
+    struct sites *sites = data;
+
+    sites->catalog.routes_changed = true;
+    mark_routed(sites);
 }
 
 static void on_committed(void *data, uint64_t number, const char *failure)
