@@ -6,7 +6,7 @@ import time
 
 import direct_lab
 from bgp_lab import ROUTES, RoutedSite, await_status
-from fixture import CHECKED, FAMILIES, case, run_cases
+from fixture import CHECKED, FAMILIES, await_text, case, run_cases
 from lab import TWO_CAPABILITIES, Failure, running_lab, wait_for
 from peers import ATTEMPT_S, UDP, Server, await_outcomes, outcome, read_answer
 from routing import Bird
@@ -199,6 +199,15 @@ def routes_are_offered_whole(site):
     await_status(node, "served", "More than 1000 addresses are announced singly")
     transact({"op": "delete", "name": address} for address in many)
     await_announced({f"{address}/{128 if ':' in address else 32}" for address in rest})
+
+
+@case
+def check_warns_of_a_family_without_a_session(site):
+    address = site.serve(site.backends[:1], "ipv6")
+    site.speakers[0].ask("disable", "uplink6")
+    await_text("lb check", lambda: site.node.lbctl("lb", "check", "lan", address),
+               "no BGP session over IPv6")
+    site.speakers[0].ask("enable", "uplink6")
 
 
 @case

@@ -37,10 +37,11 @@ static bool is_missing(uint8_t family, bool is_local_port)
     return is_empty;
 }
 
-bool peerings_are_missing(void)
+bool peerings_are_missing(int family)
 {
-    return is_missing(AF_INET, false) && is_missing(AF_INET, true) && is_missing(AF_INET6, false) &&
-           is_missing(AF_INET6, true);
+    uint8_t domain = family == 4 ? AF_INET : AF_INET6;
+
+    return is_missing(domain, false) && is_missing(domain, true);
 }
 
 bool peerings_have_frr(void)

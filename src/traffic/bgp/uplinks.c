@@ -34,7 +34,7 @@ static bool find_name(struct uplinks *uplinks, int family)
 
 static bool look(struct uplinks *uplinks)
 {
-    bool lack_peering = peerings_are_missing();
+    bool lack_peering = peerings_are_missing(4) && peerings_are_missing(6);
     bool have_frr = !lack_peering && peerings_have_frr();
     bool has_changed = have_frr != uplinks->have_frr;
 

@@ -21,7 +21,7 @@ void uplinks_close(struct uplinks *uplinks);
  * it. The text is valid until the loop goes on. */
 const char *uplinks_get_name(const struct uplinks *uplinks, int family);
 
-/* See peerings_are_missing(). */
+/* True: peerings_are_missing() for both families. */
 bool uplinks_lack_peering(const struct uplinks *uplinks);
 
 /* True: the session is FRR's. */

@@ -1,5 +1,6 @@
 #include "traffic/checks/steps.h"
 
+#include "traffic/bgp/peerings.h"
 #include "traffic/passage/passage.h"
 
 #include <errno.h>
@@ -87,6 +88,9 @@ static void write_offer(const struct step *step, const struct site *site)
     if (obstacle != NULL) {
         say(step, site->sites->is_evacuated && !site->is_assigned ? WARNING : FAILED, remedy,
             "It doesn't announce the address: %s", obstacle);
+    } else if (peerings_are_missing(site->address.family)) {
+        say(step, WARNING, "Unless the other session carries both families, repair this one",
+            "It offers the address, but has no BGP session over IPv%d", site->address.family);
     } else {
         say(step, OK, NULL, "It offers the address as %s, and has a BGP session",
             offer_rank_name(offering_get_rank(site)));
