@@ -5,6 +5,7 @@ import re
 import subprocess
 import sys
 
+import direct_lab
 from fixture import CHECKED, FAMILIES, TOP, await_text, running_site
 from lab import wait_for
 from peers import TCP, UDP, Connections, ask, await_outcomes, connect, exchange, outcome
@@ -95,6 +96,12 @@ def old_daemon_holds_nothing_that_it_misreads(site):
     await_release(site.create(site.backends, config={"tcp.80.healthcheck": "true"}), "tcp.*")
     await_release(site.create(site.backends, config={"traffic.close_offline": "true"}),
                   "traffic.close_offline")
+    direct = direct_lab.create(site, site.backends)
+    await_release(direct, "traffic.mode")
+    site.write("POST", "networks", {"name": "edge", "type": "lan", "config": {
+        "ipv4.routes": "203.0.113.0/24", "traffic.announce": "bgp"}})
+    site.write("POST", "networks/edge/load-balancers", {"listen_address": "203.0.113.80"})
+    await_release("203.0.113.80", "traffic.announce")
     set_source("networks/lan", "node")
     for address in (edited, inherits):
         await_release(address, "traffic.source")
@@ -108,6 +115,11 @@ def old_daemon_holds_nothing_that_it_misreads(site):
     site.await_backends(spare, *site.backends[:2])
     await_outcomes(site.client, checked, 80, {"b1"}, UDP)
     assert outcome(ask, site.backends[0], guarded, 80) == "refused"
+    await_holder("203.0.113.80", new)
+    # The old daemon answers no question for flows, and must hold up neither the start nor a drain.
+    direct_lab.await_backends(site.client, direct, *site.backends)
+    new.lbctl("lb", "backend", "drain", "lan", direct, "b3")
+    new.lbctl("lb", "backend", "wait", "lan", direct, "b3")
 
 
 with running_site(1) as shared:
