@@ -72,7 +72,7 @@ def old_daemon_holds_nothing_that_it_misreads(site):
         wait_for(f"the kernel to release {address}", lambda: not re.search(
             rf"{address}\b", old.run("nft", "list", "set", "inet", "lbstate", "held_ip")))
         await_text("the status", lambda: " ".join(old.lbctl("status").split()),
-                   f"The lbtrafficd of {old.name} is too old for {setting}")
+                   f"lbtrafficd of {old.name} is too old for {setting}")
 
     def set_source(target, source):
         site.write("PATCH", target, {"config": {"traffic.source": source}})

@@ -97,13 +97,7 @@ static struct traffic_problem *explain_no_holder(struct problem_search *search,
                                   ? find_misread(search, place)
                                   : NULL;
 
-        /* A daemon that misreads a record may also refuse it for a wrong reason. */
-        if (misread != NULL) {
-            cause = search_say(
-                search, "No member can take the address. The lbtrafficd of %s is too old for %s",
-                node->name, misread);
-            remedy = "Upgrade the package lbstate-traffic, or do without that setting";
-        } else if (obstacle.reason != NULL) {
+        if (obstacle.reason != NULL) {
             if (strcmp(obstacle.reason, last_reason) != 0) {
                 reasons = search_say(search, "%s. On %s: %s", reasons, node->name, obstacle.reason);
                 last_reason = obstacle.reason;
@@ -112,6 +106,11 @@ static struct traffic_problem *explain_no_holder(struct problem_search *search,
             remedy = node->stored->is_evacuated ? "Run `lbctl cluster restore` for a member"
                      : obstacle.by_check        ? REPAIR_SERVICE
                                          : "Correct that; `lbtrafficd --check` tests the host";
+        } else if (misread != NULL) {
+            cause = search_say(
+                search, "No member can take the address. The lbtrafficd of %s is too old for %s",
+                node->name, misread);
+            remedy = "Upgrade the package lbstate-traffic, or do without that setting";
         } else if (node->is_running) {
             return search_add(
                 search, PROBLEM_ERROR, TOPIC_HOLDER, NULL, "No member holds the address yet",
