@@ -3,6 +3,7 @@
 #include "traffic/kernel/direct.h"
 #include "traffic/kernel/entrances.h"
 #include "traffic/kernel/nat.h"
+#include "traffic/kernel/service_elements.h"
 
 #include <netinet/in.h>
 #include <string.h>
@@ -55,7 +56,7 @@ static size_t count_in(const struct elements *all, enum set_id set)
 
 static size_t count(enum set_id set)
 {
-    nat_elements(&service, true, &elements);
+    service_elements(&service, true, &elements);
     return count_in(&elements, set);
 }
 
@@ -116,7 +117,7 @@ static void only_removed_targets_become_former(void **state)
 
     (void)state;
     targets[3].is_own = true;
-    nat_elements(&service, true, &old);
+    service_elements(&service, true, &old);
     targets[0].interface = 0;
     targets[1].interface = 3;
     port.n_targets = 2;

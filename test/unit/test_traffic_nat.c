@@ -1,6 +1,7 @@
 /* The elements and flows that a service should have in the kernel. */
 #include "test/lib/cmocka_all.h"
 #include "traffic/kernel/nat.h"
+#include "traffic/kernel/service_elements.h"
 #include "traffic/kernel/slots.h"
 
 #include <netinet/in.h>
@@ -36,7 +37,7 @@ static size_t count(enum set_id set)
 {
     size_t n = 0;
 
-    nat_elements(&service, true, &elements);
+    service_elements(&service, true, &elements);
     assert_false(elements_failed(&elements));
     for (size_t i = 0; i < elements_count(&elements); i++) {
         n += elements_at(&elements, i)->set == set;
@@ -85,12 +86,12 @@ static void a_plain_service_has_few_elements(void **state)
     make_service(3);
     checks[1].status = CHECK_OFFLINE;
     targets[2].port = 0;
-    nat_elements(&service, true, &elements);
+    service_elements(&service, true, &elements);
     assert_int_equal(elements.buffer.size, sizeof(expected));
     assert_memory_equal(elements.buffer.data, expected, sizeof(expected));
-    nat_elements(&service, false, &elements);
+    service_elements(&service, false, &elements);
     assert_int_equal(elements_count(&elements), 8);
-    nat_elements(NULL, true, &elements);
+    service_elements(NULL, true, &elements);
     assert_int_equal(elements_count(&elements), 0);
 }
 
@@ -98,7 +99,7 @@ static bool is_unchecked(bool is_held)
 {
     bool is_found = false;
 
-    nat_elements(&service, is_held, &elements);
+    service_elements(&service, is_held, &elements);
     for (size_t i = 0; i < elements_count(&elements); i++) {
         is_found |= elements_at(&elements, i)->set == SET_UNCHECKED;
     }
@@ -394,12 +395,12 @@ static void backups_change_nothing_until_they_are_used(void **state)
     (void)state;
     make_service(2);
     service.has_affinity = true;
-    nat_elements(&service, true, &without);
+    service_elements(&service, true, &without);
     make_service(4);
     service.has_affinity = true;
     targets[2].is_backup = true;
     targets[3].is_backup = true;
-    nat_elements(&service, true, &elements);
+    service_elements(&service, true, &elements);
     elements_subtract(&without, &elements, &lacking);
     assert_int_equal(elements_count(&lacking), 0);
     elements_close(&without);
@@ -601,7 +602,7 @@ static void differences_lead_to_the_wanted_state(void **state)
         struct elements swapped = old;
 
         change_at_random();
-        nat_elements(draw(20) == 0 ? NULL : &service, draw(2) == 0, &elements);
+        service_elements(draw(20) == 0 ? NULL : &service, draw(2) == 0, &elements);
         elements_subtract(&old, &elements, &difference);
         for (size_t i = 0; i < elements_count(&difference); i++) {
             size_t place = find_key(&kernel, elements_at(&difference, i));

@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "traffic/kernel/direct.h"
-#include "traffic/kernel/nat.h"
+#include "traffic/kernel/service_elements.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sets.h"
 
@@ -335,9 +335,9 @@ static int add_difference(struct load *load, const struct load_change *change,
         elements_clear(&load->old);
         elements_select(load->found, &change->address, &load->old);
     } else {
-        nat_elements(change->old_service, change->was_held, &load->old);
+        service_elements(change->old_service, change->was_held, &load->old);
     }
-    nat_elements(service, change->is_held, &load->new);
+    service_elements(service, change->is_held, &load->new);
     if (elements_failed(&load->old) || elements_failed(&load->new)) {
         return error_no_memory(error);
     }

@@ -1,6 +1,5 @@
 #include "traffic/kernel/nat.h"
 
-#include "traffic/kernel/direct.h"
 #include "traffic/kernel/slots.h"
 
 #include <assert.h>
@@ -172,15 +171,11 @@ static void add_counters(const struct service *service, struct elements *out)
     }
 }
 
-void nat_elements(const struct service *service, bool is_held, struct elements *out)
+void nat_add_elements(const struct service *service, bool is_held, struct elements *out)
 {
     size_t n_targets = 0;
     size_t slots_per_target;
 
-    elements_clear(out);
-    if (service == NULL) {
-        return;
-    }
     if (service->is_floating) {
         assert(!is_held);
         elements_add(out, &(struct element){.address = service->address,
@@ -230,9 +225,7 @@ void nat_elements(const struct service *service, bool is_held, struct elements *
     }
     if (service->is_direct) {
         add_address(service, SET_PASSED, NULL, out);
-        direct_add_elements(service, is_held, out);
     }
-    elements_sort(out);
 }
 
 static const struct service_port *find_port(const struct service *service, const struct flow *flow)

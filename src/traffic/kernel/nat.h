@@ -24,9 +24,8 @@
  * A client is looked up once for each such length. */
 #define NAT_PREFIX_STEP 4U
 
-/* Replaces OUT by the sorted elements, with those of direct.h. SERVICE may be NULL, which has none.
- * Check elements_failed(). */
-void nat_elements(const struct service *service, bool is_held, struct elements *out);
+/* Appends the elements to OUT, unsorted. Check elements_failed(). */
+void nat_add_elements(const struct service *service, bool is_held, struct elements *out);
 
 /* These append the elements that lead from the listen ports of PORT to POOL, and those of the allowed
  * subnets. */

@@ -1,0 +1,17 @@
+#include "traffic/kernel/service_elements.h"
+
+#include "traffic/kernel/direct.h"
+#include "traffic/kernel/nat.h"
+
+void service_elements(const struct service *service, bool is_held, struct elements *out)
+{
+    elements_clear(out);
+    if (service == NULL) {
+        return;
+    }
+    nat_add_elements(service, is_held, out);
+    if (service->is_direct) {
+        direct_add_elements(service, is_held, out);
+    }
+    elements_sort(out);
+}

@@ -1,0 +1,12 @@
+/* service_elements.h - all elements that a service needs, in both tables. A pure function. */
+#ifndef LBSTATE_TRAFFIC_SERVICE_ELEMENTS_H
+#define LBSTATE_TRAFFIC_SERVICE_ELEMENTS_H
+
+#include "traffic/decisions/service.h"
+#include "traffic/kernel/element.h"
+
+/* Replaces OUT by the sorted elements. SERVICE may be NULL, which has none. Check
+ * elements_failed(). */
+void service_elements(const struct service *service, bool is_held, struct elements *out);
+
+#endif
