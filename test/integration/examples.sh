@@ -28,14 +28,18 @@ make_records() {
     lbctl export backup.json
 } </dev/null >/dev/null 2>&1
 
-# The example in the file $1 either needs the network lan and its floating address, or creates them.
+# The example in the file $1 either needs the network lan and its records, or creates them.
 prepare_lan() {
     lbctl address delete lan 192.0.2.82
+    lbctl lb delete lan 192.0.2.80
     if grep -q 'network create lan' "$1"; then
         lbctl network delete lan
     elif grep -q 'lbctl address' "$1"; then
         lbctl network create lan --type lan ipv4.routes=192.0.2.80/28
         grep -q 'address create' "$1" || lbctl address create lan 192.0.2.82
+    elif grep -q 'lb setup' "$1"; then
+        lbctl network create lan --type lan ipv4.routes=192.0.2.80/28
+        lbctl lb create lan 192.0.2.80 traffic.mode=direct
     fi
 } </dev/null >/dev/null 2>&1
 
@@ -71,6 +75,10 @@ mkdir examples
 collect
 n=0
 n_failed=0
+if grep -w -e ssh -e scp -e curl examples/*; then
+    echo "these examples would contact other machines"
+    exit 1
+fi
 for example in examples/*; do
     prepare_lan "$example"
     make_records

@@ -206,7 +206,7 @@ const struct verb verbs_load_balancer[] = {
      .n_words_max = 2,
      .notes = "The output is a shell script for root on a Linux backend. Its comments say how to\n"
               "keep the settings across a reboot.",
-     .example = "lbctl lb setup lan 192.0.2.80 | ssh root@192.0.2.4 sh"},
+     .example = "lbctl lb setup lan 192.0.2.80 >backend.sh"},
     {.name = "show",
      .summary = "Show a load balancer",
      .run = verb_load_balancer_show,
