@@ -3,37 +3,29 @@
 #include "test/integration/world.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/daemon.h"
-#include "test/lib/http_client.h"
 
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #define MAX_WORDS 16
 
-/* Runs `incus WORDS..`, with INPUT (unless it is NULL) as its standard input, and
- * returns its output; fails the test unless it exits with CODE. */
-static char *incus(int code, const char *input, const char *const words[])
+/* Runs the shell's SCRIPT with ARGUMENT as $0 and WORDS as $@, and returns its output; fails the
+ * test unless it exits with CODE. */
+static char *incus(int code, const char *script, const char *argument, const char *const words[])
 {
     char socket[DAEMON_PATH_SIZE + 32];
     char conf[DAEMON_PATH_SIZE + 32];
-    const char *argv[MAX_WORDS + 8] = {"env", socket, conf};
-    size_t n = 3;
+    const char *argv[MAX_WORDS + 8] = {"env", socket, conf, "sh", "-c", script, argument};
+    size_t n = 7;
     char *output = NULL;
     int status;
 
     snprintf(socket, sizeof socket, "INCUS_SOCKET=%s", world_daemon.socket);
     snprintf(conf, sizeof conf, "INCUS_CONF=%s/client", world_daemon.directory);
-    if (input != NULL) {
-        argv[n++] = "sh";
-        argv[n++] = "-c";
-        argv[n++] = "printf %s \"$0\" | incus \"$@\"";
-        argv[n++] = input;
-    } else {
-        argv[n++] = "incus";
-    }
     for (size_t i = 0; words[i] != NULL; i++) {
         assert_true(i < MAX_WORDS);
         argv[n++] = words[i];
@@ -47,8 +39,11 @@ static char *incus(int code, const char *input, const char *const words[])
     return output;
 }
 
-#define INCUS(code, ...)              incus(code, NULL, (const char *const[]){__VA_ARGS__, NULL})
-#define INCUS_INPUT(code, input, ...) incus(code, input, (const char *const[]){__VA_ARGS__, NULL})
+#define INCUS_SCRIPT(code, script, argument, ...)                                                  \
+    incus(code, script, argument, (const char *const[]){__VA_ARGS__, NULL})
+#define INCUS(code, ...) INCUS_SCRIPT(code, "exec incus \"$@\"", "sh", __VA_ARGS__)
+#define INCUS_INPUT(code, input, ...)                                                              \
+    INCUS_SCRIPT(code, "printf %s \"$0\" | incus \"$@\"", input, __VA_ARGS__)
 
 static void assert_holds(char *output, const char *text)
 {
@@ -252,53 +247,70 @@ static void server_is_asked_and_set(void **state)
     free(INCUS(0, "admin", "waitready", "--timeout=3"));
 }
 
-static void *monitor(void *output)
+/* Returns what the client says about its end. */
+static void *monitor(void *path)
 {
     /* It ends with an error, as it does when a server of Incus goes. */
-    *(char **)output = INCUS(1, "monitor", "--all-projects", "--format=json");
-    return NULL;
+    return INCUS_SCRIPT(1, "exec incus \"$@\" >\"$0\"", path, "monitor", "--all-projects",
+                        "--format=json");
 }
 
-/* The figure of metric NAME, or -1. */
-static int metric(const char *name)
+static bool file_holds(const char *path, const char *text)
 {
-    struct http_answer answer = {0};
-    int value = -1;
-    const char *found;
+    FILE *file = fopen(path, "re");
+    char *line = NULL;
+    size_t size = 0;
+    bool is_found = false;
 
-    assert_int_equal(http_call(world_daemon.socket, "GET", "/1.0/metrics", NULL, &answer),
-                     HTTP_ANSWERED);
-    found = strstr(answer.body, name);
-    if (found != NULL) {
-        value = atoi(found + strlen(name));
+    if (file == NULL) {
+        return false;
     }
-    http_answer_close(&answer);
-    return value;
+    while (!is_found && getline(&line, &size, file) != -1) {
+        is_found = strstr(line, text) != NULL;
+    }
+    free(line);
+    fclose(file);
+    return is_found;
 }
 
+static void await_text(const char *path, const char *text)
+{
+    for (int i = 0; !file_holds(path, text); i++) {
+        if (i == 6000) {
+            fail_msg("the monitor hasn't printed %s", text);
+        }
+        usleep(10000);
+    }
+}
+
+/* The client drops the events that come just after it has connected, and those that it hasn't
+ * printed when the connection ends. */
 static void changes_are_monitored(void **state)
 {
-    char *output = NULL;
+    static char path[DAEMON_PATH_SIZE + 32];
+    void *last_words = NULL;
     pthread_t thread;
     int status;
 
     (void)state;
     world_skip_without_incus();
-    assert_int_equal(pthread_create(&thread, NULL, monitor, &output), 0);
-    while (metric("\nlbstate_event_listeners ") != 1) {
+    snprintf(path, sizeof path, "%s/events", world_daemon.directory);
+    assert_int_equal(pthread_create(&thread, NULL, monitor, path), 0);
+    for (int i = 0; !file_holds(path, "\"action\":\"project-created\""); i++) {
+        assert_true(i < 1000);
+        free(INCUS(0, "project", "create", "p0"));
+        free(INCUS(0, "project", "delete", "p0"));
     }
     free(INCUS(0, "project", "create", "p1"));
     free(INCUS(0, "project", "rename", "p1", "p2"));
+    await_text(path, "\"source\":\"/1.0/projects/p1\"");
+    await_text(path, "\"action\":\"project-renamed\"");
+    await_text(path, "\"old_name\":\"p1\"");
+    await_text(path, "\"type\":\"operation\"");
     assert_int_equal(daemon_stop(&world_daemon, &status), 0);
-    pthread_join(thread, NULL);
+    pthread_join(thread, &last_words);
     assert_int_equal(status, 0);
-    assert_non_null(output);
-    assert_non_null(strstr(output, "\"source\":\"/1.0/projects/p1\""));
-    assert_non_null(strstr(output, "\"action\":\"project-renamed\""));
-    assert_non_null(strstr(output, "\"old_name\":\"p1\""));
-    assert_non_null(strstr(output, "\"type\":\"operation\""));
-    assert_non_null(strstr(output, "lbstate is shutting down"));
-    free(output);
+    assert_holds(last_words, "lbstate is shutting down");
 }
 
 static void what_is_not_there_is_told(void **state)
