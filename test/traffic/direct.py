@@ -481,8 +481,9 @@ def a_node_serves_what_another_has_balanced(site):
                 "listen_address": address, "config": {**DIRECT, **PATIENT}, **targets([
                     direct_backend(site.near, family),
                     {"name": "n2", "target_address": getattr(second.on(link), family)}])})
-            wait_for("the first node", lambda: first.on(link).mac in list_nodes(second))
+            # In this order, because the set of nodes goes with the table of the last record.
             wait_for("the rules", lambda: holds(second, address))
+            wait_for("the first node", lambda: first.on(link).mac in list_nodes(second))
             before = count(second, "connections", address)
             await_backends(site.far, address, second, site.near)
             assert count(second, "connections", address) == before

@@ -5,6 +5,7 @@ import contextlib
 import json
 import signal
 import socket
+import threading
 import time
 
 from fixture import CHECKED, FAMILIES, case, run_cases, running_site
@@ -12,7 +13,7 @@ from fixture import CHECKED, FAMILIES, case, run_cases, running_site
 import direct_lab
 from direct_lab import PORT, direct_backend
 from lab import Failure, wait_for
-from peers import Connections, Server, exchange, outcome, read_answer
+from peers import Connections, Server, exchange, outcome, read_answer, start_thread
 
 PAUSE_S = 0.2
 PATIENCE_S = 2.5
@@ -20,17 +21,21 @@ TCP_REPAIR = 19  # Such a socket closes without a packet.
 ROUTED = {"ipv4": "203.0.113.80", "ipv6": "2001:db8:113::80"}
 
 
-def count_kept(node):
-    return sum(len(json.loads(node.run("nft", "-j", "list", "map", "netdev", "lbstate", name))
-                   ["nftables"][1]["map"].get("elem", [])) for name in ("kept_ip", "kept_ip6"))
+def list_kept(node):
+    """Returns the keys. The kernel may have one twice (sharing/maps.c)."""
+    return {(name, *key["elem"]["val"]["concat"]) for name in ("kept_ip", "kept_ip6")
+            for key, _ in json.loads(node.run("nft", "-j", "list", "map", "netdev", "lbstate", name))
+            ["nftables"][1]["map"].get("elem", [])}
 
 
 def await_shared(nodes, n):
     """A connection survives a node only once the others have heard of it."""
     def attempt():
-        counts = [count_kept(node) for node in nodes]
+        kept = [list_kept(node) for node in nodes]
+        counts = [len(keys) for keys in kept]
         if set(counts) != {n}:
-            raise Failure(str(counts))
+            odd = sorted(set.union(*kept) - set.intersection(*kept))
+            raise Failure(f"{counts}; some nodes lack {odd[:3]}")
         return True
     wait_for(f"{n} connections on {nodes}", attempt, PAUSE_S)
 
@@ -250,6 +255,33 @@ def ends(site):
         assert exchange(of_b2[0]).backend == "b2"
     site.node.lbctl("lb", "backend", "wait", "lan", address, "b2")
     await_shared(site.nodes, 0)
+
+
+def chatter(clients, is_over):
+    """Sends parts of a line, which get no answer."""
+    for client in clients:
+        client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    while not is_over.is_set():
+        for client in clients:
+            with contextlib.suppress(ConnectionError):
+                client.send(b" ")
+
+
+@case
+def busy_connections_end_too(site):
+    """Their packets pass while their elements are added and deleted."""
+    b1, b2, _ = site.backends
+    address = direct_lab.serve(site, [b1])
+    is_over = threading.Event()
+    with Connections(site.client, [address], PORT, 400) as held:
+        thread = start_thread(chatter, held.clients, is_over)
+        try:
+            await_shared(site.nodes, 400)
+            set_backends(site, {"ipv4": address}, site.client, [b1, b2], b1="off")
+            await_shared(site.nodes, 0)
+        finally:
+            is_over.set()
+            thread.join()
 
 
 @case

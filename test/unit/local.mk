@@ -225,6 +225,10 @@ test_unit_test_traffic_firewall_SOURCES = test/unit/test_traffic_firewall.c \
 	test/unit/forwarding_fixture.c test/unit/forwarding_fixture.h
 test_unit_test_traffic_firewall_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_firewall_OBJECTS): $(client_header)
+test_unit_test_traffic_nfnetlink_SOURCES = test/unit/test_traffic_nfnetlink.c \
+	test/unit/forwarding_fixture.c test/unit/forwarding_fixture.h
+test_unit_test_traffic_nfnetlink_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_nfnetlink_OBJECTS): $(client_header)
 test_unit_test_traffic_crowd_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_crowd_OBJECTS): $(client_header)
 test_unit_test_traffic_alarms_LDADD = $(traffic_test_libraries)

@@ -10,6 +10,12 @@
 /* The most that the kernel puts into one datagram of a dump. */
 #define RECEIVE_SIZE 32768
 
+/* A message of a set's dump that is shorter has reached the end of the set. The kernel ends the dump
+ * only when a further walk finds no more elements, which may be never. If the set is at rest, that end
+ * comes with the second such message. */
+#define SHORT_SIZE 2048
+#define SHORT_MAX  2
+
 /* Below the default size of a socket's send buffer. */
 #define SMALL_BATCH_SIZE 65536
 
@@ -82,17 +88,24 @@ static int get_result(const struct nlmsghdr *message)
     return -result;
 }
 
+struct response {
+    void (*on_message)(void *data, const struct nlmsghdr *message);
+    void *data;
+    const bool *is_enough; /* NULL: it is read to its end. */
+    bool has_ended;
+};
+
 /* mnl_cb_run() isn't used, because it abandons a dump at each commit to any table. */
-int nfnetlink_request_part(struct mnl_socket *socket, const struct nlmsghdr *request,
-                           void (*on_message)(void *data, const struct nlmsghdr *message),
-                           void *data, const bool *is_enough, struct error *error)
+static int exchange(struct mnl_socket *socket, const struct nlmsghdr *request,
+                    struct response *response, struct error *error)
 {
     alignas(struct nlmsghdr) char buffer[RECEIVE_SIZE];
+    unsigned n_short = 0;
 
     if (mnl_socket_sendto(socket, request, request->nlmsg_len) < 0) {
         return set_error(errno, error);
     }
-    while (!*is_enough) {
+    while (response->is_enough == NULL || (!*response->is_enough && n_short < SHORT_MAX)) {
         int size = (int)mnl_socket_recvfrom(socket, buffer, sizeof(buffer));
 
         if (size < 0 && errno != EINTR) {
@@ -101,11 +114,13 @@ int nfnetlink_request_part(struct mnl_socket *socket, const struct nlmsghdr *req
         for (const struct nlmsghdr *message = (const void *)buffer; mnl_nlmsg_ok(message, size);
              message = mnl_nlmsg_next(message, &size)) {
             if (message->nlmsg_type == NLMSG_ERROR || message->nlmsg_type == NLMSG_DONE) {
+                response->has_ended = true;
                 return get_result(message) == 0 ? ERROR_NONE
                                                 : set_error(get_result(message), error);
             }
-            if (on_message != NULL) {
-                on_message(data, message);
+            n_short += message->nlmsg_len < SHORT_SIZE;
+            if (response->on_message != NULL) {
+                response->on_message(response->data, message);
             }
         }
     }
@@ -116,9 +131,24 @@ int nfnetlink_request(struct mnl_socket *socket, const struct nlmsghdr *request,
                       void (*on_message)(void *data, const struct nlmsghdr *message), void *data,
                       struct error *error)
 {
-    const bool never = false;
+    return exchange(socket, request, &(struct response){.on_message = on_message, .data = data},
+                    error);
+}
 
-    return nfnetlink_request_part(socket, request, on_message, data, &never, error);
+int nfnetlink_dump_set(struct mnl_socket **socket, const struct nlmsghdr *request,
+                       void (*on_message)(void *data, const struct nlmsghdr *message), void *data,
+                       const bool *is_enough, struct error *error)
+{
+    struct response response = {.on_message = on_message, .data = data, .is_enough = is_enough};
+    int rv = exchange(*socket, request, &response, error);
+
+    if (rv != ERROR_NONE || response.has_ended) {
+        return rv;
+    }
+    /* Nothing else ends a dump. */
+    nfnetlink_close(*socket);
+    *socket = NULL;
+    return nfnetlink_open(socket, error);
 }
 
 /* A batch is one datagram. In a user namespace, only the second option is allowed. */

@@ -28,11 +28,11 @@ MUST_CHECK int nfnetlink_request(struct mnl_socket *socket, const struct nlmsghd
                                  void (*on_message)(void *data, const struct nlmsghdr *message),
                                  void *data, struct error *error);
 
-/* The same, until ON_MESSAGE sets *IS_ENOUGH. SOCKET can then only be closed. */
-MUST_CHECK int nfnetlink_request_part(struct mnl_socket *socket, const struct nlmsghdr *request,
-                                      void (*on_message)(void *data,
-                                                         const struct nlmsghdr *message),
-                                      void *data, const bool *is_enough, struct error *error);
+/* The same for the dump of a set that packets change. It ends at the end of the set, even if that still
+ * grows, or when ON_MESSAGE sets *IS_ENOUGH. It may replace *SOCKET, which is NULL if that fails. */
+MUST_CHECK int nfnetlink_dump_set(struct mnl_socket **socket, const struct nlmsghdr *request,
+                                  void (*on_message)(void *data, const struct nlmsghdr *message),
+                                  void *data, const bool *is_enough, struct error *error);
 
 /* Sends a transaction of nftables, none of whose messages has NLM_F_ACK. */
 MUST_CHECK int nfnetlink_send_batch(struct mnl_socket *socket, const void *batch, size_t size,

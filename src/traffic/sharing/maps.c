@@ -20,7 +20,8 @@
 /* An element of MAP_FLOWS that expires sooner has had only one packet. */
 #define STRAY_MS 60000
 
-#define READING_MAX 8192
+#define READING_MAX   8192
+#define DELETIONS_MAX 32
 
 #define NAME_SIZE 16
 
@@ -148,16 +149,11 @@ int maps_read(struct maps *maps, enum map map, struct buffer *out, struct map_re
         alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
         struct reader reader = {.maps = maps, .map = map, .family = family, .out = out};
 
-        rv = nfnetlink_request_part(
-            maps->socket, begin_message(buffer, NFT_MSG_GETSETELEM, NLM_F_DUMP, map, family),
-            read_elements, &reader, &reader.is_enough, error);
+        rv = nfnetlink_dump_set(&maps->socket,
+                                begin_message(buffer, NFT_MSG_GETSETELEM, NLM_F_DUMP, map, family),
+                                read_elements, &reader, &reader.is_enough, error);
         ret_reading->n_strays += reader.n_strays;
-        if (rv == ERROR_NONE && reader.is_enough) {
-            ret_reading->has_more = true;
-            nfnetlink_close(maps->socket);
-            maps->socket = NULL;
-            rv = nfnetlink_open(&maps->socket, error);
-        }
+        ret_reading->has_more |= reader.is_enough;
     }
     drop_repeated(out);
     return rv == ERROR_NONE && buffer_failed(out) ? error_no_memory(error) : rv;
@@ -306,13 +302,38 @@ static int delete_part(const struct maps *maps, enum map map, struct part part, 
     return rv;
 }
 
+/* During a transaction, a lookup and an update of the rules don't see the same elements. So a packet that
+ * passes then adds its element again: after a deletion, or as a second one beside an addition. Each
+ * attempt has fewer elements, and so leaves packets less time. */
+static int delete_kept_part(const struct maps *maps, struct part part, struct error *error)
+{
+    struct buffer left = {0};
+    int rv = ERROR_NONE;
+
+    for (unsigned i = 0; i < DELETIONS_MAX && part.n > 0 && rv == ERROR_NONE; i++) {
+        struct buffer present = {0};
+
+        rv = delete_part(maps, MAP_KEPT, part, error);
+        rv = rv != ERROR_NONE ? rv : look_up(maps, MAP_KEPT, part, &present, error);
+        buffer_close(&left);
+        left = present;
+        part = (struct part){(const void *)left.data, notes_count(&left)};
+    }
+    buffer_close(&left);
+    return rv == ERROR_NONE && part.n > 0
+               ? error_set(error, ERROR_CONFLICT,
+                           "Packets keep %zu ended connections in the kernel", part.n)
+               : rv;
+}
+
 int maps_delete(const struct maps *maps, enum map map, const struct buffer *notes,
                 struct error *error)
 {
     int rv = buffer_failed(notes) ? error_no_memory(error) : ERROR_NONE;
 
     for (size_t i = 0; i < notes_count(notes) && rv == ERROR_NONE; i += PART_NOTES) {
-        rv = delete_part(maps, map, part_at(notes, i), error);
+        rv = map == MAP_KEPT ? delete_kept_part(maps, part_at(notes, i), error)
+                             : delete_part(maps, map, part_at(notes, i), error);
     }
     return rv;
 }

@@ -44,7 +44,8 @@ MUST_CHECK int maps_look_up(const struct maps *maps, enum map map, const struct 
 MUST_CHECK int maps_keep(const struct maps *maps, const struct buffer *notes, bool renews,
                          struct error *error);
 
-/* MAP needn't have NOTES. No key may be among them twice. */
+/* MAP needn't have NOTES. No key may be among them twice. ERROR_CONFLICT: packets have added an
+ * element of MAP_KEPT again and again. */
 MUST_CHECK int maps_delete(const struct maps *maps, enum map map, const struct buffer *notes,
                            struct error *error);
 
