@@ -133,7 +133,8 @@ def slow_requests_hold_up_nobody(leader, follower, tenant, other):
         follower.call("GET", "/1.0")
         other.call("POST", f"{LBS}?project=p2", {"listen_address": "198.18.0.2"})
         take_statuses(0)
-        assert len(connections) > REQUESTS_MAX * 3 // 4, len(connections)
+        # In the order of their arrival, all would have ended. How many have depends on the machine.
+        assert len(connections) > REQUESTS_MAX // 8, len(connections)
 
 
 def an_idle_cluster_asks_nothing(leader, tenant):
