@@ -133,7 +133,7 @@ def slow_requests_hold_up_nobody(leader, follower, tenant, other):
         follower.call("GET", "/1.0")
         other.call("POST", f"{LBS}?project=p2", {"listen_address": "198.18.0.2"})
         take_statuses(0)
-        # In the order of their arrival, all would have ended. How many have depends on the machine.
+        # With one queue for all clients, no slow request would be left. A busy machine ends more.
         assert len(connections) > REQUESTS_MAX // 8, len(connections)
 
 

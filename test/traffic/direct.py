@@ -481,7 +481,7 @@ def a_node_serves_what_another_has_balanced(site):
                 "listen_address": address, "config": {**DIRECT, **PATIENT}, **targets([
                     direct_backend(site.near, family),
                     {"name": "n2", "target_address": getattr(second.on(link), family)}])})
-            # In this order, because the set of nodes goes with the table of the last record.
+            # The rules come first: until then, the set of nodes may be that of the deleted record.
             wait_for("the rules", lambda: holds(second, address))
             wait_for("the first node", lambda: first.on(link).mac in list_nodes(second))
             before = count(second, "connections", address)

@@ -269,7 +269,7 @@ def chatter(clients, is_over):
 
 @case
 def busy_connections_end_too(site):
-    """Their packets pass while their elements are added and deleted."""
+    """Packets of the connections pass while lbtrafficd adds and deletes their elements."""
     b1, b2, _ = site.backends
     address = direct_lab.serve(site, [b1])
     is_over = threading.Event()

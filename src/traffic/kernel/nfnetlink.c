@@ -145,7 +145,7 @@ int nfnetlink_dump_set(struct mnl_socket **socket, const struct nlmsghdr *reques
     if (rv != ERROR_NONE || response.has_ended) {
         return rv;
     }
-    /* Nothing else ends a dump. */
+    /* Only closing its socket cancels a dump. */
     nfnetlink_close(*socket);
     *socket = NULL;
     return nfnetlink_open(socket, error);
