@@ -23,9 +23,12 @@ ROUTED = {"ipv4": "203.0.113.80", "ipv6": "2001:db8:113::80"}
 
 def list_kept(node):
     """Returns the keys. The kernel may have one twice (sharing/maps.c)."""
-    return {(name, *key["elem"]["val"]["concat"]) for name in ("kept_ip", "kept_ip6")
-            for key, _ in json.loads(node.run("nft", "-j", "list", "map", "netdev", "lbstate", name))
-            ["nftables"][1]["map"].get("elem", [])}
+    def list_elements(name):
+        listed = json.loads(node.run("nft", "-j", "list", "map", "netdev", "lbstate", name))
+        return listed["nftables"][1]["map"].get("elem", [])
+
+    return {(name, *key["elem"]["val"]["concat"])
+            for name in ("kept_ip", "kept_ip6") for key, _ in list_elements(name)}
 
 
 def await_shared(nodes, n):

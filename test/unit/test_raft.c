@@ -512,6 +512,14 @@ static void closing_ends_what_is_outstanding(void **state)
     nodes_stop(&f->nodes, 0);
 }
 
+/* The thread may take the first order between the last two, and so make room for the last one. */
+static bool one_of_two_is_done(const void *data)
+{
+    const struct task *tasks = data;
+
+    return tasks[0].done || tasks[1].done;
+}
+
 static void too_many_orders_are_refused(void **state)
 {
     struct fixture *f = *state;
@@ -524,7 +532,7 @@ static void too_many_orders_are_refused(void **state)
         submit(f, 0, &tasks[i], RAFT_ASSIGN, 9, GUARD_MS);
     }
     uv_run(&f->loop, UV_RUN_NOWAIT);
-    run_until(f, is_true, &tasks[RAFT_REQUESTS_MAX + 1].done);
+    run_until(f, one_of_two_is_done, &tasks[RAFT_REQUESTS_MAX]);
     close_raft(f, 0);
     for (unsigned i = 0; i < RAFT_REQUESTS_MAX + 2; i++) {
         assert_true(tasks[i].done);
