@@ -211,6 +211,8 @@ wire_fixture_sources = test/unit/wire_fixture.c test/unit/wire_fixture.h
 test_unit_test_traffic_decisions_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_exchange_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_exchange_OBJECTS): $(client_header)
+test_unit_test_traffic_conflicts_SOURCES = test/unit/test_traffic_conflicts.c $(wire_fixture_sources)
+test_unit_test_traffic_conflicts_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_link_SOURCES = test/unit/test_traffic_link.c $(wire_fixture_sources)
 test_unit_test_traffic_link_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_prober_SOURCES = test/unit/test_traffic_prober.c $(wire_fixture_sources)

@@ -2,7 +2,6 @@
  * It is also their neighbour. */
 #include "base/clock.h"
 #include "test/unit/wire_fixture.h"
-#include "traffic/link/conflicts.h"
 #include "traffic/link/frame_socket.h"
 #include "traffic/link/link.h"
 
@@ -557,116 +556,6 @@ static void takes_no_daemon_for_a_foreign_machine(void **state)
     WIRE_WAIT(reports(&a, IPV6, true, ""));
 }
 
-/* The way to the link of IPV6 refuses all frames. */
-static bool send_only_ipv4(void *data, const struct interface *interface, const struct frame *frame,
-                           bool is_paced)
-{
-    (void)data;
-    (void)interface;
-    (void)is_paced;
-    return frame->address.family == 4;
-}
-
-static void ignore_change(void *data, const struct guard *changed)
-{
-    (void)data;
-    (void)changed;
-}
-
-/* The time of CONFLICTS goes from *NOW_US to END_US. */
-static void run_conflicts(struct conflicts *conflicts, uint64_t *now_us, uint64_t end_us)
-{
-    for (; *now_us < end_us; *now_us += 100000) {
-        conflicts_run(conflicts, 1, *now_us);
-        conflicts_turn(conflicts, *now_us);
-    }
-}
-
-static void probes_cope_with_a_dead_link(void **state)
-{
-    struct segments segments;
-    struct conflicts conflicts = {
-        .outlet.send = send_only_ipv4, .segments = &segments, .on_changed = ignore_change};
-    const struct ip both[] = {wire_ip(IPV4), wire_ip(IPV6)};
-    struct received_frame answer = {
-        .frame = {.kind = FRAME_CLAIM, .address = both[0], .is_unicast = true}};
-    struct interfaces *interfaces;
-    const struct guard *blocked;
-    uint64_t now_us = 1;
-
-    (void)state;
-    wire_enter(&a.machine);
-    assert_int_equal(interfaces_open(&interfaces, &error), 0);
-    segments_init(&segments);
-    conflicts_init(&conflicts);
-    assert_true(conflicts_add(&conflicts, interfaces, &both[1], NULL, true, now_us));
-    assert_true(conflicts_add(&conflicts, interfaces, &both[0], NULL, true, now_us));
-    blocked = conflicts_find(&conflicts, &both[0]);
-    answer.interface = blocked->place.interface->index;
-    answer.frame.sender = (struct mac){{2, 0, 0, 0, 0, 1}};
-    conflicts_hear(&conflicts, &answer, false, now_us);
-    run_conflicts(&conflicts, &now_us, 1000000);
-    assert_true(blocked->rival.is_named); /* The other address hasn't held it up. */
-
-    /* The node may have lost the link, and not the rival. */
-    run_conflicts(&conflicts, &now_us, 20000000);
-    assert_false(blocked->is_free);
-    conflicts.confirmed_until_us = CLOCK_NEVER_US;
-    run_conflicts(&conflicts, &now_us, 21000000);
-    assert_false(blocked->is_free);
-    run_conflicts(&conflicts, &now_us, 24000000);
-    assert_true(blocked->is_free);
-    assert_false(conflicts_find(&conflicts, &both[1])->is_free);
-    conflicts_close(&conflicts);
-    interfaces_close(interfaces);
-}
-
-static bool refuse_paced_probes(void *data, const struct interface *interface,
-                                const struct frame *frame, bool is_paced)
-{
-    (void)data;
-    (void)interface;
-    return !is_paced || frame->kind != FRAME_PROBE;
-}
-
-/* At the pace of ARP, a thousand addresses would need minutes. */
-static void addresses_that_awaited_the_link_dont_await_the_pace(void **state)
-{
-    const bool has_heard_all[N_FRAME_SOCKETS] = {true, true, true};
-    struct segments segments;
-    struct conflicts conflicts = {
-        .outlet.send = refuse_paced_probes, .segments = &segments, .on_changed = ignore_change};
-    const struct ip_subnet route = {wire_ip(IPV4), 32};
-    struct frame heard = {
-        .kind = FRAME_CLAIM, .address = wire_ip("192.0.2.1"), .sender = {{2, 0, 0, 0, 0, 1}}};
-    struct interfaces *interfaces;
-    const struct guard *waiting;
-    uint64_t now_us = 1;
-
-    (void)state;
-    wire_enter(&a.machine);
-    assert_int_equal(interfaces_open(&interfaces, &error), 0);
-    segments_init(&segments);
-    conflicts_init(&conflicts);
-    assert_true(conflicts_add(&conflicts, interfaces, &route.address, NULL, true, now_us));
-    waiting = conflicts_find(&conflicts, &route.address);
-    assert_true(segments_add_route(&segments, waiting->place.interface, &route, ""));
-    segments_hear(&segments, waiting->place.interface, &heard, &conflicts.outlet);
-    for (unsigned i = 0; i < 20; i++) {
-        segments_turn(&segments, has_heard_all, &conflicts.outlet);
-    }
-    run_conflicts(&conflicts, &now_us, 5000000);
-    assert_false(waiting->is_free);
-
-    heard.is_unicast = true;
-    segments_hear(&segments, waiting->place.interface, &heard, &conflicts.outlet);
-    run_conflicts(&conflicts, &now_us, 6500000);
-    assert_true(waiting->is_free);
-    conflicts_close(&conflicts);
-    segments_close(&segments);
-    interfaces_close(interfaces);
-}
-
 static unsigned n_old_pings;
 static unsigned n_old_pings_to_all;
 
@@ -774,8 +663,6 @@ int main(void)
         TEST(a_proxy_is_no_rival_but_for_its_own_address),
         TEST(yields_to_no_foreign_machine),
         TEST(takes_no_daemon_for_a_foreign_machine),
-        TEST(probes_cope_with_a_dead_link),
-        TEST(addresses_that_awaited_the_link_dont_await_the_pace),
         TEST(hears_a_holder_that_knows_only_public_pings),
         TEST(a_stand_in_pings_all_for_an_old_holder),
         TEST(a_holder_with_another_history_has_newer_records),

@@ -525,12 +525,17 @@ static bool ask_hint(struct segment *segment, const struct outlet *outlet)
     return true;
 }
 
+static bool has_asked_enough(const struct segment *segment)
+{
+    return segment->has_round_answer || segment->n_neighbours == 0 ||
+           (segment->n_round_requests >= ROUND_REQUESTS_MIN &&
+            segment->n_round_requests >= segment->n_neighbours);
+}
+
 /* True: it has sent a request. */
 static bool ask_neighbours(struct segment *segment, const struct outlet *outlet)
 {
-    bool is_done = segment->has_round_answer || segment->n_neighbours == 0 ||
-                   (segment->n_round_requests >= ROUND_REQUESTS_MIN &&
-                    segment->n_round_requests >= segment->n_neighbours);
+    bool is_done = has_asked_enough(segment);
 
     if (++segment->n_round_turns < ROUND_MIN || !is_done) {
         bool has_asked;
@@ -635,6 +640,13 @@ bool segments_are_silent(const struct segments *segments, int interface)
 
     return segment != NULL && !segment->has_round_answer &&
            (segment->result == NEIGHBOURS_SILENT || segment->n_round_turns >= ROUND_MIN);
+}
+
+bool segments_are_asking(const struct segments *segments, int interface)
+{
+    const struct segment *segment = find(segments, interface);
+
+    return segment != NULL && segment->n_round_turns > 0 && !has_asked_enough(segment);
 }
 
 static void write_segment(const struct segment *segment, struct json_writer *w)

@@ -1,0 +1,208 @@
+/* The probes of new addresses, with a real interface, and with the test's own frames and clock. */
+#include "base/clock.h"
+#include "test/unit/wire_fixture.h"
+#include "traffic/link/conflicts.h"
+#include "traffic/link/pace.h"
+
+#define IPV4    "198.18.0.128"
+#define IPV6    "2001:db8::80"
+#define TURN_US 100000
+#define N_MANY  3000
+
+static const bool has_heard_all[N_FRAME_SOCKETS] = {true, true, true};
+
+static struct machine machine;
+static struct interfaces *interfaces;
+static struct segments segments;
+static struct conflicts conflicts;
+static uint64_t now_us;
+
+static void ignore_change(void *data, const struct guard *changed)
+{
+    (void)data;
+    (void)changed;
+}
+
+static int set_up(void **state)
+{
+    struct error error;
+
+    (void)state;
+    wire_start(&machine);
+    wire_do(&machine, "ip link add eth0 type veth peer peer0; ip link set peer0 up;"
+                      "ip link set eth0 up; ip address add 198.18.0.10/16 dev eth0;"
+                      "ip address add 2001:db8::a/64 dev eth0 nodad");
+    WIRE_WAIT(wire_holds(&machine, "ip link show eth0 | grep -q 'state UP'"));
+    assert_int_equal(interfaces_open(&interfaces, &error), 0);
+    segments_init(&segments);
+    conflicts = (struct conflicts){.segments = &segments, .on_changed = ignore_change};
+    conflicts_init(&conflicts);
+    now_us = 1;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    conflicts_close(&conflicts);
+    segments_close(&segments);
+    interfaces_close(interfaces);
+    wire_stop_all();
+    return 0;
+}
+
+static void run_until(uint64_t end_us)
+{
+    for (; now_us < end_us; now_us += TURN_US) {
+        conflicts_run(&conflicts, 1, now_us);
+        conflicts_turn(&conflicts, now_us);
+    }
+}
+
+/* The way to the link of IPV6 refuses all frames. */
+static bool send_only_ipv4(void *data, const struct interface *interface, const struct frame *frame,
+                           bool is_paced)
+{
+    (void)data;
+    (void)interface;
+    (void)is_paced;
+    return frame->address.family == 4;
+}
+
+static void probes_cope_with_a_dead_link(void **state)
+{
+    const struct ip both[] = {wire_ip(IPV4), wire_ip(IPV6)};
+    struct received_frame answer = {
+        .frame = {.kind = FRAME_CLAIM, .address = both[0], .is_unicast = true}};
+    const struct guard *blocked;
+
+    (void)state;
+    conflicts.outlet.send = send_only_ipv4;
+    assert_true(conflicts_add(&conflicts, interfaces, &both[1], NULL, true, now_us));
+    assert_true(conflicts_add(&conflicts, interfaces, &both[0], NULL, true, now_us));
+    blocked = conflicts_find(&conflicts, &both[0]);
+    answer.interface = blocked->place.interface->index;
+    answer.frame.sender = (struct mac){{2, 0, 0, 0, 0, 1}};
+    conflicts_hear(&conflicts, &answer, false, now_us);
+    run_until(1000000);
+    assert_true(blocked->rival.is_named); /* The other address hasn't held it up. */
+
+    /* The node may have lost the link, and not the rival. */
+    run_until(20000000);
+    assert_false(blocked->is_free);
+    conflicts.confirmed_until_us = CLOCK_NEVER_US;
+    run_until(21000000);
+    assert_false(blocked->is_free);
+    run_until(24000000);
+    assert_true(blocked->is_free);
+    assert_false(conflicts_find(&conflicts, &both[1])->is_free);
+}
+
+static bool refuse_paced_probes(void *data, const struct interface *interface,
+                                const struct frame *frame, bool is_paced)
+{
+    (void)data;
+    (void)interface;
+    return !is_paced || frame->kind != FRAME_PROBE;
+}
+
+/* At the pace of ARP, a thousand addresses would need minutes. */
+static void addresses_that_awaited_the_link_dont_await_the_pace(void **state)
+{
+    const struct ip_subnet route = {wire_ip(IPV4), 32};
+    struct frame heard = {
+        .kind = FRAME_CLAIM, .address = wire_ip("192.0.2.1"), .sender = {{2, 0, 0, 0, 0, 1}}};
+    const struct guard *waiting;
+
+    (void)state;
+    conflicts.outlet.send = refuse_paced_probes;
+    assert_true(conflicts_add(&conflicts, interfaces, &route.address, NULL, true, now_us));
+    waiting = conflicts_find(&conflicts, &route.address);
+    assert_true(segments_add_route(&segments, waiting->place.interface, &route, ""));
+    segments_hear(&segments, waiting->place.interface, &heard, &conflicts.outlet);
+    for (unsigned i = 0; i < 20; i++) {
+        segments_turn(&segments, has_heard_all, &conflicts.outlet);
+    }
+    run_until(5000000);
+    assert_false(waiting->is_free);
+
+    heard.is_unicast = true;
+    segments_hear(&segments, waiting->place.interface, &heard, &conflicts.outlet);
+    run_until(6500000);
+    assert_true(waiting->is_free);
+}
+
+struct paced_link {
+    struct pace pace;
+    struct frame neighbours[2]; /* Their answers. Only the first one is still there. */
+    bool was_asked;
+};
+
+static bool send_with_pace(void *data, const struct interface *interface, const struct frame *frame,
+                           bool is_paced)
+{
+    struct paced_link *link = data;
+
+    (void)interface;
+    if (is_paced) {
+        if (now_us < pace_due_us(&link->pace, 2)) {
+            return false;
+        }
+        pace_count(&link->pace, now_us);
+    }
+    link->was_asked |=
+        frame->kind == FRAME_REQUEST && mac_equal(&frame->receiver, &link->neighbours[0].sender);
+    return true;
+}
+
+/* The second probes come more often than the turns, so they would get each free place of the pace. */
+static void many_new_addresses_dont_make_the_link_seem_silent(void **state)
+{
+    struct paced_link link = {
+        .neighbours = {
+            {.kind = FRAME_CLAIM, .address = wire_ip("198.18.0.1"), .sender = {{2, 1}}},
+            {.kind = FRAME_CLAIM, .address = wire_ip("198.18.0.2"), .sender = {{2, 2}}}}};
+    const struct ip_subnet route = {wire_ip("198.18.16.0"), 20};
+    struct ip address = route.address;
+    const struct guard *last = NULL;
+
+    (void)state;
+    conflicts.outlet = (struct outlet){.send = send_with_pace, .data = &link};
+    for (unsigned i = 0; i < N_MANY; i++) {
+        assert_true(conflicts_add(&conflicts, interfaces, &address, NULL, true, now_us));
+        last = conflicts_find(&conflicts, &address);
+        assert_true(ip_next(&address, &address));
+    }
+    assert_true(segments_add_route(&segments, last->place.interface, &route, ""));
+    segments_hear(&segments, last->place.interface, &link.neighbours[0], &conflicts.outlet);
+    segments_hear(&segments, last->place.interface, &link.neighbours[1], &conflicts.outlet);
+    link.neighbours[0].is_unicast = true;
+
+    for (unsigned ms = 1; ms <= N_MANY + 200; ms++, now_us += 1000) {
+        conflicts_run(&conflicts, 1, now_us);
+        if (ms % (TURN_US / 1000) == 20) {
+            segments_turn(&segments, has_heard_all, &conflicts.outlet);
+            conflicts_turn(&conflicts, now_us);
+        }
+        if (link.was_asked) {
+            link.was_asked = false;
+            segments_hear(&segments, last->place.interface, &link.neighbours[0], &conflicts.outlet);
+        }
+        assert_false(segments_are_silent(&segments, last->place.interface->index));
+    }
+    assert_true(last->is_free);
+}
+
+#define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(probes_cope_with_a_dead_link),
+        TEST(addresses_that_awaited_the_link_dont_await_the_pace),
+        TEST(many_new_addresses_dont_make_the_link_seem_silent),
+    };
+
+    wire_isolate();
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
