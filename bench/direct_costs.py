@@ -31,6 +31,9 @@ class Cost(NamedTuple):
     packets: float  # That the node has received.
 
 
+Costs = dict[tuple[str, str], list[Cost]]  # Of each turn, by load and path.
+
+
 def kernel_threads() -> list[int]:
     """They expire flows and free memory. A container sees none."""
     with contextlib.suppress(OSError):
@@ -94,10 +97,11 @@ def with_quartiles(values: list[float]) -> str:
     return f"{median:.2f} ({low:.2f} to {high:.2f})"
 
 
-def describe(costs: dict[tuple[str, str], list[Cost]]) -> str:
-    def pairs(load: str, path: str, other: str) -> Iterator[tuple[Cost, Cost]]:
-        return zip(costs[load, path], costs[load, other])
+def pairs(costs: Costs, load: str, path: str, other: str) -> Iterator[tuple[Cost, Cost]]:
+    return zip(costs[load, path], costs[load, other])
 
+
+def describe_whole(costs: Costs) -> str:
     whole = [["", *PATHS]]
     whole += [[load, *(f"{number(statistics.median(cost.us for cost in costs[load, path]))} us"
                        for path in PATHS)] for load in LOADS]
@@ -108,22 +112,26 @@ def describe(costs: dict[tuple[str, str], list[Cost]]) -> str:
     for load in (CONNECTION, DOWNLOAD):
         for path, other, goal in ((DIRECT, ROUTED, ROUTING_GOAL), (DIRECT, PROXY, PROXY_GOAL),
                                   (NAT, ROUTED, 0), (NAT, PROXY, 0), (ROUTED, PROXY, 0)):
-            values = [ours.us / theirs.us for ours, theirs in pairs(load, path, other)]
+            values = [ours.us / theirs.us for ours, theirs in pairs(costs, load, path, other)]
             verdict = [f"≤ {goal}", "yes" if statistics.median(values) <= goal else "no"]
             ratios.append([f"{load}: {path} / {other}", with_quartiles(values),
                            *(verdict if goal else ["", ""])])
+    return f"{markdown(whole)}\n{markdown(ratios)}"
+
+
+def describe_own(costs: Costs) -> str:
     paths = PATHS[1:]
     own = [["", *paths]]
     for load in LOADS:
         own.append([f"{load}, us", *(with_quartiles(
-            [cost.us - bare.us for cost, bare in pairs(load, path, BARE)]) for path in paths)])
+            [cost.us - bare.us for cost, bare in pairs(costs, load, path, BARE)])
+            for path in paths)])
         own.append([f"{load}, packets to the node", *(number(statistics.median(
             cost.packets for cost in costs[load, path])) for path in paths)])
     own.append(["a small packet of an open connection, us", *(with_quartiles(
-        [(cost.us - bare.us) / cost.packets for cost, bare in pairs(EXCHANGE, path, BARE)])
+        [(cost.us - bare.us) / cost.packets for cost, bare in pairs(costs, EXCHANGE, path, BARE)])
         for path in paths)])
-    return (f"## Processor time of the whole path\n\n{markdown(whole)}\n{markdown(ratios)}\n"
-            f"## What the node adds to the path without a node\n\n{markdown(own)}")
+    return markdown(own)
 
 
 def measure_background(lans: dict[str, Farm], seconds: int) -> dict[tuple[str, str], float]:
@@ -138,9 +146,8 @@ def measure_background(lans: dict[str, Farm], seconds: int) -> dict[tuple[str, s
     return shares
 
 
-def measure(directory: str, build: str, turns: int, seconds: int) -> str:
-    """Returns Markdown."""
-    with on_one_processor(), contextlib.ExitStack() as stack:
+def measure_costs(directory: str, build: str, turns: int, seconds: int) -> Costs:
+    with contextlib.ExitStack() as stack:
         labs = [stack.enter_context(new_lab(directory, build)) for _ in PATHS]
         nat, direct = Nat(labs[2], 1), Direct(labs[3], 1)
         lans = dict(zip(PATHS, (Bare(labs[0]), Routed(labs[1]), nat, direct, Proxy(labs[4]))))
@@ -149,13 +156,23 @@ def measure(directory: str, build: str, turns: int, seconds: int) -> str:
         for lan in lans.values():
             for address in range(1, GROUP + 1):
                 lan.await_answer(address)
-        costs: dict[tuple[str, str], list[Cost]] = {
-            (load, path): [] for load in LOADS for path in PATHS}
+        costs: Costs = {(load, path): [] for load in LOADS for path in PATHS}
         shares = measure_background(lans, seconds)
         for load in LOADS:
             for turn in range(turns):
                 for path in PATHS[::-1 if turn % 2 else 1]:
                     cost, share = take_turn(lans[path], load, turn, TURN_MS), shares[load, path]
                     costs[load, path].append(Cost(cost.us * (1 + share), share, cost.packets))
-    return describe(costs) + ("" if kernel_threads() else
-                              "\nThe kernel's threads aren't visible here, and aren't counted.\n")
+    return costs
+
+
+def measure(directory: str, build: str, turns: int, seconds: int) -> str:
+    """Returns Markdown."""
+    with on_one_processor():
+        on_one = measure_costs(directory, build, turns, seconds)
+    on_all = measure_costs(directory, build, turns, seconds)
+    return (f"## Processor time of the whole path, on one processor\n\n{describe_whole(on_one)}\n"
+            f"## What the node adds to the path without a node\n\n{describe_own(on_one)}\n"
+            f"## Processor time of the whole path, on all processors\n\n{describe_whole(on_all)}"
+            + ("" if kernel_threads() else
+               "\nThe kernel's threads aren't visible here, and aren't counted.\n"))
