@@ -4,6 +4,8 @@
 #include "traffic/link/conflicts.h"
 #include "traffic/link/pace.h"
 
+#include <net/if.h>
+
 #define IPV4    "198.18.0.128"
 #define IPV6    "2001:db8::80"
 #define TURN_US 100000
@@ -156,8 +158,9 @@ static bool send_with_pace(void *data, const struct interface *interface, const 
 }
 
 /* The second probes come more often than the turns, so they would get each free place of the pace. */
-static void many_new_addresses_dont_make_the_link_seem_silent(void **state)
+static void probe_many_beside_requests_on(const char *name)
 {
+    const struct interface *asking = interfaces_get(interfaces, (int)if_nametoindex(name));
     struct paced_link link = {
         .neighbours = {
             {.kind = FRAME_CLAIM, .address = wire_ip("198.18.0.1"), .sender = {{2, 1}}},
@@ -166,16 +169,16 @@ static void many_new_addresses_dont_make_the_link_seem_silent(void **state)
     struct ip address = route.address;
     const struct guard *last = NULL;
 
-    (void)state;
+    assert_non_null(asking);
     conflicts.outlet = (struct outlet){.send = send_with_pace, .data = &link};
     for (unsigned i = 0; i < N_MANY; i++) {
         assert_true(conflicts_add(&conflicts, interfaces, &address, NULL, true, now_us));
         last = conflicts_find(&conflicts, &address);
         assert_true(ip_next(&address, &address));
     }
-    assert_true(segments_add_route(&segments, last->place.interface, &route, ""));
-    segments_hear(&segments, last->place.interface, &link.neighbours[0], &conflicts.outlet);
-    segments_hear(&segments, last->place.interface, &link.neighbours[1], &conflicts.outlet);
+    assert_true(segments_add_route(&segments, asking, &route, ""));
+    segments_hear(&segments, asking, &link.neighbours[0], &conflicts.outlet);
+    segments_hear(&segments, asking, &link.neighbours[1], &conflicts.outlet);
     link.neighbours[0].is_unicast = true;
 
     for (unsigned ms = 1; ms <= N_MANY + 200; ms++, now_us += 1000) {
@@ -186,11 +189,23 @@ static void many_new_addresses_dont_make_the_link_seem_silent(void **state)
         }
         if (link.was_asked) {
             link.was_asked = false;
-            segments_hear(&segments, last->place.interface, &link.neighbours[0], &conflicts.outlet);
+            segments_hear(&segments, asking, &link.neighbours[0], &conflicts.outlet);
         }
-        assert_false(segments_are_silent(&segments, last->place.interface->index));
+        assert_false(segments_are_silent(&segments, asking->index));
     }
     assert_true(last->is_free);
+}
+
+static void many_new_addresses_dont_make_the_link_seem_silent(void **state)
+{
+    (void)state;
+    probe_many_beside_requests_on("eth0");
+}
+
+static void many_new_addresses_dont_make_another_link_seem_silent(void **state)
+{
+    (void)state;
+    probe_many_beside_requests_on("peer0");
 }
 
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
@@ -201,6 +216,7 @@ int main(void)
         TEST(probes_cope_with_a_dead_link),
         TEST(addresses_that_awaited_the_link_dont_await_the_pace),
         TEST(many_new_addresses_dont_make_the_link_seem_silent),
+        TEST(many_new_addresses_dont_make_another_link_seem_silent),
     };
 
     wire_isolate();

@@ -642,11 +642,14 @@ bool segments_are_silent(const struct segments *segments, int interface)
            (segment->result == NEIGHBOURS_SILENT || segment->n_round_turns >= ROUND_MIN);
 }
 
-bool segments_are_asking(const struct segments *segments, int interface)
+bool segments_are_asking(const struct segments *segments)
 {
-    const struct segment *segment = find(segments, interface);
-
-    return segment != NULL && segment->n_round_turns > 0 && !has_asked_enough(segment);
+    for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
+        if (i->result != NEIGHBOURS_SILENT && i->n_round_turns > 0 && !has_asked_enough(i)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void write_segment(const struct segment *segment, struct json_writer *w)
