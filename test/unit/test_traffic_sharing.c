@@ -379,6 +379,16 @@ static void test_flood_spares_others(void **state)
     assert_true(audit_refuses(ledger, audit_find(services, 2, &forged)));
     assert_false(audit_refuses(ledger, audit_find(services, 2, &quiet)));
     assert_true(flooded.is_busy[1] && !other.is_busy[1]);
+
+    /* One that ends before the audit doesn't hide that others were refused. */
+    forged.is_closed = true;
+    merge(ledger, forged);
+    for (int i = 0; i < 2; i++) {
+        audit_close(&flooded.audit);
+        assert_int_equal(audit_run(ledger, services, 2, NOW_S, &flooded.audit, &error), ERROR_NONE);
+        assert_int_equal(flooded.is_busy[1], i == 0);
+        assert_int_equal(flooded.audit.was_crowded, i == 0);
+    }
     close_bench(&flooded);
     close_bench(&other);
 }

@@ -112,10 +112,14 @@ bool audit_count(const struct ledger *ledger, struct audited *const *services, s
     return pass.has_excess;
 }
 
+static size_t limit_for(const struct audited *service)
+{
+    return service != NULL && service->n_entries > AUDIT_SHARE ? AUDIT_CROWDED : LEDGER_OPEN_MAX;
+}
+
 bool audit_refuses(const struct ledger *ledger, const struct audited *service)
 {
-    return ledger->n_open >=
-           (service != NULL && service->n_entries > AUDIT_SHARE ? AUDIT_CROWDED : LEDGER_OPEN_MAX);
+    return ledger->n_open >= limit_for(service);
 }
 
 static void find_services(const struct pass *pass, struct group *group)
@@ -363,12 +367,15 @@ int audit_run(struct ledger *ledger, struct audited *const *services, size_t n_s
                         .n_services = n_services,
                         .now_s = now_s,
                         .audit = ret_audit};
+    /* Connections were refused at the peak, even if some have ended since. */
+    size_t peak = ledger->n_open_peak;
     struct hash_entry *next;
 
-    *ret_audit = (struct audit){.next_s = now_s + REPEAT_S};
-    pass.has_excess = ledger->n_open > AUDIT_TIGHT && audit_count(ledger, services, n_services);
+    ledger->n_open_peak = ledger->n_open;
+    *ret_audit = (struct audit){.next_s = now_s + REPEAT_S, .was_crowded = peak >= AUDIT_CROWDED};
+    pass.has_excess = peak > AUDIT_TIGHT && audit_count(ledger, services, n_services);
     for (size_t i = 0; i < n_services; i++) {
-        memset(services[i]->is_busy, audit_refuses(ledger, services[i]), services[i]->n_backends);
+        memset(services[i]->is_busy, peak >= limit_for(services[i]), services[i]->n_backends);
     }
     ledger_visit(ledger, 0, visit, &pass);
     for (struct hash_entry *i = hash_table_next(&pass.groups, NULL); i != NULL; i = next) {

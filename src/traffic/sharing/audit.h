@@ -64,6 +64,7 @@ struct audit {
     struct buffer checked;  /* Of notes whose last packet is to be looked up. */
     struct buffer provoked; /* Of struct flow, for resets_provoke(). */
     int64_t next_s;         /* The next pass is due then, even if nothing changes. */
+    bool was_crowded;       /* The ledger has had AUDIT_CROWDED since the pass before. */
 };
 
 /* Sets IS_BUSY of SERVICES, and removes the entries that have expired. RET_AUDIT

@@ -245,7 +245,7 @@ static void report_room(const struct keeper *keeper)
 {
     struct findings *findings = &keeper->sites->findings;
 
-    if (keeper->round.is_flooded || keeper->round.ledger.n_open >= AUDIT_CROWDED) {
+    if (keeper->round.is_flooded || keeper->round.audit.was_crowded) {
         findings_set(findings, &findings->all, FINDING_CONNECTIONS, FINDING_WARNING,
                      "There is no room for further connections of direct return, so a change of "
                      "backends may reset those, and drains wait",

@@ -81,6 +81,7 @@ static void list(struct ledger *ledger, struct ledger_entry *entry)
         queue_push(&ledger->closed, &entry->in_closed);
     } else {
         ledger->n_open++;
+        ledger->n_open_peak = MAX(ledger->n_open_peak, ledger->n_open);
     }
 }
 

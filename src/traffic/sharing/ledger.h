@@ -39,7 +39,8 @@ struct ledger_entry {
 struct ledger {
     /* Read-only. */
     size_t n_open;
-    int64_t last; /* The cursor after all changes. */
+    size_t n_open_peak; /* Since its user has last set it to N_OPEN. */
+    int64_t last;       /* The cursor after all changes. */
 
     /* Private. */
     struct hash_table table;

@@ -42,6 +42,7 @@ void round_clear(struct round *round)
     round->maps.socket = NULL;
     round->table = 0;
     round->is_flooded = false;
+    round->audit.was_crowded = false;
 }
 
 /* A full ledger is no failure: the connections that it lacks go on without it. */
