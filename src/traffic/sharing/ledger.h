@@ -39,8 +39,9 @@ struct ledger_entry {
 struct ledger {
     /* Read-only. */
     size_t n_open;
-    size_t n_open_peak; /* Since its user has last set it to N_OPEN. */
-    int64_t last;       /* The cursor after all changes. */
+    int64_t last; /* The cursor after all changes. */
+
+    size_t n_open_peak; /* The highest N_OPEN. An audit sets it back to N_OPEN. */
 
     /* Private. */
     struct hash_table table;
