@@ -273,14 +273,15 @@ def chatter(clients, is_over):
 @case
 def busy_connections_end_too(site):
     """Packets of the connections pass while lbtrafficd adds and deletes their elements."""
-    b1, b2, _ = site.backends
+    b1 = site.backends[0]
     address = direct_lab.serve(site, [b1])
     is_over = threading.Event()
     with Connections(site.client, [address], PORT, 400) as held:
         thread = start_thread(chatter, held.clients, is_over)
         try:
             await_shared(site.nodes, 400)
-            set_backends(site, {"ipv4": address}, site.client, [b1, b2], b1="off")
+            # Another backend would get their next packets and reset them, and no node sees that end.
+            direct_lab.set_backends(site, address, direct_backend(b1, state="off"))
             await_shared(site.nodes, 0)
         finally:
             is_over.set()
