@@ -49,13 +49,15 @@ struct members {
     struct crowd crowd;
 };
 
+struct crowd_place {
+    struct members *members;
+    struct queue link;
+};
+
 struct probe {
     struct probe_subject subject; /* First, for on_done(). */
     struct hash_entry entry;
     struct prober *prober;
-    uint32_t serial;
-    struct members *members; /* Of its crowd. NULL: it has no direct return. */
-    struct queue members_link;
 
     struct queue subscribers;
     struct queue news_link; /* In the prober's news. */
@@ -65,11 +67,14 @@ struct probe {
     char *reason;               /* Of its last failure. NULL: it has none. */
     bool is_repeated;           /* Its last result blamed the source, and wasn't counted. */
 
-    enum lane_kind lane;
+    uint8_t lane; /* An enum lane_kind. */
+    uint32_t serial;
     struct queue lane_link; /* While it waits for its lane. */
     struct alarm alarm;     /* For its next turn, or for the patience with its attempt. */
     uint64_t started_ms;
     uint64_t next_hurry_ms; /* The earliest time. */
+
+    struct crowd_place in_crowd[]; /* One with direct return, and else none. */
 };
 
 struct prober {
@@ -207,11 +212,11 @@ static bool is_idle(const struct probe *probe)
 static void tell_crowd(const struct probe *probe, const struct probe_result *result,
                        enum crowd_effect effect)
 {
-    struct members *members = probe->members;
+    struct members *members = probe->in_crowd->members;
     uint32_t interval_ms = probe->subject.key.settings->interval_ms;
 
     for (struct queue *at = members->probes.next; at != &members->probes; at = at->next) {
-        struct probe *other = queue_object(at, struct probe, members_link);
+        struct probe *other = queue_object(at, struct probe, in_crowd[0].link);
 
         if (other->count.status != (effect == CROWD_FAILS ? CHECK_ONLINE : CHECK_OFFLINE)) {
             continue;
@@ -257,10 +262,12 @@ static void count_result(struct probe *probe, const struct probe_result *result)
         return;
     }
     has_changed = probe_count(&probe->count, has_passed, settings);
-    if (probe->members != NULL) {
-        effect = crowd_count(&probe->members->crowd, before, probe->count.status, has_passed,
-                             interval_ms, uv_now(probe->prober->loop));
-        interval_ms = crowd_interval_ms(&probe->members->crowd, &probe->count, interval_ms);
+    if (probe->subject.key.is_direct) {
+        struct crowd *crowd = &probe->in_crowd->members->crowd;
+
+        effect = crowd_count(crowd, before, probe->count.status, has_passed, interval_ms,
+                             uv_now(probe->prober->loop));
+        interval_ms = crowd_interval_ms(crowd, &probe->count, interval_ms);
     }
     wait_for_turn(probe,
                   probe_next_ms(probe->serial, interval_ms, probe->started_ms, &probe->count));
@@ -394,18 +401,18 @@ static bool join_crowd(struct probe *probe)
         queue_init(&members->probes);
         hash_table_add(crowds, &members->entry, &members->key, sizeof key);
     }
-    probe->members = members;
+    probe->in_crowd->members = members;
     members->crowd.n_members[probe->count.status]++;
-    queue_push(&members->probes, &probe->members_link);
+    queue_push(&members->probes, &probe->in_crowd->link);
     return true;
 }
 
 static void leave_crowd(struct probe *probe)
 {
-    struct members *members = probe->members;
+    struct members *members = probe->in_crowd->members;
 
     members->crowd.n_members[probe->count.status]--;
-    queue_remove(&probe->members_link);
+    queue_remove(&probe->in_crowd->link);
     if (queue_empty(&members->probes)) {
         hash_table_remove(&probe->prober->crowds, &members->entry);
         free(members);
@@ -416,7 +423,7 @@ static void leave_crowd(struct probe *probe)
 static struct probe *probe_new(struct prober *prober, const struct probe_key *key,
                                enum check_status status)
 {
-    struct probe *probe = malloc(sizeof *probe);
+    struct probe *probe = malloc(sizeof *probe + (key->is_direct ? sizeof *probe->in_crowd : 0));
 
     if (probe == NULL) {
         probe_settings_release(&prober->tools.settings, key->settings);
@@ -544,7 +551,7 @@ void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
     if (probe->subject.attempt != NULL) {
         leave_lane(probe);
     }
-    if (probe->members != NULL) {
+    if (probe->subject.key.is_direct) {
         leave_crowd(probe);
     }
     probe_subject_close(&probe->subject);

@@ -25,8 +25,6 @@ struct probe_subscriber {
     const struct ip *source;
     /* Instead of a source: the listen address of direct return, which any node can probe. */
     const struct ip *destination;
-    bool doubts_status;  /* It is probed at once, and the first result decides. */
-    bool expects_answer; /* A UDP target fails unless it or its host answers. */
 
     /* The status has changed. REASON is "" for CHECK_ONLINE, and is valid during the call. The
      * function must not add or remove a subscriber. */
@@ -34,6 +32,9 @@ struct probe_subscriber {
                       const char *reason);
     /* OUTCOME or the advice has changed. It is called after ON_STATUS, in the same way, and may be NULL. */
     void (*on_outcome)(struct probe_subscriber *subscriber, const char *reason);
+
+    bool doubts_status;  /* It is probed at once, and the first result decides. */
+    bool expects_answer; /* A UDP target fails unless it or its host answers. */
 
     enum probe_outcome outcome; /* Read-only: that of the last probe. */
 

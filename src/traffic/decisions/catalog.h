@@ -8,8 +8,8 @@
 #include "lbstate/watch.h"
 #include "traffic/decisions/service.h"
 
-/* Longer than the name of any interface, so that a truncated name matches none. */
-#define ROUTE_PARENT_SIZE 32
+/* A valid parent fits with its VLAN. No interface has so long a name, so a truncated one matches none. */
+#define ROUTE_PARENT_SIZE 24
 
 /* Listen addresses on one link. Has no padding, and unused bytes are 0. */
 struct route {

@@ -10,11 +10,11 @@
 
 struct health_target {
     struct probe_subscriber subscriber;
-    enum check_status stored; /* See note_stored(). */
     int64_t since;
-    char *reason;           /* NULL: "", which most targets have. */
-    bool has_former_reason; /* It is from before an edit, which may have changed the check. */
-    uint8_t bar;            /* An enum probe_advice; see health_bar(). */
+    char *reason;             /* NULL: "", which most targets have. */
+    enum check_status stored; /* See note_stored(). */
+    bool has_former_reason;   /* It is from before an edit, which may have changed the check. */
+    uint8_t bar;              /* An enum probe_advice; see health_bar(). */
 };
 
 static const char *protocol_name(const struct service_check *check)

@@ -21,9 +21,9 @@ struct reach {
     bool is_cut;     /* The kernel has no working route to the backends of some port. */
 
     /* Private. */
+    bool was_held;
     int64_t version; /* Of the record that SURVEYED and SCOUT have. */
     struct scout *scout;
-    bool was_held;
     uint64_t unfit_us;  /* As the holder: from when on its closed port makes it unfit. 0: none. */
     bool has_failed;    /* Its probes have made it unfit as the holder, and haven't passed since. */
     unsigned n_losses;  /* Of the address for that reason, since it last served all ports. */

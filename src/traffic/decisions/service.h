@@ -72,10 +72,10 @@ struct service_check {
 
 struct service {
     struct ip address;
-    bool is_floating; /* See service_from_floating(). */
-    bool is_direct; /* Direct return. All ports are TCP, none changes, and SOURCE is the client. */
     enum service_source source;     /* The catalog applies the network's default. */
     struct source_keys source_keys; /* Of the record itself. */
+    bool is_floating;               /* See service_from_floating(). */
+    bool is_direct; /* Direct return. All ports are TCP, none changes, and SOURCE is the client. */
     bool has_own_target; /* A port's target is this node. The owner of the service sets it. */
     bool is_bgp;         /* Its network has traffic.announce=bgp. The catalog sets it. */
     bool has_affinity;   /* A client's address alone chooses the target. */
@@ -91,7 +91,7 @@ struct service {
     uint8_t n_settings;
     bool has_blind_port;              /* A target is unchecked, or its check is elsewhere. */
     char parent[SERVICE_PARENT_SIZE]; /* See service_set_parent(). Unused bytes are 0. */
-    size_t n_shares;                  /* Owners beyond the first. */
+    unsigned n_shares;                /* Owners beyond the first. */
 };
 
 /* These return one block of memory, for free(). ERROR_INVALID: the record can't be served;

@@ -21,41 +21,43 @@
 #include "traffic/kernel/forwarding.h"
 #include "traffic/passage/passage.h"
 
+/* A node may have 10,000 of these, so the order of the fields leaves few gaps. */
 struct site {
     struct hash_entry entry;
-    struct ip address;
     struct sites *sites;
+    struct ip address;
 
     /* What is known, besides the catalog. */
-    struct health *health; /* NULL: the kernel has no rules for it. */
     bool is_adopted;       /* An earlier run held it. Only until the member's id is known. */
     bool is_assigned;      /* To this node, by the store. */
+    bool was_cut_off;      /* It is direct, and had no interface at the last update. */
+    bool awaits_flows;     /* See sites_doubt_flows(). */
+    struct health *health; /* NULL: the kernel has no rules for it. */
     struct succession succession;
     struct site_tie tie;
     struct clearance clearance;
     char *kernel_refusal;
-    bool was_cut_off;          /* It is direct, and had no interface at the last update. */
-    bool awaits_flows;         /* See sites_doubt_flows(). */
     struct floating *floating; /* NULL: it is no floating address. One has no HEALTH. */
 
     /* What was done. */
     struct service *traced; /* The checked port of a floating address. NULL: there is none. */
     int64_t traced_version; /* Of its record; 0 without one. */
+    uint64_t
+        commit; /* That which makes IS_HELD true in the kernel. 0: it is. UINT64_MAX: the next one. */
+    bool is_held; /* The kernel was told to translate its packets. */
     bool are_rules_stale;
-    bool is_held;     /* The kernel was told to translate its packets, */
-    uint64_t commit;  /* with this commit. 0: it does. UINT64_MAX: with the next one. */
-    bool is_answered; /* On the link, */
+    bool is_direct;                 /* It counts in N_DIRECT. */
+    bool is_answered;               /* On the link, */
     char parent[ROUTE_PARENT_SIZE]; /* with this parent, */
     bool is_borrowed;               /* and in place of its holder. */
     bool is_missing;                /* The node should answer, and doesn't. */
-    char *refusal;                  /* Why this node can't serve it. */
-    bool is_refused_by_check;       /* That is the check of a floating address' service. */
+    bool is_refused_by_check; /* REFUSAL is that of the check of a floating address' service. */
+    char *refusal;            /* Why this node can't serve it. */
     struct offering offering;
     struct witness_address witnessed;
     struct address_findings findings;
     struct reach reach;
     int64_t probed_version;       /* Of the record for which manners.h has had the link probed. */
-    bool is_direct;               /* It counts in N_DIRECT. */
     struct passage_site *passage; /* Owned by passage.c. */
 
     struct queue in_marked;

@@ -18,9 +18,9 @@ struct succession {
     bool is_pulled;
 
     /* Private. */
-    uint64_t holder;
     bool was_offered; /* So a holder that lives doesn't answer for it. */
     bool has_spoken;  /* See witness_set(). */
+    uint64_t holder;
 };
 
 /* Embedded in the sites, and zeroed at first. */

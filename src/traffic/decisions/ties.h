@@ -19,8 +19,8 @@ struct tie_facts {
 /* Embedded in a site, and zeroed at first. All members are private. */
 struct site_tie {
     struct ip with; /* The family 0: none. */
-    struct site_tie *parent;
     struct tie_facts facts;
+    struct site_tie *parent;
 };
 
 /* WITH is the address that the record of SITE names, or NULL. */

@@ -35,12 +35,12 @@ struct passage_site {
     struct site *site;
     char parent[ROUTE_PARENT_SIZE];
     int64_t version; /* Of the service. Another one begins anew. */
-    bool was_held;
     struct queue in_all;
     struct queue in_stale;
     struct queue in_waiting; /* Time may change its finding. */
 
     uint64_t blocked_since_us; /* By what is foreseen. 0: it isn't. */
+    bool was_held;
     bool was_examined;
     bool blames_backends; /* Its finding does. */
 
