@@ -6,10 +6,11 @@
 
 #include <net/if.h>
 
-#define IPV4    "198.18.0.128"
-#define IPV6    "2001:db8::80"
-#define TURN_US 100000
-#define N_MANY  3000
+#define IPV4      "198.18.0.128"
+#define IPV6      "2001:db8::80"
+#define TURN_US   100000
+#define N_MANY    3000
+#define RETURN_MS 1200 /* A whole round of requests, and the next ones. */
 
 static const bool has_heard_all[N_FRAME_SOCKETS] = {true, true, true};
 
@@ -157,8 +158,9 @@ static bool send_with_pace(void *data, const struct interface *interface, const 
     return true;
 }
 
-/* The second probes come more often than the turns, so they would get each free place of the pace. */
-static void probe_many_beside_requests_on(const char *name)
+/* The second probes come more often than the turns, so they would get each free place of the pace. No
+ * neighbour answers for DEAD_MS. */
+static void probe_many_beside_requests_on(const char *name, unsigned dead_ms)
 {
     const struct interface *asking = interfaces_get(interfaces, (int)if_nametoindex(name));
     struct paced_link link = {
@@ -187,11 +189,15 @@ static void probe_many_beside_requests_on(const char *name)
             segments_turn(&segments, has_heard_all, &conflicts.outlet);
             conflicts_turn(&conflicts, now_us);
         }
-        if (link.was_asked) {
-            link.was_asked = false;
+        if (link.was_asked && ms > dead_ms) {
             segments_hear(&segments, asking, &link.neighbours[0], &conflicts.outlet);
         }
-        assert_false(segments_are_silent(&segments, asking->index));
+        link.was_asked = false;
+        if (ms == dead_ms) {
+            assert_true(segments_are_silent(&segments, asking->index));
+        } else if (dead_ms == 0 || ms > dead_ms + RETURN_MS) {
+            assert_false(segments_are_silent(&segments, asking->index));
+        }
     }
     assert_true(last->is_free);
 }
@@ -199,13 +205,19 @@ static void probe_many_beside_requests_on(const char *name)
 static void many_new_addresses_dont_make_the_link_seem_silent(void **state)
 {
     (void)state;
-    probe_many_beside_requests_on("eth0");
+    probe_many_beside_requests_on("eth0", 0);
 }
 
 static void many_new_addresses_dont_make_another_link_seem_silent(void **state)
 {
     (void)state;
-    probe_many_beside_requests_on("peer0");
+    probe_many_beside_requests_on("peer0", 0);
+}
+
+static void many_new_addresses_dont_hide_the_return_of_their_link(void **state)
+{
+    (void)state;
+    probe_many_beside_requests_on("eth0", 1300);
 }
 
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
@@ -217,6 +229,7 @@ int main(void)
         TEST(addresses_that_awaited_the_link_dont_await_the_pace),
         TEST(many_new_addresses_dont_make_the_link_seem_silent),
         TEST(many_new_addresses_dont_make_another_link_seem_silent),
+        TEST(many_new_addresses_dont_hide_the_return_of_their_link),
     };
 
     wire_isolate();

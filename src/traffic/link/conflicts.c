@@ -373,7 +373,8 @@ static bool take_step(struct conflicts *conflicts, struct guard *guard, uint64_t
         schedule(conflicts, guard, GUARD_PROBE_AGAIN, now_us);
     } else if (guard->step == GUARD_PROBE_AGAIN) {
         /* Thousands of second probes would take the whole pace, and make a link seem silent. */
-        if (guard->place.address.family == 6 || !segments_are_asking(conflicts->segments)) {
+        if (guard->place.address.family == 6 ||
+            !segments_are_asking(conflicts->segments, guard->place.interface->index)) {
             probe(conflicts, guard, true);
         }
         schedule(conflicts, guard, GUARD_DECIDE, now_us);

@@ -642,10 +642,11 @@ bool segments_are_silent(const struct segments *segments, int interface)
            (segment->result == NEIGHBOURS_SILENT || segment->n_round_turns >= ROUND_MIN);
 }
 
-bool segments_are_asking(const struct segments *segments)
+bool segments_are_asking(const struct segments *segments, int interface)
 {
     for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
-        if (i->result != NEIGHBOURS_SILENT && i->n_round_turns > 0 && !has_asked_enough(i)) {
+        if ((i->result != NEIGHBOURS_SILENT || i->index == interface) && i->n_round_turns > 0 &&
+            !has_asked_enough(i)) {
             return true;
         }
     }

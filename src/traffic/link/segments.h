@@ -97,8 +97,9 @@ enum segment_fault segments_fault(const struct segments *segments, int interface
 /* True: the node has asked its neighbours on INTERFACE, and none has answered lately. */
 bool segments_are_silent(const struct segments *segments, int interface);
 
-/* True: some link will count as silent, unless the pace lets the node ask a neighbour there. */
-bool segments_are_asking(const struct segments *segments);
+/* True: unless the pace lets the node ask a neighbour, some link will become silent, or that of INTERFACE
+ * will stay so. */
+bool segments_are_asking(const struct segments *segments, int interface);
 
 /* Writes the array "links" of a lease. */
 void segments_write(const struct segments *segments, struct json_writer *w);
