@@ -389,6 +389,21 @@ static void test_flood_spares_others(void **state)
         assert_int_equal(flooded.is_busy[1], i == 0);
         assert_int_equal(flooded.audit.was_crowded, i == 0);
     }
+
+    /* Nor does one that brings its address back within its share. */
+    quiet.seen_s = NOW_S;
+    for (uint32_t i = 1; i <= AUDIT_SHARE; i++) {
+        memcpy(quiet.key.client, &i, sizeof i);
+        merge(ledger, quiet);
+    }
+    assert_true(audit_count(ledger, services, 2));
+    assert_true(audit_refuses(ledger, &other.audited));
+    quiet.is_closed = true;
+    merge(ledger, quiet);
+    audit_close(&flooded.audit);
+    assert_int_equal(audit_run(ledger, services, 2, NOW_S, &flooded.audit, &error), ERROR_NONE);
+    assert_false(audit_refuses(ledger, &other.audited));
+    assert_true(other.is_busy[1]);
     close_bench(&flooded);
     close_bench(&other);
 }

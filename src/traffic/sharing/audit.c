@@ -359,6 +359,16 @@ static void count_group(const struct pass *pass, const struct group *group)
     }
 }
 
+/* The ledger may lack connections of a service whose limit it has reached. */
+static void hold_drains(struct audited *const *services, size_t n_services, size_t peak)
+{
+    for (size_t i = 0; i < n_services; i++) {
+        if (peak >= limit_for(services[i])) {
+            memset(services[i]->is_busy, true, services[i]->n_backends);
+        }
+    }
+}
+
 int audit_run(struct ledger *ledger, struct audited *const *services, size_t n_services,
               int64_t now_s, struct audit *ret_audit, struct error *error)
 {
@@ -373,10 +383,13 @@ int audit_run(struct ledger *ledger, struct audited *const *services, size_t n_s
 
     ledger->n_open_peak = ledger->n_open;
     *ret_audit = (struct audit){.next_s = now_s + REPEAT_S, .was_crowded = peak >= AUDIT_CROWDED};
-    pass.has_excess = peak > AUDIT_TIGHT && audit_count(ledger, services, n_services);
     for (size_t i = 0; i < n_services; i++) {
-        memset(services[i]->is_busy, peak >= limit_for(services[i]), services[i]->n_backends);
+        memset(services[i]->is_busy, false, services[i]->n_backends);
     }
+    /* The former count is that of the last refusal. A new service has only the present one. */
+    hold_drains(services, n_services, peak);
+    pass.has_excess = peak > AUDIT_TIGHT && audit_count(ledger, services, n_services);
+    hold_drains(services, n_services, peak);
     ledger_visit(ledger, 0, visit, &pass);
     for (struct hash_entry *i = hash_table_next(&pass.groups, NULL); i != NULL; i = next) {
         struct group *group = hash_table_object(i, struct group, entry);
