@@ -162,6 +162,21 @@ static bool add_idle_keys(json_t *warnings, const json_t *before, const json_t *
            add(warnings, "The key", &unused, "has no effect on a check of this type", cure);
 }
 
+static bool add_ended_checks(json_t *warnings, const json_t *before, const json_t *lb)
+{
+    const json_t *config = json_object_get(lb, "config");
+    struct finding ended = {0};
+
+    if (member_text(config, CHECK_KEY)[0] == '\0' && !member_is(config, "traffic.mode", "direct") &&
+        member_is(json_object_get(before, "config"), "traffic.mode", "direct") &&
+        check_uses(json_object_get(before, "config"), CHECK_KEY, NULL)) {
+        note(&ended, "traffic.mode");
+    }
+    return add(warnings, "The change of", &ended,
+               "ends the health checks that direct return has by default",
+               "Set healthcheck=true to keep them");
+}
+
 /* Returns the names of the backends that BEFORE has, or that a port of LB uses, as the keys of an
  * object. NULL: no memory. */
 static json_t *new_known_backends(const json_t *before, const json_t *lb)
@@ -271,7 +286,7 @@ json_t *advice_new(const json_t *before, const json_t *record, enum advice_sourc
     json_t *warnings = json_array();
 
     if (warnings == NULL || !add_forgotten_type(warnings, before, record, source) ||
-        !add_idle_keys(warnings, before, record) ||
+        !add_idle_keys(warnings, before, record) || !add_ended_checks(warnings, before, record) ||
         !add_idle_backends(warnings, before, record, source) ||
         !add_idle_ports(warnings, before, record, source)) {
         json_decref(warnings);

@@ -10,7 +10,7 @@
 enum advice_source { ADVICE_OF_COMMAND, ADVICE_OF_FILE };
 
 /* Returns an array of warnings about RECORD, for json_decref(); NULL: no memory. There are at most
- * four, however large the record is, and they are escaped for a terminal. RECORD may be of any kind, and needn't
+ * five, however large the record is, and they are escaped for a terminal. RECORD may be of any kind, and needn't
  * be valid. BEFORE is the record that it replaces; NULL if there is none or if it is unknown. What
  * BEFORE had already gets no warning. */
 json_t *advice_new(const json_t *before, const json_t *record, enum advice_source source);

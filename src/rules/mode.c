@@ -77,7 +77,7 @@ static int check_port(const struct network_load_balancer *lb, size_t index, stru
     if (strcmp(port->protocol, "tcp") != 0) {
         error_set(error, ERROR_INVALID,
                   DIRECT " serves only TCP, because it would lose fragments of UDP. Put the UDP "
-                         "port %s on a load balancer with " MODE_KEY "=nat",
+                         "port %s on another listen address, or set " MODE_KEY "=nat for all ports",
                   TEXT_QUOTED(port->listen_port));
         return error_in_field(error, "ports[%zu].protocol", index);
     }

@@ -10,6 +10,7 @@ TYPE = "create one with --type lan"
 NO_PORT = 'The backend "b" belongs to no port, so it gets no connections. '
 NO_BACKEND = 'The port "80" has no backend, so its clients get no answer. '
 NO_CHECK = 'The key "healthcheck.interval" has no effect without healthcheck=true. '
+CHECKS_END = "ends the health checks that direct return has by default. Set healthcheck=true"
 BRIDGE = "has the default type, bridge, so it can have no load balancers or forwards. "
 
 
@@ -103,6 +104,11 @@ def parts_without_effect():
     check(f"lb backend add {LB} c 192.0.2.6 --port tcp:80", 0)
     check(f"lb set {LB} healthcheck.interval=3", 0, NO_CHECK)
     check(f"lb set {LB} healthcheck.interval=4 healthcheck=on", 0)
+    check("lb create lan 192.0.2.86 --port tcp:80 --backend 192.0.2.4 traffic.mode=direct", 0)
+    for change, warnings in (("traffic.mode=nat", [CHECKS_END]), ("traffic.mode=", [CHECKS_END]),
+                             ("traffic.mode=nat healthcheck=true", [])):
+        check("lb set lan 192.0.2.86 traffic.mode=direct", 0)
+        check(f"lb set lan 192.0.2.86 {change}", 0, *warnings)
     check("forward create lan 192.0.2.83", 0)
     check("forward port add lan 192.0.2.83 tcp 80 192.0.2.4", 0)
 

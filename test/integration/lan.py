@@ -272,7 +272,8 @@ def direct_return_refuses_what_it_cannot_serve(server):
         problem = refused(400, field, server, "POST", lbs("lan"), record)
         assert reason in problem["detail"], problem
 
-    is_refused("ports[0].protocol", "only TCP", direct("53", protocol="udp"))
+    for reason in "only TCP", "on another listen address":
+        is_refused("ports[0].protocol", reason, direct("53", protocol="udp"))
     for ports in ("80", "8080"), ("80,81", "80"), ("80,81", "81,80"), ("80-83", "80-82,84"):
         is_refused("backends[1].target_port", "changes no port", direct(*ports))
     for key, value in ("source", "node"), ("source", "listen"), ("preserve_source", "false"):

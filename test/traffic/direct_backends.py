@@ -74,7 +74,8 @@ def setup_is_enough_for_a_backend(site):
     for family in FAMILIES:
         address = create(site, [b1, b2], site.free_address(family), **HASTY)
         site.node.lbctl("lb", "set", "lan", address, "--property", "description=\nfalse")
-        await_problem(site, "error", "isn't ready for direct return", "lbctl lb setup")
+        await_problem(site, "error", "isn't ready for direct return", "lbctl lb setup",
+                      "once its next checks have passed")
         if family == "ipv4":  # It takes seconds.
             await_step(site, address, f"b1 at {b1.ipv4} tcp/8080",
                        LACKS_ADDRESS, "Run on the backend what `lbctl lb setup` prints")

@@ -255,6 +255,9 @@ def ends(site):
         set_backends(site, {"ipv4": address}, site.client, [b1, b2], b2="drain")
         await_shared(site.nodes, 1)
         assert drained(site, address) == []
+        said = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket, "lb",
+                                 "backend", "wait", "lan", address, "b2", "--timeout", "1").stderr
+        assert said.count("--timeout") == 1, said
         assert exchange(of_b2[0]).backend == "b2"
     site.node.lbctl("lb", "backend", "wait", "lan", address, "b2")
     await_shared(site.nodes, 0)

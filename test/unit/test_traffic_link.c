@@ -248,6 +248,7 @@ static void says_what_a_route_lacks(void **state)
     assert_non_null(strstr(check(&a, "192.0.2.0/28", NULL), "contains 192.0.2.0/28"));
     assert_non_null(strstr(check(&a, "198.18.0.0/15", NULL), "contains 198.18.0.0/15"));
     assert_string_equal(check(&a, IPV4 "/28", "eth1"), "There is no interface eth1");
+    assert_non_null(strstr(check(&a, IPV4 "/28", "enx00e04c680001.5"), "unset its vlan"));
     assert_non_null(strstr(check(&a, IPV4 "/28", "lo"), "not an Ethernet interface"));
 
     wire_do(&a.machine,

@@ -159,8 +159,8 @@ static int take_event(struct waiter *waiter, const struct lbstate_watch_event *e
 
 static int time_out(const struct waiter *waiter, unsigned timeout_ms, struct lbstate_error *error)
 {
-    const char *why = "Connections are still open. Allow more time with --timeout, or end them "
-                      "with `lbctl load-balancer backend disable`";
+    const char *why =
+        "Connections are still open; `lbctl load-balancer backend disable` would end them";
 
     if (waiter->disconnection.code != LBSTATE_OK) {
         why = waiter->disconnection.message;

@@ -249,7 +249,8 @@ static void say_setup(struct verdict *verdict, const struct port_state *state,
     }
     verdict->severity =
         state->n_active > 0 && state->n_usable == 0 ? FINDING_UNSERVED : FINDING_WARNING;
-    verdict->remedy = "Give the backend what `lbctl lb setup` prints for this load balancer";
+    verdict->remedy = "Give the backend what `lbctl lb setup` prints for this load balancer. It "
+                      "gets clients once its next checks have passed";
 }
 
 static void judge_holder(struct reach *reach, const struct reach_facts *facts,

@@ -515,6 +515,12 @@ int interfaces_check(const struct interfaces *interfaces, const struct ip_subnet
     char text[IP_TEXT_SIZE];
     const char *fault;
 
+    if (strlen(parent) >= INTERFACE_NAME_SIZE) {
+        return error_set(error, ERROR_UNAVAILABLE,
+                         "No interface can have as long a name as %s: set the uplink's parent to "
+                         "the VLAN's own interface, and unset its vlan",
+                         parent);
+    }
     if (interface == NULL && parent[0] != '\0') {
         return error_set(error, ERROR_UNAVAILABLE, "There is no interface %s", parent);
     }
