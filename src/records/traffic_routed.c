@@ -6,14 +6,26 @@
 
 #include <stdlib.h>
 
-enum { COLUMN_ADDRESS, COLUMN_MEMBER_ID, COLUMN_STRANDED, COLUMN_DIRECT, N_COLUMNS };
+enum {
+    COLUMN_ADDRESS,
+    COLUMN_MEMBER_ID,
+    COLUMN_STRANDED,
+    COLUMN_DIRECT,
+    COLUMN_CHECKED,
+    N_COLUMNS
+};
+
+#define HAS_CHECK(VALUE) "instr(lower(r.config), '\"healthcheck\":\"" VALUE "\"')"
+#define IS_CHECKED                                                                                 \
+    HAS_CHECK("true") " OR " HAS_CHECK("on") " OR " HAS_CHECK("yes") " OR " HAS_CHECK("1")
 
 /* The casts are for rows that an administrator's SQL has written. A user's text can't match the
  * pattern, because its quotes are escaped. */
 static struct frontend_stmt list_addresses = {
     .template = {"traffic_routed.addresses",
                  "SELECT CAST(r.listen_address AS TEXT), CAST(coalesce(h.member_id, 0) AS INTEGER),"
-                 " h.stranded IS TRUE, instr(r.config, '\"" MODE_KEY "\":\"direct\"') > 0 IS TRUE"
+                 " h.stranded IS TRUE, instr(r.config, '\"" MODE_KEY "\":\"direct\"') > 0 IS TRUE,"
+                 " (" IS_CHECKED ") IS TRUE"
                  " FROM ({SELECT listen_address, config FROM $T WHERE network_id = ?1; UNION ALL })"
                  " AS r LEFT JOIN traffic_holders AS h"
                  " ON h.network_id = ?1 AND h.listen_address = r.listen_address",
@@ -53,6 +65,7 @@ int traffic_routed_read(struct store_tx *tx, const struct traffic_summary *summa
                             row[COLUMN_MEMBER_ID].integer,
                             row[COLUMN_STRANDED].integer},
                 .is_direct = row[COLUMN_DIRECT].integer,
+                .is_checked = row[COLUMN_CHECKED].integer,
                 .is_whole = is_whole};
         }
     }

@@ -7,7 +7,8 @@
 struct routed_address {
     struct traffic_holding holding; /* The member's id 0: it has no holder. */
     bool is_direct;
-    bool is_whole; /* Its network has bgp-routes. */
+    bool is_checked; /* Its key healthcheck is true. The keys of ports don't count. */
+    bool is_whole;   /* Its network has bgp-routes. */
 };
 
 struct routed_addresses {

@@ -231,6 +231,29 @@ def traffic_and_checks_go_on_without_the_store(site):
 
 
 @case
+def standby_cannot_vouch_for_an_unchecked_address(site):
+    """Only the holder gets the clients, and so only it would see them fail."""
+    address = site.serve([site.backends[0]])
+
+    def stop_all_but_a_standby():
+        holder = await_holder_preferred(site, address, *site.nodes)
+        standby = next(node for node in site.nodes if node is not holder)
+        await_offers(standby, address, {node.name for node in site.nodes})
+        stopped = [node for node in site.nodes if node is not standby]
+        for node in stopped:
+            node.store.stop(signal.SIGKILL)
+        try:
+            if site.router.announcers(address).get(standby) != STANDBY:
+                raise Failure("the address has moved meanwhile")
+            return await_status(standby, "unknown", "the address has no health checks")
+        finally:
+            for node in stopped:
+                node.store.start()
+    assert wait_for("a lone standby", stop_all_but_a_standby)["unknown_addresses"] == 1
+    await_status(site.node, "served")
+
+
+@case
 def status_knows_when_nothing_is_announced(site):
     b1 = site.backends[0]
     address = site.serve([b1])

@@ -18,6 +18,7 @@ struct offerers {
     enum offer_rank best;
     const struct search_node *unknown; /* The first of which it can't be told. */
     const struct search_node *holder;  /* NULL: there is none. */
+    bool is_holder_unknown;
 };
 
 static const struct lease_offer_route *find_route(const struct search_node *node,
@@ -77,7 +78,10 @@ static void survey(const struct problem_search *search, const struct routed_addr
         }
         out->best = MAX(out->best, out->ranks[i]);
         out->unknown = !is_known && out->unknown == NULL ? node : out->unknown;
-        out->holder = node->stored->id == routed->holding.member_id ? node : out->holder;
+        if (node->stored->id == routed->holding.member_id) {
+            out->holder = node;
+            out->is_holder_unknown = !is_known;
+        }
     }
 }
 
@@ -127,6 +131,7 @@ void problem_offers_add_finding(struct problem_search *search, const struct sear
 struct words {
     const char *fault;
     const char *cause;
+    const char *out_of_sight; /* NULL until it is needed. */
 };
 
 static void check_member(struct problem_search *search, const struct offerers *offerers,
@@ -138,9 +143,9 @@ static void check_member(struct problem_search *search, const struct offerers *o
 
     if (route != NULL && route->fault[0] != '\0') {
         if (words->fault != route->fault) {
-            *words = (struct words){route->fault,
-                                    search_say(search, "%s doesn't announce the address: %s",
-                                               node->name, route->fault)};
+            words->fault = route->fault;
+            words->cause =
+                search_say(search, "%s doesn't announce the address: %s", node->name, route->fault);
         }
         problem_add_place(
             search_add(search, PROBLEM_WARNING, TOPIC, node, words->cause, route->remedy), place);
@@ -199,6 +204,31 @@ static struct traffic_problem *explain_no_offer(struct problem_search *search,
     return search_add(search, PROBLEM_ERROR, TOPIC, NULL, cause, remedy);
 }
 
+/* A standby gets no clients while the holder may be preferred. Without checks it can't tell how they
+ * fare, and without a leader the holder stays. */
+static bool is_out_of_sight(const struct problem_search *search, const struct offerers *offerers,
+                            const struct routed_address *routed)
+{
+    return offerers->best == OFFER_STANDBY && offerers->is_holder_unknown &&
+           search->request->is_own_view && !routed->is_direct && !routed->is_checked;
+}
+
+static struct traffic_problem *explain_out_of_sight(struct problem_search *search,
+                                                    const struct search_node *holder,
+                                                    struct words *words)
+{
+    if (words->out_of_sight == NULL) {
+        words->out_of_sight =
+            search_say(search,
+                       "It is unknown whether the holder, %s, serves: it sends no report, and the "
+                       "address has no health checks",
+                       holder->name);
+    }
+    search->request->problems.n_unknown++;
+    return search_add(search, PROBLEM_UNKNOWN, TOPIC, holder, words->out_of_sight,
+                      "Run `lbctl status` on that member, or test the address from a client");
+}
+
 static void check_address(struct problem_search *search, const struct routed_address *routed,
                           struct words words[MEMBERS_MAX])
 {
@@ -211,6 +241,10 @@ static void check_address(struct problem_search *search, const struct routed_add
     }
     if (offerers.best == OFFER_NONE) {
         problem_add_place(explain_no_offer(search, &offerers), place);
+    } else if (is_out_of_sight(search, &offerers, routed)) {
+        problem_add_place(
+            explain_out_of_sight(search, offerers.holder, &words[offerers.holder - search->nodes]),
+            place);
     } else if (offerers.best == OFFER_STANDBY && !search->request->is_own_view &&
                offerers.holder != offerers.unknown) {
         problem_add_place(search_add(search, PROBLEM_WARNING, TOPIC, NULL,

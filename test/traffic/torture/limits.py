@@ -63,7 +63,10 @@ class Limits:
     def hears_no_holder(self):
         """Whether `status --check` may fail, as unknown, although all clients are served."""
         model = self.network.model
-        return not model.majority() and not model.is_present(self.asked.name)
+        has_unchecked = model.layout.is_bgp and any(
+            not record.is_direct and not record.is_checked
+            for record in self.network.records.values())
+        return not model.majority() and (has_unchecked or not model.is_present(self.asked.name))
 
     def may_be_one_way(self, record):
         """UDP needs no answer, so silence alone proves nothing."""
