@@ -8,6 +8,7 @@ class Limits:
         self.informed = set()  # The processes of lbtrafficd that have heard the clients.
         self.updated = set()  # Those that have all records.
         self.known = {}  # For each node, the records as it has last got them.
+        self.moved = set()  # The addresses whose new holder hasn't served all clients yet.
 
     def note_write(self):
         self.updated.clear()
@@ -43,7 +44,14 @@ class Limits:
     def excuse(self, record):
         """Whether `status --check` may pass although clients of RECORD fail."""
         return (self.may_be_one_way(record) or self.may_be_closed_on_purpose(record) or
-                self.knows_no_neighbour() or self.fails_out_of_sight(record))
+                self.knows_no_neighbour() or self.fails_out_of_sight(record) or
+                self.has_unknown_port(record))
+
+    def has_unknown_port(self, record):
+        """A default target answers UDP, and its new holder has never seen its TCP port open."""
+        return (record.is_whole_address and record.address in self.moved and
+                "udp" in record.protocols and
+                not self.network.model.works("silent", record.number, record.backends[0]))
 
     def fails_out_of_sight(self, record):
         """With direct return no node sees the answers. A check goes only as far as the backend."""
