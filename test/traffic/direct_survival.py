@@ -283,7 +283,7 @@ def busy_connections_end_too(site):
         thread = start_thread(chatter, held.clients, is_over)
         try:
             await_shared(site.nodes, 400)
-            # Another backend would get their next packets and reset them, and no node sees that end.
+            # A second backend would reset the clients, and no node sees such an end.
             direct_lab.set_backends(site, address, direct_backend(b1, state="off"))
             await_shared(site.nodes, 0)
         finally:

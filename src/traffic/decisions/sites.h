@@ -42,16 +42,15 @@ struct site {
     /* What was done. */
     struct service *traced; /* The checked port of a floating address. NULL: there is none. */
     int64_t traced_version; /* Of its record; 0 without one. */
-    uint64_t
-        commit; /* That which makes IS_HELD true in the kernel. 0: it is. UINT64_MAX: the next one. */
-    bool is_held; /* The kernel was told to translate its packets. */
+    uint64_t commit;        /* Takes IS_HELD to the kernel. 0: done. UINT64_MAX: the next one. */
+    bool is_held;           /* The kernel was told to translate its packets. */
     bool are_rules_stale;
     bool is_direct;                 /* It counts in N_DIRECT. */
     bool is_answered;               /* On the link, */
     char parent[ROUTE_PARENT_SIZE]; /* with this parent, */
     bool is_borrowed;               /* and in place of its holder. */
     bool is_missing;                /* The node should answer, and doesn't. */
-    bool is_refused_by_check; /* REFUSAL is that of the check of a floating address' service. */
+    bool is_refused_by_check; /* REFUSAL comes from the check of a floating address' service. */
     char *refusal;            /* Why this node can't serve it. */
     struct offering offering;
     struct witness_address witnessed;

@@ -386,7 +386,7 @@ int audit_run(struct ledger *ledger, struct audited *const *services, size_t n_s
     for (size_t i = 0; i < n_services; i++) {
         memset(services[i]->is_busy, false, services[i]->n_backends);
     }
-    /* The former count is that of the last refusal. A new service has only the present one. */
+    /* Refusals were judged by the count before this audit. A new service has no such count. */
     hold_drains(services, n_services, peak);
     pass.has_excess = peak > AUDIT_TIGHT && audit_count(ledger, services, n_services);
     hold_drains(services, n_services, peak);
