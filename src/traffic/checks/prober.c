@@ -305,7 +305,7 @@ static void on_done(struct probe_subject *subject, const struct probe_result *re
 
     leave_lane(probe);
     if (probe->lane == LANE_SLOW && uv_now(probe->prober->loop) - probe->started_ms < PATIENCE_MS) {
-        probe->lane = first_lane(probe);
+        probe->lane = (uint8_t)first_lane(probe);
     }
     count_result(probe, result);
 }
@@ -444,7 +444,7 @@ static struct probe *probe_new(struct prober *prober, const struct probe_key *ke
         free(probe);
         return NULL;
     }
-    probe->lane = first_lane(probe);
+    probe->lane = (uint8_t)first_lane(probe);
     queue_init(&probe->subscribers);
     queue_init(&probe->news_link);
     queue_init(&probe->lane_link);
