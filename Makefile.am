@@ -25,34 +25,20 @@ check_LIBRARIES =
 include_HEADERS =
 BUILT_SOURCES =
 CLEANFILES =
-check_PROGRAMS =
-dist_check_SCRIPTS =
 
-# Tests start in the order of TESTS, as many at a time as make is told. Those that take
-# longest are in LONG_TESTS, so that none of them is left to run alone at the end.
-# SOURCE_TESTS run no code of ours that the others don't run as well, so that a
-# sanitizer has nothing to judge in them: make check TESTS='$(LONG_TESTS) $(CODE_TESTS)'.
-LONG_TESTS = \
-	test/integration/five.sh \
-	test/integration/cluster.sh \
-	test/integration/recover.sh \
-	test/unit/test_store_answers \
-	test/unit/test_store_faults \
-	test/unit/test_tunnel_memory \
-	test/golden/golden.sh \
-	test/unit/test_raft \
-	test/integration/test_lbctl \
-	test/integration/test_incus_client
-SOURCE_TESTS =
-CODE_TESTS =
-TESTS = $(LONG_TESTS) $(SOURCE_TESTS) $(CODE_TESTS)
-TEST_EXTENSIONS = .sh
+# Tests that are C programs, and the programs that only serve tests. Scripts: test/local.mk.
+test_programs =
+test_tools =
+check_PROGRAMS = $(test_programs) $(test_tools)
+TESTS = $(test_programs)
+TEST_EXTENSIONS = .sh .py
 
 # Seconds for a program that hangs, not for one that is slow: its log is kept, and says where.
 # In the foreground, so that an interrupt ends the tests with their make.
 TEST_LIMIT = 900
 LOG_COMPILER = timeout --foreground --verbose --kill-after=30 $(TEST_LIMIT)
 SH_LOG_COMPILER = $(LOG_COMPILER)
+PY_LOG_COMPILER = $(LOG_COMPILER)
 EXTRA_DIST = autogen.sh README.md LICENSE .clang-format .clang-tidy .eslintrc.json
 
 # One fragment a folder, from the ones that depend on nothing to the ones that
@@ -91,9 +77,7 @@ include test/fuzz/local.mk
 include test/torture/local.mk
 include test/simulation/local.mk
 include test/upgrade/local.mk
-include test/watch/local.mk
 include test/traffic/local.mk
-include test/procedures/local.mk
 include test/drills/local.mk
 include test/health/local.mk
 include test/shell/local.mk

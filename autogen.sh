@@ -13,11 +13,11 @@ list() {
     echo
 }
 
-# Prints the test programs of folder $1 that no list names: one that is named takes long, or isn't
-# always built.
-other_tests() {
-    for test in "$1"/test_*.c; do
-        grep -qE "${test%.c}( |\$)" Makefile.am "$1/local.mk" || echo "${test%.c}"
+# Prints those tests among $@ that the local.mk of their folder doesn't name. One that it names isn't
+# always run.
+unnamed() {
+    for test in "$@"; do
+        grep -qsE "${test%.c}( |\$)" "${test%/*}/local.mk" || echo "${test%.c}"
     done
 }
 
@@ -38,8 +38,12 @@ export LC_ALL
     list entity_mapper_headers $(ls src/entity/*.h | sed -n '/\.mapper\.h$/d; s/h$/mapper.h/p')
     list schema_files src/schema/checksums src/schema/released/*.sql src/schema/schema.sql \
         src/schema/update-*.sql
-    list unit_tests $(other_tests test/unit)
-    list integration_tests $(other_tests test/integration)
+    list unit_tests $(unnamed test/unit/test_*.c)
+    list integration_tests $(unnamed test/integration/test_*.c)
+    list shell_files $(find test -name '*.sh' -o -name '*.bash' | sort)
+    list shell_tests $(unnamed $(find test -name '*.sh' -perm -u+x | sort))
+    list python_files $(find test -name '*.py' | sort)
+    list python_tests $(unnamed $(find test -name '*.py' -perm -u+x ! -name torture.py | sort))
 } >sources.mk
 
 mkdir -p build-aux

@@ -18,7 +18,7 @@ bench_common = \
 # make bench builds what bench/run needs; make check builds it, too, so that it stays in order.
 bench_programs = bench/backend$(EXEEXT) bench/connect$(EXEEXT) bench/load$(EXEEXT) \
 	bench/stream$(EXEEXT) bench/watch$(EXEEXT)
-check_PROGRAMS += bench/backend bench/connect bench/load bench/stream bench/watch
+test_tools += bench/backend bench/connect bench/load bench/stream bench/watch
 bench_backend_SOURCES = bench/backend.c bench/program.c bench/program.h
 bench_backend_LDADD = $(base_libraries)
 bench_connect_SOURCES = bench/connect.c bench/program.c bench/program.h

@@ -1,2 +1,11 @@
 # Included by the Makefile.am at the top.
-EXTRA_DIST += test/README.md
+#
+# autogen.sh finds the tests in shell and Python. One that the local.mk of its folder names is left to
+# that file.
+EXTRA_DIST += test/README.md test/lsan.supp test/tsan.supp $(python_files) $(shell_files)
+TESTS += $(shell_tests) $(python_tests)
+
+# All that a test may run, besides its own program.
+test-tools: $(BUILT_SOURCES) $(bin_PROGRAMS) $(sbin_PROGRAMS) $(noinst_PROGRAMS) $(lib_LTLIBRARIES) \
+	$(check_LTLIBRARIES) $(test_tools)
+.PHONY: test-tools

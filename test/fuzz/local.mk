@@ -1,5 +1,5 @@
 # Included by the Makefile.am at the top. Each runs the inputs of its folder in corpus/.
-fuzz_tests = \
+test_programs += \
 	test/fuzz/fuzz_body \
 	test/fuzz/fuzz_certificate \
 	test/fuzz/fuzz_exchange \
@@ -14,8 +14,6 @@ fuzz_tests = \
 	test/fuzz/fuzz_wal \
 	test/fuzz/fuzz_websocket \
 	test/fuzz/fuzz_wire
-check_PROGRAMS += $(fuzz_tests)
-CODE_TESTS += $(fuzz_tests)
 test_fuzz_fuzz_body_SOURCES = test/fuzz/fuzz_body.c test/fuzz/replay.c
 test_fuzz_fuzz_certificate_SOURCES = test/fuzz/fuzz_certificate.c test/fuzz/replay.c
 test_fuzz_fuzz_exchange_SOURCES = test/fuzz/fuzz_exchange.c test/fuzz/replay.c

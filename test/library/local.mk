@@ -1,12 +1,6 @@
 # Included by the Makefile.am at the top.
-library_programs = test/library/test_records test/library/test_watch
-library_scripts = test/library/haproxy.sh test/library/members.sh
-library_python = test/library/failover.py test/library/half_dead.py
-check_PROGRAMS += $(library_programs) test/library/follow test/library/requests \
-	contrib/haproxy/lbstate-haproxy
-dist_check_SCRIPTS += $(library_scripts) $(library_python) test/library/install.sh
-CODE_TESTS += $(library_programs) $(library_scripts) $(library_python)
-SOURCE_TESTS += test/library/install.sh
+test_programs += test/library/test_records test/library/test_watch
+test_tools += test/library/follow test/library/requests contrib/haproxy/lbstate-haproxy
 EXTRA_DIST += contrib/haproxy/README.md test/library/README.md test/library/abi.c \
 	test/library/released/functions test/library/released/lbstate/lbstate.h
 
@@ -22,8 +16,3 @@ contrib_haproxy_lbstate_haproxy_LDADD = $(client_libraries)
 # So that one test can be run in a fresh folder.
 $(test_library_test_records_OBJECTS) $(test_library_test_watch_OBJECTS) \
 $(test_library_follow_OBJECTS) $(contrib_haproxy_lbstate_haproxy_OBJECTS): $(client_header)
-$(library_python:%=%.log): lbctl$(EXEEXT) lbstated$(EXEEXT) test/library/follow$(EXEEXT) \
-	test/library/requests$(EXEEXT)
-$(library_programs:%=%.log) $(library_scripts:.sh=.log) test/library/install.log: \
-	lbctl$(EXEEXT) lbstated$(EXEEXT) liblbstate.la test/library/follow$(EXEEXT) \
-	contrib/haproxy/lbstate-haproxy$(EXEEXT)

@@ -1,6 +1,5 @@
 # Included by the Makefile.am at the top.
-EXTRA_DIST += test/openapi/client.ts test/openapi/package.json test/openapi/package-lock.json \
-	test/openapi/tools.py
+EXTRA_DIST += test/openapi/client.ts test/openapi/package.json test/openapi/package-lock.json
 
 check-openapi: lbctl$(EXEEXT) lbstated$(EXEEXT) src/api/openapi.json
 	$(srcdir)/test/openapi/tools.py

@@ -2,8 +2,7 @@
 #
 # The simulation goes through link.sh together with the corrections, so that its calls of Raft reach
 # the corrected functions, as the engine's own calls do.
-EXTRA_DIST += test/simulation/README.md test/simulation/link-without.sh
-dist_check_SCRIPTS += test/simulation/finds.sh test/simulation/holds.sh
+EXTRA_DIST += test/simulation/README.md
 
 if ENGINE_CORRECTED
 check_LIBRARIES += libsimulation.a
@@ -48,7 +47,7 @@ libwithout-rollback.a: $(simulation_parts)
 	$(simulation_link_without) rollback $@ $(simulation_parts)
 CLEANFILES += libsimulated.a libwithout-new-leader.a libwithout-rollback.a
 
-check_PROGRAMS += \
+test_tools += \
 	test/simulation/simulate \
 	test/simulation/without-new-leader \
 	test/simulation/without-rollback
@@ -58,12 +57,7 @@ test_simulation_without_new_leader_SOURCES = $(simulation_main)
 test_simulation_without_new_leader_LDADD = libwithout-new-leader.a $(simulation_libraries)
 test_simulation_without_rollback_SOURCES = $(simulation_main)
 test_simulation_without_rollback_LDADD = libwithout-rollback.a $(simulation_libraries)
-LONG_TESTS += test/simulation/holds.sh
-SOURCE_TESTS += test/simulation/finds.sh
-
-test/simulation/holds.log test/simulation/finds.log: test/simulation/simulate$(EXEEXT)
-test/simulation/finds.log: test/simulation/without-new-leader$(EXEEXT) \
-	test/simulation/without-rollback$(EXEEXT)
+TESTS += test/simulation/finds.sh test/simulation/holds.sh
 
 SEEDS = 10000
 simulate: test/simulation/simulate

@@ -15,12 +15,11 @@ TORTURE_CHECK_SOURCES = \
 	test/torture/timeline.c \
 	test/torture/timeline.h
 
-check_PROGRAMS += test/torture/torture-check
+test_tools += test/torture/torture-check
 test_torture_torture_check_SOURCES = test/torture/check_main.c $(TORTURE_CHECK_SOURCES)
 test_torture_torture_check_LDADD = $(JANSSON_LIBS)
 
-check_PROGRAMS += test/torture/test_check
-CODE_TESTS += test/torture/test_check
+test_programs += test/torture/test_check
 test_torture_test_check_SOURCES = \
 	test/torture/test_check.c \
 	test/torture/history_text.c \
@@ -28,8 +27,7 @@ test_torture_test_check_SOURCES = \
 	$(TORTURE_CHECK_SOURCES)
 test_torture_test_check_LDADD = $(JANSSON_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += test/torture/test_check_watch
-CODE_TESTS += test/torture/test_check_watch
+test_programs += test/torture/test_check_watch
 test_torture_test_check_watch_SOURCES = \
 	test/torture/test_check_watch.c \
 	test/torture/history_text.c \
@@ -37,16 +35,14 @@ test_torture_test_check_watch_SOURCES = \
 	$(TORTURE_CHECK_SOURCES)
 test_torture_test_check_watch_LDADD = $(JANSSON_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += test/torture/test_check_random
-CODE_TESTS += test/torture/test_check_random
+test_programs += test/torture/test_check_random
 test_torture_test_check_random_SOURCES = \
 	test/torture/test_check_random.c \
 	test/torture/rng.h \
 	$(TORTURE_CHECK_SOURCES)
 test_torture_test_check_random_LDADD = $(JANSSON_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += test/torture/test_run
-CODE_TESTS += test/torture/test_run
+test_programs += test/torture/test_run
 test_torture_test_run_SOURCES = \
 	test/torture/test_run.c \
 	test/torture/deaths.c \
@@ -59,7 +55,7 @@ test_torture_test_run_SOURCES = \
 	test/torture/report.h
 test_torture_test_run_LDADD = $(JANSSON_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += test/torture/torture
+test_tools += test/torture/torture
 test_torture_torture_SOURCES = \
 	test/torture/call.c \
 	test/torture/call.h \
@@ -102,12 +98,6 @@ test_torture_torture_SOURCES = \
 	$(TORTURE_CHECK_SOURCES)
 test_torture_torture_CPPFLAGS = $(AM_CPPFLAGS) -DTOP_DIR=\"$(abs_top_srcdir)\"
 test_torture_torture_LDADD = $(test_libraries) $(JANSSON_LIBS)
-
-dist_check_SCRIPTS += test/torture/cluster.sh test/torture/network.sh
-# What they run of the daemon test/integration/cluster.sh and five.sh run, too.
-SOURCE_TESTS += test/torture/cluster.sh test/torture/network.sh
-test/torture/cluster.log test/torture/network.log: lbstated$(EXEEXT) lbctl$(EXEEXT) \
-	test/torture/torture$(EXEEXT) test/torture/torture-check$(EXEEXT) contrib/impair-link$(EXEEXT)
 
 # make torture SEED=7 TIME=600 NODES=5 TORTURE_FLAGS='--faults kill9'
 TIME = 60

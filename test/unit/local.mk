@@ -2,23 +2,14 @@
 #
 # Each test/unit/test_NAME.c is a test without an entry here (autogen.sh). It is linked with
 # everything (LDADD), of which the linker takes what it needs. Only what differs is said below.
-check_PROGRAMS += $(unit_tests)
-CODE_TESTS += $(unit_tests)
-# These are in LONG_TESTS.
-check_PROGRAMS += test/unit/test_raft test/unit/test_store_answers test/unit/test_store_faults \
-	test/unit/test_tunnel_memory
-
-unit_scripts = test/unit/test_configure.sh test/unit/test_engine_link.sh test/unit/test_schema_files.sh
-dist_check_SCRIPTS += $(unit_scripts)
-SOURCE_TESTS += $(unit_scripts)
+test_programs += $(unit_tests)
 
 if ENGINE_CORRECTED
 engine_tests = test/unit/test_engine_committed test/unit/test_engine_corrections \
 	test/unit/test_engine_disk test/unit/test_engine_node test/unit/test_engine_statements \
 	test/unit/test_engine_deletion test/unit/test_engine_writes test/unit/test_engine_errors \
 	test/unit/test_engine_raft test/unit/test_engine_delta test/unit/test_engine_damage
-check_PROGRAMS += $(engine_tests)
-CODE_TESTS += $(engine_tests)
+test_programs += $(engine_tests)
 open_engine = $(test_libraries) libengine-open.a $(ENGINE_LIBS) $(UV_LIBS) $(SQLITE_LIBS) \
 	$(base_libraries) $(CMOCKA_LIBS)
 test_unit_test_engine_committed_LDADD = $(open_engine)
@@ -103,6 +94,9 @@ test_unit_test_cluster_quorum_SOURCES = test/unit/test_cluster_quorum.c $(cluste
 test_unit_test_cluster_quorum_LINK = $(cluster_world_link)
 test_unit_test_cluster_records_SOURCES = test/unit/test_cluster_records.c $(cluster_world_sources)
 test_unit_test_cluster_records_LINK = $(cluster_world_link)
+test_unit_test_cluster_replication_SOURCES = test/unit/test_cluster_replication.c \
+	$(cluster_world_sources)
+test_unit_test_cluster_replication_LINK = $(cluster_world_link)
 test_unit_test_cluster_spread_SOURCES = test/unit/test_cluster_spread.c $(cluster_world_sources)
 test_unit_test_cluster_spread_LINK = $(cluster_world_link)
 test_unit_test_cluster_versions_SOURCES = test/unit/test_cluster_versions.c $(cluster_world_sources)

@@ -1,20 +1,12 @@
 # Included by the Makefile.am at the top.
-upgrade_source_tests = test/upgrade/previous_release.py test/upgrade/too_old.py \
-	test/upgrade/served_and_owned.py test/upgrade/stopped.py test/upgrade/previous_snapshots.py \
-	test/upgrade/status_check.py test/upgrade/spare_watch.py test/upgrade/stopped_recorded.py
-upgrade_code_tests = test/upgrade/damaged_leader.py test/upgrade/damaged_member.py \
-	test/upgrade/next_schema.py
-SOURCE_TESTS += $(upgrade_source_tests)
-LONG_TESTS += $(upgrade_code_tests)
-dist_check_SCRIPTS += $(upgrade_source_tests) $(upgrade_code_tests) test/upgrade/build-release \
-	test/upgrade/engines.sh test/upgrade/engines.py
-EXTRA_DIST += test/upgrade/README.md test/upgrade/checks.py test/upgrade/cluster.py \
-	test/upgrade/damage.py test/upgrade/leases.py \
-	test/data/schema-1-cluster.tar.xz test/data/schema-2-cluster.tar.xz \
-	test/upgrade/snapshots.py test/upgrade/subscriber.py test/upgrade/next_update.sql
+EXTRA_DIST += test/upgrade/README.md test/upgrade/build-release test/upgrade/next_update.sql \
+	test/data/schema-1-cluster.tar.xz test/data/schema-2-cluster.tar.xz
+
+# Only contrib/check runs it, because it needs a second build, with the other engine.
+EXTRA_DIST += test/upgrade/engines.py
 
 # This tree's daemon with one more schema version. Its schema object replaces that of libstore.a.
-check_PROGRAMS += test/upgrade/lbstated-next
+test_tools += test/upgrade/lbstated-next
 test_upgrade_lbstated_next_SOURCES = $(lbstated_SOURCES) test/upgrade/next_feature.c
 nodist_test_upgrade_lbstated_next_SOURCES = test/upgrade/next_schema_sql.c
 test_upgrade_lbstated_next_LDADD = $(lbstated_LDADD)
@@ -28,8 +20,6 @@ test/upgrade/next_schema_sql.c: $(srcdir)/src/store/embed_schema.sh $(schema_fil
 	tee $@.d/update-$$(($$# + 2)).sql <$(srcdir)/test/upgrade/next_update.sql >>$@.d/schema.sql && \
 	$(SHELL) $(srcdir)/src/store/embed_schema.sh $@.d >$@.d/out && mv $@.d/out $@ && rm -r $@.d
 CLEANFILES += test/upgrade/next_schema_sql.c
-
-$(upgrade_source_tests:%=%.log) $(upgrade_code_tests:%=%.log): test/upgrade/lbstated-next$(EXEEXT)
 
 mostlyclean-local:
 	rm -rf releases
