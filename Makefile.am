@@ -34,9 +34,8 @@ TESTS = $(test_programs)
 TEST_EXTENSIONS = .sh .py
 
 # Seconds for a program that hangs, not for one that is slow: its log is kept, and says where.
-# In the foreground, so that an interrupt ends the tests with their make.
 TEST_LIMIT = 900
-LOG_COMPILER = timeout --foreground --verbose --kill-after=30 $(TEST_LIMIT)
+LOG_COMPILER = $(srcdir)/test/limit $(TEST_LIMIT) $(SANITIZERS)
 SH_LOG_COMPILER = $(LOG_COMPILER)
 PY_LOG_COMPILER = $(LOG_COMPILER)
 EXTRA_DIST = autogen.sh README.md LICENSE .clang-format .clang-tidy .eslintrc.json

@@ -43,6 +43,7 @@ AS_CASE([$enable_sanitize],
   [yes], [AC_MSG_ERROR([--enable-sanitize wants a list, such as --enable-sanitize=address,undefined])],
   [LBSTATE_CFLAGS="$LBSTATE_CFLAGS -fsanitize=$enable_sanitize -fno-sanitize-recover=all -fno-omit-frame-pointer -g"
    LBSTATE_LDFLAGS="$LBSTATE_LDFLAGS -fsanitize=$enable_sanitize"])
+AC_SUBST([SANITIZERS], [$enable_sanitize])
 
 LBSTATE_ENGINE
 LBSTATE_PACKAGE([UV], [libuv >= 1.44], [libuv1-dev])

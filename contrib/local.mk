@@ -4,6 +4,13 @@ EXTRA_DIST += \
 	contrib/check \
 	contrib/check-format \
 	contrib/check-includes \
+	contrib/checks/README.md \
+	contrib/checks/builds.py \
+	contrib/checks/levels.py \
+	contrib/checks/main.py \
+	contrib/checks/plan.py \
+	contrib/checks/results.py \
+	contrib/checks/steps.py \
 	contrib/cluster \
 	contrib/cluster-common.sh \
 	contrib/conntrackd.conf \

@@ -2,7 +2,7 @@
 #
 # autogen.sh finds the tests in shell and Python. One that the local.mk of its folder names is left to
 # that file.
-EXTRA_DIST += test/README.md test/pytest.ini test/lsan.supp test/tsan.supp \
+EXTRA_DIST += test/README.md test/limit test/plan.toml test/pytest.ini test/lsan.supp test/tsan.supp \
 	$(python_files) $(shell_files)
 TESTS += $(shell_tests) $(python_tests)
 

@@ -1,0 +1,136 @@
+"""The release archive, and its builds with their tests."""
+import os
+import pathlib
+import re
+import subprocess
+import threading
+from collections.abc import Callable, Sequence
+
+import results
+from steps import Argument, Run
+
+N_CPUS = len(os.sched_getaffinity(0))
+N_WAITING = 3 * N_CPUS + 1  # Such tests use about a fifth of a processor.
+N_COMPUTING = N_CPUS + 1
+
+# Each folder is built only once, so dependencies on headers aren't needed. Tracking them would
+# start several processes for each object file.
+ONCE = "--disable-dependency-tracking"
+CLANG = ["CC=clang", "CFLAGS=-O1 -gline-tables-only"]
+OPTIONS = {
+    "gcc": ["CC=gcc", "CFLAGS=-O2"],  # Debugging information would make it a fifth slower.
+    "asan": [*CLANG, "--enable-sanitize=address,undefined"],
+    "tsan": [*CLANG, "--enable-sanitize=thread"],
+}
+
+
+class Archive:
+    """The release archive FILE, made in the build folder DIST and unpacked in SOURCE."""
+
+    def __init__(self, run: Run, top: pathlib.Path) -> None:
+        version = re.search(r"AC_INIT\(\[lbstate\], \[(.*?)\]", (top / "configure.ac").read_text())
+        assert version
+        self.run = run
+        self.top = top
+        self.dist = run.work / "dist"
+        self.source = run.work / f"lbstate-{version[1]}"
+        self.file = run.work / f"{self.source.name}.tar.xz"
+
+    def make(self) -> bool:
+        self.dist.mkdir()
+        (self.run.work / "tree").symlink_to(self.top)  # configure refuses some paths.
+        script = f"""
+            (cd ../tree && ./autogen.sh)
+            ../tree/configure {ONCE} CFLAGS=-O0
+            make -j{N_CPUS} dist XZ_OPT=-0
+            mv {self.file.name} ..
+            tar -C .. -xf ../{self.file.name}"""
+        return self.run.prepare("archive", ["sh", "-ec", script], self.dist)
+
+
+class Build:
+    """A build of KIND (gcc, asan or tsan). ROOT is a command that runs another one in Debian 13."""
+
+    def __init__(self, archive: Archive, kind: str, root: Sequence[Argument] = ()) -> None:
+        self.run = archive.run
+        self.source = archive.source
+        self.kind = kind
+        self.is_wanted: Callable[[str], bool] = lambda _: False
+        self.root = root
+        self.name = f"{kind}-dqlite" if root else kind
+        self.folder = self.run.work / self.name
+        self.tests: list[str] = []
+        self.is_built = False
+        self.has_ended = threading.Event()
+
+    def choose(self, is_wanted: Callable[[str], bool]) -> "Build":
+        """Says which tests the next make() builds, and which then run."""
+        self.is_wanted = is_wanted
+        return self
+
+    def configure(self) -> bool:
+        if self.folder.exists():
+            return self.is_built
+        self.folder.mkdir()
+        # mold links the test programs in a fraction of the time.
+        command = [*self.root, f"../{self.source.name}/configure", ONCE, "--enable-werror",
+                   "LDFLAGS=-fuse-ld=mold", *OPTIONS[self.kind]]
+        return self.run.prepare(f"{self.name}-configure", command, self.folder)
+
+    def variable(self, name: str) -> list[str]:
+        return subprocess.check_output(
+            ["make", "--silent", "--eval", f"print: ; @echo $({name})", "print"], cwd=self.folder,
+            text=True).split()
+
+    def make(self) -> bool:
+        """Builds the programs, and only those tests that will run."""
+        try:
+            if self.configure():
+                self.tests = self.run.plan.in_order(filter(self.is_wanted, self.variable("TESTS")))
+                programs = sorted(set(self.tests) & set(self.variable("test_programs")))
+                self.is_built = self.run.prepare(
+                    f"{self.name}-build",
+                    self.make_command(N_CPUS, "check", "TESTS=",
+                                      f"test_programs={' '.join(programs)}"), self.folder)
+            return self.is_built
+        finally:
+            self.has_ended.set()
+
+    def make_command(self, n_jobs: int, *arguments: str) -> list[Argument]:
+        return [*self.root, "make", f"-j{n_jobs}", *arguments]
+
+    def test_waiting(self) -> None:
+        self.test("waiting", N_WAITING, True)
+
+    def test_computing(self) -> None:
+        self.test("computing", N_COMPUTING, False)
+
+    def test(self, label: str, n_jobs: int, are_waiting: bool) -> None:
+        """Waits for make(), which another thread may call."""
+        self.has_ended.wait()
+        tests = [test for test in self.tests if self.run.plan.has("waiting", test) == are_waiting]
+        if not self.is_built or not tests:
+            return
+        name = f"{self.name}-{label}-tests"
+        command = self.make_command(n_jobs, "-k", "check-TESTS", f"TESTS={' '.join(tests)}",
+                                    "test_programs=", f"TEST_SUITE_LOG={label}.log")
+        status, output = self.run.execute(name, command, self.folder, n_tests=len(tests))
+        found = [self.read_result(test) for test in tests]
+        n_failed = sum(result.n_failed for result in found)
+        if status != 0 and n_failed == 0:
+            n_failed = 1
+            self.run.add(name, name, results.Result(n_failed=1), output)
+        self.run.say(f"{name}: {sum(result.n_passed for result in found)} passed, "
+                     f"{n_failed} failed, {sum(len(result.skips) for result in found)} skipped")
+
+    def read_result(self, test: str) -> results.Result:
+        name = f"{self.name}/{re.sub(r'[.](sh|py)$', '', test)}"
+        log, verdict = (path.read_text(errors="replace") if path.exists() else ""
+                        for path in (self.run.work / f"{name}.{end}" for end in ("log", "trs")))
+        match = re.search(r"^:test-result: *(\w+)", verdict, re.M)
+        result = results.count(log, match[1] if match else "MISSING")
+        self.run.add(test, name, result, log or "The test hasn't run.")
+        wall_s, cpu_s = results.seconds(log)
+        with (self.run.work / "times").open("a") as times:
+            print(f"{cpu_s:6.1f} {wall_s:6.1f} {self.name} {test}", file=times)
+        return result

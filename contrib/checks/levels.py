@@ -1,0 +1,180 @@
+"""The packages and the steps of each level, and of each part of --all."""
+import dataclasses
+import functools
+import platform
+from collections.abc import Callable, Sequence
+
+from builds import N_CPUS, ONCE, Archive, Build
+from steps import Argument, Job
+
+HAS_DQLITE = platform.freedesktop_os_release().get("VERSION_CODENAME") != "bookworm"
+
+
+@dataclasses.dataclass
+class Part:
+    """SETUP has the options of contrib/setup for this machine, and NEWEST_SETUP those for Debian
+    13. That is a root of contrib/dqlite, unless the machine has dqlite itself."""
+    steps: Callable[["Checks"], object]
+    setup: str
+    newest_setup: str = ""
+
+    def machine_options(self) -> list[str]:
+        if HAS_DQLITE or not self.newest_setup:
+            return f"{self.setup} {self.newest_setup}".split()
+        return [*self.setup.split(), "--roots"]
+
+
+class Checks:
+    def __init__(self, archive: Archive) -> None:
+        self.archive = archive
+        self.run = archive.run
+        self.plan = archive.run.plan
+        self.top = archive.top
+        self.root: list[Argument] = [] if HAS_DQLITE else [self.top / "contrib/dqlite", "--run"]
+        self.shared: dict[str, Build] = {}
+
+    def set_up_root(self, options: str) -> bool:
+        return not (self.root and options) or self.run.prepare(
+            "debian-13", [*self.root, "contrib/setup", *options.split()], self.top)
+
+    def test(self, builds: Sequence[Build], early: Sequence[Job] = (),
+             fillers: Sequence[Job] = ()) -> None:
+        """Runs the tests of BUILDS, of which the first is made. The README explains the queues."""
+        self.run.side_by_side(
+            (0, [build.test_waiting for build in builds]),
+            (5, [*early, *(build.make for build in builds[1:]),
+                 *(build.test_computing for build in builds)]),
+            (19, fillers))
+
+    def gcc(self, root: Sequence[Argument] = ()) -> Build:
+        """Returns the build with gcc that the parts of --all share."""
+        build = Build(self.archive, "gcc", root)
+        if self.shared.setdefault(build.name, build) is build:
+            build.make()
+        return self.shared[build.name]
+
+    # -- Steps
+
+    def build_previous_release(self, build: Build) -> None:
+        self.run.prepare("previous-release", [self.archive.source / "test/upgrade/build-release"],
+                         build.folder)
+
+    def lint(self, machine: Build, newest: Build, *options: str) -> None:
+        """The linters of Debian 13 find more. Those of the machine see the code for its engine."""
+        lint = self.top / "contrib/lint"
+        self.run.check("includes", ["contrib/check-includes"], self.top)
+        self.run.check("format", ["contrib/check-format"], self.top)
+        if machine.root != newest.root and machine.is_built:
+            self.run.check("lint-cowsql", [lint, *options, "--engine", machine.folder], self.top)
+        newest.has_ended.wait()
+        if newest.is_built:
+            self.run.check("lint", [*newest.root, lint, *options, newest.folder], self.top)
+            self.run.check("lint-test", [*newest.root, self.archive.source / "test/shell/lint.sh"],
+                           newest.folder)
+
+    def distcheck(self) -> None:
+        """It builds, installs and uninstalls from read-only files. The tests have other builds."""
+        self.run.check("distcheck", [
+            "make", f"-j{N_CPUS}", "distcheck", "XZ_OPT=-0", "TESTS=", "check_PROGRAMS=",
+            "check_LIBRARIES=", "check_LTLIBRARIES=",
+            f"DISTCHECK_CONFIGURE_FLAGS=--enable-werror {ONCE} CFLAGS=-O0"], self.archive.dist)
+
+    def change_engines(self, cowsql: Build, dqlite: Build) -> None:
+        dqlite.has_ended.wait()
+        if dqlite.root and cowsql.is_built and dqlite.is_built:
+            self.run.check(
+                "cowsql-to-dqlite",
+                dqlite.make_command(1, "check-TESTS", "TESTS=test/upgrade/engines.py",
+                                    "test_programs=", "TEST_SUITE_LOG=engines.log", "VERBOSE=1"),
+                dqlite.folder, {"LBSTATE_COWSQL_DAEMON": str(cowsql.folder / "lbstated")})
+
+    def make(self, name: str, build: Build, *arguments: str) -> None:
+        if build.is_built:
+            self.run.check(name, build.make_command(1, *arguments), build.folder)
+
+    # -- Levels
+
+    def first(self) -> None:
+        build = Build(self.archive, "gcc").choose(functools.partial(self.plan.has, "first"))
+        if build.make():
+            self.test([build])
+
+    def quick(self) -> None:
+        build = Build(self.archive, "gcc").choose(lambda _: True)
+        if build.make():
+            self.test([build], fillers=[lambda: self.lint(build, build), self.distcheck])
+
+    def ci(self) -> Build:
+        gcc, tsan = Build(self.archive, "gcc"), Build(self.archive, "tsan")
+        asan = Build(self.archive, "asan", self.root)
+        for build in (gcc, asan, tsan):
+            build.choose(functools.partial(self.plan.runs_in_ci, build.kind))
+        if gcc.make():
+            self.test([gcc, asan, tsan], early=[lambda: self.build_previous_release(gcc)],
+                      fillers=[self.distcheck, lambda: self.lint(gcc, asan, "--changed")])
+            self.change_engines(gcc, asan)
+        return gcc
+
+    def torture(self) -> None:
+        self.make("torture", self.ci(), "torture", "SEED=1", "TIME=40", "NODES=3")
+
+    # -- Parts of --all
+
+    def all_linters(self) -> None:
+        self.lint(self.gcc(), self.gcc(self.root))
+        self.distcheck()
+
+    def all_tests(self, kind: str, with_dqlite: bool = False) -> None:
+        root = self.root if with_dqlite else []
+        build = self.gcc(root) if kind == "gcc" else Build(self.archive, kind, root)
+        build.choose(lambda test: self.plan.can_run(kind, test) and
+                     not self.plan.has("older_releases", test))
+        if build.make():
+            self.test([build])
+
+    def older_releases(self) -> None:
+        builds = [self.gcc(), self.gcc(self.root)] if self.root else [self.gcc()]
+        for build in builds:
+            if build.choose(functools.partial(self.plan.has, "older_releases")).make():
+                self.test([build])
+        self.change_engines(builds[0], builds[-1])
+
+    def packages(self) -> None:
+        new, old, scratch = (self.run.work / name
+                             for name in ("package", "package-previous", "package-test"))
+        steps: dict[str, list[Argument]] = {
+            "package": ["contrib/package", new, self.archive.file],
+            "package-previous": ["contrib/package", "--previous", old],
+            "package-test": ["contrib/package-test", "--systemd", "--previous", old, new, scratch]}
+        for name, command in steps.items():
+            if not self.run.check(name, command, self.top):
+                break
+
+    def kernels(self) -> None:
+        self.make("kernels", self.gcc(), "traffic-kernels")
+
+    def tortures(self) -> None:
+        self.make("torture", self.gcc(), "torture", "SEED=1", "TIME=300", "NODES=3")
+        self.make("torture-five", self.gcc(self.root), "torture", "SEED=2", "TIME=300", "NODES=5")
+        self.make("simulation", self.gcc(), "simulate", "SEED=2001")
+        self.make("traffic-torture", self.gcc(), "traffic-torture", "SEED=3", "TIME=600")
+
+
+TESTS = "--tools --servers"
+FIRST = Part(Checks.first, "--check")
+QUICK = Part(Checks.quick, f"{TESTS} --clang --linters")
+CI = Part(Checks.ci, f"{TESTS} --clang", "--tools --clang --linters")
+TORTURE = dataclasses.replace(CI, steps=Checks.torture)
+
+PARTS = {"linters": Part(Checks.all_linters, "--tools --clang", "--tools --clang --linters")}
+for name, options in (("gcc", TESTS), ("asan", f"{TESTS} --clang"), ("tsan", f"{TESTS} --clang")):
+    PARTS[name] = Part(functools.partial(Checks.all_tests, kind=name), options)
+    if not HAS_DQLITE:
+        PARTS[f"{name}-dqlite"] = Part(
+            functools.partial(Checks.all_tests, kind=name, with_dqlite=True), "--check", options)
+PARTS |= {
+    "releases": Part(Checks.older_releases, "--tools", "--tools"),
+    "packages": Part(Checks.packages, "--tools --packaging --roots"),
+    "kernels": Part(Checks.kernels, "--tools"),
+    "tortures": Part(Checks.tortures, "--tools", "--tools"),
+}
