@@ -9,7 +9,8 @@ from typing import Any
 
 from cells import restart_time
 from report import markdown, number
-from systems import NODES, SYSTEMS, Lbstate, wait_until
+from systems import NODES, SYSTEMS, Lbstate
+from waiting import wait_for
 
 # The fault, its signal, its number of trials, and the goals in ms for median and 99th percentile.
 FAULTS = (("is killed", signal.SIGKILL, 30, 100, 300),
@@ -36,8 +37,8 @@ def fail_leader(cluster: Lbstate, fault: signal.Signals, clients: int) -> dict[s
     random.shuffle(followers)  # A single client uses the first.
     load = cluster.load("update", followers, clients=clients, seconds=1)
     time.sleep(random.uniform(*FAULT_SECONDS))
-    process, cluster.processes[leader] = cluster.processes[leader], None
-    assert process
+    process = cluster.daemons[leader].running_process()
+    cluster.daemons[leader].process = None  # So figures() doesn't complain of its end.
     try:
         process.send_signal(fault)
         figures = cluster.figures(load)
@@ -48,7 +49,7 @@ def fail_leader(cluster: Lbstate, fault: signal.Signals, clients: int) -> dict[s
         print(f"  {cluster.name}: {figures['problem']}", file=sys.stderr)
     cluster.start(leader)
     cluster.first_write(leader)
-    wait_until("the former leader has caught up", lambda: has_caught_up(cluster))
+    wait_for("the former leader to catch up", lambda: has_caught_up(cluster))
     return figures
 
 

@@ -8,7 +8,8 @@ import statistics
 import threading
 import time
 
-from systems import NODES, PATIENCE, BenchError, wait_until
+from systems import NODES, PATIENCE, BenchError
+from waiting import SHORTEST_PAUSE_S, wait_for
 
 REPEATS = 9
 MANY = "/1.0/networks/more"  # Has all records but the first 1,000.
@@ -125,8 +126,9 @@ def catch_up_time(cluster, seconds):
         time.sleep(seconds)
         begin = time.monotonic()
         cluster.start(follower)
-        cluster.wait_ready(follower)
-        wait_until("a follower of lbstate catches up", has_caught_up)
+        wait_for("a follower of lbstate to be ready", cluster.members[follower].is_ready,
+                 SHORTEST_PAUSE_S)
+        wait_for("a follower of lbstate to catch up", has_caught_up, SHORTEST_PAUSE_S)
         if load.poll() is not None:
             raise BenchError("the updates ended before the follower had caught up")
         return time.monotonic() - begin

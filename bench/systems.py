@@ -5,6 +5,7 @@ again, and Cluster.close() ends it.
 """
 import json
 import os
+import pathlib
 import shutil
 import socket
 import statistics
@@ -14,8 +15,13 @@ import urllib.request
 from collections.abc import Iterable
 from typing import Any
 
+import cluster
+from member import Member, Release
+from processes import Daemon
+from waiting import LIMIT_S, wait_for
+
 NODES = range(3)
-PATIENCE = 120  # Seconds for anything that a cluster should do by itself.
+PATIENCE = LIMIT_S  # Seconds for anything that a cluster should do by itself.
 MORE = 1000  # Number of the first record that isn't in the set "base": RECORD_LISTED of record.h.
 
 
@@ -31,20 +37,16 @@ def command(*words: str) -> str:
     return done.stdout
 
 
-def wait_until(what, is_so):
-    end = time.monotonic() + PATIENCE
-    while not is_so():
-        if time.monotonic() > end:
-            raise BenchError(f"{what}: not within {PATIENCE} s")
-        time.sleep(0.05)
-
-
 def free_ports(count: int) -> list[int]:
     sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
     ports = [s.getsockname()[1] for s in sockets]
     for s in sockets:
         s.close()
     return ports
+
+
+class Detached(Daemon):
+    has_own_session = True  # An interrupt of the terminal is for bench/run alone.
 
 
 class Cluster:
@@ -55,7 +57,7 @@ class Cluster:
     def __init__(self, directory: str, build: str) -> None:
         self.directory = os.path.join(directory, self.name)
         self.build = build
-        self.processes = [None for _ in NODES]
+        self.daemons = [Detached(pathlib.Path(self.path(node, "log"))) for node in NODES]
         self.next_record = MORE
         for node in NODES:
             os.makedirs(self.path(node), mode=0o700)
@@ -88,33 +90,31 @@ class Cluster:
 
     # -- Processes -------------------------------------------------------------
 
+    @property
+    def processes(self):
+        return [daemon.process for daemon in self.daemons]
+
     def start(self, node: int, *more: str) -> None:
-        with open(self.path(node, "log"), "ab") as log:
-            self.processes[node] = subprocess.Popen(
-                [*self.command_of(node), *more], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                start_new_session=True)  # An interrupt of the terminal is for bench/run alone.
+        self.daemons[node].command = self.command_of(node)
+        self.daemons[node].start(*more)
 
     def kill(self, nodes: Iterable[int]) -> None:
-        """kill -9, as a power failure would end them."""
-        running = [self.processes[node] for node in nodes if self.processes[node]]
-        for process in running:
-            process.kill()
-        for process in running:
-            process.wait()
-        for node in nodes:
-            self.processes[node] = None
+        """kill -9 for all at once, as a power failure would end them."""
+        running = [self.daemons[node] for node in nodes if self.daemons[node].process]
+        for daemon in running:
+            daemon.process.kill()
+        for daemon in running:
+            daemon.kill()
 
     def check(self) -> None:
-        for node in NODES:
-            process = self.processes[node]
-            if process and process.poll() is not None:
-                with open(self.path(node, "log"), errors="replace") as log:
-                    end = "".join(log.readlines()[-5:])
-                raise BenchError(f"node {node + 1} of {self.name} ended by itself:\n{end}")
+        for node, daemon in enumerate(self.daemons):
+            if daemon.process and daemon.process.poll() is not None:
+                raise BenchError("\n".join([f"node {node + 1} of {self.name} ended by itself:",
+                                            *daemon.last_lines(5)]))
 
     def wait_leader(self) -> int:
         """The node that leads."""
-        wait_until(f"{self.name} has a leader", lambda: self.leader() is not None)
+        wait_for(f"a leader of {self.name}", lambda: self.leader() is not None)
         return self.leader()
 
     # -- Load ------------------------------------------------------------------
@@ -240,38 +240,37 @@ class Lbstate(Cluster):
 
     def __init__(self, directory: str, build: str) -> None:
         super().__init__(directory, build)
-        self.programs = build  # The folder of lbstated and lbctl.
+        self.members = [
+            Member(f"node{node + 1}", pathlib.Path(self.path(node)), self.addresses[node],
+                   self.daemons[node]) for node in NODES]
+        self.install(build)
+
+    def install(self, programs: str) -> None:
+        """PROGRAMS is the folder of lbstated and lbctl."""
+        for member in self.members:
+            member.install(Release.in_folder(programs))
+
+    def servers(self) -> list[str]:
+        return [member.socket for member in self.members]
 
     def lbctl(self, *words: str) -> str:
-        return command(os.path.join(self.programs, "lbctl"), "--socket", self.path(0, "socket"),
-                       *words)
+        """Tries once, because a measurement must not include a repetition."""
+        first = self.members[0]
+        return command(first.release.lbctl, "--socket", first.socket, *words)
 
     def status(self) -> Any:
-        return json.loads(self.lbctl("query", "/internal/cluster/status"))
+        return self.members[0].get("/internal/cluster/status")
 
     def command_of(self, node):
-        return [os.path.join(self.programs, "lbstated"), "--state-dir", self.path(node, "state"),
-                "--socket", self.path(node, "socket")]
-
-    def wait_ready(self, node):
-        def is_ready():
-            self.check()
-            return subprocess.run(
-                [os.path.join(self.programs, "lbctl"), "--socket", self.path(node, "socket"),
-                 "query", "/internal/ready"],
-                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL).returncode == 0
-        wait_until(f"node {node + 1} of lbstate is ready", is_ready)
+        return self.daemons[node].command
 
     def form(self) -> None:
-        self.start(0)
-        self.wait_ready(0)
-        self.lbctl("cluster", "enable", "node1", self.addresses[0])
-        for node in NODES[1:]:
-            token = self.lbctl("cluster", "add", f"node{node + 1}").split()[-1]
-            self.start(node, "--join", token, "--cluster-address", self.addresses[node])
-            self.wait_ready(node)
-        wait_until("three nodes of lbstate vote",
-                   lambda: self.status()["health"]["voters_online"] == len(NODES))
+        formed = cluster.Cluster()
+        for member in self.members:
+            member.daemon.start(*formed.invite(member))
+            member.await_ready()
+        wait_for("three voters of lbstate",
+                 lambda: self.status()["health"]["voters_online"] == len(NODES))
         self.lbctl("network", "create", "uplink", "--type", "physical", "parent=bench",
                    "ipv4.gateway=192.0.2.1/24", "ipv4.ovn.ranges=192.0.2.100-192.0.2.254",
                    "ipv4.routes=10.0.0.0/8")
@@ -291,7 +290,7 @@ class Baseline(Lbstate):
 
     def __init__(self, directory: str, build: str, programs: str) -> None:
         super().__init__(directory, build)
-        self.programs = programs
+        self.install(programs)
 
     def protocol(self) -> str:
         return Lbstate.name

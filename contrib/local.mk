@@ -14,11 +14,15 @@ EXTRA_DIST += \
 	contrib/kill \
 	contrib/lab/README.md \
 	contrib/lab/browser.py \
+	contrib/lab/cluster.py \
 	contrib/lab/demo.py \
 	contrib/lab/lab.py \
+	contrib/lab/member.py \
 	contrib/lab/packages.py \
+	contrib/lab/processes.py \
 	contrib/lab/routing.py \
 	contrib/lab/screenshot.py \
+	contrib/lab/waiting.py \
 	contrib/lint \
 	contrib/package \
 	contrib/package-steps \

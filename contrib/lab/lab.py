@@ -12,7 +12,6 @@ process ends with the thread that started it, so even `kill -9` leaves only a fo
 import contextlib
 import ctypes
 import functools
-import http.client
 import ipaddress
 import json
 import os
@@ -24,40 +23,26 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import IO, Any, TypeVar
+from collections.abc import Iterator, Mapping, Sequence
+from typing import IO, Any
 
-LIMIT_S = 120  # For something that hangs, not for something slow.
+import processes
+from cluster import Cluster
+from member import Member, Release, without_envelope
+from processes import Argument, Process
+from waiting import LIMIT_S, Failure, wait_for
+
+__all__ = ["LIMIT_S", "SKIPPED", "TWO_CAPABILITIES", "Argument", "Daemon", "Failure", "Host",
+           "Interface", "Lab", "Link", "Namespace", "Node", "Process", "has_bridge_netfilter",
+           "leave_network", "running_lab", "wait_for"]
+
 SKIPPED = 77
+CLUSTER_PORT = 8443
 CLONE_NEWUSER = 0x10000000
 CLONE_NEWNET = 0x40000000
 TWO_CAPABILITIES = ("setpriv", "--inh-caps=-all", "--bounding-set=-all,+net_admin,+net_raw")
 
-T = TypeVar("T")
-Argument = str | int | pathlib.Path
-Process = subprocess.Popen[bytes]
-
 libc = ctypes.CDLL(None, use_errno=True)
-
-
-class Failure(Exception):
-    """A command or request has failed. wait_for() tries again."""
-
-
-def wait_for(what: str, attempt: Callable[[], T | None], pause_s: float = 0.05) -> T:
-    """Repeats ATTEMPT until it returns a true value, and returns that."""
-    deadline = time.monotonic() + LIMIT_S
-    while True:
-        try:
-            if result := attempt():
-                return result
-            last = repr(result)
-        except Failure as failure:
-            last = str(failure)
-        if time.monotonic() > deadline:
-            raise AssertionError(f"waited in vain for {what}: {last}")
-        time.sleep(pause_s)
 
 
 def check_call(result: int) -> None:
@@ -280,55 +265,39 @@ class Host(Namespace):
             interface.plug_in()
 
 
-class Daemon:
+class Daemon(processes.Daemon):
+    """A daemon on HOST. It must stop cleanly when the lab ends."""
+
     def __init__(self, host: Host, label: str, *command: Argument) -> None:
+        super().__init__(host.log(label), *command)
         self.host = host
         self.label = label
-        self.command = command
-        self.log = host.log(label)
-        self.process: Process | None = None
         host.lab.daemons.append(self)
 
-    def start(self, *options: Argument) -> None:
-        assert not self.process
-        self.process = self.host.spawn(self.label, *self.command, *options)
-
-    def send(self, how: signal.Signals) -> None:
-        assert self.process and self.process.poll() is None, f"{self.log.stem} has ended"
-        self.process.send_signal(how)
-
-    def reap(self, expected: int = 0) -> None:
-        """Sanitizers report through the exit status."""
-        assert self.process
-        status = self.process.wait(LIMIT_S)
-        self.process = None
-        assert status == expected, "\n".join(
-            [f"{self.log.stem} ended with {status}; its log ends with:",
-             *self.log.read_text(errors="replace").splitlines()[-40:]])
-
-    def stop(self, how: signal.Signals = signal.SIGTERM) -> None:
-        self.send(how)
-        self.reap(0 if how == signal.SIGTERM else -how)
+    def spawn(self, *command: Argument) -> Process:
+        return self.host.spawn(self.label, *command)
 
 
 class Node(Host):
-    """A host that forwards packets. STORE is its lbstated, and TRAFFIC its lbtrafficd."""
+    """A host that forwards packets. STORE is its lbstated, and TRAFFIC its lbtrafficd.
+
+    MEMBER is STORE as cluster.py knows it. Its lbctl() and get() repeat what fails. The methods of
+    a node try once, because the caller may have cut the node off.
+    """
 
     def __init__(self, lab: "Lab", name: str, number: int, *links: Link) -> None:
         super().__init__(lab, name, number, *links)
         self.set_forwarding(True)
-        self.socket = lab.folder / f"{name}.socket"
-        self.store = Daemon(self, "lbstated", lab.build / "lbstated", "--socket", self.socket,
-                            "--state-dir", lab.folder / name)
+        self.store = Daemon(self, "lbstated")
+        self.member = Member(name, lab.folder, f"{self.ipv4}:{CLUSTER_PORT}", self.store)
+        self.member.install(Release.in_folder(lab.build))
+        self.socket = pathlib.Path(self.member.socket)
         self.traffic = Daemon(self, "lbtrafficd", *TWO_CAPABILITIES, lab.build / "lbtrafficd",
                               "--socket", self.socket)
 
     def await_ready(self) -> None:
-        def is_ready() -> bool:
-            self.store.send(signal.SIGCONT)  # Fails at once if the daemon has ended.
-            self.request("GET", "/internal/ready")
-            return True
-        wait_for(f"{self.name} to be ready", is_ready)
+        self.store.send(signal.SIGCONT)  # A frozen daemon would never answer.
+        self.member.await_ready()
 
     def lbctl(self, *arguments: Argument, stdin: str = "") -> str:
         return self.run(self.lab.build / "lbctl", "--socket", self.socket, *arguments, stdin=stdin)
@@ -337,27 +306,17 @@ class Node(Host):
     def send(self, method: str, target: str, body: object = None,
              headers: Mapping[str, str] | None = None) -> Iterator[IO[bytes]]:
         """Yields the body of lbstated's response. Raises Failure for an error."""
-        what = f"{self.name}: {method} {target}"
-        with contextlib.closing(http.client.HTTPConnection("lbstate")) as connection:
-            connection.sock = socket.socket(socket.AF_UNIX)
-            connection.sock.settimeout(LIMIT_S)
-            try:
-                connection.sock.connect(str(self.socket))
-                connection.request(method, target, None if body is None else json.dumps(body),
-                                   headers or {})
-                with connection.getresponse() as response:
-                    if response.status >= 300:
-                        raise Failure(f"{what}: {response.status} {response.read(1000)!r}")
-                    yield response
-            except (OSError, http.client.HTTPException) as error:
-                raise Failure(f"{what}: {error!r}") from error
+        with self.member.send(method, target, body, headers) as response:
+            if response.status >= 300:
+                raise Failure(f"{self.name}: {method} {target}: {response.status} "
+                              f"{response.read(1000)!r}")
+            yield response
 
     def request(self, method: str, target: str, body: object = None,
                 headers: Mapping[str, str] | None = None) -> Any:
         """Returns the decoded response, without the envelope that all but /2.0 have."""
         with self.send(method, target, body, headers) as response:
-            value = json.loads(response.read() or "null")
-        return value if target.startswith("/2.0") else value["metadata"]
+            return without_envelope(target, json.loads(response.read() or "null"))
 
     def records(self, kind: str) -> dict[str, Any]:
         """Returns the records of a kind of the watch, such as `holder`, by their names."""
@@ -388,6 +347,7 @@ class Lab:
         self.cleanup = cleanup
         self.links: list[Link] = []
         self.nodes: list[Node] = []
+        self.cluster = Cluster()
         self.daemons: list[Daemon] = []
         self.switch = Namespace(self, "switch")
         self.switch.sysctl("net.ipv6.conf.default.disable_ipv6", 1)
@@ -414,18 +374,10 @@ class Lab:
         The nodes are n1, n2 and so on, with the numbers from 11. The members talk over
         CLUSTER_LINK, which is one of LINKS, or else over eth0.
         """
-        def address(node: Node) -> str:
-            return f"{node.on(cluster_link).ipv4 if cluster_link else node.ipv4}:8443"
-
         node = Node(self, f"n{len(self.nodes) + 1}", len(self.nodes) + 11, *links)
-        if not self.nodes:
-            node.store.start()
-        else:
-            first = self.nodes[0]
-            if len(self.nodes) == 1:
-                first.lbctl("cluster", "enable", first.name, address(first))
-            token = wait_for("a token", lambda: first.lbctl("cluster", "add", node.name))
-            node.store.start("--join", token.split()[-1], "--cluster-address", address(node))
+        if cluster_link:
+            node.member.address = f"{node.on(cluster_link).ipv4}:{CLUSTER_PORT}"
+        node.store.start(*self.cluster.invite(node.member))
         self.nodes.append(node)
         node.await_ready()
         return node
@@ -435,7 +387,7 @@ class Lab:
         """Adds N nodes. With TRAFFIC, it starts their lbtrafficd, and doesn't wait for them."""
         nodes = [self.add_node(links, cluster_link) for _ in range(n)]
         if n >= 3:
-            wait_for("three voters", lambda: self.count_voters() >= 3)
+            self.cluster.await_voters(3)
         if traffic:
             for node in nodes:
                 node.traffic.start()
@@ -463,15 +415,7 @@ class Lab:
         return next(node for node in self.nodes if node.name == record["member"])
 
     def count_voters(self) -> int:
-        return [member["raft_role"] for member in self.nodes[0].members().values()].count("voter")
-
-    def stop_daemons(self) -> None:
-        """The last members find no successor, so all wait side by side."""
-        running = [daemon for daemon in self.daemons if daemon.process]
-        for daemon in running:
-            daemon.send(signal.SIGTERM)
-        for daemon in running:
-            daemon.reap()
+        return self.cluster.count_voters()
 
     def print_logs(self) -> None:
         for log in sorted(self.folder.glob("*.log")):
@@ -498,7 +442,7 @@ def running_lab(build: str | pathlib.Path = ".", ipv4: str = "192.0.2.0/24",
         lab = Lab(pathlib.Path(build).resolve(), pathlib.Path(folder), cleanup, ipv4, ipv6)
         try:
             yield lab
-            lab.stop_daemons()
+            lab.cluster.stop(beside=lab.daemons)
         except BaseException:
             lab.print_logs()
             raise

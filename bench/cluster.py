@@ -1,0 +1,1 @@
+../contrib/lab/cluster.py
