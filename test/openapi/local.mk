@@ -2,7 +2,7 @@
 EXTRA_DIST += test/openapi/client.ts test/openapi/package.json test/openapi/package-lock.json
 
 check-openapi: lbctl$(EXEEXT) lbstated$(EXEEXT) src/api/openapi.json
-	$(srcdir)/test/openapi/tools.py
+	PYTHONDONTWRITEBYTECODE=1 pytest-3 $(srcdir)/test/openapi/tools.py
 
 clean-local:
 	rm -rf test/openapi/work

@@ -1,4 +1,3 @@
-#!/usr/bin/env -S python3 -B
 """Redocly's linter accepts the OpenAPI document, and a generated client compiles and works.
 
 The tools come from npm, so `make check-openapi` runs this test, and `make check` doesn't.
@@ -7,13 +6,11 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
+
+from cluster import CURRENT, running_cluster, step
 
 HERE = pathlib.Path(__file__).resolve().parent
 WORK = pathlib.Path("test/openapi/work").resolve()
-sys.path.insert(0, str(HERE.parent / "upgrade"))
-
-from cluster import CURRENT, running_cluster, step  # noqa: E402
 
 
 def run(*command):
@@ -23,16 +20,16 @@ def run(*command):
     subprocess.run(command, cwd=WORK, env={**os.environ, **offline}, check=True, timeout=600)
 
 
-if shutil.which("npm") is None:
-    sys.exit("This test needs Node.js 20.19 or later, and npm")
-WORK.mkdir(parents=True, exist_ok=True)
-for name in "package.json", "package-lock.json", "client.ts":
-    shutil.copyfile(HERE / name, WORK / name)
-shutil.copyfile("src/api/openapi.json", WORK / "openapi.json")
-run("npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund")
-run("node_modules/.bin/redocly", "lint", "--extends", "recommended-strict", "openapi.json")
-run("node_modules/.bin/openapi-typescript", "openapi.json", "--output", "lbstate.d.ts")
-run("node_modules/.bin/tsc", "--strict", "--module", "nodenext", "--target", "es2022",
-    "--lib", "es2022,dom,dom.iterable,dom.asynciterable", "client.ts")
-with running_cluster(CURRENT) as cluster:
-    run("node", "client.js", cluster.members[0].socket)
+def test_the_document_passes_the_linter_and_gives_a_client():
+    assert shutil.which("npm"), "This test needs Node.js 20.19 or later, and npm"
+    WORK.mkdir(parents=True, exist_ok=True)
+    for name in "package.json", "package-lock.json", "client.ts":
+        shutil.copyfile(HERE / name, WORK / name)
+    shutil.copyfile("src/api/openapi.json", WORK / "openapi.json")
+    run("npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund")
+    run("node_modules/.bin/redocly", "lint", "--extends", "recommended-strict", "openapi.json")
+    run("node_modules/.bin/openapi-typescript", "openapi.json", "--output", "lbstate.d.ts")
+    run("node_modules/.bin/tsc", "--strict", "--module", "nodenext", "--target", "es2022",
+        "--lib", "es2022,dom,dom.iterable,dom.asynciterable", "client.ts")
+    with running_cluster(CURRENT) as cluster:
+        run("node", "client.js", cluster.members[0].socket)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Holders and health in lbstated. The test plays the lbtrafficds."""
 import collections
 import json
@@ -6,15 +5,32 @@ import signal
 import threading
 import time
 
-from watching import Watch, add_network, address, daemons, write
-from leases import HEALTH, LEASE, ROUTES, Node
+import pytest
 
-step, wait_for = daemons.step, daemons.wait_for
+from cluster import CURRENT, running_cluster, step, wait_for
+from leases import HEALTH, LEASE, ROUTES, Node
+from watching import Watch, add_network, address, write
 
 LBS = "/1.0/networks/lan/load-balancers"
 FIRST = address(0)
 TARGET = {"address": "10.0.0.1", "protocol": "tcp", "port": 8080, "last_port": 8081,
           "status": "offline", "reason": 'Refused "\x1b', "since": 1798222646}
+
+
+@pytest.fixture(scope="module")
+def cluster(keep):
+    return keep(running_cluster(CURRENT))
+
+
+@pytest.fixture(scope="module")
+def member(cluster):
+    return cluster.members[0]
+
+
+@pytest.fixture(scope="module")
+def node(member):
+    """The first member's lease. It begins with the first test that asks for it."""
+    return Node(member)
 
 
 def rows(member, query):
@@ -68,7 +84,13 @@ def add_lan(member, n):
              "record": {"listen_address": address(i)}} for i in range(start, min(start + 200, n))]})
 
 
-def check_refusals(member):
+def test_addresses_have_no_holder_without_a_lease(member):
+    add_lan(member, 600)
+    assert metrics(member)["lbstate_traffic_unheld_addresses"] == "600"
+    assert "Holder: none" in member.lbctl("lb", "info", "lan", FIRST)
+
+
+def test_bad_leases_and_reports_are_refused(member):
     def target(**fields):
         return {"reports": [{"project": "default", "network": "lan", "name": FIRST,
                              "record": {"targets": [{**TARGET, **fields}]}}]}
@@ -93,15 +115,8 @@ def check_refusals(member):
         assert status == 400 and text in response["error"], (path, text, response)
 
 
-def single_server(member):
-    step("addresses have no holder without a lease")
-    add_lan(member, 600)
-    assert metrics(member)["lbstate_traffic_unheld_addresses"] == "600"
-    assert "Holder: none" in member.lbctl("lb", "info", "lan", FIRST)
-    check_refusals(member)
-
+def test_a_single_server(member, node):
     step("a lease brings holders, also for later records, and is no request in the metrics")
-    node = Node(member)
     wait_for("holders", lambda: counts(member) == {"none": 600})
     watch = Watch(member, "kind=holder,health")
     write(member, "POST", LBS, {"listen_address": "2001:DB8::0:1"})
@@ -173,12 +188,11 @@ def single_server(member):
     wait_for("the holder", lambda: "198.19.0.1" in holders(member))
     member.lbctl("network", "unset", "ovn0", "traffic.serve")
     wait_for("no holder", lambda: "198.19.0.1" not in holders(member))
-    return node
 
 
-def members(cluster, node):
+def test_a_cluster(cluster, node):
     step("holders follow the member's name, and new members take nothing")
-    n1, n2, n3 = cluster.members[0], cluster.add(daemons.CURRENT), cluster.add(daemons.CURRENT)
+    n1, n2, n3 = cluster.members[0], cluster.add(CURRENT), cluster.add(CURRENT)
     cluster.await_voters(3)
     nodes = [node, Node(n2), Node(n3)]
     assert [node.id for node in nodes] == [1, 2, 3]
@@ -245,7 +259,7 @@ def members(cluster, node):
         n3.process.send_signal(signal.SIGCONT)
 
     step("a removed member's addresses move, and a leaving node gives its addresses up")
-    n1.start(daemons.CURRENT)
+    n1.start(CURRENT)
     nodes[2].stop()
     n3.stop()
     n2.lbctl("cluster", "remove", "n3", "--force")
@@ -254,7 +268,3 @@ def members(cluster, node):
     wait_for("no holders", lambda: not holders(n2))
     assert statuses(n1)[0] == "unknown"
     nodes[1].stop()
-
-
-with daemons.running_cluster(daemons.CURRENT) as running:
-    members(running, single_server(running.members[0]))

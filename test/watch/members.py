@@ -1,9 +1,8 @@
-#!/usr/bin/env -S python3 -B
 """The watch in a cluster: on the leader, on a follower and on a spare, and without a majority."""
 import signal
 
-from watching import (Watch, add_uplink_and_network, address, create, daemons, stored_descriptions,
-                      write)
+from cluster import CURRENT, running_cluster, step, wait_for
+from watching import Watch, add_uplink_and_network, address, create, stored_descriptions, write
 
 
 class Resuming:
@@ -24,7 +23,7 @@ class Resuming:
         pending = []
         while self.since < revision:
             if self.watch is None:
-                daemons.wait_for("a stream", self.connect)
+                wait_for("a stream", self.connect)
             line = self.watch.read()
             if line is None:
                 self.watch, pending = None, []
@@ -42,14 +41,14 @@ def all_records(member, revision):
         while watch.status == 200 and (line := watch.read()):
             if line["type"] == "progress" and line["revision"] >= revision:
                 return watch.descriptions()
-    return daemons.wait_for("all records", attempt)
+    return wait_for("all records", attempt)
 
 
-def main():
-    with daemons.running_cluster(*[daemons.CURRENT] * 3) as cluster:
+def test_each_member_streams_the_changes():
+    with running_cluster(*[CURRENT] * 3) as cluster:
         first, second, third = cluster.members
         write(first, "PATCH", "/1.0", {"config": {"cluster.max_standby": "0"}})
-        spare = cluster.add(daemons.CURRENT)
+        spare = cluster.add(CURRENT)
         begin = add_uplink_and_network(first)
         expected = []
 
@@ -57,7 +56,7 @@ def main():
             expected.extend((create(member, i, size), "create", address(i)) for i in numbers)
             return expected[-1][0]
 
-        daemons.step("every member streams the same changes")
+        step("every member streams the same changes")
         watchers = [Resuming(member, begin) for member in cluster.members]
         for i, member in enumerate(cluster.members):
             last = add(member, [i])
@@ -65,16 +64,16 @@ def main():
                 assert watcher.until(last) == expected
         assert first.statuses()[spare.name]["raft_role"] == "spare"
 
-        daemons.step("a spare gets old changes and all records from the leader, in several pages")
+        step("a spare gets old changes and all records from the leader, in several pages")
         last = add(first, range(10, 40), 20_000)
         assert Resuming(spare, begin).until(last) == expected
         assert all_records(spare, last) == stored_descriptions(first)
         assert Watch(spare, f"since={last + 1000}").status == 410
         assert Watch(spare, f"since={last}&history=other").status == 410
-        daemons.wait_for("a refusal of the spare's own copy",
-                         lambda: Watch(spare, "since=0&consistency=local").status == 503)
+        wait_for("a refusal of the spare's own copy",
+                 lambda: Watch(spare, "since=0&consistency=local").status == 503)
 
-        daemons.step("streams go on when the leader dies")
+        step("streams go on when the leader dies")
         first.take_lead()
         first.stop(signal.SIGKILL)
         last = add(second, range(40, 45))
@@ -82,8 +81,8 @@ def main():
         for watcher in watchers:
             assert watcher.until(last) == expected
 
-        daemons.step("members without a majority end their streams, except local ones")
-        first.start(daemons.CURRENT)
+        step("members without a majority end their streams, except local ones")
+        first.start(CURRENT)
         second.take_lead()
         watches = [Watch(member) for member in cluster.members]
         assert [watch.status for watch in watches] == [200] * 4
@@ -95,7 +94,7 @@ def main():
         try:
             for member, watch in zip(cluster.members, watches):
                 if member not in voters:
-                    daemons.wait_for("the end of the stream", lambda: watch.read() is None)
+                    wait_for("the end of the stream", lambda: watch.read() is None)
         finally:
             for member in voters:
                 member.process.send_signal(signal.SIGCONT)
@@ -103,6 +102,3 @@ def main():
         assert [line["name"] for line in local.until(last)] == [address(50)]
         for watcher in watchers:
             assert watcher.until(last) == expected
-
-
-main()

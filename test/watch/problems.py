@@ -1,18 +1,34 @@
-#!/usr/bin/env python3
 """The problems in the status and the metrics, and moves in the log. It plays the lbtrafficds."""
 import json
 import signal
 import time
 
-from watching import address, daemons, write
-from leases import HEALTH, ROUTES, Node, await_verdict, check
+import pytest
 
-step, wait_for = daemons.step, daemons.wait_for
+from cluster import CURRENT, running_cluster, step, wait_for
+from leases import HEALTH, ROUTES, Node, await_verdict, check
+from watching import address, write
 
 LBS = "/2.0/networks/lan/load-balancers"
 LAN = {"name": "lan", "type": "lan", "config": {"ipv4.routes": ROUTES[0]}}
 FIRST = address(0)
 N_ADDRESSES = 300
+
+
+@pytest.fixture(scope="module")
+def cluster(keep):
+    return keep(running_cluster(CURRENT))
+
+
+@pytest.fixture(scope="module")
+def member(cluster):
+    return cluster.members[0]
+
+
+@pytest.fixture(scope="module")
+def node(member):
+    """The first member's lease. It begins with the first test that asks for it."""
+    return Node(member, failure="No nftables")
 
 
 def finding(severity, where=FIRST, cause="It is broken"):
@@ -39,11 +55,29 @@ def holder(member):
     return member.get(f"/internal/traffic/networks/lan/load-balancers/{FIRST}")["holder"]["member"]
 
 
-def without_holders(member):
-    step("a server without served records needs no lbtrafficd")
+def test_only_so_many_records_are_decoded_for_an_old_holder(keep_for_test):
+    member, = keep_for_test(running_cluster(CURRENT)).members
+    record = {"backends": [{"name": "a", "target_address": "10.0.0.1", "state": "drain"}]}
+    write(member, "POST", "/1.0/networks", LAN)
+    for start in range(0, 5000, 500):
+        write(member, "POST", "/2.0/transactions", {"operations": [
+            {"op": "create", "kind": "load-balancer", "network": "lan",
+             "record": {"listen_address": address(i), **record}}
+            for i in range(start, start + 500)]})
+    node = Node(member)
+    await_verdict(member, "served")
+    write(member, "POST", LBS, {"listen_address": address(5000), **record})
+    await_verdict(member, "unknown", "Over 5000 load balancers")
+    node.set(level=1)
+    await_verdict(member, "served")
+    node.stop()
+
+
+def test_a_server_without_served_records_needs_no_lbtrafficd(member):
     assert await_verdict(member, "served")["problems"] == []
 
-    step("addresses without a holder share one problem")
+
+def test_addresses_without_a_holder_share_one_problem(member):
     write(member, "POST", "/1.0/networks", LAN)
     write(member, "POST", "/2.0/transactions", {"operations": [
         {"op": "create", "kind": "forward" if i % 2 else "load-balancer", "network": "lan",
@@ -55,16 +89,15 @@ def without_holders(member):
     assert "and 297 more: No member holds" in result.stdout, result
     assert result.stderr == "Error: Not all addresses and ports are served\n", result
     assert member.lbctl("status", "--timeout", "100") == result.stdout
-    node = Node(member, failure="No nftables")
+
+
+def test_the_failure_of_the_only_node_is_named(member, node):
     await_verdict(member, "unserved", "No member can take the address. On this server: No nftables")
     node.set(failure="")
     await_verdict(member, "served", "is older than lbstated")
-    return node
 
 
-def stored_ports(member):
-    step("the ports of an old holder are judged by the records")
-
+def test_the_ports_of_an_old_holder_are_judged_by_the_records(member, node):
     def put(backends, offline=(), names=("a", "b"), is_checked=True):
         write(member, "PUT", f"{LBS}/{FIRST}", {
             "config": {"healthcheck": str(is_checked).lower()},
@@ -94,7 +127,7 @@ def stored_ports(member):
     await_verdict(member, "served")
 
 
-def holder_findings(member, node):
+def test_the_findings_of_the_holder(member, node):
     step("the holder's findings decide, and are in the metrics")
     node.set(level=1, findings=[finding("warning")])
     await_verdict(member, "served", "It is broken")
@@ -151,10 +184,10 @@ def silent_member(leader, follower, silent):
     await_verdict(leader, "served", "lbtrafficd doesn't run on n3")
 
 
-def members(cluster, node):
+def test_a_cluster(cluster, node):
     step("other members cause only warnings")
-    n1, n2 = cluster.members[0], cluster.add(daemons.CURRENT)
-    n3 = cluster.add(daemons.CURRENT)
+    n1, n2 = cluster.members[0], cluster.add(CURRENT)
+    n3 = cluster.add(CURRENT)
     cluster.await_voters(3)
     n1.take_lead()
     other = Node(n2, level=1, findings=[finding("unfit", cause="n2 is unfit")])
@@ -179,7 +212,7 @@ def members(cluster, node):
     silent_member(n1, n2, n3)
 
     step("without a majority, a member asks the others for their leases")
-    n4 = cluster.add(daemons.CURRENT)
+    n4 = cluster.add(CURRENT)
     wait_for("a copy", lambda: n4.statuses()["n4"]["raft_role"] != "spare")
     await_verdict(n4, "served")
     wait_for("the records", lambda: n4.get(
@@ -198,31 +231,3 @@ def members(cluster, node):
     n2.stop(signal.SIGKILL)
     await_verdict(n4, "unknown")
     assert f"0 without a working holder, {N_ADDRESSES} unknown" in n4.lbctl("status")
-
-
-def too_many_suspects(member):
-    step("only so many records are decoded for an old holder")
-    record = {"backends": [{"name": "a", "target_address": "10.0.0.1", "state": "drain"}]}
-    write(member, "POST", "/1.0/networks", LAN)
-    for start in range(0, 5000, 500):
-        write(member, "POST", "/2.0/transactions", {"operations": [
-            {"op": "create", "kind": "load-balancer", "network": "lan",
-             "record": {"listen_address": address(i), **record}}
-            for i in range(start, start + 500)]})
-    node = Node(member)
-    await_verdict(member, "served")
-    write(member, "POST", LBS, {"listen_address": address(5000), **record})
-    await_verdict(member, "unknown", "Over 5000 load balancers")
-    node.set(level=1)
-    await_verdict(member, "served")
-    node.stop()
-
-
-with daemons.running_cluster(daemons.CURRENT) as running:
-    too_many_suspects(running.members[0])
-with daemons.running_cluster(daemons.CURRENT) as running:
-    first = running.members[0]
-    played = without_holders(first)
-    stored_ports(first)
-    holder_findings(first, played)
-    members(running, played)

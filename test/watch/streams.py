@@ -1,14 +1,22 @@
-#!/usr/bin/env -S python3 -B
 """The watch of a single server: its lines, filters, resuming, and slow clients."""
 import signal
 
-from watching import (LIST, Watch, add_network, add_uplink_and_network, address, create, daemons,
-                      metric, stored_descriptions, summary, write)
+import pytest
+
+from cluster import CURRENT, running_cluster, wait_for
+from watching import (LIST, Watch, add_network, add_uplink_and_network, address, create, metric,
+                      stored_descriptions, summary, write)
 
 FORWARDS = "/1.0/networks/ovn0/forwards"
 
 
-def empty_database_has_the_default_project(member):
+@pytest.fixture(scope="module")
+def member(keep):
+    """Each test goes on with the records that the earlier ones have left."""
+    return keep(running_cluster(CURRENT)).members[0]
+
+
+def test_empty_database_has_the_default_project(member):
     watch = Watch(member, "since=0")
     assert watch.headers["Content-Type"] == "application/x-ndjson"
     assert len(watch.headers["Lbstate-History"]) == 32
@@ -19,7 +27,7 @@ def empty_database_has_the_default_project(member):
                                        (2, "create", "network", "ovn0")]
 
 
-def each_change_of_each_kind_has_a_line(member):
+def test_each_change_of_each_kind_has_a_line(member):
     lb, forward = "198.19.0.1", "198.19.0.2"
     steps = [
         ("POST", "/1.0/projects", {"name": "p1"}, [("create", "project", "p1")]),
@@ -56,7 +64,7 @@ def each_change_of_each_kind_has_a_line(member):
     add_network(member)
 
 
-def filters_select_records_and_changes(member):
+def test_filters_select_records_and_changes(member):
     before = write(member, "POST", "/1.0/projects",
                    {"name": "p%q", "config": {"features.networks": "true"}})
     expected = {
@@ -82,7 +90,7 @@ def filters_select_records_and_changes(member):
         ("p%q", "", "p%q"), ("p%q", "other", "other"), ("p%q", "other", "198.19.0.3")]
 
 
-def bad_queries_name_their_parameter(member):
+def test_bad_queries_name_their_parameter(member):
     for query, status, field in [
             ("since=-1", 400, "since"), ("since=1x", 400, "since"),
             ("since=" + "9" * 20, 400, "since"), ("since=1&since=2", 400, "since"),
@@ -95,7 +103,7 @@ def bad_queries_name_their_parameter(member):
         assert watch.headers["Content-Type"] == "application/problem+json"
 
 
-def sql_resets_also_a_resumed_watch(member):
+def test_sql_resets_also_a_resumed_watch(member):
     before = create(member, 0)
     live = Watch(member)
     reset = write(member, "POST", "/internal/sql", {
@@ -112,13 +120,13 @@ def sql_resets_also_a_resumed_watch(member):
     write(member, "POST", "/internal/sql", {"database": "global", "query": damage.format("[]")})
 
 
-def restart_keeps_history_and_log(member):
+def test_restart_keeps_history_and_log(member):
     watch = Watch(member)
     first = create(member, 1)
     last = create(member, 2)
     member.stop(signal.SIGKILL)
     watch.until_end()
-    member.start(daemons.CURRENT, "--change-log-size", "1")
+    member.start(CURRENT, "--change-log-size", "1")
     resumed = Watch(member, f"since={first}&history={watch.headers['Lbstate-History']}")
     assert summary(resumed.until(last)) == [(last, "create", "load-balancer", address(2))]
 
@@ -127,14 +135,14 @@ def log_size(member):
     return member.count("SELECT sum(changes_size + events_size) FROM store_changes")
 
 
-def slow_watcher_starts_again_and_delays_nobody(member):
+def test_slow_watcher_starts_again_and_delays_nobody(member):
     slow = Watch(member, "since=0&network=ovn0")
     quick = Watch(member, "since=0&network=ovn0")
     quick.until(0)
     for i in range(10, 110):
         last = create(member, i, 40_000)
         assert summary(quick.until(last)) == [(last, "create", "load-balancer", address(i))]
-    daemons.wait_for("the log to be pruned", lambda: log_size(member) < 1.2 * 2**20)
+    wait_for("the log to be pruned", lambda: log_size(member) < 1.2 * 2**20)
     assert log_size(member) > 2**20 - 50_000
     assert "INSERT INTO store_changes" not in member.lbctl("sql", ".dump")
     assert 0 < metric(member, "lbstate_watch_unsent_bytes") < 200_000
@@ -143,7 +151,7 @@ def slow_watcher_starts_again_and_delays_nobody(member):
     assert slow.descriptions() == stored_descriptions(member)
 
 
-def resuming_is_exact_at_the_oldest_revision(member):
+def test_resuming_is_exact_at_the_oldest_revision(member):
     last = create(member, 3)
     oldest = member.count("SELECT min(revision) FROM store_changes")
     assert Watch(member, f"since={oldest - 2}").status == 410
@@ -152,7 +160,7 @@ def resuming_is_exact_at_the_oldest_revision(member):
         assert [line["revision"] for line in lines] == list(range(since + 1, last + 1))
 
 
-def moments_are_whole_while_records_change(member):
+def test_moments_are_whole_while_records_change(member):
     """More clients than there are moments begin at different revisions, and read late."""
     watches = []
     for i in range(200, 212):
@@ -170,21 +178,12 @@ def moments_are_whole_while_records_change(member):
         assert watch.descriptions() == stored_descriptions(member)
 
 
-def main():
-    with daemons.running_cluster(daemons.CURRENT) as cluster:
-        member = cluster.members[0]
-        for test in (empty_database_has_the_default_project, each_change_of_each_kind_has_a_line,
-                     filters_select_records_and_changes, bad_queries_name_their_parameter,
-                     sql_resets_also_a_resumed_watch, restart_keeps_history_and_log,
-                     slow_watcher_starts_again_and_delays_nobody,
-                     resuming_is_exact_at_the_oldest_revision,
-                     moments_are_whole_while_records_change):
-            daemons.step(test.__name__)
-            test(member)
-        daemons.wait_for("clients that left", lambda: metric(member, "lbstate_watchers") == 0)
-        assert metric(member, "lbstate_watch_unsent_bytes") == 0
-        unread = Watch(member, "since=0")  # It must not hold up the daemon's stop.
+def test_clients_that_left_are_forgotten(member):
+    wait_for("clients that left", lambda: metric(member, "lbstate_watchers") == 0)
+    assert metric(member, "lbstate_watch_unsent_bytes") == 0
+
+
+def test_an_unread_stream_does_not_hold_up_the_stop(member):
+    unread = Watch(member, "since=0")
+    member.stop()
     unread.until_end()
-
-
-main()

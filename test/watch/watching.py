@@ -1,11 +1,8 @@
 """A client of /2.0/watch, and records for it to follow."""
 import json
-import pathlib
 import socket
-import sys
 
-sys.path.append(str(pathlib.Path(__file__).parent.parent / "upgrade"))
-import cluster as daemons  # noqa: E402
+from cluster import LIMIT_S
 
 LIST = "/1.0/networks/ovn0/load-balancers"
 
@@ -15,7 +12,7 @@ class Watch:
 
     def __init__(self, member, query=""):
         self.socket = socket.socket(socket.AF_UNIX)
-        self.socket.settimeout(daemons.LIMIT_S)
+        self.socket.settimeout(LIMIT_S)
         self.socket.connect(member.socket)
         self.socket.sendall(f"GET /2.0/watch?{query} HTTP/1.1\r\nHost: x\r\n\r\n".encode())
         self.input = self.socket.makefile("rb")
