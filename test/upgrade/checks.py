@@ -8,7 +8,7 @@ import threading
 import time
 import uuid
 
-from cluster import Unavailable, step, wait_for
+from cluster import Failure, step, wait_for
 from subscriber import Subscriber
 
 BALANCERS = "/1.0/networks/ovn0/load-balancers"
@@ -171,7 +171,7 @@ def check_watch(member, since, addresses):
     def attempt():
         with member.send("GET", f"/2.0/watch?since={since}&kind=load-balancer") as response:
             if response.status == 503:
-                raise Unavailable(response.read())
+                raise Failure(response.read())
             assert response.status == 200, response.read()
             lines = (line for line in map(json.loads, response) if line["type"] != "progress")
             return list(itertools.islice(lines, len(addresses)))
@@ -183,7 +183,7 @@ def await_listed(member, text):
     def attempt():
         output = member.lbctl("cluster", "list")
         if text not in output:
-            raise Unavailable(output)
+            raise Failure(output)
         return output
     return wait_for(f"\"{text}\" in the cluster list", attempt)
 
@@ -206,6 +206,6 @@ def await_refusal(member, awaited, method="POST", target="/1.0/next-notes", reco
         assert status == 503, body
         message = body["detail" if target.startswith("/2.0") else "error"]
         if not message.endswith(f"are removed: {awaited}"):
-            raise Unavailable(message)
+            raise Failure(message)
         return True
     wait_for(f"{member.name} to name {awaited}", attempt)

@@ -3,7 +3,7 @@ import json
 import os
 import subprocess
 
-from cluster import LIMIT_S, Unavailable, step, wait_for
+from cluster import LIMIT_S, Failure, step, wait_for
 
 LOAD_BALANCERS = "/1.0/networks/lan0/load-balancers"
 RIGHT = "10.10.10.11"
@@ -89,7 +89,7 @@ def verify(member):
     """Returns the result for each member by its name."""
     result = lbctl(member, "cluster", "verify", "--format", "json")
     if not result.stdout:
-        raise Unavailable(result.stderr)
+        raise Failure(result.stderr)
     members = {m["server_name"]: m for m in json.loads(result.stdout)["members"]}
     is_well = all(m["verdict"] in ("equal", "none") and not m["damage"] for m in members.values())
     assert result.returncode == (0 if is_well else 1), result
@@ -101,7 +101,7 @@ def await_verdicts(member, *verdicts):
     def attempt():
         found = tuple(m["verdict"] for _, m in sorted(verify(member).items()))
         if found != verdicts:
-            raise Unavailable(found)
+            raise Failure(found)
         return True
     wait_for(verdicts, attempt)
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env -S python3 -B
 """A member with unnoticed damage is elected. No intact member ends, and both ways out of
 doc/damage.md work."""
 import os
@@ -34,7 +33,8 @@ def restart_with_damage(cluster, damaged):
     assert target(damaged, LOCAL) == WRONG
 
 
-with running_cluster(CURRENT, CURRENT, CURRENT) as cluster:
+def test_a_damaged_leader_ends_no_intact_member(keep_for_test):
+    cluster = keep_for_test(running_cluster(CURRENT, CURRENT, CURRENT))
     n1, n2, n3 = cluster.members
     create_records(n1)
 

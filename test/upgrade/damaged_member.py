@@ -1,6 +1,5 @@
-#!/usr/bin/env -S python3 -B
 """One member of three has a damaged copy. It gets a new one, and the others notice nothing."""
-from cluster import CURRENT, LIMIT_S, running_cluster, step, wait_for
+from cluster import CURRENT, running_cluster, step, wait_for
 from damage import (RIGHT, WRONG, await_log, await_verdicts, change_neighbour, create_records,
                     flip_bit, has_checksum, lbctl, make_snapshots, metric, neighbour,
                     newest_snapshot, run, set_aside, target, verify)
@@ -16,7 +15,8 @@ def await_new_copy(member, n_kept):
     assert WRONG.encode() in newest_snapshot(member, set_aside(member)[-1]).read_bytes()
 
 
-with running_cluster(CURRENT, CURRENT, CURRENT) as cluster:
+def test_a_damaged_member_gets_a_new_copy(keep_for_test):
+    cluster = keep_for_test(running_cluster(CURRENT, CURRENT, CURRENT))
     n1, n2, n3 = cluster.members
     create_records(n1)
     make_snapshots(n1, cluster.members)
@@ -83,8 +83,9 @@ with running_cluster(CURRENT, CURRENT, CURRENT) as cluster:
     n1.start(CURRENT)
     await_new_copy(n1, 2)
 
-with running_cluster(CURRENT) as cluster:
-    step("A single server")
+
+def test_a_single_server(keep_for_test):
+    cluster = keep_for_test(running_cluster(CURRENT))
     (server,) = cluster.members
     create_records(server)
     make_snapshots(server, [server])
@@ -104,6 +105,5 @@ with running_cluster(CURRENT) as cluster:
 
     flip_bit(server, keep_checksum=True)
     server.start(CURRENT, ready=False)
-    assert server.process.wait(LIMIT_S) == 1
-    server.process = None
+    server.daemon.reap(1)
     assert "its checksum doesn't match" in server.log.read_text() and not set_aside(server)

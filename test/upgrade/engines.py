@@ -1,24 +1,33 @@
-#!/usr/bin/env -S python3 -B
-"""engines.py COWSQL_DAEMON: the scenarios of engines.sh."""
+"""State directories and clusters move from cowsql to dqlite.
+
+The build folder has dqlite, and $LBSTATE_COWSQL_DAEMON is an lbstated with cowsql.
+"""
+import os
 import signal
 import subprocess
-import sys
+
+import pytest
 
 from checks import Workload
-from cluster import CURRENT, running_cluster, step
+from cluster import CURRENT, running_cluster
 from damage import await_verdicts, set_aside
 from snapshots import catch_up_by_snapshot, make_snapshot
 
-COWSQL = CURRENT._replace(lbstated=sys.argv[1])
 DQLITE = CURRENT
 
-for release, engine in (COWSQL, "cowsql"), (DQLITE, "dqlite"):
-    version = subprocess.check_output([release.lbstated, "--version"], text=True)
-    assert engine in version, f"{release.lbstated} must have {engine}, but is {version}"
 
-for how in signal.SIGTERM, signal.SIGKILL:
-    step(f"A state directory after {how.name}")
-    with running_cluster(COWSQL) as cluster, Workload(cluster) as workload:
+@pytest.fixture(scope="module")
+def cowsql():
+    cowsql = CURRENT._replace(lbstated=os.environ["LBSTATE_COWSQL_DAEMON"])
+    for release, engine in (cowsql, "cowsql"), (DQLITE, "dqlite"):
+        version = subprocess.check_output([release.lbstated, "--version"], text=True)
+        assert engine in version, f"{release.lbstated} must have {engine}, but is {version}"
+    return cowsql
+
+
+@pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL], ids=lambda how: how.name)
+def test_a_state_directory(cowsql, how):
+    with running_cluster(cowsql) as cluster, Workload(cluster) as workload:
         (server,) = cluster.members
         for _ in range(2):  # The second start finds snapshots of both engines.
             make_snapshot(server)
@@ -26,8 +35,10 @@ for how in signal.SIGTERM, signal.SIGKILL:
             server.restart(DQLITE, how)
             workload.check()
 
-step("A running cluster")
-with running_cluster(COWSQL, COWSQL, COWSQL) as cluster, Workload(cluster) as workload:
+
+def test_a_running_cluster(cowsql, keep_for_test):
+    cluster = keep_for_test(running_cluster(cowsql, cowsql, cowsql))
+    workload = keep_for_test(Workload(cluster))
     n1, n2, n3 = cluster.members
     make_snapshot(n1)
     n1.restart(DQLITE)

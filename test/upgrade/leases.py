@@ -3,7 +3,7 @@ import json
 import subprocess
 import threading
 
-from cluster import Unavailable, wait_for
+from cluster import Failure, wait_for
 
 LEASE = "/internal/traffic/lease"
 HEALTH = "/internal/traffic/health"
@@ -25,7 +25,7 @@ class Node:
         while not self.stopped.wait(0.2):
             try:
                 self.member.call("POST", LEASE, self.lease, {"Lbstate-Timeout-Ms": "500"})
-            except Unavailable:
+            except Failure:
                 pass
 
     def set(self, **fields):
@@ -46,14 +46,14 @@ def await_verdict(member, verdict, *causes):
     def attempt():
         result = check(member, "--format", "json")
         if not result.stdout:
-            raise Unavailable(result.stderr)
+            raise Failure(result.stderr)
         status = json.loads(result.stdout)
         if "verdict" not in status:
             # A member whose copy is missing or lags passes on the status of a leader with 0.2.0.
-            raise Unavailable(f"{member.name} has no verdict yet")
+            raise Failure(f"{member.name} has no verdict yet")
         assert result.returncode == (0 if status["verdict"] == "served" else 1), result
         found = "\n".join(problem["cause"] for problem in status["problems"])
         if status["verdict"] != verdict or not all(cause in found for cause in causes):
-            raise Unavailable(f"{status['verdict']}: {status['problems']}")
+            raise Failure(f"{status['verdict']}: {status['problems']}")
         return status
     return wait_for(f"the verdict {verdict} with {causes} on {member.name}", attempt)

@@ -1,11 +1,15 @@
-#!/usr/bin/env -S python3 -B
 """A rolling upgrade from this tree to a program with a further schema version."""
 import signal
 
 from checks import Workload, await_listed, await_program_schema, await_refusal, use_next_feature
-from cluster import CURRENT, LIMIT_S, NEXT, running_cluster, step, wait_for
+from cluster import CURRENT, running_cluster, step, wait_for
+from programs import NEXT
+from rolling import check_join_is_refused
 
-with running_cluster(CURRENT, CURRENT, NEXT) as cluster, Workload(cluster) as workload:
+
+def test_rolling_upgrade_to_the_next_schema(keep_for_test):
+    cluster = keep_for_test(running_cluster(CURRENT, CURRENT, NEXT))
+    workload = keep_for_test(Workload(cluster))
     n1, n2, n3 = cluster.members
     schema = n1.schema()
 
@@ -50,10 +54,7 @@ with running_cluster(CURRENT, CURRENT, NEXT) as cluster, Workload(cluster) as wo
     assert "schema" not in n1.lbctl("cluster", "list")
 
     step("An old program can't join any more")
-    n5 = cluster.add(CURRENT, ready=False)
-    assert n5.process.wait(LIMIT_S) != 0
-    n5.process = None
-    assert f"The cluster has schema version {schema + 1}" in n5.log.read_text()
+    check_join_is_refused(cluster, CURRENT, schema + 1)
 
     step("A member that steps back too late isn't ready, and doesn't stay leader")
     n1.stop()

@@ -1,12 +1,11 @@
-#!/usr/bin/env -S python3 -B
 """Beside a member of 0.2.0, served addresses stay unique. New keys, fields and kinds wait."""
 import json
 import subprocess
 
 from checks import await_program_schema, await_refusal
-from cluster import CURRENT, build_release, running_cluster, step, wait_for
+from cluster import CURRENT, running_cluster, step, wait_for
+from programs import LAST_0_2_0, build_release
 
-RELEASED = build_release("91ce0af9")
 ROUTES = {"ipv4.routes": "198.18.0.0/24"}
 NETWORKS = [
     {"name": "a", "type": "lan", "config": ROUTES},
@@ -62,7 +61,9 @@ def check_addresses(member):
         assert status == 409, problem
 
 
-with running_cluster(RELEASED, RELEASED) as cluster:
+def test_additions_wait_for_the_last_old_member(keep_for_test):
+    released = build_release(LAST_0_2_0)
+    cluster = keep_for_test(running_cluster(released, released))
     old, new = cluster.members
     for network in NETWORKS:
         assert post(old, "/2.0/networks", network)[0] == 201
@@ -105,7 +106,7 @@ with running_cluster(RELEASED, RELEASED) as cluster:
     assert old.get("/2.0/networks/b")["description"] == "x"
 
     step("The released lbctl and library beside floating addresses")
-    client = [RELEASED.lbctl, "--socket", new.socket]
+    client = [released.lbctl, "--socket", new.socket]
     with subprocess.Popen([*client, "watch", "--since", "0"], stdout=subprocess.PIPE,
                           text=True) as watch:
         try:

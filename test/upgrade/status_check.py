@@ -1,9 +1,8 @@
-#!/usr/bin/env -S python3 -B
 """`lbctl status --check` is true on an upgraded member, whoever leads. All leases are of 0.2.0."""
-from cluster import CURRENT, build_release, running_cluster, step, wait_for
+from cluster import CURRENT, running_cluster, step, wait_for
 from leases import HEALTH, ROUTES, Node, await_verdict
+from programs import LAST_0_2_0, build_release
 
-RELEASED = build_release("91ce0af9")
 ADDRESS = "198.18.0.1"
 
 
@@ -15,7 +14,9 @@ def report(member, status):
          "record": {"targets": [target]}}]})])
 
 
-with running_cluster(RELEASED, RELEASED) as cluster:
+def test_the_check_is_true_with_each_leader(keep_for_test):
+    released = build_release(LAST_0_2_0)
+    cluster = keep_for_test(running_cluster(released, released))
     old, new = cluster.members
     old.lbctl("network", "create", "lan", "--type", "lan", f"ipv4.routes={ROUTES[0]}")
     old.lbctl("lb", "create", "lan", ADDRESS, "--port", "tcp:80", "--backend", "10.0.0.1",

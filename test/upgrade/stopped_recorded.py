@@ -1,22 +1,20 @@
-#!/usr/bin/env -S python3 -B
 """Stopped clusters of the releases with schemas 1 and 2 start with this tree.
 
-    stopped_recorded.py [--record]
-
 The state directories are in test/data, because these releases need further packages to build.
---record builds them, and writes the directories anew."""
+With LBSTATE_RECORD=1 the test builds them, and writes the directories anew."""
 import json
+import os
 import pathlib
 import subprocess
-import sys
 
-from cluster import CURRENT, Member, build_release, running_cluster, step
-from stopped import fill_and_kill, start_and_check
+import pytest
 
-TOP = pathlib.Path(__file__).resolve().parents[2]
-sys.path.append(str(TOP / "contrib" / "lab"))
-from lab import leave_network  # noqa: E402
+from cluster import Member, running_cluster
+from lab import leave_network
+from programs import build_release
+from state_directories import fill_and_kill, start_and_check
 
+DATA = pathlib.Path(__file__).resolve().parents[1] / "data"
 COMMITS = {1: "6851fe7", 2: "e745865"}
 PREFIX, PORT = "127.1.1", 8443
 
@@ -59,18 +57,19 @@ def check(archive, schema):
         start_and_check(cluster, json.loads((cluster.folder / "answers.json").read_text()), schema)
 
 
-# The members have fixed addresses, which tests that run side by side can't share.
-try:
-    leave_network()
-except OSError as error:
-    print(f"skipped, because network namespaces can't be made: {error.strerror}")
-    sys.exit(77)
-subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-with running_cluster(CURRENT) as fresh:
-    program_schema = fresh.members[0].schema()
-for version, commit in COMMITS.items():
-    step(f"Schema {version}")
-    recorded = TOP / "test" / "data" / f"schema-{version}-cluster.tar.xz"
-    if sys.argv[1:] == ["--record"]:
-        record(build_release(commit), recorded)
-    check(recorded, program_schema)
+@pytest.fixture(scope="module")
+def own_network():
+    """The members have fixed addresses, which tests that run side by side can't share."""
+    try:
+        leave_network()
+    except OSError as error:
+        pytest.skip(f"network namespaces can't be made: {error.strerror}")
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+
+
+@pytest.mark.parametrize("schema", COMMITS)
+def test_the_records_stay(own_network, schema):
+    archive = DATA / f"schema-{schema}-cluster.tar.xz"
+    if os.environ.get("LBSTATE_RECORD"):
+        record(build_release(COMMITS[schema]), archive)
+    check(archive, schema)

@@ -3,7 +3,7 @@ import concurrent.futures
 import contextlib
 import json
 
-from cluster import Unavailable, wait_for
+from cluster import Failure, wait_for
 
 WEBSOCKET = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
              "Sec-WebSocket-Key": "AAAAAAAAAAAAAAAAAAAAAA=="}
@@ -21,11 +21,11 @@ class Subscriber:
             member.send("GET", f"/1.0/events?type=lifecycle{query}", headers=WEBSOCKET))
         if response.status != 101:
             with self.stack:
-                raise Unavailable(response.read())
+                raise Failure(response.read())
         self.reader = concurrent.futures.ThreadPoolExecutor(1).submit(self.read, response.fp)
 
     def read(self, stream):
-        with contextlib.suppress(Unavailable), self.stack:
+        with contextlib.suppress(Failure), self.stack:
             while len(head := stream.read(2)) == 2:
                 kind, size = head
                 data = stream.read(int.from_bytes(stream.read(2), "big") if size == 126 else size)

@@ -1,16 +1,18 @@
-#!/usr/bin/env -S python3 -B
 """A member that starts beside members with 0.1.0 names them, and serves when they are gone."""
 import itertools
 import signal
 
 from checks import await_listed, await_program_schema, await_refusal, write
-from cluster import CURRENT, LAST_0_1_0, build_release, running_cluster, step, wait_for
+from cluster import CURRENT, running_cluster, step, wait_for
+from programs import LAST_0_1_0, build_release
 
-OLD = build_release(LAST_0_1_0)
 PROJECT = "/1.0/projects/default"
 ADVICE = "can't serve beside version 0.1.0: stop the members that run it, upgrade them"
 
-with running_cluster(OLD, OLD, OLD) as cluster:
+
+def test_a_new_member_names_the_old_ones(keep_for_test):
+    old = build_release(LAST_0_1_0)
+    cluster = keep_for_test(running_cluster(old, old, old))
     n1, n2, n3 = cluster.members
     write(itertools.repeat(n1), "PATCH", PROJECT, {"description": "old"})
 

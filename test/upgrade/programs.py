@@ -1,0 +1,25 @@
+"""Programs other than those of this tree."""
+import pathlib
+import subprocess
+
+import pytest
+
+from cluster import CURRENT, Release
+
+NO_HISTORY = 77  # An exit code of build-release.
+
+NEXT = CURRENT._replace(lbstated="test/upgrade/lbstated-next")
+# The last commit with each version.
+LAST_0_1_0 = "7c8247d"
+LAST_0_2_0 = "91ce0af9"
+PREVIOUS_SCHEMA = 5  # That of the commit which build-release names.
+
+
+def build_release(*commit):
+    """Returns the previous release, or that of COMMIT. Skips the test without the git history."""
+    script = pathlib.Path(__file__).with_name("build-release")
+    result = subprocess.run([script, *commit], capture_output=True, text=True)
+    if result.returncode == NO_HISTORY:
+        pytest.skip(result.stderr.strip())
+    assert result.returncode == 0, result.stderr
+    return Release.in_folder(result.stdout.strip())

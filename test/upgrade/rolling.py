@@ -1,0 +1,79 @@
+"""The stages of a rolling upgrade of three members under a Workload, in their order."""
+import itertools
+import signal
+
+from checks import WEIGHTED, apply_weighted, await_program_schema, await_refusal, check_watch
+from cluster import CURRENT, LIMIT_S, step
+from programs import NEXT
+from snapshots import catch_up_by_snapshot, snapshots
+
+weights = itertools.count(2)
+
+
+def check_version_2(cluster):
+    """Each member takes a write of /2.0, and the next one shows it."""
+    members = cluster.running()
+    for writer, reader, weight in zip(members, members[1:] + members[:1], weights):
+        apply_weighted(writer, weight)
+        record = reader.get(WEIGHTED)
+        assert (record["owner"], record["backends"][0]["weight"]) == ("web", weight), record
+
+
+def exchange_snapshots(workload):
+    """Upgrades n1, and adds n4 as a new spare."""
+    cluster = workload.cluster
+    n1, n2, n3 = cluster.members
+    step("One new member, whose snapshot an old one installs")
+    n1.restart(CURRENT)
+    catch_up_by_snapshot(workload, n3, leader=n1)
+
+    step("A new member joins an old leader, installs its snapshot, and becomes a spare")
+    n2.take_lead()
+    n4 = cluster.add(CURRENT)
+    workload.check()
+    assert snapshots(n4)
+    cluster.make_spare(n4)
+
+
+def step_back_and_forth(workload, old):
+    """Leaves n1 with NEXT, n2 and n4 with this tree, and n3 with OLD."""
+    n1, n2, _, _ = workload.cluster.members
+    step("Two new members; steps back after a kill and after a clean stop")
+    workload.kill_as_leader(n2, CURRENT)
+    workload.kill_as_leader(n1, old)
+    n2.restart(old)
+    workload.check_with_each_leader()
+
+    step("Three versions")
+    n2.restart(CURRENT, signal.SIGKILL)
+    n1.restart(NEXT)
+    workload.check()
+    await_refusal(n1, "n2 (older version), n3 (older version), n4 (older version)")
+
+
+def upgrade_last_member(workload, schema, history):
+    """Upgrades n3. The cluster must then have SCHEMA, and still HISTORY."""
+    cluster = workload.cluster
+    n1, _, n3, _ = cluster.members
+    step("All members are new. Watchers resume from before the update")
+    since = n3.get("/2.0")["revision"]
+    n_before = n3.count("SELECT COUNT(*) FROM networks_load_balancers"
+                        f" WHERE revision <= {since} AND listen_address LIKE '198.18.%'")
+    n3.restart(CURRENT)
+    await_program_schema(n3)
+    assert n1.schema() == schema
+    assert n1.get("/2.0")["history"] == history
+    addresses = workload.await_writes()
+    for member in cluster.members:
+        check_watch(member, since, addresses[n_before:])
+    workload.check_with_each_leader()
+    check_version_2(cluster)
+    assert "VERSION" not in n1.lbctl("cluster", "list")
+
+
+def check_join_is_refused(cluster, old, schema):
+    """The program OLD doesn't know SCHEMA, which the cluster has."""
+    member = cluster.add(old, ready=False)
+    assert member.process.wait(LIMIT_S) != 0
+    member.process = None
+    assert f"The cluster has schema version {schema}" in member.log.read_text()
