@@ -104,7 +104,7 @@ static const struct addition additions[] = {
     {0},
 };
 
-/* NULL: the previous release knows KEY, or no release does. */
+/* NULL: release 0.2.0 knows KEY, or no release does. */
 static const struct addition *find_key(const char *key)
 {
     for (const struct addition *row = additions; row->name != NULL; row++) {

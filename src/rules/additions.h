@@ -1,4 +1,4 @@
-/* additions.h - the keys and fields that the previous release doesn't know. Each is one row in
+/* additions.h - the keys and fields that release 0.2.0 doesn't know. Each is one row in
  * additions.c, with these effects:
  *
  * - A request that has it gets 503 until the cluster has SCHEMA_WITH_ADDITIONS.

@@ -1,4 +1,4 @@
-/* What the previous release doesn't know. */
+/* What release 0.2.0 doesn't know. */
 #include "rules/additions.h"
 #include "rules/check.h"
 #include "test/lib/cmocka_all.h"
