@@ -1,15 +1,8 @@
-#!/usr/bin/env python3
 """The benchmark of the data plane notices wrong answers and moves, so that no figure hides them."""
-import pathlib
-import sys
-
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
-
-from balancers import Lan, SUBNET, backends  # noqa: E402
-from lab import running_lab  # noqa: E402
-from systems import BenchError  # noqa: E402
-from traffic import count_moves  # noqa: E402
+from balancers import SUBNET, Lan, backends
+from lab import running_lab
+from systems import BenchError
+from traffic import count_moves
 
 
 def expect_problem(lan, rule, problem):
@@ -25,15 +18,17 @@ def expect_problem(lan, rule, problem):
         raise AssertionError(f"not noticed: {rule}")
 
 
-assert count_moves("10.1.0.1 dev eth0 lladdr 02:00:00:00:00:0b REACHABLE\n"
-                   "10.1.0.2 dev eth0 lladdr 02:00:00:00:00:0c REACHABLE\n"
-                   "10.1.0.1 dev eth0 lladdr 02:00:00:00:00:0b STALE\n"
-                   "10.1.0.1 dev eth0 FAILED\n"
-                   "10.1.0.1 dev eth0 lladdr 02:00:00:00:00:0c STALE\n"
-                   "10.1.0.1 dev eth0 lladdr 02:00:00:00:00:0b STALE\n") == 2
+def test_moves_are_counted():
+    assert count_moves("10.1.0.1 dev eth0 lladdr 02:00:00:00:00:0b REACHABLE\n"
+                       "10.1.0.2 dev eth0 lladdr 02:00:00:00:00:0c REACHABLE\n"
+                       "10.1.0.1 dev eth0 lladdr 02:00:00:00:00:0b STALE\n"
+                       "10.1.0.1 dev eth0 FAILED\n"
+                       "10.1.0.1 dev eth0 lladdr 02:00:00:00:00:0c STALE\n"
+                       "10.1.0.1 dev eth0 lladdr 02:00:00:00:00:0b STALE\n") == 2
 
-with running_lab(ipv4=SUBNET) as lab:
-    lan = Lan(lab)
+
+def test_wrong_answers_are_noticed(keep):
+    lan = Lan(keep(running_lab(ipv4=SUBNET)))
     assert lan.rate(10, 0) > 0
     third = f"ip daddr {backends(3)[0]} meta l4proto tcp"
     expect_problem(lan, f"{third} dnat to {backends(4)[0]}", "another load balancer")

@@ -1,12 +1,12 @@
-#!/usr/bin/env -S python3 -B
-"""circles.py [FOLDER...]: the files of a folder of src/ must not call each other in a circle.
+"""The files of a folder of src/ must not call each other in a circle.
 
 Run it in a build folder. A file calls another one if its object needs a symbol of the other's."""
 import collections
 import graphlib
 import pathlib
 import subprocess
-import sys
+
+import pytest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 FOLDERS = ["api", "cluster", "ctl", "db", "node", "records", "store", "traffic"]
@@ -35,15 +35,16 @@ def find_circle(calls):
     return []
 
 
-assert find_circle({"a": {"b": ["f"]}, "b": {"c": ["g"]}, "c": {"a": ["h"]}}) == [
-    "a needs b: f", "b needs c: g", "c needs a: h"]
-n_circles = 0
-for folder in sys.argv[1:] or FOLDERS:
+def test_a_circle_is_found():
+    assert find_circle({"a": {"b": ["f"]}, "b": {"c": ["g"]}, "c": {"a": ["h"]}}) == [
+        "a needs b: f", "b needs c: g", "c needs a: h"]
+
+
+@pytest.mark.parametrize("folder", FOLDERS)
+def test_no_circle(folder):
     # A build folder may still have the objects of deleted files.
     calls = read_calls([str(source.relative_to(TOP).with_suffix(".o"))
                         for source in sorted((TOP / "src" / folder).rglob("*.c"))])
     assert any(calls.values()), f"found no calls in src/{folder}"
-    if circle := find_circle(calls):
-        print(f"The files of src/{folder} call each other in a circle:", *circle, sep="\n    ")
-        n_circles += 1
-sys.exit(n_circles > 0)
+    circle = find_circle(calls)
+    assert not circle, "\n".join([f"The files of src/{folder} call in a circle:", *circle])

@@ -1,11 +1,10 @@
-#!/usr/bin/env -S python3 -B
 """Each relative link of the documents leads to a file and a heading, and each page in doc/ is in
 README's table and in the release archive. The Debian package has those for users."""
 import pathlib
 import re
-import sys
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
+README = TOP / "README.md"
 
 
 def prose(page):
@@ -23,6 +22,10 @@ def links(page):
             if "://" not in link]
 
 
+def doc_pages():
+    return {str(page.relative_to(TOP)) for page in (TOP / "doc").rglob("*.md")}
+
+
 def faults(page):
     for link in links(page):
         path, _, anchor = link.partition("#")
@@ -36,18 +39,24 @@ def faults(page):
             yield f"{path} doesn't exist"
 
 
-readme = TOP / "README.md"
-pages = [readme, *(page for folder in ("bench", "contrib", "doc", "src", "test")
-                   for page in (TOP / folder).rglob("*.md") if "node_modules" not in page.parts)]
-found = [f"{page.relative_to(TOP)}: {fault}" for page in pages for fault in faults(page)]
-for name in (str(page.relative_to(TOP)) for page in (TOP / "doc").rglob("*.md")):
-    if name not in links(readme):
-        found.append(f"README.md has no link to {name}")
-    if name not in (TOP / "doc/local.mk").read_text().split():
-        found.append(f"doc/local.mk lacks {name}")
-packaged = [file for pattern in (TOP / "contrib/debian/lbstate.docs").read_text().split()
-            for file in TOP.glob(pattern)]
-found += [f"contrib/debian/lbstate.docs lacks doc/{file.name}" for file in (TOP / "doc").iterdir()
-          if file.suffix in (".md", ".png") and file not in packaged]
-print(*found, f"{len(pages)} pages, {len(found)} faults", sep="\n")
-sys.exit(1 if found else 0)
+def test_links_lead_somewhere():
+    pages = [README, *(page for folder in ("bench", "contrib", "doc", "src", "test")
+                       for page in (TOP / folder).rglob("*.md")
+                       if "node_modules" not in page.parts)]
+    found = [f"{page.relative_to(TOP)}: {fault}" for page in pages for fault in faults(page)]
+    assert not found, "\n".join(found)
+
+
+def test_the_readme_links_each_page():
+    assert doc_pages() - set(links(README)) == set()
+
+
+def test_the_release_archive_has_each_page():
+    assert doc_pages() - set((TOP / "doc/local.mk").read_text().split()) == set()
+
+
+def test_the_package_has_the_pages_for_users():
+    packaged = {file for pattern in (TOP / "contrib/debian/lbstate.docs").read_text().split()
+                for file in TOP.glob(pattern)}
+    for_users = {file for file in (TOP / "doc").iterdir() if file.suffix in (".md", ".png")}
+    assert for_users - packaged == set()
