@@ -1,23 +1,19 @@
-#!/usr/bin/env python3
 """liblbstate and lbctl use a remote whose members lose requests and answers, die and hang."""
 import contextlib
 import itertools
 import json
 import os
-import pathlib
 import signal
 import socket
 import subprocess
-import sys
 import threading
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "integration"))
+import pytest
 
-from records import expect  # noqa: E402
-from remote_common import (CURRENT, LIMIT_S, await_https, https_address,  # noqa: E402
-                           https_cluster, step, wait_for)
+from cluster import CURRENT, LIMIT_S, step, wait_for
+from records import expect
+from remote_common import await_https, https_address, https_cluster
 
 CREATED = "0 201"
 UNKNOWN_OUTCOME = "5 0 Whether the change was made is unknown"
@@ -138,62 +134,29 @@ def lose(cluster, request, side):
         return result if has_held else None
 
 
-def check_lost_messages(cluster):
-    """A second create of a project would be refused."""
-    numbers = itertools.count()
-    for side in ("server", "client"):
-        result = wait_for("a loss", lambda: lose(cluster, create(f"once{next(numbers)}"), side))
-        expect(result, CREATED, side)
-    expect(wait_for("a loss", lambda: lose(cluster, READ, "server")), "0 200")
+@pytest.fixture(scope="module")
+def cluster(keep):
+    """lbctl and liblbstate know it as the remote `r`."""
+    cluster = keep(https_cluster(3))
+    for name in ("LBSTATE_PROJECT", "LBSTATE_REMOTE", "LBSTATE_SOCKET"):
+        os.environ.pop(name, None)
+    os.environ["LBSTATE_CONF"] = str(cluster.folder / "conf")
+    lbctl("remote", "add", "r", cluster.members[1].lbctl("trust", "add", "tester").split()[-1])
+    return cluster
 
 
-def check_refusal_after_loss(cluster):
-    """The lost try could still arrive after somebody has deleted the project."""
-    result = wait_for("a loss", lambda: lose(cluster, create("once0"), "client"))
-    assert result.startswith(UNKNOWN_OUTCOME) and "already exists" in result, result
-
-    def lose_on_kept_connection():
-        """curl then sends the request again by itself."""
-        relay = Relay(cluster.members[0], None)
-        with Client([relay.address]) as client:
-            expect(client.call(create("once0"))[0][:5], "2 409")
-            relay.holds = "client"
-            client.start(create("once0"))
-            has_held = relay.has_held.wait(10)
-            relay.cut()
-            result = client.results()[0]
-            return result if has_held else None
-    result = wait_for("a loss", lose_on_kept_connection)
-    assert result.startswith(UNKNOWN_OUTCOME), result
+def test_the_remote_has_all_members(cluster):
+    remote = json.loads(lbctl("remote", "list", "--format", "json"))[1]
+    expect(sorted(remote["addresses"]), sorted(map(https_address, cluster.members)))
 
 
-def check_write_without_key(cluster):
-    """The cluster can't recognise SQL that comes again, so the client mustn't repeat it."""
-    statement = "UPDATE projects SET description = description || 'x' WHERE name = 'once0'"
-    request = "POST /internal/sql " + json.dumps({"database": "global", "query": statement})
-    n_sent = 0
-
-    def attempt():
-        nonlocal n_sent
-        n_sent += 1
-        return lose(cluster, request, "server")
-    result = wait_for("a loss", attempt)
-    assert result.startswith(UNKNOWN_OUTCOME), result
-    expect(cluster.members[1].get("/2.0/projects/once0")["description"], "x" * n_sent)
-
-
-def check_slow_answer(cluster):
-    """A member that answers probes keeps a request for longer than the patience of 3 s."""
-    def stays():
-        relay = Relay(cluster.members[0], "server")
-        with Client([relay.address, https_address(cluster.members[1])]) as client:
-            client.start(READ)
-            deadline = time.monotonic() + 10
-            wait_for("four probes", lambda: relay.n_answers > 4 or time.monotonic() > deadline)
-            relay.holds = None
-            expect(client.results(), ["0 200"])
-            return client.address == relay.address and relay.n_answers > 4
-    wait_for("a request that stays at its member", stays)
+def test_settings_of_members(cluster):
+    for words in ("set core.https_address=:1", "unset user.a core.https_address", "edit"):
+        result = run("--remote", "r", "config", *words.split())
+        assert result.returncode == 2 and "Name one with --target" in result.stderr, result
+    for member in cluster.members:
+        value = lbctl("--remote=r", "config", "get", "core.https_address", "--target", member.name)
+        expect(value, https_address(member) + "\n")
 
 
 class Writer(threading.Thread):
@@ -225,13 +188,15 @@ class Writer(threading.Thread):
 
 
 @contextlib.contextmanager
-def printing(path, *command):
+def printing(path, status, *command):
+    """STATUS is that after SIGTERM. Sanitizers report through it."""
     with path.open("w") as out, subprocess.Popen(command, stdout=out) as process:
         try:
             yield
             assert process.poll() is None, f"{command} has ended"
         finally:
             process.terminate()
+    expect(process.returncode, status, command)
 
 
 def created(path, word):
@@ -245,7 +210,7 @@ def created(path, word):
     return [line[-1] for line in lines]
 
 
-def check_deaths(cluster):
+def test_deaths(cluster):
     first, second, third = cluster.members
     first.take_lead()
     before = projects(first)
@@ -263,8 +228,8 @@ def check_deaths(cluster):
         return [f"lbctl{number}"]
 
     since = str(first.get("/2.0")["revision"])
-    with client, printing(by_library, "test/library/follow", "--remote", "r"), \
-            printing(by_lbctl, CURRENT.lbctl, "watch", "--remote", "r", "--all-projects",
+    with client, printing(by_library, -signal.SIGTERM, "test/library/follow", "--remote", "r"), \
+            printing(by_lbctl, 0, CURRENT.lbctl, "watch", "--remote", "r", "--all-projects",
                      "--kind", "project", "--since", since):
         wait_for("all records", lambda: "all " in by_library.read_text())
         writers = [Writer(write_by_library), Writer(write_by_lbctl)]
@@ -316,7 +281,65 @@ def check_deaths(cluster):
     step(f"{len(names)} writes")
 
 
-def check_first_member_hangs(cluster):
+def test_lost_messages(cluster):
+    """A second create of a project would be refused."""
+    numbers = itertools.count()
+    for side in ("server", "client"):
+        result = wait_for("a loss", lambda: lose(cluster, create(f"once{next(numbers)}"), side))
+        expect(result, CREATED, side)
+    expect(wait_for("a loss", lambda: lose(cluster, READ, "server")), "0 200")
+
+
+def test_refusal_after_loss(cluster):
+    """The lost try could still arrive after somebody has deleted the project."""
+    result = wait_for("a loss", lambda: lose(cluster, create("once0"), "client"))
+    assert result.startswith(UNKNOWN_OUTCOME) and "already exists" in result, result
+
+    def lose_on_kept_connection():
+        """curl then sends the request again by itself."""
+        relay = Relay(cluster.members[0], None)
+        with Client([relay.address]) as client:
+            expect(client.call(create("once0"))[0][:5], "2 409")
+            relay.holds = "client"
+            client.start(create("once0"))
+            has_held = relay.has_held.wait(10)
+            relay.cut()
+            result = client.results()[0]
+            return result if has_held else None
+    result = wait_for("a loss", lose_on_kept_connection)
+    assert result.startswith(UNKNOWN_OUTCOME), result
+
+
+def test_write_without_key(cluster):
+    """The cluster can't recognise SQL that comes again, so the client mustn't repeat it."""
+    statement = "UPDATE projects SET description = description || 'x' WHERE name = 'once0'"
+    request = "POST /internal/sql " + json.dumps({"database": "global", "query": statement})
+    n_sent = 0
+
+    def attempt():
+        nonlocal n_sent
+        n_sent += 1
+        return lose(cluster, request, "server")
+    result = wait_for("a loss", attempt)
+    assert result.startswith(UNKNOWN_OUTCOME), result
+    expect(cluster.members[1].get("/2.0/projects/once0")["description"], "x" * n_sent)
+
+
+def test_slow_answer(cluster):
+    """A member that answers probes keeps a request for longer than the patience of 3 s."""
+    def stays():
+        relay = Relay(cluster.members[0], "server")
+        with Client([relay.address, https_address(cluster.members[1])]) as client:
+            client.start(READ)
+            deadline = time.monotonic() + 10
+            wait_for("four probes", lambda: relay.n_answers > 4 or time.monotonic() > deadline)
+            relay.holds = None
+            expect(client.results(), ["0 200"])
+            return client.address == relay.address and relay.n_answers > 4
+    wait_for("a request that stays at its member", stays)
+
+
+def test_first_member_hangs(cluster):
     """`lbctl status` waits only 0.7 s for its answer."""
     member = cluster.members[0]
     noted = cluster.folder / "conf/remotes/r.member"
@@ -329,30 +352,3 @@ def check_first_member_hangs(cluster):
             return "own view" not in lbctl("status", "--remote", "r")
         wait_for("the leader's status", gets_status)
         expect(noted.read_text(), https_address(member) + "\n")
-
-
-def check_settings_of_members(cluster):
-    for words in ("set core.https_address=:1", "unset user.a core.https_address", "edit"):
-        result = run("--remote", "r", "config", *words.split())
-        assert result.returncode == 2 and "Name one with --target" in result.stderr, result
-    for member in cluster.members:
-        value = lbctl("--remote=r", "config", "get", "core.https_address", "--target", member.name)
-        expect(value, https_address(member) + "\n")
-
-
-def main():
-    with https_cluster(3) as cluster:
-        for name in ("LBSTATE_PROJECT", "LBSTATE_REMOTE", "LBSTATE_SOCKET"):
-            os.environ.pop(name, None)
-        os.environ["LBSTATE_CONF"] = str(cluster.folder / "conf")
-        lbctl("remote", "add", "r", cluster.members[1].lbctl("trust", "add", "tester").split()[-1])
-        remote = json.loads(lbctl("remote", "list", "--format", "json"))[1]
-        expect(sorted(remote["addresses"]), sorted(map(https_address, cluster.members)))
-        for check in (check_settings_of_members, check_deaths, check_lost_messages,
-                      check_refusal_after_loss, check_write_without_key, check_slow_answer,
-                      check_first_member_hangs):
-            step(check.__name__)
-            check(cluster)
-
-
-main()

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """liblbstate and `lbctl ui` use a remote whose members take connections, but then refuse, close or
 are silent. The members are mocks."""
 import contextlib
@@ -6,20 +5,18 @@ import http.client
 import http.server
 import json
 import os
-import pathlib
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 import threading
 import urllib.parse
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "integration"))
+import pytest
 
-from records import expect  # noqa: E402
-from remote_common import CURRENT, LIMIT_S, make_certificate, step, wait_for  # noqa: E402
+from cluster import CURRENT, LIMIT_S, wait_for
+from records import expect
+from remote_common import make_certificate
 
 CONNECTIONS = 16  # LBSTATE_CONNECTIONS_DEFAULT
 
@@ -82,22 +79,23 @@ def send(*requests):
                           stdout=subprocess.PIPE, text=True, check=True).stdout.splitlines()[:-1]
 
 
-def write_without_key_goes_on_after_503(certificate):
+@pytest.fixture(scope="module")
+def certificate(keep):
+    folder = keep(tempfile.TemporaryDirectory())
+    for name in ("LBSTATE_PROJECT", "LBSTATE_REMOTE", "LBSTATE_SOCKET"):
+        os.environ.pop(name, None)
+    os.environ["LBSTATE_CONF"] = folder
+    return make_certificate(folder, "client")  # The mocks show it, too.
+
+
+def test_write_without_key_goes_on_after_503(certificate):
     refusing, good = Mock(certificate, "refuses"), Mock(certificate, "answers")
     save_remote(certificate, refusing.address, good.address)
     expect(send("PATCH /1.0 {}"), ["0 200"])
     expect(good.paths, ["/1.0"])
 
 
-def silent_handshake_is_tried_again(certificate):
-    """The only address may be a proxy, which gives the next connection to another member."""
-    proxy = Mock(certificate, "ignores one")
-    save_remote(certificate, proxy.address)
-    expect(send("PATCH /1.0 {}"), ["0 200"])
-    expect(proxy.paths, ["/1.0"])
-
-
-def repeated_request_keeps_its_place(certificate):
+def test_repeated_request_keeps_its_place(certificate):
     """At the end of a long queue its time would run out, and its key be forgotten."""
     paths = [f"/1.0/networks/n{i}" for i in range(5 * CONNECTIONS)]
     good = Mock(certificate, "answers")
@@ -108,7 +106,15 @@ def repeated_request_keeps_its_place(certificate):
     assert good.paths.index(paths[0]) < good.paths.index(paths[-1]), good.paths
 
 
-def page_leaves_a_member_without_answers(certificate):
+def test_silent_handshake_is_tried_again(certificate):
+    """The only address may be a proxy, which gives the next connection to another member."""
+    proxy = Mock(certificate, "ignores one")
+    save_remote(certificate, proxy.address)
+    expect(send("PATCH /1.0 {}"), ["0 200"])
+    expect(proxy.paths, ["/1.0"])
+
+
+def test_page_leaves_a_member_without_answers(certificate):
     def get(timeout_s):
         """Gives up as the page does."""
         with contextlib.closing(http.client.HTTPConnection(link.netloc, timeout=timeout_s)) as page:
@@ -129,18 +135,3 @@ def page_leaves_a_member_without_answers(certificate):
             finally:
                 proxy.terminate()
         expect(proxy.returncode, 0)
-
-
-def main():
-    with tempfile.TemporaryDirectory() as folder:
-        for name in ("LBSTATE_PROJECT", "LBSTATE_REMOTE", "LBSTATE_SOCKET"):
-            os.environ.pop(name, None)
-        os.environ["LBSTATE_CONF"] = folder
-        certificate = make_certificate(folder, "client")  # The mocks show it, too.
-        for case in (write_without_key_goes_on_after_503, repeated_request_keeps_its_place,
-                     silent_handshake_is_tried_again, page_leaves_a_member_without_answers):
-            step(case.__name__)
-            case(certificate)
-
-
-main()
