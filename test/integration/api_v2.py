@@ -1,12 +1,13 @@
-#!/usr/bin/env -S python3 -B
 """/2.0 on a single server: records, lists, conditions, free addresses and transactions."""
 import ipaddress
 import json
 import socket
 
-from api_v2_common import (CURRENT, LBS, equal, expect, get, lb_op, load_balancer, make_networks,
-                           names, op, ovn, pages, refused, revision, running_cluster, step,
-                           transact, wait_for)
+import pytest
+
+from api_v2_common import (LBS, equal, expect, get, lb_op, load_balancer, make_networks, names, op,
+                           ovn, pages, refused, revision, transact)
+from cluster import CURRENT, running_cluster, wait_for
 from subscriber import Subscriber
 
 TRANSACTIONS = "/2.0/transactions"
@@ -95,7 +96,14 @@ def check_kind(server, kind, collection, name_field, body):
     expect(404, server, "GET", path)
 
 
-def every_kind_through_all_routes(server):
+@pytest.fixture(scope="module")
+def server(keep):
+    server = keep(running_cluster(CURRENT)).members[0]
+    make_networks(server)
+    return server
+
+
+def test_every_kind_through_all_routes(server):
     equal(server.get("/"), ["/1.0"])
     root = expect(200, server, "GET", "/2.0")
     equal(root.body, {"revision": int(root.headers["Lbstate-Revision"]),
@@ -104,7 +112,7 @@ def every_kind_through_all_routes(server):
         check_kind(server, *kind)
 
 
-def errors_name_their_field(server):
+def test_errors_name_their_field(server):
     refused(400, "listen_address", server, "POST", LBS, {"listen_address": "203.0.113.1"})
     refused(400, "config.network", server, "POST", "/2.0/networks", ovn("n2", uplink="missing"))
     refused(400, "type", server, "PATCH", "/2.0/networks/ovn0", {"type": "bridge"})
@@ -121,7 +129,7 @@ def errors_name_their_field(server):
                           {"listen_address": "0.0.0.0"})[0] == 400
 
 
-def http_server_answers_in_the_form_of_the_path(server):
+def test_http_server_answers_in_the_form_of_the_path(server):
     for root, content_type, field in ("/2.0", "problem+json", "status"), ("/1.0", "json",
                                                                           "error_code"):
         with socket.socket(socket.AF_UNIX) as client:
@@ -134,7 +142,7 @@ def http_server_answers_in_the_form_of_the_path(server):
         equal(json.loads(body)[field], 413)
 
 
-def repeated_writes_get_their_first_response(server):
+def test_repeated_writes_get_their_first_response(server):
     def twice(status, key, *request, between=lambda: None):
         first = expect(status, server, *request, Idempotency_Key=key)
         between()
@@ -167,7 +175,7 @@ def repeated_writes_get_their_first_response(server):
     twice(204, "delete", "DELETE", path)
 
 
-def free_addresses_respect_the_uplink(server):
+def test_free_addresses_respect_the_uplink(server):
     def allocate(n, network, address="0.0.0.0", **fields):
         creates = [lb_op("create", None, {"listen_address": address}, network, **fields)] * n
         return [result["name"] for result in transact(server, creates)["results"]]
@@ -206,7 +214,7 @@ def free_addresses_respect_the_uplink(server):
           ["100.64.0.2", "100.64.0.3", "100.64.0.4", "2001:db8:6::2", "2001:db8:6::2"])
 
 
-def lists_of_networks_agree_with_the_old_api(server):
+def test_lists_of_networks_agree_with_the_old_api(server):
     transact(server, [
         op("create", "project", record={"name": "plain"}),
         op("create", "project", record={"name": "few", "config": {
@@ -229,7 +237,7 @@ def lists_of_networks_agree_with_the_old_api(server):
     equal(result["results"][0]["project"], "default")
 
 
-def transactions_apply_all_or_nothing(server):
+def test_transactions_apply_all_or_nothing(server):
     operations = [op("create", "project",
                      record={"name": "t", "config": {"features.networks": "true"}}),
                   op("create", "network", record=ovn("net"), project="t"),
@@ -285,7 +293,7 @@ def transactions_apply_all_or_nothing(server):
             "/1.0/networks/net/load-balancers/198.18.0.1?project=t")])
 
 
-def pages_list_each_record_once(server):
+def test_pages_list_each_record_once(server):
     addresses = []
     for _ in range(3):
         creates = [lb_op("create", None, {"listen_address": "0.0.0.0"})] * 1000
@@ -301,7 +309,7 @@ def pages_list_each_record_once(server):
     equal(found, sorted(addresses))
 
 
-def limits_change_nothing(server):
+def test_limits_change_nothing(server):
     refused(413, "operations", server, "POST", TRANSACTIONS,
             {"operations": [op("check", "project", "default")] * 1001})
     forwards = "/2.0/networks/ovn0/forwards"
@@ -333,7 +341,7 @@ def limits_change_nothing(server):
               "CPU time")
 
 
-def repeated_writes_outlive_the_change_log(server):
+def test_repeated_writes_outlive_the_change_log(server):
     server.stop()
     server.start(CURRENT, "--change-log-size", "1")
     create = "POST", LBS, load_balancer("0.0.0.0")
@@ -349,16 +357,3 @@ def repeated_writes_outlive_the_change_log(server):
     equal(again.body, {field: created.body[field] for field in ("listen_address", "revision")})
     equal(again.headers["Location"], created.headers["Location"])
     equal(expect(200, server, *transaction, Idempotency_Key="old-transaction").body, results)
-
-
-with running_cluster(CURRENT) as cluster:
-    make_networks(cluster.members[0])
-    for test in (every_kind_through_all_routes, errors_name_their_field,
-                 http_server_answers_in_the_form_of_the_path,
-                 repeated_writes_get_their_first_response,
-                 free_addresses_respect_the_uplink, lists_of_networks_agree_with_the_old_api,
-                 transactions_apply_all_or_nothing, pages_list_each_record_once,
-                 limits_change_nothing,
-                 repeated_writes_outlive_the_change_log):
-        step(test.__name__)
-        test(cluster.members[0])

@@ -1,15 +1,17 @@
-#!/usr/bin/env -S python3 -B
 """/2.0 through members that don't lead, and transactions across the death of the leader."""
 import concurrent.futures
 import signal
 import subprocess
 
-from api_v2_common import (CURRENT, LBS, equal, expect, get, lb_op, load_balancer, make_networks,
-                           names, op, ovn, refused, revision, running_cluster, send, step, transact,
-                           wait_for)
+import pytest
+
+from api_v2_common import (LBS, equal, expect, get, lb_op, load_balancer, make_networks, names, op,
+                           ovn, refused, revision, send, transact)
+from cluster import CURRENT, running_cluster, step, wait_for
 
 TRANSACTIONS = "/2.0/transactions"
 PROJECT = "p" * 63
+LARGE_LIST = f"/2.0/networks/elevenchars/load-balancers?project={PROJECT}"
 
 
 def requests_are_relayed(member):
@@ -45,18 +47,31 @@ def write_pairs(member, n, on_tenth):
     return addresses
 
 
-with running_cluster(CURRENT, CURRENT, CURRENT) as cluster:
-    leader, first, second = cluster.members
-    leader.take_lead()
-    make_networks(first)
-    step("a follower")
-    requests_are_relayed(first)
+@pytest.fixture(scope="module")
+def cluster(keep):
+    cluster = keep(running_cluster(CURRENT, CURRENT, CURRENT))
+    cluster.members[0].take_lead()
+    make_networks(cluster.members[1])
+    return cluster
 
-    step("a spare, which has no records")
+
+@pytest.fixture(scope="module")
+def spare(cluster):
     spare = cluster.add_spare(CURRENT)
-    wait_for("a spare", lambda: leader.statuses()[spare.name]["raft_role"] == "spare")
+    wait_for("a spare", lambda: cluster.members[0].statuses()[spare.name]["raft_role"] == "spare")
+    return spare
+
+
+def test_a_follower_relays(cluster):
+    requests_are_relayed(cluster.members[1])
+
+
+def test_a_spare_without_records_relays(spare):
     requests_are_relayed(spare)
 
+
+def test_transactions_outlive_the_leader(cluster):
+    leader, first, second = cluster.members[:3]
     step("a large transaction")
     transact(first, [
         op("patch", "network", "up",
@@ -81,14 +96,16 @@ with running_cluster(CURRENT, CURRENT, CURRENT) as cluster:
 
     step("the new leader repeats the large response")
     equal(expect(200, second, "POST", TRANSACTIONS, large, Idempotency_Key="large").body, response)
-    equal(names(second, f"/2.0/networks/elevenchars/load-balancers?project={PROJECT}",
-                "listen_address"),
-          sorted(addresses))
+    equal(names(second, LARGE_LIST, "listen_address"), sorted(addresses))
 
-    step("without a majority, lbctl doesn't wait for a copy that the spare never gets")
+
+def test_lbctl_waits_for_no_copy_on_a_spare(cluster, spare):
+    """Without a majority, lbctl doesn't wait for a copy that the spare never gets."""
+    _, first, second, _ = cluster.members
+    address = get(first, f"{LARGE_LIST}&limit=1")["items"][0]["listen_address"]
     for member in (first, second):
         member.stop(signal.SIGKILL)
-    for words in (["status", "--check"], ["lb", "info", "elevenchars", addresses[0]]):
+    for words in (["status", "--check"], ["lb", "info", "elevenchars", address]):
         def ask():
             result = subprocess.run([CURRENT.lbctl, "--socket", spare.socket, *words],
                                     capture_output=True, text=True)

@@ -1,11 +1,6 @@
 """What the tests of /2.0 share: requests, and networks to test with."""
 import collections
 import json
-import pathlib
-import sys
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "upgrade"))
-from cluster import CURRENT, Unavailable, running_cluster, step, wait_for  # noqa: E402,F401
 
 Response = collections.namedtuple("Response", "status headers body")
 

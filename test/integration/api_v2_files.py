@@ -1,12 +1,14 @@
-#!/usr/bin/env -S python3 -B
 """The operations for files, their plans, and owners: through a member that doesn't lead."""
 import itertools
 import json
 import pathlib
 import re
 
-from api_v2_common import (CURRENT, LBS, equal, expect, get, lb_op, load_balancer, make_networks,
-                           op, ovn, pages, refused, revision, running_cluster, step, transact)
+import pytest
+
+from api_v2_common import (LBS, equal, expect, get, lb_op, load_balancer, make_networks, op, ovn,
+                           pages, refused, revision, transact)
+from cluster import CURRENT, running_cluster
 
 TRANSACTIONS = "/2.0/transactions"
 FORWARDS = "/2.0/networks/ovn0/forwards"
@@ -67,7 +69,15 @@ def sql(member, query):
     member.lbctl("sql", query)
 
 
-def load_balancers_converge(member):
+@pytest.fixture(scope="module")
+def member(keep):
+    leader, follower = keep(running_cluster(CURRENT, CURRENT)).members
+    leader.take_lead()
+    make_networks(follower)
+    return follower
+
+
+def test_load_balancers_converge(member):
     path = f"{LBS}/2001:db8:5::a"
     record = {"listen_address": "2001:DB8:5:0::A", "description": " web ",
               "config": {"user.a": "1", "user.empty": "", "user.null": None},
@@ -105,7 +115,7 @@ def load_balancers_converge(member):
     refuse(member, 404, "network", apply_lb(record, network="none"))
 
 
-def filled_keys_stay(member):
+def test_filled_keys_stay(member):
     auto = {"ipv4.address": "auto", "ipv6.address": "auto"}
     for name, kind, config in [("o1", "ovn", {}), ("o2", "ovn", auto),
                                ("o3", "ovn", {"ipv4.address": "", "bridge.mtu": None}),
@@ -145,7 +155,7 @@ def filled_keys_stay(member):
     equal((result["revision"], result["after"]["config"]), (0, default["config"]))
 
 
-def plans_go_on_after_errors(member):
+def test_plans_go_on_after_errors(member):
     wrong = load_balancer("198.18.1.2")
     wrong["backends"][1]["target_address"] = "10.10.10.311"
     # This network is written before its address is found to be taken.
@@ -174,7 +184,7 @@ def plans_go_on_after_errors(member):
     refused(400, "explain", member, "POST", TRANSACTIONS, {"explain": True, "operations": []})
 
 
-def operations_see_a_changed_uplink(member):
+def test_operations_see_a_changed_uplink(member):
     routes = {"config": {"ipv4.routes": "198.18.0.0/15,203.0.113.0/24"}}
     beyond = apply_lb(load_balancer("203.0.113.1"))
     plan = explain(member, [beyond, op("patch", "network", "up", routes), beyond,
@@ -182,7 +192,7 @@ def operations_see_a_changed_uplink(member):
     equal([result.get("error", {}).get("status") for result in plan], [400, None, None, 404, 404])
 
 
-def plans_have_a_limit(member):
+def test_plans_have_a_limit(member):
     large = {"listen_address": "198.18.2.1", "description": "x" * 900000}
     transact(member, [apply_lb(large)])
     patch = lb_op("patch", "198.18.2.1", {"config": {"user.n": "1"}})
@@ -220,7 +230,7 @@ def watched_owners(member, since, n):
     return {line["name"]: line["record"].get("owner") for line in watch(member, since, n)}
 
 
-def owners_are_kept(member):
+def test_owners_are_kept(member):
     forward = {"listen_address": "198.18.3.2"}
     records = {"/2.0/projects/mine": apply("project", {"name": "mine"}, owner="web"),
                "/2.0/networks/net": apply("network", ovn("net"), owner="web"),
@@ -268,7 +278,7 @@ def owners_are_kept(member):
     equal([item.get("owner") for item in get(member, LBS)["items"]], ["sql", None])
 
 
-def owners_go_with_their_records(member):
+def test_owners_go_with_their_records(member):
     """The next records get the ids of the deleted ones."""
     expect(204, member, "DELETE", "/2.0/projects/mine2")
     sql(member, "DELETE FROM networks WHERE name = 'net2'")
@@ -282,7 +292,7 @@ def owners_go_with_their_records(member):
     equal(owned(member, "web") + owned(member, "sql"), [])
 
 
-def a_create_takes_an_owner(member):
+def test_a_create_takes_an_owner(member):
     since = revision(member)
     names = {"posted": [], "sent": []}
     for path, kind, record, where in [
@@ -305,7 +315,7 @@ def a_create_takes_an_owner(member):
                       for owner in names for kind, project, network, name in owned(member, owner)])
 
 
-def an_apply_can_adopt(member):
+def test_an_apply_can_adopt(member):
     operations = [apply("project", {"name": "found"}), apply("network", ovn("found")),
                   apply_lb(load_balancer("198.18.7.1")),
                   apply("forward", {"listen_address": "198.18.7.2"}, network="ovn0")]
@@ -325,7 +335,7 @@ def an_apply_can_adopt(member):
                            for kind, project, network, name in owned(member, "new")]), [True] * 4)
 
 
-def owners_have_a_syntax(member):
+def test_owners_have_a_syntax(member):
     record = {"listen_address": "198.18.5.1"}
     for name in "-a", "a b", "a/b", "\u00e4", "a\n", "a" * 65, 5:
         refuse(member, 400, "owner", apply_lb(record, owner=name))
@@ -342,7 +352,7 @@ def owners_have_a_syntax(member):
     equal(len(owned(member, longest)), 1)
 
 
-def every_kind_works(member):
+def test_every_kind_works(member):
     names = re.findall(r" X\(\w+, (\w+)\)", pathlib.Path("src/entity/kinds.mapper.h").read_text())
     equal(list(KINDS), ["server", "cluster-group"] + [name.replace("_", "-") for name in names])
     expect(201, member, "POST", "/2.0/networks",
@@ -361,7 +371,7 @@ def every_kind_works(member):
                 equal([line["record"] for line in watch(member, since, 1)], [stored])
 
 
-def owners_are_restored(member):
+def test_owners_are_restored(member):
     for kind, (path, record, where) in KINDS.items():
         if not path.startswith("/2.0"):
             continue
@@ -377,7 +387,7 @@ def owners_are_restored(member):
     assert "routes" in result["warnings"][0], result
 
 
-def settings_and_groups_have_preconditions(member):
+def test_settings_and_groups_have_preconditions(member):
     """Their revision is a checksum."""
     stored = member.call("GET", "/1.0")["config"]
     for verb in "apply", "restore":
@@ -403,16 +413,3 @@ def settings_and_groups_have_preconditions(member):
     equal((plan[0]["error"]["status"], plan[1]["revision"], plan[1]["changed"]), (400, 0, True))
     refused(400, "operations[0].kind", member, "POST", TRANSACTIONS,
             {"operations": [op("delete", "cluster-group", "apply")]})
-
-
-with running_cluster(CURRENT, CURRENT) as cluster:
-    leader, follower = cluster.members
-    leader.take_lead()
-    make_networks(follower)
-    for test in (load_balancers_converge, filled_keys_stay, plans_go_on_after_errors,
-                 operations_see_a_changed_uplink,
-                 plans_have_a_limit, owners_are_kept, owners_go_with_their_records,
-                 a_create_takes_an_owner, an_apply_can_adopt, owners_have_a_syntax,
-                 every_kind_works, owners_are_restored, settings_and_groups_have_preconditions):
-        step(test.__name__.replace("_", " "))
-        test(follower)

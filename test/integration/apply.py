@@ -1,4 +1,3 @@
-#!/usr/bin/env -S python3 -B
 """lbctl apply, diff and export --format yaml, with a single server and with a cluster."""
 import contextlib
 import http.server
@@ -13,8 +12,10 @@ import tempfile
 import threading
 import unittest.mock
 
-from api_v2_common import (CURRENT, equal, expect, get, names, ovn, revision, running_cluster, send,
-                           step)
+import pytest
+
+from api_v2_common import equal, expect, get, names, ovn, revision, send
+from cluster import CURRENT, running_cluster
 
 TOP = pathlib.Path(__file__).resolve().parent.parent.parent
 LBCTL = os.path.abspath(CURRENT.lbctl)
@@ -131,7 +132,26 @@ def proxy(member, before_commit=lambda: None, loses=lambda: False, on_path=lambd
                 thread.join()
 
 
-def the_manual_is_true(server):
+@pytest.fixture(scope="module", autouse=True)
+def default_project(keep):
+    """The user's settings mustn't choose another project."""
+    os.environ.pop("LBSTATE_PROJECT", None)
+    os.environ["XDG_CONFIG_HOME"] = keep(tempfile.TemporaryDirectory())
+
+
+@pytest.fixture(scope="module")
+def server(keep):
+    return keep(running_cluster(CURRENT)).members[0]
+
+
+@pytest.fixture(scope="module")
+def followers(keep):
+    leader, *followers = keep(running_cluster(CURRENT, CURRENT, CURRENT)).members
+    leader.take_lead()
+    return followers
+
+
+def test_the_manual_is_true(server):
     blocks = [re.sub("(?m)^    ", "", block) for block in
               re.findall("(?m)(?:^    .*\n)+", (TOP / "doc/files.md").read_text())]
     write(server, "web.yaml", blocks[0])
@@ -167,7 +187,7 @@ def the_manual_is_true(server):
     has(lbctl(0, server, "diff", "--format", "json", "web.yaml"), ',"changes":[],"warnings"')
 
 
-def aliases_share_parts(server):
+def test_aliases_share_parts(server):
     text = re.search("(?m)^    - &web\n(    .*\n)+", (TOP / "doc/files.md").read_text())[0]
     has(lbctl(0, server, "apply", "-", text=text), "2 created")
     for address in "192.0.2.81", "192.0.2.82":
@@ -176,7 +196,7 @@ def aliases_share_parts(server):
         expect(200, server, "DELETE", f"/1.0/networks/lan/load-balancers/{address}")
 
 
-def plans_show_order_and_escape_text(server):
+def test_plans_show_order_and_escape_text(server):
     stored = get(server, WEB)
     record = {**stored, **lb("lan", "192.0.2.80"), "backends": stored["backends"][::-1],
               "ports": [], "description": "a\x1b[2J\u202e\nb", "config": {"user.\x9b": "1"}}
@@ -186,7 +206,7 @@ def plans_show_order_and_escape_text(server):
         '    - ports[tcp:80].target_backend: ["a", "b"]'])
 
 
-def plans_show_every_difference(server):
+def test_plans_show_every_difference(server):
     def plan(ports):
         return changed_fields(server, [lb("lan", "192.0.2.81", ports=ports)])
 
@@ -201,7 +221,7 @@ def plans_show_every_difference(server):
     lbctl(0, server, "lb", "delete", "lan", "192.0.2.81")
 
 
-def an_export_has_no_drain(server):
+def test_an_export_has_no_drain(server):
     def states():
         return [backend["state"] for backend in get(server, WEB)["backends"]]
 
@@ -213,7 +233,7 @@ def an_export_has_no_drain(server):
     equal(states(), ["active", "active"])
 
 
-def stray_keys_are_refused(server):
+def test_stray_keys_are_refused(server):
     """A missing space or missing quotes make a key without a value."""
     records = [
         ("kind: network\nname: lan\ntype: lan\n", ["network"], ["lan"], ["new", "--type", "lan"]),
@@ -247,7 +267,7 @@ def stray_keys_are_refused(server):
                         "config": {"images.compression_algorithm": ""}}])
 
 
-def filled_values_stay(server):
+def test_filled_values_stay(server):
     records = [{"kind": "network", "name": "auto", "type": "ovn",
                 "config": {"ipv4.address": "auto"}},
                uplink("up", "198.18.0.0/15")]
@@ -258,7 +278,7 @@ def filled_values_stay(server):
     equal(get(server, "/2.0/networks/auto")["config"], config)
 
 
-def all_errors_are_listed(server):
+def test_all_errors_are_listed(server):
     write(server, "bad/a.yaml", "kind: load-balancer\nnetwrok: lan\nlisten_address: 192.0.2.81\n"
           "port: []\n---\nkind: forward\nnetwork: lan\nlisten_address: '::'\n")
     write(server, "bad/b.yml", "kind: load-balancer\nnetwork: lan\nlisten_address: 192.0.2.82\n"
@@ -292,7 +312,7 @@ def all_errors_are_listed(server):
     lbctl(3, server, "diff", "web.yaml", socket=f"{server.socket}.none")
 
 
-def changes_find_their_order(server):
+def test_changes_find_their_order(server):
     def records(routes, network, address, kind="load-balancer"):
         return [{**lb(network, address, project="t"), "kind": kind},
                 ovn_network(network, "up2", project="t"),
@@ -310,7 +330,7 @@ def changes_find_their_order(server):
     has(converges(server, [{"kind": "project", "name": "last"}], *options), "4 deleted")
 
 
-def prune_deletes_only_its_own(server):
+def test_prune_deletes_only_its_own(server):
     options = "--set", "mine", "--prune"
     records = [{"kind": "project", "name": "plain"}, lan("own", "10.1.0.0/24", project="plain"),
                lb("own", "10.1.0.1", project="plain"), lb("auto", "2001:DB8:5:0::7"),
@@ -348,7 +368,7 @@ def prune_deletes_only_its_own(server):
     equal(names(server, "/2.0/networks?project=q"), ["q2"])
 
 
-def existing_records_join_a_set_on_request(server):
+def test_existing_records_join_a_set_on_request(server):
     records = [{"kind": "project", "name": "default", **get(server, "/2.0/projects/default")},
                {"kind": "project", "name": "old"}, lan("old", "10.6.0.0/16"),
                {**lb("old", "10.6.1.1"), "kind": "forward"}, *many("old", "10.6", 4)]
@@ -371,7 +391,7 @@ def existing_records_join_a_set_on_request(server):
     has(converges(server, records[:1], *options), "7 deleted")
 
 
-def a_set_of_one_project_adopts_no_shared_uplink(server):
+def test_a_set_of_one_project_adopts_no_shared_uplink(server):
     converges(server, [uplink("shared", "100.90.0.0/16"),
                        {"kind": "project", "name": "one", "config": {"features.networks": "true"}},
                        {**ovn_network("own", "shared"), "project": "one"}])
@@ -386,7 +406,7 @@ def a_set_of_one_project_adopts_no_shared_uplink(server):
         "1 updated")
 
 
-def an_import_warns_of_unknown_keys_without_a_value(server):
+def test_an_import_warns_of_unknown_keys_without_a_value(server):
     def record(key, config=(), **fields):
         return {"config": {**dict(config), key: None, "user.a": ""}, "exact": True, **fields}
 
@@ -405,27 +425,7 @@ def an_import_warns_of_unknown_keys_without_a_value(server):
     equal(get(server, "/2.0/networks/restored/forwards/10.57.0.2")["config"], {})
 
 
-def lists_read_states_only_if_needed(server):
-    def listed(*words):
-        paths = []
-        with proxy(server, on_path=paths.append) as (socket, _):
-            output = lbctl(0, server, "lb", "list", *words, socket=socket)
-        return output, [path.split("/")[3] for path in paths if path.startswith("/2.0/")]
-
-    backends = [{"name": "b", "target_address": "10.8.9.9"}]
-    apply(server, [lan("long", "10.8.0.0/24"), lan("short", "10.8.1.0/24"),
-                   lb("long", "10.8.0.1", description="x" * 2**17, backends=backends),
-                   lb("short", "10.8.1.1", backends=backends)])
-    equal(listed("short", "-c", "lp")[1], [])
-    equal(listed("-c", "lb")[1], [])
-    lbctl(0, server, "lb", "backend", "drain", "short", "10.8.1.1", "b")
-    output, networks = listed("-c", "lb")
-    equal((output.count("10.8.9.9 (drained)"), networks), (1, ["short"]))
-    lbctl(0, server, "lb", "backend", "weight", "long", "10.8.0.1", "b", "3")
-    has(listed("long", "-c", "b")[0], "10.8.9.9 (weight 3)")
-
-
-def large_plans_are_split(server):
+def test_large_plans_are_split(server):
     options = "--set", "large", "--prune", "--quiet"
     parents = [uplink("up3", "100.80.0.0/16"), ovn_network("big", "up3"), ovn_network("to", "up3")]
     records = parents + many("big", "100.80", 1100)
@@ -447,7 +447,7 @@ def large_plans_are_split(server):
     apply(server, records, *options, verb="diff")
 
 
-def dry_runs_repeat_only_what_they_need(server):
+def test_dry_runs_repeat_only_what_they_need(server):
     records = [lan(f"n{i}", f"10.{100 + i // 250}.{i % 250}.0/24") for i in range(1100)]
     records += [lb(f"n{i}", f"10.{100 + i // 250}.{i % 250}.1") for i in range(1100)]
     with proxy(server) as (socket, transactions):
@@ -461,7 +461,7 @@ def dry_runs_repeat_only_what_they_need(server):
               {("network", True), ("load-balancer", not omit_after)})
 
 
-def large_records_pass(server):
+def test_large_records_pass(server):
     # A request can't have the project and the network whole beside the load balancer.
     text = "x" * (2**20 - 250)
     records = [{"kind": "project", "name": "wide", "description": text[:-200],
@@ -495,7 +495,7 @@ def peak_kib(member, *words):
     return peak
 
 
-def records_wait_outside_of_memory(server):
+def test_records_wait_outside_of_memory(server):
     converges(server, [lan("many", "10.4.0.0/16")])
     records = many("many", "10.4", 2000, description="x" * 10240)
 
@@ -521,7 +521,7 @@ def records_wait_outside_of_memory(server):
     equal(get(server, "/2.0/networks/many/load-balancers/10.4.7.250")["description"], "x" * 10240)
 
 
-def lists_keep_records_as_text(server):
+def test_lists_keep_records_as_text(server):
     """A backend has 90 bytes of text, and 700 as a tree of JSON."""
     backends = [{"name": f"b{i}", "target_address": f"10.5.0.{i + 1}"} for i in range(100)]
     converges(server, [lan("one", "10.7.0.0/16"), lan("long", "10.8.0.0/16")])
@@ -535,7 +535,8 @@ def lists_keep_records_as_text(server):
           server.call("GET", "/1.0/networks/long/load-balancers?recursion=1"))
 
 
-def concurrent_changes_stay(first, second):
+def test_concurrent_changes_stay(followers):
+    first, second = followers
     converges(first, [lan("lan", "192.0.0.0/16"), lb("lan", "192.0.2.80"), lb("lan", "192.0.2.81")],
               "--set", "s")
     records = [lan("lan", "192.0.0.0/16"), lb("lan", "192.0.2.80", description="mine"),
@@ -574,7 +575,12 @@ def concurrent_changes_stay(first, second):
     has(apply(first, records), "1000 updated, 0 deleted, 1 unchanged")
 
 
-def every_kind_takes_every_path(server):
+def test_a_large_record_passes_the_relay(followers):
+    apply(followers[0], [lb("lan", "192.0.2.80", description="x" * (2**20 - 130))])
+
+
+def test_every_kind_takes_every_path(keep_for_test):
+    [server] = keep_for_test(running_cluster(CURRENT)).members
     records = [
         {"kind": "server", "config": {"user.note": "on: \u00e4\n"}},
         {"kind": "cluster-group", "name": "rack", "description": "null"},
@@ -626,29 +632,23 @@ def every_kind_takes_every_path(server):
                   get(server, "/2.0/networks/net?project=p")["config"])
 
 
-os.environ.pop("LBSTATE_PROJECT", None)
-with running_cluster(CURRENT) as cluster:
-    os.environ["XDG_CONFIG_HOME"] = str(cluster.folder)
-    for test in (the_manual_is_true, aliases_share_parts, plans_show_order_and_escape_text,
-                 plans_show_every_difference, an_export_has_no_drain, stray_keys_are_refused,
-                 filled_values_stay, all_errors_are_listed, changes_find_their_order,
-                 prune_deletes_only_its_own, existing_records_join_a_set_on_request,
-                 a_set_of_one_project_adopts_no_shared_uplink,
-                 an_import_warns_of_unknown_keys_without_a_value,
-                 large_plans_are_split, dry_runs_repeat_only_what_they_need, large_records_pass,
-                 records_wait_outside_of_memory, lists_keep_records_as_text):
-        step(test.__name__)
-        test(cluster.members[0])
+def test_lists_read_states_only_if_needed(keep_for_test):
+    [server] = keep_for_test(running_cluster(CURRENT)).members
 
-with running_cluster(CURRENT, CURRENT, CURRENT) as cluster:
-    cluster.members[0].take_lead()
-    concurrent_changes_stay(*cluster.members[1:])
-    step("a large record passes the relay")
-    apply(cluster.members[1], [lb("lan", "192.0.2.80", description="x" * (2**20 - 130))])
+    def listed(*words):
+        paths = []
+        with proxy(server, on_path=paths.append) as (socket, _):
+            output = lbctl(0, server, "lb", "list", *words, socket=socket)
+        return output, [path.split("/")[3] for path in paths if path.startswith("/2.0/")]
 
-with running_cluster(CURRENT) as cluster:
-    every_kind_takes_every_path(cluster.members[0])
-
-with running_cluster(CURRENT) as cluster:
-    step("lists read states only if needed")
-    lists_read_states_only_if_needed(cluster.members[0])
+    backends = [{"name": "b", "target_address": "10.8.9.9"}]
+    apply(server, [lan("long", "10.8.0.0/24"), lan("short", "10.8.1.0/24"),
+                   lb("long", "10.8.0.1", description="x" * 2**17, backends=backends),
+                   lb("short", "10.8.1.1", backends=backends)])
+    equal(listed("short", "-c", "lp")[1], [])
+    equal(listed("-c", "lb")[1], [])
+    lbctl(0, server, "lb", "backend", "drain", "short", "10.8.1.1", "b")
+    output, networks = listed("-c", "lb")
+    equal((output.count("10.8.9.9 (drained)"), networks), (1, ["short"]))
+    lbctl(0, server, "lb", "backend", "weight", "long", "10.8.0.1", "b", "3")
+    has(listed("long", "-c", "b")[0], "10.8.9.9 (weight 3)")

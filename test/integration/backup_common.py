@@ -9,8 +9,9 @@ import subprocess
 import threading
 import types
 
-from api_v2_common import CURRENT, send
+from api_v2_common import send
 from backup_keys import KEYS, MEMBER_SETTINGS
+from cluster import CURRENT
 
 DATA = pathlib.Path(__file__).resolve().parents[1] / "data"
 REAL = [DATA / "real" / f"{name}.json" for name in ("projects", "networks", "load-balancers")]

@@ -1,18 +1,17 @@
-#!/usr/bin/env -S python3 -B
 """Whatever is stored comes back from its export.
 
 Each round sets and unsets config keys in random order, among creates, renames and deletes. Then it
 imports an export into an empty server, and compares both servers. The rounds go on until every
 key was set, restored and unset. A change that the daemon refuses is tried again later."""
-import argparse
 import collections
 import random
 
-from api_v2_common import CURRENT, running_cluster, send, step
+from api_v2_common import send
 from backup_common import (FRONTENDS, api_content, differences, export_of, lbctl, list_records,
                            number_of)
 from backup_keys import KEYS, REQUIRED, TEXT, check_completeness
-from cluster import build_release
+from cluster import CURRENT, running_cluster, step
+from programs import build_release
 
 MAX_ROUNDS = 25  # To cover all keys; about five are needed.
 N_TRIES = 6  # For a key in one round.
@@ -181,12 +180,8 @@ def restore(source):
                            differences(export_of(source), export_of(target), "export"))
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--rounds", type=int, default=1, help="make at least so many rounds")
-    parser.add_argument("--release", metavar="COMMIT", help="test an earlier release")
-    options = parser.parse_args()
+def test_exports_are_restored(pytestconfig):
+    options = pytestconfig.option
     check_completeness()
 
     keys = sorted((kind, key) for kind in KEYS for key in KEYS[kind])
@@ -213,6 +208,3 @@ def main():
                                for key in record.body["config"]}
         assert not failed_rounds, f"the backups of rounds {sorted(failed_rounds)} weren't restored"
         assert all(history.counts[what] for what in ("create", "rename", "delete"))
-
-
-main()

@@ -1,10 +1,11 @@
-#!/usr/bin/python3
 """A member's name and address are those of its machine, unless the commands name them."""
-from named_lab import NamedNode, Zone
+import pytest
+
 from lab import running_lab, wait_for
+from named_lab import NamedNode, Zone
 
 
-def add_node(number, host_name):
+def add_node(lab, number, host_name):
     node = NamedNode(lab, Zone(), f"node{number}", number)
     rename = ("unshare", "--uts", "sh", "-c", 'echo "$0" >/proc/sys/kernel/hostname && exec "$@"',
               host_name)
@@ -28,8 +29,13 @@ def refused(node, arguments, words):
     assert not node.request("GET", "/1.0/cluster")["enabled"]
 
 
-def several_addresses():
-    routed, named = add_node(4, "routed"), add_node(5, "named")
+@pytest.fixture(scope="module")
+def lab(keep):
+    return keep(running_lab())
+
+
+def test_several_addresses(lab):
+    routed, named = add_node(lab, 4, "routed"), add_node(lab, 5, "named")
     for node in routed, named:
         node.ip("address add 198.51.100.1/24 dev eth0")
         refused(node, ["enable"], "several addresses and no default route")
@@ -39,8 +45,9 @@ def several_addresses():
     assert cluster(named, "enable", "other").endswith(f"member other at {named.ipv4}")
 
 
-def one_address():
-    first, second, nameless = add_node(1, "a.test"), add_node(2, "b.test"), add_node(3, "localhost")
+def test_one_address(lab):
+    first, second = add_node(lab, 1, "a.test"), add_node(lab, 2, "b.test")
+    nameless = add_node(lab, 3, "localhost")
     refused(nameless, ["enable"], "no host name")
     assert cluster(first, "enable").endswith(f"member a at {first.ipv4}")
     token, other = (wait_for("a token", lambda: first.lbctl("cluster", "add", "--quiet")).strip()
@@ -52,10 +59,5 @@ def one_address():
     assert {member["server_name"]: member["url"] for member in members} == {
         "a": f"https://{first.ipv4}:8443", "b": f"https://{second.ipv4}:8443"}, members
 
-    refused(add_node(6, "c"), ["join", token], "token")
-    refused(add_node(7, "b"), ["join", other], "already")
-
-
-with running_lab() as lab:
-    several_addresses()
-    one_address()
+    refused(add_node(lab, 6, "c"), ["join", token], "token")
+    refused(add_node(lab, 7, "b"), ["join", other], "already")

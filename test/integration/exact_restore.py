@@ -1,11 +1,13 @@
-#!/usr/bin/env -S python3 -B
 """The operation `restore` of each kind, and the export, also through a follower and a spare."""
 import json
 import socket
 import subprocess
 
-from api_v2_common import (CURRENT, equal, expect, get, lb_op, load_balancer, names, op, ovn,
-                           refused, running_cluster, step, transact, wait_for)
+import pytest
+
+from api_v2_common import (equal, expect, get, lb_op, load_balancer, names, op, ovn, refused,
+                           transact)
+from cluster import CURRENT, running_cluster, wait_for
 
 TRANSACTIONS = "/2.0/transactions"
 OWN = "volatile.network.ipv4.address"
@@ -55,7 +57,17 @@ def export(member, *options):
     return json.loads(member.lbctl("export", *options))
 
 
-def nothing_is_filled_in(server):
+@pytest.fixture(scope="module")
+def cluster(keep):
+    return keep(running_cluster(CURRENT))
+
+
+@pytest.fixture(scope="module")
+def server(cluster):
+    return cluster.members[0]
+
+
+def test_nothing_is_filled_in(server):
     put(server, restore("network", uplink(**{"ipv4.gateway": "192.0.2.1/24"})))
     put(server, restore("network", ovn("ovn0")), "no IPv4 address on its uplink")
     equal(get(server, "/2.0/networks/ovn0")["config"], ovn("ovn0")["config"])
@@ -69,7 +81,7 @@ def nothing_is_filled_in(server):
     equal(addresses(server), ["up/198.18.0.1/1"])
 
 
-def other_rules_are_warnings(server):
+def test_other_rules_are_warnings(server):
     put(server, restore_lb({"listen_address": "192.0.2.255"}), "broadcast address")
     put(server, restore("forward", {"listen_address": "203.0.113.1",
                                     "config": {"target_address": "10.9.9.9"}}, network="ovn0"),
@@ -85,7 +97,7 @@ def other_rules_are_warnings(server):
     refuse(server, 409, "record.config", restore("network", {**narrow, "name": "same"}))
 
 
-def syntax_references_and_uniqueness_are_errors(server):
+def test_syntax_references_and_uniqueness_are_errors(server):
     for field, value in ("target_address", "10.10.10.311"), ("target_port", "99999"):
         wrong = load_balancer("198.18.0.2")
         wrong["backends"][1][field] = value
@@ -110,7 +122,7 @@ def syntax_references_and_uniqueness_are_errors(server):
            restore_lb({"listen_address": "198.51.100.1"}, network="lan1"))
 
 
-def addresses_follow_their_network(server):
+def test_addresses_follow_their_network(server):
     put(server, restore("network", uplink("a")))
     put(server, restore("network", uplink("b")))
     put(server, restore("network", ovn("mover", "a", **{OWN: "198.18.9.1"})))
@@ -127,7 +139,7 @@ def addresses_follow_their_network(server):
     equal([a for a in addresses(server) if ".9." in a], ["b/198.18.9.1/0"])
 
 
-def restrictions_hinder_nothing(server):
+def test_restrictions_hinder_nothing(server):
     config = {"features.networks": "true", "restricted": "true", "restricted.devices.nic": "block",
               "restricted.networks.uplinks": "b", "restricted.networks.access": "own,ovn0",
               "restricted.networks.subnets": "later:10.0.0.0/8", "limits.networks": "1"}
@@ -146,7 +158,7 @@ def restrictions_hinder_nothing(server):
     equal(names(server, "/2.0/networks?project=p"), ["ovn0", "own"])
 
 
-def a_project_may_name_its_own_networks(server):
+def test_a_project_may_name_its_own_networks(server):
     server.call("POST", "/1.0/projects", {"name": "q", "config": {
         "features.networks": "true", "restricted": "true", "restricted.networks.uplinks": "b",
         "restricted.networks.access": "own"}})
@@ -158,7 +170,7 @@ def a_project_may_name_its_own_networks(server):
     server.call("PATCH", "/1.0/projects/q", {"config": {"restricted.devices.nic": "block"}})
 
 
-def a_single_server_keeps_groups_and_settings(server):
+def test_a_single_server_keeps_groups_and_settings(server):
     group = {"name": "edge", "description": "d", "config": {"user.a": "b"}, "members": ["gone"]}
     put(server, restore("cluster-group", group), '"gone" doesn\'t exist')
     put(server, restore("server", {"config": {"user.site": "x"}}))
@@ -167,7 +179,7 @@ def a_single_server_keeps_groups_and_settings(server):
     equal(project["server"]["cluster_groups"][0], {**group, "members": []})
 
 
-def an_export_has_owners_and_uplinks_first(server):
+def test_an_export_has_owners_and_uplinks_first(server):
     put(server, restore("project", {"name": "bare", "owner": "set"}))
     put(server, restore("network", {**uplink("b"), "owner": "set"}))
     put(server, restore_lb({"listen_address": "198.51.100.1", "owner": "set"}, network="lan0"))
@@ -178,7 +190,7 @@ def an_export_has_owners_and_uplinks_first(server):
           [("bare", "set"), ("b", "set"), (None, "set")])
 
 
-def an_export_of_a_project_has_its_uplinks(server):
+def test_an_export_of_a_project_has_its_uplinks(server):
     part = export(server, "--project", "p")
     equal([p["name"] for p in part["projects"]], ["p"])
     equal([f"{n['project']}/{n['name']}" for n in part["networks"]],
@@ -189,7 +201,7 @@ def an_export_of_a_project_has_its_uplinks(server):
     assert result.returncode == 1 and "Project not found" in result.stderr, result
 
 
-def gaps_in_a_large_pool_are_used_last(server):
+def test_gaps_in_a_large_pool_are_used_last(server):
     pool = {"ipv4.gateway": "100.64.0.1/16", "ipv4.ovn.ranges": "100.64.1.0-100.64.2.43"}
     transact(server, [op("create", "network", record=uplink("pool", **pool))] +
              [op("create", "network", record=ovn(f"n{i}", "pool")) for i in range(200)])
@@ -207,7 +219,9 @@ def gaps_in_a_large_pool_are_used_last(server):
     equal(len(export(server)["networks"]), server.count("SELECT count(*) FROM networks"))
 
 
-def groups_get_their_members(cluster):
+def test_groups_get_their_members(cluster):
+    cluster.add(CURRENT)
+    cluster.add_spare(CURRENT)
     first = cluster.members[0]
 
     def members(name):
@@ -221,7 +235,7 @@ def groups_get_their_members(cluster):
     equal((members("edge"), members("default")), (["n1"], ["n2", "n3"]))
 
 
-def a_large_export_works_on_any_member(cluster):
+def test_a_large_export_works_on_any_member(cluster):
     leader, follower, spare = cluster.members
     # JSON takes six bytes for each of these characters: the export exceeds a relayed response.
     description = "\x01" * 150_000
@@ -259,7 +273,7 @@ def export_from_mock(folder, body, missing, *options):
     return process.returncode, errors
 
 
-def a_broken_export_leaves_the_file(cluster):
+def test_a_broken_export_leaves_the_file(cluster):
     kept = cluster.folder / "kept"
     kept.mkdir()
     document = rb'{"projects":[{"description":"}\\\"]\\","server":{"changed_at":"noon"}}]}'
@@ -272,19 +286,3 @@ def a_broken_export_leaves_the_file(cluster):
         code, errors = export_from_mock(cluster.folder, text, missing)
         assert code != 0 and message in errors, errors
         equal([(f.name, f.read_bytes()) for f in kept.iterdir()], [("file", document + b"\n")])
-
-
-with running_cluster(CURRENT) as cluster:
-    for check in (nothing_is_filled_in, other_rules_are_warnings,
-                  syntax_references_and_uniqueness_are_errors, addresses_follow_their_network,
-                  restrictions_hinder_nothing, a_project_may_name_its_own_networks,
-                  a_single_server_keeps_groups_and_settings, an_export_has_owners_and_uplinks_first,
-                  an_export_of_a_project_has_its_uplinks, gaps_in_a_large_pool_are_used_last):
-        step(check.__name__)
-        check(cluster.members[0])
-    cluster.add(CURRENT)
-    cluster.add_spare(CURRENT)
-    for check in (groups_get_their_members, a_large_export_works_on_any_member,
-                  a_broken_export_leaves_the_file):
-        step(check.__name__)
-        check(cluster)

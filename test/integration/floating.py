@@ -1,13 +1,14 @@
-#!/usr/bin/env -S python3 -B
 """Floating addresses in lbstated and lbctl. The test plays the lbtrafficds."""
 import json
 import os
 import re
 import subprocess
 
-from api_v2_common import (CURRENT, equal, expect, get, make_networks, op, refused, running_cluster,
-                           step, transact, wait_for)
+import pytest
+
+from api_v2_common import equal, expect, get, make_networks, op, refused, transact
 from backup_common import contains
+from cluster import CURRENT, running_cluster, step, wait_for
 from leases import Node, await_verdict
 from subscriber import Subscriber
 
@@ -51,7 +52,23 @@ def count_searches(cluster):
                for member in cluster.members)
 
 
-def commands_change_it(server):
+@pytest.fixture(scope="module")
+def server(keep):
+    server = keep(running_cluster(CURRENT)).members[0]
+    make_networks(server)
+    add_lan(server)
+    return server
+
+
+@pytest.fixture(scope="module")
+def cluster(keep):
+    cluster = keep(running_cluster(CURRENT, CURRENT))
+    add_lan(cluster.members[0])
+    expect(201, cluster.members[0], "POST", ADDRESSES, at(FIRST, **CHECK))
+    return cluster
+
+
+def test_commands_change_it(server):
     def config():
         return get(server, f"{ADDRESSES}/{FIRST}")["config"]
 
@@ -91,7 +108,7 @@ def commands_change_it(server):
     contains(line, f' create address default/lan/{FIRST} "proxy"\n')
 
 
-def keys_are_checked(server):
+def test_keys_are_checked(server):
     for key, value in [("traffic.source", "node"), ("traffic.allow", "10.0.0.0/8"),
                        ("traffic.affinity", "true"), ("traffic.close_offline", "true"),
                        ("traffic.preserve_source", "true"), ("target_address", "10.0.0.1"),
@@ -108,7 +125,7 @@ def keys_are_checked(server):
     refused(400, "ports", server, "POST", ADDRESSES, {**at("198.18.200.9"), "ports": []})
 
 
-def it_shares_the_routes(server):
+def test_it_shares_the_routes(server):
     def take_free(collection):
         return expect(201, server, "POST", f"{LAN}/{collection}",
                       at("0.0.0.0")).body["listen_address"]
@@ -146,7 +163,7 @@ def it_shares_the_routes(server):
     equal(lbctl(server, "address list --all-projects --format csv --columns l"), f"{FIRST}\n")
 
 
-def backups_have_it(server):
+def test_backups_have_it(server):
     def addresses(member):
         return json.loads(member.lbctl("export")).get("addresses")
 
@@ -163,7 +180,7 @@ def backups_have_it(server):
             lbctl(other, f"address delete lan {FIRST}")
 
 
-def there_are_at_most_256(server):
+def test_there_are_at_most_256(server):
     names = [f"198.18.201.{i}" for i in range(255)]
     transact(server, [op("create", "address", record=at(name), network="lan") for name in names])
     for verb in "create", "apply", "restore":
@@ -174,7 +191,7 @@ def there_are_at_most_256(server):
     transact(server, [op("delete", "address", name, network="lan") for name in names])
 
 
-def it_follows_the_service(cluster):
+def test_it_follows_the_service(cluster):
     first, second = cluster.members
 
     def holder(collection="addresses", address=FIRST):
@@ -280,7 +297,7 @@ def it_follows_the_service(cluster):
     equal(first.count(f"SELECT count(*) FROM traffic_holders WHERE listen_address = '{FIRST}'"), 0)
 
 
-def a_recovery_keeps_it(cluster):
+def test_a_recovery_keeps_it(cluster):
     survivor = cluster.members[0]
     saved = expect(201, survivor, "POST", ADDRESSES, at(FIRST, **CHECK)).body
     contains(survivor.lbctl("cluster", "verify"), "All copies are intact and equal")
@@ -294,18 +311,3 @@ def a_recovery_keeps_it(cluster):
     survivor.start(CURRENT)
     equal(get(survivor, f"{ADDRESSES}/{FIRST}"), saved)
     refused(409, "listen_address", survivor, "POST", f"{LAN}/forwards", at(FIRST))
-
-
-with running_cluster(CURRENT) as single:
-    make_networks(single.members[0])
-    add_lan(single.members[0])
-    for test in (commands_change_it, keys_are_checked, it_shares_the_routes, backups_have_it,
-                 there_are_at_most_256):
-        step(test.__name__)
-        test(single.members[0])
-
-with running_cluster(CURRENT, CURRENT) as pair:
-    add_lan(pair.members[0])
-    expect(201, pair.members[0], "POST", ADDRESSES, at(FIRST, **CHECK))
-    it_follows_the_service(pair)
-    a_recovery_keeps_it(pair)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """/2.0/history, lbctl history and lbctl revert."""
 import csv
 import datetime
@@ -11,8 +10,11 @@ import re
 import subprocess
 import time
 
-from records import CURRENT, NETWORK, UPLINK, expect, running_cluster, step, wait_for
+import pytest
+
+from cluster import CURRENT, running_cluster, step, wait_for
 from leases import HEALTH, ROUTES, Node
+from records import NETWORK, UPLINK, expect
 from remote_common import Remote, enable_https, make_certificate, trust
 
 LAN = {"name": "lan", "type": "lan", "config": {"ipv4.routes": ROUTES[0], "ipv6.routes": ROUTES[1]}}
@@ -89,7 +91,12 @@ def check_refused(member, revision, text):
     expect(records(member), before)
 
 
-def check_items(member):
+@pytest.fixture(scope="module")
+def member(keep):
+    return keep(running_cluster(CURRENT)).members[0]
+
+
+def test_items(member):
     step("who, when and which fields")
     write(member, "POST", "/2.0/networks", LAN)
     created = write(member, "POST", BALANCERS + "?owner=set", balancer(WEB))
@@ -163,7 +170,7 @@ def on_terminal(member, *arguments):
     return output.decode().replace("\r\n", "\n")
 
 
-def check_terminal(member):
+def test_terminal(member):
     step("users' text doesn't act on a terminal")
     revision = write(member, "PATCH", f"{BALANCERS}/{WEB}", {"config": {"user.\u202e": HOSTILE}})
     commands = [["history", "-n", 1, "--format", name]
@@ -173,7 +180,7 @@ def check_terminal(member):
         assert "[2J" in output and not set(output) & set("\x1b\r\u202e"), (command, output)
 
 
-def check_reverts(member):
+def test_reverts(member):
     step("each kind of change is taken back exactly")
     where = {"kind": "load-balancer", "network": "lan"}
     patch = {"op": "patch", **where, "name": WEB}
@@ -224,7 +231,7 @@ def check_reverts(member):
     check_refused(member, revision, f"was changed since, in revision {revision + 1}")
 
 
-def check_conflicts(member):
+def test_conflicts(member):
     step("one changed record stops the whole revert")
     where = {"kind": "load-balancer", "network": "lan"}
     other = "198.18.200.3"
@@ -267,55 +274,8 @@ def check_conflicts(member):
     write(member, "PATCH", "/2.0/networks/lan", {"config": {"traffic.targets": ""}})
 
 
-def check_many(member):
-    step("pages within a large transaction, and its revert in several")
-    project = {"name": "big", "config": {"features.networks": "true"}}
-    write(member, "POST", "/2.0/projects", project)
-    write(member, "POST", "/2.0/networks?project=big", NETWORK)
-    for _ in range(2):
-        revision = transact(member, *[
-            {"op": "create", "kind": "forward", "project": "big", "network": "ovn0",
-             "record": {"listen_address": "0.0.0.0"}}] * 550)
-    found = list(pages(member, f"revision={revision}&limit=200"))
-    expect([len(page) for page in found], [200, 200, 150])
-    expect(len({item["name"] for page in found for item in page}), 550)
-    assert "the newest 50 changes" in on_terminal(member, "history")
-    before = records(member)
-    deleted = write(member, "DELETE", "/1.0/projects/big?force=1")
-    errors = lbctl(member, "revert", deleted).stderr
-    assert "1102 changes exceed the limits of one transaction" in errors, errors
-    assert "Restricted clients don't get a project back" in errors, errors
-    expect(records(member), before)
-    check_refused(member, deleted, "was reverted already")
-
-    step("a revert in several transactions goes on without overwriting others' changes")
-    lbctl(member, "revert", history(member, "-n", 1)[0]["revision"])  # As if that one had failed.
-    first = member.get("/2.0/networks/ovn0/forwards?project=big&limit=1")["items"][0]
-    target = f"/2.0/networks/ovn0/forwards/{first['listen_address']}?project=big"
-    write(member, "PATCH", target, {"description": "theirs"})
-    check_refused(member, deleted, "1 error was found")
-    write(member, "PATCH", target, {"description": ""})
-    lbctl(member, "revert", deleted)
-    expect(records(member), before)
-    write(member, "DELETE", "/1.0/projects/big?force=1")
-
-
-def check_large(member):
-    step("former values don't make a write too large, and a search is limited")
-    where = {"kind": "forward", "network": "lan"}
-    names = [f"198.18.201.{i}" for i in range(18)]
-    for name in names:
-        write(member, "POST", "/2.0/networks/lan/forwards",
-              {"listen_address": name, "config": {"user.a": "x" * 1000000}})
-    revision = transact(member, *[{"op": "delete", **where, "name": name} for name in names])
-    expect([(item["name"], "fields" in item) for item in history(member, "--revision", revision)],
-           [(name, False) for name in names])
-    check_refused(member, revision, "weren't kept")
-    first, second = pages(member, "kind=project&name=p1")
-    expect((first, second[-1]["type"]), ([], "create"))
-
-
-def check_tenant(member, folder):
+def test_tenant(member):
+    folder = member.state.parent
     step("a tenant sees its project, and not an earlier one of that name")
     project = {"name": "team", "config": {"features.networks": "true"}}
     lan = {"name": "lan", "type": "lan", "config": {"ipv4.routes": "203.0.113.0/24"}}
@@ -363,6 +323,54 @@ def check_tenant(member, folder):
            [item for item in items if item["type"] != "other"][:3])
 
 
+def test_many_changes(member):
+    step("pages within a large transaction, and its revert in several")
+    project = {"name": "big", "config": {"features.networks": "true"}}
+    write(member, "POST", "/2.0/projects", project)
+    write(member, "POST", "/2.0/networks?project=big", NETWORK)
+    for _ in range(2):
+        revision = transact(member, *[
+            {"op": "create", "kind": "forward", "project": "big", "network": "ovn0",
+             "record": {"listen_address": "0.0.0.0"}}] * 550)
+    found = list(pages(member, f"revision={revision}&limit=200"))
+    expect([len(page) for page in found], [200, 200, 150])
+    expect(len({item["name"] for page in found for item in page}), 550)
+    assert "the newest 50 changes" in on_terminal(member, "history")
+    before = records(member)
+    deleted = write(member, "DELETE", "/1.0/projects/big?force=1")
+    errors = lbctl(member, "revert", deleted).stderr
+    assert "1102 changes exceed the limits of one transaction" in errors, errors
+    assert "Restricted clients don't get a project back" in errors, errors
+    expect(records(member), before)
+    check_refused(member, deleted, "was reverted already")
+
+    step("a revert in several transactions goes on without overwriting others' changes")
+    lbctl(member, "revert", history(member, "-n", 1)[0]["revision"])  # As if that one had failed.
+    first = member.get("/2.0/networks/ovn0/forwards?project=big&limit=1")["items"][0]
+    target = f"/2.0/networks/ovn0/forwards/{first['listen_address']}?project=big"
+    write(member, "PATCH", target, {"description": "theirs"})
+    check_refused(member, deleted, "1 error was found")
+    write(member, "PATCH", target, {"description": ""})
+    lbctl(member, "revert", deleted)
+    expect(records(member), before)
+    write(member, "DELETE", "/1.0/projects/big?force=1")
+
+
+def test_large_changes(member):
+    step("former values don't make a write too large, and a search is limited")
+    where = {"kind": "forward", "network": "lan"}
+    names = [f"198.18.201.{i}" for i in range(18)]
+    for name in names:
+        write(member, "POST", "/2.0/networks/lan/forwards",
+              {"listen_address": name, "config": {"user.a": "x" * 1000000}})
+    revision = transact(member, *[{"op": "delete", **where, "name": name} for name in names])
+    expect([(item["name"], "fields" in item) for item in history(member, "--revision", revision)],
+           [(name, False) for name in names])
+    check_refused(member, revision, "weren't kept")
+    first, second = pages(member, "kind=project&name=p1")
+    expect((first, second[-1]["type"]), ([], "create"))
+
+
 def report(member, status, n_targets=1):
     targets = [{"address": "10.0.0.4", "protocol": "tcp", "port": 8080 + i, "last_port": 8080 + i,
                 "status": status, "reason": "r" * 200 * (n_targets > 1), "since": 1}
@@ -372,7 +380,10 @@ def report(member, status, n_targets=1):
         "record": {"targets": targets, "drained": [], "record_revision": 1}}]})
 
 
-def check_daemon(member):
+def test_changes_by_the_daemon(member):
+    member.stop()
+    member.start(CURRENT, "--change-log-size", "1")
+
     step("moves and health")
     node = Node(member)
     [held] = wait_for("a holder", lambda: history(member, "lan", WEB, "--kind", "holder"))
@@ -404,17 +415,3 @@ def check_daemon(member):
         write(member, "PATCH", f"{BALANCERS}/{WEB}", {"config": {"user.a": str(i) * 500000}})
     wait_for("pruning", lambda: member.get("/2.0/history?limit=1")["oldest_revision"] > revision)
     check_refused(member, revision, f"no longer has revision {revision}")
-
-
-with running_cluster(CURRENT) as cluster:
-    [server] = cluster.members
-    check_items(server)
-    check_terminal(server)
-    check_reverts(server)
-    check_conflicts(server)
-    check_tenant(server, cluster.folder)
-    check_many(server)
-    check_large(server)
-    server.stop()
-    server.start(CURRENT, "--change-log-size", "1")
-    check_daemon(server)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The port for clients: when it is open, its certificate, and its limits. No client is trusted."""
 import contextlib
 import hashlib
@@ -8,10 +7,12 @@ import socket
 import ssl
 import subprocess
 
+import pytest
+
+from cluster import CURRENT, Unavailable, running_cluster, wait_for
 from records import expect
-from remote_common import (CURRENT, Remote, Unavailable, await_https, enable_https,
-                           fingerprint_of, https_address, make_certificate, running_cluster,
-                           server_certificate, set_address, step, wait_for)
+from remote_common import (Remote, await_https, enable_https, fingerprint_of, https_address,
+                           make_certificate, server_certificate, set_address)
 
 KEY = "core.https_address"
 CERTIFICATE = "/1.0/cluster/certificate"
@@ -65,7 +66,28 @@ def lbctl(member, *words):
                           capture_output=True, stdin=subprocess.DEVNULL)
 
 
-def check_shared_value_opens_nothing(member):
+@pytest.fixture(scope="module")
+def cluster(keep):
+    return keep(running_cluster(CURRENT))
+
+
+@pytest.fixture(scope="module")
+def member(cluster):
+    return cluster.members[0]
+
+
+@pytest.fixture(scope="module")
+def members(cluster):
+    """The single server grows to a cluster with a spare."""
+    first, second, spare = cluster.members[0], cluster.add(CURRENT), cluster.add(CURRENT)
+    cluster.await_voters(3)
+    # It keeps a copy that no longer changes.
+    first.lbctl("cluster", "role", "add", spare.name, "database-client")
+    wait_for("a spare", lambda: first.statuses()[spare.name]["raft_role"] == "spare")
+    return first, second, spare
+
+
+def test_shared_value_opens_nothing(member):
     """Release 0.2.0 stored the key in the table config, and so do files."""
     address = https_address(member)
     member.call("POST", "/2.0/transactions", {"operations": [
@@ -86,7 +108,7 @@ def check_shared_value_opens_nothing(member):
     assert is_served(member)
 
 
-def check_address(member):
+def test_address(member):
     address = https_address(member)
     host, port = address.rsplit(":", 1)
     pem = server_certificate(member)
@@ -113,7 +135,7 @@ def check_address(member):
     expect(server_certificate(member), pem)
 
 
-def check_handshakes(member):
+def test_handshakes(member):
     client = Remote(member)
     client.context.maximum_version = ssl.TLSVersion.TLSv1_2
     try:
@@ -142,26 +164,7 @@ def check_handshakes(member):
     assert member.log.read_text().count("Refused a connection") < len(silent) / 2
 
 
-def check_room(member):
-    """Remote clients ask for more connections than the daemon has descriptors."""
-    n_files = 270
-    resource.setrlimit(resource.RLIMIT_NOFILE, (n_files, n_files))
-    member.restart(CURRENT)
-    await_https(member)
-    client = Remote(member)
-    with contextlib.ExitStack() as stack:
-        for _ in range(n_files // 2):
-            with contextlib.suppress(ConnectionError, ssl.SSLError):
-                stack.enter_context(client.connect())
-        assert 0 < metric(member, "lbstate_https_connections") <= n_files // 9
-        member.call("POST", "/1.0/projects", {"name": "room"})
-        with member.send("GET", "/2.0/watch") as response:
-            expect(response.status, 200)
-    wait_for("room", lambda: metric(member, "lbstate_https_connections") == 0)
-    assert is_served(member)
-
-
-def check_cluster_comes_first(member):
+def test_cluster_comes_first(member):
     """Scripts for Incus set one address for both."""
     set_address(member, member.address)
     assert is_open(member.address)
@@ -178,7 +181,8 @@ def check_cluster_comes_first(member):
     await_https(member)
 
 
-def check_members(first, second, spare):
+def test_each_member_has_its_address(members):
+    first, second, spare = members
     expect(setting(second), None)
     assert not is_open(https_address(second))
     second.call("PUT", "/1.0", {"config": {**second.get("/1.0")["config"], "user.b": "1"}})
@@ -193,7 +197,9 @@ def check_members(first, second, spare):
         expect(shown_fingerprint(member), fingerprint_of(server_certificate(first)))
 
 
-def check_bad_certificates(member, folder):
+def test_bad_certificates(cluster, members):
+    member, folder = members[1], cluster.folder
+
     def refused(words, certificate, key):
         status, body = member.request("PUT", CERTIFICATE, {
             "cluster_certificate": certificate, "cluster_certificate_key": key})
@@ -263,31 +269,32 @@ def check_key_is_secret(member, key):
         expect(client.request("GET", "/internal/cluster/https/1")[0], 403)
 
 
-with running_cluster(CURRENT) as cluster:
-    first = cluster.members[0]
-    step("a single server")
-    check_shared_value_opens_nothing(first)
-    check_address(first)
-    check_handshakes(first)
+def test_the_certificate_is_replaced_and_its_key_is_secret(cluster, members):
+    check_key_is_secret(members[0], check_replacement(members, cluster.folder))
 
-    step("a cluster with a spare")
-    check_cluster_comes_first(first)
-    second = cluster.add(CURRENT)
-    spare = cluster.add(CURRENT)
-    cluster.await_voters(3)
-    # It keeps a copy that no longer changes.
-    first.lbctl("cluster", "role", "add", spare.name, "database-client")
-    wait_for("a spare", lambda: first.statuses()[spare.name]["raft_role"] == "spare")
-    check_members(first, second, spare)
 
-    step("the certificate")
-    check_bad_certificates(second, cluster.folder)
-    check_key_is_secret(first, check_replacement(cluster.members, cluster.folder))
-
-    step("a member is removed")
+def test_a_removed_member_loses_its_address(members):
+    first, _, spare = members
     spare.stop()
     first.lbctl("cluster", "remove", "--force", spare.name)
     expect(first.count("SELECT count(*) FROM https_addresses"), 2)
 
-    step("too many clients")
-    check_room(second)
+
+def test_room(members):
+    """Remote clients ask for more connections than the daemon has descriptors."""
+    member = members[1]
+    n_files = 270
+    resource.setrlimit(resource.RLIMIT_NOFILE, (n_files, n_files))
+    member.restart(CURRENT)
+    await_https(member)
+    client = Remote(member)
+    with contextlib.ExitStack() as stack:
+        for _ in range(n_files // 2):
+            with contextlib.suppress(ConnectionError, ssl.SSLError):
+                stack.enter_context(client.connect())
+        assert 0 < metric(member, "lbstate_https_connections") <= n_files // 9
+        member.call("POST", "/1.0/projects", {"name": "room"})
+        with member.send("GET", "/2.0/watch") as response:
+            expect(response.status, 200)
+    wait_for("room", lambda: metric(member, "lbstate_https_connections") == 0)
+    assert is_served(member)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The stock incus client and curl, as each kind of client, through a follower whose leader dies."""
 import contextlib
 import ipaddress
@@ -11,17 +10,14 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import time
 
-from records import expect
-from remote_common import (LIMIT_S, SERVER_NAME, Certificate, Remote, fingerprint_of, https_address,
-                           https_cluster, make_certificate, server_certificate, step, trust,
-                           wait_for)
+import pytest
 
-if not shutil.which("incus"):
-    print("the incus client isn't installed")
-    sys.exit(77)
+from cluster import LIMIT_S, step, wait_for
+from records import expect
+from remote_common import (SERVER_NAME, Certificate, Remote, fingerprint_of, https_address,
+                           https_cluster, make_certificate, server_certificate, trust)
 
 BALANCERS = "/2.0/networks/lan/load-balancers"
 PATIENCE_S = 4  # Streams end if an election takes a little longer.
@@ -37,7 +33,7 @@ class User:
     def __init__(self, name, member):
         self.name = name
         self.member = member
-        self.folder = cluster.folder / name
+        self.folder = member.state.parent / name
         self.folder.mkdir()
         self.certificate = Certificate(self.folder, "client")
         self.environment = {"PATH": os.environ["PATH"], "INCUS_SOCKET": member.socket,
@@ -57,7 +53,7 @@ class User:
     def curl_command(self, target):
         certificate = ["--cert", self.certificate.crt, "--key", self.certificate.key]
         return ["curl", "--disable", "--silent", "--show-error", "--noproxy", "*", "--no-buffer",
-                "--cacert", cluster.folder / "server.crt",
+                "--cacert", self.folder.parent / "server.crt",
                 *(certificate if self.certificate.crt.exists() else []),
                 "--connect-to", f"{SERVER_NAME}:443:{https_address(self.member)}",
                 f"https://{SERVER_NAME}{target}"]
@@ -189,8 +185,75 @@ def check_streams(watch, monitor, tenant, hosts):
     expect(names_until(names[-1], (url.split("?")[0].split("/")[-1] for url in sources)), names)
 
 
-def check_shares(member, admin):
+def start_streams(keep, user):
+    stack = keep(contextlib.ExitStack())
+    return [start_watch(stack, user), start_monitor(stack, user)]
+
+
+@pytest.fixture(scope="module")
+def cluster(keep):
+    if not shutil.which("incus"):
+        pytest.skip("the incus client isn't installed")
+    n_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (n_files, n_files))
+    cluster = keep(https_cluster(3))
+    leader = cluster.members[0]
+    leader.take_lead()
+    make_records(leader)
+    (cluster.folder / "server.crt").write_text(server_certificate(leader))
+    return cluster
+
+
+@pytest.fixture(scope="module")
+def users(cluster):
+    return make_users(*cluster.members[:2])
+
+
+@pytest.fixture(scope="module")
+def streams(keep, users):
+    """The tenant's watch and monitor."""
+    return start_streams(keep, users["tenant"])
+
+
+def test_a_follower_serves_all_clients(users, streams):
+    admin, tenant = users["admin"], users["tenant"]
+    use_stock_client(users, 1)
+    use_curl(users, 10)
+    send_large_bodies(admin)
+    check_streams(*streams, tenant, [1, 10, 11])
+
+
+def test_clients_outlive_the_leader(keep, cluster, users, streams):
+    leader, follower, other = cluster.members
+    tenant = users["tenant"]
+    token = users["admin"].incus("config trust add r:late").split()[-1]
+    killed = time.monotonic()
+    leader.stop(signal.SIGKILL)
+    follower.get("/2.0")
+    if time.monotonic() - killed > PATIENCE_S:
+        step("the election was slow, so the streams begin anew")
+        streams[:] = start_streams(keep, tenant)
+    use_stock_client(users, 2)
+    use_curl(users, 20)
+    check_streams(*streams, tenant, [2, 20, 21])
+    late = User("late", other)
+    late.incus(f"remote add r {token}")
+    assert https_address(follower) in late.incus("remote list")
+
+
+def test_a_removed_client_loses_its_streams(users, streams):
+    admin, tenant = users["admin"], users["tenant"]
+    admin.incus(f"config trust remove r:{tenant.certificate.fingerprint[:12]}")
+    for stream in streams:
+        stream.process.communicate(timeout=LIMIT_S)
+    expect(tenant.curl(BALANCERS + "?project=web")[0], 403)
+    assert "not authorized" in tenant.incus("network list r:", 1)
+
+
+def test_shares(cluster, users):
     """Half of the watchers and subscribers are left to local clients."""
+    member, admin = cluster.members[2], users["admin"]
+
     def status(client, request):
         client.settimeout(LIMIT_S)
         client.sendall(request)
@@ -211,56 +274,14 @@ def check_shares(member, admin):
             expect(ask_locally(stack, request), accepted)
 
 
-def replace_certificate(admin, member):
+def test_the_stock_client_replaces_the_certificate(cluster, users):
+    admin, member = users["admin"], cluster.members[1]
     new = make_certificate(cluster.folder, "new", "-addext", "subjectAltName=DNS:lb.example")
     admin.incus(f"cluster update-certificate r: {new.crt} {new.key}")
     expect(fingerprint_of(server_certificate(member)), new.fingerprint)
     assert "203.0.0.1" in admin.incus("network load-balancer list r:lan")
 
 
-n_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-resource.setrlimit(resource.RLIMIT_NOFILE, (n_files, n_files))
-with https_cluster(3) as cluster, contextlib.ExitStack() as streams:
-    leader, follower, other = cluster.members
-    leader.take_lead()
-    make_records(leader)
-    (cluster.folder / "server.crt").write_text(server_certificate(leader))
-    users = make_users(leader, follower)
-    admin, tenant = users["admin"], users["tenant"]
-    token = admin.incus("config trust add r:late").split()[-1]
-
-    step("through a follower")
-    watch, monitor = start_watch(streams, tenant), start_monitor(streams, tenant)
-    use_stock_client(users, 1)
-    use_curl(users, 10)
-    send_large_bodies(admin)
-    check_streams(watch, monitor, tenant, [1, 10, 11])
-
-    step("after the leader's death")
-    killed = time.monotonic()
-    leader.stop(signal.SIGKILL)
-    follower.get("/2.0")
-    if time.monotonic() - killed > PATIENCE_S:
-        step("the election was slow, so the streams begin anew")
-        watch, monitor = start_watch(streams, tenant), start_monitor(streams, tenant)
-    use_stock_client(users, 2)
-    use_curl(users, 20)
-    check_streams(watch, monitor, tenant, [2, 20, 21])
-    late = User("late", other)
-    late.incus(f"remote add r {token}")
-    assert https_address(follower) in late.incus("remote list")
-
-    step("a removed client loses its streams")
-    admin.incus(f"config trust remove r:{tenant.certificate.fingerprint[:12]}")
-    for stream in (watch, monitor):
-        stream.process.communicate(timeout=LIMIT_S)
-    expect(tenant.curl(BALANCERS + "?project=web")[0], 403)
-    assert "not authorized" in tenant.incus("network list r:", 1)
-
-    step("the shares of remote clients")
-    check_shares(other, admin)
-
-    step("the stock client replaces the certificate, and closes the port")
-    replace_certificate(admin, follower)
-    admin.incus("config unset r: core.https_address")
-    expect(follower.get("/1.0")["environment"]["addresses"], [])
+def test_the_stock_client_closes_the_port(cluster, users):
+    users["admin"].incus("config unset r: core.https_address")
+    expect(cluster.members[1].get("/1.0")["environment"]["addresses"], [])

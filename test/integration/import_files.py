@@ -1,13 +1,14 @@
-#!/usr/bin/env -S python3 -B
 """lbctl import with a real daemon: what it stores, refuses and reports."""
 import copy
 import json
 import os
 import threading
 
-from api_v2_common import (CURRENT, LBS, equal, expect, get, load_balancer, make_networks, ovn,
-                           revision, running_cluster, step)
+import pytest
+
+from api_v2_common import LBS, equal, expect, get, load_balancer, make_networks, ovn, revision
 from backup_common import REAL, contains, differences, export_of, lbctl, relay
+from cluster import CURRENT, running_cluster, step
 
 UPLINK = {"name": "up", "type": "physical", "config": {
     "parent": "eth0", "ipv4.gateway": "192.0.2.1/24", "ipv4.routes": "198.18.0.0/15",
@@ -41,7 +42,12 @@ def in_ovn0(*records):
     return {"default/ovn0": list(records)}
 
 
-def a_users_file_is_completed_and_can_be_repeated(server):
+@pytest.fixture
+def server(keep_for_test):
+    return keep_for_test(running_cluster(CURRENT)).members[0]
+
+
+def test_a_users_file_is_completed_and_can_be_repeated(server):
     records = {
         "forwards": {"web/n": [{"listen_address": "198.18.0.2"}]},
         "load_balancers": {"web/n": [{"listen_address": "198.18.0.1", "ports": None}]},
@@ -95,7 +101,7 @@ unmanaged networks skipped: 1
              '$.forwards["web/n"][0]: the record belongs to project "web", but --project is "p9"')
 
 
-def a_record_that_differs_needs_update(server):
+def test_a_record_that_differs_needs_update(server):
     make_networks(server)
     old, new = load_balancer("198.18.0.1"), load_balancer("198.18.0.2")
     run(server, in_ovn0(old))
@@ -117,7 +123,7 @@ def a_record_that_differs_needs_update(server):
         equal(report(server, records, *options, code=1)["load_balancers"], counts(failed=1))
 
 
-def bad_records_fail_alone_also_in_a_dry_run(server):
+def test_bad_records_fail_alone_also_in_a_dry_run(server):
     make_networks(server)
     records = [load_balancer(f"198.18.1.{i}") for i in range(4)]
     records[0]["backends"][1]["target_address"] = "10.10.10.311"
@@ -137,7 +143,7 @@ def bad_records_fail_alone_also_in_a_dry_run(server):
           ["198.18.1.1", "198.18.1.3"])
 
 
-def a_misspelt_field_changes_nothing(server):
+def test_a_misspelt_field_changes_nothing(server):
     make_networks(server)
     run(server, in_ovn0(load_balancer("198.18.0.1")))
     export = server.lbctl("export")
@@ -154,7 +160,7 @@ def a_misspelt_field_changes_nothing(server):
     equal(result.stderr.count("colour"), 1)
 
 
-def one_address_has_one_record(server):
+def test_one_address_has_one_record(server):
     first = load_balancer("198.18.0.1")
     second_uplink = copy.deepcopy(UPLINK) | {"name": "up2"}
     networks = [UPLINK, second_uplink, ovn("ovn0"), ovn("ovn1"), ovn("far", "up2")]
@@ -179,7 +185,7 @@ def one_address_has_one_record(server):
         equal(report(server, records, *options)["load_balancers"], counts(created=2, unchanged=2))
 
 
-def an_export_is_restored_not_replayed(server):
+def test_an_export_is_restored_not_replayed(server):
     uplink = {"name": "up", "type": "physical", "config": {
         "parent": "eth0", "ipv4.routes": "198.18.0.0/24"}}
     run(server, {"networks": [uplink, ovn("ovn0"), ovn("ovn1")],
@@ -200,7 +206,7 @@ def an_export_is_restored_not_replayed(server):
         expect(200, other, "GET", f"{LBS}/203.0.113.1")
 
 
-def restricted_projects_of_incus_keep_their_restrictions(server):
+def test_restricted_projects_of_incus_keep_their_restrictions(server):
     projects = [{"name": name, "used_by": [], "config": {
         "restricted": "true", "features.networks": "true", "restricted.networks.uplinks": "up",
         key: value}} for name, key, value in (("a", "restricted.networks.access", "own"),
@@ -216,7 +222,7 @@ def restricted_projects_of_incus_keep_their_restrictions(server):
     equal(report(server, records)["networks"], counts(unchanged=2))
 
 
-def networks_that_lbstate_lacks_are_skipped(server):
+def test_networks_that_lbstate_lacks_are_skipped(server):
     records = {"load_balancers": {"default/half": [{"listen_address": "198.18.0.1"}]}, "networks": [
         OF_INCUS | {"name": "mac", "type": "macvlan", "config": {"parent": "eth0"}},
         OF_INCUS | {"name": "sr", "type": "sriov", "config": {"parent": "eth0"}},
@@ -229,7 +235,7 @@ def networks_that_lbstate_lacks_are_skipped(server):
     equal([network["name"] for network in get(server, "/2.0/networks")["items"]], ["up"])
 
 
-def a_preseed_gives_networks_and_projects(server):
+def test_a_preseed_gives_networks_and_projects(server):
     preseed = """\
 config:
   core.https_address: 192.0.2.1:8443
@@ -264,7 +270,7 @@ cluster: null
     equal(report(server, preseed)["uplinks"], counts(unchanged=2))
 
 
-def any_number_of_files_in_any_order(server):
+def test_any_number_of_files_in_any_order(server):
     folder = server.state.parent
     files = [folder / f"{i}.json" for i in range(100)]
     for i, file in enumerate(files):
@@ -279,7 +285,7 @@ def any_number_of_files_in_any_order(server):
     expect(200, server, "GET", "/2.0/projects/p99")
 
 
-def a_concurrent_change_is_planned_again(server):
+def test_a_concurrent_change_is_planned_again(server):
     make_networks(server)
     records = in_ovn0(*(load_balancer(f"198.18.0.{i}") for i in range(1, 10)))
     rivals = [load_balancer("198.18.0.3"), load_balancer("198.18.0.7") | {"description": "theirs"}]
@@ -313,14 +319,3 @@ def a_concurrent_change_is_planned_again(server):
         contains(run(stand_in, records, code=3).stderr, "projects:       1 created",
                  "load balancers: 0 created, 0 unchanged, 0 updated, 0 failed, 1 not sent\n",
                  "\nError: Can't reach lbstated on ")
-
-
-for test in (a_users_file_is_completed_and_can_be_repeated, a_record_that_differs_needs_update,
-             bad_records_fail_alone_also_in_a_dry_run, a_misspelt_field_changes_nothing,
-             one_address_has_one_record, an_export_is_restored_not_replayed,
-             restricted_projects_of_incus_keep_their_restrictions,
-             networks_that_lbstate_lacks_are_skipped, a_preseed_gives_networks_and_projects,
-             any_number_of_files_in_any_order, a_concurrent_change_is_planned_again):
-    step(test.__name__)
-    with running_cluster(CURRENT) as one:
-        test(one.members[0])

@@ -1,16 +1,15 @@
-#!/usr/bin/env -S python3 -B
-"""Large imports: their memory is bounded, and an interrupted one can be repeated.
-
-With a number as the argument, it only measures an import of so many load balancers."""
+"""Large imports: their memory is bounded, and an interrupted one can be repeated."""
 import ipaddress
 import json
 import signal
 import subprocess
-import sys
 import time
 
-from api_v2_common import CURRENT, equal, load_balancer, make_networks, running_cluster, step
+import pytest
+
+from api_v2_common import equal, load_balancer, make_networks
 from backup_common import export_of, lbctl, relay
+from cluster import CURRENT, running_cluster, step
 
 N_RECORDS = 2100
 
@@ -51,8 +50,22 @@ def count(member):
     return member.count("SELECT count(*) FROM networks_load_balancers")
 
 
-def memory_is_bounded(server, base, folder):
+@pytest.fixture(scope="module")
+def server(keep):
+    server = keep(running_cluster(CURRENT)).members[0]
+    make_networks(server)
+    return server
+
+
+@pytest.fixture(scope="module")
+def base(server):
+    """The export without load balancers."""
+    return export_of(server)
+
+
+def test_memory_is_bounded(server, base):
     """The second file has 10 MB more."""
+    folder = server.state.parent
     peaks = []
     for n_records in 300, 1300:
         write_export(folder / "wide.json", base, n_records, "x" * 10000)
@@ -94,15 +107,16 @@ def the_leader_is_killed(file):
         return export_of(follower)
 
 
-with running_cluster(CURRENT) as source:
-    make_networks(source.members[0])
-    networks = export_of(source.members[0])
-    backup = source.folder / "backup.json"
-    write_export(backup, networks, int(sys.argv[1]) if sys.argv[1:] else N_RECORDS)
-    if sys.argv[1:]:
-        for options in ["--dry-run"], [], []:
-            measure(source.members[0], *options, backup)
-    else:
-        memory_is_bounded(source.members[0], networks, source.folder)
-        equal(lbctl_is_killed(backup)["load_balancers"],
-              the_leader_is_killed(backup)["load_balancers"])
+def test_an_interrupted_import_is_repeated(server, base):
+    backup = server.state.parent / "backup.json"
+    write_export(backup, base, N_RECORDS)
+    equal(lbctl_is_killed(backup)["load_balancers"], the_leader_is_killed(backup)["load_balancers"])
+
+
+def test_measure(server, base, pytestconfig):
+    """Prints the time and the memory of a dry run, an import and its repetition."""
+    backup = server.state.parent / "backup.json"
+    write_export(backup, base, pytestconfig.option.load_balancers)
+    for options in ["--dry-run"], [], []:
+        measure(server, *options, backup)
+    equal(count(server), pytestconfig.option.load_balancers)

@@ -1,11 +1,13 @@
-#!/usr/bin/env -S python3 -B
 """Networks of type lan: who may have an address, and lbctl's commands for their backends."""
 import concurrent.futures
 import json
 import subprocess
 
-from api_v2_common import (CURRENT, equal, expect, get, lb_op, make_networks, op, ovn, refused,
-                           revision, running_cluster, step, transact, wait_for)
+import pytest
+
+from api_v2_common import (equal, expect, get, lb_op, make_networks, op, ovn, refused, revision,
+                           transact)
+from cluster import CURRENT, running_cluster, wait_for
 
 NETWORKS = "/2.0/networks"
 WEB = f"{NETWORKS}/lan/load-balancers/192.0.2.80"
@@ -51,7 +53,14 @@ def ports(server, path=WEB):
             for p in get(server, path)["ports"]]
 
 
-def two_commands_make_a_load_balancer(server):
+@pytest.fixture(scope="module")
+def server(keep):
+    server = keep(running_cluster(CURRENT)).members[0]
+    make_networks(server)
+    return server
+
+
+def test_two_commands_make_a_load_balancer(server):
     lbctl(server, "network create lan --type lan ipv4.routes=192.0.2.80/28")
     before = revision(server)
     lbctl(server, "lb create lan 192.0.2.80 --port tcp:80 --backend 192.0.2.4:8080 "
@@ -70,7 +79,7 @@ def two_commands_make_a_load_balancer(server):
     equal(lbctl(server, "lb list --format csv --columns nl"), "lan,192.0.2.80\n")
 
 
-def short_forms_have_lists_and_ipv6(server):
+def test_short_forms_have_lists_and_ipv6(server):
     path = f"{NETWORKS}/lan/load-balancers/2001:db8::80"
     names = ["[2001:db8::4]:8080", "2001:db8::5", "2001:db8::6", "[2001:db8::7]:1+2-3"]
     lbctl(server, "network set lan ipv6.routes=2001:db8::80/124")
@@ -92,7 +101,7 @@ def short_forms_have_lists_and_ipv6(server):
     equal(revision(server), before)
 
 
-def one_command_changes_a_backend(server):
+def test_one_command_changes_a_backend(server):
     def backend(verb, words, *result):
         lbctl(server, f"lb backend {verb} lan 192.0.2.80 {words}", *result)
 
@@ -126,7 +135,7 @@ def one_command_changes_a_backend(server):
           [["192.0.2.4:8080", "192.0.2.5:8080"], ["192.0.2.4:8080", "dns"]])
 
 
-def waiting_ends_with_the_holders_report(server):
+def test_waiting_ends_with_the_holders_report(server):
     """The test reports in place of lbtrafficd."""
     wait = "lb backend wait lan 192.0.2.80 192.0.2.5"
 
@@ -169,7 +178,7 @@ def waiting_ends_with_the_holders_report(server):
     wait_for("no holder", lambda: server.count("SELECT count(*) FROM traffic_holders") == 0)
 
 
-def concurrent_commands_lose_no_change(server):
+def test_concurrent_commands_lose_no_change(server):
     hosts = [f"192.0.2.{i}" for i in range(20, 28)]
     lbctl(server, "lb create lan 192.0.2.82 --port tcp:80")
     with concurrent.futures.ThreadPoolExecutor(len(hosts)) as pool:
@@ -177,7 +186,7 @@ def concurrent_commands_lose_no_change(server):
     equal(sorted(ports(server, f"{NETWORKS}/lan/load-balancers/192.0.2.82")[0][2]), hosts)
 
 
-def backups_survive_other_clients(server):
+def test_backups_survive_other_clients(server):
     path = f"{NETWORKS}/lan/load-balancers/192.0.2.83"
     file = server.state.parent / "backups.yaml"
 
@@ -207,7 +216,7 @@ def backups_survive_other_clients(server):
     lbctl(server, "lb delete lan 192.0.2.83")
 
 
-def bad_records_are_refused(server):
+def test_bad_records_are_refused(server):
     for key, value in [("network", "up"), ("traffic.serve", "true"), ("ipv4.routes", "10.0.0.1/8"),
                        ("parent", "a b"), ("tunnel.a.id", "1"), ("volatile.a", "1")]:
         refused(400, f"config.{key}", server, "PATCH", f"{NETWORKS}/lan", {"config": {key: value}})
@@ -260,7 +269,7 @@ def bad_records_are_refused(server):
         expect(200, server, "PATCH", WEB, {"config": {"healthcheck.http_path": path}})
 
 
-def direct_return_refuses_what_it_cannot_serve(server):
+def test_direct_return_refuses_what_it_cannot_serve(server):
     def direct(listen_port, target_port="", protocol="tcp", **config):
         backends = [{"name": "idle", "target_address": "192.0.2.5", "target_port": "1"},
                     {"name": "b", "target_address": "192.0.2.4", "target_port": target_port}]
@@ -288,7 +297,7 @@ def direct_return_refuses_what_it_cannot_serve(server):
         expect(204, server, "DELETE", f"{NETWORKS}/lan/load-balancers/192.0.2.81")
 
 
-def routes_keep_their_records(server):
+def test_routes_keep_their_records(server):
     for routes in "192.0.2.88/29", "":
         problem = refused(400, "config", server, "PATCH", f"{NETWORKS}/lan",
                           {"config": {"ipv4.routes": routes}})
@@ -297,7 +306,7 @@ def routes_keep_their_records(server):
     expect(200, server, "PATCH", f"{NETWORKS}/lan", {"config": {"ipv4.routes": "192.0.2.80/29"}})
 
 
-def an_address_has_one_served_record(server):
+def test_an_address_has_one_served_record(server):
     transact(server, [op("create", "project", record={"name": "p", "config": {
                          "features.networks": "true"}}),
                       op("create", "network", record=lan("a", "198.18.0.0/29")),
@@ -325,7 +334,62 @@ def an_address_has_one_served_record(server):
     refused(409, "listen_address", server, "POST", lbs("b", "p"), at("0.0.0.0"))
 
 
-def addresses_follow_sql(server):
+def test_restricted_projects_gain_no_address(server):
+    def restrict(status, project, **keys):
+        config = {f"restricted.networks.{key}": value for key, value in keys.items()}
+        expect(status, server, "PATCH", f"/2.0/projects/{project}",
+               {"config": {"restricted": "true", **config}})
+
+    for name, has_networks in ("own", "true"), ("guest", "false"):
+        expect(201, server, "POST", "/2.0/projects", {"name": name, "config": {
+            "features.networks": has_networks, "restricted": "true"}})
+    refused(403, "type", server, "POST", f"{NETWORKS}?project=guest", lan("x", "10.0.0.0/8"))
+    # The routes alone bound a project's own lan.
+    expect(201, server, "POST", f"{NETWORKS}?project=own", lan("x", "10.9.0.0/31"))
+    restrict(200, "own", uplinks="lan", subnets="lan:192.0.2.84/31")
+    equal(take_free(server, lbs("x", "own")), "10.9.0.0")
+    refused(400, "listen_address", server, "POST", lbs("x", "own"), at("192.0.2.85"))
+    expect(403, server, "PATCH", f"{NETWORKS}/lan?project=guest", {"config": {"parent": "eth1"}})
+    refused(400, "network", server, "POST", lbs("lan", "guest"), at("192.0.2.84"))
+
+    restrict(200, "guest", uplinks="lan", subnets="lan:192.0.2.84/31")
+    refused(400, "listen_address", server, "POST", lbs("lan", "guest"), at("192.0.2.83"))
+    refused(400, "listen_address", server, "PATCH", f"{WEB}?project=guest", {"backends": []})
+    refused(400, "listen_address", server, "DELETE", f"{WEB}?project=guest")
+    equal(take_free(server, lbs("lan", "guest")), "192.0.2.84")
+    restrict(400, "default", uplinks="up")
+
+
+def test_an_export_restores_everything(server):
+    def records(member):
+        export = json.loads(member.lbctl("export", "-"))
+        return {key: export[key] for key in ("networks", "load_balancers", "forwards")}
+
+    file = server.state.parent / "export.json"
+    server.lbctl("export", str(file))
+    equal(len(records(server)["load_balancers"]["default/a"]), 5)
+    with running_cluster(CURRENT) as other:
+        lbctl(other.members[0], f"import {file}")
+        equal(records(other.members[0]), records(server))
+
+
+def test_an_import_from_incus_serves_nothing(server):
+    """The file has OVN networks with the names of served ones."""
+    file = server.state.parent / "incus.json"
+    file.write_text(json.dumps({
+        "networks": [ovn("lan"), ovn("ovn0"), ovn("new")],
+        "load_balancers": {"default/lan": [at("192.0.2.85")], "default/new": [at("198.18.1.1")]},
+        "forwards": {"default/ovn0": [at("198.18.1.2")]}}))
+    lbctl(server, f"import {file}", 1, "its network is served here")
+    expect(404, server, "GET", f"{NETWORKS}/ovn0/forwards/198.18.1.2")
+    expect(200, server, "GET", f"{NETWORKS}/new/load-balancers/198.18.1.1")
+    lbctl(server, f"import --update {file}", 1, "its network is served here")
+    expect(404, server, "GET", f"{NETWORKS}/lan/load-balancers/192.0.2.85")
+    expect(200, server, "GET", f"{NETWORKS}/ovn0/forwards/198.18.1.2")
+    assert "traffic.serve" not in get(server, f"{NETWORKS}/ovn0")["config"]
+
+
+def test_addresses_follow_sql(server):
     def sql(query):
         server.lbctl("sql", query)
 
@@ -367,7 +431,7 @@ def addresses_follow_sql(server):
         sql("DELETE FROM networks_served_addresses WHERE address LIKE '198.19.7.%'")
 
 
-def networks_share_a_route(server):
+def test_networks_share_a_route(server):
     """There are more taken addresses than a search tries one by one."""
     def take(*networks):
         return [lb_op("create", record=at("0.0.0.0"), network=network) for network in networks]
@@ -384,7 +448,7 @@ def networks_share_a_route(server):
     refused(409, "listen_address", server, "POST", lbs("y"), at("0.0.0.0"))
 
 
-def a_project_gets_its_only_uplink(server):
+def test_a_project_gets_its_only_uplink(server):
     def create(status, uplinks):
         config = {"features.networks": "true", "restricted": "true",
                   "restricted.networks.uplinks": uplinks}
@@ -397,72 +461,3 @@ def a_project_gets_its_only_uplink(server):
     create(200, "missing, lan, ovn0, up, up")
     assert "No allowed uplink" in create(400, "missing,lan,ovn0")
     assert 'Option "network" is required' in create(400, "bridge0,up")
-
-
-def restricted_projects_gain_no_address(server):
-    def restrict(status, project, **keys):
-        config = {f"restricted.networks.{key}": value for key, value in keys.items()}
-        expect(status, server, "PATCH", f"/2.0/projects/{project}",
-               {"config": {"restricted": "true", **config}})
-
-    for name, has_networks in ("own", "true"), ("guest", "false"):
-        expect(201, server, "POST", "/2.0/projects", {"name": name, "config": {
-            "features.networks": has_networks, "restricted": "true"}})
-    refused(403, "type", server, "POST", f"{NETWORKS}?project=guest", lan("x", "10.0.0.0/8"))
-    # The routes alone bound a project's own lan.
-    expect(201, server, "POST", f"{NETWORKS}?project=own", lan("x", "10.9.0.0/31"))
-    restrict(200, "own", uplinks="lan", subnets="lan:192.0.2.84/31")
-    equal(take_free(server, lbs("x", "own")), "10.9.0.0")
-    refused(400, "listen_address", server, "POST", lbs("x", "own"), at("192.0.2.85"))
-    expect(403, server, "PATCH", f"{NETWORKS}/lan?project=guest", {"config": {"parent": "eth1"}})
-    refused(400, "network", server, "POST", lbs("lan", "guest"), at("192.0.2.84"))
-
-    restrict(200, "guest", uplinks="lan", subnets="lan:192.0.2.84/31")
-    refused(400, "listen_address", server, "POST", lbs("lan", "guest"), at("192.0.2.83"))
-    refused(400, "listen_address", server, "PATCH", f"{WEB}?project=guest", {"backends": []})
-    refused(400, "listen_address", server, "DELETE", f"{WEB}?project=guest")
-    equal(take_free(server, lbs("lan", "guest")), "192.0.2.84")
-    restrict(400, "default", uplinks="up")
-
-
-def an_import_from_incus_serves_nothing(server):
-    """The file has OVN networks with the names of served ones."""
-    file = server.state.parent / "incus.json"
-    file.write_text(json.dumps({
-        "networks": [ovn("lan"), ovn("ovn0"), ovn("new")],
-        "load_balancers": {"default/lan": [at("192.0.2.85")], "default/new": [at("198.18.1.1")]},
-        "forwards": {"default/ovn0": [at("198.18.1.2")]}}))
-    lbctl(server, f"import {file}", 1, "its network is served here")
-    expect(404, server, "GET", f"{NETWORKS}/ovn0/forwards/198.18.1.2")
-    expect(200, server, "GET", f"{NETWORKS}/new/load-balancers/198.18.1.1")
-    lbctl(server, f"import --update {file}", 1, "its network is served here")
-    expect(404, server, "GET", f"{NETWORKS}/lan/load-balancers/192.0.2.85")
-    expect(200, server, "GET", f"{NETWORKS}/ovn0/forwards/198.18.1.2")
-    assert "traffic.serve" not in get(server, f"{NETWORKS}/ovn0")["config"]
-
-
-def an_export_restores_everything(server):
-    def records(member):
-        export = json.loads(member.lbctl("export", "-"))
-        return {key: export[key] for key in ("networks", "load_balancers", "forwards")}
-
-    file = server.state.parent / "export.json"
-    server.lbctl("export", str(file))
-    equal(len(records(server)["load_balancers"]["default/a"]), 5)
-    with running_cluster(CURRENT) as other:
-        lbctl(other.members[0], f"import {file}")
-        equal(records(other.members[0]), records(server))
-
-
-with running_cluster(CURRENT) as cluster:
-    make_networks(cluster.members[0])
-    for test in (two_commands_make_a_load_balancer, short_forms_have_lists_and_ipv6,
-                 one_command_changes_a_backend, waiting_ends_with_the_holders_report,
-                 concurrent_commands_lose_no_change, backups_survive_other_clients,
-                 bad_records_are_refused, direct_return_refuses_what_it_cannot_serve,
-                 routes_keep_their_records, an_address_has_one_served_record,
-                 restricted_projects_gain_no_address, an_export_restores_everything,
-                 an_import_from_incus_serves_nothing, addresses_follow_sql,
-                 networks_share_a_route, a_project_gets_its_only_uplink):
-        step(test.__name__)
-        test(cluster.members[0])

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """lbtrafficd as a process, and what it sends to a stand-in for lbstated."""
 import http.server
 import json
@@ -12,10 +11,11 @@ import socketserver
 import sys
 import threading
 
+import pytest
+
+from lab import LIMIT_S, Daemon, running_lab, wait_for
+
 TOP = pathlib.Path(__file__).resolve().parents[2]
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(TOP / "contrib/lab"))
-from lab import LIMIT_S, Daemon, running_lab, wait_for  # noqa: E402
 
 ADDRESS = "192.0.2.80"
 RECORDS = [
@@ -95,7 +95,42 @@ class Handler(http.server.BaseHTTPRequestHandler):
                                  "metadata": {"member_id": 1, "member": "n1", "revision": 1}}))
 
 
-def check_refusals(host, program):
+@pytest.fixture(scope="module")
+def host(keep):
+    lab = keep(running_lab())
+    host = lab.add_host("node", 201)
+    host.sysctl("net.ipv4.ip_forward", 1)
+    lab.add_host("backend", 209)
+    return host
+
+
+@pytest.fixture(scope="module")
+def program(host):
+    return [host.lab.build / "lbtrafficd", "--socket", host.lab.folder / "socket"]
+
+
+@pytest.fixture(scope="module")
+def store(host):
+    return Store(host.lab.folder / "socket")
+
+
+@pytest.fixture(scope="module")
+def systemd(host):
+    systemd = host.lab.cleanup.enter_context(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+    systemd.bind(str(host.lab.folder / "notify"))
+    systemd.settimeout(LIMIT_S)
+    return systemd
+
+
+@pytest.fixture(scope="module")
+def daemon(host, program, store, systemd):
+    daemon = Daemon(host, "lbtrafficd", "env", f"NOTIFY_SOCKET={systemd.getsockname()}",
+                    "WATCHDOG_USEC=600000000", *program, "--metrics-address=127.0.0.1:9181")
+    daemon.start()
+    return daemon
+
+
+def test_refusals(host, program):
     for arguments, text in [
             (["--nonsense"], "Unknown option --nonsense"), (["--socket"], "needs a value"),
             (["word"], "Unexpected argument"), (["--socket", "x" * 108], "1 to 107 bytes"),
@@ -122,16 +157,16 @@ def take_name(host, user):
     return name
 
 
-def check_lock(host, program):
-    print("A daemon of release 0.2.0 is noticed.")
+def test_a_daemon_of_release_0_2_0_is_noticed(host, program):
     with take_name(host, os.geteuid()):
         result = host.attempt(*program)
         assert result.returncode == 1 and f"process {os.getpid()}" in result.stderr, result
 
+
+def test_another_user_cannot_take_the_lock(host, program):
+    """The lock still excludes a second daemon."""
     if pathlib.Path("/proc/self/uid_map").read_text().split()[2] == "1":
-        print("This user namespace has no second user to take the name.")
-        return
-    print("Another user can't take the lock, which still excludes a second daemon.")
+        pytest.skip("this user namespace has no second user to take the name")
     daemon = Daemon(host, "locked", *program)
     with take_name(host, 65534):
         daemon.start()
@@ -140,6 +175,15 @@ def check_lock(host, program):
         result = host.attempt(*program)
         assert result.returncode == 1 and "Another lbtrafficd" in result.stderr, result
         daemon.stop()
+
+
+def test_it_starts_with_two_capabilities(systemd, daemon):
+    assert [systemd.recv(100), systemd.recv(100)] == [b"READY=1", b"WATCHDOG=1"]
+    for thread in pathlib.Path(f"/proc/{daemon.process.pid}/task").iterdir():
+        sets = re.findall(r"Cap(?:Prm|Eff|Bnd):\t0*(\w+)", (thread / "status").read_text())
+        assert sets == ["3000"] * 3, sets
+    sockets = pathlib.Path(f"/proc/{daemon.process.pid}/net/packet").read_text()
+    assert sockets.count(" 88b5 ") == 1, f"the lock gets private frames, too: {sockets}"
 
 
 def scrape(host):
@@ -165,78 +209,58 @@ def check_listed_metrics(text):
             in text), text
 
 
-def main():
-    with running_lab() as lab, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
-        host = lab.add_host("node", 201)
-        host.sysctl("net.ipv4.ip_forward", 1)
-        lab.add_host("backend", 209)
-        program = [lab.build / "lbtrafficd", "--socket", lab.folder / "socket"]
-        check_refusals(host, program)
-        check_lock(host, program)
-        store = Store(lab.folder / "socket")
+def test_a_lease_comes_before_the_records(host, store):
+    assert store.await_lease("starting")["routes"] == []
+    await_metrics(host, held_addresses=0, rules_applied=0, store_connected=0)
+    store.is_open.set()
+    assert store.await_lease("serving")["routes"] == ["192.0.2.80/28"]
+    await_metrics(host, held_addresses=1, rules_applied=1, store_connected=1, refused_records=0)
+    check_listed_metrics(scrape(host))
 
-        systemd.bind(str(lab.folder / "notify"))
-        systemd.settimeout(LIMIT_S)
-        daemon = Daemon(host, "lbtrafficd", "env", f"NOTIFY_SOCKET={lab.folder}/notify",
-                        "WATCHDOG_USEC=600000000", *program, "--metrics-address=127.0.0.1:9181")
+
+def test_a_report_is_sent_again_after_a_failure(store):
+    wait_for("two reports", lambda: len(store.reports) >= 2)
+    assert store.reports[0] == store.reports[1]
+    assert store.reports[0]["reports"][0]["record"]["targets"][0]["status"] == "offline"
+
+
+def test_a_second_daemon_and_a_cleanup_are_refused(host, program, daemon):
+    for arguments in [], ["--cleanup"]:
+        result = host.attempt(*program, *arguments)
+        assert result.returncode == 1 and f"process {daemon.process.pid}" in result.stderr
+
+
+def test_without_the_watch_it_keeps_its_addresses_and_takes_no_others(host, store):
+    store.is_open.clear()
+    store.await_lease("starting")
+    await_metrics(host, held_addresses=1, rules_applied=1, store_connected=0)
+
+
+def test_a_slow_leader_gets_more_time_for_a_lease(store):
+    store.needed_ms = 1000
+    wait_for("a lease with more time", lambda: store.has_answered_slowly)
+    store.needed_ms = 0
+
+
+def test_a_handover_ends_although_the_leader_moves_nothing(store, systemd, daemon):
+    daemon.send(signal.SIGUSR1)
+    store.await_lease("leaving")
+    daemon.reap()
+    assert "No leader has taken the addresses away" in daemon.log.read_text()
+    assert systemd.recv(100) == b"STOPPING=1"
+    daemon.start()
+    assert [systemd.recv(100), systemd.recv(100)] == [b"READY=1", b"WATCHDOG=1"]
+
+
+def test_the_rules_stay_until_the_cleanup(host, program, store, systemd, daemon):
+    daemon.stop()
+    store.await_lease("stopping")
+    assert systemd.recv(100) == b"STOPPING=1"
+    for n_held in 1, 0:
         daemon.start()
-        assert [systemd.recv(100), systemd.recv(100)] == [b"READY=1", b"WATCHDOG=1"]
-        for thread in pathlib.Path(f"/proc/{daemon.process.pid}/task").iterdir():
-            sets = re.findall(r"Cap(?:Prm|Eff|Bnd):\t0*(\w+)", (thread / "status").read_text())
-            assert sets == ["3000"] * 3, sets
-        sockets = pathlib.Path(f"/proc/{daemon.process.pid}/net/packet").read_text()
-        assert sockets.count(" 88b5 ") == 1, f"the lock gets private frames, too: {sockets}"
-
-        print("A lease comes before the records.")
-        assert store.await_lease("starting")["routes"] == []
-        await_metrics(host, held_addresses=0, rules_applied=0, store_connected=0)
-        store.is_open.set()
-        assert store.await_lease("serving")["routes"] == ["192.0.2.80/28"]
-        await_metrics(host, held_addresses=1, rules_applied=1, store_connected=1, refused_records=0)
-        check_listed_metrics(scrape(host))
-
-        print("A report is sent again after a failure.")
-        wait_for("two reports", lambda: len(store.reports) >= 2)
-        assert store.reports[0] == store.reports[1]
-        assert store.reports[0]["reports"][0]["record"]["targets"][0]["status"] == "offline"
-
-        print("A second daemon and a clean-up are refused.")
-        for arguments in [], ["--cleanup"]:
-            result = host.attempt(*program, *arguments)
-            assert result.returncode == 1 and f"process {daemon.process.pid}" in result.stderr
-
-        print("Without the watch it keeps its addresses, and takes no others.")
-        store.is_open.clear()
-        store.await_lease("starting")
-        await_metrics(host, held_addresses=1, rules_applied=1, store_connected=0)
-
-        print("A slow leader gets more time for a lease.")
-        store.needed_ms = 1000
-        wait_for("a lease with more time", lambda: store.has_answered_slowly)
-        store.needed_ms = 0
-
-        print("A hand-over ends although the leader moves nothing.")
-        daemon.send(signal.SIGUSR1)
-        store.await_lease("leaving")
-        daemon.reap()
-        assert "No leader has taken the addresses away" in daemon.log.read_text()
-        assert systemd.recv(100) == b"STOPPING=1"
-        daemon.start()
-        assert [systemd.recv(100), systemd.recv(100)] == [b"READY=1", b"WATCHDOG=1"]
-
-        print("The rules stay until the clean-up.")
+        while systemd.recv(100) != b"READY=1":
+            pass
+        await_metrics(host, held_addresses=n_held)
         daemon.stop()
-        store.await_lease("stopping")
-        assert systemd.recv(100) == b"STOPPING=1"
-        for n_held in 1, 0:
-            daemon.start()
-            while systemd.recv(100) != b"READY=1":
-                pass
-            await_metrics(host, held_addresses=n_held)
-            daemon.stop()
-            host.run(*program, "--cleanup")
-            store.await_lease("leaving")
-
-
-if __name__ == "__main__":
-    main()
+        host.run(*program, "--cleanup")
+        store.await_lease("leaving")

@@ -1,10 +1,10 @@
-#!/usr/bin/env -S python3 -B
 """The daemon returns the memory of Raft's log after a snapshot."""
 import base64
 import os
 import pathlib
 
-from api_v2_common import CURRENT, LBS, expect, make_networks, running_cluster
+from api_v2_common import LBS, expect, make_networks
+from cluster import CURRENT, running_cluster
 
 ROUNDS_MAX = 1000  # Enough for several snapshots.
 
@@ -18,8 +18,8 @@ def resident_mib(member):
     return int(pages) * os.sysconf("SC_PAGE_SIZE") / 2**20
 
 
-with running_cluster() as cluster:
-    server = cluster.add(CURRENT)
+def test_memory_is_returned(keep):
+    [server] = keep(running_cluster(CURRENT)).members
     server.stop()
     server.start(CURRENT, "--change-log-size", "1")
     make_networks(server)

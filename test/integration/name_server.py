@@ -1,11 +1,10 @@
-#!/usr/bin/python3
 """Members with host names elect a leader, restart and stop while the name server is away."""
 import signal
 
-from named_lab import NamedNode, Zone
-from lab import running_lab, wait_for
+import pytest
 
-zone = Zone()
+from lab import running_lab, wait_for
+from named_lab import NamedNode, Zone
 
 
 def write(node):
@@ -17,11 +16,11 @@ def remembered(node):
     return path.read_text() if path.exists() else ""
 
 
-def all_remember(address):
+def all_remember(nodes, address):
     wait_for(f"all to store {address}", lambda: all(address in remembered(n) for n in nodes))
 
 
-def leader():
+def leader(nodes):
     def find():
         members = nodes[0].members()
         if all(m["raft_role"] == "voter" for m in members.values()):
@@ -29,7 +28,7 @@ def leader():
     return wait_for("three voters and a leader", find)
 
 
-def form_cluster():
+def form_cluster(nodes):
     first = nodes[0]
     first.store.command += ("--metrics-address", f"{first.host_name}:9100")
     first.store.start()
@@ -39,21 +38,21 @@ def form_cluster():
         token = first.lbctl("cluster", "add", node.name).split()[-1]
         node.store.start("--join", token, "--cluster-address", node.host_name)
         node.await_ready()
-    leader()
+    leader(nodes)
     wait_for("the address for metrics", lambda: ":9100" in remembered(first))
     for node in nodes:
-        all_remember(f"{node.host_name}:8443 {node.ipv4}:8443")
+        all_remember(nodes, f"{node.host_name}:8443 {node.ipv4}:8443")
 
 
-def leader_dies():
-    old = leader()
+def leader_dies(nodes):
+    old = leader(nodes)
     old.store.stop(signal.SIGKILL)
     write(next(node for node in nodes if node is not old))
     old.store.start()
     write(old)
 
 
-def all_restart():
+def all_restart(nodes):
     for node in nodes:
         node.store.send(signal.SIGTERM)
     for node in nodes:
@@ -64,7 +63,28 @@ def all_restart():
         write(node)
 
 
-def name_gets_new_address():
+@pytest.fixture(scope="module")
+def zone():
+    return Zone()
+
+
+@pytest.fixture(scope="module")
+def nodes(keep, zone):
+    lab = keep(running_lab())
+    nodes = [NamedNode(lab, zone, f"n{number}", number) for number in (1, 2, 3)]
+    form_cluster(nodes)
+    return nodes
+
+
+def test_the_name_server_fails(zone, nodes):
+    zone.state = "failing"
+    leader_dies(nodes)
+    all_restart(nodes)
+
+
+def test_name_gets_new_address(zone, nodes):
+    zone.state = "working"
+    lab = nodes[0].lab
     node, new = nodes[2], str(lab.ipv4[50])
     node.store.stop()
     node.ip(f"address del {node.ipv4}/{lab.ipv4.prefixlen} dev eth0",
@@ -72,10 +92,17 @@ def name_gets_new_address():
     node.ipv4 = zone.addresses[node.host_name] = new
     node.store.start()
     write(node)
-    all_remember(f" {new}:8443")
+    all_remember(nodes, f" {new}:8443")
 
 
-def file_is_damaged_or_missing():
+def test_the_name_server_is_silent(zone, nodes):
+    zone.state = "silent"
+    leader_dies(nodes)
+    all_restart(nodes)
+
+
+def test_file_is_damaged_or_missing(zone, nodes):
+    zone.state = "failing"
     node = nodes[1]
     path = node.state / "addresses"
     node.store.stop()
@@ -90,16 +117,8 @@ def file_is_damaged_or_missing():
     node.set_hosts(f"{node.ipv4} {node.host_name}")
     node.store.start()
     write(node)
-    all_remember(f"{node.host_name}:8443 {node.ipv4}:8443")
+    all_remember(nodes, f"{node.host_name}:8443 {node.ipv4}:8443")
 
 
-with running_lab() as lab:
-    nodes = [NamedNode(lab, zone, f"n{number}", number) for number in (1, 2, 3)]
-    form_cluster()
-    for zone.state, case in [("failing", leader_dies), ("failing", all_restart),
-                             ("working", name_gets_new_address),
-                             ("silent", leader_dies), ("silent", all_restart),
-                             ("failing", file_is_damaged_or_missing)]:
-        print(f"The name server is {zone.state}: {case.__name__}", flush=True)
-        case()
+def test_the_log_names_the_failure(nodes):
     assert nodes[0].has_logged("Failed resolving the name of a member")

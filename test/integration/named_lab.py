@@ -1,15 +1,10 @@
 """Nodes of contrib/lab with host names. The daemon of each has its own /etc/hosts and resolv.conf
 in a mount namespace, and a name server on the loopback interface of its network namespace."""
-import pathlib
 import socket
 import struct
-import sys
 import threading
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "contrib/lab"))
-
-from lab import Node  # noqa: E402
+from lab import Node
 
 TYPE_A = 1
 SERVER_FAILURE = 2

@@ -1,7 +1,4 @@
-#!/usr/bin/python3
 """The OpenAPI document describes what a real daemon does, by the judgement of python3-jsonschema.
-
-The interpreter is Debian's, because another one in PATH doesn't see Debian's packages.
 """
 import copy
 import itertools
@@ -12,8 +9,10 @@ import subprocess
 import tempfile
 
 import jsonschema
+import pytest
 
-from records import CURRENT, NETWORK, UPLINK, expect, running_cluster, step
+from cluster import CURRENT, running_cluster
+from records import NETWORK, UPLINK, expect
 
 SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
 METHODS = ["get", "post", "put", "patch", "delete"]
@@ -123,61 +122,6 @@ class Api:
         return json.loads(text)
 
 
-def check_document(api):
-    expect(api.server.request("GET", "/2.0/openapi.json")[1],
-           json.loads(pathlib.Path("src/api/openapi.json").read_text()), "the installed file")
-    for value in objects_in(api.document):
-        api.resolve(value)
-        if "schema" in value:
-            jsonschema.Draft202012Validator.check_schema(value["schema"])
-    for schema in api.document["components"]["schemas"].values():
-        jsonschema.Draft202012Validator.check_schema(schema)
-    ids = [api.document["paths"][path][method]["operationId"] for path, method in api.operations()]
-    expect(len(set(ids)), len(ids), "different ids of operations")
-    for path, method in api.operations():
-        expect({p["name"] for p in api.parameters(path, method) if p["in"] == "path"},
-               set(re.findall(r"{(\w+)}", path)), path)
-
-
-def check_for_generators(api):
-    """What linters and generated clients need. `make check-openapi` asks the real tools."""
-    document = api.server.request("GET", "/2.0/openapi.json")[1]
-    expect(document["security"], [])
-    assert document["info"]["license"]["identifier"]
-    references = {value["$ref"] for value in objects_in(document) if "$ref" in value}
-    expect(references, {f"#/components/{part}/{name}"
-                        for part, names in document["components"].items() for name in names})
-    for schema in objects_in(document):
-        if isinstance(schema.get("required"), list):
-            expect(set(schema["required"]) - schema.get("properties", {}).keys(), set(), "untyped")
-        for name, field in schema.get("properties", {}).items():
-            assert "default" not in field, f"a generated client would require {name}"
-    for path, method in api.operations():
-        item = document["paths"][path]
-        assert "4XX" in item[method]["responses"], (path, method)
-        if method in ("post", "put", "patch") and path != "/2.0/transactions":
-            response = api.resolve(item[method]["responses"]["201" if method == "post" else "200"])
-            schema = api.resolve(response["content"]["application/json"]["schema"])
-            assert {"config", "revision"} <= set(schema.get("required", [])), (path, method)
-
-
-def check_routes(api):
-    """The paths are those of the table of routes, and only their methods are allowed."""
-    table = (SOURCE / "src/api/routes.c").read_text()
-    routes = set(re.findall(r'\.pattern = "(/2\.0[^"]*)"', table))
-    frontends = re.findall(r', "([^"]*)"\)', pathlib.Path("src/entity/kinds.mapper.h").read_text())
-    for path in re.findall(r'ROUTES_BOTH\(api_\w+, "([^"]*)"', table) + [
-            "/networks/{}/" + name for name in frontends]:
-        routes |= {"/2.0" + path, "/2.0" + path + "/{}"}
-    expect({re.sub(r"{\w+}", "{}", path) for path in api.document["paths"]}, routes)
-    for path, method in itertools.product(api.document["paths"], METHODS):
-        target = re.sub(r"{\w+}", "x", path) + "?unknown=1"
-        if (path, method) in api.operations():
-            expect(api.call(400, method, target)["field"], "unknown", target)
-        else:
-            expect(api.server.request(method.upper(), target)[0], 405, f"{method} {path}")
-
-
 def create_and_change(api):
     """Returns the URLs of the records."""
     urls = []
@@ -201,98 +145,19 @@ def create_and_change(api):
     return urls
 
 
-def check_transactions(api):
-    where = {"kind": "load-balancer", "network": "ovn0"}
-    operations = [
-        {"op": "create", **where, "owner": "all", "record": {"listen_address": "0.0.0.0"}},
-        {"op": "patch", **where, "name": "198.18.0.1", "record": {"description": "old"}},
-        {"op": "check", "kind": "network", "project": "default", "name": "none", "if_revision": 0},
-        {"op": "update", "kind": "project", "name": "p1", "record": {"description": "other"}}]
-    result = api.call(200, "post", "/2.0/transactions", {"dry_run": True, "operations": operations})
-    api.call(200, "post", "/2.0/transactions?project=default", {"operations": operations[1:]})
-    operations.append({"op": "delete", **where, "name": "198.18.0.1", "if_revision": 1})
-    expect(api.call(412, "post", "/2.0/transactions", {"operations": operations})["operation"], 4)
-    too_many = {"operations": [operations[2]] * 1001}
-    api.call(413, "post", "/2.0/transactions", too_many)
-    assert not api.accepts("transaction", too_many)
-    assert not api.accepts("transaction_result", {**result, "results": [{"changed": True}]})
+@pytest.fixture(scope="module")
+def api(keep):
+    return Api(keep(running_cluster(CURRENT)).members[0])
 
 
-def check_plans(api):
-    owned = {"op": "apply", "kind": "project", "owner": "web", "record": {"name": "p2"}}
-    api.call(200, "post", "/2.0/transactions", {"operations": [owned]})
-    expect(len(api.call(200, "get", "/2.0/owners/web?limit=1")["items"]), 1)
-    operations = [{**owned, "record": {"name": "p2", "description": "new"}},
-                  {**owned, "owner": "other"}]
-    results = api.call(200, "post", "/2.0/transactions",
-                       {"dry_run": True, "explain": True, "operations": operations})["results"]
-    expect([sorted(r.keys() & {"before", "after", "error"}) for r in results],
-           [["after", "before"], ["error"]])
-    assert not api.accepts("transaction", {"operations": [{**owned, "owner": "a b"}]})
-    api.call(204, "delete", "/2.0/projects/p2")
+@pytest.fixture(scope="module")
+def urls(api):
+    return create_and_change(api)
 
 
-def check_history(api):
-    api.server.call("PATCH", "/1.0", {"config": {"user.a": "1"}})
-    items = api.call(200, "get", "/2.0/history?records=true&by=user")["items"]
-    assert {item["type"] for item in items} == {"create", "update", "delete", "other"}
-    page = api.call(200, "get", "/2.0/history?kind=project&project=p1&name=p1&limit=1")
-    api.call(200, "get", f"/2.0/history?cursor={page['next']}&network=ovn0&consistency=local")
-    api.call(200, "get", f"/2.0/history?revision={items[0]['revision']}")
-
-
-def check_refusals(api):
-    """The validator and the daemon refuse the same requests, and the validator wrong responses."""
-    for change in {"weight": 0}, {"weight": 1001}, {"state": "on"}, {"name": 1}, {"wieght": 1}:
-        body = {"backends": [{**BALANCER["backends"][0], **change}]}
-        assert not api.accepts("network_load_balancer_input", body), change
-        expect(api.call(400, "patch", BALANCERS + "/198.18.0.1", body)["field"],
-               f"backends[0].{next(iter(change))}")
-    record = api.call(200, "get", BALANCERS + "/198.18.0.1")
-    for spoil in (lambda r: r.pop("revision"), lambda r: r.update(location=""),
-                  lambda r: r.update(ports=None), lambda r: r["config"].update(a=1),
-                  lambda r: r["backends"][0].update(state="on"),
-                  lambda r: r["backends"][0].pop("weight")):
-        wrong = copy.deepcopy(record)
-        spoil(wrong)
-        assert not api.accepts("network_load_balancer", wrong), wrong
-    assert not api.accepts("problem", api.server.request("GET", "/1.0/projects/none")[1])
-    api.call(404, "get", "/2.0/projects/none")
-    api.call(410, "get", "/2.0/watch?since=1&history=other")
-    api.call(431, "get", "/2.0", headers={f"X-{i}": "1" for i in range(101)})
-
-
-def check_watch(api, urls):
-    target = ("/2.0/watch?since=0&kind=project&kind=network&kind=load-balancer&kind=forward"
-              "&kind=address")
-    api.check_request("/2.0/watch", "get", target, None, {})
-    seen = set()
-    with api.server.send("GET", target) as response:
-        validator = api.check_head("get", target, response)
-
-        def read_until(wanted):
-            while True:
-                line = json.loads(response.readline())
-                validator.validate(line)
-                assert not validator.is_valid({**line, "record": {}}), line
-                seen.add((line["type"], line.get("kind")))
-                if wanted.items() <= line.items():
-                    return
-
-        read_until({"type": "progress"})
-        for url in reversed(urls):
-            api.call(200, "patch", url, {"description": "last"})
-            api.call(204, "delete", url)
-        read_until({"type": "delete", "kind": "project"})
-        api.server.lbctl("sql", "UPDATE projects SET description = 'by SQL'")
-        read_until({"type": "reset"})
-    kinds = api.document["components"]["schemas"]["kind"]["enum"]
-    expect(seen, {*itertools.product(["create", "update", "delete"], kinds),
-                  ("progress", None), ("reset", None)})
-
-
-def check_generator(folder):
+def test_generator(keep_for_test):
     """Types and tags that no record has yet, and wrong templates."""
+    folder = pathlib.Path(keep_for_test(tempfile.TemporaryDirectory()))
     (folder / "a.h").write_text("""//generate-database:mapper target a.mapper
 //generate-database:mapper json -e a versions=1.0,2.0 *
 struct a {
@@ -341,26 +206,156 @@ struct {name} {{
            ["2 lamp lamps lamp name", "2 desk-lamp desk-lamps desk_lamp name"])
 
 
-def main(server):
-    api = Api(server)
-    step("the document and the routes")
-    check_document(api)
-    check_for_generators(api)
-    check_routes(api)
-    step("responses")
+def test_document(api):
+    expect(api.server.request("GET", "/2.0/openapi.json")[1],
+           json.loads(pathlib.Path("src/api/openapi.json").read_text()), "the installed file")
+    for value in objects_in(api.document):
+        api.resolve(value)
+        if "schema" in value:
+            jsonschema.Draft202012Validator.check_schema(value["schema"])
+    for schema in api.document["components"]["schemas"].values():
+        jsonschema.Draft202012Validator.check_schema(schema)
+    ids = [api.document["paths"][path][method]["operationId"] for path, method in api.operations()]
+    expect(len(set(ids)), len(ids), "different ids of operations")
+    for path, method in api.operations():
+        expect({p["name"] for p in api.parameters(path, method) if p["in"] == "path"},
+               set(re.findall(r"{(\w+)}", path)), path)
+
+
+def test_document_suits_generators(api):
+    """What linters and generated clients need. `make check-openapi` asks the real tools."""
+    document = api.server.request("GET", "/2.0/openapi.json")[1]
+    expect(document["security"], [])
+    assert document["info"]["license"]["identifier"]
+    references = {value["$ref"] for value in objects_in(document) if "$ref" in value}
+    expect(references, {f"#/components/{part}/{name}"
+                        for part, names in document["components"].items() for name in names})
+    for schema in objects_in(document):
+        if isinstance(schema.get("required"), list):
+            expect(set(schema["required"]) - schema.get("properties", {}).keys(), set(), "untyped")
+        for name, field in schema.get("properties", {}).items():
+            assert "default" not in field, f"a generated client would require {name}"
+    for path, method in api.operations():
+        item = document["paths"][path]
+        assert "4XX" in item[method]["responses"], (path, method)
+        if method in ("post", "put", "patch") and path != "/2.0/transactions":
+            response = api.resolve(item[method]["responses"]["201" if method == "post" else "200"])
+            schema = api.resolve(response["content"]["application/json"]["schema"])
+            assert {"config", "revision"} <= set(schema.get("required", [])), (path, method)
+
+
+def test_routes(api):
+    """The paths are those of the table of routes, and only their methods are allowed."""
+    table = (SOURCE / "src/api/routes.c").read_text()
+    routes = set(re.findall(r'\.pattern = "(/2\.0[^"]*)"', table))
+    frontends = re.findall(r', "([^"]*)"\)', pathlib.Path("src/entity/kinds.mapper.h").read_text())
+    for path in re.findall(r'ROUTES_BOTH\(api_\w+, "([^"]*)"', table) + [
+            "/networks/{}/" + name for name in frontends]:
+        routes |= {"/2.0" + path, "/2.0" + path + "/{}"}
+    expect({re.sub(r"{\w+}", "{}", path) for path in api.document["paths"]}, routes)
+    for path, method in itertools.product(api.document["paths"], METHODS):
+        target = re.sub(r"{\w+}", "x", path) + "?unknown=1"
+        if (path, method) in api.operations():
+            expect(api.call(400, method, target)["field"], "unknown", target)
+        else:
+            expect(api.server.request(method.upper(), target)[0], 405, f"{method} {path}")
+
+
+def test_root_and_document_are_served(api):
     api.call(200, "get", "/2.0")
     api.call(200, "get", "/2.0/openapi.json")
-    urls = create_and_change(api)
-    check_transactions(api)
-    check_plans(api)
-    check_history(api)
-    check_refusals(api)
-    check_watch(api, urls)
+
+
+def test_transactions(api, urls):
+    where = {"kind": "load-balancer", "network": "ovn0"}
+    operations = [
+        {"op": "create", **where, "owner": "all", "record": {"listen_address": "0.0.0.0"}},
+        {"op": "patch", **where, "name": "198.18.0.1", "record": {"description": "old"}},
+        {"op": "check", "kind": "network", "project": "default", "name": "none", "if_revision": 0},
+        {"op": "update", "kind": "project", "name": "p1", "record": {"description": "other"}}]
+    result = api.call(200, "post", "/2.0/transactions", {"dry_run": True, "operations": operations})
+    api.call(200, "post", "/2.0/transactions?project=default", {"operations": operations[1:]})
+    operations.append({"op": "delete", **where, "name": "198.18.0.1", "if_revision": 1})
+    expect(api.call(412, "post", "/2.0/transactions", {"operations": operations})["operation"], 4)
+    too_many = {"operations": [operations[2]] * 1001}
+    api.call(413, "post", "/2.0/transactions", too_many)
+    assert not api.accepts("transaction", too_many)
+    assert not api.accepts("transaction_result", {**result, "results": [{"changed": True}]})
+
+
+def test_plans(api):
+    owned = {"op": "apply", "kind": "project", "owner": "web", "record": {"name": "p2"}}
+    api.call(200, "post", "/2.0/transactions", {"operations": [owned]})
+    expect(len(api.call(200, "get", "/2.0/owners/web?limit=1")["items"]), 1)
+    operations = [{**owned, "record": {"name": "p2", "description": "new"}},
+                  {**owned, "owner": "other"}]
+    results = api.call(200, "post", "/2.0/transactions",
+                       {"dry_run": True, "explain": True, "operations": operations})["results"]
+    expect([sorted(r.keys() & {"before", "after", "error"}) for r in results],
+           [["after", "before"], ["error"]])
+    assert not api.accepts("transaction", {"operations": [{**owned, "owner": "a b"}]})
+    api.call(204, "delete", "/2.0/projects/p2")
+
+
+def test_history(api, urls):
+    api.server.call("PATCH", "/1.0", {"config": {"user.a": "1"}})
+    items = api.call(200, "get", "/2.0/history?records=true&by=user")["items"]
+    assert {item["type"] for item in items} == {"create", "update", "delete", "other"}
+    page = api.call(200, "get", "/2.0/history?kind=project&project=p1&name=p1&limit=1")
+    api.call(200, "get", f"/2.0/history?cursor={page['next']}&network=ovn0&consistency=local")
+    api.call(200, "get", f"/2.0/history?revision={items[0]['revision']}")
+
+
+def test_refusals(api, urls):
+    """The validator and the daemon refuse the same requests, and the validator wrong responses."""
+    for change in {"weight": 0}, {"weight": 1001}, {"state": "on"}, {"name": 1}, {"wieght": 1}:
+        body = {"backends": [{**BALANCER["backends"][0], **change}]}
+        assert not api.accepts("network_load_balancer_input", body), change
+        expect(api.call(400, "patch", BALANCERS + "/198.18.0.1", body)["field"],
+               f"backends[0].{next(iter(change))}")
+    record = api.call(200, "get", BALANCERS + "/198.18.0.1")
+    for spoil in (lambda r: r.pop("revision"), lambda r: r.update(location=""),
+                  lambda r: r.update(ports=None), lambda r: r["config"].update(a=1),
+                  lambda r: r["backends"][0].update(state="on"),
+                  lambda r: r["backends"][0].pop("weight")):
+        wrong = copy.deepcopy(record)
+        spoil(wrong)
+        assert not api.accepts("network_load_balancer", wrong), wrong
+    assert not api.accepts("problem", api.server.request("GET", "/1.0/projects/none")[1])
+    api.call(404, "get", "/2.0/projects/none")
+    api.call(410, "get", "/2.0/watch?since=1&history=other")
+    api.call(431, "get", "/2.0", headers={f"X-{i}": "1" for i in range(101)})
+
+
+def test_watch(api, urls):
+    target = ("/2.0/watch?since=0&kind=project&kind=network&kind=load-balancer&kind=forward"
+              "&kind=address")
+    api.check_request("/2.0/watch", "get", target, None, {})
+    seen = set()
+    with api.server.send("GET", target) as response:
+        validator = api.check_head("get", target, response)
+
+        def read_until(wanted):
+            while True:
+                line = json.loads(response.readline())
+                validator.validate(line)
+                assert not validator.is_valid({**line, "record": {}}), line
+                seen.add((line["type"], line.get("kind")))
+                if wanted.items() <= line.items():
+                    return
+
+        read_until({"type": "progress"})
+        for url in reversed(urls):
+            api.call(200, "patch", url, {"description": "last"})
+            api.call(204, "delete", url)
+        read_until({"type": "delete", "kind": "project"})
+        api.server.lbctl("sql", "UPDATE projects SET description = 'by SQL'")
+        read_until({"type": "reset"})
+    kinds = api.document["components"]["schemas"]["kind"]["enum"]
+    expect(seen, {*itertools.product(["create", "update", "delete"], kinds),
+                  ("progress", None), ("reset", None)})
+
+
+def test_each_operation_was_validated(api):
     expect(api.succeeded, api.operations(), "operations with a validated success")
     expect(api.failed, api.operations(), "operations with a validated problem")
-
-
-with tempfile.TemporaryDirectory() as temporary:
-    check_generator(pathlib.Path(temporary))
-with running_cluster(CURRENT) as cluster:
-    main(cluster.members[0])

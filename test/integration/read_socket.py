@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The read-only socket: what it serves, and that its clients leave room for others."""
 import contextlib
 import copy
@@ -8,8 +7,10 @@ import resource
 import socket
 import stat
 
-from records import (BALANCERS, CURRENT, LIMIT_S, add_networks, expect, running_cluster, step,
-                     wait_for)
+import pytest
+
+from cluster import CURRENT, LIMIT_S, running_cluster, wait_for
+from records import BALANCERS, add_networks, expect
 
 N_FILES = 600
 ALLOWED = ["/", "/1.0", "/1.0/projects", "/1.0/projects/default/state", "/1.0/networks/ovn0",
@@ -63,7 +64,49 @@ def connect(stack, member, request):
     return client
 
 
-def check_room(member, reader):
+@pytest.fixture(scope="module")
+def cluster(keep):
+    resource.setrlimit(resource.RLIMIT_NOFILE, (N_FILES, N_FILES))
+    cluster = keep(running_cluster(CURRENT))
+    add_networks(cluster.members[0])
+    cluster.members[0].call("POST", BALANCERS, {"listen_address": "198.18.0.1"})
+    return cluster
+
+
+@pytest.fixture(scope="module")
+def member(cluster):
+    """A second member, which doesn't lead."""
+    return cluster.add(CURRENT)
+
+
+@pytest.fixture(scope="module")
+def reader(member):
+    return restart_with_read_socket(member)
+
+
+def test_routes_of_a_single_server(cluster):
+    [server] = cluster.members
+    check_routes(server, restart_with_read_socket(server))
+
+
+def test_routes_of_a_follower(cluster, member, reader):
+    assert cluster.members[0].leads()
+    check_routes(member, reader)
+
+
+def test_inquiries(member, reader):
+    """Without an lbtrafficd, each inquiry stays open for a while."""
+    request = f"GET {INQUIRY}/backends HTTP/1.1\r\nHost: lbstate\r\n\r\n".encode()
+
+    def fill():
+        with contextlib.ExitStack() as stack:
+            clients = [connect(stack, reader, request) for _ in range(40)]
+            expect(member.request("POST", INQUIRY + "/check")[0], 200)
+            return {client.recv(12) for client in clients} == {b"HTTP/1.1 200", b"HTTP/1.1 503"}
+    wait_for("the limit of inquiries", fill)
+
+
+def test_room(member, reader):
     """Readers ask for more watches than the daemon has descriptors."""
     with contextlib.ExitStack() as stack:
         idle = connect(stack, member, b"")
@@ -83,34 +126,6 @@ def check_room(member, reader):
     wait_for("room for readers", lambda: reader.request("GET", "/2.0")[0] == 200)
 
 
-def check_inquiries(member, reader):
-    """Without an lbtrafficd, each inquiry stays open for a while."""
-    request = f"GET {INQUIRY}/backends HTTP/1.1\r\nHost: lbstate\r\n\r\n".encode()
-
-    def fill():
-        with contextlib.ExitStack() as stack:
-            clients = [connect(stack, reader, request) for _ in range(40)]
-            expect(member.request("POST", INQUIRY + "/check")[0], 200)
-            return {client.recv(12) for client in clients} == {b"HTTP/1.1 200", b"HTTP/1.1 503"}
-    wait_for("the limit of inquiries", fill)
-
-
-resource.setrlimit(resource.RLIMIT_NOFILE, (N_FILES, N_FILES))
-with running_cluster(CURRENT) as cluster:
-    first = cluster.members[0]
-    add_networks(first)
-    first.call("POST", BALANCERS, {"listen_address": "198.18.0.1"})
-    step("a single server")
-    check_routes(first, restart_with_read_socket(first))
-
-    step("a member that doesn't lead")
-    second = cluster.add(CURRENT)
-    second_reader = restart_with_read_socket(second)
-    assert first.leads()
-    check_routes(second, second_reader)
-
-    step("too many readers")
-    check_inquiries(second, second_reader)
-    check_room(second, second_reader)
-    second.stop()
-    assert not os.path.exists(second_reader.socket)
+def test_the_socket_goes_with_the_daemon(member, reader):
+    member.stop()
+    assert not os.path.exists(reader.socket)

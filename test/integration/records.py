@@ -1,12 +1,4 @@
-"""What the tests in Python share: the daemons of test/upgrade/cluster.py, and some records."""
-import pathlib
-import sys
-
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).parent.parent / "upgrade"))
-
-from cluster import CURRENT, LIMIT_S, Member, running_cluster, step, wait_for  # noqa: E402,F401
-
+"""Records that several tests use, and a comparison."""
 BALANCERS = "/1.0/networks/ovn0/load-balancers"
 UPLINK = {"name": "up", "type": "physical", "config": {
     "parent": "eth0", "ipv4.gateway": "192.0.2.1/24", "ipv4.routes": "198.18.0.0/15",

@@ -13,13 +13,8 @@ import pathlib
 import socket
 import ssl
 import subprocess
-import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "upgrade"))
-
-from cluster import (CURRENT, LIMIT_S, Member, Unavailable,  # noqa: E402,F401
-                     running_cluster, step, wait_for)
+from cluster import CURRENT, LIMIT_S, Member, Unavailable, running_cluster, wait_for
 
 SERVER_NAME = "lbstate"
 P256 = ("ec", "-pkeyopt", "ec_paramgen_curve:P-256")

@@ -1,22 +1,20 @@
-#!/usr/bin/env -S python3 -B
 """What remote clients cost the others: a tenant's shares, and the requests of an idle cluster. Also
 wildcard addresses, so the test has its own network."""
 import contextlib
 import json
-import pathlib
 import select
 import socket
 import subprocess
-import sys
 import time
 
-from api_v2_common import equal, expect, lb_op, op, send, transact
-from remote_common import (CURRENT, LIMIT_S, Remote, await_https, enable_https, make_certificate,
-                           running_cluster, server_certificate, set_address, step, trust, wait_for)
-from subscriber import WEBSOCKET
+import pytest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "contrib/lab"))
-from lab import leave_network  # noqa: E402
+from api_v2_common import equal, expect, lb_op, op, send, transact
+from cluster import CURRENT, LIMIT_S, running_cluster, wait_for
+from lab import leave_network
+from remote_common import (Remote, await_https, enable_https, make_certificate, server_certificate,
+                           set_address, trust)
+from subscriber import WEBSOCKET
 
 REQUESTS_MAX, WATCHES_MAX, WEBSOCKETS_MAX = 128, 256, 16
 LBS = "/2.0/networks/lan/load-balancers"
@@ -45,9 +43,33 @@ def status_of(connection):
     return int(connection.recv(12).split()[1])
 
 
+@pytest.fixture(scope="module", autouse=True)
+def own_network():
+    leave_network()
+    subprocess.run(["ip", "-batch", "-"], check=True, text=True, input="""
+        link set lo up
+        address add 192.0.2.1/32 dev lo
+        address add 2001:db8::1/128 dev lo nodad
+    """)
+
+
 # -- A single server -----------------------------------------------------------------------------
 
-def wildcards_open_their_families(member):
+@pytest.fixture(scope="module")
+def member(keep):
+    return keep(running_cluster(CURRENT)).members[0]
+
+
+@pytest.fixture(scope="module")
+def tenants(member):
+    enable_https(member)
+    member.stop()
+    member.start(CURRENT, "--database-size-limit=4", "--change-log-size=1")
+    await_https(member)
+    return [Remote(member, add_tenant(member, project)) for project in ("p1", "p2")]
+
+
+def test_wildcards_open_their_families(member):
     def reaches(host):
         client = Remote(member, admin)
         client.connect_tcp = lambda: socket.create_connection((host, 8444), LIMIT_S)
@@ -75,7 +97,8 @@ def wildcards_open_their_families(member):
     assert '":8444"' in refusal.body["error"], refusal
 
 
-def streams_are_limited(tenant, other):
+def test_streams_are_limited(tenants):
+    tenant, other = tenants
     for target, headers, status, limit in (("/2.0/watch", {}, 200, WATCHES_MAX),
                                            ("/1.0/events?all-projects=true", WEBSOCKET, 101,
                                             WEBSOCKETS_MAX)):
@@ -86,8 +109,10 @@ def streams_are_limited(tenant, other):
                   [status] * limit + [503, status])
 
 
-def a_project_has_a_quota(member, tenant, other):
+def test_a_project_has_a_quota(member, tenants):
     """It is 256 KiB."""
+    tenant, other = tenants
+
     def create(client, project, host):
         return send(client, "POST", f"{LBS}?project={project}",
                     {"listen_address": f"198.18.0.{host}", "description": "x" * 100000})
@@ -110,8 +135,27 @@ def a_project_has_a_quota(member, tenant, other):
 
 # -- A cluster -----------------------------------------------------------------------------------
 
-def slow_requests_hold_up_nobody(leader, follower, tenant, other):
+@pytest.fixture(scope="module")
+def cluster(keep):
+    cluster = keep(running_cluster(CURRENT, CURRENT, CURRENT))
+    cluster.members[0].take_lead()
+    for member in cluster.members:
+        enable_https(member)
+    return cluster
+
+
+@pytest.fixture(scope="module")
+def tenants_of_followers(cluster):
+    leader, *followers = cluster.members
+    return [Remote(member, add_tenant(leader, project))
+            for member, project in zip(followers, ("p1", "p2"))]
+
+
+def test_slow_requests_hold_up_nobody(cluster, tenants_of_followers):
     """Each transaction is slow, and so large that it needs its own connection to the leader."""
+    leader, follower, _ = cluster.members
+    tenant, other = tenants_of_followers
+
     def take_statuses(timeout_s):
         ended = select.select(connections, [], [], timeout_s)[0]
         for connection in ended:
@@ -137,7 +181,9 @@ def slow_requests_hold_up_nobody(leader, follower, tenant, other):
         assert len(connections) > REQUESTS_MAX // 8, len(connections)
 
 
-def an_idle_cluster_asks_nothing(leader, tenant):
+def test_an_idle_cluster_asks_nothing(cluster, tenants_of_followers):
+    leader, tenant = cluster.members[0], tenants_of_followers[1]
+
     def count_questions(topic):
         return leader.log.read_text().count(f'"path":"/internal/cluster/{topic}')
 
@@ -156,7 +202,8 @@ def an_idle_cluster_asks_nothing(leader, tenant):
     wait_for("the followers to be silent", is_idle)
 
 
-def an_old_copy_grants_nothing(cluster, leader, former):
+def test_an_old_copy_grants_nothing(cluster):
+    leader, _, former = cluster.members
     removed = [make_certificate(cluster.folder, f"removed{i}") for i in range(2)]
     for certificate in removed:
         trust(leader, certificate)
@@ -174,38 +221,3 @@ def an_old_copy_grants_nothing(cluster, leader, former):
         for target in "/1.0/metrics", "/internal/export", "/1.0/projects":
             with client.send("GET", target + query) as response:
                 equal((target, response.status), (target, 403))
-
-
-def run(test, *arguments):
-    step(test.__name__)
-    test(*arguments)
-
-
-leave_network()
-subprocess.run(["ip", "-batch", "-"], check=True, text=True, input="""
-    link set lo up
-    address add 192.0.2.1/32 dev lo
-    address add 2001:db8::1/128 dev lo nodad
-""")
-
-with running_cluster(CURRENT) as running:
-    server = running.members[0]
-    run(wildcards_open_their_families, server)
-    enable_https(server)
-    server.stop()
-    server.start(CURRENT, "--database-size-limit=4", "--change-log-size=1")
-    await_https(server)
-    tenants = [Remote(server, add_tenant(server, project)) for project in ("p1", "p2")]
-    run(streams_are_limited, *tenants)
-    run(a_project_has_a_quota, server, *tenants)
-
-with running_cluster(CURRENT, CURRENT, CURRENT) as running:
-    first, second, third = running.members
-    first.take_lead()
-    for each in running.members:
-        enable_https(each)
-    tenants = [Remote(member, add_tenant(first, project))
-               for member, project in ((second, "p1"), (third, "p2"))]
-    run(slow_requests_hold_up_nobody, first, second, *tenants)
-    run(an_idle_cluster_asks_nothing, first, tenants[1])
-    run(an_old_copy_grants_nothing, running, first, third)

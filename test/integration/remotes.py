@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """lbctl trust, lbctl remote and --remote, with a single server."""
 import base64
 import contextlib
@@ -12,10 +11,12 @@ import stat
 import subprocess
 import textwrap
 
+import pytest
+
+from cluster import CURRENT, LIMIT_S, wait_for
 from records import add_networks, expect
-from remote_common import (CURRENT, LIMIT_S, Certificate, enable_https, fingerprint_of,
-                           https_address, https_cluster, make_certificate, server_certificate,
-                           set_address, step, wait_for)
+from remote_common import (Certificate, enable_https, fingerprint_of, https_address, https_cluster,
+                           make_certificate, server_certificate, set_address)
 
 LBCTL = pathlib.Path(CURRENT.lbctl).resolve()
 
@@ -72,8 +73,27 @@ def unused_address():
         return f"127.0.0.1:{free.getsockname()[1]}"
 
 
-def check_add(member, root):
-    alice, mallory = User(member, "alice"), User(member, "mallory")
+@pytest.fixture(scope="module")
+def member(keep):
+    return keep(https_cluster(1)).members[0]
+
+
+@pytest.fixture(scope="module")
+def root(member):
+    root = User(member, "root", LBSTATE_SOCKET=member.socket)
+    add_networks(member)
+    root("project", "create", "web")
+    return root
+
+
+@pytest.fixture(scope="module")
+def alice(member):
+    """The first test gives her a remote."""
+    return User(member, "alice")
+
+
+def test_add(member, root, alice):
+    mallory = User(member, "mallory")
     token = invite(root, "alice", "--description", "on call")
     expect(root("trust", "list-tokens", "-f", "csv"), "alice,\n")
     mailed = "\r\n".join(["Client alice certificate add token:", *textwrap.wrap(token, 76), ""])
@@ -113,10 +133,9 @@ def check_add(member, root):
     root("trust", "remove", own.fingerprint[:6])
     for command in ("network", "list"), ("watch",):
         mallory.fails_soon(1, "`lbctl trust list`", "--remote", "r", *command)
-    return alice
 
 
-def check_wrong_words(member, root, alice):
+def test_wrong_words(member, root, alice):
     before = alice.files()
     address, digits = https_address(member), "0" * 64
     for message, *words in (
@@ -144,7 +163,7 @@ def check_wrong_words(member, root, alice):
     expect(root("trust", "list-tokens", "-f", "csv"), "")
 
 
-def check_choice(member, alice):
+def test_choice(member, alice):
     def user(*words, **variables):
         return json.loads(alice("query", "/1.0", *words, **variables))["auth_user_method"]
 
@@ -184,32 +203,35 @@ def check_choice(member, alice):
     alice("remote", "set-url", "r", https_address(member))
 
 
-def check_kinds_of_addresses(member, root):
-    def has_ipv6():
-        with contextlib.suppress(OSError), socket.create_server(("::1", 0), family=socket.AF_INET6):
-            return True
+def has_ipv6():
+    with contextlib.suppress(OSError), socket.create_server(("::1", 0), family=socket.AF_INET6):
+        return True
 
-    for i, host in enumerate(["localhost", "[::1]"] if has_ipv6() else ["localhost"]):
-        address = f"{host}:{unused_address().split(':')[1]}"
-        set_address(member, address)
-        wait_for(address, lambda: member.get("/1.0")["environment"]["addresses"] == [address])
-        user = enrol(member, root, f"host{i}")
-        expect(json.loads(user("remote", "list", "-f", "json"))[1]["addresses"], [address])
-        user("remote", "set-url", "r", f"{host}:1,{address}")
-        since = str(member.get("/2.0")["revision"])
-        user("project", "set", "web", f"user.host={host}")
-        with subprocess.Popen([LBCTL, "watch", "--all-projects", "--since", since], text=True,
-                              env=user.environment, stdout=subprocess.PIPE) as watch:
-            line = watch.stdout.readline()
-            watch.terminate()
-        assert "update project web" in line, line
-        root("trust", "remove", f"host{i}")
+
+@pytest.mark.parametrize("name, host", [("by-name", "localhost"), ("by-ipv6", "[::1]")])
+def test_kinds_of_addresses(member, root, name, host):
+    if host == "[::1]" and not has_ipv6():
+        pytest.skip("the loopback interface has no IPv6 address")
+    address = f"{host}:{unused_address().split(':')[1]}"
+    set_address(member, address)
+    wait_for(address, lambda: member.get("/1.0")["environment"]["addresses"] == [address])
+    user = enrol(member, root, name)
+    expect(json.loads(user("remote", "list", "-f", "json"))[1]["addresses"], [address])
+    user("remote", "set-url", "r", f"{host}:1,{address}")
+    since = str(member.get("/2.0")["revision"])
+    user("project", "set", "web", f"user.host={host}")
+    with subprocess.Popen([LBCTL, "watch", "--all-projects", "--since", since], text=True,
+                          env=user.environment, stdout=subprocess.PIPE) as watch:
+        line = watch.stdout.readline()
+        watch.terminate()
+    assert "update project web" in line, line
+    root("trust", "remove", name)
     enable_https(member)
     wait_for("the port", lambda: member.get("/1.0")["environment"]["addresses"] == [
         https_address(member)])
 
 
-def check_own_certificate(member, root):
+def test_own_certificate(member, root):
     user = User(member, "dave")
     user.folder.mkdir(parents=True)
     words = ("remote", "add", "r", https_address(member), "--fingerprint",
@@ -225,7 +247,7 @@ def check_own_certificate(member, root):
     user.fails(3, "too weak for TLS. For a new one", *words)
 
 
-def check_commands(root, alice):
+def test_commands(root, alice):
     alice("lb", "create", "ovn0", "198.18.0.1", "--port", "tcp:80", "--backend", "10.0.0.5:80",
           "healthcheck=true")
     alice("lb", "backend", "weight", "ovn0", "198.18.0.1", "10.0.0.5", "3")
@@ -248,7 +270,7 @@ def check_commands(root, alice):
         alice.fails(2, "Run it on that member's machine", "cluster", *command.split())
 
 
-def check_rights(member, root):
+def test_rights(member, root):
     bob = enrol(member, root, "bob", "--restricted", "--projects", "web")
     expect(bob("project", "list", "-f", "csv", "-c", "n"), "web (current)\n")
     bob.fails(1, "`lbctl project list`", "network", "list", "--project", "default")
@@ -263,7 +285,7 @@ def check_rights(member, root):
     root("trust", "remove", "aaron")
 
 
-def check_new_key(member, root, alice):
+def test_new_key(member, root, alice):
     carol = enrol(member, root, "carol")
 
     def stays_usable():
@@ -279,7 +301,7 @@ def check_new_key(member, root, alice):
     assert "never" not in carol("project", "list")
 
 
-def check_examples(member, root):
+def test_examples(member, root):
     """examples.sh runs those of the other commands."""
     user = User(member, "examples", PATH=f"{LBCTL.parent}:{os.environ['PATH']}")
     make_certificate(user.home, "prometheus")
@@ -302,26 +324,3 @@ def check_examples(member, root):
     for group in commands:
         listed = re.findall(r"^  ([a-z-]+)", user(group, "--help").split("\n\n")[2], re.M)
         expect(sorted(listed), sorted(name for of, name in order if of == group))
-
-
-def main():
-    with https_cluster(1) as cluster:
-        member = cluster.members[0]
-        root = User(member, "root", LBSTATE_SOCKET=member.socket)
-        add_networks(member)
-        root("project", "create", "web")
-        step("remote add")
-        alice = check_add(member, root)
-        check_wrong_words(member, root, alice)
-        step("remotes in use")
-        check_choice(member, alice)
-        check_kinds_of_addresses(member, root)
-        check_own_certificate(member, root)
-        check_commands(root, alice)
-        check_rights(member, root)
-        check_new_key(member, root, alice)
-        step("examples")
-        check_examples(member, root)
-
-
-main()

@@ -1,10 +1,12 @@
-#!/usr/bin/env python3
 """A copy of a state directory begins a new history; the original keeps its history."""
 import shutil
 import signal
 import subprocess
 
-from records import CURRENT, expect, running_cluster, step, wait_for
+import pytest
+
+from cluster import CURRENT, running_cluster, step, wait_for
+from records import expect
 
 
 def position(member):
@@ -28,7 +30,12 @@ def remove_stamp(member):
         path.unlink()
 
 
-def single_server(cluster):
+@pytest.fixture(scope="module")
+def cluster(keep):
+    return keep(running_cluster(CURRENT))
+
+
+def test_single_server(cluster):
     server = cluster.members[0]
     backup = cluster.folder / "backup"
     server.call("POST", "/1.0/projects", {"name": "a"})
@@ -99,7 +106,7 @@ def await_stamp(member):
     wait_for(f"the stamp of {member.name}", lambda: stamp.read_text() != "copy\n")
 
 
-def three_members(cluster):
+def test_three_members(cluster):
     cluster.add(CURRENT)
     moved = cluster.add(CURRENT)
     cluster.await_voters(3)
@@ -127,8 +134,3 @@ def three_members(cluster):
     for member in cluster.members:
         await_stamp(member)
     expect(len({position(member)[0] for member in cluster.members}), 1, "histories")
-
-
-with running_cluster(CURRENT) as running:
-    single_server(running)
-    three_members(running)

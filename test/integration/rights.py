@@ -1,4 +1,3 @@
-#!/usr/bin/env -S python3 -B
 """Certificates, tokens and the rights of clients of HTTPS, through a follower and a spare."""
 import base64
 import concurrent.futures
@@ -14,8 +13,11 @@ import ssl
 import subprocess
 import time
 
-from api_v2_common import (CURRENT, Unavailable, equal, expect, get, lb_op, make_networks, names,
-                           op, ovn, refused, running_cluster, send, step, transact, wait_for)
+import pytest
+
+from api_v2_common import (equal, expect, get, lb_op, make_networks, names, op, ovn, refused, send,
+                           transact)
+from cluster import CURRENT, Unavailable, running_cluster, step, wait_for
 import remote_common
 from subscriber import Subscriber
 
@@ -149,7 +151,44 @@ def status_of(client, route):
         return response.status
 
 
-def each_route_admits_its_clients(member, certificates):
+@pytest.fixture(scope="module")
+def members(keep):
+    """The leader, two followers and a spare."""
+    cluster = keep(running_cluster(CURRENT, CURRENT, CURRENT))
+    leader = cluster.members[0]
+    leader.take_lead()
+    spare = cluster.add_spare(CURRENT)
+    wait_for("a spare", lambda: leader.statuses()[spare.name]["raft_role"] == "spare")
+    for member in cluster.members:
+        remote_common.enable_https(member)
+    make_records(leader)
+    return cluster.members
+
+
+@pytest.fixture(scope="module")
+def leader(members):
+    return members[0]
+
+
+@pytest.fixture(scope="module")
+def member(members):
+    """A follower."""
+    return members[1]
+
+
+@pytest.fixture(scope="module")
+def certificates(leader):
+    certificates = {name: Certificate(leader.state.parent, name) for name in (
+        "admin", "reader", "tenant", "tenant-reader", "metrics", "unknown")}
+    certificates["admin"].trust(leader)
+    certificates["reader"].trust(leader, type="read-only")
+    certificates["tenant"].trust(leader, "p1")
+    certificates["tenant-reader"].trust(leader, "p1", type="read-only")
+    certificates["metrics"].trust(leader, type="metrics")
+    return certificates
+
+
+def test_each_route_admits_its_clients(member, certificates):
     routes = subprocess.run(["test/integration/list_routes"], check=True, text=True,
                             stdout=subprocess.PIPE).stdout.splitlines()
     assert len(routes) > 100, routes
@@ -190,23 +229,6 @@ def clients_learn_only_their_rights(member, certificates):
                   Lbstate_Requestor=claim, Lbstate_Request_Id="1")
 
 
-def only_the_first_certificate_counts(member, certificates):
-    chain = Certificate(member.state.parent, "chain")
-    chain.crt.write_text(chain.pem + certificates["admin"].pem)
-    equal(forbidden(Client(member, chain), "GET", "/1.0/projects"), "not authorized")
-
-
-def other_sites_are_refused(member, certificates):
-    admin = Client(member, certificates["admin"])
-    for headers in ({"Origin": "https://other.example"}, {"Origin": "null"},
-                    {"Sec-Fetch-Site": "cross-site"}):
-        forbidden(admin, "PATCH", "/1.0/projects/p2", {"description": "x"}, **headers)
-        forbidden(admin, "GET", "/1.0/events", Upgrade="websocket", **headers)
-    expect(200, admin, "GET", "/1.0/projects", Host="127.0.0.1:1", Origin="http://127.0.0.1:1")
-
-
-# -- Tenants -------------------------------------------------------------------------------------
-
 def lists_have_only_own_projects(member, certificates):
     admin, tenant = (Client(member, certificates[kind]) for kind in ("admin", "tenant"))
     for target in ("/1.0/projects", "/1.0/projects?recursion=1", "/2.0/projects",
@@ -236,30 +258,65 @@ def lists_have_only_own_projects(member, certificates):
         tenant, "/internal/traffic/members/x/addresses/203.0.1.1/backends")
 
 
-def the_project_of_the_record_counts(member):
-    folder = member.state.parent
-    guest = Client(member, Certificate(folder, "guest").trust(member, "guest", "p2", "p1"))
-    for request in ("GET", lbs("guest")), ("POST", lbs("guest"), balancer("default", 9)):
-        equal(forbidden(guest, *request), 'User does not have permission for project "default"')
-    equal(names(guest, "/2.0/projects?limit=1"), ["guest", "p1", "p2"])
-    equal(names(guest, "/2.0/networks?all-projects=true&limit=1", "project"), ["p1", "p2"])
-
-    transact(member, [
-        op("create", "network", record=ovn("behind"), project="p2"),
-        op("patch", "project", "p1", {"config": {
-            "restricted": "true", "restricted.networks.uplinks": "up",
-            "restricted.networks.access": "ovn0"}})])
-    equal(names(member, "/2.0/networks?project=p1"), ["lan", "ovn0"])
-    equal(names(guest, "/2.0/networks?project=p1"), ["lan"])
-    equal(metadata(guest, "/1.0/networks?project=p1"), ["/1.0/networks/lan"])
-    expect(404, guest, "GET", "/1.0/networks/ovn0?project=p1")
-
-    local = Client(member, Certificate(folder, "local").trust(member, "default"))
-    equal(metadata(local, "/1.0/networks/up")["used_by"], ["/1.0/networks/ovn0"])
-    forbidden(local, "PATCH", "/1.0/networks/up", {"description": "x"})
+def read_changes(watch, last):
+    """Returns the project and name of each record, and the resets, up to the record LAST."""
+    seen = []
+    while not seen or seen[-1][1] != last:
+        line = json.loads(watch.readline())
+        if line["type"] != "progress":
+            seen.append((line.get("project", "reset"), line.get("name")))
+    return seen
 
 
-def a_lan_bounds_its_tenant(member, certificates):
+def streams_have_only_own_projects(leader, member, certificates, host):
+    def create(offset):
+        transact(leader, [lb_op("create", record=balancer(project, host + offset), network="lan",
+                                project=project) for project in ("default", "p2", "p1")])
+        return f"203.0.1.{host + offset}"
+
+    tenant, reader = (Client(member, certificates[kind]) for kind in ("tenant", "reader"))
+    subscribers = [Subscriber(client, "&all-projects=true") for client in (tenant, reader)]
+    with tenant.send("GET", "/2.0/watch?since=0") as watch, \
+            reader.send("GET", "/2.0/watch") as whole:
+        leader.call("PATCH", certificates["metrics"].url, {"description": str(host)})
+        last = create(0)
+        seen = read_changes(watch, last)
+        equal([project for project, _ in read_changes(whole, last)], ["default", "p2", "p1"])
+        leader.lbctl("sql", f"UPDATE projects SET description = '{host}' WHERE name = 'p2'")
+        last = create(1)
+        seen += read_changes(watch, last)
+    equal({project for project, _ in seen}, {"p1", "reset"})
+    assert seen.count(("p1", "lan")) == 2, seen
+    for subscriber, n in zip(subscribers, (2, 6)):
+        subscriber.await_events("network-load-balancer-created", [f"{last}?project=p1"])
+        equal([event["action"] for event in subscriber.events],
+              ["network-load-balancer-created"] * n)
+
+
+@pytest.mark.parametrize("index, host", [(0, 10), (1, 12), (3, 14)],
+                         ids=["leader", "follower", "spare"])
+def test_clients_see_only_their_own(members, certificates, index, host):
+    clients_learn_only_their_rights(members[index], certificates)
+    lists_have_only_own_projects(members[index], certificates)
+    streams_have_only_own_projects(members[0], members[index], certificates, host)
+
+
+def test_only_the_first_certificate_counts(member, certificates):
+    chain = Certificate(member.state.parent, "chain")
+    chain.crt.write_text(chain.pem + certificates["admin"].pem)
+    equal(forbidden(Client(member, chain), "GET", "/1.0/projects"), "not authorized")
+
+
+def test_other_sites_are_refused(member, certificates):
+    admin = Client(member, certificates["admin"])
+    for headers in ({"Origin": "https://other.example"}, {"Origin": "null"},
+                    {"Sec-Fetch-Site": "cross-site"}):
+        forbidden(admin, "PATCH", "/1.0/projects/p2", {"description": "x"}, **headers)
+        forbidden(admin, "GET", "/1.0/events", Upgrade="websocket", **headers)
+    expect(200, admin, "GET", "/1.0/projects", Host="127.0.0.1:1", Origin="http://127.0.0.1:1")
+
+
+def test_a_lan_bounds_its_tenant(member, certificates):
     tenant = Client(member, certificates["tenant"])
     forwards, own = "/2.0/networks/lan/forwards?project=p1", lbs("p1", "/203.0.1.2")
     expect(201, tenant, "POST", lbs("p1"), balancer("p1", 2))
@@ -298,7 +355,7 @@ def a_lan_bounds_its_tenant(member, certificates):
     expect(204, tenant, "DELETE", own)
 
 
-def tenants_change_only_networks_without_traffic(member, certificates):
+def test_tenants_change_only_networks_without_traffic(member, certificates):
     tenant = Client(member, certificates["tenant"])
     networks, lan, own = (f"/2.0/networks{name}?project=p1" for name in ("", "/lan", "/own"))
     forbidden(tenant, "PATCH", lan, {"config": {"traffic.targets": "0.0.0.0/0"}})
@@ -314,7 +371,7 @@ def tenants_change_only_networks_without_traffic(member, certificates):
     expect(204, tenant, "DELETE", own)
 
 
-def each_operation_is_checked(member, certificates):
+def test_each_operation_is_checked(member, certificates):
     tenant = Client(member, certificates["tenant"])
     allowed = [op("check", "project", "p1"), op("check", "network", "lan", project="p1"),
                lb_op("apply", record=balancer("p1", 4), network="lan", project="p1")]
@@ -339,91 +396,30 @@ def each_operation_is_checked(member, certificates):
     transact(tenant, [*allowed, lb_op("delete", "203.0.1.4", network="lan", project="p1")])
 
 
-def keys_belong_to_certificates(members, certificates):
-    def create(member, kind):
-        return expect(201, Client(member, certificates[kind]), "POST", lbs("p1"),
-                      {"listen_address": "0.0.0.0"}, Idempotency_Key="k" * 96).body
+def test_the_project_of_the_record_counts(member):
+    folder = member.state.parent
+    guest = Client(member, Certificate(folder, "guest").trust(member, "guest", "p2", "p1"))
+    for request in ("GET", lbs("guest")), ("POST", lbs("guest"), balancer("default", 9)):
+        equal(forbidden(guest, *request), 'User does not have permission for project "default"')
+    equal(names(guest, "/2.0/projects?limit=1"), ["guest", "p1", "p2"])
+    equal(names(guest, "/2.0/networks?all-projects=true&limit=1", "project"), ["p1", "p2"])
 
-    first = create(members[0], "tenant")
-    equal([create(member, "tenant") for member in members], [first] * len(members))
-    assert create(members[0], "admin") != first
+    transact(member, [
+        op("create", "network", record=ovn("behind"), project="p2"),
+        op("patch", "project", "p1", {"config": {
+            "restricted": "true", "restricted.networks.uplinks": "up",
+            "restricted.networks.access": "ovn0"}})])
+    equal(names(member, "/2.0/networks?project=p1"), ["lan", "ovn0"])
+    equal(names(guest, "/2.0/networks?project=p1"), ["lan"])
+    equal(metadata(guest, "/1.0/networks?project=p1"), ["/1.0/networks/lan"])
+    expect(404, guest, "GET", "/1.0/networks/ovn0?project=p1")
 
-
-# -- Streams -------------------------------------------------------------------------------------
-
-def read_changes(watch, last):
-    """Returns the project and name of each record, and the resets, up to the record LAST."""
-    seen = []
-    while not seen or seen[-1][1] != last:
-        line = json.loads(watch.readline())
-        if line["type"] != "progress":
-            seen.append((line.get("project", "reset"), line.get("name")))
-    return seen
-
-
-def streams_have_only_own_projects(leader, member, certificates, host):
-    def create(offset):
-        transact(leader, [lb_op("create", record=balancer(project, host + offset), network="lan",
-                                project=project) for project in ("default", "p2", "p1")])
-        return f"203.0.1.{host + offset}"
-
-    tenant, reader = (Client(member, certificates[kind]) for kind in ("tenant", "reader"))
-    subscribers = [Subscriber(client, "&all-projects=true") for client in (tenant, reader)]
-    with tenant.send("GET", "/2.0/watch?since=0") as watch, \
-            reader.send("GET", "/2.0/watch") as whole:
-        leader.call("PATCH", certificates["metrics"].url, {"description": str(host)})
-        last = create(0)
-        seen = read_changes(watch, last)
-        equal([project for project, _ in read_changes(whole, last)], ["default", "p2", "p1"])
-        leader.lbctl("sql", f"UPDATE projects SET description = '{host}' WHERE name = 'p2'")
-        last = create(1)
-        seen += read_changes(watch, last)
-    equal({project for project, _ in seen}, {"p1", "reset"})
-    assert seen.count(("p1", "lan")) == 2, seen
-    for subscriber, n in zip(subscribers, (2, 6)):
-        subscriber.await_events("network-load-balancer-created", [f"{last}?project=p1"])
-        equal([event["action"] for event in subscriber.events],
-              ["network-load-balancer-created"] * n)
+    local = Client(member, Certificate(folder, "local").trust(member, "default"))
+    equal(metadata(local, "/1.0/networks/up")["used_by"], ["/1.0/networks/ovn0"])
+    forbidden(local, "PATCH", "/1.0/networks/up", {"description": "x"})
 
 
-def events_name_the_certificate(leader, member, certificates):
-    subscriber = Subscriber(leader, "&project=p1")
-    expect(201, Client(member, certificates["tenant"]), "POST", lbs("p1"), balancer("p1", 9))
-    requestor = wait_for("the event", lambda: subscriber.events)[0]["requestor"]
-    assert requestor.pop("address").startswith("127."), requestor
-    equal(requestor, {"protocol": "tls", "username": certificates["tenant"].fingerprint,
-                      "name": "tenant"})
-
-
-def lost_rights_end_connections(members):
-    leader = members[0]
-    for name, projects, change in (
-            ("removed", (), None), ("narrowed", ("p1", "p2"), {"projects": ["p1"]})):
-        certificate = Certificate(leader.state.parent, name).trust(leader, *projects)
-        clients = [Client(member, certificate) for member in members]
-        with contextlib.ExitStack() as stack:
-            watches = [stack.enter_context(client.send("GET", "/2.0/watch")) for client in clients]
-            subscribers = [Subscriber(client, "&project=p2") for client in clients]
-            for client in clients * 2:  # The second response of an administrator is cached.
-                get(client, lbs("p2"))
-            idle = [client.idle.sock for client in clients]
-            started = time.monotonic()
-            leader.call("PATCH" if change else "DELETE", certificate.url, change)
-            for member in members:
-                # The connection may be closed before its request is read.
-                wait_for("an answer",
-                         lambda: forbidden(Client(member, certificate), "GET", lbs("p2")))
-            for watch, subscriber, connection in zip(watches, subscribers, idle):
-                with contextlib.suppress(ssl.SSLError, ConnectionError):
-                    while watch.readline():
-                        assert time.monotonic() < started + 60, "a watch goes on"
-                with contextlib.suppress(ssl.SSLError, ConnectionError):
-                    equal(connection.recv(1), b"")
-                subscriber.reader.result(60)
-            step(f"{name}: all was closed after {time.monotonic() - started:.2f} s")
-
-
-def other_changes_end_nothing(member):
+def test_other_changes_end_nothing(member):
     certificate = Certificate(member.state.parent, "widened").trust(member, "p1")
     with Client(member, certificate).send("GET", "/2.0/watch") as watch:
         member.call("PATCH", certificate.url, {"projects": ["p1", "p2"], "description": "x"})
@@ -432,7 +428,7 @@ def other_changes_end_nothing(member):
             assert watch.readline()
 
 
-def grants_follow_their_project(member):
+def test_grants_follow_their_project(member):
     transact(member, [op("create", "project", record={"name": "old"})])
     certificate = Certificate(member.state.parent, "follower").trust(member, "old", "p1")
     member.call("POST", "/1.0/projects/old", {"name": "new"})
@@ -449,9 +445,7 @@ def grants_follow_their_project(member):
     equal([item["type"] for item in get(heir, "/2.0/history")["items"]], ["create"])
 
 
-# -- Certificates and tokens ---------------------------------------------------------------------
-
-def records_are_checked(member):
+def test_records_are_checked(member):
     folder = member.state.parent
     one, other = Certificate(folder, "one"), Certificate(folder, "other")
     weak = Certificate(folder, "weak", key=["rsa:1024"])
@@ -493,7 +487,71 @@ def make_token(member, name, **fields):
     return created["operation"], {"trust_token": token}
 
 
-def a_token_serves_once(members, certificates):
+def test_the_history_names_the_rights(member):
+    certificate = Certificate(member.state.parent, "audited")
+    _, use = make_token(member, "dave", restricted=True, projects=["p1"])
+    expect(201, Client(member, certificate), "POST", CERTIFICATES, use)
+    member.call("PATCH", certificate.url, {"restricted": False, "projects": []})
+    member.call("DELETE", certificate.url)
+    given = {"client": "dave", "type": "client", "restricted": True, "projects": ["p1"]}
+    items = get(member, "/2.0/history?limit=4")["items"]
+    equal([(item["action"], item["source"], {f["field"]: f.get("after") for f in item["fields"]})
+           for item in reversed(items)],
+          [("certificate-token-created", CERTIFICATES, given),
+           ("certificate-created", certificate.url, given),
+           ("certificate-updated", certificate.url, {"restricted": False, "projects": None}),
+           ("certificate-deleted", certificate.url, {"client": None, "type": None})])
+
+
+def test_events_name_the_certificate(leader, member, certificates):
+    subscriber = Subscriber(leader, "&project=p1")
+    expect(201, Client(member, certificates["tenant"]), "POST", lbs("p1"), balancer("p1", 9))
+    requestor = wait_for("the event", lambda: subscriber.events)[0]["requestor"]
+    assert requestor.pop("address").startswith("127."), requestor
+    equal(requestor, {"protocol": "tls", "username": certificates["tenant"].fingerprint,
+                      "name": "tenant"})
+
+
+def test_keys_belong_to_certificates(members, certificates):
+    def create(member, kind):
+        return expect(201, Client(member, certificates[kind]), "POST", lbs("p1"),
+                      {"listen_address": "0.0.0.0"}, Idempotency_Key="k" * 96).body
+
+    first = create(members[0], "tenant")
+    equal([create(member, "tenant") for member in members], [first] * len(members))
+    assert create(members[0], "admin") != first
+
+
+def test_lost_rights_end_connections(members):
+    leader, follower, _, spare = members
+    members = leader, follower, spare
+    for name, projects, change in (
+            ("removed", (), None), ("narrowed", ("p1", "p2"), {"projects": ["p1"]})):
+        certificate = Certificate(leader.state.parent, name).trust(leader, *projects)
+        clients = [Client(member, certificate) for member in members]
+        with contextlib.ExitStack() as stack:
+            watches = [stack.enter_context(client.send("GET", "/2.0/watch")) for client in clients]
+            subscribers = [Subscriber(client, "&project=p2") for client in clients]
+            for client in clients * 2:  # The second response of an administrator is cached.
+                get(client, lbs("p2"))
+            idle = [client.idle.sock for client in clients]
+            started = time.monotonic()
+            leader.call("PATCH" if change else "DELETE", certificate.url, change)
+            for member in members:
+                # The connection may be closed before its request is read.
+                wait_for("an answer",
+                         lambda: forbidden(Client(member, certificate), "GET", lbs("p2")))
+            for watch, subscriber, connection in zip(watches, subscribers, idle):
+                with contextlib.suppress(ssl.SSLError, ConnectionError):
+                    while watch.readline():
+                        assert time.monotonic() < started + 60, "a watch goes on"
+                with contextlib.suppress(ssl.SSLError, ConnectionError):
+                    equal(connection.recv(1), b"")
+                subscriber.reader.result(60)
+            step(f"{name}: all was closed after {time.monotonic() - started:.2f} s")
+
+
+def test_a_token_serves_once(members, certificates):
     leader, folder = members[0], members[0].state.parent
     admin = Client(members[1], certificates["admin"])
     url, use = make_token(admin, "bob", restricted=True, projects=["p1"])
@@ -531,23 +589,7 @@ def a_token_serves_once(members, certificates):
            {"name": "forgot", "type": "client", "token": True, "projects": ["p1"]})
 
 
-def the_history_names_the_rights(member):
-    certificate = Certificate(member.state.parent, "audited")
-    _, use = make_token(member, "dave", restricted=True, projects=["p1"])
-    expect(201, Client(member, certificate), "POST", CERTIFICATES, use)
-    member.call("PATCH", certificate.url, {"restricted": False, "projects": []})
-    member.call("DELETE", certificate.url)
-    given = {"client": "dave", "type": "client", "restricted": True, "projects": ["p1"]}
-    items = get(member, "/2.0/history?limit=4")["items"]
-    equal([(item["action"], item["source"], {f["field"]: f.get("after") for f in item["fields"]})
-           for item in reversed(items)],
-          [("certificate-token-created", CERTIFICATES, given),
-           ("certificate-created", certificate.url, given),
-           ("certificate-updated", certificate.url, {"restricted": False, "projects": None}),
-           ("certificate-deleted", certificate.url, {"client": None, "type": None})])
-
-
-def their_number_is_limited(member):
+def test_the_number_of_certificates_is_limited(member):
     def fill(n, operation):
         member.lbctl("sql", f"""
             WITH RECURSIVE n (i) AS (SELECT count(*) + 1 FROM client_certificates
@@ -567,26 +609,29 @@ def their_number_is_limited(member):
     member.lbctl("sql", "DELETE FROM client_certificates WHERE name = 'filler'")
 
 
-def backups_keep_certificates(member):
+def test_backups_keep_certificates(leader):
     def listed(server):
         return metadata(server, f"{CERTIFICATES}?recursion=1")
 
-    file = member.state.parent / "backup"
+    file = leader.state.parent / "backup"
     for save, restore in ((["export"], ["import"]), (["sql", ".dump"], ["import", "--incus-dump"]),
                           (["export", "--format", "yaml"], ["apply"])):
-        file.write_text(member.lbctl(*save))
+        file.write_text(leader.lbctl(*save))
         with running_cluster(CURRENT) as other:
             server = other.members[0]
             for options in ["--dry-run"] * (restore[0] == "import"), []:
                 subprocess.run([CURRENT.lbctl, "--socket", server.socket, *restore, file, *options],
                                check=True, stdout=subprocess.DEVNULL)
-            equal(listed(server), listed(member))
+            equal(listed(server), listed(leader))
             equal(metadata(server, "/1.0/operations"), {})
             expect(400, server, "POST", CERTIFICATES,
                    {"name": "x", "type": "client", "token": True})
 
 
-def the_stock_client_manages_trust(member):
+def test_the_stock_client_manages_trust(member):
+    if not shutil.which("incus"):
+        pytest.skip("the incus client isn't installed")
+
     def incus(user, *arguments, text=None):
         environment = {"PATH": os.environ["PATH"], "INCUS_SOCKET": member.socket,
                        "INCUS_CONF": member.state.parent / f"incus-{user}"}
@@ -612,7 +657,7 @@ def the_stock_client_manages_trust(member):
     equal(metadata(member, certificate.url)["type"], "metrics")
 
 
-def rights_outlive_the_leader(leader, member, certificates):
+def test_rights_outlive_the_leader(leader, member, certificates):
     def status(certificate, *request):
         answer = send(Client(member, certificate), *request, Idempotency_Key="last")
         if answer.status in (500, 503):
@@ -625,52 +670,3 @@ def rights_outlive_the_leader(leader, member, certificates):
     equal([wait_for("an answer", lambda: status(*request)) for request in (
         (new, "POST", lbs("p1"), balancer("p1", 99)), (new, "POST", lbs("p2"), balancer("p2", 99)),
         (certificates["reader"], "GET", lbs("p2")))], [403, 201, 403])
-
-
-def main(cluster):
-    leader, follower, _ = cluster.members
-    leader.take_lead()
-    spare = cluster.add_spare(CURRENT)
-    wait_for("a spare", lambda: leader.statuses()[spare.name]["raft_role"] == "spare")
-    for member in cluster.members:
-        remote_common.enable_https(member)
-    make_records(leader)
-    certificates = {name: Certificate(cluster.folder, name) for name in (
-        "admin", "reader", "tenant", "tenant-reader", "metrics", "unknown")}
-    certificates["admin"].trust(leader)
-    certificates["reader"].trust(leader, type="read-only")
-    certificates["tenant"].trust(leader, "p1")
-    certificates["tenant-reader"].trust(leader, "p1", type="read-only")
-    certificates["metrics"].trust(leader, type="metrics")
-
-    def run(test, *arguments):
-        step(test.__name__)
-        test(*arguments)
-
-    run(each_route_admits_its_clients, follower, certificates)
-    for i, member in enumerate((leader, follower, spare)):
-        run(clients_learn_only_their_rights, member, certificates)
-        run(lists_have_only_own_projects, member, certificates)
-        run(streams_have_only_own_projects, leader, member, certificates, 10 + 2 * i)
-    for test in (only_the_first_certificate_counts, other_sites_are_refused,
-                 a_lan_bounds_its_tenant, tenants_change_only_networks_without_traffic,
-                 each_operation_is_checked):
-        run(test, follower, certificates)
-    for test in (the_project_of_the_record_counts, other_changes_end_nothing,
-                 grants_follow_their_project, records_are_checked, the_history_names_the_rights):
-        run(test, follower)
-    run(events_name_the_certificate, leader, follower, certificates)
-    run(keys_belong_to_certificates, cluster.members, certificates)
-    run(lost_rights_end_connections, [leader, follower, spare])
-    run(a_token_serves_once, cluster.members, certificates)
-    run(their_number_is_limited, follower)
-    run(backups_keep_certificates, leader)
-    if shutil.which("incus"):
-        run(the_stock_client_manages_trust, follower)
-    else:
-        step("The stock client isn't installed")
-    run(rights_outlive_the_leader, leader, follower, certificates)
-
-
-with running_cluster(CURRENT, CURRENT, CURRENT) as running:
-    main(running)

@@ -1,11 +1,13 @@
-#!/usr/bin/env -S python3 -B
 """A database at its size limit: what is refused, what goes on, and who is told."""
 import base64
 import os
 import subprocess
 
-from api_v2_common import (CURRENT, LBS, equal, expect, get, lb_op, load_balancer, make_networks,
-                           refused, revision, running_cluster, send, step, transact, wait_for)
+import pytest
+
+from api_v2_common import (LBS, equal, expect, get, lb_op, load_balancer, make_networks, refused,
+                           revision, send, transact)
+from cluster import CURRENT, running_cluster, wait_for
 
 MIB = 2**20
 LIMIT = "--database-size-limit", "4"
@@ -48,7 +50,25 @@ def set_limit(member, *limit):
     member.start(CURRENT, *limit)
 
 
-def warnings_come_before_the_limit(server):
+@pytest.fixture(scope="module")
+def cluster(keep):
+    return keep(running_cluster(CURRENT))
+
+
+@pytest.fixture(scope="module")
+def server(cluster):
+    [server] = cluster.members
+    set_limit(server, *LIMIT)
+    make_networks(server)
+    expect(201, server, "POST", LBS, load_balancer(SMALL))
+    expect(201, server, "POST", "/2.0/networks",
+           {"name": "lan", "type": "lan", "config": {"ipv4.routes": "203.0.113.0/24"}})
+    expect(201, server, "POST", "/2.0/networks/lan/load-balancers",
+           {**load_balancer("203.0.113.1"), "config": {"healthcheck": "true"}})
+    return server
+
+
+def test_warnings_come_before_the_limit(server):
     assert "database" not in server.lbctl("status")
     number = 0
     while not database(server)["near_limit"]:
@@ -68,7 +88,7 @@ def warnings_come_before_the_limit(server):
     await_log(server, REACHED)
 
 
-def overfill(server):
+def test_a_lower_limit_makes_it_full(server):
     """Leaves the database so far above the limit that no pruning brings it below."""
     set_limit(server)
     for number in range(100, 130):
@@ -78,7 +98,7 @@ def overfill(server):
     assert "It is full: new records are refused." in server.lbctl("status")
 
 
-def growth_is_refused(server):
+def test_growth_is_refused(server):
     before = revision(server)
     more = {"config": {"user.more": noise()}}
     for request in (("POST", LBS, load_balancer("198.19.0.2")),
@@ -102,7 +122,7 @@ def growth_is_refused(server):
     equal(revision(server), before)
 
 
-def other_writes_go_on(server):
+def test_other_writes_go_on(server):
     expect(200, server, "PATCH", f"{LBS}/{SMALL}", {"description": "www"})
     expect(200, server, "PATCH", f"{LBS}/198.18.0.1", {"config": {"user.x": "short"}})
     expect(200, server, *sql("UPDATE networks SET description = 'a' WHERE name = 'ovn0'"))
@@ -126,7 +146,7 @@ def other_writes_go_on(server):
     assert database(server)["full"]
 
 
-def a_member_joins_and_relays_the_refusal(cluster):
+def test_a_member_joins_and_relays_the_refusal(cluster):
     server, member = cluster.members[0], cluster.add(CURRENT)
     server.take_lead()
     assert refused(507, None, member, "POST", LBS, large(200))["detail"].startswith(REFUSAL)
@@ -134,12 +154,10 @@ def a_member_joins_and_relays_the_refusal(cluster):
     assert REFUSAL in expect(507, member, "POST", "/1.0/cluster/groups", group).body["error"]
     member.lbctl("cluster", "rename", member.name, "other")
     server.lbctl("cluster", "remove", "other")
-    member.process.kill()
-    member.process.wait()
-    member.process = None
+    member.daemon.kill()
 
 
-def deletes_make_room(server):
+def test_deletes_make_room(server):
     addresses = [item["listen_address"] for item in get(server, LBS)["items"]]
     transact(server, [lb_op("delete", address) for address in addresses])
     wait_for("room", lambda: not database(server)["near_limit"])
@@ -148,7 +166,7 @@ def deletes_make_room(server):
     await_log(server, "The database is well below its size limit again")
 
 
-def a_dump_may_take_longer_than_other_requests(server):
+def test_a_dump_may_take_longer_than_other_requests(server):
     def begins():
         with server.send("GET", "/internal/sql?database=global") as response:
             return response.status == 200
@@ -156,23 +174,6 @@ def a_dump_may_take_longer_than_other_requests(server):
     set_limit(server)
     server.lbctl("sql", "CREATE TABLE ballast (data BLOB)")
     for _ in range(48):
-        server.lbctl("sql", "INSERT INTO ballast VALUES (zeroblob(1000000))")
+        expect(200, server, *sql("INSERT INTO ballast VALUES (zeroblob(1000000))"))
     set_limit(server, "--request-timeout", "100")
     wait_for("the dump", begins)
-
-
-with running_cluster() as running:
-    first = running.add(CURRENT)
-    set_limit(first, *LIMIT)
-    make_networks(first)
-    expect(201, first, "POST", LBS, load_balancer(SMALL))
-    expect(201, first, "POST", "/2.0/networks",
-           {"name": "lan", "type": "lan", "config": {"ipv4.routes": "203.0.113.0/24"}})
-    expect(201, first, "POST", "/2.0/networks/lan/load-balancers",
-           {**load_balancer("203.0.113.1"), "config": {"healthcheck": "true"}})
-    for test in warnings_come_before_the_limit, overfill, growth_is_refused, other_writes_go_on:
-        step(test.__name__)
-        test(first)
-    a_member_joins_and_relays_the_refusal(running)
-    deletes_make_room(first)
-    a_dump_may_take_longer_than_other_requests(first)

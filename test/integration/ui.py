@@ -1,4 +1,3 @@
-#!/usr/bin/env -S python3 -B
 """The files of the web page, and what `lbctl ui` passes on. test/traffic/page.py has a browser."""
 import contextlib
 import http.client
@@ -9,15 +8,16 @@ import signal
 import socket
 import subprocess
 
-from api_v2_common import (CURRENT, LBS, equal, expect, get, load_balancer, make_networks,
-                           running_cluster, step, wait_for)
+import pytest
+
+from api_v2_common import LBS, equal, expect, get, load_balancer, make_networks
+from cluster import CURRENT, LIMIT_S, running_cluster, wait_for
 from remote_common import https_cluster
 
 SOURCES = pathlib.Path(__file__).resolve().parents[2] / "src/ui"
 TYPES = {".html": "text/html", ".js": "text/javascript", ".css": "text/css",
          ".svg": "image/svg+xml"}
 RECORD = f"{LBS}/198.18.0.1"
-LIMIT_S = 120
 SESSIONS_MAX = 64
 
 
@@ -62,7 +62,20 @@ def running_proxy(words, how=signal.SIGTERM):
             process.kill()
 
 
-def files_are_those_of_the_source(member, proxy):
+@pytest.fixture(scope="module")
+def member(keep):
+    member = keep(running_cluster(CURRENT)).members[0]
+    make_networks(member)
+    expect(201, member, "POST", LBS, load_balancer("198.18.0.1"))
+    return member
+
+
+@pytest.fixture(scope="module")
+def proxy(keep, member):
+    return keep(running_proxy(command(member), signal.SIGINT))
+
+
+def test_files_are_those_of_the_source(member, proxy):
     files = {f"/ui/{file.name}": file for file in SOURCES.iterdir() if file.suffix in TYPES}
     files["/ui/"] = files["/ui/index.html"]
     for target, file in files.items():
@@ -78,7 +91,7 @@ def files_are_those_of_the_source(member, proxy):
         expect(404, member, "GET", f"/ui/{name}")
 
 
-def link_sets_the_cookie(_, proxy):
+def test_link_sets_the_cookie(proxy):
     response = proxy.expect(200, "GET", f"/ui/?token={proxy.token}", Cookie=None, Origin=None,
                             Sec_Fetch_Site="cross-site")
     equal(response.headers["Set-Cookie"], f"{proxy.cookie}; Path=/; HttpOnly; SameSite=Strict")
@@ -86,7 +99,7 @@ def link_sets_the_cookie(_, proxy):
     proxy.expect(200, "GET", "/2.0", Cookie=f"a=b; lbstate_{proxy.port}=old; {proxy.cookie}; c=d")
 
 
-def wrong_token_is_refused(member, proxy):
+def test_wrong_token_is_refused(member, proxy):
     before = get(member, RECORD)
     other = proxy.token[:-1] + ("1" if proxy.token[-1] == "0" else "0")
     for token in ("", other, proxy.token[:-1], proxy.token + "0"):
@@ -100,7 +113,7 @@ def wrong_token_is_refused(member, proxy):
     equal(get(member, RECORD), before)
 
 
-def other_hosts_and_pages_are_refused(member, proxy):
+def test_other_hosts_and_pages_are_refused(member, proxy):
     before = get(member, RECORD)
     for host in (f"example.org:{proxy.port}", f"localhost.example.org:{proxy.port}", "127.0.0.1",
                  f"127.0.0.1:{proxy.port}0"):
@@ -115,7 +128,7 @@ def other_hosts_and_pages_are_refused(member, proxy):
     equal(get(member, RECORD), before)
 
 
-def only_the_requests_of_the_page_pass(member, proxy):
+def test_only_the_requests_of_the_page_pass(member, proxy):
     before = get(member, "/2.0")
     for request in (("GET", "/internal/export"), ("GET", "/1.0"), ("GET", "/ui/../internal/export"),
                     ("DELETE", RECORD), ("POST", "/2.0/transactions", {"operations": []}),
@@ -124,7 +137,7 @@ def only_the_requests_of_the_page_pass(member, proxy):
     equal(get(member, "/2.0"), before)
 
 
-def write_keeps_its_condition_and_comes_in_the_watch(member, proxy):
+def test_write_keeps_its_condition_and_comes_in_the_watch(member, proxy):
     etag = f'"{get(member, RECORD)["revision"]}"'
     config = {f"user.k{i}": "x" * 1000 for i in range(500)}  # More than the sockets hold.
     with proxy.open("GET", "/2.0/watch") as watch:
@@ -136,7 +149,7 @@ def write_keeps_its_condition_and_comes_in_the_watch(member, proxy):
     equal((json.loads(response.body), line["record"]), (record, record))
 
 
-def limits_hold(_, proxy):
+def test_limits_hold(proxy):
     proxy.expect(431, "GET", "/2.0", Long="x" * 70_000)
     proxy.expect(413, "PATCH", RECORD, {"description": "x" * 1024 * 1024})
     with proxy.connect() as client:
@@ -151,7 +164,7 @@ def limits_hold(_, proxy):
               json.loads(response.body))
 
 
-def port_can_be_chosen(member, proxy):
+def test_port_can_be_chosen(member, proxy):
     def failure(*words):
         result = subprocess.run(command(member, *words), capture_output=True, text=True,
                                 timeout=LIMIT_S)
@@ -172,7 +185,7 @@ def port_can_be_chosen(member, proxy):
             second.expect(403, "GET", f"/ui/?token={proxy.token}")
 
 
-def proxy_outlives_the_daemon(member, proxy):
+def test_proxy_outlives_the_daemon(member, proxy):
     with proxy.open("GET", "/2.0/watch") as watch:
         member.stop()
         watch.read()
@@ -182,7 +195,7 @@ def proxy_outlives_the_daemon(member, proxy):
     proxy.expect(200, "GET", "/2.0")
 
 
-def remote_goes_on_at_another_member():
+def test_remote_goes_on_at_another_member():
     def in_use():
         with proxy.open("GET", "/internal/traffic/status?consistency=local") as response:
             name = response.status == 200 and json.load(response)["metadata"]["member"]
@@ -210,23 +223,3 @@ def remote_goes_on_at_another_member():
             alone = wait_for("a living member", in_use)
             last, = set(cluster.members) - {dead, alone}
             wait_for("a move from the member without a majority", lambda: moves_to(last))
-
-
-def main():
-    with running_cluster(CURRENT) as cluster:
-        member = cluster.members[0]
-        make_networks(member)
-        expect(201, member, "POST", LBS, load_balancer("198.18.0.1"))
-        with running_proxy(command(member), signal.SIGINT) as proxy:
-            for case in (files_are_those_of_the_source, link_sets_the_cookie,
-                         wrong_token_is_refused, other_hosts_and_pages_are_refused,
-                         only_the_requests_of_the_page_pass,
-                         write_keeps_its_condition_and_comes_in_the_watch, limits_hold,
-                         port_can_be_chosen, proxy_outlives_the_daemon):
-                step(case.__name__)
-                case(member, proxy)
-    step("a remote")
-    remote_goes_on_at_another_member()
-
-
-main()

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Clients that don't read large responses stay within the memory limit, and others are served."""
 import concurrent.futures
 import contextlib
@@ -8,7 +7,10 @@ import re
 import select
 import socket
 
-from records import BALANCERS, CURRENT, LIMIT_S, add_networks, expect, running_cluster, step
+import pytest
+
+from cluster import CURRENT, LIMIT_S, running_cluster, step
+from records import BALANCERS, add_networks, expect
 
 N_CLIENTS = 300
 MIB = 1024 * 1024
@@ -61,25 +63,33 @@ def check(member, what, targets, all_equal):
                 expect(sum(pool.map(lambda c: is_complete(c, expected), clients)), len(clients))
     peak = memory(member, "VmHWM")
     step(f"from {before // MIB} MiB to a peak of {peak // MIB} MiB")
-    return peak
 
 
-def main(cluster):
-    server = cluster.members[0]
+@pytest.fixture(scope="module")
+def server(keep):
+    server = keep(running_cluster(CURRENT)).members[0]
     add_networks(server)
     for i in range(N_CLIENTS):
         server.call("POST", BALANCERS, {"listen_address": f"198.18.{i // 200}.{i % 200 + 1}",
                                         "config": {"user.text": "x" * 9000, "user.n": str(i)}})
-    before = memory(server, "VmRSS")
+    return server
+
+
+@pytest.fixture(scope="module")
+def memory_at_first(server):
+    return memory(server, "VmRSS")
+
+
+@pytest.mark.usefixtures("memory_at_first")
+def test_others_are_served(server):
     different = [f"{LIST}&filter=config.user.n+ne+{i}" for i in range(N_CLIENTS // 2)]
     check(server, "one cached list", [LIST] * N_CLIENTS, True)
     check(server, "exports", ["/internal/export"] * 60, False)
-    peak = check(server, "different lists", different, False)
-    # Sanitizers keep freed memory for a while.
-    if not re.search(rb"__[at]san_init", pathlib.Path(CURRENT.lbstated).read_bytes()):
-        assert peak - before < GROWTH_MAX, f"the memory grew by {(peak - before) // MIB} MiB"
+    check(server, "different lists", different, False)
 
 
-if __name__ == "__main__":
-    with running_cluster(CURRENT) as running:
-        main(running)
+def test_memory_has_stayed_within_the_limit(server, memory_at_first):
+    if re.search(rb"__[at]san_init", pathlib.Path(CURRENT.lbstated).read_bytes()):
+        pytest.skip("sanitizers keep freed memory for a while")
+    growth = memory(server, "VmHWM") - memory_at_first
+    assert growth < GROWTH_MAX, f"the memory grew by {growth // MIB} MiB"

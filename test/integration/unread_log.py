@@ -1,15 +1,10 @@
-#!/usr/bin/python3
 """Both daemons end as usual while their log is a full pipe that nobody reads."""
 import contextlib
 import os
-import pathlib
 import signal
 import subprocess
-import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "contrib/lab"))
-from lab import LIMIT_S, Node, running_lab, wait_for  # noqa: E402
+from lab import LIMIT_S, Node, running_lab, wait_for
 
 
 def fill(pipe):
@@ -22,14 +17,15 @@ def fill(pipe):
 
 
 def start(daemon, log):
-    with node.entered():
+    with daemon.host.entered():
         process = subprocess.Popen(daemon.command, stderr=log)
-    lab.cleanup.callback(process.wait)
-    lab.cleanup.callback(process.kill)
+    daemon.host.lab.cleanup.callback(process.wait)
+    daemon.host.lab.cleanup.callback(process.kill)
     return process
 
 
-with running_lab() as lab:
+def test_both_daemons_end(keep):
+    lab = keep(running_lab())
     node = Node(lab, "n1", 1)
     _, store_log = os.pipe()
     fill(store_log)
