@@ -43,7 +43,7 @@ export LC_ALL
     list shell_files $(find test -name '*.sh' -o -name '*.bash' | sort)
     list shell_tests $(unnamed $(find test -name '*.sh' -perm -u+x | sort))
     list python_files $(find test -name '*.py' | sort)
-    list python_tests $(unnamed $(find test -name '*.py' -perm -u+x ! -name torture.py | sort))
+    list python_tests $(unnamed $(grep -rl --include='*.py' '^def test_' test | sort))
 } >sources.mk
 
 mkdir -p build-aux

@@ -23,9 +23,7 @@ from processes import Daemon, stop_together
 from waiting import LIMIT_S, Failure, step, wait_for
 
 __all__ = ["CURRENT", "LIMIT_S", "Cluster", "Failure", "LoopbackCluster", "Member", "Release",
-           "Unavailable", "running_cluster", "step", "wait_for"]
-
-Unavailable = Failure
+           "running_cluster", "step", "wait_for"]
 
 # They lie below the ports that the kernel chooses. Tests use the next ones for HTTPS and the like.
 PORTS = range(20000, 30000, 5)

@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from cluster import CURRENT, Unavailable, running_cluster, wait_for
+from cluster import CURRENT, Failure, running_cluster, wait_for
 from records import expect
 from remote_common import (Remote, await_https, enable_https, fingerprint_of, https_address,
                            make_certificate, server_certificate, set_address)
@@ -151,7 +151,7 @@ def test_handshakes(member):
         expect(connection.recv(12), b"HTTP/1.1 403")
 
     large = make_certificate(member.state.parent, "large", "-addext", "nsComment=" + "x" * 16384)
-    with contextlib.suppress(Unavailable):
+    with contextlib.suppress(Failure):
         raise AssertionError(Remote(member, large).request("GET", "/"))
 
     refused = metric(member, "lbstate_https_refused_total")

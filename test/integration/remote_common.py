@@ -14,7 +14,7 @@ import socket
 import ssl
 import subprocess
 
-from cluster import CURRENT, LIMIT_S, Member, Unavailable, running_cluster, wait_for
+from cluster import CURRENT, LIMIT_S, Member, Failure, running_cluster, wait_for
 
 SERVER_NAME = "lbstate"
 P256 = ("ec", "-pkeyopt", "ec_paramgen_curve:P-256")
@@ -126,4 +126,4 @@ class Remote(Member):
                 with connection.getresponse() as response:
                     yield response
             except (OSError, http.client.HTTPException) as failure:
-                raise Unavailable(f"{self.name}: {failure!r}") from failure
+                raise Failure(f"{self.name}: {failure!r}") from failure

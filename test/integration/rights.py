@@ -17,7 +17,7 @@ import pytest
 
 from api_v2_common import (equal, expect, get, lb_op, make_networks, names, op, ovn, refused, send,
                            transact)
-from cluster import CURRENT, Unavailable, running_cluster, step, wait_for
+from cluster import CURRENT, Failure, running_cluster, step, wait_for
 import remote_common
 from subscriber import Subscriber
 
@@ -66,7 +66,7 @@ class Client(remote_common.Remote):
                 if response.isclosed() and not response.will_close and not self.idle:
                     connection, self.idle = None, connection
         except (OSError, http.client.HTTPException) as failure:
-            raise Unavailable(f"{self.name}: {failure!r}") from failure
+            raise Failure(f"{self.name}: {failure!r}") from failure
         finally:
             if connection:
                 connection.close()
@@ -661,7 +661,7 @@ def test_rights_outlive_the_leader(leader, member, certificates):
     def status(certificate, *request):
         answer = send(Client(member, certificate), *request, Idempotency_Key="last")
         if answer.status in (500, 503):
-            raise Unavailable(answer)
+            raise Failure(answer)
         return answer.status
 
     new = Certificate(member.state.parent, "new").trust(leader, "p2")
