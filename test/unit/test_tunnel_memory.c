@@ -187,7 +187,10 @@ int main(void)
         TEST(test_link),
     };
 
-    if (CRYPTO_set_mem_functions(openssl_malloc, openssl_realloc, openssl_free) != 1) {
+    /* The machine's openssl.cnf may prefer a key exchange, such as P-384, that costs several times
+     * as much as the default. This test makes thousands of handshakes. */
+    if (CRYPTO_set_mem_functions(openssl_malloc, openssl_realloc, openssl_free) != 1 ||
+        OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL) != 1) {
         return 1;
     }
     return cmocka_run_group_tests(tests, NULL, NULL);
