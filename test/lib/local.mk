@@ -21,6 +21,7 @@ test_lib_libtest_a_SOURCES = \
 	test/lib/prometheus_lint.c test/lib/prometheus_lint.h \
 	test/lib/proxy.c test/lib/proxy.h \
 	test/lib/schema_text.c test/lib/schema_text.h \
+	test/lib/simulated_clock.c test/lib/simulated_clock.h \
 	test/lib/sql_file.c test/lib/sql_file.h \
 	test/lib/store_fixture.c test/lib/store_fixture.h \
 	test/lib/temp_dir.c test/lib/temp_dir.h \

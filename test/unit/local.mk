@@ -38,6 +38,7 @@ endif
 wrap_allocations = -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strdup
 wrap_allocations_and_json = $(wrap_allocations) -Wl,--wrap=reallocarray,--wrap=strndup,--wrap=free \
 	-Wl,--wrap=json_loadb,--wrap=json_loads
+wrap_simulated_clock = -Wl,--wrap=clock_monotonic_us,--wrap=clock_poll_timeout_ms,--wrap=thread_wait
 
 # Other members, engine, store, tunnel and clock are stand-ins: cluster_world.h.
 cluster_world_sources = test/unit/cluster_world.c test/unit/cluster_world.h \
@@ -182,6 +183,8 @@ test_unit_test_raft_threads_LDADD = $(base_libraries) $(CMOCKA_LIBS) $(JANSSON_L
 test_unit_test_rules_memory_LINK = $(LINK) -Wl,--wrap=malloc,--wrap=realloc,--wrap=strdup
 test_unit_test_rules_sql_config_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top_srcdir)/src/schema\"
 test_unit_test_schema_updates_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top_srcdir)/src/schema\"
+test_unit_test_store_answers_LINK = $(LINK) $(wrap_simulated_clock)
+test_unit_test_store_hangs_LINK = $(LINK) $(wrap_simulated_clock)
 test_unit_test_store_local_CPPFLAGS = $(AM_CPPFLAGS) -DTEST_DATA_DIR=\"$(abs_top_srcdir)/test/data\"
 test_unit_test_store_memory_LINK = $(LINK) $(wrap_allocations) -Wl,--wrap=executor_main,--wrap=reader_main
 test_unit_test_store_pages_LINK = $(LINK) -Wl,--wrap=db_replica_change

@@ -5,6 +5,7 @@
 #include "store/internal.h"
 #include "store/store.h"
 #include "test/lib/cmocka_all.h"
+#include "test/lib/simulated_clock.h"
 #include "test/lib/store_fixture.h"
 
 #include <stdio.h>
@@ -147,6 +148,13 @@ static int64_t count_decided(struct store_fixture *f, const char *key)
     return store_fixture_integer(f, "SELECT COUNT(*) FROM config");
 }
 
+/* The pauses between tries take no real time until the deadline of TASK. */
+static void skip_pauses(const struct task *task)
+{
+    simulated_clock_skip_waits(&task->f->store->workers[EXECUTOR].wake_up,
+                               task->request.deadline_us);
+}
+
 /* It never passes: each ends at its deadline. Only who may be applied is told so,
  * and what was is found under its id once the engine answers again. */
 static void answer_that_stays_ends_each_at_its_deadline(void **state)
@@ -171,6 +179,7 @@ static void answer_that_stays_ends_each_at_its_deadline(void **state)
             proxy_set_failure(f->proxy, answers[a].code);
             proxy_set_faults(f->proxy, answers[a].fault, statements[s], s == N_STATEMENTS - 1,
                              UINT32_MAX);
+            skip_pauses(&batch.tasks[N_TASKS - 1]);
             batch_run(&batch);
             proxy_set_faults(f->proxy, answers[a].fault, statements[s], 0, 0);
             for (int n = 0; n < N_TASKS; n++) {
@@ -242,6 +251,7 @@ static void tries_are_farther_and_farther_apart(void **state)
         proxy_set_failure(f->proxy, answers[a].code);
         proxy_set_faults(f->proxy, answers[a].fault, "COMMIT", 0, UINT32_MAX);
         task_submit(&timed.task, ALLOWED_MS);
+        skip_pauses(&timed.task);
         task_await(&timed.task);
         proxy_set_faults(f->proxy, answers[a].fault, "COMMIT", 0, 0);
         if (timed.task.request.error.code != ERROR_TIMEOUT) {

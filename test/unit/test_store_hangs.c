@@ -1,13 +1,33 @@
 /* The store when the engine doesn't answer: each request ends, and tells whether it may be
  * applied. */
 #include "base/clock.h"
+#include "store/internal.h"
 #include "store/store.h"
 #include "test/lib/cmocka_all.h"
+#include "test/lib/simulated_clock.h"
 #include "test/lib/store_fixture.h"
 
 #include <stdio.h>
 
 #define TIMEOUT_MS 120000
+
+static void await_fault(struct store_fixture *f)
+{
+    while (!proxy_fault_happened(f->proxy)) {
+        uv_run(&f->loop, UV_RUN_NOWAIT);
+    }
+}
+
+/* Leaves a little real time, in which a request that ends too early shows. */
+static void skip_to_near(uint64_t deadline_us)
+{
+    simulated_clock_skip_to(deadline_us - 100000);
+}
+
+static void on_closed(void *data)
+{
+    *(bool *)data = true;
+}
 
 /* Two in one batch whose COMMIT gets no answer: the one whose time is up is told
  * so, the other waits until it is known. */
@@ -27,9 +47,10 @@ static void deadline_ends_a_request_whose_commit_hangs(void **state)
     task_submit(unchanged, 2000);
     proxy_set_fault(f->proxy, PROXY_HOLD, store_fixture_commit_sql(f), f->no_replica != NULL);
     task_let_go(&gate);
+    await_fault(f);
+    skip_to_near(hasty->request.deadline_us);
     task_await(hasty);
     task_await(unchanged);
-    assert_true(proxy_fault_happened(f->proxy));
     assert_int_equal(hasty->request.error.code, ERROR_UNKNOWN_OUTCOME);
     assert_int_equal(hasty->request.revision, 0);
     assert_true(hasty->done_us >= hasty->request.deadline_us);
@@ -60,11 +81,10 @@ static void request_in_doubt_ends_as_unknown(void **state)
     snprintf(task->request.id, sizeof task->request.id, "mine");
     snprintf(again->request.id, sizeof again->request.id, "mine");
     task_submit(task, 2000);
-    while (!proxy_fault_happened(f->proxy)) {
-        uv_run(&f->loop, UV_RUN_NOWAIT);
-    }
+    await_fault(f);
     proxy_cut(f->proxy, true);
     store_cancel(&task->request); /* Changes nothing: it may be done. */
+    skip_to_near(task->request.deadline_us);
     task_await(task);
     assert_int_equal(task->request.error.code, ERROR_UNKNOWN_OUTCOME);
     proxy_cut(f->proxy, false);
@@ -84,9 +104,7 @@ static void cancelling_in_doubt_comes_too_late(void **state)
     store_fixture_open(f);
     proxy_set_fault(f->proxy, PROXY_HOLD, store_fixture_commit_sql(f), 0);
     task_submit(task, TIMEOUT_MS);
-    while (!proxy_fault_happened(f->proxy)) {
-        uv_run(&f->loop, UV_RUN_NOWAIT);
-    }
+    await_fault(f);
     proxy_cut(f->proxy, true);
     while (store_fixture_metrics(f).waiting_writes == 0) {
         uv_run(&f->loop, UV_RUN_NOWAIT);
@@ -109,6 +127,7 @@ static void request_that_was_found_never_ends_as_a_timeout(void **state)
     store_fixture_open(f);
     proxy_set_faults(f->proxy, PROXY_CUT_ANSWERED, "COMMIT", 0, UINT32_MAX);
     task_submit(task, 2000);
+    simulated_clock_skip_waits(&f->store->workers[EXECUTOR].wake_up, task->request.deadline_us);
     task_await(task);
     assert_int_equal(task->request.error.code, ERROR_UNKNOWN_OUTCOME);
     assert_int_equal(task->n_runs, 1);
@@ -123,6 +142,7 @@ static void repetition_that_hangs_ends_as_unknown(void **state)
     struct store_fixture *f = *state;
     struct task *task = task_new_insert(f, "a", "x");
     struct task *again = task_new_insert(f, "a", "x");
+    bool closed = false;
 
     store_fixture_open(f);
     snprintf(task->request.id, sizeof task->request.id, "mine");
@@ -130,11 +150,14 @@ static void repetition_that_hangs_ends_as_unknown(void **state)
     task_perform(task, ERROR_NONE);
     proxy_set_fault(f->proxy, PROXY_HOLD, "COMMIT", 0);
     task_submit(again, TIMEOUT_MS);
-    while (!proxy_fault_happened(f->proxy)) {
-        uv_run(&f->loop, UV_RUN_NOWAIT);
-    }
-    store_fixture_close(f, 0);
+    await_fault(f);
+    store_close(f->store, 0, on_closed, &closed);
+    task_await(again);
     assert_int_equal(again->request.error.code, ERROR_UNKNOWN_OUTCOME);
+    /* The store is closed when it has given up waiting for the engine. */
+    simulated_clock_skip_to(clock_monotonic_us() + STORE_ENGINE_TIMEOUT_US);
+    store_fixture_run_until(f, &closed);
+    f->store = NULL;
     task_free(task);
     task_free(again);
     store_fixture_open(f);
@@ -152,9 +175,7 @@ static void query_that_hangs_is_canceled(void **state)
     task.key = "none";
     proxy_set_fault(f->proxy, PROXY_HOLD, task_read_stmt.sql, 0);
     task_submit(&task, TIMEOUT_MS);
-    while (!proxy_fault_happened(f->proxy)) {
-        uv_run(&f->loop, UV_RUN_NOWAIT);
-    }
+    await_fault(f);
     task_submit(neighbour, TIMEOUT_MS);
     store_cancel(&task.request);
     task_await(&task);
@@ -185,11 +206,11 @@ static void write_that_hangs_is_given_up(void **state)
         task_submit(task, codes[i] == ERROR_TIMEOUT ? 2000 : TIMEOUT_MS);
         proxy_set_fault(f->proxy, PROXY_HOLD, task_insert_stmt.sql, 1);
         task_let_go(&gate);
-        while (!proxy_fault_happened(f->proxy)) {
-            uv_run(&f->loop, UV_RUN_NOWAIT);
-        }
+        await_fault(f);
         if (codes[i] == ERROR_CANCELED) {
             store_cancel(&task->request);
+        } else {
+            skip_to_near(task->request.deadline_us);
         }
         task_await(task);
         assert_int_equal(task->request.error.code, codes[i]);
@@ -208,11 +229,6 @@ static void write_that_hangs_is_given_up(void **state)
     store_fixture_assert_applied(f, 2);
 }
 
-static void on_closed(void *data)
-{
-    *(bool *)data = true;
-}
-
 static void closing_does_not_wait_for_a_commit_that_hangs(void **state)
 {
     struct store_fixture *f = *state;
@@ -222,9 +238,7 @@ static void closing_does_not_wait_for_a_commit_that_hangs(void **state)
     store_fixture_open(f);
     proxy_set_fault(f->proxy, PROXY_HOLD, store_fixture_commit_sql(f), 0);
     task_submit(task, TIMEOUT_MS);
-    while (!proxy_fault_happened(f->proxy)) {
-        uv_run(&f->loop, UV_RUN_NOWAIT);
-    }
+    await_fault(f);
     store_close(f->store, 20, on_closed, &closed);
     task_await(task);
     assert_int_equal(task->request.error.code, ERROR_UNKNOWN_OUTCOME);
