@@ -143,6 +143,7 @@ test_unit_test_membership_SOURCES = test/unit/test_membership.c src/daemon/membe
 	src/daemon/resume.c
 test_unit_test_membership_LINK = $(LINK) -Wl,--wrap=cluster_suspend,--wrap=cluster_directory \
 	-Wl,--wrap=directory_free
+test_unit_test_node_LINK = $(LINK) -Wl,--wrap=$(ENGINE_PREFIX)_node_stop
 test_unit_test_notice_SOURCES = test/unit/test_notice.c src/daemon/notice.c
 # The generator reads the product's headers and gadget.h. It embeds only structs of the same header,
 # so it gets a copy with the frontend's struct. The test has its own objects of the files that expand

@@ -2,6 +2,7 @@
  * again, with a word that says what to do. */
 #include "base/clock.h"
 #include "node/connect.h"
+#include "node/engine.h"
 #include "node/node.h"
 #include "node/watchdog.h"
 #include "test/lib/cmocka_all.h"
@@ -21,14 +22,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "config.h"
-
 #define STOP_TIMEOUT_MS 20000
 
 extern char **environ;
 
 /* What a child exits with besides an enum error_code. */
-enum { CHILD_STOPPED = 100, CHILD_CONFUSED, CHILD_PASSED };
+enum { CHILD_STOPPED = 100, CHILD_PASSED };
 
 struct fixture {
     char *parent;
@@ -570,14 +569,6 @@ static void stop_that_hangs_ends_the_process(void **state)
     assert_string_equal(line, "stopping");
     status = await_child(pid);
     close(out);
-    if (status == CHILD_STOPPED) {
-        skip(); /* An engine that doesn't hang any more. */
-    }
-#ifdef LBSTATE_ENGINE_UNSOUND_RAFT
-    if (status < 0) {
-        skip(); /* dqlite before 1.18 doesn't hang on that message: it dies of it. */
-    }
-#endif
     assert_int_equal(status, 0);
     start_and_stop(f->dir);
 }
@@ -651,17 +642,22 @@ static void impossible_addresses_are_refused(void **state)
     }
 }
 
-/* A frame that announces 3 GiB: this engine waits for them, even when it is to
- * stop. */
-static int make_stop_hang(const char *address)
-{
-    static const uint64_t hello[] = {1, 0x0000000018000000};
-    int fd;
+static bool stop_hangs;
 
-    return connect_to_node(NULL, address, &fd) == 0 &&
-                   write(fd, hello, sizeof hello) == sizeof hello
-               ? 0
-               : -1;
+/* The linker's names of engine_node_stop(), whose own name depends on the engine. */
+#define PASTE(A, B)         A##B
+#define PREFIXED(A, B)      PASTE(A, B)
+#define real_engine_stop    PREFIXED(__real_, engine_node_stop)
+#define wrapped_engine_stop PREFIXED(__wrap_, engine_node_stop)
+
+int real_engine_stop(engine_node *engine);
+int wrapped_engine_stop(engine_node *engine);
+int wrapped_engine_stop(engine_node *engine)
+{
+    while (stop_hangs) {
+        pause();
+    }
+    return real_engine_stop(engine);
 }
 
 static int child(const char *word, const char *dir)
@@ -684,9 +680,7 @@ static int child(const char *word, const char *dir)
         }
     }
     if (strcmp(word, "hang") == 0) {
-        if (make_stop_hang(node_address(node)) != 0) {
-            return CHILD_CONFUSED;
-        }
+        stop_hangs = true;
         printf("stopping\n");
         fflush(stdout);
         node_stop(node, 1000);
