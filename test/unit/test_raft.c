@@ -422,6 +422,10 @@ static void leader_hands_over_when_it_stops(void **state)
     for (unsigned i = 0; i < N_NODES; i++) {
         close_raft(&f, i);
     }
+    /* A leader that stops waits an election timeout for each voter that has stopped before it. */
+    for (unsigned i = 1; i < N_NODES; i++) {
+        node_set_latency(f.nodes.nodes[i].node, LATENCY_MS);
+    }
     nodes_close(&f.nodes);
     assert_int_equal(uv_loop_close(&f.loop), 0);
 }
