@@ -224,6 +224,12 @@ static bool neighbour_finds(const char *mac)
                              "done");
 }
 
+/* The kernel otherwise waits 5 s before it checks a MAC address that it has from an announcement. */
+static void make_neighbour_check_at_once(void)
+{
+    wire_do(&lan, "echo 0 | tee /proc/sys/net/ipv[46]/neigh/br0/delay_first_probe_time >/dev/null");
+}
+
 static void make_neighbour_forget(void)
 {
     wire_do(&lan, "ip neighbour flush dev br0");
@@ -269,6 +275,7 @@ static void answers_a_real_neighbour(void **state)
     const struct ip ipv6 = wire_ip(IPV6);
 
     (void)state;
+    make_neighbour_check_at_once();
     /* A port now gets only the groups that it has joined. */
     wire_do(&lan, "ip link set br0 type bridge mcast_query_response_interval 1 mcast_querier 1");
     hold(&a, false);
@@ -338,6 +345,7 @@ static void announces_again_when_a_partition_heals(void **state)
     (void)state;
     wire_do(&lan, "ip link set pa nomaster");
     observe(&a, 2, IPV4);
+    observe(&a, 3, IPV6); /* A ping to all renews only the addresses of its family. */
     hold(&b, true);
     WIRE_WAIT(b.n_claims >= 8);
     make_neighbour_believe(MAC_A, "stale");
@@ -348,6 +356,7 @@ static void announces_again_when_a_partition_heals(void **state)
 static void follows_its_interface(void **state)
 {
     (void)state;
+    make_neighbour_check_at_once();
     hold(&a, true);
     WIRE_WAIT(a.n_claims >= 8);
 
