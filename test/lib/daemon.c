@@ -17,11 +17,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#define READY_TIMEOUT_MS   60000
-#define EXIT_TIMEOUT_MS    60000
-#define PROGRAM_TIMEOUT_MS 120000
-#define POLL_INTERVAL_MS   10
-#define LOG_TAIL_SIZE      8192
+#define TIMEOUT_MS       120000
+#define READY_CALL_MS    2000
+#define POLL_INTERVAL_MS 10
+#define LOG_TAIL_SIZE    8192
 
 static int64_t now_ms(void)
 {
@@ -143,35 +142,46 @@ static int wait_until(struct daemon *daemon, int64_t deadline_ms, int *ret_statu
     }
 }
 
-int daemon_wait_ready(struct daemon *daemon)
+bool daemon_is_ready(const char *socket)
 {
-    int64_t deadline_ms = now_ms() + READY_TIMEOUT_MS;
+    const struct http_request request = {.method = "GET", .path = "/internal/ready"};
+    struct http_answer answer = {0};
+    bool is_ready = http_send(socket, &request, READY_CALL_MS, &answer) == HTTP_ANSWERED &&
+                    answer.status == 200;
 
-    while (now_ms() < deadline_ms) {
-        struct http_answer answer = {0};
-        int wait_status;
+    http_answer_close(&answer);
+    return is_ready;
+}
+
+/* CHILD is the daemon at SOCKET, or NULL if another program has started it. */
+static int wait_ready(const char *socket, struct daemon *child)
+{
+    int64_t deadline_ms = now_ms() + TIMEOUT_MS;
+
+    while (!daemon_is_ready(socket)) {
         int status = 0;
 
-        if (http_call(daemon->socket, "GET", "/internal/ready", NULL, &answer) == HTTP_ANSWERED) {
-            status = answer.status;
-            http_answer_close(&answer);
+        if (child != NULL && wait_until(child, 0, &status) != 0) {
+            fprintf(stderr, "daemon: it ended before it was ready, wait status %#x\n", status);
+            return -1;
         }
-        if (status == 200) {
-            return 0;
-        }
-        if (wait_until(daemon, 0, &wait_status) != 0) {
-            fprintf(stderr, "daemon: it ended before it was ready, wait status %#x\n", wait_status);
+        if (now_ms() >= deadline_ms) {
+            fprintf(stderr, "daemon: %s wasn't ready after %d ms\n", socket, TIMEOUT_MS);
             return -1;
         }
         pause_ms(POLL_INTERVAL_MS);
     }
-    fprintf(stderr, "daemon: it wasn't ready after %d ms\n", READY_TIMEOUT_MS);
-    return -1;
+    return 0;
+}
+
+int daemon_wait_ready(const char *socket)
+{
+    return wait_ready(socket, NULL);
 }
 
 int daemon_start(struct daemon *daemon)
 {
-    return daemon_spawn(daemon) == 0 ? daemon_wait_ready(daemon) : -1;
+    return daemon_spawn(daemon) == 0 ? wait_ready(daemon->socket, daemon) : -1;
 }
 
 int daemon_kill(struct daemon *daemon)
@@ -196,10 +206,10 @@ int daemon_kill(struct daemon *daemon)
 
 int daemon_wait(struct daemon *daemon, int *ret_status)
 {
-    int rc = wait_until(daemon, now_ms() + EXIT_TIMEOUT_MS, ret_status);
+    int rc = wait_until(daemon, now_ms() + TIMEOUT_MS, ret_status);
 
     if (rc == 0) {
-        fprintf(stderr, "daemon: it still ran after %d ms\n", EXIT_TIMEOUT_MS);
+        fprintf(stderr, "daemon: it still ran after %d ms\n", TIMEOUT_MS);
     }
     return rc == 1 ? 0 : -1;
 }
@@ -269,7 +279,7 @@ void daemon_close(struct daemon *daemon, bool show_log)
 
 int daemon_run_program(const char *const argv[], char **ret_output)
 {
-    int64_t deadline_ms = now_ms() + PROGRAM_TIMEOUT_MS;
+    int64_t deadline_ms = now_ms() + TIMEOUT_MS;
     char *output = NULL;
     size_t size = 0;
     int status = -1;

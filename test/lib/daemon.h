@@ -1,5 +1,7 @@
 /* daemon.h - runs the real lbstated, and other programs, for a test.
  *
+ * Tests in C start a single server only here, and a cluster only with contrib/cluster.
+ *
  * Each daemon has a fresh directory of its own, holding its state, its socket
  * and its log. It dies with the thread that started it, whatever becomes of the
  * test (so start it from the main thread). The program is $LBSTATED, or
@@ -32,9 +34,11 @@ int daemon_start(struct daemon *daemon);
 /* Starts it without waiting. */
 int daemon_spawn(struct daemon *daemon);
 
-/* Waits until GET /internal/ready answers 200; fails if the daemon ends, or
- * when a minute has passed. */
-int daemon_wait_ready(struct daemon *daemon);
+/* Whether GET /internal/ready at SOCKET answers 200 within two seconds. */
+bool daemon_is_ready(const char *socket);
+
+/* Waits up to two minutes for that. For the nodes of contrib/cluster. */
+int daemon_wait_ready(const char *socket);
 
 /* kill -9, and waits for the end. */
 int daemon_kill(struct daemon *daemon);

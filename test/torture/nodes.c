@@ -15,11 +15,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#define READY_TIMEOUT_US (120 * INT64_C(1000000))
-#define READY_CALL_MS    2000
-#define FULL_AFTER_US    (15 * INT64_C(1000000))
-#define CLUSTER          TOP_DIR "/contrib/cluster"
-#define KILL             TOP_DIR "/contrib/kill"
+#define SURVEY_CALL_MS 2000
+#define FULL_AFTER_US  (15 * INT64_C(1000000))
+#define CLUSTER        TOP_DIR "/contrib/cluster"
+#define KILL           TOP_DIR "/contrib/kill"
 
 /* Small enough that a slow watcher falls behind it within a window. See CHECK_LOG_CHANGES. */
 #define CHANGE_LOG "--change-log-size", "4"
@@ -210,16 +209,7 @@ int nodes_replace(struct nodes *nodes, unsigned k)
 
 bool nodes_is_ready(const struct nodes *nodes, unsigned k)
 {
-    const struct http_request request = {.method = "GET", .path = "/internal/ready"};
-    struct http_answer answer = {0};
-    bool ready;
-
-    if (http_send(nodes->sockets[k], &request, READY_CALL_MS, &answer) != HTTP_ANSWERED) {
-        return false;
-    }
-    ready = answer.status == 200;
-    http_answer_close(&answer);
-    return ready;
+    return daemon_is_ready(nodes->sockets[k]);
 }
 
 void nodes_note(const struct nodes *nodes, const char *fault, unsigned k, unsigned leader)
@@ -243,16 +233,7 @@ void nodes_note(const struct nodes *nodes, const char *fault, unsigned k, unsign
 
 int nodes_wait_ready(const struct nodes *nodes, unsigned k)
 {
-    int64_t end_us = nodes_now_us() + READY_TIMEOUT_US;
-
-    while (!nodes_is_ready(nodes, k)) {
-        if (nodes_now_us() > end_us) {
-            fprintf(stderr, "nodes: node%u isn't ready, though nothing is broken any more\n", k);
-            return -1;
-        }
-        nodes_pause_ms(20);
-    }
-    return 0;
+    return daemon_wait_ready(nodes->sockets[k]);
 }
 
 int nodes_heal(struct nodes *nodes)
@@ -314,7 +295,7 @@ int nodes_survey(const struct nodes *nodes, struct nodes_survey *ret_survey)
         struct http_answer answer = {0};
         json_t *envelope;
 
-        if (http_send(nodes->sockets[k], &request, READY_CALL_MS, &answer) != HTTP_ANSWERED) {
+        if (http_send(nodes->sockets[k], &request, SURVEY_CALL_MS, &answer) != HTTP_ANSWERED) {
             continue;
         }
         envelope = json_loads(answer.body, 0, NULL);
