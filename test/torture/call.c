@@ -56,8 +56,13 @@ static enum http_outcome send_once(const struct call *call, unsigned node, int t
  * may do what was asked. EXCUSED: it was being stopped or started when it was asked. */
 static bool is_excused(struct nodes *nodes, unsigned node, int status, bool excused)
 {
-    return (status == 503 && (excused || atomic_load(&nodes->excused[node]))) ||
-           (status == 507 && nodes_now_us() < atomic_load(&nodes->full_until_us));
+    bool restarts = status == 503 && (excused || atomic_load(&nodes->excused[node]));
+    bool is_full = status == 507 && nodes_now_us() < atomic_load(&nodes->full_until_us);
+
+    if (restarts || is_full) {
+        atomic_fetch_add(&nodes->n_excuses[restarts ? EXCUSE_RESTART : EXCUSE_FULL_DISK], 1);
+    }
+    return restarts || is_full;
 }
 
 static bool try_nodes(struct call *call, struct operation *o, struct http_answer *ret_answer)

@@ -128,6 +128,7 @@ static void work(struct client *client, enum history_kind kind, unsigned node, u
      * (doc/api.md). */
     rewound |= atomic_load(&plan->nodes->rewound);
     if (kind == HISTORY_LOCAL && (rewound & 1U << o.node) != 0) {
+        atomic_fetch_add(&plan->nodes->n_excuses[EXCUSE_REWOUND], 1);
         return;
     }
     if (history_is_write(kind) && o.outcome == HISTORY_OK) {

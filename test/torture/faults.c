@@ -233,6 +233,7 @@ static int break_and_mend(struct faults *faults, unsigned kind, int64_t end_us)
     if (rv == NODES_CANNOT) {
         fprintf(stderr, "faults: going on without %s\n", fault->name);
         faults->kinds &= ~(1U << kind);
+        faults->n_impossible++;
         return nodes_heal(faults->nodes) == 0 ? catch_up(faults, fault, &order) : -1;
     }
     faults->n_refused += rv == NODES_REFUSED;

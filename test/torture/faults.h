@@ -33,6 +33,7 @@ struct faults {
     unsigned leader_kills; /* Still due, instead of faults by chance. */
     unsigned n_voters;     /* When nothing is broken. */
     unsigned n_refused;    /* Evacuations that the cluster refused. */
+    unsigned n_impossible; /* Kinds that this machine can't do. */
     unsigned n_wrong;      /* What was told. */
     struct faults_span *spans;
     size_t n_spans;

@@ -21,6 +21,15 @@ struct nodes_survey {
     unsigned n_voters;
 };
 
+/* What would break a rule at another time. A run prints how often it has excused each. */
+enum nodes_excuse {
+    EXCUSE_RESTART,
+    EXCUSE_FULL_DISK,
+    EXCUSE_REWOUND,
+    EXCUSE_WATCHER,
+    NODES_EXCUSES
+};
+
 struct nodes {
     char dir[NODES_PATH_SIZE];
     unsigned n_nodes;
@@ -32,6 +41,7 @@ struct nodes {
     atomic_uint rewound;
     /* Until then some disk may be full: the engine notices only after a while that it isn't. */
     atomic_int_fast64_t full_until_us;
+    atomic_uint n_excuses[NODES_EXCUSES];
     unsigned n_kills[NODES_MAX + 1]; /* How often each was sent SIGKILL. */
 };
 

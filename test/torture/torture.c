@@ -197,10 +197,25 @@ static int run_windows(struct run *run)
     return status;
 }
 
+static void print_excuses(const struct nodes *nodes)
+{
+    static const char *const names[NODES_EXCUSES] = {
+        [EXCUSE_RESTART] = "503 of a node that was stopped or started",
+        [EXCUSE_FULL_DISK] = "507 while a disk was full",
+        [EXCUSE_REWOUND] = "local reads of a node that was replaced or lost its power",
+        [EXCUSE_WATCHER] = "503 to a watcher",
+    };
+
+    for (size_t i = 0; i < NODES_EXCUSES; i++) {
+        printf("excused: %s: %u\n", names[i], atomic_load(&nodes->n_excuses[i]));
+    }
+}
+
 /* Prints the numbers, and what STATUS is after all of them. */
 static int conclude(struct run *run, int status)
 {
     report_print(stdout, &run->report);
+    print_excuses(&run->nodes);
     if (faults.n_refused > 0) {
         printf("evacuations that the cluster refused: %u\n", faults.n_refused);
     }
@@ -214,6 +229,11 @@ static int conclude(struct run *run, int status)
         return EXIT_FAILURE;
     }
     if (status == EXIT_SUCCESS && !report_is_enough(stdout, &run->report, run->options)) {
+        return EXIT_TOO_FEW;
+    }
+    if (status == EXIT_SUCCESS && faults.n_impossible > 0) {
+        printf("no rule was broken, but this machine can't do %u of the chosen kinds of faults\n",
+               faults.n_impossible);
         return EXIT_TOO_FEW;
     }
     if (status == EXIT_SUCCESS) {

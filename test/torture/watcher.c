@@ -152,7 +152,9 @@ static void follow_node(struct watcher *watcher)
     } else if (stream.status == 410 && watcher->since > 0) {
         note(watcher, (struct watch_event){.type = EVENT_GONE, .revision = watcher->since});
         watcher->since = 0;
-    } else if (stream.status != 0 && stream.status != 503) {
+    } else if (stream.status == 503) {
+        atomic_fetch_add(&watcher->plan->nodes->n_excuses[EXCUSE_WATCHER], 1);
+    } else if (stream.status != 0) {
         snprintf(status, sizeof status, "status %d", stream.status);
         note_error(watcher, status, path);
     }
