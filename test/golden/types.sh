@@ -1,18 +1,21 @@
 #!/bin/sh
 # Selectors are type-safe: each snippet must not compile as it is, and must with
-# -DRIGHT, by every compiler that is there.
+# -DRIGHT, by gcc and clang. Without one of them it is a skip.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 top=$(cd "$here/../.." && pwd)
 failed=0
-tried=0
+missing=0
 
 for compiler in gcc clang; do
-    command -v $compiler >/dev/null || continue
+    if ! command -v $compiler >/dev/null; then
+        echo "SKIP: $compiler isn't installed" >&2
+        missing=1
+        continue
+    fi
     for snippet in "$here"/types/*.c; do
         compile="$compiler -std=gnu11 -D_GNU_SOURCE -Wall -Wextra -Werror -fsyntax-only
             -I$top -I$top/src"
-        tried=$((tried + 1))
         if ! $compile -DRIGHT "$snippet"; then
             echo "FAIL: $snippet with -DRIGHT is refused by $compiler" >&2
             failed=1
@@ -23,5 +26,5 @@ for compiler in gcc clang; do
         fi
     done
 done
-test $tried -gt 0 || exit 77
-exit $failed
+test $failed -eq 0 || exit 1
+test $missing -eq 0 || exit 77

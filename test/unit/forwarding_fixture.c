@@ -79,6 +79,7 @@ bool lan_start(void)
 
     for (unsigned i = 0; i <= HOST_MAX; i++) {
         if (unshare(CLONE_NEWNET) != 0) {
+            perror("Skipped: cannot make a network namespace");
             return false;
         }
         namespaces[i] = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
