@@ -187,6 +187,7 @@ test_unit_test_schema_updates_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top
 test_unit_test_store_answers_LINK = $(LINK) $(wrap_simulated_clock)
 test_unit_test_store_hangs_LINK = $(LINK) $(wrap_simulated_clock)
 test_unit_test_store_local_CPPFLAGS = $(AM_CPPFLAGS) -DTEST_DATA_DIR=\"$(abs_top_srcdir)/test/data\"
+test_unit_test_store_local_LINK = $(LINK) $(wrap_simulated_clock)
 test_unit_test_store_memory_LINK = $(LINK) $(wrap_allocations) -Wl,--wrap=executor_main,--wrap=reader_main
 test_unit_test_store_pages_LINK = $(LINK) -Wl,--wrap=db_replica_change
 test_unit_test_store_schema_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top_srcdir)/src/schema\"

@@ -241,6 +241,7 @@ static void unknown_outcome_is_told(void **state)
     assert_non_null(strstr(answer, "\r\nLbstate-Outcome: unknown\r\n"));
     free(answer);
     assert_true(proxy_fault_happened(f->proxy));
+    proxy_cut(f->proxy, false); /* The tear-down would wait 5 s for the engine's answer. */
 }
 
 /* The store finds out that it was done: the client sees nothing of it, and those who

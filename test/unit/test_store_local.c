@@ -7,7 +7,9 @@
 #include "records/networks.h"
 #include "records/projects.h"
 #include "records/server.h"
+#include "store/internal.h"
 #include "test/lib/cmocka_all.h"
+#include "test/lib/simulated_clock.h"
 #include "test/lib/store_fixture.h"
 
 #include <stdio.h>
@@ -419,7 +421,14 @@ static void nothing_to_read_is_told(void **state)
     proxy_cut(f->proxy, true);
     store_fixture_begin_open(f);
     task_init(&task, f, STORE_READ_LOCAL, run_nothing);
-    task_perform(&task, ERROR_UNAVAILABLE);
+    task_submit(&task, 120000);
+    /* The request waits 5 s for a first copy. */
+    while (!task.done && !atomic_load(&f->store->some_behind)) {
+        uv_run(&f->loop, UV_RUN_NOWAIT);
+    }
+    simulated_clock_skip_to(clock_monotonic_us() + 5000000);
+    task_await(&task);
+    assert_int_equal(task.request.error.code, ERROR_UNAVAILABLE);
     assert_non_null(strstr(task.request.error.message, "no copy"));
     assert_int_not_equal(task.request.lacking_us, 0);
     task_close(&task);
