@@ -345,7 +345,6 @@ static void announces_again_when_a_partition_heals(void **state)
     (void)state;
     wire_do(&lan, "ip link set pa nomaster");
     observe(&a, 2, IPV4);
-    observe(&a, 3, IPV6); /* A ping to all renews only the addresses of its family. */
     hold(&b, true);
     WIRE_WAIT(b.n_claims >= 8);
     make_neighbour_believe(MAC_A, "stale");
