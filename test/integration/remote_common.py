@@ -14,7 +14,7 @@ import socket
 import ssl
 import subprocess
 
-from cluster import CURRENT, LIMIT_S, Member, Failure, running_cluster, wait_for
+from cluster import CURRENT, LIMIT_S, Failure, Member, running_cluster, wait_for
 
 SERVER_NAME = "lbstate"
 P256 = ("ec", "-pkeyopt", "ec_paramgen_curve:P-256")
