@@ -26,7 +26,9 @@
 marker=lbstate-cluster
 # The path of a Unix socket is at most 107 bytes long, and /node1/unix.socket takes 18 of them.
 max_path=88
-stop_s=30
+stop_s=120
+newline='
+'
 
 fail() {
     echo "$me: $*" >&2
@@ -53,27 +55,20 @@ set_dir() {
     esac
 }
 
-# Prints the value of the setting $1 of the cluster in $dir, or nothing.
-setting() {
-    sed -n "s/^$1=//p" "$dir/$marker"
-}
-
 # Reads the settings of the cluster in directory $1. Sets $dir, $id, $n (number of nodes), $net
 # (namespaces or loopback), $prefix (of the addresses), $port, $voters, $disk (MB, or nothing),
 # $names (yes or no) and $log_level; also $change_log_size, which is empty for the default.
 open_cluster() {
     set_dir "$1"
     [ -f "$dir/$marker" ] || fail "$dir holds no test cluster: contrib/cluster start creates one"
-    id=$(setting id)
-    n=$(setting n)
-    net=$(setting net)
-    prefix=$(setting prefix)
-    port=$(setting port)
-    voters=$(setting voters)
-    disk=$(setting disk)
-    names=$(setting names)
-    log_level=$(setting log_level)
-    change_log_size=$(setting change_log_size)
+    id='' n='' net='' prefix='' port='' voters='' disk='' names='' log_level='' change_log_size=''
+    while IFS='=' read -r setting_name setting_value; do
+        case $setting_name in
+        id | n | net | prefix | port | voters | disk | names | log_level | change_log_size)
+            eval "$setting_name=\$setting_value"
+            ;;
+        esac
+    done <"$dir/$marker"
 }
 
 # Sets $build to the absolute path of a build folder that has all programs in $@.
@@ -242,26 +237,32 @@ thaw_disk() {
 
 # True if the command line of process $1 contains the text $2 and has the argument $3. The pid alone
 # doesn't suffice, because the kernel may have given it to another process. A zombie has no command
-# line.
+# line. Sets $process_arguments, one on each line.
 is_process() {
     [ -n "$1" ] || return 1
     # The process may end between these commands.
     process_arguments=$({ tr '\0' '\n' <"/proc/$1/cmdline"; } 2>/dev/null) || return 1
-    printf '%s\n' "$process_arguments" | grep -qxF -- "$3" || return 1
-    printf '%s\n' "$process_arguments" | grep -q -- "$2"
+    case $process_arguments in
+    *"$2"*) ;;
+    *) return 1 ;;
+    esac
+    case $newline$process_arguments$newline in
+    *"$newline$3$newline"*) ;;
+    *) return 1 ;;
+    esac
 }
 
 # Prints the pid of node $1's daemon, or nothing if it doesn't run.
 daemon_pid() {
-    pid=$(cat "$dir/node$1/pid" 2>/dev/null) || return 0
-    if is_process "$pid" . "$dir/node$1/state"; then
+    { read -r pid <"$dir/node$1/pid"; } 2>/dev/null || return 0
+    if is_process "$pid" '' "$dir/node$1/state"; then
         echo "$pid"
     fi
 }
 
 # Prints the pid of node $1's supervisor, or nothing if it doesn't run.
 supervisor_pid() {
-    pid=$(cat "$dir/node$1/supervisor" 2>/dev/null) || return 0
+    { read -r pid <"$dir/node$1/supervisor"; } 2>/dev/null || return 0
     if is_process "$pid" supervise "$dir"; then
         echo "$pid"
     fi
@@ -290,7 +291,7 @@ http() {
 }
 
 is_ready() {
-    http "$1" 2 GET /internal/ready >/dev/null 2>&1
+    [ -S "$dir/node$1/unix.socket" ] && http "$1" 2 GET /internal/ready >/dev/null 2>&1
 }
 
 # Reads an answer whose metadata is an array, and prints each object of the array on one line.
@@ -347,10 +348,12 @@ now_us() {
 
 # wait_for SECONDS COMMAND...: repeats the command until it succeeds. Fails after SECONDS.
 wait_for() {
-    wait_end=$(($(now_us) + $1 * 1000000))
+    read -r wait_now _ </proc/uptime
+    wait_end=$((${wait_now%.*} + $1))
     shift
     until "$@"; do
-        [ "$(now_us)" -lt "$wait_end" ] || return 1
+        read -r wait_now _ </proc/uptime
+        [ "${wait_now%.*}" -le "$wait_end" ] || return 1
         sleep 0.05
     done
 }
