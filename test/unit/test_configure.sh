@@ -7,6 +7,8 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 cd "$scratch"
 n_failed=0
+# configure would run itself again under bash, which is slower.
+export CONFIG_SHELL=/bin/sh
 
 # refused NAME MESSAGE [ARGUMENT...]: configure must fail, and its last line must
 # hold MESSAGE.
@@ -14,7 +16,7 @@ refused() {
     name=$1
     message=$2
     shift 2
-    if "$configure" --cache-file="$scratch/cache" "$@" >log 2>&1; then
+    if /bin/sh "$configure" --cache-file="$scratch/cache" --disable-dependency-tracking "$@" >log 2>&1; then
         echo "[  FAILED  ] $name: configure succeeds"
     elif tail -n 1 log | grep -qF -- "$message"; then
         echo "[       OK ] $name"
@@ -30,6 +32,7 @@ refused() {
 # from run to run.
 mkdir packages
 export PKG_CONFIG_LIBDIR="$scratch/packages"
+unset PKG_CONFIG_PATH
 refused no_engine "install the Debian packages libcowsql-dev and libraft-dev"
 refused no_dqlite "install the Debian package libdqlite-dev" --with-engine=dqlite
 refused unknown_engine "--with-engine=etcd is unknown: use auto, dqlite or cowsql" --with-engine=etcd
