@@ -1,14 +1,13 @@
 #!/bin/bash
 # A member whose disk hangs still responds, also if its log is on that disk. The others go on writing.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=test/drills/disks.bash
-. "$top/test/drills/disks.bash"
+. "$(dirname "$0")/disks.bash"
 
 # check_frozen K OTHER NAME: freezes node K and writes through node OTHER.
 check_frozen() {
     local k=$1 other=$2 name=$3 end
-    cause freeze "$k"
+    fault freeze "$k"
     write "$other" "$name-1" || write "$other" "$name-2" || die "no write while node$k is frozen"
     # A token changes the member directory, which the next heartbeat makes each member write.
     lb "$other" cluster add "$name" >/dev/null || die "no token while node$k is frozen"
@@ -29,8 +28,8 @@ check_frozen() {
     await_all_writes 1 2 3
 }
 
-start_with_disks 200
-cause kill9 all
+cluster start -n 3 --disk 200
+fault kill9 all
 for k in 1 2 3; do
     ln -sf state/log "$dir/node$k/log"
 done
@@ -44,9 +43,9 @@ find_roles
 check_frozen "$follower" "$leader" follower
 
 # What would hang is refused, and a stop thaws.
-cause freeze 1
+fault freeze 1
 "$top/contrib/kill" --quiet fill 1 "$dir" 2>&1 | grep -q 'is frozen' || die "a frozen disk is filled"
-"$top/contrib/cluster" stop "$dir" || die "a cluster with a frozen disk doesn't stop"
+cluster stop
 ! grep " $dir/" /proc/mounts || die "a disk is still mounted"
 
 # Another file system in the place of a node's disk isn't touched. The stop unmounts it.
@@ -55,4 +54,3 @@ for fault in freeze power; do
     "$top/contrib/kill" --quiet "$fault" 1 "$dir" 2>&1 | grep -q "isn't the file system in" ||
         die "$fault doesn't check the file system"
 done
-echo "members with frozen disks have responded"

@@ -2,9 +2,8 @@
 # A power failure loses no acknowledged write, and each node starts again without repair: under
 # writes, while a node makes a snapshot, and while it receives one.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=test/drills/disks.bash
-. "$top/test/drills/disks.bash"
+. "$(dirname "$0")/disks.bash"
 
 n_rounds=0
 
@@ -32,14 +31,13 @@ start_writer() {
         write "$1" "round$n_rounds-$i" || sleep 0.05
         "${2:-true}" "$1"
     done &
-    extra=$!
+    writer=$!
     await "^round$n_rounds-" cat "$work/acknowledged"
 }
 
 stop_writer() {
     rm "$work/writing"
-    wait "$extra"
-    extra=
+    wait "$writer"
 }
 
 list_snapshots() {
@@ -56,7 +54,7 @@ writes_snapshot() {
 } 2>/dev/null
 
 # contrib/kill takes longer to start than a snapshot takes, so the daemon is halted here. On a slow
-# machine the snapshot may be finished by then.
+# machine the snapshot may be finished by then. The pauses of `eventually` would be too long.
 halt_in_snapshot() {
     local end=$((SECONDS + 200))
     until writes_snapshot "$1" || [[ $(list_snapshots "$1") != "$snapshots" ]]; do
@@ -73,13 +71,13 @@ recover() {
     ! grep -s . "$dir"/node?/restarts || die "a daemon has failed"
 }
 
-start_with_disks 500
+cluster start -n 3 --disk 500
 
 echo "All nodes fail. The followers alone have all writes."
 find_roles
 start_writer "$leader"
 echo unflushed >"$dir/node1/state/canary"
-cause power all
+fault power all
 stop_writer
 # The kernel or another program may flush at any time, so one loss in several tries is enough.
 for ((i = 0; i < 5; i++)); do
@@ -87,10 +85,10 @@ for ((i = 0; i < 5; i++)); do
     rm "$dir/node1/state/canary"
     sync --file-system "$dir/node1/state"
     echo unflushed >"$dir/node1/state/canary"
-    cause power 1
+    fault power 1
 done
 ((i < 5)) || die "a power failure loses no unflushed data"
-cause start "$follower,$((follower % 3 + 1))"
+fault start "$follower,$((follower % 3 + 1))"
 await_all_writes "$follower"
 recover
 
@@ -103,14 +101,14 @@ done
 snapshots=$(list_snapshots "$leader")
 start_writer "$leader" grow_log
 halt_in_snapshot "$leader"
-cause power all
+fault power all
 stop_writer
 recover
 
 echo "The leader fails, and fails again while it receives a snapshot."
 find_roles
 start_writer "$follower"
-cause power "$leader"
+fault power "$leader"
 stop_writer
 # The leader keeps 32 MiB of its log before a snapshot, and makes one every 32 MiB.
 for ((i = 0; i < 200; i++)); do
@@ -118,11 +116,10 @@ for ((i = 0; i < 200; i++)); do
 done
 snapshots=$(list_snapshots "$leader")
 halt_in_snapshot "$leader" &
-extra=$!
-cause start "$leader"
-wait "$extra" || exit 1
-extra=
-cause power "$leader"
+halter=$!
+fault start "$leader"
+wait "$halter" || exit 1
+fault power "$leader"
 recover
 
 echo "$(wc -l <"$work/acknowledged") acknowledged writes have survived"

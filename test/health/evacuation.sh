@@ -1,9 +1,8 @@
 #!/bin/bash
 # An evacuated leader may be stopped at once, also if the majority needed its vote.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=test/health/common.bash
-. "$top/test/health/common.bash"
+. "$(dirname "$0")/common.bash"
 
 # evacuate_and_suspend K OTHER VIA: K leads, and the node VIA gets the command.
 evacuate_and_suspend() {
@@ -21,6 +20,6 @@ lead() {
     lb "$1" cluster transfer "node$1" && states "$1"
 }
 
-contrib cluster start -n 2 --loopback
+cluster start -n 2 --loopback
 evacuate_and_suspend 1 2 1
 evacuate_and_suspend 2 1 1

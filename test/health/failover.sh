@@ -1,9 +1,8 @@
 #!/bin/bash
 # The followers tell a killed leader from a silent one, and their clients' writes outlast both.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=test/health/common.bash
-. "$top/test/health/common.bash"
+. "$(dirname "$0")/common.bash"
 
 # expect_reason REASON: a follower has given up the leader $l for it.
 expect_reason() {
@@ -11,7 +10,7 @@ expect_reason() {
         die "no follower of node$l says: $1"
 }
 
-contrib cluster start -n 3 --loopback
+cluster start -n 3 --loopback
 find_voters
 must_write "$a"
 must_write "$b"
@@ -21,7 +20,7 @@ must_write "$b"
 expect_reason 'its process has ended'
 
 fault start "$l"
-await 'status 200' get "$l" /internal/ready
+await_ready "$l"
 must_write "$l"
 await '^3$' eval "states $a | grep -c ,ONLINE,"
 find_voters

@@ -1,11 +1,10 @@
 #!/bin/bash
 # A firewall drops the connections of one voter in one direction. The cluster must not rely on it.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=test/health/common.bash
-. "$top/test/health/common.bash"
+. "$(dirname "$0")/common.bash"
 
-contrib cluster start -n 3
+cluster start -n 3
 find_voters
 
 echo "The others can't connect to node$a."
@@ -31,4 +30,4 @@ must_write "$l"
 
 fault heal "$a"
 await "^node$a,ONLINE,.*database\"\?$" states "$l"
-await 'status 200' get "$a" /internal/ready
+await_ready "$a"

@@ -1,9 +1,8 @@
 #!/bin/bash
 # The disk of a voter hangs in an idle cluster of four. The stand-by must get its vote.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=test/health/common.bash
-. "$top/test/health/common.bash"
+. "$(dirname "$0")/common.bash"
 
 # expect_replacement K OTHER: freezes node K, and watches through the node OTHER.
 expect_replacement() {
@@ -14,10 +13,10 @@ expect_replacement() {
     must_write "$2"
     fault thaw "$1"
     await "^node$1,ONLINE" states "$2"
-    await 'status 200' get "$1" /internal/ready
+    await_ready "$1"
 }
 
-contrib cluster start -n 4 --disk 100
+cluster start -n 4 --disk 100
 find_voters
 expect_replacement "$a" "$b"
 find_voters

@@ -3,9 +3,8 @@
 # loses its leader, its majority and its members, changes keys and addresses, and turns strangers
 # away.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=test/integration/cluster_common.bash
-. "$top/test/integration/cluster_common.bash"
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
 
 # refused CODE WORDS COMMAND...: it must fail with that exit code, and say that.
 refused() {
@@ -26,7 +25,7 @@ same_everywhere() {
 
 # -- Forming ----------------------------------------------------------------------
 
-"$top/contrib/cluster" start -n 3 --loopback "$dir" >"$work/out" 2>&1 || die "$(cat "$work/out")"
+cluster start -n 3 --loopback
 [[ $(lb 1 cluster list --format csv --columns r | grep -c 'database"\?$') -eq 3 ]] ||
     fail "contrib/cluster returned before three members voted"
 await 'Survives 1 more failure' lb 3 cluster list
@@ -37,7 +36,7 @@ for k in 1 2 3; do
 done
 same_everywhere
 refused 1 'already exists' lb 2 lb create ovn0 192.0.2.151
-[[ $(curl -s --unix-socket "$dir/node2/unix.socket" 'http://x/1.0/networks/ovn0/load-balancers?consistency=local' |
+[[ $(request 2 '/1.0/networks/ovn0/load-balancers?consistency=local' |
     grep -o 'load-balancers/192' | wc -l) -eq 3 ]] || fail "node2's own copy isn't as the leader's records"
 
 # The members are asked for it, so it is known at once.
@@ -60,14 +59,14 @@ refused 1 'already exists' lb "$alone" lb create ovn0 192.0.2.151
 first=$(leader 1)
 other=$((first % 3 + 1))
 third=$((other % 3 + 1))
-"$top/contrib/kill" --quiet kill9 "$first" "$dir" || die "node$first isn't killed"
+fault kill9 "$first"
 lb $other lb create ovn0 192.0.2.160 >/dev/null || fail "a write fails after the leader was killed"
 lb $third lb show ovn0 192.0.2.160 >/dev/null || fail "node$third doesn't know what was acknowledged"
 await "^node$first,.*OFFLINE" lb $other cluster list --format csv
 lb $other cluster list | grep -q 'Survives no' || fail "a dead voter is counted: $(lb $other cluster list)"
 
 # Without a majority: reads of the own copy go on, and nothing else does.
-"$top/contrib/kill" --quiet kill9 "$other" "$dir" || die "node$other isn't killed"
+fault kill9 "$other"
 code=$(curl -s -o "$work/answer" -D "$work/head" -w '%{http_code}' -H 'Lbstate-Timeout-Ms: 3000' \
     --unix-socket "$dir/node$third/unix.socket" -X POST -d '{"listen_address":"192.0.2.161"}' \
     http://x/1.0/networks/ovn0/load-balancers)
@@ -83,21 +82,17 @@ for k in $first $other; do
     grep -q "node$k (127" "$work/answer" || fail "node$k isn't named: $(cat "$work/answer")"
 done
 grep -qi '^Retry-After:' "$work/head" || fail "there is no Retry-After"
-curl -s --unix-socket "$dir/node$third/unix.socket" \
-    'http://x/1.0/networks/ovn0/load-balancers/192.0.2.160?consistency=local' |
+request "$third" '/1.0/networks/ovn0/load-balancers/192.0.2.160?consistency=local' |
     grep -q '"listen_address":"192.0.2.160"' || fail "the own copy isn't read without a majority"
 # Also not when the member that is left was started anew, and knows of no leader. (An engine without
 # corrections shows its last snapshot then, or nothing: src/engine/extensions/committed.c.)
-"$top/contrib/kill" --quiet kill9 "$third" "$dir" || die "node$third isn't killed"
-"$top/contrib/kill" --quiet --no-probe start "$third" "$dir" || die "node$third doesn't start"
+fault kill9 "$third"
+fault start "$third"
 if grep -q 'define LBSTATE_ENGINE_CORRECTED' config.h; then
-    await '"listen_address":"192.0.2.160"' curl -s --unix-socket "$dir/node$third/unix.socket" \
-        'http://x/1.0/networks/ovn0/load-balancers/192.0.2.160?consistency=local'
+    await '"listen_address":"192.0.2.160"' request "$third" '/1.0/networks/ovn0/load-balancers/192.0.2.160?consistency=local'
 fi
-"$top/contrib/kill" --quiet heal "$dir" || die "the nodes don't start again"
-for k in 1 2 3; do
-    await '"status_code":200' curl -s --unix-socket "$dir/node$k/unix.socket" http://x/internal/ready
-done
+fault heal
+await_ready 1 2 3
 lb $first lb create ovn0 192.0.2.162 >/dev/null || fail "no write after all came back"
 same_everywhere
 
@@ -106,60 +101,51 @@ lb 1 cluster transfer "node$(leader 1)" >/dev/null || fail "a transfer to the le
 
 # A clean stop moves leadership first.
 now=$(leader 1)
-"$top/contrib/kill" --quiet term "$now" "$dir" || die "node$now doesn't stop"
+fault term "$now"
 grep -q 'moving leadership' "$dir/node$now/log" || fail "node$now doesn't hand over before it stops"
-"$top/contrib/kill" --quiet start "$now" "$dir" || die "node$now doesn't start"
-await '"status_code":200' curl -s --unix-socket "$dir/node$now/unix.socket" http://x/internal/ready
+fault start "$now"
+await_ready "$now"
 
 # -- Joining --------------------------------------------------------------------------
 
-port() {
-    lb 1 cluster list --format csv | sed -n 's/.*https:\/\/[^,]*:\([0-9]*\),.*/\1/p' | head -n 1
-}
-join() { # NAME TOKEN ADDRESS: runs a fourth node in the foreground.
-    timeout 90 "$LBSTATED" --state-dir "$work/$1" --socket "$work/$1.sock" --join "$2" \
-        --cluster-address "$3" >>"$work/$1.log" 2>&1
-}
+port=$(cluster_setting port)
 
 token=$(lb 2 cluster add node4 | tail -n 1)
 refused 2 "isn't a join token" "$LBSTATED" --state-dir "$work/cut" --join "${token:0:40}"
 lb 1 cluster revoke-token node4 >/dev/null || fail "a token can't be revoked"
-join node4 "$token" "127.0.0.1:$(($(port) + 7))"
-[[ $? -eq 1 ]] || fail "a node with a revoked token has another exit code"
-grep -q "doesn't know this join token. The token was revoked" "$work/node4.log" || fail "the revoked token isn't told: $(tail -n 2 "$work/node4.log")"
+daemon_exits 1 node4 --join "$token" --cluster-address "127.0.0.1:$((port + 7))"
+logged node4 "doesn't know this join token. The token was revoked"
 # The members may have addresses of both kinds, where there are both.
 home=127.0.0.1
 if grep -q '^0*1 ' /proc/net/if_inet6 2>/dev/null; then
     home='[::1]'
+else
+    leave_out "the loopback interface has no IPv6 address"
 fi
 token=$(lb 3 cluster add node4 | tail -n 1)
-join node4 "$token" "$home:$(($(port) + 7))" &
-extra=$!
+start_daemon node4 --join "$token" --cluster-address "$home:$((port + 7))"
 await 'node4.*ONLINE' lb 1 cluster list --format csv
-lb 1 cluster list --format csv | grep -qF "node4,https://$home:$(($(port) + 7))," ||
+lb 1 cluster list --format csv | grep -qF "node4,https://$home:$((port + 7))," ||
     fail "node4 isn't at $home: $(lb 1 cluster list --format csv)"
-await '"status_code":200' curl -s --unix-socket "$work/node4.sock" http://x/internal/ready
-timeout 20 "$LBCTL" --socket "$work/node4.sock" lb show ovn0 192.0.2.160 >/dev/null ||
+await_ready node4
+lb node4 lb show ovn0 192.0.2.160 >/dev/null ||
     fail "node4 doesn't serve the records"
-join node5 "$token" "127.0.0.1:$(($(port) + 8))"
-[[ $? -eq 1 ]] || fail "a token can be used twice"
-grep -q 'used' "$work/node5.log" || fail "the used token isn't told: $(tail -n 2 "$work/node5.log")"
-timeout 120 "$LBSTATED" --state-dir "$work/wiped" --socket "$work/wiped.sock" --cluster-address 127.0.0.1:1 \
-    >"$work/wiped.log" 2>&1
-[[ $? -eq 1 ]] || fail "a wiped member starts a cluster of its own"
-grep -q 'cluster remove --force' "$work/wiped.log" || fail "a wiped member isn't told what to do"
+daemon_exits 1 node5 --join "$token" --cluster-address "127.0.0.1:$((port + 8))"
+logged node5 'used'
+daemon_exits 1 wiped --cluster-address 127.0.0.1:1
+logged wiped 'cluster remove --force'
 
 # -- Changes ----------------------------------------------------------------------------
 
 lb 1 cluster rename node4 spare >/dev/null || fail "a member can't be renamed"
 await 'spare' lb 2 cluster list --format csv
-timeout 40 "$LBCTL" --socket "$work/node4.sock" cluster rotate-key >/dev/null || fail "node4's key can't be replaced"
-timeout 40 "$LBCTL" --socket "$work/node4.sock" lb list ovn0 >/dev/null || fail "node4 is cut off by its new key"
+lb node4 cluster rotate-key >/dev/null || fail "node4's key can't be replaced"
+lb node4 lb list ovn0 >/dev/null || fail "node4 is cut off by its new key"
 lb "$(leader 1)" cluster rotate-key >/dev/null || fail "the leader's key can't be replaced"
 same_everywhere
-timeout 40 "$LBCTL" --socket "$work/node4.sock" cluster move "127.0.0.1:$(($(port) + 9))" >/dev/null ||
+lb node4 cluster move "127.0.0.1:$((port + 9))" >/dev/null ||
     fail "node4 can't move"
-await "spare.*:$(($(port) + 9)).*ONLINE" lb 1 cluster list --format csv
+await "spare.*:$((port + 9)).*ONLINE" lb 1 cluster list --format csv
 evacuated=$(leader 1)
 lb 1 cluster evacuate "node$evacuated" >/dev/null || fail "the leader can't be evacuated"
 await 'EVACUATED' lb 1 cluster list --format csv
@@ -168,32 +154,29 @@ lb 1 cluster restore "node$evacuated" >/dev/null || fail "it can't be restored"
 
 # -- Strangers ----------------------------------------------------------------------------
 
-openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=stranger \
-    -keyout "$work/stranger.key" -out "$work/stranger.pem" 2>"$work/out" || die "$(cat "$work/out")"
-endpoint=$(lb 1 cluster list --format csv | sed -n 's/^node2,https:\/\/\([^,]*\),.*/\1/p')
-for certificate in "" "-cert $work/stranger.pem -key $work/stranger.key"; do
-    # shellcheck disable=SC2086
-    printf 'GET /1.0 HTTP/1.1\r\nHost: x\r\n\r\n' |
-        timeout 10 openssl s_client -quiet -connect "$endpoint" -alpn lbstate-http/1 $certificate \
-            >"$work/stranger.out" 2>/dev/null
-    grep -q 'api_status' "$work/stranger.out" && fail "a stranger is answered"
-done
+if has_tool openssl; then
+    must openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=stranger \
+        -keyout "$work/stranger.key" -out "$work/stranger.pem"
+    for certificate in "" "-cert $work/stranger.pem -key $work/stranger.key"; do
+        # shellcheck disable=SC2086
+        printf 'GET /1.0 HTTP/1.1\r\nHost: x\r\n\r\n' |
+            timeout "$wait_s" openssl s_client -quiet -connect "$(cluster_setting prefix).2:$port" \
+                -alpn lbstate-http/1 $certificate >"$work/out" 2>&1
+        said '^depth=0' # The stranger has reached the member, and got its certificate.
+        grep -q 'api_status' "$work/out" && fail "a stranger is answered"
+    done
+fi
 
 # -- Leaving ------------------------------------------------------------------------------
 
 lb 2 cluster remove spare >/dev/null || fail "a member can't be removed"
-wait "$extra"
-extra=
-grep -q 'was removed from its cluster' "$work/node4.log" || fail "a removed member isn't told"
-timeout 120 "$LBSTATED" --state-dir "$work/node4" --socket "$work/node4.sock" >"$work/again.log" 2>&1
-[[ $? -eq 1 ]] || fail "a removed member starts again"
-grep -q 'was removed from its cluster' "$work/again.log" || fail "it doesn't say why"
-grep -q -e --reinstate "$work/node4.log" "$work/again.log" && fail "--reinstate can't undo a removal"
+await_exit 1 node4
+logged node4 'was removed from its cluster'
+daemon_exits 1 node4
+logged node4 'was removed from its cluster'
+grep -q -e --reinstate "$work"/node4.{log,earlier} && fail "--reinstate can't undo a removal"
 gone=$(leader 1)
 lb $((gone % 3 + 1)) cluster remove "node$gone" >/dev/null || fail "the leader can't be removed"
 stays=$((gone % 3 + 1))
 [[ $(lb $stays cluster list --format csv | grep -c '^node') -eq 2 ]] || fail "two members aren't left"
 lb $stays lb create ovn0 192.0.2.170 >/dev/null || fail "no write after the leader was removed"
-
-[[ $n_failed -eq 0 ]] || exit 1
-echo "a cluster of three did all that it should"

@@ -2,32 +2,29 @@
 # Events of a cluster of three real daemons on the loopback network: each change is told once on
 # each member, whoever leads, and also if the leader dies during writes.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=test/integration/cluster_common.bash
-. "$top/test/integration/cluster_common.bash"
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
 
 LISTEN=$PWD/test/integration/listen
-subscribers=()
 
-end_subscribers() {
-    [[ ${#subscribers[@]} -eq 0 ]] || kill "${subscribers[@]}" 2>/dev/null
-    clean_up
-}
-trap end_subscribers EXIT
-
-# said K WORDS: how many lines with WORDS the subscriber of node K has written.
-said() {
+# times_heard K WORDS: how many lines with WORDS the subscriber of node K has written.
+times_heard() {
     grep -c -- "$2" "$work/heard$1"
 }
 
-# await_said N K WORDS: until there are N of them; a minute at most.
+has_heard() {
+    (($(times_heard "$2" "$3") >= $1))
+}
+
+# await_said N K WORDS: until there are N of them.
 await_said() {
-    local i
-    for ((i = 0; i < 1200; i++)); do
-        [[ $(said "$2" "$3") -lt $1 ]] || return 0
-        sleep 0.05
-    done
-    die "the subscriber of node$2 hasn't $1 times \"$3\": $(cat "$work/heard$2")"
+    eventually has_heard "$@" ||
+        die "the subscriber of node$2 hasn't $1 times \"$3\": $(cat "$work/heard$2")"
+}
+
+change_project() {
+    lb 1 project set p1 "user.n=$SRANDOM" >/dev/null
+    cat "$work/monitor"
 }
 
 # heard K PROJECT: node K's subscriber hears that it was created.
@@ -35,11 +32,10 @@ heard() {
     await_said 1 "$1" "/1.0/projects/$2\""
 }
 
-"$top/contrib/cluster" start -n 3 --loopback "$dir" >"$work/out" 2>&1 || die "$(cat "$work/out")"
+cluster start -n 3 --loopback
 await 'Survives 1 more failure' lb 3 cluster list
 for k in 1 2 3; do
     "$LISTEN" "$dir/node$k/unix.socket" 'type=lifecycle&all-projects=true' >"$work/heard$k" 2>&1 &
-    subscribers+=($!)
 done
 for k in 1 2 3; do
     await_said 1 $k '^listening$'
@@ -53,21 +49,17 @@ done
 for k in 1 2 3; do
     heard $k p3
     for by in 1 2 3; do
-        [[ $(said $k "/1.0/projects/p$by\",\"requestor\":{\"username\":\"$(id -un)\",\"protocol\":\"unix\",\"address\":\"@\"}},\"location\":\"node$by\"") -eq 1 ]] ||
+        [[ $(times_heard $k "/1.0/projects/p$by\",\"requestor\":{\"username\":\"$(id -un)\",\"protocol\":\"unix\",\"address\":\"@\"}},\"location\":\"node$by\"") -eq 1 ]] ||
             fail "node$k doesn't tell who made p$by: $(cat "$work/heard$k")"
     done
 done
 
 first=$(leader 1)
-if command -v incus >/dev/null; then
+if has_tool incus; then
     INCUS_CONF=$work/incus INCUS_SOCKET=$dir/node$first/unix.socket \
         incus monitor --all-projects --format=json >"$work/monitor" 2>&1 &
-    subscribers+=($!)
     # Until it listens: what it then hears of it hears of once.
-    for ((i = 0; i < 200; i++)); do
-        lb 1 project set p1 "user.n=$i" >/dev/null
-        grep -q 'project-updated' "$work/monitor" && break
-    done
+    await project-updated change_project
     grep -q '"location":"node1"' "$work/monitor" ||
         fail "incus monitor hears nothing: $(cat "$work/monitor")"
 fi
@@ -105,9 +97,8 @@ for k in 1 2 3; do
     done &
     writers+=($!)
 done
-subscribers+=("${writers[@]}")
 await_said 30 "$first" during-
-"$top/contrib/kill" --quiet kill9 "$second" "$dir" || die "node$second isn't killed"
+fault kill9 "$second"
 touch "$work/killed"
 wait "${writers[@]}"
 lb "$first" project create after-kill >/dev/null || fail "no write after the leader died"
@@ -115,7 +106,7 @@ lb "$first" query /1.0/projects | grep -o 'projects/[a-z0-9-]*' | grep -v /defau
 for k in 1 2 3; do
     [[ $k -ne $second ]] || continue
     await_said 1 $k 'after-kill\|^closed'
-    [[ $(said $k '^closed') -eq 0 ]] || die "node$k: $(grep '^closed' "$work/heard$k")"
+    [[ $(times_heard $k '^closed') -eq 0 ]] || die "node$k: $(grep '^closed' "$work/heard$k")"
     await_said "$(wc -l <"$work/created")" $k project-created
     grep project-created "$work/heard$k" | grep -o 'projects/[a-z0-9-]*' | sort | diff "$work/created" - ||
         fail "node$k doesn't tell each change once"
@@ -128,6 +119,3 @@ done
 if [[ -e $work/monitor ]]; then
     await after-kill cat "$work/monitor"
 fi
-
-[[ $n_failed -eq 0 ]] || exit 1
-echo "each change is told on each member"

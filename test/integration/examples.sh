@@ -1,15 +1,13 @@
 #!/bin/bash
 # Every example of `lbctl ... --help` works as it is written, with the records that it names.
 set -u
-LBCTL=$(realpath "${LBCTL:-./lbctl}")
-LBSTATED=$(realpath "${LBSTATED:-./lbstated}")
-work=$(mktemp -d) || exit 1
-pid=
-trap '[[ -z $pid ]] || kill "$pid"; wait; rm -rf "$work"' EXIT
-mkdir -m 700 "$work/state"
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
+# shellcheck source=test/lib/help.bash
+. "$top/test/lib/help.bash"
 mkdir "$work/bin"
 ln -s "$LBCTL" "$work/bin/lbctl"
-export PATH=$work/bin:$PATH LBSTATE_SOCKET=$work/socket
+export PATH=$work/bin:$PATH LBSTATE_SOCKET=$work/node.sock
 cd "$work" || exit 1
 
 # What examples name and others may have taken away.
@@ -30,6 +28,7 @@ make_records() {
 
 # The example in the file $1 either needs the network lan and its records, or creates them.
 prepare_lan() {
+    grep -qE 'network create lan|lbctl address|lb setup' "$1" || return 0
     lbctl address delete lan 192.0.2.82
     lbctl lb delete lan 192.0.2.80
     if grep -q 'network create lan' "$1"; then
@@ -51,45 +50,37 @@ prepare_revision() {
     fi
 } </dev/null >/dev/null
 
-# Prints the file names of the examples of the command WORD... and those below it, each once.
+# Writes the examples of the command WORD... and those below it to files, each once.
 collect() {
-    local help command example
-    help=$(lbctl "$@" --help)
-    for command in $(sed -n '/^Commands:/,/^$/s/^  \([a-z-]*\).*/\1/p' <<<"$help"); do
+    local commands options example command
+    read_help lbctl "$@"
+    if [[ -n $example && -z ${seen[$example]-} ]]; then
+        seen[$example]=yes
+        printf '%s' "$example" >"examples/$((100 + ${#seen[@]}))"
+    fi
+    for command in "${commands[@]}"; do
         # `cluster` needs other servers, and `check` needs lbtrafficd, as in test/traffic. remotes.py
         # runs those of `remote` and `trust`. Behind `help` there is everything once more. `ui`
         # doesn't end.
         [[ $command == @(help|cluster|check|remote|trust|ui) ]] || collect "$@" "$command"
     done
-    example=$(sed -n '/^Example:/,/^$/s/^  //p' <<<"$help")
-    printf '%s\n' "$example" >"examples/$(cksum <<<"$example" | tr ' ' -)"
 }
 
-"$LBSTATED" --state-dir "$work/state" --socket "$work/socket" 2>"$work/log" &
-pid=$!
-until lbctl query /internal/ready >/dev/null 2>&1; do
-    kill -0 "$pid" 2>/dev/null || { cat "$work/log"; exit 1; }
-    sleep 0.1
-done
+serve node
 mkdir examples
+declare -A seen=()
 collect
-n=0
-n_failed=0
-if grep -w -e ssh -e scp -e curl examples/*; then
-    echo "these examples would contact other machines"
-    exit 1
-fi
-for example in examples/*; do
-    prepare_lan "$example"
-    make_records
-    prepare_revision "$example"
-    n=$((n + 1))
+((${#seen[@]} >= 40)) || die "only ${#seen[@]} examples were found"
+! grep -w -e ssh -e scp -e curl examples/* || die "these examples would contact other machines"
+make_records
+for file in examples/*; do
+    prepare_lan "$file"
+    prepare_revision "$file"
     # What `project switch` chooses counts for one example only.
-    if ! said=$(XDG_CONFIG_HOME=$work/config-$n sh -e "$example" </dev/null 2>&1); then
-        printf '%s\n%s\n' "$(<"$example")" "$said"
-        n_failed=$((n_failed + 1))
-    fi
+    XDG_CONFIG_HOME=$work/config-${file#*/} sh -e "$file" </dev/null >"$work/out" 2>&1 ||
+        fail "$(cat "$file" "$work/out")"
+    # Other commands take no record away.
+    [[ $(<"$file") != *@(delete|remove|rename|revert|edit|apply|import|setup|sql|query)* ]] || make_records
 done
-((n >= 40)) || { echo "only $n examples were found"; exit 1; }
-echo "$n examples, $n_failed failed"
-exit $((n_failed > 0))
+stop_daemon node
+echo "${#seen[@]} examples"

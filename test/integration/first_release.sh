@@ -1,9 +1,8 @@
 #!/bin/bash
 # Commands that were written for the first release have the results that they had there.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=test/integration/cluster_common.bash
-. "$top/test/integration/cluster_common.bash"
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
 
 # expect PATTERN ARGUMENT...: lbctl succeeds, and its whole output matches the glob PATTERN.
 expect() {
@@ -13,10 +12,7 @@ expect() {
     [[ $output == $1 ]] || fail "lbctl ${*:2} prints \"$output\", not \"$1\""
 }
 
-mkdir -p "$dir/node1"
-"$LBSTATED" --state-dir "$work/state" --socket "$dir/node1/unix.socket" 2>"$work/daemon.log" &
-extra=$!
-await default lb 1 query /1.0/projects
+cluster start -n 1 --loopback
 make_networks 1
 expect '' -q lb create ovn0 192.0.2.10 user.a=1 user.b=2 --description '- item'
 expect '' -q lb backend add ovn0 192.0.2.10 web 10.0.0.2 8080
@@ -61,4 +57,3 @@ try_kind forward forward 192.0.2.11 10.0.0.2
 expect "'- item" lb list ovn0 --columns d --format csv
 expect '- item' lb list ovn0 --columns d --format csv,raw
 expect $'DESCRIPTION\n- item' lb list ovn0 --columns d --format csv,raw,header
-((n_failed == 0))

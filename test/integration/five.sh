@@ -3,25 +3,21 @@
 # gives its vote away, to another failure domain if there is one; a dead member is replaced. Then
 # all five vote, and any two of them may die.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=test/integration/cluster_common.bash
-. "$top/test/integration/cluster_common.bash"
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
 
 # The numbers of the nodes whose roles, as node $1 lists them, hold the word $2.
 nodes_with() {
     lb "$1" cluster list --format csv --columns nr | sed -n "s/^node\([0-9]\),.*\<$2\>\([^-].*\)\?\$/\1/p"
 }
 
+list_voters() {
+    nodes_with "$1" database | sort | xargs
+}
+
 # await_voters K NODES...: until exactly these vote, as node K lists them.
 await_voters() {
-    local node=$1 now= i
-    shift
-    for ((i = 0; i < 600; i++)); do
-        now=$(nodes_with "$node" database | sort | xargs)
-        [[ $now == "$(printf '%s\n' "$@" | sort | xargs)" ]] && return
-        sleep 0.1
-    done
-    die "node$node lists the voters $now, not $*: $(lb "$node" cluster list)"
+    await "^$(printf '%s\n' "${@:2}" | sort | xargs)\$" list_voters "$1"
 }
 
 # write K N: a record by node K, for the two digits N.
@@ -30,22 +26,12 @@ write() {
     written+=("192.0.2.1$2")
 }
 
-# Each record is there, as node $1 tells.
 nothing_is_lost() {
-    local address
-    lb "$1" lb list ovn0 --format csv --columns l >"$work/list" || fail "node$1 doesn't list"
-    for address in "${written[@]}"; do
-        grep -qx "$address" "$work/list" || fail "node$1 doesn't have $address, which was acknowledged"
-    done
-}
-
-# fault COMMAND NODES: contrib/kill, by numbers with commas between them.
-fault() {
-    "$top/contrib/kill" --quiet "$1" "$2" "$dir" || die "$1 $2 can't be done"
+    has_load_balancers "$1" "${written[@]}"
 }
 
 written=()
-"$top/contrib/cluster" start -n 5 --voters 3 --loopback "$dir" >"$work/out" 2>&1 || die "$(cat "$work/out")"
+cluster start -n 5 --voters 3 --loopback
 make_networks 1
 await_voters 1 1 2 3
 await node4,database-standby lb 1 cluster list --format csv --columns nr
@@ -78,10 +64,7 @@ fault kill9 "$dies"
 await "^node$dies,.*OFFLINE" lb "$first" cluster list --format csv
 lb "$first" cluster remove --force "node$dies" >/dev/null || die "a dead member can't be removed"
 token=$(lb 4 cluster add node6 | tail -n 1)
-port=$(lb 4 cluster list --format csv | sed -n 's/^node4,https:\/\/[^,]*:\([0-9]*\),.*/\1/p')
-"$LBSTATED" --state-dir "$work/node6" --socket "$work/node6.sock" --join "$token" \
-    --cluster-address "127.0.0.1:$((port + 7))" >"$work/node6.log" 2>&1 &
-extra=$!
+start_daemon node6 --join "$token" --cluster-address "$(cluster_setting prefix).6:$(cluster_setting port)"
 await '^node6,.*database-standby.*ONLINE' lb 4 cluster list --format csv
 [[ $(lb 4 cluster list --format csv | grep -c ONLINE) -eq 5 ]] || fail "five members aren't online"
 
@@ -108,6 +91,3 @@ done
 for node in "${left[@]}"; do
     nothing_is_lost "$node"
 done
-
-[[ $n_failed -eq 0 ]] || exit 1
-echo "five members survive any two of them, and give away the votes of the dead"

@@ -1,19 +1,15 @@
 #!/bin/bash
 # The stock incus client's verbs for clusters, against four real daemons on the loopback network.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=test/integration/cluster_common.bash
-. "$top/test/integration/cluster_common.bash"
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
 
-if ! command -v incus >/dev/null; then
-    echo "the incus client isn't installed"
-    exit 77
-fi
+need_tool incus
 export INCUS_SOCKET=$dir/node2/unix.socket INCUS_CONF=$work/incus
 
 # ok ARGUMENT...: incus cluster, which must succeed; its output.
 ok() {
-    timeout 60 incus cluster "$@" 2>"$work/err" || fail "incus cluster $* fails: $(cat "$work/err")"
+    timeout "$wait_s" incus cluster "$@" 2>"$work/err" || fail "incus cluster $* fails: $(cat "$work/err")"
 }
 
 # prints WORDS ARGUMENT...: a line of what it prints is just that.
@@ -28,14 +24,14 @@ prints() {
 refused() {
     local words=$1
     shift
-    timeout 60 incus cluster "$@" >"$work/out" 2>&1 && fail "incus cluster $* succeeds"
+    timeout "$wait_s" incus cluster "$@" >"$work/out" 2>&1 && fail "incus cluster $* succeeds"
     grep -qF -- "$words" "$work/out" || fail "incus cluster $* doesn't say \"$words\": $(cat "$work/out")"
 }
 
-"$top/contrib/cluster" start -n 4 --loopback "$dir" >"$work/out" 2>&1 || die "$(cat "$work/out")"
+cluster start -n 4 --loopback
 
 count_online() {
-    ok list -f csv | grep -c ',ONLINE,Fully operational$'
+    timeout "$wait_s" incus cluster list -f csv | grep -c ',ONLINE,Fully operational$'
 }
 await '^4$' count_online
 prints 'server_name: node3' show node3
@@ -74,10 +70,7 @@ ok revoke-token node7 >/dev/null
 refused 'No cluster join token for member node7' revoke-token node7
 
 prints 'Member node5 removed' remove node5
-"$top/contrib/kill" --quiet kill9 3 "$dir" || die "node3 isn't killed"
+fault kill9 3
 echo yes | ok remove --force node3 >/dev/null
 ok list -f csv | cut -d, -f1 | xargs | grep -qx 'node1 node2' ||
     fail "not node1 and node2 are left: $(ok list -f csv)"
-
-[[ $n_failed -eq 0 ]] || exit 1
-echo "the incus client does with a cluster what it should"

@@ -2,38 +2,24 @@
 # Deletes, empties and cuts files of a state directory. The start names each loss, and the next step
 # in its message works.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=test/integration/cluster_common.bash
-. "$top/test/integration/cluster_common.bash"
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
 
 state=$work/state
-log=$work/subject.log
 
 ask() {
-    timeout 60 "$LBCTL" --socket "$work/socket" "$@" </dev/null
+    lb subject "$@" </dev/null
 }
 
 start() {
-    "$LBSTATED" --state-dir "$state" --socket "$work/socket" >"$log" 2>&1 &
-    extra=$!
+    start_daemon subject --state-dir "$state"
     await '^default' ask project list --format csv
-}
-
-crash() {
-    kill -KILL "$extra"
-    wait "$extra" 2>/dev/null
-    extra=
-}
-
-logged() {
-    grep -q -- "$1" "$log" || die "the log doesn't say \"$1\""
 }
 
 # refuses WORDS
 refuses() {
-    timeout 60 "$LBSTATED" --state-dir "$state" --socket "$work/socket" >"$log" 2>&1
-    [[ $? == 1 ]] || die "it doesn't refuse to start with \"$1\""
-    logged "$1"
+    daemon_exits 1 subject --state-dir "$state"
+    logged subject "$1"
 }
 
 # serves PROJECTS: it starts with exactly these projects, and takes a write.
@@ -43,19 +29,12 @@ serves() {
     projects=$(ask project list --format csv | grep -o '^p[0-9]' | xargs)
     [[ $projects == "$1" ]] || die "it has the projects \"$projects\" instead of \"$1\""
     ask project set default "user.write=$((++n_writes))" || die "it takes no write"
-    crash
+    kill_daemon subject
 }
 n_writes=0
 
-cluster() {
-    "$top/contrib/cluster" "$@" "$dir" >"$log" 2>&1 || die "contrib/cluster $* fails"
-}
-
 recover() {
-    # Only whole stacks name the engine in what it leaks there (test/lsan.supp).
-    ASAN_OPTIONS=${ASAN_OPTIONS-}:fast_unwind_on_malloc=0 timeout 120 \
-        "$LBSTATED" --recover --accept-loss --yes --state-dir "$state" >"$log" 2>&1 ||
-        die "the recovery fails"
+    must recover_state "$state" --accept-loss --yes
 }
 
 # loses PROJECTS: the start names a loss, and the recovery leaves these projects.
@@ -83,7 +62,7 @@ begin() {
 for project in p1 p2 p3 p4; do
     start
     ask project create "$project" >/dev/null || die "$project can't be made"
-    crash
+    kill_daemon subject
 done
 closed=("$state"/engine/0*)
 mv "$state" "$work/killed"
@@ -117,12 +96,12 @@ begin "files without records are lost"
 rm -f "$state"/{lock,engine/committed,engine/metadata1,engine/open-2}
 spoil member.pem 100
 serves "p1 p2 p3 p4"
-logged 'metadata1 and metadata2 is lost'
+logged subject 'metadata1 and metadata2 is lost'
 
 begin "node.json is empty"
 spoil node.json 0
 serves "p1 p2 p3 p4"
-logged 'node.json was missing'
+logged subject 'node.json was missing'
 cmp "$state/node.json" "$work/killed/node.json" || fail "the server has another identity"
 
 cluster start -n 3 --loopback
@@ -163,22 +142,20 @@ recover
 rm "$state"/{cluster.json,node.json}
 start
 await '^node2,' ask cluster list --format csv
-crash
+kill_daemon subject
 rm "$state/member.pem"
 start
-logged 'member.pem is missing.*lbctl cluster rotate-key'
+logged subject 'member.pem is missing.*lbctl cluster rotate-key'
 await '^node2,.*ONLINE' ask cluster list --format csv
 ask cluster rotate-key || die "the key can't be replaced"
-crash
+kill_daemon subject
 rm "$state/node.json" # Rebuilding it needs a key that the cluster knows.
 serves p1
 for file in cluster.json node.json; do
     rm "$state"/{member.pem,"$file"}
     start
     await '^node2,.*ONLINE' ask cluster list --format csv
-    logged 'lbctl cluster rotate-key'
+    logged subject 'lbctl cluster rotate-key'
     ask cluster rotate-key || die "the key can't be replaced"
-    crash
+    kill_daemon subject
 done
-
-((n_failed == 0))

@@ -1,9 +1,8 @@
 #!/bin/bash
 # The setting metrics-address: the metrics over TCP, and nothing else there.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=test/integration/cluster_common.bash
-. "$top/test/integration/cluster_common.bash"
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
 
 # asks CODE WORDS ARGUMENT...: what curl gets.
 asks() {
@@ -14,10 +13,7 @@ asks() {
     grep -q -- "$words" <<<"$said" || fail "$* doesn't get \"$words\", but: ${said:0:200}"
 }
 
-"$LBSTATED" --state-dir "$work/state" --socket "$work/sock" --metrics-address=127.0.0.1:0 \
-    >"$work/node.log" 2>&1 &
-extra=$!
-await '"status_code":200' curl -s --unix-socket "$work/sock" http://x/internal/ready
+serve node --metrics-address=127.0.0.1:0
 port=$(sed -n 's/.*"Serving metrics","address":"127.0.0.1:\([0-9]*\)".*/\1/p' "$work/node.log")
 [[ -n $port ]] || die "the log has no port"
 at=http://127.0.0.1:$port
@@ -31,7 +27,7 @@ asks 405 'Metrics can only be read' -X DELETE "$at/metrics"
 asks 413 '' -d 'a body' "$at/metrics"
 
 # doc/metrics.md lists each metric with its type and the text of its HELP line. A leader has all.
-"$LBCTL" --socket "$work/sock" cluster enable n1 "127.$((RANDOM % 200 + 20)).$((RANDOM % 250)).1:$port" ||
+lb node cluster enable n1 "127.$((RANDOM % 200 + 20)).$((RANDOM % 250)).1:$port" ||
     die "the cluster can't be enabled"
 await '^lbstate_cluster_member_healthy{member="n1"} 1$' curl -s --max-time 120 "$at/metrics"
 curl -s --max-time 120 "$at/metrics" |
@@ -48,16 +44,8 @@ done
 asks 200 '^lbstate_ready 1$' "$at/metrics"
 
 # The port is in use: that may pass.
-rc=0
-timeout 120 "$LBSTATED" --state-dir "$work/other" --socket "$work/other.sock" \
-    --metrics-address="127.0.0.1:$port" >"$work/other.log" 2>&1 || rc=$?
-[[ $rc -eq 75 ]] || fail "with a port in use it ends with $rc"
-grep -q "metrics-address: Failed listening on 127.0.0.1:$port: Address already in use" \
-    "$work/other.log" || fail "it isn't told: $(tail -n 1 "$work/other.log")"
+daemon_exits 75 other --metrics-address="127.0.0.1:$port"
+logged other "metrics-address: Failed listening on 127.0.0.1:$port: Address already in use"
 grep -q '"message":"Serving"' "$work/other.log" && fail "it says that it serves"
 
-kill -TERM "$extra"
-wait "$extra" || fail "it ends with $?"
-extra=
-
-[[ $n_failed -eq 0 ]]
+stop_daemon node

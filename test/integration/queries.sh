@@ -2,9 +2,8 @@
 # Three real daemons, whose administrators ask what never ends, all at once: each is told so at its
 # deadline, while load balancers are written as ever, and the leader goes on leading.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=test/integration/cluster_common.bash
-. "$top/test/integration/cluster_common.bash"
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
 
 # Voters that wait for 3 s before they elect, so that a machine with other work costs nobody the lead.
 mkdir "$work/bin"
@@ -26,7 +25,7 @@ ask() {
     grep -q -- "$2" <<<"$said" || echo "node$1 answers \"$3\" with: ${said:0:500}" >>"$work/wrong"
 }
 
-"$top/contrib/cluster" start -n 3 --loopback "$dir" >"$work/out" 2>&1 || die "$(cat "$work/out")"
+cluster start -n 3 --loopback
 await 'Survives 1 more failure' lb 3 cluster list
 make_networks 1
 first=$(leader 1)
@@ -84,10 +83,9 @@ done
 
 # -- Without a majority: what a member has itself -----------------------------------------------
 
-"$top/contrib/kill" --quiet kill9 1,2 "$dir" || die "two nodes aren't killed"
+fault kill9 1,2
 ask 3 '"rows":\[\[3\]\]' "SELECT count(*) FROM config WHERE key LIKE 'user.k%'" '?consistency=local'
-curl -s --unix-socket "$dir/node3/unix.socket" 'http://x/internal/sql?database=global&consistency=local' |
+request 3 '/internal/sql?database=global&consistency=local' |
     grep -q "user.k3" || fail "node3 doesn't dump its own copy"
 
 [[ ! -e $work/wrong ]] || fail "$(cat "$work/wrong")"
-((n_failed == 0))

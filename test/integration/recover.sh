@@ -3,22 +3,19 @@
 # the longest log becomes the cluster with all that was acknowledged. Those that were given up come
 # back with their old disks and are turned away, then join anew with empty ones.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=test/integration/cluster_common.bash
-. "$top/test/integration/cluster_common.bash"
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
 
 # recover K ARGUMENT...: lbstated --recover on node K's state directory.
 recover() {
-    local node=$1
-    shift
-    # Only whole stacks name the engine in what it leaks there (test/lsan.supp).
-    ASAN_OPTIONS=${ASAN_OPTIONS-}:fast_unwind_on_malloc=0 timeout 120 \
-        "$LBSTATED" --recover --state-dir "$dir/node$node/state" "$@" </dev/null >"$work/out" 2>&1
+    recover_state "$dir/node$1/state" "${@:2}" </dev/null >"$work/out" 2>&1
 }
 
-# said WORDS: by the last command with its output in $work/out.
-said() {
-    grep -qF -- "$1" "$work/out" || fail "it doesn't say \"$1\", but: $(cat "$work/out")"
+# is_refused_without_leader K OTHER ARGUMENT...: the recovery of node K is refused. False while node
+# OTHER still reports the dead leader.
+is_refused_without_leader() {
+    recover "$1" "${@:3}" && die "node$1 is recovered: $(<"$work/out")"
+    ! grep -q "as node$2 reports" "$work/out"
 }
 
 # write K FROM TO: records, acknowledged by node K.
@@ -30,25 +27,8 @@ write() {
     done
 }
 
-# Each record is there, as node $1 tells.
 nothing_is_lost() {
-    local address
-    lb "$1" lb list ovn0 --format csv --columns l >"$work/list" || fail "node$1 doesn't list"
-    for address in "${written[@]}"; do
-        grep -qx "$address" "$work/list" || fail "node$1 doesn't have $address, which was acknowledged"
-    done
-}
-
-fault() {
-    "$top/contrib/kill" --quiet "$1" "$2" "$dir" || die "$1 $2 can't be done"
-}
-
-cluster() {
-    "$top/contrib/cluster" "$@" >"$work/out" 2>&1 || die "contrib/cluster $*: $(cat "$work/out")"
-}
-
-serves() {
-    await '"status_code":200' curl -s --unix-socket "$dir/node$1/unix.socket" http://x/internal/ready
+    has_load_balancers "$1" "${written[@]}"
 }
 
 # come_back NODES: with their old disks, at once. Each is told, and stays away.
@@ -57,7 +37,7 @@ come_back() {
     fault start "$1"
     for k in ${1//,/ }; do
         await 'This node was removed from its cluster.*lbstated --reinstate' cat "$dir/node$k/log"
-        cluster stop-node "$k" "$dir"
+        cluster stop-node "$k"
     done
 }
 
@@ -65,19 +45,19 @@ come_back() {
 join() {
     rm -rf "$dir/node$1/state"
     lb "$2" cluster add "node$1" | tail -n 1 >"$dir/node$1/token"
-    "$top/contrib/cluster" start-node "$1" "$dir" >/dev/null 2>&1
+    cluster start-node "$1"
     await "^node$1,.*ONLINE" lb "$2" cluster list --format csv
 }
 
 # history_of K: the id of the history that the revisions of node K belong to.
 history_of() {
-    curl -si --unix-socket "$dir/node$1/unix.socket" http://x/1.0/projects/default | tr -d '\r' | sed -n 's/^Lbstate-History: //p'
+    request "$1" /1.0/projects/default --include | tr -d '\r' | sed -n 's/^Lbstate-History: //p'
 }
 
 # -- Four: two of the three voters are lost -----------------------------------------------------
 
 written=()
-cluster start -n 4 --loopback "$dir"
+cluster start -n 4 --loopback
 make_networks 1
 write 1 10 29
 lb 1 cluster add late >/dev/null || die "there is no join token"
@@ -86,25 +66,22 @@ history=$(history_of 3)
 fault kill9 1,2
 recover 3 --yes && fail "a node that runs is recovered"
 said 'Stop the service first'
-cluster stop-node 3 "$dir"
+cluster stop-node 3
 before=$(cd "$dir/node3/state" && find . -type f ! -name lock -exec md5sum {} + | sort)
 # node4 answers and has no vote, so that node3 can't be elected.
-recover 3 && fail "nobody said yes"
-while grep -q 'as node4 reports' "$work/out"; do # That node1 leads, until it misses it.
-    recover 3 && fail "nobody said yes"
-done
+eventually is_refused_without_leader 3 4 || die "node4 still reports a leader"
 said 'Nothing was changed'
 said 'node4: the log goes to entry'
 said 'node1: doesn'
 grep -E 'answer at ([^ ]+): \1' "$work/out" && fail "an address is named twice"
 said '20 load balancers'
-said 'Given up: node1, node2, node4.'
+said 'Given up: node1, node2, node4\.'
 [[ $(cd "$dir/node3/state" && find . -type f ! -name lock -exec md5sum {} + | sort) == "$before" ]] ||
     fail "something was changed: $(ls -R "$dir/node3/state")"
-cluster stop-node 4 "$dir"
+cluster stop-node 4
 recover 3 --yes || die "node3 can't be recovered: $(cat "$work/out")"
-cluster start-node 3 "$dir"
-serves 3
+cluster start-node 3
+await_ready 3
 await '^node3,.*database-leader' lb 3 cluster list --format csv
 nothing_is_lost 3
 new=$(history_of 3)
@@ -118,36 +95,33 @@ join 1 3
 join 2 3
 await 'Survives 1 more failure' lb 3 cluster list
 write 1 32 33
-serves 2
+await_ready 2
 for k in 1 2 3; do
     nothing_is_lost "$k"
 done
-cluster stop "$dir"
-rm -rf "$dir"
+cluster stop
 
 # -- Five: three are lost, and one of the others has more ----------------------------------------
 
 written=()
-cluster start -n 5 --loopback "$dir"
+dir=$work/five
+cluster start -n 5 --loopback
 make_networks 1
 write 1 10 14
-cluster stop-node 4 "$dir"
+cluster stop-node 4
 write 2 15 19
 await '^node5,.*ONLINE' lb 5 cluster list --format csv
 fault kill9 1,2,3
-recover 4 --yes && fail "node4 is recovered, though node5 has more"
-while grep -q 'as node5 reports' "$work/out"; do # That node1 leads, until it misses it.
-    recover 4 --yes && fail "node4 is recovered, though node5 has more"
-done
+eventually is_refused_without_leader 4 5 --yes || die "node5 still reports a leader"
 said 'node5 has a longer log'
-cluster stop-node 5 "$dir"
+cluster stop-node 5
 # A member that node5 was told of, though its log lacks the record: no other may ever get the id.
 printf -v pin '%064d' 0
 sed -i -e 's/"checksum":"[0-9a-f]*",//' -e "s/],\"tokens\"/,{\"id\":90,\"name\":\"lost\",\"address\":\"127.0.0.1:1\",\
 \"raft_address\":\"@lost\",\"pin\":\"$pin\"}&/" "$dir/node5/state/cluster.json"
 recover 5 --yes || die "node5 can't be recovered: $(cat "$work/out")"
-cluster start-node 5 "$dir"
-serves 5
+cluster start-node 5
+await_ready 5
 nothing_is_lost 5
 come_back 1,2,3,4
 join 4 5
@@ -158,10 +132,8 @@ grep -q '"id":91,"name":"node4"' "$dir/node5/state/cluster.json" ||
     fail "node4 doesn't have the next id: $(cat "$dir/node5/state/cluster.json")"
 
 # Its log is damaged, but the others have all of it.
-cluster stop-node 4 "$dir"
+cluster stop-node 4
 rm "$dir"/node4/state/engine/metadata?
 await 'database-leader' lb 5 cluster list
 recover 4 --yes --accept-loss && fail "a member of a cluster that lives is recovered"
 said 'The cluster has a leader'
-
-[[ $n_failed -eq 0 ]]

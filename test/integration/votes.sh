@@ -7,16 +7,14 @@
 #
 # Up to three MOMENTS (2) are tried on one cluster, whose size follows from SEED; more are shared
 # between both sizes. Prints how long no write was acknowledged each time. It asserts only that there
-# is one within a minute, because a busy machine may be slow.
+# is one within two minutes, because a busy machine may be slow.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=test/integration/cluster_common.bash
-. "$top/test/integration/cluster_common.bash"
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
 
 moments=${1:-2}
 seed=${2:-$((SRANDOM % 32768))}
 RANDOM=$seed
-limit_s=60
 writer=
 
 stop_writer() {
@@ -34,26 +32,21 @@ write_on() {
     local code
     while :; do
         n_written=$((n_written + 1))
-        code=$(curl -s -o /dev/null -w '%{http_code}' --max-time "$limit_s" \
+        code=$(curl -s -o /dev/null -w '%{http_code}' --max-time "$wait_s" \
             --unix-socket "$dir/node$1/unix.socket" -X PATCH \
             -d "{\"config\":{\"user.number\":\"$n_written\"}}" http://x/1.0/networks/up)
         [[ $code != 200 ]] || echo "$(now_ms) $n_written"
     done >>"$work/writes"
 }
 
-n_writes() {
-    wc -l <"$work/writes"
+has_writes() {
+    (($(wc -l <"$work/writes") >= $1))
 }
 
 # Another write is acknowledged, though it was begun after this call.
 await_write() {
-    local before i
-    before=$(n_writes)
-    for ((i = 0; i < limit_s * 20; i++)); do
-        [[ $(n_writes) -ge $((before + 2)) ]] && return
-        sleep 0.05
-    done
-    die "$1: no write is acknowledged any more (seed $seed): $(lb "$witness" cluster list 2>&1)"
+    eventually has_writes $(($(wc -l <"$work/writes") + 2)) ||
+        die "$1: no write is acknowledged any more (seed $seed): $(lb "$witness" cluster list 2>&1)"
 }
 
 # All N members are there, and as many as should vote.
@@ -66,21 +59,16 @@ is_whole() {
 
 # Brings node $victim back, and undoes the order on node $target.
 mend() {
-    local i
-    "$top/contrib/cluster" start-node "$victim" "$dir" >"$work/out" 2>&1 || die "$(cat "$work/out")"
+    cluster start-node "$victim"
     if [[ $order == evacuate ]]; then
         lb "$witness" cluster restore "node$target" >/dev/null || die "node$target can't be restored"
     elif [[ $rc -eq 0 ]]; then
         # A node that was removed joins anew, with an empty state directory.
-        "$top/contrib/cluster" stop-node "$target" "$dir" >"$work/out" 2>&1
+        cluster stop-node "$target"
         rm -rf "$dir/node$target/state" "$dir/node$target/member" "$dir/node$target/down"
-        "$top/contrib/cluster" start "$dir" >"$work/out" 2>&1 || die "$(cat "$work/out")"
+        cluster start
     fi
-    for ((i = 0; i < limit_s * 5; i++)); do
-        is_whole && return
-        sleep 0.2
-    done
-    die "the cluster isn't whole again (seed $seed): $(lb "$witness" cluster list 2>&1)"
+    eventually is_whole || die "the cluster isn't whole again (seed $seed): $(lb "$witness" cluster list 2>&1)"
 }
 
 # Chooses who dies, who gives up its vote, who is asked, what is done, and when.
@@ -101,15 +89,10 @@ draw() {
     fi
 }
 
-kill_victim() {
-    "$top/contrib/kill" --quiet kill9 "$victim" "$dir" || die "node$victim can't be killed"
-}
-
 # Its exit code is in $rc, its words in $work/order.
 give_order() {
     rc=0
-    timeout "$limit_s" "$LBCTL" --socket "$dir/node$witness/unix.socket" cluster "$order" "node$target" \
-        >"$work/order" 2>&1 || rc=$?
+    lb "$witness" cluster "$order" "node$target" >"$work/order" 2>&1 || rc=$?
 }
 
 wait_ms() {
@@ -140,15 +123,13 @@ moment() {
     await_write "before the death"
     started_ms=$(now_ms)
     if [[ $offset_ms -gt 0 ]]; then
-        kill_victim
+        fault kill9 "$victim"
         wait_ms "$offset_ms"
         give_order
     else
-        (wait_ms $((-offset_ms)) && kill_victim) &
-        extra=$!
+        (wait_ms $((-offset_ms)) && fault kill9 "$victim") &
         give_order
-        wait "$extra" || exit 1
-        extra=
+        wait $! || exit 1
     fi
     await_write "after $order node$target around the death of node$victim"
     took_ms=$(($(now_ms) - started_ms))
@@ -174,7 +155,7 @@ run() {
     n_written=0
     dir=$work/cluster$n
     [[ $2 -gt 0 ]] || return 0
-    "$top/contrib/cluster" start -n "$n" --loopback "$dir" >"$work/out" 2>&1 || die "$(cat "$work/out")"
+    cluster start -n "$n" --loopback
     lb 1 network create up --type=physical parent=eth0 >/dev/null || die "the network can't be made"
     # A dead member is replaced sooner, and less time is spent on waiting for that.
     lb 1 query -X PATCH -d '{"config":{"cluster.offline_threshold":"2"}}' /1.0 >/dev/null ||
@@ -182,10 +163,9 @@ run() {
     for ((i = 0; i < $2; i++)); do
         moment
     done
-    "$top/contrib/cluster" stop "$dir" >"$work/out" 2>&1 || fail "$(cat "$work/out")"
+    cluster stop
 }
 
-trap 'stop_writer; clean_up' EXIT
 pauses=()
 echo "seed $seed"
 if [[ $moments -le 3 ]]; then
@@ -197,4 +177,3 @@ fi
 printf '%s\n' "${pauses[@]}" | sort -n |
     awk '{ ms[NR] = $1 } END { printf "%d moments; no write for %d ms in the median, %d ms at most\n",
         NR, ms[int((NR + 1) / 2)], ms[NR] }'
-[[ $n_failed -eq 0 ]] || exit 1

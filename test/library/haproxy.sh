@@ -3,25 +3,16 @@
 set -u
 PATH=$PATH:/usr/sbin:/sbin
 if [[ ${1:-} != inside ]]; then
-    command -v haproxy >/dev/null || { echo "haproxy is missing; contrib/setup installs it"; exit 1; }
+    command -v haproxy >/dev/null || { echo "haproxy isn't installed"; exit 77; }
     for flags in -n -rn; do
         unshare "$flags" true 2>/dev/null && exec unshare "$flags" "$0" inside
     done
     echo "this user can't create a network namespace"
     exit 77
 fi
-top=$(cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=test/integration/cluster_common.bash
-. "$top/test/integration/cluster_common.bash"
-export LBSTATE_SOCKET=$work/socket
-children=()
-
-end_children() {
-    [[ ${#children[@]} -eq 0 ]] || kill "${children[@]}" 2>/dev/null
-    wait
-    clean_up
-}
-trap end_children EXIT
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
+export LBSTATE_SOCKET=$work/node.sock
 
 # send METHOD PATH [BODY]
 send() {
@@ -77,11 +68,8 @@ END
 : >"$work/lbstate.cfg"
 haproxy -W -db -f "$work/base.cfg" -f "$work/lbstate.cfg" -S "$work/master" >"$work/haproxy.log" 2>&1 &
 haproxy=$!
-children+=("$haproxy")
-"$LBSTATED" --state-dir "$work/state" --socket "$work/socket" 2>"$work/lbstated.log" &
-children+=($!)
+serve node
 await '^10.0.0.11:8080$' fetch 10.0.0.11:8080
-await '"revision"' "$LBCTL" query /2.0
 
 send POST networks '{"name": "up", "type": "physical", "config": {"parent": "eth0",
     "ipv4.gateway": "192.0.2.1/24", "ipv4.ovn.ranges": "192.0.2.100-192.0.2.200",
@@ -96,7 +84,7 @@ cat >"$work/reload" <<'END'
 #!/bin/sh
 workers() { grep -c 'New worker' "$2"; }
 before=$(workers "$@")
-for _ in $(seq 600); do
+for _ in $(seq 1200); do
     kill -USR2 "$1" || exit 1
     sleep 0.1
     [ "$(workers "$@")" = "$before" ] || exit 0
@@ -105,7 +93,6 @@ exit 1
 END
 contrib/haproxy/lbstate-haproxy "$work/lbstate.cfg" sh "$work/reload" "$haproxy" "$work/haproxy.log" \
     2>"$work/example.log" &
-children+=($!)
 
 await '^4 10.0.0.11:8080$' pages 4 198.51.100.10
 for case in 91=10.0.0.11:8080 8081=10.0.0.11:8081 8082=10.0.0.11:8082 \
@@ -126,4 +113,3 @@ await '^fd42::11:8080$' fetch '[2001:db8:5::10]'
 send DELETE networks/ovn0/load-balancers/198.51.100.10
 await '(7)' fetch 198.51.100.10
 await '^fd42::11:8080$' fetch '[2001:db8:5::10]'
-((n_failed == 0))

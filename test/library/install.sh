@@ -1,9 +1,9 @@
 #!/bin/bash
 # The installed library: its symbols, its headers in C and C++, and programs of the first release.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=test/integration/cluster_common.bash
-. "$top/test/integration/cluster_common.bash"
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
+need_tool clang
 released=$top/test/library/released
 
 # Prints the names of the functions in the headers $@.
@@ -40,15 +40,11 @@ for header in "$headers"/*.h; do
         fail "$header doesn't compile alone"
 done
 
-"$LBSTATED" --state-dir "$work/state" --socket "$work/socket" 2>"$work/lbstated.log" &
-extra=$!
-disown
-await default "$LBCTL" --socket "$work/socket" project list
+serve node
 for program in old new cxx; do
     "${cc[@]}" -o "$work/$program" "$work/$program.o" "${flags[@]}" || die "$program doesn't build"
-    "$work/$program" "$work/socket" >"$work/$program.out" || die "$program doesn't run"
+    "$work/$program" "$work/node.sock" >"$work/$program.out" || die "$program doesn't run"
     diff "$work/old.out" "$work/$program.out" || fail "the ABI has changed for $program"
 done
 [[ $(tail -n 2 "$work/old.out") == $'200 ["/1.0/projects/default"]\n2 404' ]] ||
     fail "the released program got: $(tail -n 2 "$work/old.out")"
-((n_failed == 0))

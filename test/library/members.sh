@@ -2,34 +2,30 @@
 # A watch changes its member in the middle of transactions, and `lbctl watch` waits for its own.
 # Both see each revision once, in order and whole.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
-# shellcheck source=test/integration/cluster_common.bash
-. "$top/test/integration/cluster_common.bash"
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
 unset LBSTATE_PROJECT
 export XDG_CONFIG_HOME=/nonexistent
-children=()
-
-end_children() {
-    [[ ${#children[@]} -eq 0 ]] || kill "${children[@]}" 2>/dev/null
-    clean_up
-}
-trap end_children EXIT
 
 # same WHAT FOUND EXPECTED
 same() {
     [[ $2 == "$3" ]] || fail "$1: found \"$2\", expected \"$3\""
 }
 
-# pair N: creates the projects aN and bN in one transaction. 409: an earlier try was applied.
+# is_applied BODY: sends the transaction. 409: an earlier try was applied.
+is_applied() {
+    local status
+    status=$(request 3 /2.0/transactions -o /dev/null -w '%{http_code}' -d "$1")
+    [[ $status != 40[04] ]] || die "the transaction was refused with $status"
+    [[ $status == 200 || $status == 409 ]]
+}
+
+# pair N: creates the projects aN and bN in one transaction.
 pair() {
-    local create='{"op": "create", "kind": "project", "record": {"name": "%s"}}' body status=
+    local create='{"op": "create", "kind": "project", "record": {"name": "%s"}}' body
     # shellcheck disable=SC2059
     printf -v body "{\"operations\": [$create, $create]}" "a$1" "b$1"
-    until [[ $status == 200 || $status == 409 ]]; do
-        status=$(curl -s -o /dev/null -w '%{http_code}' --unix-socket "$dir/node3/unix.socket" \
-            -d "$body" http://lbstate/2.0/transactions)
-        [[ $status != 40[04] ]] || die "the transaction was refused with $status"
-    done
+    eventually is_applied "$body" || die "the transaction $1 isn't applied"
 }
 
 # pairs FIRST LAST
@@ -39,26 +35,24 @@ pairs() {
     done
 }
 
-"$top/contrib/cluster" start -n 3 --loopback "$dir" >"$work/out" 2>&1 || die "$(cat "$work/out")"
+cluster start -n 3 --loopback
 await 'Survives 1 more failure' lb 3 cluster list
 test/library/follow "$dir"/node{1,2,3}/unix.socket >"$work/followed" &
-children+=($!)
 "$LBCTL" --socket "$dir/node1/unix.socket" watch --all-projects --kind project --since 0 \
     >"$work/watched" 2>"$work/notes" &
 watcher=$!
-children+=("$watcher")
 await '^all [0-9]* default$' cat "$work/followed"
 await ' create project default' cat "$work/watched"
 
 for k in 1 2; do
     pairs $((k * 20 - 19)) $((k * 20 - 15))
-    "$top/contrib/cluster" stop-node "$k" "$dir" >/dev/null &
+    cluster stop-node "$k" &
     pairs $((k * 20 - 14)) $((k * 20 - 5))
     wait $! || die "node$k doesn't stop"
     pairs $((k * 20 - 4)) $((k * 20))
     await " b$((k * 20))\$" cat "$work/followed"
     grep -q "^lost .*/node$k/" "$work/followed" || fail "the loss of node$k wasn't reported"
-    "$top/contrib/cluster" start-node "$k" "$dir" >/dev/null || die "node$k doesn't start"
+    cluster start-node "$k"
     await 'Survives 1 more failure' lb "$k" cluster list
 done
 await ' b40$' cat "$work/watched"
@@ -95,4 +89,3 @@ lb 1 watch --since 0 >/dev/full 2>/dev/null
 same "the exit code with a full disk" $? 1
 lb 9 watch 2>/dev/null
 same "the exit code without a daemon" $? 3
-((n_failed == 0))

@@ -9,9 +9,8 @@ if [[ ${1-} != --inside ]]; then
     exec "${namespace[@]}" "$0" --inside
 fi
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=test/procedures/machines.bash
-. "$top/test/procedures/machines.bash"
+. "$(dirname "$0")/machines.bash"
 
 # extract DOCUMENT PATTERN: writes the indented or fenced blocks of the matching sections to the
 # files "$work/blocks/SECTION NUMBER".
@@ -39,7 +38,7 @@ sys.exit(subprocess.call(sys.argv[1:], stdin=terminal))' "$@"
 # block MACHINE SECTION NUMBER: runs it up to the first command that fails. All machines share the
 # working directory, as if files were copied between them.
 block() {
-    local commands
+    local commands prelude
     # shellcheck disable=SC2016 # The shell of the block expands the variable.
     commands=$(sed -E 's,/var/lib|/etc/lbstate,"${machine:?}"&,g' "$work/blocks/$2 $3") || return
     if grep -E "[ =<>@']/" <<<"${commands//\/dev\/null/}" | grep -v "^ *sed .*'/^"; then
@@ -47,7 +46,8 @@ block() {
         return 1
     fi
     touch "$work/done/$2 $3"
-    (cd "$work/home" && on "$1" answer_yes bash -ec ". \"\$0\"; $commands" "$top/test/procedures/stand_ins.bash")
+    printf -v prelude '. %q; ' "$top"/test/{lib/checks,lib/daemons,procedures/stand_ins}.bash
+    (cd "$work/home" && work=$work on "$1" answer_yes bash -ec "$prelude$commands")
 }
 
 # provide FILE LINE...: the file in /etc begins with these lines, within the namespace.
@@ -85,7 +85,7 @@ upgrade() {
     old=$("$top/test/upgrade/build-release")
     case $? in
     0) ;;
-    77) old=$LBSTATE_BUILD && echo "without the git history, this build replaces itself" ;;
+    77) old=$LBSTATE_BUILD && leave_out "the previous release needs the git history" ;;
     *) die "the previous release can't be built" ;;
     esac
     renew n1
@@ -95,7 +95,7 @@ upgrade() {
     ln -s "$LBSTATE_BUILD" "$work/home/lbstate_new.deb"
     must block n1 Backup 2
     must block n1 Upgrade 1
-    [[ /proc/$(<"$work/n1/pid")/exe -ef $LBSTATED ]] || die "the old release still runs"
+    [[ /proc/$(pid_of n1)/exe -ef $LBSTATED ]] || die "the old release still runs"
     write n1 b
     has n1 a b
     use_release "$old" n1
@@ -105,7 +105,7 @@ upgrade() {
 
 recover_n3() {
     start n3
-    must eventually test -S "$work/n3/socket"
+    await_socket n3
     refuses 'n3: the log goes to entry' block n3 'A majority is lost for good' 1
     must block n3 'A majority is lost for good' 2
     write n3 b
@@ -132,7 +132,7 @@ majority_lost() {
 undo() {
     recover_n3
     must block n3 'Undo a recovery' 1
-    must eventually test -S "$work/n3/socket"
+    await_socket n3
     must block n1 'Undo a recovery' 2
     must block n2 'Undo a recovery' 2
     is_healthy n1
@@ -171,7 +171,7 @@ damaged_log() {
     place=$(grep -Habo damaged-record "$(state_of n1)"/engine/0* | head -n 1)
     printf X | dd of="${place%%:*}" bs=1 seek="$(cut -d: -f2 <<<"$place")" conv=notrunc status=none
     ! on n1 systemctl start lbstated || die "a damaged log is served"
-    logs n1 'The log is damaged'
+    await_log n1 'The log is damaged'
     must block n1 'Damaged log' 1
     write n1 b
     has n1 a b
@@ -203,7 +203,7 @@ all_machines_lost() {
     start n1 n2 n3
     write n3 b
     must block n3 Backup 1
-    awaits '"b"' on n3 lbctl query '/1.0/projects/b?consistency=local'
+    await '"b"' on n3 lbctl query '/1.0/projects/b?consistency=local'
     must block n3 Backup 2
     renew n1 n2 n3
     must block n1 'All machines are lost' 1
@@ -211,7 +211,7 @@ all_machines_lost() {
     has n2 a b
     renew n1 n2
     must block n1 'All machines are lost' 2
-    awaits n1.example.net on n1 lbctl cluster show n3
+    await n1.example.net on n1 lbctl cluster show n3
     join n2 n1
     has n2 a b
 }

@@ -1,15 +1,15 @@
 #!/bin/bash
 # A recovered member stops the members that it gave up. A recovered copy of a living member doesn't.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=test/procedures/machines.bash
-. "$top/test/procedures/machines.bash"
+. "$(dirname "$0")/machines.bash"
 
 # Sends writes to machine $1 until its daemon ends. Fails if one is acknowledged.
 acknowledges_nothing() {
-    local end=$((SECONDS + 90))
-    while ! on "$1" is_stopped && ((SECONDS < end)); do
-        ! on "$1" lbctl project create "lost-$1" >/dev/null 2>&1 || die "$1 acknowledged a write"
+    local end=$((SECONDS + wait_s))
+    while is_running "$1" && ((SECONDS < end)); do
+        [[ -S $work/$1.sock ]] && on "$1" lbctl project create "lost-$1" >/dev/null 2>&1 &&
+            die "$1 acknowledged a write"
         sleep 0.02
     done
 }
@@ -18,7 +18,7 @@ old_members_return() {
     start n1 n2
     acknowledges_nothing n1
     are_removed n1 n2
-    logs n1 'member n3 continues without it. Keep '
+    await_log n1 'member n3 continues without it. Keep '
 }
 
 old_members_are_told_each_time() {
@@ -53,7 +53,7 @@ a_copy_of_the_leader_is_ignored() {
     make_leader n3
     load_elsewhere recovered
     start n4
-    logs n4 'is a copy of a member that still runs'
+    await_log n4 'is a copy of a member that still runs'
     must eventually test ! -e "$(state_of n4)/former.json"
     write n1 b
     is_healthy n2
@@ -62,17 +62,17 @@ a_copy_of_the_leader_is_ignored() {
 
 a_copy_is_ignored_while_the_member_restarts() {
     must on n3 systemctl start --no-block lbstated
-    must eventually test -S "$work/n3/socket"
+    await_socket n3
     start n1 n2
     is_healthy n1
     stop n3
     load_elsewhere recovered
     start n4
-    logs n1 'checking at its address'
-    logs n2 'checking at its address'
+    await_log n1 'checking at its address'
+    await_log n2 'checking at its address'
     write n1 b
     start n3
-    logs n4 'is a copy of a member that still runs'
+    await_log n4 'is a copy of a member that still runs'
     is_healthy n2
     has n3 a b
 }
@@ -80,8 +80,8 @@ a_copy_is_ignored_while_the_member_restarts() {
 members_that_start_first_wait_for_the_real_one() {
     load_elsewhere recovered
     start n4 n1 n2
-    logs n1 'checking at its address'
-    logs n2 'checking at its address'
+    await_log n1 'checking at its address'
+    await_log n2 'checking at its address'
     start n3
     write n1 b
     is_healthy n2
@@ -93,13 +93,13 @@ a_member_with_a_new_address_and_key_stops_the_old_ones() {
     must on n4 lbctl cluster rotate-key
     stop n4
     start n4 n1 n2
-    logs n1 'checking at its address'
-    logs n2 'checking at its address'
+    await_log n1 'checking at its address'
+    await_log n2 'checking at its address'
     acknowledges_nothing n1
     are_removed n1 n2
     # It was only a copy.
     start n3
-    must eventually test -S "$work/n3/socket"
+    await_socket n3
     start n1 n2
     is_healthy n1
 }
@@ -124,13 +124,13 @@ a_start_without_a_leader_precedes_the_recovery() {
     rm "$(state_of n4)/node.json"
     refuses 'node.json is missing. Start the service' on n4 lbstated --recover --yes
     start n4
-    must eventually test -S "$work/n4/socket"
+    await_socket n4
     stop n4
     ! says 'Stopping as the leader' cat "$work/n4.log" || die "n4 waited to hand over leadership"
     sed -i /^cluster-address/d "$work/n4/etc/lbstate/lbstated.conf"
     must on n4 lbstated --recover --yes
     start n4
-    awaits "$(address_of n4):" on n4 lbctl cluster show n3
+    await "$(address_of n4):" on n4 lbctl cluster show n3
 }
 
 two_recoveries_are_undone_in_turn() {

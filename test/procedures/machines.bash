@@ -1,22 +1,16 @@
-# Machines for the tests of procedures: n1 to n4, each a folder in $work with a loopback address. The
-# including script sets $top. A failed assertion ends the test.
+# Machines for the tests of procedures: n1 to n4, each a folder in $work with a loopback address.
+# A failed assertion ends the test.
 # shellcheck shell=bash disable=SC2154
-# shellcheck source=test/integration/cluster_common.bash
-. "$top/test/integration/cluster_common.bash"
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
 # shellcheck source=test/procedures/stand_ins.bash
 . "$top/test/procedures/stand_ins.bash"
 
 subnet=127.$((RANDOM % 200 + 20)).$((RANDOM % 256))
-trap 'crash n1 n2 n3 n4; clean_up' EXIT
 
 # on MACHINE COMMAND...
 on() {
     machine=$work/$1 "${@:2}"
-}
-
-# must COMMAND...: its output goes to $work/out.
-must() {
-    "$@" >"$work/out" 2>&1 </dev/null || die "$* failed: $(<"$work/out")"
 }
 
 # refuses WORDS COMMAND...: it fails with those words.
@@ -33,24 +27,17 @@ address_of() {
     echo "$subnet.${1#n}"
 }
 
-crash() {
-    local name
-    for name; do
-        [[ ! -d $work/$name ]] || on "$name" end_daemon KILL
-    done
-}
-
 start() {
     local name
     for name; do
-        must on "$name" launch
+        on "$name" systemctl start --no-block lbstated
     done
 }
 
 stop() {
     local name
     for name; do
-        must on "$name" systemctl stop lbstated
+        on "$name" systemctl stop lbstated
     done
 }
 
@@ -71,13 +58,12 @@ configure() {
 renew() {
     local name
     for name; do
-        crash "$name"
-        rm -rf "${work:?}/$name"
+        kill_daemon "$name"
+        rm -rf "${work:?}/$name" "$work/$name.sock"
         mkdir -p "$work/$name"/{var/lib,etc/lbstate}
-        echo 0 >"$work/$name/status"
         use_release "$LBSTATE_BUILD" "$name"
         configure "$name" "state-dir = $(state_of "$name")"
-        configure "$name" "socket = $work/$name/socket"
+        configure "$name" "socket = $work/$name.sock"
     done
 }
 
@@ -92,46 +78,42 @@ load() {
     must cp -aT --sparse=always "$work/$2.disk" "$(state_of "$1")"
 }
 
-says() {
-    "${@:2}" 2>&1 | tee "$work/said" | grep -- "$1" >/dev/null
+# list_projects MACHINE: waits until it can, and leaves the names in $output.
+list_projects() {
+    await_socket "$1"
+    await '^default' on "$1" lbctl project list --format csv --columns n
 }
 
-# awaits PATTERN COMMAND...: repeats it until its output matches.
-awaits() {
-    eventually says "$@" || die "${*:2} doesn't say \"$1\", but: $(tail -n 20 "$work/said")"
-}
-
-# logs MACHINE WORDS: waits for them in the log since the last start.
-logs() {
-    awaits "$2" cat "$work/$1.log"
+await_socket() {
+    eventually test -S "$work/$1.sock" || die "$1 opens no socket"
 }
 
 # write MACHINE NAME: creates a record.
 write() {
-    must eventually on "$1" lbctl project list
+    list_projects "$1"
     must on "$1" lbctl project create "$2"
 }
 
 # has MACHINE NAME...: the records are exactly these.
 has() {
     local found
-    must eventually on "$1" lbctl project list
-    found=$(on "$1" lbctl project list --format csv --columns n | grep -v '^default' | sort | xargs)
+    list_projects "$1"
+    found=$(grep -v '^default' <<<"$output" | sort | xargs)
     [[ $found == "${*:2}" ]] || die "$1 has the records \"$found\" instead of \"${*:2}\""
 }
 
 # is_healthy MACHINE: its cluster has three voters that work.
 is_healthy() {
-    awaits 'Survives 1 more failure' on "$1" lbctl cluster list
+    await_socket "$1"
+    await 'Survives 1 more failure' on "$1" lbctl cluster list
 }
 
 # Each machine's daemon ends as that of a removed member.
 are_removed() {
     local name
     for name; do
-        must on "$name" eventually is_stopped
-        [[ $(<"$work/$name/status") == 1 ]] || die "$name exited with $(<"$work/$name/status")"
-        logs "$name" 'was removed from its cluster'
+        await_exit 1 "$name"
+        await_log "$name" 'was removed from its cluster'
     done
 }
 
@@ -153,7 +135,7 @@ make_cluster() {
     for name in n1 n2 n3; do
         must eventually on "$name" lbctl query '/1.0/projects/a?consistency=local'
     done
-    crash n1 n2 n3
+    kill_daemon n1 n2 n3
     for name in n1 n2 n3; do
         save "$name" "$name"
     done

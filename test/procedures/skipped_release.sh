@@ -1,9 +1,8 @@
 #!/bin/bash
 # Recoveries of a cluster of 0.1.0, whose notices of a recovery differ.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=test/procedures/machines.bash
-. "$top/test/procedures/machines.bash"
+. "$(dirname "$0")/machines.bash"
 old=$("$top/test/upgrade/build-release" 7c8247d) || exit $?
 
 an_old_copy_of_the_leader_is_ignored() {
@@ -12,8 +11,8 @@ an_old_copy_of_the_leader_is_ignored() {
     load_elsewhere recovered
     use_release "$old" n4
     start n4
-    logs n1 'Ignoring a recovered copy'
-    logs n2 'Ignoring a recovered copy'
+    await_log n1 'Ignoring a recovered copy'
+    await_log n2 'Ignoring a recovered copy'
     write n1 b
     is_healthy n2
 }
@@ -27,7 +26,7 @@ an_old_recovery_is_obeyed_and_undone() {
     use_release "$LBSTATE_BUILD" n3
     must on n3 lbstated --undo-recovery --yes
     start n3
-    must eventually test -S "$work/n3/socket"
+    await_socket n3
     start n1 n2
     is_healthy n3
     has n1 a
@@ -39,7 +38,7 @@ old_members_are_told_only_from_the_known_address() {
     use_release "$old" n1 n2
     load_elsewhere new
     start n1 n2 n4
-    logs n4 'runs an older version'
+    await_log n4 'runs an older version'
     write n1 b
     start n3
     are_removed n1 n2

@@ -1,9 +1,9 @@
 # The commands of a machine whose root is the folder $machine. The link $machine/bin names the
-# installed release.
+# installed release. Its daemon has the name of that folder.
 # shellcheck shell=bash disable=SC2154
 
 lbctl() {
-    timeout 90 "$machine/bin/lbctl" --socket "$machine/socket" "$@"
+    timeout "$wait_s" "$machine/bin/lbctl" --socket "$machine.sock" "$@"
 }
 
 lbstated() {
@@ -12,49 +12,15 @@ lbstated() {
         "$machine/bin/lbstated" --config "$machine/etc/lbstate/lbstated.conf" "$@"
 }
 
-# eventually COMMAND...: repeats it until it succeeds, for a minute at most.
-eventually() {
-    local end=$((SECONDS + 60))
-    until "$@"; do
-        ((SECONDS < end)) || return 1
-        sleep 0.05
-    done
-}
-
-is_stopped() {
-    [[ -s $machine/status ]]
-}
-
-is_ready_or_stopped() {
-    is_stopped || lbctl query /internal/ready >/dev/null 2>&1
-}
-
-# The exit code goes to $machine/status.
-launch() {
-    is_stopped || return 0
-    rm -f "$machine/status" "$machine/pid"
-    (
-        set +e
-        "$machine/bin/lbstated" --config "$machine/etc/lbstate/lbstated.conf" &
-        trap '' HUP INT TERM # A signal for the whole test must not lose the exit code.
-        echo $! >"$machine/pid"
-        wait $!
-        echo $? >"$machine/status"
-    ) </dev/null >"$machine.log" 2>&1 &
-    eventually test -s "$machine/pid"
-}
-
-# end_daemon SIGNAL
-end_daemon() {
-    is_stopped || kill "-$1" "$(<"$machine/pid")"
-    eventually is_stopped
-}
-
 systemctl() {
+    local name=${machine##*/}
     case $* in
-    'start --no-block lbstated') launch ;;
-    'start lbstated') launch && eventually is_ready_or_stopped && ! is_stopped ;;
-    'stop lbstated') is_stopped || { end_daemon TERM && [[ $(<"$machine/status") == 0 ]]; } ;;
+    'start --no-block lbstated')
+        is_running "$name" ||
+            spawn "$name" "$machine/bin/lbstated" --config "$machine/etc/lbstate/lbstated.conf"
+        ;;
+    'start lbstated') systemctl start --no-block lbstated && becomes_ready "$name" ;;
+    'stop lbstated') ! is_running "$name" || stop_daemon "$name" ;;
     *) return 127 ;;
     esac
 }

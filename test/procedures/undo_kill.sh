@@ -2,13 +2,12 @@
 # lbstated --undo-recovery is killed before each of its steps on the disk, in turn. Afterwards the
 # same command restores the earlier files exactly, and keeps the newer log.
 set -u
-top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=test/procedures/machines.bash
-. "$top/test/procedures/machines.bash"
+. "$(dirname "$0")/machines.bash"
 state=$(state_of n3)
 
 undo_until_step() {
-    LD_PRELOAD=$PWD/test/lib/.libs/kill_at.so ASAN_OPTIONS=verify_asan_link_order=0 \
+    LD_PRELOAD=$PWD/test/lib/.libs/kill_at.so ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 \
         KILL_AT=$1 on n3 lbstated --undo-recovery --yes >"$work/out" 2>&1
 }
 

@@ -1,14 +1,10 @@
 #!/bin/bash
 # The alert rules as Prometheus reads them. Each has a test, and uses only documented metrics.
 set -eu
-top=$(cd "$(dirname "$0")/../.." && pwd)
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
 rules=$top/contrib/prometheus/alerts.yml
 tests=$top/test/shell/alerts.yml
-
-fail() {
-    echo "FAIL: $*"
-    exit 1
-}
 
 metrics=$(grep -oE '\b(lbstate|lbtraffic)_[a-z_]+' "$rules" | sort -u)
 [[ -n $metrics ]] || fail "the rules have no metric"
@@ -20,9 +16,7 @@ while read -r alert; do
     grep -qF "alertname=\"$alert\"" "$tests" || fail "$alert has no test"
 done < <(sed -n 's/^ *- alert: //p' "$rules")
 
-command -v promtool >/dev/null || exit 77
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+need_tool promtool
 cp "$rules" "$work/rules.yml"
 cp "$tests" "$work/tests.yml"
 promtool check rules --lint-fatal "$work/rules.yml"

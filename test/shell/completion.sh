@@ -8,19 +8,17 @@
 # answers are compared at the end. The helps are asked of lbctl once and kept. All
 # this is because starting a process for each would take minutes.
 set -u
-
-source_dir=${srcdir:-.}
-export LBCTL=${LBCTL:-./lbctl}
-folder=$(mktemp -d) || exit 1
-trap 'rm -rf "$folder"' EXIT
-export HELP_DIR=$folder/help
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
+# shellcheck source=test/lib/help.bash
+. "$top/test/lib/help.bash"
+export LBCTL HELP_DIR=$work/helps
 mkdir "$HELP_DIR"
 n_verbs=0
 n_questions=0
-n_failed=0
 
 shells=bash
-if command -v zsh >/dev/null; then
+if has_tool zsh; then
     shells="bash zsh"
 fi
 
@@ -50,7 +48,7 @@ lbctl_of_test='lbctl() {
     esac
 }'
 eval "$lbctl_of_test"
-. "$source_dir/contrib/completion/lbctl.bash"
+. "$top/contrib/completion/lbctl.bash"
 unset -f _get_comp_words_by_ref __ltrim_colon_completions 2>/dev/null
 
 # Both print a line "SHELL: WORD...: OFFERED" for each that starts with the last word.
@@ -91,7 +89,7 @@ zsh_answers() {
             done
         }
         completion=$1
-        . "$2"' zsh "$source_dir/contrib/completion/_lbctl" "$1"
+        . "$2"' zsh "$top/contrib/completion/_lbctl" "$1"
 }
 
 # expect "OFFERED..." WORD... : exactly these, in any order, start with the last word.
@@ -99,26 +97,24 @@ expect() {
     local shell offered wanted=$1
     shift
     n_questions=$((n_questions + 1))
-    { printf ask && printf ' %q' "$@" && echo; } >>"$folder/questions"
+    { printf ask && printf ' %q' "$@" && echo; } >>"$work/questions"
     for shell in $shells; do
         for offered in $wanted; do
-            printf '%s\n' "$shell: $*: $offered" >>"$folder/wanted"
+            printf '%s\n' "$shell: $*: $offered" >>"$work/wanted"
         done
     done
 }
 
 # All of the verb WORD... and of those below it, as --help tells them.
 check_verb() {
-    local help commands options command
-    help=$("$@" --help)
-    commands=$(sed -n '/^Commands:/,/^$/s/^  \([a-z-]*\).*/\1/p' <<<"$help")
-    options=$(grep -oE '^ +(-[a-zA-Z], )?--[a-z-]+' <<<"$help" | grep -oE -e '--[a-z-]+')
+    local commands options example command
+    read_help "$@"
     n_verbs=$((n_verbs + 1))
-    expect "$options" "$@" --
-    if [[ -n $commands ]]; then
-        expect "$commands" "$@" ""
+    expect "${options[*]}" "$@" --
+    if ((${#commands[@]} > 0)); then
+        expect "${commands[*]}" "$@" ""
     fi
-    for command in $commands; do
+    for command in "${commands[@]}"; do
         # All commands stand behind help once more.
         [[ $command == help ]] || check_verb "$@" "$command"
     done
@@ -176,21 +172,13 @@ expect "client read-only metrics" lbctl trust add bob --type ""
 expect "default web" lbctl trust add bob --projects ""
 
 for shell in $shells; do
-    "${shell}_answers" "$folder/questions" >>"$folder/offered"
+    "${shell}_answers" "$work/questions" >>"$work/offered"
 done
 # "-": wanted and not offered; "+": offered and not wanted.
-n_failed=$(diff -U 0 <(sort "$folder/wanted") <(sort "$folder/offered") | grep '^[-+][^-+]' |
-    tee /dev/stderr | wc -l)
+diff -U 0 <(sort "$work/wanted") <(sort "$work/offered") || fail "other words are offered"
 # A name that somebody gave isn't run by the shell of another, here or on the command line.
 cur=x
 _lbctl_offer 'x$(echo y)'
-if [[ ${COMPREPLY[*]} != 'x\$\(echo\ y\)' ]]; then
-    echo "offered: ${COMPREPLY[*]}"
-    n_failed=$((n_failed + 1))
-fi
-if ((n_verbs < 50)); then
-    echo "only $n_verbs verbs were found"
-    n_failed=$((n_failed + 1))
-fi
-echo "$n_verbs verbs, $n_questions questions to each of: $shells; $n_failed failed"
-exit $((n_failed > 0))
+[[ ${COMPREPLY[*]} == 'x\$\(echo\ y\)' ]] || fail "offered: ${COMPREPLY[*]}"
+((n_verbs >= 50)) || fail "only $n_verbs verbs were found"
+echo "$n_verbs verbs, $n_questions questions to each of: $shells"

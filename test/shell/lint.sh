@@ -1,18 +1,15 @@
 #!/bin/bash
 # contrib/lint passes a good file of each language, and fails for a bad one or a missing tool.
 set -eu
-top=$(cd "$(dirname "$0")/../.." && pwd)
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
 
 # refused WORDS FILE TEXT: contrib/lint fails for a FILE with TEXT, and prints WORDS.
 refused() {
     printf '%b\n' "$3" >"$work/$2"
     if PATH=${tools:-$PATH} "$top/contrib/lint" . "$work/$2" >"$work/out" 2>&1 ||
         ! grep -q "$1" "$work/out"; then
-        cat "$work/out"
-        echo "FAIL: $2 isn't refused with \"$1\""
-        exit 1
+        die "$2 isn't refused with \"$1\": $(<"$work/out")"
     fi
 }
 

@@ -2,22 +2,20 @@
 # The systemd units as systemd reads them: no warnings, little exposure, and every
 # option of a command line is one of the daemon's.
 set -eu
+# shellcheck source=test/lib/test.bash
+. "$(dirname "$0")/../lib/test.bash"
 
-command -v systemd-analyze >/dev/null || exit 77
-
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-LBSTATED=${LBSTATED:-./lbstated}
-sbindir=$folder/sbin
+need_tool systemd-analyze
+sbindir=$work/sbin
 mkdir "$sbindir"
 
 # check_unit NAME PROGRAM EXPOSURE
 check_unit() {
-    local unit=$folder/$1.service said status=0
+    local unit=$work/$1.service said status=0
     printf '#!/bin/sh\n' >"$sbindir/$1"
     chmod +x "$sbindir/$1"
     sed -e "s|@sbindir@|$sbindir|" -e "s|@sysconfdir@|/etc|" \
-        "${srcdir:-.}/contrib/systemd/$1.service.in" >"$unit"
+        "$top/contrib/systemd/$1.service.in" >"$unit"
 
     said=$(systemd-analyze verify --man=no "$unit" 2>&1 | grep -F "$1" || true)
     if [ -n "$said" ]; then
@@ -25,8 +23,8 @@ check_unit() {
         exit 1
     fi
     grep -q '^Type=notify$' "$unit"
-    systemd-analyze security --offline=yes --threshold="$3" --no-pager "$unit" >"$folder/exposure"
-    tail -n 1 "$folder/exposure"
+    systemd-analyze security --offline=yes --threshold="$3" --no-pager "$unit" >"$work/exposure"
+    tail -n 1 "$work/exposure"
 
     # It is started again unless that is of no use.
     "$2" --nonsense 2>/dev/null || status=$?
@@ -37,20 +35,20 @@ check_unit() {
 }
 
 check_unit lbstated "$LBSTATED" 20
-check_unit lbtrafficd "${LBTRAFFICD:-./lbtrafficd}" 25
-cp "${srcdir:-.}/contrib/systemd/lbtrafficd-shutdown.service" "$folder"
-if systemd-analyze verify --man=no "$folder/lbtrafficd-shutdown.service" 2>&1 | grep -F lbtrafficd; then
+check_unit lbtrafficd "$PWD/lbtrafficd" 25
+cp "$top/contrib/systemd/lbtrafficd-shutdown.service" "$work"
+if systemd-analyze verify --man=no "$work/lbtrafficd-shutdown.service" 2>&1 | grep -F lbtrafficd; then
     exit 1
 fi
 
 # A machine that is renamed after the installation joins under its new name.
-if grep '^ProtectHostname=' "$folder/lbstated.service"; then
+if grep '^ProtectHostname=' "$work/lbstated.service"; then
     exit 1
 fi
 
 # A stop may take as long as its parts may.
-grep -q '^TimeoutStopSec=2min$' "$folder/lbstated.service"
-times=$(sed -n 's/^#define \([A-Z_]*_MS\) *(\([0-9]*\) \* 1000)$/\1 \2000/p' "${srcdir:-.}/src/daemon/daemon.c")
+grep -q '^TimeoutStopSec=2min$' "$work/lbstated.service"
+times=$(sed -n 's/^#define \([A-Z_]*_MS\) *(\([0-9]*\) \* 1000)$/\1 \2000/p' "$top/src/daemon/daemon.c")
 limit_ms=$(echo "$times" | sed -n 's/^STOP_LIMIT_MS //p')
 parts_ms=$(echo "$times" | sed '/^STOP_LIMIT_MS /d; s/.* //' | paste -sd+)
 if [ "$((parts_ms))" -eq 0 ] || [ "$((parts_ms))" -ge "$limit_ms" ] || [ "$limit_ms" -ge 110000 ]; then
@@ -59,13 +57,13 @@ if [ "$((parts_ms))" -eq 0 ] || [ "$((parts_ms))" -ge "$limit_ms" ] || [ "$limit
 fi
 
 # The example is what the daemon takes, also when its lines are put in force.
-sed 's/^#\([a-z]\)/\1/' "${srcdir:-.}/contrib/lbstated.conf" >"$folder/lbstated.conf"
+sed 's/^#\([a-z]\)/\1/' "$top/contrib/lbstated.conf" >"$work/lbstated.conf"
 # The package makes its group.
-group=$(sed -n 's/^read-socket-group = //p' "$folder/lbstated.conf")
-grep -qx "m lbstate $group" "${srcdir:-.}/contrib/systemd/lbstate.sysusers"
-sed -i "s/= $group\$/= root/" "$folder/lbstated.conf"
+group=$(sed -n 's/^read-socket-group = //p' "$work/lbstated.conf")
+grep -qx "m lbstate $group" "$top/contrib/systemd/lbstate.sysusers"
+sed -i "s/= $group\$/= root/" "$work/lbstated.conf"
 # Its token is in no file here.
-"$LBSTATED" --config="$folder/lbstated.conf" --join="@$folder/gone" --check --state-dir="$folder" &&
+"$LBSTATED" --config="$work/lbstated.conf" --join="@$work/gone" --check --state-dir="$work" &&
     exit 1
-sed -i '/^join/d' "$folder/lbstated.conf"
-"$LBSTATED" --config="$folder/lbstated.conf" --check
+sed -i '/^join/d' "$work/lbstated.conf"
+"$LBSTATED" --config="$work/lbstated.conf" --check
