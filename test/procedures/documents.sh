@@ -1,7 +1,8 @@
 #!/bin/bash
 # Runs each block of commands in doc/recovery.md, and in Backup, Restore and Upgrade of
 # doc/operations.md, as written. Only the paths and the commands of stand_ins.bash are replaced. The
-# user lbstate, the host names and a small disk exist in a mount namespace of this test.
+# user lbstate, the host names and a small disk exist in a mount namespace of this test. The upgrade
+# is from the previous release, or from $OLD_COMMIT.
 if [[ ${1-} != --inside ]]; then
     namespace=(unshare --mount)
     ((EUID == 0)) || namespace+=(--map-root-user)
@@ -82,7 +83,7 @@ backup_and_restore() {
 
 upgrade() {
     local old
-    old=$("$top/test/upgrade/build-release")
+    old=$("$top/test/upgrade/build-release" ${OLD_COMMIT:+"$OLD_COMMIT"})
     case $? in
     0) ;;
     77) old=$LBSTATE_BUILD && leave_out "the previous release needs the git history" ;;
