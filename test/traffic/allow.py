@@ -1,16 +1,25 @@
-#!/usr/bin/env -S python3 -B
 """traffic.allow: on one node, and then with a second one as a client."""
 import contextlib
 import ipaddress
 import json
 import re
 
-from fixture import CHECKED, FAMILIES, await_text, case, run_cases, running_site
+import pytest
+
+from fixture import CHECKED, FAMILIES, await_text, running_site
 from lab import wait_for
 from peers import (TCP, UDP, ask, await_answer, await_flow, await_outcomes, connect, exchange,
                    outcome)
 
 LBS = "networks/lan/load-balancers"
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(1))
+    site.other = site.lab.add_host("other", 96)
+    site.add_network()
+    return site
 
 
 def allow(*subnets):
@@ -23,8 +32,7 @@ def count_denied(node, address):
     return int(re.search(rf"{address} counter packets (\d+)", listing)[1])
 
 
-@case
-def only_the_subnets_are_served(site):
+def test_only_the_subnets_are_served(site):
     """The client has the number 100, and the other host 96: they differ in the last three bits."""
     b1 = site.backends[0]
     for family in FAMILIES:
@@ -48,8 +56,7 @@ def only_the_subnets_are_served(site):
         assert outcome(ask, site.client, addresses[n_all], 81) == "refused"
 
 
-@case
-def a_default_target_is_guarded(site):
+def test_a_default_target_is_guarded(site):
     b1, b2, _ = site.backends
     for family in FAMILIES:
         address = site.free_address(family)
@@ -66,8 +73,7 @@ def a_default_target_is_guarded(site):
         assert ask(site.client, address, 8080, UDP).backend == "b1"
 
 
-@case
-def a_change_ends_the_flows_of_other_clients(site):
+def test_a_change_ends_the_flows_of_other_clients(site):
     """The longest list has eight elements for each subnet."""
     b1 = site.backends[0]
     address = site.serve([b1])
@@ -85,8 +91,7 @@ def a_change_ends_the_flows_of_other_clients(site):
     await_outcomes(site.other, address, 80, {"b1"})
 
 
-@case
-def a_listing_can_be_loaded(site):
+def test_a_listing_can_be_loaded(site):
     """Administrators save and restore the whole ruleset."""
     b1 = site.backends[0]
     addresses = [site.serve([b1], family, config=allow(site.client.ipv4, site.client.ipv6))
@@ -100,8 +105,7 @@ def a_listing_can_be_loaded(site):
     site.other.run("nft", "flush", "ruleset")
 
 
-@case
-def denied_clients_neither_cause_nor_hide_a_loss(site):
+def test_denied_clients_neither_cause_nor_hide_a_loss(site):
     """A firewall drops the allowed client of two addresses. All would be certain at one time.
 
     The packets to a checked address are traced without their targets.
@@ -137,8 +141,7 @@ def denied_clients_neither_cause_nor_hide_a_loss(site):
     node.run("nft", "delete table inet wall")
 
 
-@case
-def a_denied_member_fails_no_check(site):
+def test_a_denied_member_fails_no_check(site):
     site.nodes += site.lab.add_cluster(1)
     site.lab.await_serving()
     address = site.serve(site.backends[:1], config=allow(site.client.ipv4))
@@ -150,9 +153,3 @@ def a_denied_member_fails_no_check(site):
     await_text("the check", visits, "traffic.allow doesn't have its address")
     site.write("PATCH", f"{LBS}/{address}", {"config": allow("192.0.2.0/24")})
     await_text("the check", visits, "1 of 1 connections to the listen address were answered")
-
-
-with running_site(1) as shared:
-    shared.other = shared.lab.add_host("other", 96)
-    shared.add_network()
-    run_cases(shared)

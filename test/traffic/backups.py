@@ -1,4 +1,3 @@
-#!/usr/bin/env -S python3 -B
 """Backups and traffic.close_offline, on one node."""
 import errno
 import json
@@ -7,12 +6,23 @@ import select
 import signal
 import socket
 
-from fixture import CHECKED, await_text, backend, case, run_cases, running_site
+import pytest
+
+from fixture import CHECKED, await_text, backend, running_site
 from lab import LIMIT_S, wait_for
 from peers import TCP, UDP, Server, await_flow, await_outcomes, connect, exchange
 
 CLOSING = CHECKED | {"traffic.close_offline": "true"}
 METRICS_PORT = 9181
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(1))
+    site.node.traffic.stop(signal.SIGKILL)
+    site.node.traffic.start("--metrics-address", f"127.0.0.1:{METRICS_PORT}")
+    site.add_network()
+    return site
 
 
 def squeezed(node, *arguments):
@@ -34,8 +44,7 @@ def await_reset(client):
     assert client.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == errno.ECONNRESET
 
 
-@case
-def backups_serve_while_no_other_backend_is_usable(site):
+def test_backups_serve_while_no_other_backend_is_usable(site):
     node = site.node
     b1, b2, b3 = site.backends
     address = serve(site, [b1, b2], [])
@@ -71,8 +80,7 @@ def backups_serve_while_no_other_backend_is_usable(site):
     assert found == [("b1", "1"), ("b2", "0"), ("b3", "0")], found
 
 
-@case
-def a_broken_backup_fails_no_client(site):
+def test_a_broken_backup_fails_no_client(site):
     """The node has no route to the first backup, and nothing listens at the second."""
     node = site.node
     b1, b2, b3 = site.backends
@@ -88,8 +96,7 @@ def a_broken_backup_fails_no_client(site):
     node.lbctl("status", "--check")
 
 
-@case
-def only_close_offline_ends_connections(site):
+def test_only_close_offline_ends_connections(site):
     b1, b2, b3 = site.backends
     keeping = serve(site, [b1], [b2], config=CHECKED)
     closing = serve(site, [b1], [b2], config=CLOSING)
@@ -124,8 +131,7 @@ def only_close_offline_ends_connections(site):
         await_reset(kept)
 
 
-@case
-def close_offline_needs_no_udp_port(site):
+def test_close_offline_needs_no_udp_port(site):
     """With one, each change of the service makes the daemon look at its flows anyway."""
     b1, b2, _ = site.backends
     address = site.free_address()
@@ -143,8 +149,7 @@ def close_offline_needs_no_udp_port(site):
         await_reset(client)
 
 
-@case
-def a_backup_serves_until_a_new_backend_has_passed(site):
+def test_a_backup_serves_until_a_new_backend_has_passed(site):
     """A target without a result is neither usable nor offline, so close_offline ends nothing."""
     node = site.node
     b1, b2, _ = site.backends
@@ -172,8 +177,7 @@ def a_backup_serves_until_a_new_backend_has_passed(site):
             assert exchange(earlier).backend == "b1"
 
 
-@case
-def each_port_falls_back_by_its_own_check(site):
+def test_each_port_falls_back_by_its_own_check(site):
     """b1 is a database's primary, and the backup of the port of its replica b2."""
     node = site.node
     b1, b2, _ = site.backends
@@ -205,10 +209,3 @@ def each_port_falls_back_by_its_own_check(site):
                 replica.statuses = {"/read": 200}
                 await_reset(spare)
             assert exchange(writer).backend == "b1"
-
-
-with running_site(1) as shared:
-    shared.node.traffic.stop(signal.SIGKILL)
-    shared.node.traffic.start("--metrics-address", f"127.0.0.1:{METRICS_PORT}")
-    shared.add_network()
-    run_cases(shared)

@@ -1,16 +1,22 @@
-#!/usr/bin/env -S python3 -B
 """Three nodes behind a router: traffic.announce=bgp, with BIRD on n1 and n3, and FRR on n2."""
 import json
 import signal
 
+import pytest
+
 import direct_lab
 from bgp_lab import ROUTES, RoutedSite, await_offers, await_status
-from fixture import CHECKED, FAMILIES, await_text, backend, case, run_cases
+from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend
 from lab import Failure, running_lab, wait_for
 from peers import ATTEMPT_S, Server, ask, connect, exchange
 from routing import Bird, Frr
 
 PREFERRED, STANDBY = 0, 100  # The MEDs of the examples.
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    return RoutedSite(keep(running_lab()), 3, [Bird, Frr, Bird])
 
 
 def await_holder_preferred(site, address, *nodes):
@@ -22,7 +28,8 @@ def await_holder_preferred(site, address, *nodes):
                 site.router.next_hops(address) != {holder}:
             raise Failure(f"{found} with the holder {holder}")
         return holder
-    return wait_for(f"the holder of {address} to be preferred among {nodes}", attempt)
+    return wait_for(f"the holder of {address} to be preferred among {nodes}", attempt,
+                    COMMAND_PAUSE_S)
 
 
 def await_source(site, address, port):
@@ -53,8 +60,7 @@ def serve_direct(site, hosts, family):
     return address
 
 
-@case
-def holder_of_nat_is_preferred_and_standbys_serve(site):
+def test_holder_of_nat_is_preferred_and_standbys_serve(site):
     b1 = site.backends[0]
     addresses = [site.create([b1], family, config=CHECKED) for family in FAMILIES]
     for address, family in zip(addresses, FAMILIES):
@@ -82,8 +88,7 @@ def holder_of_nat_is_preferred_and_standbys_serve(site):
         site.router.await_next_hops(address)
 
 
-@case
-def wait_covers_a_standby_until_the_holder_changes(site):
+def test_wait_covers_a_standby_until_the_holder_changes(site):
     b1, b2, _ = site.backends
     address = site.create([b1])
     wait = ("lb", "backend", "wait", "lan", address, "b1")
@@ -123,8 +128,7 @@ def wait_covers_a_standby_until_the_holder_changes(site):
     wait_for("the drain", lambda: site.node.lbctl(*wait) or True)
 
 
-@case
-def all_fit_nodes_announce_direct_return(site):
+def test_all_fit_nodes_announce_direct_return(site):
     b1, b2, _ = site.backends
     n1, n2, n3 = site.nodes
     addresses = [serve_direct(site, [b1, b2], family) for family in FAMILIES]
@@ -156,8 +160,7 @@ def all_fit_nodes_announce_direct_return(site):
         site.router.await_next_hops(address, *site.nodes)
 
 
-@case
-def node_with_frr_is_a_backend_behind_whole_routes(site):
+def test_node_with_frr_is_a_backend_behind_whole_routes(site):
     n1, n2, n3 = site.nodes
     addresses = [site.free_address(family) for family in FAMILIES]
     n2.ip(*(f"route add local {address} dev lo" for address in addresses))
@@ -187,8 +190,7 @@ def node_with_frr_is_a_backend_behind_whole_routes(site):
     site.write("PATCH", "networks/lan", {"config": {"traffic.announce": "bgp"}})
 
 
-@case
-def traffic_and_checks_go_on_without_the_store(site):
+def test_traffic_and_checks_go_on_without_the_store(site):
     b1, b2, _ = site.backends
     n1, n2, n3 = site.nodes
     direct = serve_direct(site, [b1, b2], "ipv4")
@@ -230,8 +232,7 @@ def traffic_and_checks_go_on_without_the_store(site):
     site.router.await_next_hops(direct, *site.nodes)
 
 
-@case
-def standby_cannot_vouch_for_an_unchecked_address(site):
+def test_standby_cannot_vouch_for_an_unchecked_address(site):
     """Only the holder gets the clients, and so only it would see them fail."""
     address = site.serve([site.backends[0]])
 
@@ -253,8 +254,7 @@ def standby_cannot_vouch_for_an_unchecked_address(site):
     await_status(site.node, "served")
 
 
-@case
-def status_knows_when_nothing_is_announced(site):
+def test_status_knows_when_nothing_is_announced(site):
     b1 = site.backends[0]
     address = site.serve([b1])
     holder = await_holder_preferred(site, address, *site.nodes)
@@ -271,12 +271,3 @@ def status_knows_when_nothing_is_announced(site):
     assert status["unheld_addresses"] == 1 and status["addresses"][0]["offers"] == [], \
         json.dumps(status)
     site.router.bird.start()
-
-
-def main():
-    with running_lab() as lab:
-        site = RoutedSite(lab, 3, [Bird, Frr, Bird])
-        run_cases(site)
-
-
-main()

@@ -1,7 +1,7 @@
 """The Site of fixture.py behind a router with BGP."""
 import json
 
-from fixture import Site
+from fixture import COMMAND_PAUSE_S, Site
 from lab import Failure, wait_for
 from routing import Router
 
@@ -45,7 +45,7 @@ def await_status(node, verdict, *causes):
         if status["verdict"] != verdict or not all(cause in found for cause in causes):
             raise Failure(f"{status['verdict']}: {found}")
         return status
-    return wait_for(f"the verdict {verdict} with {causes} on {node}", attempt)
+    return wait_for(f"the verdict {verdict} with {causes} on {node}", attempt, COMMAND_PAUSE_S)
 
 
 def await_offers(node, address, names):
@@ -59,4 +59,4 @@ def await_offers(node, address, names):
         if not set(listed) == set(asked) == names:
             raise Failure(f"{listed} and {info['offers']}")
         return True
-    wait_for(f"offers of {address} by {names}", attempt)
+    wait_for(f"offers of {address} by {names}", attempt, COMMAND_PAUSE_S)

@@ -1,16 +1,25 @@
-#!/usr/bin/env -S python3 -B
 """One node: each type of health check against real servers, and the keys of single ports."""
 import contextlib
 import json
-import shutil
 import socket
 import ssl
 import threading
 
-from fixture import CHECKED, await_text, backend, case, run_cases, running_site
+import pytest
+
+from fixture import CHECKED, await_text, backend, running_site
 from lab import LIMIT_S, Failure, wait_for
+from needs import require
 from peers import UDP, Server, ask, await_outcomes
-from servers import dnsmasq, haproxy, make_certificate, require
+from servers import dnsmasq, haproxy, make_certificate
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    require("haproxy", "dnsmasq", "openssl")
+    site = keep(running_site(1))
+    site.add_network()
+    return site
 
 
 class TlsServer(Server):
@@ -83,8 +92,7 @@ def backend_steps(site, address):
             if step["step"] == "backend"}
 
 
-@case
-def https(site):
+def test_https(site):
     b1 = site.backends[0]
     ca, stranger = make_certificate(b1, "ca"), make_certificate(b1, "stranger")
     by_address = make_certificate(b1, "by-address", f"IP:{b1.ipv6}", ca)
@@ -110,9 +118,12 @@ def https(site):
         set_keys(site, address, "healthcheck.http_host=api.example:8443",
                  "healthcheck.http_status=200,300-399")
         await_reasons(site, address, "HTTP status 204 instead of 200,300-399")
-        assert backend_steps(site, address) == {f"b1 at {b1.ipv4} tcp/443": (
-            "warning", "It is offline, and gets no connections: HTTP status 204 instead of "
-                       "200,300-399")}
+        # The node reports the port a second after its last backend.
+        steps = wait_for("the port", lambda: "" in (seen := backend_steps(site, address)) and seen)
+        assert steps == {
+            "": ("failed", "No backend of port tcp/443 passes the node's health checks"),
+            f"b1 at {b1.ipv4} tcp/443": ("warning", "It is offline, and gets no connections: "
+                                                    "HTTP status 204 instead of 200,300-399")}
         set_keys(site, address, "healthcheck.http_status=204")
         await_reasons(site, address, "online")
 
@@ -123,8 +134,7 @@ def https(site):
         await_reasons(site, others[4], 'Not TLS: "b1 8080 2001:db8::')
 
 
-@case
-def resumption_hides_no_certificate_and_fails_no_server(site):
+def test_resumption_hides_no_certificate_and_fails_no_server(site):
     b1, b2, b3 = site.backends
     good, bad = (make_certificate(b1, name, "DNS:api.example") for name in ("good", "bad"))
     with TlsServer(b1, 443, good, ssl.TLSVersion.TLSv1_3) as new, \
@@ -146,8 +156,7 @@ def resumption_hides_no_certificate_and_fails_no_server(site):
         assert f'"A target is offline","address":"{address}","target":"{b1.ipv4}"' in log
 
 
-@case
-def dns(site):
+def test_dns(site):
     b1, b2, b3 = site.backends
     with dnsmasq(b1, "--host-record=www.example,192.0.2.7"), dnsmasq(b2, "--local=/example/"):
         for family in ("ipv4", "ipv6"):
@@ -158,8 +167,7 @@ def dns(site):
                           *["Connection refused"] * 2)
 
 
-@case
-def send_and_expect_have_the_source_of_the_traffic(site):
+def test_send_and_expect_have_the_source_of_the_traffic(site):
     b1 = site.backends[0]
     address = create(site, [b1], "tcp:80 udp:80", "8080", send=r"?\n", timeout="1")
     set_keys(site, address, rf"healthcheck.expect= {address}\n")
@@ -175,8 +183,7 @@ def send_and_expect_have_the_source_of_the_traffic(site):
                "only from the listen address")
 
 
-@case
-def two_ports_check_one_target_differently(site):
+def test_two_ports_check_one_target_differently(site):
     b1, b2, _ = site.backends
     with Server(b1, 8008) as first, Server(b2, 8008) as second:
         first.statuses, second.statuses = {"/primary": 200}, {"/replica": 200}
@@ -218,8 +225,7 @@ def two_ports_check_one_target_differently(site):
             "failed", "It gets connections, but fails: Connection refused"), steps
 
 
-@case
-def a_new_target_waits_for_its_first_success(site):
+def test_a_new_target_waits_for_its_first_success(site):
     b1, b2, _ = site.backends
     with Server(b1, 8008), b2.make_socket(b2.ipv4) as slow:
         slow.bind((b2.ipv4, 8008))
@@ -247,8 +253,8 @@ def a_new_target_waits_for_its_first_success(site):
             probe.close()
 
 
-@case
-def clients_set_the_keys(site):
+def test_clients_set_the_keys(site):
+    require("incus")
     address = create(site, site.backends[:1], "tcp:80", "8080")
 
     def lbctl(*pairs):
@@ -262,17 +268,16 @@ def clients_set_the_keys(site):
                  "tcp.80.healthcheck=true") == ""
     assert "no effect without healthcheck=true" in lbctl("tcp.80.healthcheck=",
                                                          "tcp.80.healthcheck.port=1")
-    if shutil.which("incus"):
-        command = ("network", "load-balancer")
-        site.incus(site.node, *command, "set", "lan", address, "tcp.80.healthcheck=true")
-        await_reasons(site, address, "Port 1: Connection refused")
-        assert "tcp/8080: offline" in site.incus(site.node, *command, "info", "lan", address)
-        site.incus(site.node, *command, "unset", "lan", address, "tcp.80.healthcheck")
-        await_reasons(site, address)
+    command = ("network", "load-balancer")
+    site.incus(site.node, *command, "set", "lan", address, "tcp.80.healthcheck=true")
+    await_reasons(site, address, "Port 1: Connection refused")
+    assert "tcp/8080: offline" in site.incus(site.node, *command, "info", "lan", address)
+    site.incus(site.node, *command, "unset", "lan", address, "tcp.80.healthcheck")
+    await_reasons(site, address)
 
 
-@case
-def every_key_survives_every_client(site):
+def test_every_key_survives_every_client(site):
+    require("incus")
     general = {"healthcheck": "true", **{f"healthcheck.{key}": value for key, value in {
         "type": "https", "port": "8443", "initial": "offline", "http_path": "/a?b=c",
         "http_host": "[2001:db8::1]:443", "http_status": "200,301-302", "send": r"a: 'b'\r\n\x00",
@@ -298,15 +303,7 @@ def every_key_survives_every_client(site):
     site.delete(address)
     site.node.lbctl("apply", file)
     expect_all()
-    if shutil.which("incus"):
-        command = ("network", "load-balancer", "set", "lan", address)
-        site.write("PATCH", path, {"config": dict.fromkeys(config, "")})
-        assert site.write("GET", path)["config"] == {}
-        site.incus(site.node, *command, *pairs)
-        expect_all()
-
-
-require("haproxy", "dnsmasq", "openssl")
-with running_site(1) as shared:
-    shared.add_network()
-    run_cases(shared)
+    site.write("PATCH", path, {"config": dict.fromkeys(config, "")})
+    assert site.write("GET", path)["config"] == {}
+    site.incus(site.node, "network", "load-balancer", "set", "lan", address, *pairs)
+    expect_all()

@@ -1,9 +1,9 @@
 """conntrackd with contrib/conntrackd.conf on a node."""
-import pathlib
 import re
 
 from fixture import TOP, await_text
 from lab import TWO_CAPABILITIES, Daemon
+from needs import is_root
 
 
 def start_conntrackd(node):
@@ -12,7 +12,7 @@ def start_conntrackd(node):
                      ("/run/", f"{node.lab.folder}/{node}-"), ("Syslog yes", "Syslog no")):
         assert old in text
         text = text.replace(old, new)
-    if pathlib.Path("/proc/self/uid_map").read_text().split()[2] == "1":
+    if not is_root():
         text = re.sub(r".*SocketBuffer.*", "", text)  # A user namespace can't force their sizes.
     path = node.lab.folder / f"{node}-conntrackd.conf"
     path.write_text(text)

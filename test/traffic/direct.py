@@ -1,4 +1,3 @@
-#!/usr/bin/env -S python3 -B
 """The rules of direct return: on one node, and then on two that balance side by side.
 
 The backends b1 to b3 are on a link of their own, and answer through a router. NEAR is a backend on
@@ -6,7 +5,6 @@ the link of the listen addresses, and FAR a client behind the router.
 """
 import collections
 import contextlib
-import pathlib
 import re
 import select
 import signal
@@ -14,10 +12,13 @@ import socket
 import struct
 import time
 
-from fixture import FAMILIES, case, run_cases, running_site
+import pytest
+
+from fixture import FAMILIES, running_site
 from direct_lab import (DIRECT, PORT, await_backends, create, direct_backend, prepare, serve,
                         set_backends, targets)
-from lab import LIMIT_S, has_bridge_netfilter, wait_for
+from lab import LIMIT_S, wait_for
+from needs import is_root, require_bridge_netfilter
 from peers import (ATTEMPT_S, UDP, Connections, Server, ask, await_answer, await_outcomes, connect,
                    exchange, outcome)
 
@@ -26,6 +27,21 @@ UNCHECKED = {"healthcheck": "false"}
 FORGED = r"0xa8[0-9a-f]{5}\b"  # A client of send_segments(), as nft lists it.
 SYN, ACK = 0x02, 0x10
 PATIENT = {"healthcheck.timeout": "30"}
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(1, back=True))
+    lab = site.lab
+    site.outside = lab.add_link("outside")
+    site.router = lab.add_router("router", 1, site.front, site.back, site.outside)
+    site.far = lab.add_host("far", 100, site.outside)
+    site.near = lab.add_host("near", 7)
+    site.servers.append(Server(site.near, PORT))
+    for host in site.far, site.near, site.client, site.node, *site.backends:
+        host.route(site.router.on(next(iter(host.interfaces))))
+    site.add_network()
+    return site
 
 
 def list_set(node, name, address):
@@ -40,10 +56,6 @@ def count(node, name, address):
 
 def holds(node, address):
     return f"{address} :" in list_set(node, "held", address)
-
-
-def is_root():
-    return pathlib.Path("/proc/self/uid_map").read_text().split()[2] != "1"
 
 
 def await_direct(client, address, *sources):
@@ -73,8 +85,7 @@ def choices(host, address):
     return [ask_from_port(host, address, port) for port in range(20000, 20100)]
 
 
-@case
-def backends_see_clients(site):
+def test_backends_see_clients(site):
     for family in FAMILIES:
         address = serve(site, [*site.backends, site.near], family, config=PATIENT)
         for client in site.client, site.far:
@@ -85,13 +96,19 @@ def backends_see_clients(site):
             if getattr(site.far, family) in line)
         assert ask(site.node, address, PORT).source in (
             getattr(site.node.on(link), family) for link in (site.front, site.back))
-    if is_root():  # In a user namespace, nft can't send so many rules.
-        saved = site.node.run("nft", "list", "table", "netdev", "lbstate")
-        site.node.run("nft", "--check", "-f", "-", stdin=saved)
 
 
-@case
-def only_its_ports_are_served(site):
+def test_a_listing_can_be_loaded(site):
+    if not is_root():
+        pytest.skip("in a user namespace, nft can't send so many rules")
+    for family in FAMILIES:
+        address = serve(site, [*site.backends, site.near], family, config=PATIENT)
+        await_direct(site.far, address)
+    saved = site.node.run("nft", "list", "table", "netdev", "lbstate")
+    site.node.run("nft", "--check", "-f", "-", stdin=saved)
+
+
+def test_only_its_ports_are_served(site):
     b1 = site.backends[0]
     with Server(b1, 7936), Server(b1, 7935), Server(b1, 7934):
         for family in FAMILIES:
@@ -104,8 +121,7 @@ def only_its_ports_are_served(site):
             await_outcomes(site.client, address, PORT, {"refused"}, UDP)
 
 
-@case
-def weights_and_affinity(site):
+def test_weights_and_affinity(site):
     b1, b2, b3 = site.backends
     address = serve(site, [b3], config=UNCHECKED)
     set_backends(site, address, direct_backend(b1, weight=3), direct_backend(b2),
@@ -124,8 +140,7 @@ def weights_and_affinity(site):
     assert all(len(backends) == 1 for backends in chosen) and len(set.union(*chosen)) > 1, chosen
 
 
-@case
-def the_hash_depends_only_on_the_record(site):
+def test_the_hash_depends_only_on_the_record(site):
     b1, b2, b3 = site.backends
     for family in FAMILIES:
         address = serve(site, [b1, b2, b3], family, config=UNCHECKED)
@@ -140,8 +155,7 @@ def the_hash_depends_only_on_the_record(site):
         assert choices(site.client, address) == before
 
 
-@case
-def connections_outlive_changes(site):
+def test_connections_outlive_changes(site):
     b1, b2, b3 = site.backends
     for family in FAMILIES:
         address = serve(site, [b1, b2], family, config=UNCHECKED)
@@ -160,8 +174,7 @@ def connections_outlive_changes(site):
             connections.check()
 
 
-@case
-def a_handshake_outlives_a_drain(site):
+def test_a_handshake_outlives_a_drain(site):
     """The client's ACK is held back. A node remembers a handshake for ten seconds, so a slow run
     proves nothing."""
     b1, b2, _ = site.backends
@@ -181,8 +194,7 @@ def a_handshake_outlives_a_drain(site):
     wait_for("a quick run", attempt)
 
 
-@case
-def only_allowed_clients_are_served(site):
+def test_only_allowed_clients_are_served(site):
     for family in FAMILIES:
         address = serve(site, site.backends, family, config=UNCHECKED)
         with Connections(site.client, [address], PORT, 3) as kept, \
@@ -198,8 +210,7 @@ def only_allowed_clients_are_served(site):
             await_backends(site.client, address, *site.backends)
 
 
-@case
-def connections_are_counted(site):
+def test_connections_are_counted(site):
     b1 = site.backends[0]
     for family in FAMILIES:
         address = create(site, [b1], family, config=UNCHECKED)
@@ -230,8 +241,7 @@ def download(site, address, before=lambda: None):
     return name
 
 
-@case
-def errors_about_the_mtu_reach_the_backend(site):
+def test_errors_about_the_mtu_reach_the_backend(site):
     b1, b2, _ = site.backends
     site.router.ip(f"link set {site.router.on(site.outside).name} mtu 1280")
     for family, suffix in zip(FAMILIES, ("ip", "ip6")):
@@ -261,8 +271,7 @@ def send_syn(host, address, ttl):
     return client
 
 
-@case
-def a_packet_needs_hops_left(site):
+def test_a_packet_needs_hops_left(site):
     for family in FAMILIES:
         address = serve(site, [site.near], family, config=UNCHECKED)
         before = count(site.node, "connections", address)
@@ -273,8 +282,7 @@ def a_packet_needs_hops_left(site):
             assert exchange(client).backend == "near"
 
 
-@case
-def a_route_may_name_the_link_of_a_backend(site):
+def test_a_route_may_name_the_link_of_a_backend(site):
     b1 = site.backends[0]
     b1.ip("address add 198.18.0.1/32 dev eth0")
     address = serve(site, [site.near], config=UNCHECKED)
@@ -308,8 +316,7 @@ def shrink(node, name):
     return int(re.search(r"size (\d+)", list_set(node, name, ""))[1])
 
 
-@case
-def floods_keep_no_client_out(site):
+def test_floods_keep_no_client_out(site):
     node = site.node
     address = serve(site, site.backends, config=UNCHECKED)
     site.client.ip(f"neighbour replace {address} lladdr {node.mac} dev eth0")
@@ -331,8 +338,7 @@ def floods_keep_no_client_out(site):
     await_direct(site.client, address)
 
 
-@case
-def a_tagged_frame_is_left_to_its_vlan(site):
+def test_a_tagged_frame_is_left_to_its_vlan(site):
     address = serve(site, [site.near], config=UNCHECKED)
     before = count(site.node, "connections", address)
     send_segments(site, address, SYN, 5, tag=bytes.fromhex("81000007"))
@@ -341,8 +347,7 @@ def a_tagged_frame_is_left_to_its_vlan(site):
     assert after == 1
 
 
-@case
-def a_restart_keeps_the_flows(site):
+def test_a_restart_keeps_the_flows(site):
     b1, b2, _ = site.backends
     addresses = [serve(site, [b1], family, config=UNCHECKED) for family in FAMILIES]
     with Connections(site.client, addresses, PORT, 4) as connections:
@@ -358,8 +363,7 @@ def a_restart_keeps_the_flows(site):
             connections.check()
 
 
-@case
-def the_table_is_repaired(site):
+def test_the_table_is_repaired(site):
     node = site.node
     address = serve(site, site.backends, config=UNCHECKED)
 
@@ -372,8 +376,7 @@ def the_table_is_repaired(site):
             connections.check()
 
 
-@case
-def the_mode_changes(site):
+def test_the_mode_changes(site):
     node = site.node
     b1 = site.backends[0]
     address = serve(site, [b1], config=UNCHECKED)
@@ -387,8 +390,7 @@ def the_mode_changes(site):
     await_direct(site.client, address)
 
 
-@case
-def an_interface_is_made_again(site):
+def test_an_interface_is_made_again(site):
     link = site.lab.add_link("spare")
     own, other = site.client.attach(link), site.near.attach(link)
     site.write("POST", "networks", {"name": "spare", "type": "lan",
@@ -413,8 +415,7 @@ def an_interface_is_made_again(site):
     site.write("DELETE", "networks/spare")
 
 
-@case
-def the_holder_is_a_backend(site):
+def test_the_holder_is_a_backend(site):
     node = site.node
     with Server(node, PORT):
         for family in FAMILIES:
@@ -432,17 +433,22 @@ def the_holder_is_a_backend(site):
                 connections.check()
 
 
-@case
-def a_bridge_serves(site):
-    site.node.on(site.front).put_on_bridge()
-    site.node.route(site.router.on(site.front))
+@pytest.mark.parametrize("netfilter", [(False,), (True, False)], ids=["plain", "br_netfilter"])
+def test_a_bridge_serves(site, netfilter):
+    if any(netfilter):
+        require_bridge_netfilter()
+    if (front := site.node.on(site.front)).device == front.name:
+        front.put_on_bridge()
+        site.node.route(site.router.on(site.front))
     hosts = [site.near, site.backends[0]]
     addresses = [serve(site, hosts, family, config=UNCHECKED) for family in FAMILIES]
     for address in addresses:
         await_direct(site.client, address)
     has_rules = "rules for bridges" not in site.node.traffic.log.read_text()
+    if any(netfilter) and not has_rules and not is_root():
+        pytest.skip("this kernel lets no user namespace change packets")
     with Connections(site.client, addresses, PORT, 8) as connections:
-        for is_on in (True, False) if has_bridge_netfilter() and has_rules else (False,):
+        for is_on in netfilter:
             site.node.set_bridge_netfilter(is_on)
             connections.check()
             for family, address in zip(FAMILIES, addresses):
@@ -462,8 +468,7 @@ def list_nodes(node):
     return node.run("nft", "list", "set", "netdev", "lbstate", "nodes")
 
 
-@case
-def a_node_serves_what_another_has_balanced(site):
+def test_a_node_serves_what_another_has_balanced(site):
     """Both nodes balance, but the router uses only the first. The second is a backend,
     and the listen addresses are in no subnet."""
     grow(site)
@@ -490,8 +495,7 @@ def a_node_serves_what_another_has_balanced(site):
             site.write("DELETE", f"networks/routed/load-balancers/{address}")
 
 
-@case
-def a_table_without_its_daemon_balances_nothing_again(site):
+def test_a_table_without_its_daemon_balances_nothing_again(site):
     """The former holder stays a backend after its lbtrafficd has ended."""
     grow(site)
     with Server(site.nodes[0], PORT), Server(site.nodes[1], PORT):
@@ -508,20 +512,3 @@ def a_table_without_its_daemon_balances_nothing_again(site):
         await_backends(site.client, address, old)
         old.traffic.start()
         wait_for("the start", lambda: "expires" in old.run("nft", "list set netdev lbstate alive"))
-
-
-def main():
-    with running_site(1, back=True) as site:
-        lab = site.lab
-        site.outside = lab.add_link("outside")
-        site.router = lab.add_router("router", 1, site.front, site.back, site.outside)
-        site.far = lab.add_host("far", 100, site.outside)
-        site.near = lab.add_host("near", 7)
-        site.servers.append(Server(site.near, PORT))
-        for host in site.far, site.near, site.client, site.node, *site.backends:
-            host.route(site.router.on(next(iter(host.interfaces))))
-        site.add_network()
-        run_cases(site)
-
-
-main()

@@ -1,13 +1,13 @@
-#!/usr/bin/env -S python3 -B
 """What direct return needs of a backend, and what is said when it lacks that."""
 import contextlib
 import json
-import sys
 import types
+
+import pytest
 
 from direct_health import HASTY, LACKS_ADDRESS, await_reasons, create, get_reasons, targets_of
 from direct_lab import PORT, await_backends, prepare
-from fixture import FAMILIES, await_text, case, run_cases, running_site
+from fixture import COMMAND_PAUSE_S, FAMILIES, await_text, running_site
 from lab import Failure, wait_for
 from peers import Server, await_answer, await_outcomes
 
@@ -27,6 +27,13 @@ CLOSED = """table inet closed {
     }
     chain forward { type filter hook forward priority 0; policy drop; }
 }"""
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(1))
+    site.add_network()
+    return site
 
 
 def forget_settings(*hosts):
@@ -65,11 +72,35 @@ def await_all_well(site, address):
                 if step["result"] in ("warning", "failed")]:
             raise Failure(str(faults))
         return any(step["detail"] == "It answers at the listen address" for step in steps.values())
-    wait_for(f"all to be well with {address}", attempt)
+    wait_for(f"all to be well with {address}", attempt, COMMAND_PAUSE_S)
 
 
-@case
-def setup_is_enough_for_a_backend(site):
+def test_nodes_that_are_backends_need_the_setup_too(keep_for_test):
+    """It comes first, so that the shared site doesn't run beside its own."""
+    site = keep_for_test(running_site(3))
+    site.add_network()
+    address = create(site, site.nodes, site.free_address(), **HASTY)
+    await_reasons(site, address, *[LACKS_ADDRESS] * 3)
+    await_problem(site, "error", "isn't ready for direct return")
+
+    def count_online():
+        reasons = get_reasons(site, address)
+        return reasons.count("online"), sum(TAKES_ADDRESS in reason for reason in reasons)
+
+    with contextlib.ExitStack() as servers:
+        for node in site.nodes:
+            servers.enter_context(Server(node, PORT))
+            node.ip(f"address add {address} dev lo")
+        wait_for("only the holder to be online", lambda: count_online() == (1, 2))
+        for node in site.nodes:
+            node.run("sh", stdin=wait_for("the script", lambda: site.node.lbctl(
+                "lb", "setup", "lan", address)))
+        await_reasons(site, address, *["online"] * 3)
+        await_backends(site.client, address, *site.nodes)
+        await_all_well(site, address)
+
+
+def test_setup_is_enough_for_a_backend(site):
     b1, b2, _ = site.backends
     for family in FAMILIES:
         address = create(site, [b1, b2], site.free_address(family), **HASTY)
@@ -117,8 +148,7 @@ def setup_is_enough_for_a_backend(site):
     b1.sysctl("net.ipv4.conf.eth0.rp_filter", 0)
 
 
-@case
-def a_backend_that_answers_arp_is_offline_and_no_rival(site):
+def test_a_backend_that_answers_arp_is_offline_and_no_rival(site):
     b1, b2, b3 = site.backends
     address, unchecked = site.free_address(), site.free_address()
     for host in site.backends:
@@ -148,8 +178,7 @@ def a_backend_that_answers_arp_is_offline_and_no_rival(site):
     await_all_well(site, address)
 
 
-@case
-def a_backend_must_be_on_a_link(site):
+def test_a_backend_must_be_on_a_link(site):
     b1 = site.backends[0]
     far = types.SimpleNamespace(name="far", ipv4="198.51.100.4")
     site.node.ip(f"route add {far.ipv4} via {b1.ipv4}")
@@ -171,8 +200,7 @@ def a_backend_must_be_on_a_link(site):
     await_backends(site.client, address, b1)
 
 
-@case
-def check_warns_of_a_small_mtu(site):
+def test_check_warns_of_a_small_mtu(site):
     link = site.lab.add_link("small")
     site.node.ip(f"link set {site.node.attach(link).name} mtu 1400")
     b4, address = site.lab.add_host("b4", 7, link), site.free_address()
@@ -181,8 +209,7 @@ def check_warns_of_a_small_mtu(site):
     await_text("lb check", lambda: str(check(site, address)), "eth1 has the MTU 1400, but eth0 has")
 
 
-@case
-def a_node_needs_neither_forwarding_nor_an_open_firewall(site):
+def test_a_node_needs_neither_forwarding_nor_an_open_firewall(site):
     b1, node = site.backends[0], site.node
     node.set_forwarding(False)
     node.run("nft", "-f", "-", stdin=CLOSED)
@@ -201,8 +228,7 @@ def a_node_needs_neither_forwarding_nor_an_open_firewall(site):
     await_outcomes(site.client, translated, 80, {"b1"})
 
 
-@case
-def the_node_may_be_a_backend(site):
+def test_the_node_may_be_a_backend(site):
     node = site.node
     for family in FAMILIES:
         address = create(site, [node], site.free_address(family), type="http")
@@ -217,35 +243,3 @@ def the_node_may_be_a_backend(site):
             await_problem(site, "error", "The firewall drops", "The node is a backend itself")
             node.run("nft", "delete", "table", "inet", "closed")
         site.delete(address)
-
-
-def nodes_that_are_backends_need_the_setup_too(site):
-    address = create(site, site.nodes, site.free_address(), **HASTY)
-    await_reasons(site, address, *[LACKS_ADDRESS] * 3)
-    await_problem(site, "error", "isn't ready for direct return")
-
-    def count_online():
-        reasons = get_reasons(site, address)
-        return reasons.count("online"), sum(TAKES_ADDRESS in reason for reason in reasons)
-
-    with contextlib.ExitStack() as servers:
-        for node in site.nodes:
-            servers.enter_context(Server(node, PORT))
-            node.ip(f"address add {address} dev lo")
-        wait_for("only the holder to be online", lambda: count_online() == (1, 2))
-        for node in site.nodes:
-            node.run("sh", stdin=wait_for("the script", lambda: site.node.lbctl(
-                "lb", "setup", "lan", address)))
-        await_reasons(site, address, *["online"] * 3)
-        await_backends(site.client, address, *site.nodes)
-        await_all_well(site, address)
-
-
-with running_site(1) as shared:
-    shared.add_network()
-    run_cases(shared)
-
-if not sys.argv[1:]:
-    with running_site(3) as cluster:
-        cluster.add_network()
-        nodes_that_are_backends_need_the_setup_too(cluster)

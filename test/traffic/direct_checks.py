@@ -1,13 +1,15 @@
-#!/usr/bin/env -S python3 -B
 """One node: the health checks of direct return, which go to the listen address at each backend."""
 import contextlib
 import socket
 
+import pytest
+
 from direct_health import HASTY, LACKS_ADDRESS, await_reasons, create, targets_of
 from direct_lab import await_backends, prepare
-from fixture import FAMILIES, case, run_cases, running_site
+from fixture import FAMILIES, running_site
 from lab import LIMIT_S, wait_for
-from servers import haproxy, make_certificate, require
+from needs import require
+from servers import haproxy, make_certificate
 
 # The first SYN, the first segment of a request, and the first answer to it.
 LOSSY = """table inet lossy {
@@ -23,6 +25,14 @@ LOSSY = """table inet lossy {
 }"""
 
 
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    require("haproxy", "openssl")
+    site = keep(running_site(1))
+    site.add_network()
+    return site
+
+
 @contextlib.contextmanager
 def listening(host, address, port):
     with host.make_socket(address) as server:
@@ -32,8 +42,7 @@ def listening(host, address, port):
         yield server
 
 
-@case
-def each_type_of_check_reaches_a_server_at_the_listen_address(site):
+def test_each_type_of_check_reaches_a_server_at_the_listen_address(site):
     b1 = site.backends[0]
     certificate = make_certificate(b1, "api", "DNS:api.example")
     (site.lab.folder / "page").write_text("x" * 12000 + "ready")
@@ -59,8 +68,7 @@ def each_type_of_check_reaches_a_server_at_the_listen_address(site):
             await_reasons(site, address, expected)
 
 
-@case
-def a_probe_survives_losses_and_hears_a_greeting(site):
+def test_a_probe_survives_losses_and_hears_a_greeting(site):
     b1 = site.backends[0]
     address, greeted = site.free_address("ipv6"), site.free_address()
     prepare(b1, address, greeted)
@@ -76,8 +84,7 @@ def a_probe_survives_losses_and_hears_a_greeting(site):
     b1.run("nft", "delete", "table", "inet", "lossy")
 
 
-@case
-def the_reason_names_what_is_missing(site):
+def test_the_reason_names_what_is_missing(site):
     b1, b2, b3 = site.backends
     for family in FAMILIES:
         address = create(site, site.backends, site.free_address(family), 81, **HASTY)
@@ -90,8 +97,7 @@ def the_reason_names_what_is_missing(site):
             await_reasons(site, address, "online", "but only at the listen address", "refused")
 
 
-@case
-def a_backend_that_routes_the_probe_back_stays_offline(site):
+def test_a_backend_that_routes_the_probe_back_stays_offline(site):
     b1, b2, _ = site.backends
     address = site.free_address()
     prepare(b1, address)
@@ -103,8 +109,7 @@ def a_backend_that_routes_the_probe_back_stays_offline(site):
     b2.set_forwarding(False)
 
 
-@case
-def another_port_may_be_at_either_address(site):
+def test_another_port_may_be_at_either_address(site):
     b1, b2, b3 = site.backends
     address = site.free_address()
     prepare(b1, address)
@@ -112,9 +117,3 @@ def another_port_may_be_at_either_address(site):
     with listening(b1, address, 82), listening(b2, b2.ipv4, 82), listening(b3, b3.ipv4, 82):
         create(site, site.backends, address, port="82", **HASTY)
         await_reasons(site, address, "online", "online", LACKS_ADDRESS)
-
-
-require("haproxy", "openssl")
-with running_site(1) as shared:
-    shared.add_network()
-    run_cases(shared)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Three nodes: direct connections through changes of backends, and deaths and returns of nodes."""
 import collections
 import contextlib
@@ -8,10 +7,11 @@ import socket
 import threading
 import time
 
-from fixture import CHECKED, FAMILIES, case, run_cases, running_site
+import pytest
 
 import direct_lab
 from direct_lab import PORT, direct_backend
+from fixture import CHECKED, FAMILIES, running_site
 from lab import Failure, wait_for
 from peers import Connections, Server, exchange, outcome, read_answer, start_thread
 
@@ -19,6 +19,24 @@ PAUSE_S = 0.2
 PATIENCE_S = 2.5
 TCP_REPAIR = 19  # Such a socket closes without a packet.
 ROUTED = {"ipv4": "203.0.113.80", "ipv6": "2001:db8:113::80"}
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(3))
+    outside = site.lab.add_link("outside")
+    site.router = site.lab.add_router("router", 254, site.front, outside)
+    site.remote = site.lab.add_host("remote", 100, outside)
+    site.remote.route(site.router.on(outside))
+    for family in FAMILIES:
+        site.router.sysctl(f"net.{family}.fib_multipath_hash_policy", 1)
+    for name in ("all", "eth0"):
+        site.router.sysctl(f"net.ipv4.conf.{name}.rp_filter", 0)
+    for host in (*site.nodes, *site.backends):
+        host.route(site.router.on(site.front))
+    site.add_network()
+    site.lab.await_serving()
+    return site
 
 
 def list_kept(node):
@@ -120,8 +138,7 @@ def holds(node, address):
     return address in node.attempt("nft", "list", "map", "netdev", "lbstate", name).stdout.split()
 
 
-@case
-def moving_holder(site):
+def test_moving_holder(site):
     b1, b2, b3 = site.backends
     first = direct_lab.serve(site, [b1, b2])
     addresses = {"ipv4": first,
@@ -170,8 +187,7 @@ def spread(site, nodes):
         for family, address in ROUTED.items()))
 
 
-@case
-def all_nodes(site):
+def test_all_nodes(site):
     b1, b2, b3 = site.backends
     n1, n2, n3 = site.nodes
     both = list(ROUTED.values())
@@ -225,8 +241,7 @@ def all_nodes(site):
         site.write("DELETE", f"networks/routed/load-balancers/{address}")
 
 
-@case
-def ends(site):
+def test_ends(site):
     b1, b2, _ = site.backends
     address = direct_lab.serve(site, [b1, b2])
     with Connections(site.client, [address], PORT, 60) as held:
@@ -273,8 +288,7 @@ def chatter(clients, is_over):
                 client.send(b" ")
 
 
-@case
-def busy_connections_end_too(site):
+def test_busy_connections_end_too(site):
     """Packets of the connections pass while lbtrafficd adds and deletes their elements."""
     b1 = site.backends[0]
     address = direct_lab.serve(site, [b1])
@@ -291,8 +305,7 @@ def busy_connections_end_too(site):
             thread.join()
 
 
-@case
-def offline(site):
+def test_offline(site):
     b1, b2, _ = site.backends
     address = direct_lab.serve(site, [b1, b2], config={**CHECKED, "traffic.close_offline": "true"})
     with Connections(site.client, [address], PORT, 40) as held:
@@ -305,8 +318,7 @@ def offline(site):
     await_shared(site.nodes, 0)
 
 
-@case
-def bad_questions(site):
+def test_bad_questions(site):
     partner = site.node.request("GET", "/internal/traffic/partners")[0]
     path = "/internal/traffic/partners"
     for tail in ("x/flows/0", f"{partner}/flows/-1", f"{partner}/flows/{2**63}"):
@@ -319,24 +331,3 @@ def bad_questions(site):
     assert "unanswered" in site.node.request("GET", f"{path}/99/flows/0")
     wait_for("an empty list", lambda: site.node.request(
         "GET", f"{path}/{partner}/flows/{2**63 - 1}").get("flows") == "")
-
-
-def main():
-    with running_site(3) as site:
-        outside = site.lab.add_link("outside")
-        site.router = site.lab.add_router("router", 254, site.front, outside)
-        site.remote = site.lab.add_host("remote", 100, outside)
-        site.remote.route(site.router.on(outside))
-        for family in FAMILIES:
-            site.router.sysctl(f"net.{family}.fib_multipath_hash_policy", 1)
-        for name in ("all", "eth0"):
-            site.router.sysctl(f"net.ipv4.conf.{name}.rp_filter", 0)
-        for host in (*site.nodes, *site.backends):
-            host.route(site.router.on(site.front))
-        site.add_network()
-        site.lab.await_serving()
-        run_cases(site)
-
-
-if __name__ == "__main__":
-    main()

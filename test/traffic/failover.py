@@ -1,93 +1,37 @@
-#!/usr/bin/env -S python3 -B
 """Three nodes: who holds an address, and what clients see when parts of the cluster fail."""
 import contextlib
-import shutil
 import signal
 import subprocess
 
-from fixture import CHECKED, FAMILIES, await_text, case, health, run_cases, running_site
+import pytest
+
+from fixture import CHECKED, FAMILIES, await_text, health, running_site
+from holders import await_cluster, await_move, await_neighbour
 from lab import wait_for
-from peers import UDP, Connections, Server, ask, await_outcomes, exchange, outcome
+from needs import require
+from peers import Connections, Server, ask, await_outcomes, outcome
 
 
-def others(site, node):
-    return [other for other in site.nodes if other is not node]
-
-
-def await_move(site, address, old):
-    """Returns the new holder."""
-    asked = others(site, old)[0]
-    return wait_for(f"{address} to leave {old}",
-                    lambda: (new := site.lab.holder(address, asked)) is not old and new)
-
-
-def await_neighbour(site, address):
-    """Waits until the client, which sends nothing meanwhile, has learnt the holder."""
-    wait_for(f"an announcement of {address}", lambda: site.holder(address).mac in site.client.run(
-        "ip", "neighbour", "show", address))
-
-
-def take_lead(node):
-    if not node.members()[node.name]["leads"]:
-        node.request("POST", "/internal/cluster/transfer", {"server_name": node.name})
-    return node.members()[node.name]["leads"]
-
-
-def await_cluster(site):
-    for node in site.nodes:
-        node.await_ready()
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(3))
+    site.add_network()
     site.lab.await_serving()
+    return site
 
 
-@case
-def every_node_is_a_client(site):
-    for family in FAMILIES:
-        address = site.serve(site.backends, family)
-        for node in site.nodes:
-            await_outcomes(node, address, 80, {"b1", "b2", "b3"})
-
-
-@case
-def every_member_shows_health(site):
+def test_every_member_shows_health_to_incus(site):
+    require("incus")
     b1, b2, _ = site.backends
     with Server(b1, 9000):
         address = site.create([b1, b2], target_port="9000", config=CHECKED)
         for node in site.nodes:
             site.await_health(node, address, health([b1], [b2]))
-            await_text("lb info", lambda: node.lbctl("lb", "info", "lan", address),
-                       "online", "offline", "refused")
-            await_text("the status", lambda: node.lbctl("status"), b2.ipv4, address)
-            if shutil.which("incus"):
-                await_text("incus' info", lambda: site.incus(
-                    node, "network", "load-balancer", "info", "lan", address), "online", "offline")
+            await_text("incus' info", lambda: site.incus(
+                node, "network", "load-balancer", "info", "lan", address), "online", "offline")
 
 
-@case
-def holder_loses_its_cable(site):
-    def connect_through_leader():
-        site.await_backends(address, *site.backends)
-        holder = site.holder(address)
-        wait_for(f"{holder} to lead", lambda: take_lead(holder))
-        return holder, Connections(site.client, [address], 80, 10)
-
-    for family in FAMILIES:
-        address = site.serve(site.backends, family)
-        old, connections = site.unless_moved(connect_through_leader)
-        with connections:
-            old.pull_cable()
-            new = await_move(site, address, old)
-            site.await_backends(address, *site.backends)
-            await_outcomes(site.client, address, 80, {"b1", "b2", "b3"}, UDP)
-            assert {outcome(exchange, client) for client in connections.clients} == {"reset"}
-        own = getattr(new, family)
-        assert ask(new, getattr(site.backends[0], family), 8080).source == own
-        old.plug_in()
-        await_cluster(site)
-        await_neighbour(site, address)
-
-
-@case
-def frozen_or_killed_daemon_loses_its_address(site):
+def test_frozen_or_killed_daemon_loses_its_address(site):
     address = site.serve(site.backends)
     for how in (signal.SIGSTOP, signal.SIGKILL):
         old = site.holder(address)
@@ -105,8 +49,7 @@ def frozen_or_killed_daemon_loses_its_address(site):
         await_outcomes(old, address, 80, {"b1", "b2", "b3"})
 
 
-@case
-def evacuation_moves_addresses_first(site):
+def test_evacuation_moves_addresses_first(site):
     addresses = [site.serve(site.backends) for _ in range(6)]
     old = site.holder(addresses[0])
     wait_for("the evacuation", lambda: [old.lbctl("cluster", "evacuate", old.name)])
@@ -124,8 +67,7 @@ def evacuation_moves_addresses_first(site):
     await_cluster(site)
 
 
-@case
-def restarts_move_no_address(site):
+def test_restarts_move_no_address(site):
     address = site.serve(site.backends)
 
     def restart(name, how):
@@ -143,8 +85,7 @@ def restarts_move_no_address(site):
             site.unless_moved(lambda: restart(name, how))
 
 
-@case
-def healed_partition_is_announced(site):
+def test_healed_partition_is_announced(site):
     addresses = [site.serve(site.backends, family) for family in FAMILIES]
     site.lab.switch.ip("link add island up type bridge")
 
@@ -167,8 +108,7 @@ def healed_partition_is_announced(site):
         site.await_backends(address, *site.backends)
 
 
-@case
-def node_whose_rules_are_refused_holds_nothing(site):
+def test_node_whose_rules_are_refused_holds_nothing(site):
     address = site.serve(site.backends)
     old = site.holder(address)
     table = old.run("nft", "list", "tables").strip()
@@ -182,8 +122,7 @@ def node_whose_rules_are_refused_holds_nothing(site):
     assert address in old.run("nft", "list", *table.split())
 
 
-@case
-def traffic_outlives_the_store(site):
+def test_traffic_outlives_the_store(site):
     b1, b2, _ = site.backends
     with contextlib.ExitStack() as stack:
         stack.enter_context(Server(b1, 9001))
@@ -212,9 +151,3 @@ def traffic_outlives_the_store(site):
             node.store.start()
         await_cluster(site)
         site.await_health(survivor, address, health([b1], [b2]))
-
-
-with running_site(3) as shared:
-    shared.add_network()
-    shared.lab.await_serving()
-    run_cases(shared)

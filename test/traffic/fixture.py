@@ -1,29 +1,27 @@
-"""The LAN that the cases of a script share. Import it first: it makes contrib/lab importable."""
+"""The LAN that the tests of a file share."""
 import contextlib
 import itertools
 import os
 import pathlib
 import re
-import sys
 import time
 
+from lab import LIMIT_S, Failure, running_lab, wait_for
+from peers import Server, await_outcomes
+from stalls import ENOUGH_S, WINDOW_S, Stalls
+
 TOP = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(TOP / "contrib/lab"))
-
-from lab import LIMIT_S, Failure, running_lab, wait_for  # noqa: E402
-from peers import Server, await_outcomes  # noqa: E402
-
 FAMILIES = ("ipv4", "ipv6")
 ROUTES = {"ipv4.routes": "192.0.2.128/25", "ipv6.routes": "2001:db8::100/120"}
 CHECKED = {"healthcheck": "true", "healthcheck.interval": "1", "healthcheck.timeout": "30",
            "healthcheck.failure_count": "1", "healthcheck.success_count": "1"}
+COMMAND_PAUSE_S = 0.2  # Between attempts that start a process.
+RECORDING_S = 0.5  # A move whose stall came before the first sample is in the store after this.
+LEASE_EXPIRY_S = 15  # The latest move after a stall.
 
-cases = []
 
-
-def case(function):
-    cases.append(function)
-    return function
+class NeedlessMove(Exception):
+    """An address has moved, although the machine has held up no daemon."""
 
 
 def backend(host, family="ipv4", target_port="8080", **fields):
@@ -134,28 +132,49 @@ class Site:
             "PATH": f"{self.lab.build}:{os.environ['PATH']}",
             "LBSTATE_SOCKET": str((node or host).socket)})
 
-    def unless_moved(self, scenario):
+    def unless_moved(self, scenario, enough_s=ENOUGH_S):
         """Returns the result of SCENARIO, which needs every address to stay with its holder.
 
-        On a slow machine a holder can be late, and then rightly loses its addresses. Such a run
-        proves nothing, and is repeated. Any other failure counts, and so do moves in every run.
+        A holder that the machine holds up rightly loses its addresses. So a run is repeated if a
+        stall of ENOUGH_S was measured before each move. Any other move raises NeedlessMove.
         """
         def holders():
-            return wait_for("the holders", lambda: self.node.records("holder"))
+            return wait_for("the holders", lambda: [self.node.records("holder")])[0]
 
         deadline = time.monotonic() + 2 * LIMIT_S
-        while True:
-            before = holders()
-            try:
-                result = scenario()
-            except (AssertionError, Failure, OSError):
-                if before.items() <= holders().items():
-                    raise
-            else:
-                if before.items() <= holders().items():
-                    return result
-            assert time.monotonic() < deadline, "addresses have moved in every run"
-            print("an address has moved; once more", flush=True)
+        with Stalls(self.lab) as stalls:
+            start = time.time()
+            time.sleep(RECORDING_S)
+            while True:
+                before, result, error = holders(), None, None
+                try:
+                    result = scenario()
+                except (AssertionError, Failure, OSError) as caught:
+                    error = caught
+                after = holders()
+                moves = {address: after.get(address) for address in before
+                         if after.get(address) != before[address]}
+                if not moves:
+                    break
+                time.sleep(WINDOW_S)  # The kernel counts a wait only when it ends.
+                for address, new in moves.items():
+                    text = f"{address} has moved from {before[address]} to {new}"
+                    stall = find_stall(stalls, start, before[address], new)
+                    if stall.counted_s < enough_s:
+                        raise NeedlessMove(f"{text} without a reason: {stall}") from error
+                    print(f"once more, because {text}, and {stall}", flush=True)
+                assert time.monotonic() < deadline, "addresses have moved in every run"
+                start = time.time() - RECORDING_S  # A stall explains only one run.
+        if error:
+            raise error
+        return result
+
+
+def find_stall(stalls, start, old, new):
+    """OLD and NEW are records of a holder. Only a new holder has a new time, in whole seconds."""
+    if not new or new["since"] == old["since"]:
+        return stalls.longest(start)
+    return stalls.longest(max(start, new["since"] - LEASE_EXPIRY_S), new["since"] + 1 + WINDOW_S)
 
 
 def health(online=(), offline=(), family="ipv4"):
@@ -179,19 +198,10 @@ def await_text(what, read, *words):
         if not all(word in text for word in words):
             raise Failure(text)
         return text
-    return wait_for(f"{words} in {what}", attempt)
+    return wait_for(f"{words} in {what}", attempt, COMMAND_PAUSE_S)
 
 
 @contextlib.contextmanager
 def running_site(n_nodes, **links):
     with running_lab() as lab:
         yield Site(lab, n_nodes, **links)
-
-
-def run_cases(site):
-    """Runs the cases that the command line names, or all. Each begins without records."""
-    by_name = {function.__name__: function for function in cases}
-    for name in sys.argv[1:] or by_name:
-        print(time.strftime("%T"), name, flush=True)
-        by_name[name](site)
-        site.delete_all()

@@ -1,19 +1,33 @@
-#!/usr/bin/env -S python3 -B
 """Floating addresses on two nodes, whose service listens on port 80."""
 import contextlib
 import json
 import signal
 import time
 
-from fixture import CHECKED, FAMILIES, await_text, case, run_cases, running_site
+import pytest
+
+from fixture import CHECKED, FAMILIES, await_text, running_site
 from lab import Failure, wait_for
 from peers import TCP, UDP, Connections, Server, ask, connect
+from stalls import PAUSED_ENOUGH_S
 
 CHECK = CHECKED | {"healthcheck.port": "80"}
 PAUSE_S = 0.1
 LIFETIME_S = 2
 UNCLEAR = "meta length > 1"  # It is always true, and lbtrafficd doesn't know that.
 METRICS_AT = "127.0.0.1:9181"
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(2))
+    for each in site.nodes:
+        each.sysctl("net.ipv6.conf.eth0.accept_dad", 1)
+        each.traffic.stop(signal.SIGKILL)
+        each.traffic.start("--metrics-address", METRICS_AT)
+    site.add_network()
+    site.lab.await_serving()
+    return site
 
 
 def create(site, family="ipv4", config=CHECK, address=None):
@@ -97,8 +111,7 @@ def create_pair(site):
     return [first, create(site, "ipv6", CHECK | {"traffic.with": first})]
 
 
-@case
-def follows_the_service(site):
+def test_follows_the_service(site):
     def routes(node):
         return [node.run("ip", option, "route") for option in ("-4", "-6")]
 
@@ -183,8 +196,7 @@ def await_findings(site, expected, meanwhile=lambda: None):
     wait_for(f"the findings {expected}", attempt, 0.25)
 
 
-@case
-def leaves_a_firewall(site):
+def test_leaves_a_firewall(site):
     def on(node, words):
         return {(node, address): words for address in addresses}
 
@@ -224,8 +236,7 @@ def leaves_a_firewall(site):
     wait_for("no rule for floating addresses", lambda: not any(map(count_rules, site.nodes)))
 
 
-@case
-def stays_behind_a_firewall_that_serves_some(site):
+def test_stays_behind_a_firewall_that_serves_some(site):
     """The finding of the last address shows that the others have had enough samples."""
     client, stranger = site.client, site.backends[0]
 
@@ -258,8 +269,7 @@ def stays_behind_a_firewall_that_serves_some(site):
         site.unless_moved(scenario)
 
 
-@case
-def leaves_a_dead_daemon(site):
+def test_leaves_a_dead_daemon(site):
     def survives_restarts_and_pauses():
         holder = await_served(site, addresses, site.nodes)
         with Connections(site.client, addresses, 80, 2) as connections:
@@ -277,7 +287,7 @@ def leaves_a_dead_daemon(site):
     with Services(site):
         addresses = create_pair(site)
         await_served(site, addresses, site.nodes)
-        first = site.unless_moved(survives_restarts_and_pauses)
+        first = site.unless_moved(survives_restarts_and_pauses, PAUSED_ENOUGH_S)
         second = other(site, first)
         first.traffic.send(signal.SIGSTOP)
         await_served(site, addresses, [second])
@@ -302,8 +312,7 @@ def leaves_a_dead_daemon(site):
         await_served(site, addresses, site.nodes)
 
 
-@case
-def follows_the_service_without_a_store(site):
+def test_follows_the_service_without_a_store(site):
     with Services(site) as services:
         addresses = [create(site)]
         await_served(site, addresses, site.nodes)
@@ -324,8 +333,7 @@ def follows_the_service_without_a_store(site):
             site, addresses, site.nodes))
 
 
-@case
-def waits_for_a_service_after_a_shutdown(site):
+def test_waits_for_a_service_after_a_shutdown(site):
     """The shutdown of one of two machines ends the majority, so nothing can be assigned later."""
     with Services(site) as services:
         addresses = create_pair(site)
@@ -351,8 +359,7 @@ def waits_for_a_service_after_a_shutdown(site):
     await_none(site, addresses)
 
 
-@case
-def leaves_the_addresses_of_the_host_alone(site):
+def test_leaves_the_addresses_of_the_host_alone(site):
     """One has another length, and one replaces the floating address."""
     with Services(site):
         for family, length in (("ipv4", 24), ("ipv6", 128)):
@@ -372,8 +379,7 @@ def leaves_the_addresses_of_the_host_alone(site):
             site.lab.await_serving()
 
 
-@case
-def needs_an_ipv4_address_of_the_host(site):
+def test_needs_an_ipv4_address_of_the_host(site):
     """The kernel deletes the routes of an interface with its last IPv4 address."""
     node, address = site.node, "198.51.100.130"
     node.ip("link add bare up type veth peer name bare-peer", "link set bare-peer up",
@@ -391,8 +397,7 @@ def needs_an_ipv4_address_of_the_host(site):
     node.ip("link delete bare")
 
 
-@case
-def service_with_one_address(site):
+def test_service_with_one_address(site):
     def listen(node, at):
         node.sysctl("net.ipv4.ip_nonlocal_bind", 1)
         listener = stack.enter_context(node.make_socket(at))
@@ -416,8 +421,7 @@ def service_with_one_address(site):
         await_check(n1, address, "exit=0", "refuses the port", "as far as could be tested")
 
 
-@case
-def replaces_a_load_balancer(site):
+def test_replaces_a_load_balancer(site):
     b1 = site.backends[0]
     address = site.serve([b1])
     with Services(site):
@@ -427,13 +431,3 @@ def replaces_a_load_balancer(site):
         site.write("DELETE", f"networks/lan/addresses/{address}")
         site.serve([b1], address=address)
         await_none(site, [address])
-
-
-with running_site(2) as shared:
-    for each in shared.nodes:
-        each.sysctl("net.ipv6.conf.eth0.accept_dad", 1)
-        each.traffic.stop(signal.SIGKILL)
-        each.traffic.start("--metrics-address", METRICS_AT)
-    shared.add_network()
-    shared.lab.await_serving()
-    run_cases(shared)

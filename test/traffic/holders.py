@@ -1,11 +1,32 @@
-"""Which node really has an address. The store doesn't know that while another one stands in."""
+"""Which node has an address. The store doesn't know that while another one stands in."""
 import json
+import time
 
 from lab import Failure, wait_for
 from peers import await_answer
 
 TAKEN = "Standing in for an address"
 PAUSE_S = 0.2
+PROOF_S = 0.5  # For a stand-in to find out that the holder's kernel answers.
+
+
+def await_move(site, address, old):
+    """Returns the new holder."""
+    asked = next(node for node in site.nodes if node is not old)
+    return wait_for(f"{address} to leave {old}",
+                    lambda: (new := site.lab.holder(address, asked)) is not old and new)
+
+
+def await_neighbour(site, address):
+    """Waits until the client, which sends nothing meanwhile, has learnt the holder."""
+    wait_for(f"an announcement of {address}", lambda: site.holder(address).mac in site.client.run(
+        "ip", "neighbour", "show", address))
+
+
+def await_cluster(site):
+    for node in site.nodes:
+        node.await_ready()
+    site.lab.await_serving()
 
 
 def translates(node, address):
@@ -36,6 +57,24 @@ def await_recorded(site, addresses):
         return all(site.holder(address) is node for address in addresses) and node
     site.lab.await_serving()
     return wait_for("the store to name the holder", attempt)
+
+
+def gather(site, addresses, holder=None):
+    """Returns the node that holds all ADDRESSES, which each node knows, and then the others."""
+    def attempt():
+        site.lab.await_serving()
+        for verb in ("evacuate", "restore"):
+            for node in others:
+                wait_for(verb, lambda: [holder.lbctl("cluster", verb, node.name)])
+        await_only(site, addresses, [holder])
+        time.sleep(PROOF_S)
+        return all(each["member"] == holder.name for node in site.nodes for each in node.request(
+            "GET", "/internal/traffic/status?consistency=local")["addresses"])
+
+    holder = holder or site.holder(addresses[0])
+    others = [node for node in site.nodes if node is not holder]
+    wait_for("one holder of all addresses", attempt)
+    return holder, *others
 
 
 def events(node, message):

@@ -1,16 +1,26 @@
-#!/usr/bin/env -S python3 -B
 """`lb info`, `lb check` and the metrics of backends: on a single server, and then in a cluster."""
 import concurrent.futures
 import json
 import re
 import signal
 
-from fixture import CHECKED, FAMILIES, await_text, backend, case, health, run_cases, running_site
+import pytest
+
+from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend, health, running_site
 from lab import Failure, wait_for
 from peers import UDP, Connections, Server, ask, connect
 
 LBS = "networks/lan/load-balancers"
 METRICS_PORT = 9181
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(1))
+    site.node.traffic.stop(signal.SIGKILL)
+    site.node.traffic.start("--metrics-address", f"127.0.0.1:{METRICS_PORT}")
+    site.add_network()
+    return site
 
 
 def await_check(node, address, code, *expected, kind="lb", wait_s=100):
@@ -22,7 +32,7 @@ def await_check(node, address, code, *expected, kind="lb", wait_s=100):
                 re.search(f"^{pattern}", result.stdout, re.MULTILINE) for pattern in expected):
             raise Failure(f"exit code {result.returncode}:\n{result.stdout}{result.stderr}")
         return result.stdout
-    return wait_for(f"the exit code {code} and {expected}", attempt)
+    return wait_for(f"the exit code {code} and {expected}", attempt, COMMAND_PAUSE_S)
 
 
 def await_info(node, address, *words):
@@ -39,7 +49,7 @@ def await_figures(node, address, expected):
         if found != expected:
             raise Failure(str(info))
         return info
-    return wait_for(f"the figures {expected}", attempt)
+    return wait_for(f"the figures {expected}", attempt, COMMAND_PAUSE_S)
 
 
 def scrape(node):
@@ -53,8 +63,7 @@ def await_answering(site, address):
     wait_for(f"{address} to answer", lambda: site.client.run("ping", "-c1", "-W1", address))
 
 
-@case
-def connections_are_counted(site):
+def test_connections_are_counted(site):
     """Each port leads to one backend, so the figures are exact."""
     b1, b2, b3 = site.backends
     for family in FAMILIES:
@@ -88,8 +97,7 @@ def connections_are_counted(site):
                    f"| b1 | {getattr(b1, family)} | drain | 2 | unchecked | 0 | 6 |")
 
 
-@case
-def metrics_list_a_limited_number_of_backends(site):
+def test_metrics_list_a_limited_number_of_backends(site):
     backends = [{"name": f"b{i}", "target_address": site.backends[0].ipv4} for i in range(501)]
     for _ in range(20):
         site.write("POST", LBS, {"listen_address": site.free_address(), "backends": backends})
@@ -97,8 +105,7 @@ def metrics_list_a_limited_number_of_backends(site):
     assert sum(line.startswith("lbtraffic_backend_weight{") for line in lines) == 10000
 
 
-@case
-def a_backend_that_fails_clients_fails_the_check(site):
+def test_a_backend_that_fails_clients_fails_the_check(site):
     b1, b2, _ = site.backends
     for family in FAMILIES:
         address = site.create([b1, b2], family)
@@ -118,8 +125,7 @@ def a_backend_that_fails_clients_fails_the_check(site):
     await_check(site.node, address, 1, "failed +port.*It has no port")
 
 
-@case
-def an_offline_backend_is_only_a_warning(site):
+def test_an_offline_backend_is_only_a_warning(site):
     b1, b2, _ = site.backends
     address = site.create([b1, b2], target_port="8081", config=CHECKED)
     with Server(b1, 8081):
@@ -133,8 +139,7 @@ def an_offline_backend_is_only_a_warning(site):
                 if step["subject"].startswith("b2 ")] == ["warning"] * 2, report
 
 
-@case
-def a_backend_needs_a_way_back(site):
+def test_a_backend_needs_a_way_back(site):
     b1 = site.backends[0]
     address = site.create([b1])
     b1.ip(f"route add blackhole {address}")
@@ -151,8 +156,7 @@ def a_backend_needs_a_way_back(site):
     await_check(site.node, address, 0, "ok +backend b1 .* tcp/8080.*the holder's own address")
 
 
-@case
-def a_foreign_claim_fails_the_check(site):
+def test_a_foreign_claim_fails_the_check(site):
     b1, _, b3 = site.backends
     address = site.serve([b1])
     b3.ip(f"address add {address}/32 dev eth0")
@@ -160,8 +164,7 @@ def a_foreign_claim_fails_the_check(site):
     b3.ip(f"address delete {address}/32 dev eth0")
 
 
-@case
-def a_forward_is_checked(site):
+def test_a_forward_is_checked(site):
     address, target = site.free_address(), site.backends[0].ipv4
     site.node.lbctl("forward", "create", "lan", address, f"target_address={site.backends[1].ipv4}")
     site.node.lbctl("forward", "port", "add", "lan", address, "tcp", 80, target, 8080)
@@ -176,8 +179,7 @@ def a_forward_is_checked(site):
                 kind="forward")
 
 
-@case
-def a_holder_must_forward(site):
+def test_a_holder_must_forward(site):
     address = site.create(site.backends)
     await_answering(site, address)
     site.node.set_forwarding(False)
@@ -189,8 +191,7 @@ def a_holder_must_forward(site):
     site.node.run("nft", "delete table inet wall")
 
 
-@case
-def inquiries_are_limited(site):
+def test_inquiries_are_limited(site):
     """The test takes the place of lbtrafficd."""
     node = site.node
     address = site.serve(site.backends[:1])
@@ -244,8 +245,7 @@ def others(site, address):
     return holder, *[node for node in site.nodes if node is not holder]
 
 
-@case
-def other_members_connect_as_clients(site):
+def test_other_members_connect_as_clients(site):
     grow(site)
     for family in FAMILIES:
         address = site.create(site.backends[:2], family)
@@ -269,8 +269,7 @@ def other_members_connect_as_clients(site):
         node.run("nft", "delete table inet wall")
 
 
-@case
-def one_members_own_fault_is_a_warning(site):
+def test_one_members_own_fault_is_a_warning(site):
     grow(site)
 
     def scenario():
@@ -288,8 +287,7 @@ def one_members_own_fault_is_a_warning(site):
     site.unless_moved(scenario)
 
 
-@case
-def members_without_a_route_are_no_clients(site):
+def test_members_without_a_route_are_no_clients(site):
     grow(site)
 
     def scenario():
@@ -307,8 +305,7 @@ def members_without_a_route_are_no_clients(site):
     site.unless_moved(scenario)
 
 
-@case
-def no_majority_is_needed(site):
+def test_no_majority_is_needed(site):
     grow(site)
     address = site.serve(site.backends[:1])
 
@@ -342,14 +339,3 @@ def no_majority_is_needed(site):
     holder.traffic.start()
     for node in site.nodes:
         node.await_ready()
-
-
-def main():
-    with running_site(1) as site:
-        site.node.traffic.stop(signal.SIGKILL)
-        site.node.traffic.start("--metrics-address", f"127.0.0.1:{METRICS_PORT}")
-        site.add_network()
-        run_cases(site)
-
-
-main()

@@ -1,12 +1,21 @@
-#!/usr/bin/env -S python3 -B
 """Three nodes on three links: a holder that is cut off from its backends, members or clients."""
 import signal
 
-from fixture import CHECKED, await_text, case, run_cases, running_site
+import pytest
+
+from fixture import CHECKED, await_text, running_site
 from lab import Failure, wait_for
 from peers import Server
 
 NODE_SOURCE = {"traffic.source": "node"}
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(3, back=True, cluster_link=True))
+    site.add_network()
+    site.lab.await_serving()
+    return site
 
 
 def await_check(node, passes, *words):
@@ -19,8 +28,7 @@ def await_check(node, passes, *words):
     await_text(f"a check that {'passes' if passes else 'fails'}", read, *words)
 
 
-@case
-def address_without_checks_leaves_a_dead_back_link(site):
+def test_address_without_checks_leaves_a_dead_back_link(site):
     address = site.serve(site.backends, "ipv6", config=NODE_SOURCE)
     old = site.holder(address)
     old.on(site.back).cut_off()
@@ -31,8 +39,7 @@ def address_without_checks_leaves_a_dead_back_link(site):
     wait_for("no problem", lambda: "Problems" not in old.lbctl("status"), pause_s=0.2)
 
 
-@case
-def status_knows_of_a_holder_that_is_only_heard(site):
+def test_status_knows_of_a_holder_that_is_only_heard(site):
     b1 = site.backends[0]
     with Server(b1, 9000):
         address = site.serve([b1], target_port="9000", config=CHECKED | NODE_SOURCE)
@@ -51,8 +58,7 @@ def status_knows_of_a_holder_that_is_only_heard(site):
     site.lab.await_serving()
 
 
-@case
-def last_daemon_asks_its_neighbours(site):
+def test_last_daemon_asks_its_neighbours(site):
     holder, *others = site.nodes
     for node in others:
         node.traffic.stop()
@@ -64,9 +70,3 @@ def last_daemon_asks_its_neighbours(site):
     for node in others:
         node.traffic.start()
     site.lab.await_serving()
-
-
-with running_site(3, back=True, cluster_link=True) as shared:
-    shared.add_network()
-    shared.lab.await_serving()
-    run_cases(shared)

@@ -1,4 +1,3 @@
-#!/usr/bin/env -S python3 -B
 """Three nodes with a link of their own: dead links, foreign machines, and the rate of ARP.
 
 The nodes reach the clients' link through bridges. n1 and n2 are on a further link, too.
@@ -7,7 +6,10 @@ import contextlib
 import json
 import time
 
-from fixture import FAMILIES, await_text, case, run_cases, running_site
+import pytest
+
+from fixture import COMMAND_PAUSE_S, FAMILIES, await_text, running_site
+from holders import await_move
 from lab import Failure, wait_for
 from peers import Server, await_outcomes
 
@@ -15,10 +17,22 @@ ARP_LIMIT = 15
 STOPPING_S = 5
 
 
-def await_move(site, address, old):
-    asked = next(node for node in site.nodes if node is not old)
-    return wait_for(f"{address} to leave {old}",
-                    lambda: (new := site.lab.holder(address, asked)) is not old and new)
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(3, cluster_link=True))
+    site.side = site.lab.add_link("side")
+    site.side_client = site.lab.add_host("side-client", 100, site.side)
+    site.side_backend = site.lab.add_host("side-backend", 4, site.side)
+    site.servers.append(Server(site.side_backend, 8080))
+    for each in site.nodes:
+        each.on(site.front).put_on_bridge()
+    for each in site.nodes[:2]:
+        each.attach(site.side)
+    site.write("POST", "networks",
+               {"name": "side", "type": "lan", "config": {"ipv4.routes": "10.0.2.128/25"}})
+    site.add_network()
+    site.lab.await_serving()
+    return site
 
 
 def check(site):
@@ -38,7 +52,7 @@ def await_problem(site, *words):
 
 
 def await_no_problem(site):
-    wait_for("a passed check", lambda: check(site)[0] == 0)
+    wait_for("a passed check", lambda: check(site)[0] == 0, COMMAND_PAUSE_S)
 
 
 def await_route(site, node, route, is_served):
@@ -72,8 +86,7 @@ def counting_arp(site):
     assert len(counts) == len(ports) and 0 < max(counts) < ARP_LIMIT * seconds, (counts, seconds)
 
 
-@case
-def holder_with_a_dead_link_loses_only_those_addresses(site):
+def test_holder_with_a_dead_link_loses_only_those_addresses(site):
     def scenario():
         address = site.serve(site.backends, "ipv6")
         old = site.holder(address)
@@ -93,8 +106,7 @@ def holder_with_a_dead_link_loses_only_those_addresses(site):
     site.write("DELETE", f"networks/side/load-balancers/{side_address}")
 
 
-@case
-def neighbours_decide_between_two_nodes(site):
+def test_neighbours_decide_between_two_nodes(site):
     def idle_node_is_cut_off():
         holder = site.holder(address)
         idle = next(node for node in site.nodes[:2] if node is not holder)
@@ -127,8 +139,7 @@ def neighbours_decide_between_two_nodes(site):
     site.write("DELETE", f"networks/side/load-balancers/{address}")
 
 
-@case
-def holder_whose_interface_refuses_frames_loses_its_addresses(site):
+def test_holder_whose_interface_refuses_frames_loses_its_addresses(site):
     address = serve_on_side(site)
     old = site.holder(address)
     old.run("nft", "-f", "-", stdin="table netdev stuck { chain out { type filter hook egress "
@@ -140,8 +151,7 @@ def holder_whose_interface_refuses_frames_loses_its_addresses(site):
     site.write("DELETE", f"networks/side/load-balancers/{address}")
 
 
-@case
-def stopped_holder_is_lost_with_its_link(site):
+def test_stopped_holder_is_lost_with_its_link(site):
     def moves_early():
         """False: the machine was slow."""
         old = site.holder(address)
@@ -162,8 +172,7 @@ def stopped_holder_is_lost_with_its_link(site):
         site.delete(address)
 
 
-@case
-def slow_restart_moves_nothing_with_or_without_a_firewall(site):
+def test_slow_restart_moves_nothing_with_or_without_a_firewall(site):
     def restart():
         holders = {site.holder(address) for address in addresses}
         time.sleep(1.5)
@@ -182,8 +191,7 @@ def slow_restart_moves_nothing_with_or_without_a_firewall(site):
     guarded.run("nft", "delete", "table", "ip", "firewall")
 
 
-@case
-def address_of_another_machine_is_left_to_it(site):
+def test_address_of_another_machine_is_left_to_it(site):
     owner = site.backends[0]
     addresses = [site.free_address(family) for family in FAMILIES]
     owner.ip(*(f"address add {address} dev eth0" for address in addresses))
@@ -211,8 +219,7 @@ def address_of_another_machine_is_left_to_it(site):
     site.await_backends(addresses[0], *site.backends[1:])
 
 
-@case
-def address_of_a_node_is_left_to_it(site):
+def test_address_of_a_node_is_left_to_it(site):
     address = site.free_address()
     site.node.ip(f"address add {address} dev br0")
     site.create(site.backends, address=address)
@@ -222,8 +229,7 @@ def address_of_a_node_is_left_to_it(site):
     site.node.ip(f"address delete {address} dev br0")
 
 
-@case
-def arp_stays_below_the_limit_of_switches(site):
+def test_arp_stays_below_the_limit_of_switches(site):
     def restart():
         with counting_arp(site):
             site.node.traffic.stop()
@@ -236,19 +242,3 @@ def arp_stays_below_the_limit_of_switches(site):
     await_no_problem(site)
     time.sleep(1)
     site.unless_moved(restart)
-
-
-with running_site(3, cluster_link=True) as shared:
-    shared.side = shared.lab.add_link("side")
-    shared.side_client = shared.lab.add_host("side-client", 100, shared.side)
-    shared.side_backend = shared.lab.add_host("side-backend", 4, shared.side)
-    shared.servers.append(Server(shared.side_backend, 8080))
-    for each in shared.nodes:
-        each.on(shared.front).put_on_bridge()
-    for each in shared.nodes[:2]:
-        each.attach(shared.side)
-    shared.write("POST", "networks",
-                 {"name": "side", "type": "lan", "config": {"ipv4.routes": "10.0.2.128/25"}})
-    shared.add_network()
-    shared.lab.await_serving()
-    run_cases(shared)

@@ -1,17 +1,26 @@
-#!/usr/bin/env -S python3 -B
 """What README.md, doc/traffic.md and doc/troubleshooting.md tell operators, word for word."""
 import concurrent.futures
 import re
-import shutil
 import signal
-import sys
+
+import pytest
 
 from conntrackd import start_conntrackd
-from fixture import FAMILIES, await_text, blocks, case, run_cases, running_site
-from lab import SKIPPED, wait_for
+from fixture import FAMILIES, await_text, blocks, running_site
+from lab import wait_for
+from needs import require
 from peers import Connections, Server, await_answer, await_outcomes
 
 ADDRESS = "192.0.2.80"
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    require("conntrackd", "incus")
+    site = keep(running_site(3))
+    site.add_network()
+    site.lab.await_serving()
+    return site
 
 
 def first_load_balancer(site):
@@ -78,8 +87,19 @@ def everyday_commands(site):
     site.servers[2] = Server(b3, 8080)
 
 
-@case
-def incus_manages_the_records(site):
+def test_the_manual_in_its_order(site):
+    """Each part uses the records of the one before it."""
+    site.write("DELETE", "networks/lan")
+    first_load_balancer(site)
+    follow_a_packet(site)
+    everyday_commands(site)
+    site.delete_all()
+    site.write("DELETE", "networks/lan")
+    site.add_network()
+    site.lab.await_serving()
+
+
+def test_incus_manages_the_records(site):
     b1, b2, _ = site.backends
     balancer, forward = site.free_address(), site.free_address()
     for command in (f"load-balancer create lan {balancer}",
@@ -92,8 +112,7 @@ def incus_manages_the_records(site):
     site.await_backends(forward, b2)
 
 
-@case
-def connections_survive_with_conntrackd(site):
+def test_connections_survive_with_conntrackd(site):
     # Each node holds some of these, so all send and receive flows.
     addresses = [site.serve(site.backends, family) for family in FAMILIES * 3]
     daemons = {node: start_conntrackd(node) for node in site.nodes}
@@ -120,19 +139,3 @@ def connections_survive_with_conntrackd(site):
             server.push()
         connections.check_pushed()
         connections.check()
-
-
-for program in ("conntrackd", "incus"):
-    if not shutil.which(program) and not shutil.which(program, path="/usr/sbin"):
-        print(f"skipped, because {program} is missing: contrib/setup installs it")
-        sys.exit(SKIPPED)
-
-with running_site(3) as shared:
-    first_load_balancer(shared)
-    follow_a_packet(shared)
-    everyday_commands(shared)
-    shared.delete_all()
-    shared.write("DELETE", "networks/lan")
-    shared.add_network()
-    shared.lab.await_serving()
-    run_cases(shared)

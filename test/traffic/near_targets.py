@@ -1,18 +1,27 @@
-#!/usr/bin/env -S python3 -B
 """Three nodes that are backends, too: published ports, chains of listen addresses, conntrackd."""
 import contextlib
-import shutil
-import sys
 import types
 
+import pytest
+
 from conntrackd import start_conntrackd
-from fixture import CHECKED, FAMILIES, await_text, case, health, run_cases, running_site
-from lab import SKIPPED, Failure, wait_for
+from fixture import CHECKED, FAMILIES, await_text, health, running_site
+from lab import Failure, wait_for
+from needs import require
 from peers import TCP, UDP, Connections, Server, await_outcomes, connect, exchange, outcome
 
 STATEFUL = """table inet firewall {
     chain input { type filter hook input priority 0; meta l4proto tcp ct state invalid drop; }
 }"""
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    require("conntrackd")
+    site = keep(running_site(3))
+    site.add_network()
+    site.lab.await_serving()
+    return site
 
 
 @contextlib.contextmanager
@@ -45,8 +54,7 @@ def only_on(site, node):
         node.lbctl("cluster", "restore", name)
 
 
-@case
-def published_port_is_offline_on_its_holder(site):
+def test_published_port_is_offline_on_its_holder(site):
     n1, n2, _ = site.nodes
     b1, b2, _ = site.backends
     with published(n1, b1), published(n2, b2), only_on(site, n1):
@@ -60,8 +68,7 @@ def published_port_is_offline_on_its_holder(site):
                 await_outcomes(site.client, address, 80, {"b2"}, kind)
 
 
-@case
-def published_port_is_no_problem_while_another_port_keeps_it_offline(site):
+def test_published_port_is_no_problem_while_another_port_keeps_it_offline(site):
     n1, n2, _ = site.nodes
     b1, b2, _ = site.backends
     problem = f"The backend {n1.ipv4} is a port"  # n2 keeps its own, as a warning.
@@ -75,8 +82,7 @@ def published_port_is_no_problem_while_another_port_keeps_it_offline(site):
         wait_for("the problem to end", lambda: problem not in n1.lbctl("status"))
 
 
-@case
-def unchecked_address_leaves_the_node_that_publishes_its_backend(site):
+def test_unchecked_address_leaves_the_node_that_publishes_its_backend(site):
     n1 = site.node
     with published(n1, site.backends[0]):
         with only_on(site, n1):
@@ -91,8 +97,7 @@ def unchecked_address_leaves_the_node_that_publishes_its_backend(site):
             assert site.holder(address) is not n1
 
 
-@case
-def chain_of_listen_addresses_gets_two_holders(site):
+def test_chain_of_listen_addresses_gets_two_holders(site):
     with only_on(site, site.node):
         inner = site.serve(site.backends[:1])
         outer = site.free_address()
@@ -102,8 +107,7 @@ def chain_of_listen_addresses_gets_two_holders(site):
     site.await_backends(outer, site.backends[0])
 
 
-@case
-def held_listen_address_is_no_backend_of_a_load_balancer(site):
+def test_held_listen_address_is_no_backend_of_a_load_balancer(site):
     n1 = site.node
     with only_on(site, n1):
         for family in FAMILIES:
@@ -116,8 +120,7 @@ def held_listen_address_is_no_backend_of_a_load_balancer(site):
                 assert "a second time" in target["reason"], target
 
 
-@case
-def connections_to_the_nodes_survive_with_conntrackd(site):
+def test_connections_to_the_nodes_survive_with_conntrackd(site):
     def has_flows(node, clients):
         text = "".join(node.run("conntrack", "-L", "-f", family) for family in FAMILIES)
         lines = [line for line in text.splitlines() if "ASSURED" in line or "udp" in line]
@@ -161,8 +164,7 @@ def connections_to_the_nodes_survive_with_conntrackd(site):
             site.lab.await_serving()
 
 
-@case
-def connections_with_the_source_node_are_reset_by_a_move(site):
+def test_connections_with_the_source_node_are_reset_by_a_move(site):
     n1, n2, _ = site.nodes
     with contextlib.ExitStack() as cleanup:
         for node in (n1, n2):
@@ -178,13 +180,3 @@ def connections_with_the_source_node_are_reset_by_a_move(site):
                 "conntrack", "-L", "-p", "tcp", "-d", address))
             site.await_backends(address, *site.backends)
             assert outcome(exchange, client) == "reset"
-
-
-if not shutil.which("conntrackd") and not shutil.which("conntrackd", path="/usr/sbin"):
-    print("skipped, because conntrackd is missing: contrib/setup installs it")
-    sys.exit(SKIPPED)
-
-with running_site(3) as shared:
-    shared.add_network()
-    shared.lab.await_serving()
-    run_cases(shared)

@@ -1,18 +1,24 @@
-#!/usr/bin/env -S python3 -B
 """One node behind a router: the bridges for BGP, restarts, many addresses, and refusals."""
 import json
 import re
 import time
 
+import pytest
+
 import direct_lab
 from bgp_lab import ROUTES, RoutedSite, await_status
-from fixture import CHECKED, FAMILIES, await_text, case, run_cases
+from fixture import CHECKED, FAMILIES, await_text
 from lab import TWO_CAPABILITIES, Failure, running_lab, wait_for
 from peers import ATTEMPT_S, UDP, Server, await_outcomes, outcome, read_answer
 from routing import Bird
 
 LIFETIME_S = 3
 SINGLE_OFFERS_MAX = 1000
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    return RoutedSite(keep(running_lab()), 1, [Bird])
 
 
 def offers(node, bridge="lbstate0"):
@@ -27,8 +33,7 @@ def refusal(node, *arguments):
     return result.stderr
 
 
-@case
-def restart_withdraws_nothing(site):
+def test_restart_withdraws_nothing(site):
     node, b1 = site.node, site.backends[0]
     addresses = [site.serve([b1], family) for family in FAMILIES]
 
@@ -76,8 +81,7 @@ def restart_withdraws_nothing(site):
     wait_for("offers that outlast their lifetime", restart_alone)
 
 
-@case
-def bridges_are_repaired_and_cleaned_up(site):
+def test_bridges_are_repaired_and_cleaned_up(site):
     node = site.node
     address = site.serve(site.backends[:1])
     for damage in ("link delete lbstate0", "link set lbstate0 address 02:00:00:00:01:01"):
@@ -99,8 +103,7 @@ def bridges_are_repaired_and_cleaned_up(site):
     await_status(node, "served")
 
 
-@case
-def offered_address_exposes_nothing(site):
+def test_offered_address_exposes_nothing(site):
     node = site.node
     node.run("nft", "-f", "-", stdin='''table inet docker { chain published {
         type nat hook prerouting priority -100
@@ -121,8 +124,7 @@ def offered_address_exposes_nothing(site):
     node.await_ready()
 
 
-@case
-def node_is_a_backend_of_direct_return(site):
+def test_node_is_a_backend_of_direct_return(site):
     with Server(site.node, direct_lab.PORT):
         for family in FAMILIES:
             address = direct_lab.create(site, [site.node], family, CHECKED)
@@ -130,8 +132,7 @@ def node_is_a_backend_of_direct_return(site):
         await_status(site.node, "served")
 
 
-@case
-def forward_is_announced_and_floating_address_refused(site):
+def test_forward_is_announced_and_floating_address_refused(site):
     node, b1 = site.node, site.backends[0]
     address = site.free_address()
     site.write("POST", "networks/lan/forwards",
@@ -150,8 +151,7 @@ def forward_is_announced_and_floating_address_refused(site):
     await_outcomes(site.client, address, 8080, {"b1"})
 
 
-@case
-def routes_are_offered_whole(site):
+def test_routes_are_offered_whole(site):
     node, b1 = site.node, site.backends[0]
 
     def await_announced(expected):
@@ -201,8 +201,7 @@ def routes_are_offered_whole(site):
     await_announced({f"{address}/{128 if ':' in address else 32}" for address in rest})
 
 
-@case
-def check_warns_of_a_family_without_a_session(site):
+def test_check_warns_of_a_family_without_a_session(site):
     address = site.serve(site.backends[:1], "ipv6")
     site.speakers[0].ask("disable", "uplink6")
     await_text("lb check", lambda: site.node.lbctl("lb", "check", "lan", address),
@@ -210,20 +209,10 @@ def check_warns_of_a_family_without_a_session(site):
     site.speakers[0].ask("enable", "uplink6")
 
 
-@case
-def route_in_a_subnet_of_the_node_is_a_warning(site):
+def test_route_in_a_subnet_of_the_node_is_a_warning(site):
     site.write("POST", "networks", {"name": "near", "type": "lan", "config": {
         "ipv4.routes": "192.0.2.128/26", "traffic.announce": "bgp"}})
     site.create(site.backends, address="192.0.2.130", network="near")
     await_status(site.node, "served", "nobody answers neighbours for it")
     site.write("DELETE", "networks/near/load-balancers/192.0.2.130")
     site.write("DELETE", "networks/near")
-
-
-def main():
-    with running_lab() as lab:
-        site = RoutedSite(lab, 1, [Bird])
-        run_cases(site)
-
-
-main()

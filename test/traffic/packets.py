@@ -1,4 +1,3 @@
-#!/usr/bin/env -S python3 -B
 """What one node does with packets. With a single node no address moves, however slow it is."""
 import collections
 import concurrent.futures
@@ -7,7 +6,9 @@ import pathlib
 import signal
 import socket
 
-from fixture import CHECKED, FAMILIES, await_text, backend, case, health, run_cases, running_site
+import pytest
+
+from fixture import CHECKED, FAMILIES, await_text, backend, health, running_site
 from lab import LIMIT_S, wait_for
 from peers import (TCP, UDP, Connections, Server, ask, await_answer, await_flow, await_outcomes,
                    connect, exchange, open_raw, outcome, read_segment, send_segment)
@@ -16,8 +17,14 @@ SYN, RST, ACK = 0x02, 0x04, 0x10
 FORWARDING = ("net.ipv4.ip_forward", "net.ipv6.conf.all.forwarding")
 
 
-@case
-def balances_both_protocols_and_families(site):
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(1))
+    site.add_network()
+    return site
+
+
+def test_balances_both_protocols_and_families(site):
     for family in FAMILIES:
         address = site.serve(site.backends, family)
         await_outcomes(site.client, address, 80, {"b1", "b2", "b3"}, UDP)
@@ -25,8 +32,7 @@ def balances_both_protocols_and_families(site):
             assert ask(site.client, address, 80, kind)[1:] == (8080, address)
 
 
-@case
-def client_is_a_backend_or_the_node(site):
+def test_client_is_a_backend_or_the_node(site):
     b1, b2, _ = site.backends
     for family in FAMILIES:
         address = site.serve([b1, b2], family)
@@ -35,8 +41,7 @@ def client_is_a_backend_or_the_node(site):
                 await_outcomes(host, address, 80, {"b1", "b2"}, kind)
 
 
-@case
-def backend_is_the_node(site):
+def test_backend_is_the_node(site):
     with Server(site.node, 8080):
         for family in FAMILIES:
             address = site.serve([site.node], family)
@@ -44,8 +49,7 @@ def backend_is_the_node(site):
             await_outcomes(site.node, address, 80, {"n1"})
 
 
-@case
-def maps_ranges_and_target_ports(site):
+def test_maps_ranges_and_target_ports(site):
     b1 = site.backends[0]
     with Server(b1, 8081), Server(b1, 8082):
         for family in FAMILIES:
@@ -60,8 +64,7 @@ def maps_ranges_and_target_ports(site):
                         assert ask(site.client, address, port, kind).port == reached
 
 
-@case
-def forwards(site):
+def test_forwards(site):
     b1, b2, _ = site.backends
     for family in FAMILIES:
         address = site.free_address(family)
@@ -74,8 +77,7 @@ def forwards(site):
             await_outcomes(site.client, address, 8080, {"b1"}, kind)
 
 
-@case
-def answers_ping_and_exposes_no_service_of_the_node(site):
+def test_answers_ping_and_exposes_no_service_of_the_node(site):
     with Server(site.node, 22):
         for family in FAMILIES:
             address = site.serve(site.backends[:1], family)
@@ -86,8 +88,7 @@ def answers_ping_and_exposes_no_service_of_the_node(site):
                     assert outcome(ask, host, address, 22, kind, timeout_s=0.2) != "n1"
 
 
-@case
-def weights(site):
+def test_weights(site):
     b1, b2, b3 = site.backends
     address = site.serve([b3])
     site.set_backends(address, backend(b1, weight=3), backend(b2))
@@ -96,8 +97,7 @@ def weights(site):
     assert 660 < counts["b1"] < 840, counts  # Six standard deviations.
 
 
-@case
-def affinity(site):
+def test_affinity(site):
     sources = [f"192.0.2.{number}" for number in range(30, 60)]
     site.client.ip(*(f"address replace {source}/24 dev eth0" for source in sources))
     address = site.create(site.backends, config={"traffic.affinity": "true"})
@@ -108,8 +108,7 @@ def affinity(site):
     assert len(set.union(*chosen)) > 1, chosen
 
 
-@case
-def preserves_the_source(site):
+def test_preserves_the_source(site):
     b3 = site.backends[2]
     for family in FAMILIES:
         client = getattr(site.client, family)
@@ -124,8 +123,7 @@ def preserves_the_source(site):
         b3.ip(f"route delete {route}")
 
 
-@case
-def drain_keeps_connections_and_off_ends_them(site):
+def test_drain_keeps_connections_and_off_ends_them(site):
     b1, b2, _ = site.backends
     address = site.serve([b1])
 
@@ -147,8 +145,7 @@ def drain_keeps_connections_and_off_ends_them(site):
         assert outcome(exchange, client) == "reset"
 
 
-@case
-def udp_socket_follows_the_record(site):
+def test_udp_socket_follows_the_record(site):
     b1, b2, _ = site.backends
     for family in FAMILIES:
         address = site.create([], family)
@@ -162,8 +159,7 @@ def udp_socket_follows_the_record(site):
             await_flow(client, {"refused", "silent"})
 
 
-@case
-def health_by_tcp_udp_and_http(site):
+def test_health_by_tcp_udp_and_http(site):
     b1, b2, _ = site.backends
     addresses = {family: site.create([b1, b2], family, target_port="9000", config=CHECKED)
                  for family in FAMILIES}
@@ -193,8 +189,7 @@ def health_by_tcp_udp_and_http(site):
         await_flow(flow, {"b1"})
 
 
-@case
-def health_stays_through_an_edit(site):
+def test_health_stays_through_an_edit(site):
     b1, b2, b3 = site.backends
     b2.sysctl("net.ipv4.icmp_ratemask", 0)  # The only probe must get its error.
     with Server(b1, 9001), Server(b3, 9001):
@@ -209,8 +204,7 @@ def health_stays_through_an_edit(site):
             site.await_backends(address, b1, b3)
 
 
-@case
-def segment_outside_the_window_resets_nothing(site):
+def test_segment_outside_the_window_resets_nothing(site):
     b1 = site.backends[0]
     address = site.serve([b1])
     with Connections(site.client, [address], 80, 1) as connections:
@@ -227,8 +221,7 @@ def segment_outside_the_window_resets_nothing(site):
         assert read_segment(raw, lambda segment: segment.target[1] == 999).flags & RST
 
 
-@case
-def burst_from_equal_source_ports_loses_only_racing_syns(site):
+def test_burst_from_equal_source_ports_loses_only_racing_syns(site):
     """Two processors can give two flows one source port. The kernel then drops the later SYN."""
     sources = [f"192.0.2.{number}" for number in range(30, 50)]
     site.client.ip(*(f"address replace {source}/24 dev eth0" for source in sources))
@@ -271,8 +264,7 @@ def pinned_neighbours(site, address):
         host.ip(f"neighbour delete {address} dev eth0")
 
 
-@case
-def refused_record_stops_no_other(site):
+def test_refused_record_stops_no_other(site):
     b1 = site.backends[0]
     own = site.free_address()
     site.node.ip(f"address add {own}/24 dev eth0")
@@ -286,8 +278,7 @@ def refused_record_stops_no_other(site):
     site.await_backends(own, b1)
 
 
-@case
-def ovn_network_is_served_on_request(site):
+def test_ovn_network_is_served_on_request(site):
     b1 = site.backends[0]
     site.node.lbctl("network", "create", "UPLINK", "--type", "physical", "parent=eth0",
                     "ipv4.gateway=198.51.100.1/24", "ipv4.routes=203.0.113.0/24",
@@ -306,8 +297,7 @@ def ovn_network_is_served_on_request(site):
     await_outcomes(site.client, address, 80, {"silent"})
 
 
-@case
-def rebuilds_flushed_rules(site):
+def test_rebuilds_flushed_rules(site):
     address = site.serve(site.backends)
     logged = site.node.traffic.log.read_text()
     site.node.run("nft", "flush", "ruleset")
@@ -315,8 +305,7 @@ def rebuilds_flushed_rules(site):
     await_text("the log", lambda: site.node.traffic.log.read_text()[len(logged):], "table")
 
 
-@case
-def restarted_interface_serves_again(site):
+def test_restarted_interface_serves_again(site):
     node = site.node
     addresses = [site.serve(site.backends, family) for family in FAMILIES]
     node.ip("link set eth0 down", "address flush dev eth0", "link set eth0 up",
@@ -326,8 +315,7 @@ def restarted_interface_serves_again(site):
         site.await_backends(address, *site.backends)
 
 
-@case
-def thousand_connections_survive_changes_and_restarts(site):
+def test_thousand_connections_survive_changes_and_restarts(site):
     b1, b2, b3 = site.backends
     node = site.node
     addresses = [site.serve([b1, b2], family) for family in FAMILIES]
@@ -355,8 +343,7 @@ def thousand_connections_survive_changes_and_restarts(site):
                     check()
 
 
-@case
-def metrics_count_connections(site):
+def test_metrics_count_connections(site):
     node = site.node
     node.traffic.stop()
     node.traffic.start("--metrics-address", "127.0.0.1:9181")
@@ -372,8 +359,7 @@ def metrics_count_connections(site):
         wait_for("25 more connections", lambda: count() == [before + 25])
 
 
-@case
-def parent_names_the_interface(site):
+def test_parent_names_the_interface(site):
     address = site.serve(site.backends[:1])
     site.node.lbctl("network", "set", "lan", "parent=eth1")
     await_text("the log", site.node.traffic.log.read_text, "eth1")
@@ -383,8 +369,7 @@ def parent_names_the_interface(site):
     site.await_backends(address, site.backends[0])
 
 
-@case
-def check_names_what_the_host_lacks(site):
+def test_check_names_what_the_host_lacks(site):
     node = site.node
 
     def check():
@@ -403,8 +388,7 @@ def check_names_what_the_host_lacks(site):
         node.sysctl(setting, 1)
 
 
-@case
-def cleanup_removes_all_of_its_own(site):
+def test_cleanup_removes_all_of_its_own(site):
     node = site.node
     address = site.serve(site.backends)
     node.run("nft", "add table inet other")
@@ -416,8 +400,3 @@ def cleanup_removes_all_of_its_own(site):
     assert address not in node.run("ip", "route", "show", "table", "all")
     node.traffic.start()
     site.await_backends(address, *site.backends)
-
-
-with running_site(1) as shared:
-    shared.add_network()
-    run_cases(shared)

@@ -1,4 +1,3 @@
-#!/usr/bin/env -S python3 -B
 """Three nodes: the web page in Chromium. Each case begins with the page that `lbctl ui` serves."""
 import contextlib
 import json
@@ -6,12 +5,13 @@ import os
 import pwd
 import shutil
 import signal
-import sys
-import time
 
-from fixture import CHECKED, backend, case, cases, running_site
+import pytest
+
+from fixture import CHECKED, backend, running_site
 from browser import running_browser, start_proxy
 from lab import Failure, wait_for
+from needs import require
 from peers import Server, connect, exchange
 
 MARKUP = "<img src=x onerror=alert(1)><b>bold</b> & \"quotes\" ünï"
@@ -32,6 +32,35 @@ LOWEST_CONTRAST = """(() => {
         .map(each => light(getComputedStyle(each).color) / light(behind(each)))
         .map(ratio => Math.max(ratio, 1 / ratio)));
 })()"""
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(3))
+    site.add_network()
+    site.lab.await_serving()
+    return site
+
+
+@pytest.fixture(scope="module")
+def browser(shared_site, keep):
+    site = shared_site
+    site.proxy, site.link = start_proxy(site.node, "ui", site.lab.build / "lbctl", "--socket",
+                                        site.node.socket, "ui")
+    return keep(running_browser(site.node))
+
+
+@pytest.fixture
+def page(site, browser):
+    browser.set_screen(1200, 1000)
+    if not site.link.startswith(browser.run("location.origin") + "/"):
+        browser.open(site.link)
+    browser.await_text("#session", "Live")
+    browser.click("#tabs a")
+    await_addresses(browser)
+    browser.press("Escape")
+    yield browser
+    equal(browser.errors, [])
 
 
 def equal(found, expected):
@@ -107,8 +136,7 @@ def page_through(site, page, label, *command):
     proxy.stop(signal.SIGKILL)
 
 
-@case
-def shows_health_and_connections_with_problems_first(site, page):
+def test_shows_health_and_connections_with_problems_first(site, page):
     b1, b2, b3 = site.backends
     page.await_text("#list", "There are no addresses yet")
     good = site.serve([b1])
@@ -162,8 +190,7 @@ def shows_health_and_connections_with_problems_first(site, page):
         await_addresses(page, *expected)
 
 
-@case
-def changes_backends_by_keyboard(site, page):
+def test_changes_backends_by_keyboard(site, page):
     address = site.create(site.backends[:2])
     page.await_text(card(address), "held by")
     open_dialog(page, f"Drain: b1 of {address}")
@@ -202,8 +229,7 @@ def changes_backends_by_keyboard(site, page):
     equal(record(site, address)["description"], "theirs")
 
 
-@case
-def text_stays_text_on_each_screen(site, page):
+def test_text_stays_text_on_each_screen(site, page):
     address = site.free_address()
     site.write("POST", "networks/lan/load-balancers", {
         "listen_address": address, "description": MARKUP + " long" + "g" * 300,
@@ -229,8 +255,7 @@ def text_stays_text_on_each_screen(site, page):
     equal(page.texts("main img, main i, dialog img, dialog i"), [])
 
 
-@case
-def judges_ports_with_keys_of_their_own(_, page):
+def test_judges_ports_with_keys_of_their_own(page):
     def target(port, status, **fields):
         return {"address": "2001:db8::a", "protocol": "tcp", "port": port, "last_port": port,
                 "status": status, **fields}
@@ -258,8 +283,7 @@ def judges_ports_with_keys_of_their_own(_, page):
                 target(443, "online", listen_port=443)), ("online", [1, 1]))
 
 
-@case
-def merges_problems_and_sorts_once(_, page):
+def test_merges_problems_and_sorts_once(page):
     result = page.run("""import('/ui/addresses.js').then(({Addresses}) => {
         const all = new Addresses();
         const place = {project: "default", network: "lan"};
@@ -281,8 +305,7 @@ def merges_problems_and_sorts_once(_, page):
     equal(result, [1, [[200, "192.0.2.1"]], [["error", ["n2", "n1", "n3"]]], 1])
 
 
-@case
-def moves_leave_room_in_the_history(site, page):
+def test_moves_leave_room_in_the_history(site, page):
     site.write("POST", "transactions", {"operations": [
         {"op": "create", "kind": "address", "network": "lan",
          "record": {"listen_address": site.free_address("ipv6")}} for _ in range(60)]})
@@ -297,11 +320,8 @@ def moves_leave_room_in_the_history(site, page):
     wait_for("few moves, and the user's changes", has_both, 0.3)
 
 
-@case
-def opens_with_incus(site, page):
-    if not shutil.which("incus"):
-        print("skipped, because incus is missing")
-        return
+def test_opens_with_incus(site, page):
+    require("incus")
     address = site.create(site.backends[:2])
     with page_through(site, page, "incus", "env", f"INCUS_SOCKET={site.node.socket}",
                       f"INCUS_CONF={site.lab.folder / 'incus'}", "PATH=/nowhere",
@@ -315,8 +335,7 @@ def opens_with_incus(site, page):
     equal(settings(site, address), [("drain", 1), ("active", 1)])
 
 
-@case
-def shows_the_history(site, page):
+def test_shows_the_history(site, page):
     address = site.create(site.backends[:1])
     other = site.create(site.backends[:1])
     page.await_text(card(address), "held by")
@@ -355,8 +374,7 @@ def add_remote(site, name, *rights):
     return [*lbctl, "--remote", "r"]
 
 
-@case
-def offers_what_the_rights_allow(site, page):
+def test_offers_what_the_rights_allow(site, page):
     others = site.create(site.backends[:1])
     own = "192.0.2.80"
     site.write("POST", "projects", {"name": "web", "config": {"features.networks": "true"}})
@@ -395,8 +413,7 @@ def offers_what_the_rights_allow(site, page):
     site.write("DELETE", target)
 
 
-@case
-def says_when_it_is_stale_and_catches_up(site, page):
+def test_says_when_it_is_stale_and_catches_up(site, page):
     n1, n2, n3 = site.nodes
     old = site.create(site.backends[:1])
     page.await_text(card(old), "held by")
@@ -430,8 +447,7 @@ def says_when_it_is_stale_and_catches_up(site, page):
     page.await_text("#session", "Live")
 
 
-@case
-def stays_quick_with_many_addresses(site, page):
+def test_stays_quick_with_many_addresses(site, page):
     """The limits are on the work of the page, and on its CPU time, not on the clock's."""
     def cpu_s():
         metrics = page.call("Performance.getMetrics")["metrics"]
@@ -465,27 +481,3 @@ def stays_quick_with_many_addresses(site, page):
     assert per_key_s < 0.3, per_key_s
     site.write("PATCH", f"networks/many/load-balancers/{addresses[-1]}", {"description": "last"})
     page.await_text(card(addresses[-1]), "last")
-
-
-def main():
-    with running_site(3) as site, running_browser(site.node) as page:
-        site.add_network()
-        site.lab.await_serving()
-        site.proxy, site.link = start_proxy(site.node, "ui", site.lab.build / "lbctl", "--socket",
-                                            site.node.socket, "ui")
-        by_name = {function.__name__: function for function in cases}
-        for name in sys.argv[1:] or by_name:
-            print(time.strftime("%T"), name, flush=True)
-            page.set_screen(1200, 1000)
-            if not site.link.startswith(page.run("location.origin") + "/"):
-                page.open(site.link)
-            page.await_text("#session", "Live")
-            page.click("#tabs a")
-            await_addresses(page)
-            page.press("Escape")
-            by_name[name](site, page)
-            equal(page.errors, [])
-            site.delete_all()
-
-
-main()

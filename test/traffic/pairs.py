@@ -1,22 +1,32 @@
-#!/usr/bin/env -S python3 -B
 """The recipes with floating addresses, on two machines. Each meets its failure."""
 import contextlib
 import re
 import signal
 
-from fixture import case, run_cases, running_site
+import pytest
+
+from fixture import running_site
 from lab import wait_for
+from needs import require
 from peers import UDP, ask, connect
 from recipe_files import ATTEMPT_S, apply, await_answers, recipe
-from servers import dnsmasq, require, running
+from servers import dnsmasq, running
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    require("haproxy", "dnsmasq")
+    site = keep(running_site(2, back=True))
+    apply(site, recipe("Recipes"))
+    site.lab.await_serving()
+    return site
 
 
 def other(site, node):
     return next(each for each in site.nodes if each is not node)
 
 
-@case
-def dns_pair(site):
+def test_dns_pair(site):
     def start(node):
         return dnsmasq(node, f"--host-record=www.example,198.51.100.{node.number}")
 
@@ -44,8 +54,7 @@ def dns_pair(site):
     site.lab.await_serving()
 
 
-@case
-def haproxy_behind_a_floating_address(site):
+def test_haproxy_behind_a_floating_address(site):
     def fetch():
         """Returns the node from which the backend has got the request."""
         with connect(site.client, address, 80, timeout_s=ATTEMPT_S) as connection:
@@ -77,8 +86,7 @@ def haproxy_behind_a_floating_address(site):
         second.on(site.back).plug_in()
 
 
-@case
-def gateway(site):
+def test_gateway(site):
     def await_holder(nodes):
         """Both backends see the client, and have one of NODES as their gateway."""
         def attempt():
@@ -100,10 +108,3 @@ def gateway(site):
     await_holder([first])
     second.plug_in()
     site.lab.await_serving()
-
-
-require("haproxy", "dnsmasq")
-with running_site(2, back=True) as shared:
-    apply(shared, recipe("Recipes"))
-    shared.lab.await_serving()
-    run_cases(shared)

@@ -1,4 +1,3 @@
-#!/usr/bin/env -S python3 -B
 """What lbtrafficd finds when its host or the backends lose the clients' packets.
 
 A loss takes seconds to be certain. So each case has many addresses, with one fault each.
@@ -6,7 +5,8 @@ A loss takes seconds to be certain. So each case has many addresses, with one fa
 import contextlib
 import json
 import threading
-import time
+
+import pytest
 
 from fixture import running_site
 from lab import Failure, wait_for
@@ -15,6 +15,22 @@ from peers import TCP, UDP, Server, await_answer, send_segment, start_thread
 NODE_SOURCE = {"traffic.source": "node"}
 UNCLEAR = "meta length > 1"  # It is always true, and lbtrafficd doesn't know that.
 SYN = 2
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(1, back=True))
+    site.add_network()
+    return site
+
+
+@pytest.fixture
+def cluster(keep_for_test):
+    """Its tests come first, so that the shared site doesn't run beside it."""
+    site = keep_for_test(running_site(3))
+    site.add_network()
+    site.lab.await_serving()
+    return site
 
 
 def findings(node):
@@ -80,7 +96,50 @@ def flows_of(address):
     return f"ct original {'ip6' if ':' in address else 'ip'} daddr {address}"
 
 
-def firewall_is_blamed_only_for_its_faults(site):
+def test_closed_port_moves_nothing(cluster):
+    site = cluster
+    address = site.create(site.backends[:1], target_port="81")
+
+    def scenario():
+        with repeating(lambda: knock(site.client, address)):
+            wait_for("a finding", lambda: findings(site.node), pause_s=0.2)
+        other = site.serve(site.backends[:1])  # Meanwhile the leader has assigned anew.
+        site.delete(other)
+        found = wait_for("the finding", lambda: findings(site.node))
+        assert list(found) == [(site.holder(address).name, address)], found
+    site.holder(address)
+    site.unless_moved(scenario)
+
+
+def test_address_leaves_a_firewall_and_stays_if_all_have_one(cluster):
+    site = cluster
+
+    def count_findings(listen_address):
+        return [each for _, each in findings(site.node)].count(listen_address)
+
+    nodes = site.nodes
+    address = site.serve(site.backends[:1])
+    first = site.holder(address)
+    first.run("iptables-legacy", "-P", "FORWARD", "DROP", env={"XTABLES_LOCKFILE": "/dev/null"})
+    await_answer(site.client, address, 80)
+    assert site.holder(address) is not first
+    assert "iptables-legacy filter FORWARD" in wait_for(
+        "the finding", lambda: findings(site.node).get((first.name, address)))
+
+    # The other two learn of their fault only as holders, and remember it afterwards.
+    for node in nodes:
+        if node is not first:
+            load(node, forward=[f"{UNCLEAR} drop"])
+    with repeating(lambda: knock(site.client, address)):
+        wait_for("three unfit nodes", lambda: count_findings(address) == 3, pause_s=0.2)
+    assert not passes_check(site.node)
+    mended = next(node for node in nodes if node not in (first, site.holder(address)))
+    mended.run("nft", "delete table inet wall")
+    await_answer(site.client, address, 80)
+    assert site.holder(address) is mended
+
+
+def test_firewall_is_blamed_only_for_its_faults(site):
     node, client = site.node, site.client
     b1 = site.backends[0]
 
@@ -123,19 +182,7 @@ def firewall_is_blamed_only_for_its_faults(site):
     node.run("nft", "delete table inet wall")
 
 
-def large_record_is_judged(site):
-    node, client = site.node, site.client
-    address = site.free_address()
-    site.write("POST", "networks/lan/forwards", {
-        "listen_address": address, "config": NODE_SOURCE,
-        "ports": [{"protocol": "tcp", "listen_port": str(port), "target_port": "8080",
-                   "target_address": site.backends[0].ipv4} for port in range(80, 280)]})
-    await_answer(client, address, 80)
-    load(node, forward=["policy drop"])
-    await_findings(node, {address: ["error: The firewall", "TCP port 80,"]})
-
-
-def other_losses_have_their_own_causes(site):
+def test_other_losses_have_their_own_causes(site):
     node, client = site.node, site.client
     b1, b2, b3 = site.backends
     far = client.attach(site.back).ipv4  # It sends from there through the front.
@@ -189,7 +236,7 @@ def other_losses_have_their_own_causes(site):
     await_findings(node, {})
 
 
-def missing_default_route_is_named(site):
+def test_missing_default_route_is_named(site):
     node, client = site.node, site.client
     addresses = {site.create(site.backends[:1], family, config=NODE_SOURCE): source
                  for family, source in (("ipv4", "203.0.113.2"), ("ipv6", "2001:db8:ff::2"))}
@@ -209,59 +256,13 @@ def missing_default_route_is_named(site):
         await_findings(node, {})
 
 
-def closed_port_moves_nothing(site):
-    address = site.create(site.backends[:1], target_port="81")
-
-    def scenario():
-        with repeating(lambda: knock(site.client, address)):
-            wait_for("a finding", lambda: findings(site.node), pause_s=0.2)
-        other = site.serve(site.backends[:1])  # Meanwhile the leader has assigned anew.
-        site.delete(other)
-        found = wait_for("the finding", lambda: findings(site.node))
-        assert list(found) == [(site.holder(address).name, address)], found
-    site.holder(address)
-    site.unless_moved(scenario)
-
-
-def address_leaves_a_firewall_and_stays_if_all_have_one(site):
-    def count_findings(listen_address):
-        return [each for _, each in findings(site.node)].count(listen_address)
-
-    nodes = site.nodes
-    address = site.serve(site.backends[:1])
-    first = site.holder(address)
-    first.run("iptables-legacy", "-P", "FORWARD", "DROP", env={"XTABLES_LOCKFILE": "/dev/null"})
-    await_answer(site.client, address, 80)
-    assert site.holder(address) is not first
-    assert "iptables-legacy filter FORWARD" in wait_for(
-        "the finding", lambda: findings(site.node).get((first.name, address)))
-
-    # The other two learn of their fault only as holders, and remember it afterwards.
-    for node in nodes:
-        if node is not first:
-            load(node, forward=[f"{UNCLEAR} drop"])
-    with repeating(lambda: knock(site.client, address)):
-        wait_for("three unfit nodes", lambda: count_findings(address) == 3, pause_s=0.2)
-    assert not passes_check(site.node)
-    mended = next(node for node in nodes if node not in (first, site.holder(address)))
-    mended.run("nft", "delete table inet wall")
-    await_answer(site.client, address, 80)
-    assert site.holder(address) is mended
-
-
-def run(site, *cases):
-    for each in cases:
-        print(time.strftime("%T"), each.__name__, flush=True)
-        each(site)
-        site.delete_all()
-
-
-with running_site(1, back=True) as single:
-    single.add_network()
-    run(single, firewall_is_blamed_only_for_its_faults, other_losses_have_their_own_causes,
-        missing_default_route_is_named, large_record_is_judged)
-
-with running_site(3) as cluster:
-    cluster.add_network()
-    cluster.lab.await_serving()
-    run(cluster, closed_port_moves_nothing, address_leaves_a_firewall_and_stays_if_all_have_one)
+def test_large_record_is_judged(site):
+    node, client = site.node, site.client
+    address = site.free_address()
+    site.write("POST", "networks/lan/forwards", {
+        "listen_address": address, "config": NODE_SOURCE,
+        "ports": [{"protocol": "tcp", "listen_port": str(port), "target_port": "8080",
+                   "target_address": site.backends[0].ipv4} for port in range(80, 280)]})
+    await_answer(client, address, 80)
+    load(node, forward=["policy drop"])
+    await_findings(node, {address: ["error: The firewall", "TCP port 80,"]})

@@ -1,4 +1,3 @@
-#!/usr/bin/env -S python3 -B
 """Backends on a link of their own: the way to them and back, on three nodes."""
 import contextlib
 import errno
@@ -6,7 +5,9 @@ import ipaddress
 import select
 import socket
 
-from fixture import (CHECKED, FAMILIES, ROUTES, await_text, backend, case, health, run_cases,
+import pytest
+
+from fixture import (CHECKED, COMMAND_PAUSE_S, FAMILIES, ROUTES, await_text, backend, health,
                      running_site)
 from lab import LIMIT_S, wait_for
 from peers import TCP, UDP, await_outcomes, connect, exchange
@@ -20,6 +21,14 @@ DROP_PORT = ("table inet wall { chain in { type filter hook input priority 0; "
              "tcp dport 8080 drop; }; }")
 
 
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(3, back=True))
+    site.add_network()
+    site.lab.await_serving()
+    return site
+
+
 def await_status(site, *words):
     return await_text("the status", lambda: site.node.lbctl("status"), *words)
 
@@ -27,7 +36,7 @@ def await_status(site, *words):
 def await_check(site, passes):
     wait_for(f"status --check to {'pass' if passes else 'fail'}", lambda: passes == (
         site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket, "status",
-                          "--check").returncode == 0))
+                          "--check").returncode == 0), COMMAND_PAUSE_S)
 
 
 @contextlib.contextmanager
@@ -48,8 +57,7 @@ def broken(interfaces, how):
         interface.plug_in()
 
 
-@case
-def checks_have_the_source_of_the_traffic(site):
+def test_checks_have_the_source_of_the_traffic(site):
     b1, b2, b3 = site.backends
     router = site.lab.add_router("router", 254, site.front, site.back)
     b2.route(router.on(site.back))
@@ -78,8 +86,7 @@ def checks_have_the_source_of_the_traffic(site):
           *(f"address delete {address} dev lo" for address in addresses.values()))
 
 
-@case
-def unchecked_backend_on_another_link_gets_a_warning(site):
+def test_unchecked_backend_on_another_link_gets_a_warning(site):
     b1 = site.backends[0]
     address = site.create([b1])
     await_status(site, f"{b1.ipv4} is behind another interface", "traffic.source=node")
@@ -88,8 +95,7 @@ def unchecked_backend_on_another_link_gets_a_warning(site):
     wait_for("the warning to end", lambda: "another interface" not in site.node.lbctl("status"))
 
 
-@case
-def address_leaves_a_holder_that_reaches_no_backend(site):
+def test_address_leaves_a_holder_that_reaches_no_backend(site):
     b1, b2, _ = site.backends
     address = site.serve([b1, b2], config={**BRIEF, **FROM_NODE})
     holder = site.holder(address)
@@ -100,8 +106,7 @@ def address_leaves_a_holder_that_reaches_no_backend(site):
     wait_for("the finding to end", lambda: "No backend" not in site.node.lbctl("status"))
 
 
-@case
-def forward_leaves_a_holder_without_a_carrier(site):
+def test_forward_leaves_a_holder_without_a_carrier(site):
     b1 = site.backends[0]
     address = site.free_address("ipv6")
     site.node.lbctl("forward", "create", "lan", address, f"target_address={b1.ipv6}",
@@ -114,8 +119,7 @@ def forward_leaves_a_holder_without_a_carrier(site):
         await_status(site, f"towards {b1.ipv6}, a backend of the forward, has no carrier")
 
 
-@case
-def address_stays_if_no_node_reaches_a_backend(site):
+def test_address_stays_if_no_node_reaches_a_backend(site):
     b1 = site.backends[0]
     address = site.serve([b1], config={**BRIEF, **FROM_NODE})
 
@@ -134,8 +138,7 @@ def address_stays_if_no_node_reaches_a_backend(site):
     site.unless_moved(outage)
 
 
-@case
-def dead_host_is_offline_for_udp(site):
+def test_dead_host_is_offline_for_udp(site):
     b1, b2, _ = site.backends
     with b2.make_socket("::", UDP) as mute, b1.make_socket("::", UDP) as other:
         for each in (mute, other):
@@ -161,8 +164,7 @@ def dead_host_is_offline_for_udp(site):
         site.unless_moved(outage)
 
 
-@case
-def host_that_died_before_its_first_check_is_offline_for_udp(site):
+def test_host_that_died_before_its_first_check_is_offline_for_udp(site):
     """So the next holder finds a backend that ran on the last one: only the kernel remembers it."""
     b1 = site.backends[0]
     expected = {}
@@ -191,8 +193,7 @@ def host_that_died_before_its_first_check_is_offline_for_udp(site):
             node.sysctl(f"net.{family}.neigh.eth1.base_reachable_time_ms", 30000)
 
 
-@case
-def unanswered_flows_go_with_their_target(site):
+def test_unanswered_flows_go_with_their_target(site):
     b1, b2, _ = site.backends
     config = {**CHECKED, **FROM_NODE, "healthcheck.interval": "3600"}
     address = site.free_address()
@@ -215,8 +216,7 @@ def unanswered_flows_go_with_their_target(site):
             assert exchange(client).backend == "b1"
 
 
-@case
-def disabled_backend_resets_ends_that_only_read(site):
+def test_disabled_backend_resets_ends_that_only_read(site):
     b1, b2, _ = site.backends
 
     def scenario(address, family):
@@ -233,8 +233,7 @@ def disabled_backend_resets_ends_that_only_read(site):
         site.unless_moved(lambda: scenario(served, family))
 
 
-@case
-def odd_records_are_served_with_a_warning(site):
+def test_odd_records_are_served_with_a_warning(site):
     b1 = site.backends[0]
     address = site.serve([b1], config=FROM_NODE)
     for odd, fault in ((str(site.back.ipv4.broadcast_address), "broadcast"),
@@ -250,9 +249,3 @@ def odd_records_are_served_with_a_warning(site):
     site.await_backends(address, b1)
     await_check(site, True)
     site.node.lbctl("network", "set", "lan", f"ipv4.routes={ROUTES['ipv4.routes']}")
-
-
-with running_site(3, back=True) as shared:
-    shared.add_network()
-    shared.lab.await_serving()
-    run_cases(shared)

@@ -1,11 +1,11 @@
-#!/usr/bin/env -S python3 -B
 """The recipes of doc/firewalls.md, word for word, with Debian's ufw and firewalld."""
 import pathlib
 import shutil
-import sys
 
-from fixture import TOP, blocks, case, run_cases, running_site
-from lab import SKIPPED, Failure, wait_for
+import pytest
+
+from fixture import TOP, blocks, running_site
+from lab import Failure, wait_for
 from peers import UDP, Server, ask, await_answer, await_outcomes, outcome
 
 UNPACKED = pathlib.Path("/usr/local/lib/lbstate-firewalls")  # By contrib/setup.
@@ -16,6 +16,19 @@ REMOTE, REMOTE_IPV6, LOCAL = "192.0.2.80", "2001:db8::80", "192.0.2.81"
 BUS = """<busconfig><type>system</type><listen>{}</listen><policy context="default">
 <allow user="*"/><allow own="*"/><allow send_destination="*"/><allow receive_sender="*"/>
 </policy></busconfig>"""
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    if not UNPACKED.exists():
+        pytest.skip(f"{UNPACKED} is missing: contrib/setup makes it")
+    site = keep(running_site(1, back=True))
+    for port in (8080, 8443):
+        keep(Server(site.node, port))
+    site.write("POST", "networks", {"name": "lan", "type": "lan", "config": ROUTES})
+    site.client.route(site.node.on(site.front))
+    site.backends[0].route(site.node.on(site.back))
+    return site
 
 
 def recipe(heading):
@@ -59,8 +72,7 @@ def expect_working(site):
     wait_for("a passing check", lambda: site.node.lbctl("status", "--check"))
 
 
-@case
-def only_translated_connections_are_forwarded(site):
+def test_only_translated_connections_are_forwarded(site):
     prepare(site)
     await_answer(site.client, site.backends[0].ipv4, 8080)
     site.node.run("nft", "-f", "-", stdin=recipe("Forward only lbstate's connections")[0])
@@ -68,8 +80,7 @@ def only_translated_connections_are_forwarded(site):
     expect_working(site)
 
 
-@case
-def docker(site):
+def test_docker(site):
     prepare(site)
     site.node.ip("link add docker0 up type bridge", "address add 172.17.0.1/16 dev docker0")
     site.node.run("iptables-nft-restore", stdin=(TOP / "test/traffic/docker.rules").read_text())
@@ -80,8 +91,7 @@ def docker(site):
     expect_working(site)
 
 
-@case
-def ufw(site):
+def test_ufw(site):
     prepare(site)
     root = site.lab.folder / "ufw"
     shutil.copytree(UNPACKED, root, ignore=shutil.ignore_patterns("firewall*", "locale", "man"))
@@ -111,8 +121,7 @@ def ufw(site):
     expect_working(site)
 
 
-@case
-def firewalld(site):
+def test_firewalld(site):
     prepare(site)
     folder = site.lab.folder / "firewalld"
     shutil.copytree(UNPACKED / "etc/firewalld", folder)
@@ -129,17 +138,14 @@ def firewalld(site):
                     f"--system-config={folder}", f"--default-config={UNPACKED}/usr/lib/firewalld")
     wait_for("firewalld's rules",
              lambda: "filter_IN_public" in site.node.run("nft", "list", "chains"), pause_s=0.3)
-    site.shell(site.node, f"export {' '.join(settings)} PATH={UNPACKED}/usr/bin:$PATH\n" +
-               recipe("firewalld")[0])
+
+    def follow_recipe():
+        """firewall-cmd gives a slow daemon only 25 s to reply."""
+        try:
+            return [site.shell(site.node, f"export {' '.join(settings)} "
+                               f"PATH={UNPACKED}/usr/bin:$PATH\n" + recipe("firewalld")[0])]
+        except Failure as failure:
+            assert "Did not receive a reply" in str(failure), failure
+            raise
+    wait_for("firewalld's reply", follow_recipe)
     expect_working(site)
-
-
-if not UNPACKED.exists():
-    print(f"skipped, because {UNPACKED} is missing: contrib/setup makes it")
-    sys.exit(SKIPPED)
-
-with running_site(1, back=True) as shared, Server(shared.node, 8080), Server(shared.node, 8443):
-    shared.write("POST", "networks", {"name": "lan", "type": "lan", "config": ROUTES})
-    shared.client.route(shared.node.on(shared.front))
-    shared.backends[0].route(shared.node.on(shared.back))
-    run_cases(shared)

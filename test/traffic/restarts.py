@@ -1,4 +1,3 @@
-#!/usr/bin/env -S python3 -B
 """Three nodes that shut down, and that start without a majority or without lbstated."""
 import json
 import os
@@ -6,9 +5,19 @@ import pathlib
 import re
 import signal
 
-from fixture import CHECKED, FAMILIES, await_text, case, run_cases, running_site
+import pytest
+
+from fixture import CHECKED, FAMILIES, await_text, running_site
 from lab import wait_for
 from peers import Server, await_outcomes
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(3))
+    site.add_network()
+    site.lab.await_serving()
+    return site
 
 
 def await_cluster(site):
@@ -50,19 +59,21 @@ def isolate_holder(site, address):
     return wait_for("a holder without a majority", attempt)
 
 
-@case
-def threads_have_a_short_time_slice(site):
-    """Older kernels ignore the wish."""
+def test_the_daemon_keeps_its_priority(site):
     await_cluster(site)
     pid = site.nodes[0].traffic.process.pid
     assert os.getpriority(os.PRIO_PROCESS, pid) == os.getpriority(os.PRIO_PROCESS, 0)
-    if tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) >= (6, 12):
-        for file in pathlib.Path(f"/proc/{pid}/task").glob("*/sched"):
-            assert re.search(r"^se.slice +: +500000$", file.read_text(), re.MULTILINE), file
 
 
-@case
-def shutdown_hands_addresses_over(site):
+def test_threads_have_a_short_time_slice(site):
+    if tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) < (6, 12):
+        pytest.skip("a kernel before 6.12 ignores the wish for a time slice")
+    await_cluster(site)
+    for file in pathlib.Path(f"/proc/{site.node.traffic.process.pid}/task").glob("*/sched"):
+        assert re.search(r"^se.slice +: +500000$", file.read_text(), re.MULTILINE), file
+
+
+def test_shutdown_hands_addresses_over(site):
     addresses = [site.serve(site.backends, family) for family in FAMILIES * 2]
     for leads in (False, True):
         old = site.holder(addresses[0])
@@ -89,8 +100,7 @@ def shutdown_hands_addresses_over(site):
         await_cluster(site)
 
 
-@case
-def holder_serves_without_a_majority(site):
+def test_holder_serves_without_a_majority(site):
     b1, b2, _ = site.backends
     with Server(b1, 9000), Server(b2, 9000) as second:
         address = site.serve([b1, b2], target_port="9000", config=CHECKED)
@@ -112,8 +122,7 @@ def holder_serves_without_a_majority(site):
         await_cluster(site)
 
 
-@case
-def old_copy_takes_no_address_away(site):
+def test_old_copy_takes_no_address_away(site):
     address = site.serve(site.backends, "ipv6")
     old = isolate_holder(site, address)
     cut_power(old)
@@ -142,8 +151,7 @@ def old_copy_takes_no_address_away(site):
     await_cluster(site)
 
 
-@case
-def restart_without_lbstated_remembers_the_parent(site):
+def test_restart_without_lbstated_remembers_the_parent(site):
     """No node has an address in these subnets, so only the parent names the interface."""
     addresses = ("198.51.100.80", "2001:db8:f::80")
     site.write("POST", "networks", {"name": "far", "type": "lan", "config": {
@@ -164,9 +172,3 @@ def restart_without_lbstated_remembers_the_parent(site):
         for node in site.nodes:
             await_outcomes(node, address, 80, {"b1", "b2", "b3"})
     await_cluster(site)
-
-
-with running_site(3) as shared:
-    shared.add_network()
-    shared.lab.await_serving()
-    run_cases(shared)

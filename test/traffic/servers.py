@@ -1,16 +1,7 @@
 """Debian's servers on the hosts of a lab, and certificates for them."""
 import contextlib
-import shutil
-import sys
 
-from lab import LIMIT_S, SKIPPED, wait_for
-
-
-def require(*programs):
-    for program in programs:
-        if not shutil.which(program) and not shutil.which(program, path="/usr/sbin"):
-            print(f"skipped, because {program} is missing: contrib/setup installs it")
-            sys.exit(SKIPPED)
+from lab import LIMIT_S, wait_for
 
 
 @contextlib.contextmanager

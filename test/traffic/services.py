@@ -1,4 +1,3 @@
-#!/usr/bin/env -S python3 -B
 """The recipes of doc/recipes.md, word for word, with Debian's servers. Each meets its failure."""
 import contextlib
 import ftplib
@@ -11,13 +10,24 @@ import struct
 import tempfile
 import threading
 
-from fixture import case, run_cases, running_site
+import pytest
+
+from fixture import running_site
 from lab import LIMIT_S, wait_for
+from needs import require
 from peers import TCP, UDP, connect
 from recipe_files import ATTEMPT_S, apply, await_answers, recipe
-from servers import dnsmasq, haproxy, make_certificate, require, running
+from servers import dnsmasq, haproxy, make_certificate, running
 
 NOBODY = 65534
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    require("haproxy", "dnsmasq", "openssl", "pg_ctlcluster", "redis-server", "vsftpd")
+    site = keep(running_site(1))
+    apply(site, recipe("Recipes"))
+    return site
 
 
 def expect_reset(connection):
@@ -79,8 +89,7 @@ class Postgres:
         self.role = "/replica" if answer == "t" else "/primary"
 
 
-@case
-def postgresql(site):
+def test_postgresql(site):
     with contextlib.ExitStack() as stack:
         first = Postgres(stack, site.backends[0])
         second = Postgres(stack, site.backends[1], first)
@@ -105,8 +114,7 @@ def postgresql(site):
             text := site.node.lbctl("status")).count("no usable backend") == 1 and text)
 
 
-@case
-def redis(site):
+def test_redis(site):
     b1, b2, _ = site.backends
 
     def start(host, *options):
@@ -137,8 +145,7 @@ def redis(site):
         await_answers(lambda: ask(address, "SET a 2"), "+OK", n=1)
 
 
-@case
-def api_on_the_nodes(site):
+def test_api_on_the_nodes(site):
     ca = make_certificate(site.node, "ca")
     certificate = make_certificate(site.node, "api", "DNS:api.example", ca)
     context = ssl.create_default_context(cafile=ca)
@@ -172,8 +179,7 @@ def api_on_the_nodes(site):
                 "a check", lambda: site.node.lbctl("lb", "check", "lan", address))
 
 
-@case
-def name_servers(site):
+def test_name_servers(site):
     b1, b2, _ = site.backends
 
     def ask(kind):
@@ -195,8 +201,7 @@ def name_servers(site):
                 "a check", lambda: site.node.lbctl("lb", "check", "lan", address))
 
 
-@case
-def passive_ftp(site):
+def test_passive_ftp(site):
     def start(host):
         folder = site.lab.folder / f"{host}-ftp"
         folder.mkdir()
@@ -222,9 +227,3 @@ def passive_ftp(site):
             address = apply(site, recipe("Passive FTP"))
             await_answers(lambda: frozenset(map(download, sources)), frozenset({"b1", "b2"}), n=1)
         await_answers(lambda: frozenset(map(download, sources)), frozenset({"b1"}), n=1)
-
-
-require("haproxy", "dnsmasq", "openssl", "pg_ctlcluster", "redis-server", "vsftpd")
-with running_site(1) as shared:
-    apply(shared, recipe("Recipes"))
-    run_cases(shared)

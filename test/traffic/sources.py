@@ -1,17 +1,30 @@
-#!/usr/bin/env -S python3 -B
 """One node with a front and a back link: the sources that backends see, ports, and bridges."""
 import contextlib
-import pathlib
-import resource
 import socket
 
-from fixture import FAMILIES, await_text, case, run_cases, running_site
-from lab import LIMIT_S, has_bridge_netfilter, wait_for
+import pytest
+
+from fixture import FAMILIES, await_text, running_site
+from lab import LIMIT_S, wait_for
+from needs import is_root, require_bridge_netfilter
 from peers import (TCP, UDP, Connections, Server, ask, await_flow, await_outcomes, connect,
                    exchange, outcome)
 
 NODE = {"traffic.source": "node"}
 FAR_CLIENTS = {"ipv4": "198.18.0.0/16", "ipv6": "2001:db8:ffff::/64"}
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(1, back=True))
+    site.near = site.lab.add_host("near", 20)
+    site.servers.append(Server(site.near, 8080))
+    for each in FAMILIES:
+        site.near.sysctl(f"net.{each}.neigh.eth0.mcast_solicit", LIMIT_S)
+        site.client.ip(f"route add local {FAR_CLIENTS[each]} dev lo")
+        site.node.ip(f"route add {FAR_CLIENTS[each]} via {getattr(site.client, each)}")
+    site.add_network()
+    return site
 
 
 def await_source(host, address, expected, port=80):
@@ -45,8 +58,7 @@ def connect_from(site, source, address, port, kind):
     return client
 
 
-@case
-def node_serves_backends_without_a_way_back(site):
+def test_node_serves_backends_without_a_way_back(site):
     b1 = site.backends[0]
     for family in FAMILIES:
         own = getattr(site.node.on(site.back), family)
@@ -59,8 +71,7 @@ def node_serves_backends_without_a_way_back(site):
             await_source(host, forward, own, port=8080)
 
 
-@case
-def node_serves_a_backend_on_the_holder(site):
+def test_node_serves_a_backend_on_the_holder(site):
     with Server(site.node, 8080):
         for family in FAMILIES:
             address = site.create([site.node], family, config=NODE)
@@ -68,8 +79,7 @@ def node_serves_a_backend_on_the_holder(site):
                 await_source(host, address, getattr(site.node, family))
 
 
-@case
-def network_gives_the_default_and_connections_stay(site):
+def test_network_gives_the_default_and_connections_stay(site):
     own = site.node.ipv4
     inherits = site.serve([site.near])
     overrides = site.serve([site.near], config={"traffic.source": "listen"})
@@ -88,8 +98,7 @@ def network_gives_the_default_and_connections_stay(site):
         before.check()
 
 
-@case
-def unanswered_flow_follows_the_key(site):
+def test_unanswered_flow_follows_the_key(site):
     address = site.create(site.backends[:1])
     site.holder(address)
     with connect(site.client, address, 80, UDP) as flow:
@@ -99,8 +108,7 @@ def unanswered_flow_follows_the_key(site):
         await_flow(flow, {"b1"})
 
 
-@case
-def flood_of_syns_leaves_ports_for_clients(site):
+def test_flood_of_syns_leaves_ports_for_clients(site):
     """Clients from the port 700 share the 424 privileged ports, so few SYNs take them all."""
     address = site.serve([site.near])
     site.node.sysctl("net.netfilter.nf_conntrack_tcp_timeout_syn_recv", 3600)
@@ -120,8 +128,7 @@ def flood_of_syns_leaves_ports_for_clients(site):
     await_text("the log", site.node.traffic.log.read_text, "deleting half-open connections")
 
 
-@case
-def clients_with_one_low_port_are_all_served(site):
+def test_clients_with_one_low_port_are_all_served(site):
     for family, config in (("ipv4", {}), ("ipv6", NODE)):
         address = site.serve([site.near], family, config=config)
         for kind in (TCP, UDP):
@@ -131,8 +138,7 @@ def clients_with_one_low_port_are_all_served(site):
                         connect_from(site, (far_client(family, i), 123), address, 80, kind)))
 
 
-@case
-def no_client_inherits_the_udp_port_of_another(site):
+def test_no_client_inherits_the_udp_port_of_another(site):
     """A new holder has none of the flows, but the backend still has its sessions."""
     address = site.serve([site.near])
     site.write("PATCH", f"networks/lan/load-balancers/{address}", site.targets([
@@ -150,8 +156,7 @@ def no_client_inherits_the_udp_port_of_another(site):
     assert len(ports) >= 3, ports  # Chance may repeat one.
 
 
-@case
-def table_of_a_dead_daemon_lets_its_backend_answer(site):
+def test_table_of_a_dead_daemon_lets_its_backend_answer(site):
     """NEAR has the listen address, as the next holder's packets have."""
     with Server(site.node, 8080):
         for family in FAMILIES:
@@ -165,36 +170,33 @@ def table_of_a_dead_daemon_lets_its_backend_answer(site):
             site.node.traffic.start()
 
 
-@case
-def rules_load_in_a_user_namespace(site):
+def test_rules_load_in_a_user_namespace(site):
     """The demo runs in one, where sockets have smaller buffers."""
     if site.node.attempt("unshare", "-Urn", "true").returncode != 0:
-        print("left out, because user namespaces are forbidden")
-        return
+        pytest.skip("user namespaces are forbidden")
     report = site.node.attempt("unshare", "-Urn", "sh", "-c", "sysctl -w net.ipv4.ip_forward=1 &&"
                                f" {site.lab.build}/lbtrafficd --check")
     assert "refuses the rules" not in report.stdout + report.stderr, report
     assert "ip_forward = 1" in report.stdout, report
 
 
-@case
-def bridge_with_netfilter_serves(site):
-    if not has_bridge_netfilter():
-        print("br_netfilter isn't loaded, so only a plain bridge is tested")
-    front = site.node.on(site.front)
-    front.put_on_bridge()
+@pytest.mark.parametrize("netfilter", [(False,), (True, False, True)],
+                         ids=["plain", "br_netfilter"])
+def test_a_bridge_serves(site, netfilter):
+    if any(netfilter):
+        require_bridge_netfilter()
+    if (front := site.node.on(site.front)).device == front.name:
+        front.put_on_bridge()
     addresses = {site.serve([site.near], family, config=config): source
                  for family in FAMILIES
                  for config, source in (({}, None), (NODE, getattr(front, family)))}
-    is_root = pathlib.Path("/proc/self/uid_map").read_text().split()[2] != "1"
-    if not is_root and "rules for bridges" in site.node.traffic.log.read_text():
-        print("this kernel lets no user namespace change packets, so only the report is tested")
-        if has_bridge_netfilter():
+    if not is_root() and "rules for bridges" in site.node.traffic.log.read_text():
+        if any(netfilter):
             site.node.set_bridge_netfilter(True)
             await_text("the status", lambda: site.node.lbctl("status"), "br_netfilter")
-        return
+        pytest.skip("this kernel lets no user namespace change packets")
     with Connections(site.client, list(addresses), 80, 4) as connections:
-        for is_on in (True, False, True) if has_bridge_netfilter() else (False,):
+        for is_on in netfilter:
             site.node.set_bridge_netfilter(is_on)
             connections.check()
             for address, source in addresses.items():
@@ -207,15 +209,3 @@ def bridge_with_netfilter_serves(site):
         connections.check()
     saved = site.node.run("nft", "list", "ruleset")
     site.node.run("nft", "--check", "-f", "-", stdin=saved)
-
-
-resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-with running_site(1, back=True) as shared:
-    shared.near = shared.lab.add_host("near", 20)
-    shared.servers.append(Server(shared.near, 8080))
-    for each in FAMILIES:
-        shared.near.sysctl(f"net.{each}.neigh.eth0.mcast_solicit", LIMIT_S)
-        shared.client.ip(f"route add local {FAR_CLIENTS[each]} dev lo")
-        shared.node.ip(f"route add {FAR_CLIENTS[each]} via {getattr(shared.client, each)}")
-    shared.add_network()
-    run_cases(shared)

@@ -1,17 +1,26 @@
-#!/usr/bin/env -S python3 -B
 """Two nodes, and then three: addresses move without a majority, and end with one holder."""
 import contextlib
 import signal
 import time
 
-from fixture import CHECKED, FAMILIES, await_text, case, run_cases, running_site
-from holders import PAUSE_S, TAKEN, await_only, await_recorded, events, translates
+import pytest
+
+from fixture import CHECKED, FAMILIES, await_text, running_site
+from holders import PAUSE_S, PROOF_S, TAKEN, await_only, await_recorded, events, gather, translates
 from lab import Failure, Node, wait_for
 from peers import Connections, Server
+from stalls import PAUSED_ENOUGH_S, WINDOW_S, Stalls
 
-PROOF_S = 0.5  # For a stand-in to find out that the holder's kernel answers.
 ANNOUNCEMENTS_S = 2.2
 YIELDED = "Yielding an address to another machine"
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(2))
+    site.add_network()
+    site.lab.await_serving()
+    return site
 
 
 def set_failover(site, value):
@@ -32,30 +41,11 @@ def await_check(node, passes, *words):
     wait_for(f"a check that {'passes' if passes else 'fails'} with {words}", attempt, PAUSE_S)
 
 
-def gather(site, addresses):
-    """Returns the node that holds all ADDRESSES, which each node knows, and then the others."""
-    def attempt():
-        site.lab.await_serving()
-        for verb in ("evacuate", "restore"):
-            for node in others:
-                wait_for(verb, lambda: [holder.lbctl("cluster", verb, node.name)])
-        await_only(site, addresses, [holder])
-        time.sleep(PROOF_S)
-        return all(each["member"] == holder.name for node in site.nodes for each in node.request(
-            "GET", "/internal/traffic/status?consistency=local")["addresses"])
-
-    holder = site.holder(addresses[0])
-    others = [node for node in site.nodes if node is not holder]
-    wait_for("one holder of all addresses", attempt)
-    return holder, *others
-
-
 def serve_both_families(site, **options):
     return [site.serve(site.backends[:1], family, **options) for family in FAMILIES]
 
 
-@case
-def values_are_checked(site):
+def test_values_are_checked(site):
     for value in ("99", "801", "fast"):
         result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket,
                                    "network", "set", "lan", f"traffic.failover_ms={value}")
@@ -64,8 +54,7 @@ def values_are_checked(site):
         set_failover(site, value)
 
 
-@case
-def another_cluster_on_the_link_holds_up_nothing(site):
+def test_another_cluster_on_the_link_holds_up_nothing(site):
     """Its records have a higher revision, and its member's id is one of ours."""
     def revision(node):
         return node.request("GET", "/2.0")["revision"]
@@ -90,8 +79,7 @@ def another_cluster_on_the_link_holds_up_nothing(site):
     await_recorded(site, addresses)
 
 
-@case
-def second_machine_takes_over_and_keeps_the_addresses(site):
+def test_second_machine_takes_over_and_keeps_the_addresses(site):
     b1 = site.backends[0]
 
     def scenario():
@@ -134,8 +122,7 @@ def second_machine_takes_over_and_keeps_the_addresses(site):
     wait_for("a quick move, and none back", scenario)
 
 
-@case
-def node_that_was_cut_off_itself_takes_nothing_away(site):
+def test_node_that_was_cut_off_itself_takes_nothing_away(site):
     def scenario():
         holder, other = gather(site, addresses)
         with Connections(site.client, addresses, 80, 10) as connections:
@@ -154,8 +141,7 @@ def node_that_was_cut_off_itself_takes_nothing_away(site):
     site.unless_moved(scenario)
 
 
-@case
-def node_that_only_sends_takes_nothing_away(site):
+def test_node_that_only_sends_takes_nothing_away(site):
     def scenario():
         """False: a slow holder hadn't noticed yet that the other node ignores its calls."""
         holder, other = gather(site, addresses)
@@ -177,8 +163,7 @@ def node_that_only_sends_takes_nothing_away(site):
     set_failover(site, "120")
 
 
-@case
-def both_machines_reboot_without_a_majority(site):
+def test_both_machines_reboot_without_a_majority(site):
     def power_off(node):
         node.pull_cable()
         for daemon in (node.traffic, node.store):
@@ -208,8 +193,7 @@ def both_machines_reboot_without_a_majority(site):
     await_recorded(site, addresses)
 
 
-@case
-def evacuated_node_stands_back(site):
+def test_evacuated_node_stands_back(site):
     def scenario():
         """False: it hadn't learnt of its evacuation yet."""
         holder, other = gather(site, addresses)
@@ -227,10 +211,10 @@ def evacuated_node_stands_back(site):
     wait_for("an address without a holder", scenario)
 
 
-@case
-def pauses_and_restarts_move_nothing(site):
+def test_pauses_and_restarts_move_nothing(site):
     def scenario():
         """False: the machine was so slow that a move was right."""
+        start = time.time()
         holder, other = gather(site, addresses)
         n_before = len(events(other, TAKEN))
         for paused in ([holder], [other], [holder, other]):
@@ -247,15 +231,20 @@ def pauses_and_restarts_move_nothing(site):
         site.lab.await_serving()
         taken = events(other, TAKEN)[n_before:]
         assert not any("machine" in each["reason"] for each in taken), taken
+        if taken:
+            time.sleep(WINDOW_S)
+            stall = stalls.longest(start)
+            assert stall.counted_s >= PAUSED_ENOUGH_S, f"{taken} without a reason: {stall}"
+            print(f"once more, because of {taken}, and {stall}")
         return not taken
 
     set_failover(site, "120")
     addresses = serve_both_families(site)
-    wait_for("a run without a move", scenario)
+    with Stalls(site.lab) as stalls:
+        wait_for("a run without a move", scenario)
 
 
-@case
-def three_nodes_take_turns_without_a_store(site):
+def test_three_nodes_take_turns_without_a_store(site):
     def lose(node):
         node.cut_off()
         running.remove(node)
@@ -285,9 +274,3 @@ def three_nodes_take_turns_without_a_store(site):
     for node in (first, second):
         node.store.start()
     await_recorded(site, addresses)
-
-
-with running_site(2) as shared:
-    shared.add_network()
-    shared.lab.await_serving()
-    run_cases(shared)

@@ -1,11 +1,20 @@
-#!/usr/bin/env -S python3 -B
 """Three nodes: `lbctl status --check` fails while clients do, also without a majority."""
 import json
 import signal
 
-from fixture import CHECKED, backend, case, run_cases, running_site
+import pytest
+
+from fixture import CHECKED, COMMAND_PAUSE_S, backend, running_site
 from lab import Failure, wait_for
 from peers import Server, await_outcomes
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(3))
+    site.add_network()
+    site.lab.await_serving()
+    return site
 
 
 def check(node, *options):
@@ -25,7 +34,7 @@ def await_verdict(node, verdict, *causes):
         if status["verdict"] != verdict or not all(cause in found for cause in causes):
             raise Failure(result.stdout)
         return status
-    return wait_for(f"the verdict {verdict} with {causes} on {node}", attempt)
+    return wait_for(f"the verdict {verdict} with {causes} on {node}", attempt, COMMAND_PAUSE_S)
 
 
 def await_error(node, topic, address, cause):
@@ -40,8 +49,7 @@ def await_error(node, topic, address, cause):
     return wait_for(f"only an error of the topic {topic}", attempt)
 
 
-@case
-def port_needs_a_usable_backend(site):
+def test_port_needs_a_usable_backend(site):
     b1 = site.backends[0]
     address = site.serve([b1], "ipv6")
     for node in site.nodes:
@@ -91,8 +99,7 @@ def restore(site):
     site.lab.await_serving()
 
 
-@case
-def verdict_needs_no_majority(site):
+def test_verdict_needs_no_majority(site):
     b1 = site.backends[0]
     with Server(b1, 9001):
         address = site.serve([b1], target_port="9001", config=CHECKED)
@@ -117,9 +124,3 @@ def verdict_needs_no_majority(site):
 
         restore(site)
         await_verdict(witness, "served")
-
-
-with running_site(3) as shared:
-    shared.add_network()
-    shared.lab.await_serving()
-    run_cases(shared)

@@ -1,13 +1,21 @@
-#!/usr/bin/env -S python3 -B
 """traffic.with and traffic.prefer, on three nodes whose backends have a link of their own."""
 import signal
 
-from fixture import await_text, case, run_cases, running_site
+import pytest
+
+from fixture import await_text, running_site
 from holders import PAUSE_S, await_only, await_recorded, translates
 from lab import Failure, wait_for
 from peers import ask
 
 NODE_SOURCE = {"traffic.source": "node"}
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(3, back=True))
+    site.add_network()
+    return site
 
 
 def await_holder(site, addresses, among):
@@ -36,8 +44,7 @@ def await_status(site, *words):
     await_text("the status", lambda: " ".join(site.node.lbctl("status", "--check").split()), *words)
 
 
-@case
-def a_gateway_moves_with_its_addresses(site):
+def test_a_gateway_moves_with_its_addresses(site):
     """The backend sees the client, and answers through an address on its own link."""
     b1 = site.backends[0]
     gateway = str(site.back.ipv4[200])
@@ -82,8 +89,7 @@ def a_gateway_moves_with_its_addresses(site):
     site.write("DELETE", f"networks/back/forwards/{gateway}")
 
 
-@case
-def an_address_returns_to_its_member(site):
+def test_an_address_returns_to_its_member(site):
     n1, n2, n3 = site.nodes
     b1 = site.backends[0]
     site.lab.await_serving()
@@ -103,8 +109,3 @@ def an_address_returns_to_its_member(site):
     set_keys(site, follower, **{"with": ""})
     await_holder(site, [follower], [n1])
     await_holder(site, [leader], [n3])
-
-
-with running_site(3, back=True) as shared:
-    shared.add_network()
-    run_cases(shared)

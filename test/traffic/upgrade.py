@@ -1,64 +1,32 @@
-#!/usr/bin/env -S python3 -B
 """The lbtrafficd of release 0.2.0 and this one take over from each other, and share a cluster."""
-import pathlib
 import re
-import subprocess
-import sys
+
+import pytest
 
 import direct_lab
-from fixture import CHECKED, FAMILIES, TOP, await_text, running_site
+from fixture import CHECKED, await_text, running_site
 from lab import wait_for
-from peers import TCP, UDP, Connections, ask, await_outcomes, connect, exchange, outcome
-
-built = subprocess.run([TOP / "test/upgrade/build-release", "91ce0af9"], stdout=subprocess.PIPE,
-                       text=True, check=False)
-if built.returncode != 0:
-    sys.exit(built.returncode)
-RELEASED = pathlib.Path(built.stdout.strip())
+from peers import UDP, ask, await_outcomes, outcome
+from releases import build_release, restart, takes_over_table_and_flows
 
 
-def restart(node, folder):
-    """Returns when the lbtrafficd in FOLDER has loaded its rules."""
-    def rules():
-        return node.run("nft", "--handle", "--terse", "list", "chain", "inet", "lbstate", "screen")
-
-    before = wait_for("the first rules", rules)
-    node.traffic.stop()
-    node.traffic.command = [folder / "lbtrafficd" if str(word).endswith("/lbtrafficd") else word
-                            for word in node.traffic.command]
-    node.traffic.start()
-    wait_for("other rules", lambda: rules() != before)
+@pytest.fixture(scope="module")
+def released():
+    return build_release("91ce0af9")
 
 
-def table_handle(node):
-    return node.run("nft", "--handle", "--terse", "list", "table", "inet", "lbstate").split("\n")[0]
+@pytest.fixture(scope="module")
+def shared_site(released, keep):
+    site = keep(running_site(1))
+    site.add_network()
+    return site
 
 
-def takes_over_table_and_flows(site):
-    """The table is never replaced, so its elements translate all the time."""
-    node = site.node
-    node.on(site.front).put_on_bridge()
-    addresses = [site.serve(site.backends, family) for family in FAMILIES]
-    restart(node, RELEASED)
-    node.run("nft", "delete", "table", "inet", "lbstate")
-    site.serve(site.backends)
-    for address in addresses:
-        site.await_backends(address, *site.backends)
-    handle = table_handle(node)
-    with Connections(site.client, addresses, 80, 20) as connections, \
-            connect(site.client, addresses[0], 80, UDP) as flow:
-        answer = exchange(flow)
-        for folder in (site.lab.build, RELEASED, site.lab.build):
-            restart(node, folder)
-            assert table_handle(node) == handle
-            connections.check()
-            assert exchange(flow) == answer
-            for address in addresses:
-                for kind in (TCP, UDP):
-                    assert ask(site.client, address, 80, kind).source == address
+def test_takes_over_table_and_flows(site, released):
+    takes_over_table_and_flows(site, released)
 
 
-def old_daemon_holds_nothing_that_it_misreads(site):
+def test_old_daemon_holds_nothing_that_it_misreads(site, released):
     old, new = site.node, site.lab.add_node()
 
     def await_holder(address, node):
@@ -77,7 +45,7 @@ def old_daemon_holds_nothing_that_it_misreads(site):
     def set_source(target, source):
         site.write("PATCH", target, {"config": {"traffic.source": source}})
 
-    restart(old, RELEASED)
+    restart(old, released)
     edited = site.serve(site.backends)
     inherits = site.serve(site.backends)
     plain = site.serve(site.backends, config={"traffic.source": "listen"})
@@ -120,10 +88,3 @@ def old_daemon_holds_nothing_that_it_misreads(site):
     direct_lab.await_backends(site.client, direct, *site.backends)
     new.lbctl("lb", "backend", "drain", "lan", direct, "b3")
     new.lbctl("lb", "backend", "wait", "lan", direct, "b3")
-
-
-with running_site(1) as shared:
-    shared.add_network()
-    takes_over_table_and_flows(shared)
-    shared.delete_all()
-    old_daemon_holds_nothing_that_it_misreads(shared)

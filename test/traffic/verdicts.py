@@ -1,4 +1,3 @@
-#!/usr/bin/env -S python3 -B
 """One node with two links: faults that are easy to miss, and working set-ups that look like one."""
 import contextlib
 import json
@@ -6,11 +5,22 @@ import signal
 import threading
 import time
 
-from fixture import CHECKED, FAMILIES, case, health, run_cases, running_site
+import pytest
+
+from fixture import CHECKED, FAMILIES, health, running_site
 from lab import Failure, wait_for
 from peers import TCP, UDP, Server, await_answer, start_thread
 
 NODE_SOURCE = {"traffic.source": "node"}
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(1, back=True))
+    for device in ("all", "eth0", "eth1"):  # A new namespace has the machine's values.
+        site.node.sysctl(f"net.ipv4.conf.{device}.rp_filter", 0)
+    site.add_network()
+    return site
 
 
 def check(node):
@@ -66,8 +76,7 @@ def rules(node, *texts):
     change("delete")
 
 
-@case
-def backends_may_be_in_another_table(site):
+def test_backends_may_be_in_another_table(site):
     node, b1 = site.node, site.backends[0]
     hidden = {"ipv4": "203.0.113.4", "ipv6": "2001:db8:ff::4"}
     for family, target in hidden.items():
@@ -84,8 +93,7 @@ def backends_may_be_in_another_table(site):
             await_answer(site.client, address, 8080)
 
 
-@case
-def rule_that_drops_answers_is_an_error(site):
+def test_rule_that_drops_answers_is_an_error(site):
     with rules(site.node, "iif eth1 blackhole"):
         addresses = [site.create(site.backends[:1], family, config=NODE_SOURCE)
                      for family in FAMILIES]
@@ -93,8 +101,7 @@ def rule_that_drops_answers_is_an_error(site):
             await_errors(site.node, dict.fromkeys(addresses, '"ip rule"'))
 
 
-@case
-def changed_setting_is_probed_at_once(site):
+def test_changed_setting_is_probed_at_once(site):
     node, b2 = site.node, site.backends[1]
     router = site.lab.add_router("router", 254, site.front, site.back)
     b2.route(router.on(site.back))
@@ -112,8 +119,7 @@ def changed_setting_is_probed_at_once(site):
     router.cut_off()
 
 
-@case
-def clients_may_use_up_the_icmp_errors(site):
+def test_clients_may_use_up_the_icmp_errors(site):
     node, (b1, _, b3) = site.node, site.backends
     with Server(b1, 9000):
         with Server(b3, 9000):
@@ -128,8 +134,7 @@ def clients_may_use_up_the_icmp_errors(site):
     assert "its clients get ICMP errors" in targets[b3.ipv4, "udp"]["reason"], targets
 
 
-@case
-def status_waits_for_the_first_report(site):
+def test_status_waits_for_the_first_report(site):
     node = site.node
     site.serve(site.backends[:1], config=NODE_SOURCE)
     await_errors(node, {})
@@ -150,8 +155,7 @@ def status_waits_for_the_first_report(site):
     wait_for("a check that passes at once", attempt)
 
 
-@case
-def start_behind_a_dead_port_is_noticed(site):
+def test_start_behind_a_dead_port_is_noticed(site):
     node = site.node
     address = site.serve(site.backends[:1], config=NODE_SOURCE)
     node.route(site.client.on(site.front))
@@ -163,8 +167,7 @@ def start_behind_a_dead_port_is_noticed(site):
     await_errors(node, {})
 
 
-@case
-def dead_port_frees_no_address(site):
+def test_dead_port_frees_no_address(site):
     node, client = site.node, site.client
     early, late = site.free_address(), site.free_address()
     client.ip(*(f"address add {address} dev eth0" for address in (early, late)))
@@ -179,8 +182,7 @@ def dead_port_frees_no_address(site):
     client.ip(*(f"address delete {address}/32 dev eth0" for address in (early, late)))
 
 
-@case
-def gateway_stands_in_for_neighbours_that_have_left(site):
+def test_gateway_stands_in_for_neighbours_that_have_left(site):
     node = site.node
     address = site.serve(site.backends[:1], config=NODE_SOURCE)
     site.client.cut_off()
@@ -190,8 +192,7 @@ def gateway_stands_in_for_neighbours_that_have_left(site):
     site.client.plug_in()
 
 
-@case
-def filter_of_the_answering_interface_is_named(site):
+def test_filter_of_the_answering_interface_is_named(site):
     node = site.node
     # The routes of the subnet now lead through another interface.
     node.ip("link add second up type veth peer name second-peer", "link set second-peer up",
@@ -203,10 +204,3 @@ def filter_of_the_answering_interface_is_named(site):
         await_errors(node, {address: "net/ipv4/conf/eth0/rp_filter=2"})
     node.sysctl("net.ipv4.conf.eth0.rp_filter", 0)
     node.ip("link delete second")
-
-
-with running_site(1, back=True) as single:
-    for device in ("all", "eth0", "eth1"):  # A new namespace has the machine's values.
-        single.node.sysctl(f"net.ipv4.conf.{device}.rp_filter", 0)
-    single.add_network()
-    run_cases(single)

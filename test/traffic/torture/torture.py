@@ -11,9 +11,8 @@ import sys
 import time
 import traceback
 
-sys.path.insert(1, str(pathlib.Path(__file__).resolve().parents[1]))
-
-import fixture  # noqa: E402, F401
+TOP = pathlib.Path(__file__).resolve().parents[3]
+sys.path[1:1] = [str(TOP / "test/traffic"), str(TOP / "contrib/lab")]
 
 import clients  # noqa: E402
 import faults  # noqa: E402
