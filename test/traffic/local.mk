@@ -1,7 +1,7 @@
 # Included by the Makefile.am at the top.
 EXTRA_DIST += test/traffic/README.md test/traffic/docker.rules test/traffic/torture/README.md
 
-# make traffic-torture SEED=7 TIME=1800 TORTURE_FLAGS='--limit 20'
+# make traffic-torture SEED=7 TIME=1800 TORTURE_FLAGS='--keep-going'
 traffic-torture: lbstated$(EXEEXT) lbtrafficd$(EXEEXT) lbctl$(EXEEXT)
 	$(top_srcdir)/test/traffic/torture/torture.py --time $(TIME) $(SEED:%=--seed %) $(TORTURE_FLAGS)
 .PHONY: traffic-torture

@@ -1,16 +1,17 @@
 """Watches clients, status and holders after a fault, until the rules hold and go on holding."""
 import collections
 import itertools
+import re
 import time
 
 import clients
-from lab import Failure
+from lab import LIMIT_S, Failure
 from limits import Limits
+from stalls import ENOUGH_S
 
 ROUND_S = 0.5
 MIN_ROUNDS = 3
 MAX_RETURNS = 1  # Of an address to a node that it has left since the fault.
-STALL_S = 0.3  # A process that waits this much longer than it asked for may miss a lease.
 
 
 class Violation(Exception):
@@ -31,6 +32,25 @@ def is_as_configured(network, attempt):
         in_use if answer.backend in record.backups else record.active)
 
 
+def describe_failure(record, able):
+    return f"clients of {record.address} fail, although {' or '.join(able)} could serve them"
+
+
+def judge_service(network, record, attempts, able):
+    """Returns the complaints about a record that the leader could give to the nodes ABLE."""
+    complaints = []
+    own = [each for each in attempts if each.client is not network.outsider]
+    if any(is_served(each) for each in attempts if each.client is network.outsider):
+        complaints.append(f"{record.address} serves a client that it doesn't allow")
+    if len({network.holders.get(each.address) for each in network.group(record)}) > 1:
+        complaints.append(f"{record.address} hasn't the holder of those that it is tied to")
+    if not all(map(is_served, own)):
+        complaints.append(describe_failure(record, able))
+    elif wrong := [each for each in own if not is_as_configured(network, each)]:
+        complaints.append(f"{record.address} doesn't follow its record: {wrong[0].answer}")
+    return complaints
+
+
 def find_complaints(network, attempts, check, limits):
     """CHECK is the ended `lbctl status --check`, or None if there is nobody to ask."""
     model = network.model
@@ -44,32 +64,31 @@ def find_complaints(network, attempts, check, limits):
     for record in network.records.values():
         everybody = [each for each in attempts if each.record is record]
         own = [each for each in everybody if each.client is not network.outsider]
-        able = [] if limits.has_stale_announcer(record) else network.able_nodes(record)
-        if able and any(is_served(each) for each in everybody if each.client is network.outsider):
-            complaints.append(f"{record.address} serves a client that it doesn't allow")
-        if able and len({network.holders.get(each.address) for each in network.group(record)}) > 1:
-            complaints.append(f"{record.address} hasn't the holder of those that it is tied to")
         if not all(map(is_served, own)):
             failing.append(record)
-            if able := able or limits.with_records(model.able_stand_ins(network.group(record))):
-                complaints.append(f"clients of {record.address} fail, although "
-                                  f"{' or '.join(able)} could serve them")
-        elif able and (wrong := [each for each in own if not is_as_configured(network, each)]):
-            complaints.append(f"{record.address} doesn't follow its record: {wrong[0].answer}")
+        able = network.able_nodes(record)
+        if able and (found := judge_service(network, record, everybody, able)):
+            if not limits.use("has_stale_announcer", limits.has_stale_announcer(record)):
+                complaints += found
+        if record in failing and (stand_ins := model.able_stand_ins(network.group(record))):
+            if not limits.use("lacks_records", limits.lacks_records(stand_ins)):
+                complaints.append(describe_failure(record, stand_ins))
         if not model.works("first", record.number) and any(map(is_served, own)):
             complaints.append(f"{record.address} was taken from its owner")
-    missed = [record.address for record in failing if not limits.excuse(record)]
-    if check and check.returncode == 0 and missed:
-        complaints.append(f"status --check passes, but clients of {', '.join(missed)} fail")
-    if check and check.returncode != 0 and not failing and not limits.hears_no_holder():
+    if check and check.returncode == 0:
+        if missed := [record.address for record in failing if not limits.excuse(record)]:
+            complaints.append(f"status --check passes, but clients of {', '.join(missed)} fail")
+    elif check and not failing and not limits.use("hears_no_holder", limits.hears_no_holder()):
         complaints.append("status --check fails, but all clients are served")
     return complaints
 
 
 class Judge:
-    def __init__(self, network, limit_s):
+    def __init__(self, network, stalls, margin_s):
         self.network = network
-        self.limit_s = limit_s
+        self.stalls = stalls
+        self.margin_s = margin_s
+        self.promised_until = 0  # An earlier step may promise a move that is still to come.
         self.turns = itertools.count()
         self.attempts = []  # Of the last round, like CHECK.
         self.check = None
@@ -89,6 +108,9 @@ class Judge:
             node = self.limits.asked = nodes[next(self.turns) % len(nodes)]
             self.check = node.attempt(network.lab.build / "lbctl", "--socket", node.socket,
                                       "status", "--check")
+            # A failed check may be right, so it must not hide a crash or a sanitizer's report.
+            if self.check.returncode < 0 or re.search("Sanitizer|runtime error", self.check.stderr):
+                raise Violation(f"lbctl has crashed: {self.check}")
         return find_complaints(network, self.attempts, self.check, self.limits)
 
     def find_moves(self):
@@ -107,32 +129,52 @@ class Judge:
         self.limits.moved |= {address for address, _, _ in moves}
         return moves
 
-    def await_agreement(self, hold_s):
+    def check_in_time(self, start, began, promise_s, complaints):
+        """Raises Violation if the round that BEGAN should have had no COMPLAINTS."""
+        late_s = began - self.promised_until - self.margin_s
+        if late_s <= 0:
+            return
+        # A long stall is a fault of its own, and the recovery begins anew. Short ones add up.
+        held_s = self.stalls.total_s(start)
+        stall = self.stalls.longest(began - promise_s - self.margin_s)
+        is_excused = late_s <= held_s or stall.counted_s >= ENOUGH_S
+        if not is_excused or began - start > LIMIT_S:
+            raise Violation(
+                f"after {began - start:.1f} s, " + "; ".join(complaints) + ". The manual promises "
+                f"{self.promised_until - start:.1f} s, the margin is {self.margin_s} s, and stalls "
+                f"add {held_s:.1f} s; at most, {stall}")
+        if "stall_delays_recovery" not in self.limits.used:
+            print(f"         late, but stalls add {held_s:.1f} s, and {stall}", flush=True)
+        self.limits.use("stall_delays_recovery")
+
+    def await_agreement(self, promise_s, hold_s):
         """Returns the seconds until the first of the rounds without a complaint that last HOLD_S.
 
-        Raises Violation if those haven't begun within the limit, or if an address circles.
+        Raises Violation if those haven't begun in time, or if an address circles.
         """
-        start = time.monotonic()
+        start = time.time()  # The clock of the stalls.
+        self.promised_until = max(self.promised_until, start + promise_s)
         agreed = []  # When these rounds began.
         left = collections.defaultdict(list)  # For each address, the nodes that it has left.
+        since = collections.defaultdict(lambda: start)  # A stall explains only one circle.
         while len(agreed) < MIN_ROUNDS or agreed[-1] - agreed[0] < hold_s:
-            began = time.monotonic()
+            began = time.time()
             complaints = self.look()
-            moves = self.find_moves()
-            for address, old, new in moves:
+            for address, old, new in self.find_moves():
                 left[address].append(old)
                 path = [*left[address], new]
                 if len(path) - len(set(path)) > MAX_RETURNS:
-                    raise Violation(f"{address} moves in circles: {', '.join(path)}")
-            if not complaints:
-                agreed.append(began)
-            elif began - start > self.limit_s:
-                raise Violation(f"after {began - start:.0f} s, " + "; ".join(complaints))
-            else:
+                    stall = self.stalls.longest(since[address])
+                    if not self.limits.use("stall_explains_circle", stall.counted_s >= ENOUGH_S):
+                        raise Violation(f"{address} moves in circles: {', '.join(path)}")
+                    print(f"         {address} moves in circles, but {stall}", flush=True)
+                    del left[address]
+                    since[address] = began
+            if complaints:
+                self.check_in_time(start, began, promise_s, complaints)
                 agreed.clear()
-            wake = max(began + ROUND_S, time.monotonic() + 0.1)
-            time.sleep(max(0, wake - time.monotonic()))
-            if time.monotonic() - wake > STALL_S:
-                left.clear()
+            else:
+                agreed.append(began)
+            time.sleep(max(began + ROUND_S - time.time(), 0.1))
         self.limits.end_step()
         return agreed[0] - start

@@ -11,9 +11,8 @@ Connection = collections.namedtuple("Connection", "number client backend socket"
 
 
 class Lasting:
-    def __init__(self, network, limit_s):
+    def __init__(self, network):
         self.network = network
-        self.limit_s = limit_s
         self.connections = []
         network.lab.cleanup.callback(self.keep, lambda _: False)
 
@@ -56,8 +55,7 @@ class Lasting:
             for i in range(N_CONNECTIONS):
                 client = network.clients[i % len(network.clients)]
                 try:
-                    socket = connect(client, record.address, record.listen_port,
-                                     timeout_s=self.limit_s)
+                    socket = connect(client, record.address, record.listen_port)
                 except OSError:  # New connections have their own rule.
                     break
                 try:

@@ -1,5 +1,11 @@
 """The faults that no node can tell from a working network. The manual states each of them."""
 
+# For a `status --check` that passes although clients fail.
+BLIND_SPOTS = ("may_be_one_way", "may_be_closed_on_purpose", "knows_no_neighbour",
+               "fails_out_of_sight", "has_unknown_port")
+EXCUSES = (*BLIND_SPOTS, "hears_no_holder", "has_stale_announcer", "lacks_records",
+           "may_lose_flows", "stall_delays_recovery", "stall_explains_circle")
+
 
 class Limits:
     def __init__(self, network):
@@ -9,6 +15,13 @@ class Limits:
         self.updated = set()  # Those that have all records.
         self.known = {}  # For each node, the records as it has last got them.
         self.moved = set()  # The addresses whose new holder hasn't served all clients yet.
+        self.used = set()  # The EXCUSES that have kept a rule from failing in this step.
+
+    def use(self, excuse, applies=True):
+        assert excuse in EXCUSES
+        if applies:
+            self.used.add(excuse)
+        return applies
 
     def note_write(self):
         self.updated.clear()
@@ -24,10 +37,9 @@ class Limits:
             model.is_present(name) and not self.follows(name) and
             records.get(record.number, record) != record for name, records in self.known.items())
 
-    def with_records(self, names):
-        """Returns NAMES if the lbtrafficd of each has all records, and else none."""
-        hosts = self.network.hosts
-        return names if all(hosts[name].traffic.process in self.updated for name in names) else []
+    def lacks_records(self, names):
+        """The lbtrafficd of one of these nodes may have missed a write."""
+        return any(self.network.hosts[name].traffic.process not in self.updated for name in names)
 
     def end_step(self):
         model = self.network.model
@@ -43,9 +55,7 @@ class Limits:
 
     def excuse(self, record):
         """Whether `status --check` may pass although clients of RECORD fail."""
-        return (self.may_be_one_way(record) or self.may_be_closed_on_purpose(record) or
-                self.knows_no_neighbour() or self.fails_out_of_sight(record) or
-                self.has_unknown_port(record))
+        return any(self.use(name, getattr(self, name)(record)) for name in BLIND_SPOTS)
 
     def has_unknown_port(self, record):
         """A default target answers UDP, and its new holder has never seen its TCP port open."""
@@ -71,8 +81,9 @@ class Limits:
     def hears_no_holder(self):
         """Whether `status --check` may fail, as unknown, although all clients are served."""
         model = self.network.model
+        # The check "expect" is in the keys of the ports, so its record lacks healthcheck=true.
         has_unchecked = model.layout.is_bgp and any(
-            not record.is_direct and not record.is_checked
+            not record.is_direct and (not record.is_checked or record.check == "expect")
             for record in self.network.records.values())
         return not model.majority() and (has_unchecked or not model.is_present(self.asked.name))
 
@@ -99,7 +110,7 @@ class Limits:
         return (record.is_whole_address and may_hold and
                 not network.model.works("silent", record.number, target))
 
-    def knows_no_neighbour(self):
+    def knows_no_neighbour(self, _record):
         """The only running lbtrafficd has started behind a dead port, and has nobody to ask."""
         model = self.network.model
         running = [node for node in self.network.lab.nodes if model.works("lbtrafficd", node.name)]

@@ -20,26 +20,32 @@ from judge import Judge, Violation  # noqa: E402
 from lab import Failure, running_lab  # noqa: E402
 from lasting import Lasting  # noqa: E402
 from layout import CHECKS, KINDS, SETUPS, SOURCES, draw_layout  # noqa: E402
+from limits import EXCUSES  # noqa: E402
 from network import Network  # noqa: E402
+from promises import find_promise  # noqa: E402
+from stalls import Stalls  # noqa: E402
 
 MAX_FAULTS = 2  # At a time.
 N_RECORDS = 3  # At the start.
 QUIET_SHARE = 0.08
 
 Fault = collections.namedtuple("Fault", "kind plan rest")
+Recovery = collections.namedtuple("Recovery", "seconds promised_s kind excuses")
 
 
 class Trial:
-    """One network and its steps. DELAYS gets the seconds until agreement for each kind of step."""
+    """One network and its steps. RECOVERIES gets an entry for each step."""
 
-    def __init__(self, options, index, delays):
+    def __init__(self, options, index, recoveries):
         self.options = options
         self.index = index
-        self.delays = delays
+        self.recoveries = recoveries
         self.layout = draw_layout(self.random("layout"), options.sources, options.checks,
                                   options.kinds, options.setups)
         self.faults = []
         self.steps = []
+        # At the end of the last step. Before the first, these daemons didn't run.
+        self.broken = set(itertools.product(("lbtrafficd", "speaker"), self.layout.nodes))
 
     def random(self, purpose):
         """Each step has its own numbers, so another holder changes few of the later steps."""
@@ -47,10 +53,10 @@ class Trial:
 
     def run(self, deadline):
         print(f"network {self.index}\n{self.layout}", flush=True)
-        with running_lab() as lab:
+        with running_lab() as lab, Stalls(lab) as stalls:
             self.network = Network(lab, self.layout)
-            self.judge = Judge(self.network, self.options.limit)
-            self.lasting = Lasting(self.network, self.options.limit)
+            self.judge = Judge(self.network, stalls, self.options.margin)
+            self.lasting = Lasting(self.network)
             try:
                 self.run_steps(deadline)
             except (Violation, AssertionError, Failure) as error:
@@ -117,17 +123,22 @@ class Trial:
         return f"end of {fault.kind}"
 
     def settle(self, kind, hold_s):
-        delay_s = self.judge.await_agreement(hold_s)
-        self.delays[kind].append(delay_s)
+        promise_s = find_promise(self.network, self.broken)
+        self.broken = set(self.network.model.broken)
+        delay_s = self.judge.await_agreement(promise_s, hold_s)
         check = self.judge.check
-        print(f"         agreed after {delay_s:.1f} s; status --check "
+        print(f"         agreed after {delay_s:.1f} s of {promise_s:.0f} s; status --check "
               f"{'has nobody to ask' if not check else 'fails' if check.returncode else 'passes'}",
               flush=True)
         self.check_lasting(kind)
+        used = self.judge.limits.used
+        self.recoveries.append(Recovery(delay_s, promise_s, kind, set(used)))
+        used.clear()
 
     def check_lasting(self, kind):
         """Two faults may take all copies of a flow, and so may one if there is only one node."""
         if len(self.faults) > 1 or (len(self.layout.nodes) == 1 and kind in ("flush", "reboot")):
+            self.judge.limits.use("may_lose_flows", bool(self.lasting.connections))
             self.lasting.keep(lambda _: False)
         if complaints := self.lasting.check():
             raise Violation("; ".join(complaints))
@@ -173,8 +184,8 @@ def parse_options():
             ("seed", int, 1, "chooses the networks and faults"),
             ("time", float, 30, "seconds after which no further fault begins"),
             ("steps", int, 12, "faults and repairs in each network"),
-            ("limit", float, 60, "seconds from a fault until the rules must hold"),
-            ("hold", float, 2, "seconds for which they must then hold"),
+            ("margin", float, 2, "seconds that a recovery may take beyond the manual's and stalls"),
+            ("hold", float, 2, "seconds for which the rules must then hold"),
             ("quiet", float, 25, "the same for about one step in twelve")):
         parser.add_argument(f"--{name}", type=kind, default=default,
                             help=f"{text} (default: {default})")
@@ -189,21 +200,29 @@ def parse_options():
     return parser.parse_args()
 
 
-def print_delays(delays):
-    print(f"{'seconds until agreement':28} count median longest")
-    for kind, values in sorted(delays.items()):
-        print(f"{kind:28} {len(values):5} {statistics.median(values):6.1f} {max(values):7.1f}")
+def print_summary(recoveries):
+    print(f"{'seconds until agreement':28} count median longest promised")
+    for kind in sorted({each.kind for each in recoveries}):
+        own = [each for each in recoveries if each.kind == kind]
+        longest = max(own, key=lambda each: each.seconds)
+        print(f"{kind:28} {len(own):5} {statistics.median(each.seconds for each in own):6.1f} "
+              f"{longest.seconds:7.1f} {longest.promised_s:8.0f}")
+    if longest := max(recoveries, key=lambda each: each.seconds, default=None):
+        print(f"The longest recovery took {longest.seconds:.1f} s, after {longest.kind}.")
+    print(f"{'excuse':28} steps of {len(recoveries)}")
+    for excuse in EXCUSES:
+        print(f"{excuse:28} {sum(excuse in each.excuses for each in recoveries):5}")
 
 
 def main():
     options = parse_options()
     is_single = options.network is not None
     deadline = float("inf") if is_single else time.monotonic() + options.time
-    delays = collections.defaultdict(list)
+    recoveries = []
     failures = []
     print(f"seed {options.seed}")
     for index in [options.network] if is_single else itertools.count(1):
-        trial = Trial(options, index, delays)
+        trial = Trial(options, index, recoveries)
         try:
             trial.run(deadline)
         except (Violation, AssertionError, Failure) as error:
@@ -213,7 +232,7 @@ def main():
                             f"  Repeat it with: {trial.command()}")
         if time.monotonic() > deadline or (failures and not options.keep_going):
             break
-    print_delays(delays)
+    print_summary(recoveries)
     print(*failures or ["All rules have held."], sep="\n")
     return 1 if failures else 0
 

@@ -1,0 +1,61 @@
+"""The seconds in which the manual promises a recovery, for the facts of model.py."""
+from layout import CHECKED
+from routing import PATIENT_BFD_MS
+
+# doc/failover.md
+MOVE_S = 1
+DEAD_BACK_LINK_S = 3
+STOPPED_S = 5  # lbtrafficd is stopped, or has started without a majority.
+PREFERRED_S = 10
+NO_STORE_S = 15
+# doc/checks.md, for a silent backend
+CHECK_S = (int(CHECKED["healthcheck.failure_count"]) + 1) * int(CHECKED["healthcheck.interval"])
+# doc/firewalls.md
+NOTICE_S = 9
+# doc/troubleshooting.md
+GIVEN_UP_S = 4
+# doc/bgp.md, with the lab's BFD and the timers of contrib/bgp
+BFD_S = 3 * PATIENT_BFD_MS / 1000
+SESSION_S = 10
+
+# The manual has no figure for a change of a record or a restart. A new address may have to pass
+# its checks and to find a holder.
+CHANGE_S = CHECK_S + MOVE_S
+
+
+def after_loss(layout, fact):
+    part, *where = fact
+    if part == "port" and where[0] in layout.nodes:
+        if where[1] == "front":
+            # Behind BGP, the leader prefers a standby once the lease has expired.
+            return NO_STORE_S + MOVE_S if layout.is_bgp else MOVE_S
+        if where[1] == layout.cluster_link:
+            return NO_STORE_S + MOVE_S
+        return max(DEAD_BACK_LINK_S, CHECK_S + MOVE_S)
+    return {"lbstated": NO_STORE_S + MOVE_S, "lbtrafficd": STOPPED_S + MOVE_S, "speaker": BFD_S,
+            "firewall": NOTICE_S + MOVE_S, "forwarding": NOTICE_S + MOVE_S,
+            "closed": NOTICE_S + MOVE_S, "evacuated": MOVE_S}.get(part, CHANGE_S)
+
+
+def after_repair(layout, fact):
+    if layout.is_bgp and fact[0] in ("port", "speaker"):
+        return SESSION_S
+    return {"lbstated": STOPPED_S, "lbtrafficd": STOPPED_S, "owner": GIVEN_UP_S + CHECK_S}.get(
+        fact[0], CHANGE_S)
+
+
+def find_promise(network, before):
+    """Returns the seconds for the step that has led from the broken facts BEFORE to the present."""
+    def longest(find, facts):
+        return max((find(network.layout, fact) for fact in facts), default=0)
+
+    now, records = network.model.broken, network.records.values()
+    seconds = max(longest(after_loss, now - before), longest(after_repair, before - now))
+    seconds = seconds or CHANGE_S
+    # An address may first go to a node whose own fault shows only then.
+    seconds += longest(after_loss, now & before)
+    if not all(map(network.able_nodes, records)):  # The status must find out.
+        seconds = max(seconds, NOTICE_S)
+    if any(record.preferred for record in records):  # The return is a move, too.
+        seconds = max(seconds, PREFERRED_S + MOVE_S)
+    return seconds
