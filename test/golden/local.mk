@@ -106,4 +106,4 @@ EXTRA_DIST += \
 	test/golden/right/types/expect.mapper.h
 
 # Folders: their files are what the scripts find in them.
-EXTRA_DIST += test/golden/schema.sql test/golden/wrong test/golden/types
+EXTRA_DIST += test/golden/schema.sql test/golden/wrong test/golden/selectors

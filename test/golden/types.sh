@@ -8,7 +8,7 @@ compiler=$(sed -n 's/^CC = //p' Makefile)
 compile="$compiler -std=gnu11 -D_GNU_SOURCE -Wall -Wextra -Werror -fsyntax-only -I$top -I$top/src"
 failed=0
 
-for snippet in "$here"/types/*.c; do
+for snippet in "$here"/selectors/*.c; do
     if ! $compile -DRIGHT "$snippet"; then
         echo "FAIL: $snippet with -DRIGHT is refused by $compiler" >&2
         failed=1
