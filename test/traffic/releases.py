@@ -1,22 +1,15 @@
 """The lbtrafficd of an earlier release on a node, and what holds for each release."""
 import pathlib
-import subprocess
 
-import pytest
-
-from fixture import FAMILIES, TOP
-from lab import SKIPPED, wait_for
+import programs
+from fixture import FAMILIES
+from lab import wait_for
 from peers import TCP, UDP, Connections, ask, connect, exchange
 
 
 def build_release(*commit):
     """Returns the folder of the programs of COMMIT, or else of the previous release."""
-    built = subprocess.run([TOP / "test/upgrade/build-release", *commit], stdout=subprocess.PIPE,
-                           text=True, check=False)
-    if built.returncode == SKIPPED:
-        pytest.skip("there is no git history to build a release from")
-    built.check_returncode()
-    return pathlib.Path(built.stdout.strip())
+    return pathlib.Path(programs.build_release(*commit).lbstated).parent
 
 
 def restart(node, folder):
