@@ -6,6 +6,7 @@
 #include "test/lib/cmocka_all.h"
 #include "test/lib/engine.h"
 #include "test/lib/store_fixture.h"
+#include "test/lib/temp_dir.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -129,14 +130,15 @@ static void node_that_starts_on_a_full_disk_heals(void **state)
     assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM config"), 2);
 }
 
-/* Gives this process a small /tmp that no other one sees. */
-static int mount_small_disk(void)
+/* Puts this process's temporary files on a small disk that no other process sees. FOLDER must be
+ * empty: the disk would hide its files, and a sanitizer reads this program's file for its reports. */
+static int mount_small_disk(const char *folder)
 {
     if (unshare(CLONE_NEWNS) != 0 || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
-        mount("lbstate-test", "/tmp", "tmpfs", 0, DISK_OPTIONS) != 0) {
+        mount("lbstate-test", folder, "tmpfs", 0, DISK_OPTIONS) != 0) {
         return -1;
     }
-    return setenv("TMPDIR", "/tmp", 1);
+    return setenv("TMPDIR", folder, 1);
 }
 
 int main(void)
@@ -147,10 +149,15 @@ int main(void)
         cmocka_unit_test_setup_teardown(node_that_starts_on_a_full_disk_heals, store_fixture_set_up,
                                         store_fixture_tear_down),
     };
+    char *folder = temp_dir_new();
+    int status = EXIT_SKIPPED;
 
-    if (mount_small_disk() != 0) {
+    if (mount_small_disk(folder) == 0) {
+        status = cmocka_run_group_tests_name("store_full", tests, NULL, NULL);
+        umount2(folder, MNT_DETACH);
+    } else {
         perror("skipped: can't mount a small disk");
-        return EXIT_SKIPPED;
     }
-    return cmocka_run_group_tests_name("store_full", tests, NULL, NULL);
+    temp_dir_remove(folder);
+    return status;
 }
