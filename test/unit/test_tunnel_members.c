@@ -539,8 +539,6 @@ static void test_listener_moves(void **state)
     assert_int_equal(tunnel_listen(node->tunnel, taken, address, &error), ERROR_CONFLICT);
     assert_int_equal(tunnel_listen(node->tunnel, "192.0.2.1:0", address, &error), ERROR_INVALID);
     assert_int_equal(tunnel_listen(node->tunnel, "127.0.0.1", address, &error), ERROR_INVALID);
-    assert_int_equal(tunnel_listen(node->tunnel, "no.such.name.invalid:1", address, &error),
-                     ERROR_INVALID);
     assert_string_equal(address, "untouched");
     close(fixture_connect(f, 0, 1));
     close(fixture_accepted(node, NULL));

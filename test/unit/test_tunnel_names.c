@@ -127,6 +127,19 @@ static void expect_link(struct fixture *f)
     close(in);
 }
 
+static void test_listener_stays_if_its_new_name_is_unknown(void **state)
+{
+    struct fixture *f = *state;
+    char address[MEMBER_ADDRESS_MAX + 1] = "untouched";
+    struct error error;
+
+    assert_int_equal(tunnel_listen(f->nodes[1].tunnel, "no.such.name.invalid:1", address, &error),
+                     ERROR_INVALID);
+    assert_non_null(strstr(error.message, gai_strerror(EAI_NONAME)));
+    assert_string_equal(address, "untouched");
+    expect_link(f);
+}
+
 static void test_last_address_that_worked_is_used(void **state)
 {
     struct fixture *f = *state;
@@ -174,6 +187,7 @@ int main(void)
         TEST(test_member_moves_while_its_name_is_resolved),
         TEST(test_host_names_are_resolved),
         TEST(test_each_address_of_a_name_is_tried),
+        TEST(test_listener_stays_if_its_new_name_is_unknown),
         TEST(test_last_address_that_worked_is_used),
         cmocka_unit_test(test_names_are_limited),
     };
