@@ -68,6 +68,7 @@ include src/traffic/local.mk
 include test/local.mk
 include test/lib/local.mk
 include test/unit/local.mk
+include test/tsan/local.mk
 include test/golden/local.mk
 include test/integration/local.mk
 include test/library/local.mk

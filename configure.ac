@@ -43,6 +43,8 @@ AS_CASE([$enable_sanitize],
   [yes], [AC_MSG_ERROR([--enable-sanitize wants a list, such as --enable-sanitize=address,undefined])],
   [LBSTATE_CFLAGS="$LBSTATE_CFLAGS -fsanitize=$enable_sanitize -fno-sanitize-recover=all -fno-omit-frame-pointer -g"
    LBSTATE_LDFLAGS="$LBSTATE_LDFLAGS -fsanitize=$enable_sanitize"])
+AS_CASE([,$enable_sanitize,], [*,thread,*], [lbstate_tsan=yes], [lbstate_tsan=no])
+AM_CONDITIONAL([THREAD_SANITIZER], [test "$lbstate_tsan" = yes])
 
 LBSTATE_ENGINE
 LBSTATE_PACKAGE([UV], [libuv >= 1.44], [libuv1-dev])
