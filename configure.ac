@@ -44,6 +44,8 @@ AS_CASE([$enable_sanitize],
   [LBSTATE_CFLAGS="$LBSTATE_CFLAGS -fsanitize=$enable_sanitize -fno-sanitize-recover=all -fno-omit-frame-pointer -g"
    LBSTATE_LDFLAGS="$LBSTATE_LDFLAGS -fsanitize=$enable_sanitize"])
 AC_SUBST([SANITIZERS], [$enable_sanitize])
+AS_CASE([,$enable_sanitize,], [*,thread,*], [lbstate_tsan=yes], [lbstate_tsan=no])
+AM_CONDITIONAL([THREAD_SANITIZER], [test "$lbstate_tsan" = yes])
 
 LBSTATE_ENGINE
 LBSTATE_PACKAGE([UV], [libuv >= 1.44], [libuv1-dev])
