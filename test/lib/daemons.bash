@@ -136,7 +136,7 @@ kill_daemon() {
 # recover_state STATE_DIRECTORY OPTION...
 recover_state() {
     # Only whole stacks name the engine in what it leaks in a recovery (test/lsan.supp).
-    ASAN_OPTIONS=$ASAN_OPTIONS:fast_unwind_on_malloc=0 timeout "$wait_s" \
+    ASAN_OPTIONS=${ASAN_OPTIONS-}:fast_unwind_on_malloc=0 timeout "$wait_s" \
         "$LBSTATED" --recover --state-dir "$@"
 }
 

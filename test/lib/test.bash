@@ -2,7 +2,7 @@
 #
 # $top is the source folder. $work is a new folder, and $dir in it is the place of the cluster. When
 # the script ends, its processes are ended and $work is deleted. The test then fails if a check has
-# failed, a daemon has crashed, or a program has written a report of a sanitizer.
+# failed, or a daemon has crashed.
 # shellcheck shell=bash disable=SC2034
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 # shellcheck source=test/lib/checks.bash
@@ -19,25 +19,8 @@ LBSTATED=$PWD/lbstated
 # The environment of a program that is killed before its step KILL_AT (kill_at.c).
 kill_at=(LD_PRELOAD="$PWD/test/lib/.libs/kill_at.so" KILL_NOTE="$work/note")
 
-# Exit codes don't reveal each report: a supervisor restarts its daemon, a pipe drops the code, and
-# tests expect the code 1, which AddressSanitizer uses, too.
-export ASAN_OPTIONS=${ASAN_OPTIONS-}:log_path=$work/sanitizer
-export TSAN_OPTIONS=${TSAN_OPTIONS-}:log_path=$work/sanitizer
-export UBSAN_OPTIONS=${UBSAN_OPTIONS-}:log_path=$work/sanitizer
-
 is_sanitized() {
     grep -q -e -fsanitize= "$LBSTATE_BUILD/Makefile"
-}
-
-check_sanitizers() {
-    local report
-    for report in "$work"/sanitizer.*; do
-        # The files may also have mere notes, such as the suppressions that were used.
-        if grep -qsE '(ERROR|FATAL|WARNING): [A-Za-z]+Sanitizer:|CHECK failed|runtime error:' "$report"; then
-            cat "$report"
-            fail "a sanitizer has reported an error of process ${report##*.}"
-        fi
-    done
 }
 
 print_logs() {
@@ -57,7 +40,6 @@ finish() {
     # shellcheck disable=SC2046 # Numbers.
     kill $(jobs -pr) 2>/dev/null
     end_daemons
-    check_sanitizers
     if [[ -s $work/failures || $status != @(0|77) ]]; then
         echo "${logs:-$(print_logs)}"
         cat "$work/failures" 2>/dev/null || echo "FAIL: the script has ended with $status"

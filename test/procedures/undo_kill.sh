@@ -7,7 +7,7 @@ set -u
 state=$(state_of n3)
 
 undo_until_step() {
-    LD_PRELOAD=$PWD/test/lib/.libs/kill_at.so ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 \
+    LD_PRELOAD=$PWD/test/lib/.libs/kill_at.so ASAN_OPTIONS=${ASAN_OPTIONS-}:verify_asan_link_order=0 \
         KILL_AT=$1 on n3 lbstated --undo-recovery --yes >"$work/out" 2>&1
 }
 

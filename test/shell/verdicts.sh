@@ -1,12 +1,13 @@
 #!/bin/bash
-# How a test that includes test/lib/test.bash ends: its exit code, and its last line.
+# How a test that includes test/lib/test.bash ends under test/limit: its exit code, and its last line.
 set -u
 # shellcheck source=test/lib/test.bash
 . "$(dirname "$0")/../lib/test.bash"
 
 # ends CODE PATTERN COMMANDS
 ends() {
-    exits "$1" bash -uc ". \"\$0\"; $3" "$top/test/lib/test.bash"
+    exits "$1" "$top/test/limit" "$wait_s" address bash -uc ". \"\$0\"; $3" "$top/test/lib/test.bash"
+    sed -i '/^$/d; /^test\/limit: /d' "$work/out"
     # shellcheck disable=SC2053 # It is a pattern.
     [[ $(tail -n 1 "$work/out") == $2 ]] || fail "$3 doesn't end with \"$2\": $(<"$work/out")"
 }
@@ -16,7 +17,8 @@ mkdir "$work/reporting"
 ln -s "$LBCTL" "$work/reporting"
 cat >"$work/reporting/lbstated" <<END
 #!/bin/sh
-report=\${ASAN_OPTIONS##*log_path=}.7
+report=\${ASAN_OPTIONS#log_path=}
+report=\${report%%:*}.7
 [ ! -e "\$report" ] || exec "$LBSTATED" "\$@"
 echo '==7==ERROR: AddressSanitizer: heap-use-after-free' >"\$report"
 exit 1
