@@ -274,7 +274,8 @@ void world_open(struct world *w, size_t n_members)
     world_open_fixed(w, n_members, 0);
 }
 
-void world_open_fixed(struct world *w, size_t n_members, unsigned latency_ms)
+static int open_cluster(struct world *w, size_t n_members, unsigned latency_ms,
+                        const char *unusable)
 {
     struct cluster_options options = {.own_id = 1,
                                       .raft_address = "@lbstate-1",
@@ -284,8 +285,10 @@ void world_open_fixed(struct world *w, size_t n_members, unsigned latency_ms)
                                       .on_removed = on_removed,
                                       .data = w};
     struct error error;
+    int rv;
 
     memset(w, 0, sizeof *w);
+    w->unusable = unusable;
     world = w;
     n_timers = n_logged = 0;
     world_members_begin();
@@ -312,8 +315,19 @@ void world_open_fixed(struct world *w, size_t n_members, unsigned latency_ms)
     options.state_dir = w->state_dir;
     options.directory = w->directory;
     assert_int_equal(certificate_new("n1", &options.certificate, &error), ERROR_NONE);
-    assert_int_equal(cluster_open(&options, &w->cluster, &error), ERROR_NONE);
+    rv = cluster_open(&options, &w->cluster, &error);
     certificate_free(options.certificate);
+    return rv;
+}
+
+int world_open_without_address(struct world *w, size_t n_members)
+{
+    return open_cluster(w, n_members, 0, "127.0.0.1:8443");
+}
+
+void world_open_fixed(struct world *w, size_t n_members, unsigned latency_ms)
+{
+    assert_int_equal(open_cluster(w, n_members, latency_ms, NULL), ERROR_NONE);
     if (n_members > 0) {
         world_set_leader(w, 1);
         world_pass(w, 1000);
@@ -329,7 +343,11 @@ void world_close(struct world *w)
 {
     char *path = strdup(w->state_dir->path);
 
-    cluster_close(w->cluster, on_closed, w);
+    if (w->cluster != NULL) {
+        cluster_close(w->cluster, on_closed, w);
+    } else {
+        world_settle(w);
+    }
     if (w->hold_store) {
         world_settle(w);
         assert_non_null(w->cluster); /* It waits for what the store still has of it. */

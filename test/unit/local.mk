@@ -69,6 +69,10 @@ test_unit_test_api_long_lists_SOURCES = test/unit/test_api_long_lists.c $(api_cl
 test_unit_test_api_read_revision_SOURCES = test/unit/test_api_read_revision.c $(api_cluster_sources)
 test_unit_test_api_sql_SOURCES = test/unit/test_api_sql.c $(api_cluster_sources)
 test_unit_test_api_requests_SOURCES = test/unit/test_api_requests.c $(api_cluster_world_sources)
+test_unit_test_api_assigner_SOURCES = test/unit/test_api_assigner.c $(api_cluster_sources)
+test_unit_test_api_assigner_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us,--wrap=uv_timer_start
+test_unit_test_api_trust_SOURCES = test/unit/test_api_trust.c $(api_cluster_sources)
+test_unit_test_api_trust_LINK = $(LINK) -Wl,--wrap=clock_wall_s,--wrap=uv_timer_start
 test_unit_test_api_user_SOURCES = test/unit/test_api_user.c $(api_cluster_sources)
 test_unit_test_api_user_LINK = $(LINK) -Wl,--wrap=getpwuid_r
 test_unit_test_client_SOURCES = test/unit/test_client.c src/base/buffer.c src/client/envelope.c \
@@ -243,6 +247,14 @@ test_unit_test_traffic_floats_SOURCES = test/unit/test_traffic_floats.c $(traffi
 test_unit_test_traffic_floats_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_floats_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us
 $(test_unit_test_traffic_floats_OBJECTS): $(client_header)
+test_unit_test_traffic_offering_SOURCES = test/unit/test_traffic_offering.c $(traffic_watch_sources)
+test_unit_test_traffic_offering_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_offering_OBJECTS): $(client_header)
+test_unit_test_traffic_routes_SOURCES = test/unit/test_traffic_routes.c $(traffic_watch_sources)
+test_unit_test_traffic_routes_LDADD = $(traffic_test_libraries)
+test_unit_test_traffic_routes_LINK = $(LINK) -Wl,--wrap=malloc
+test_unit_test_traffic_survey_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_routes_OBJECTS) $(test_unit_test_traffic_survey_OBJECTS): $(client_header)
 test_unit_test_traffic_reach_SOURCES = test/unit/test_traffic_reach.c test/unit/traffic_world.c \
 	test/unit/traffic_world.h
 test_unit_test_traffic_reach_LDADD = $(traffic_test_libraries)

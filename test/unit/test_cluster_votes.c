@@ -163,6 +163,26 @@ static void a_member_that_joins_is_added_once_its_engine_runs(void **state)
     world_close(&w);
 }
 
+/* Raft takes one change at a time. */
+static void members_that_join_together_are_added_in_turn(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_open(&w, 3);
+    w.max_standbys = "0";
+    w.n_members = 6;
+    w.hold_orders = true;
+    world_change_records(&w);
+    world_pass(&w, 1000);
+    assert_string_equal(w.orders, "+n4");
+    w.hold_orders = false;
+    world_end_order(&w, ERROR_NONE);
+    world_settle(&w);
+    assert_string_equal(w.orders, "+n4 +n5 +n6");
+    world_close(&w);
+}
+
 /* -- Orders ------------------------------------------------------------------------- */
 
 static void evacuate(struct world *w, unsigned id)
@@ -484,6 +504,7 @@ int main(void)
         cmocka_unit_test(tasks_end_when_leadership_is_lost),
         cmocka_unit_test(a_leader_that_stays_is_removed_nevertheless),
         cmocka_unit_test(a_full_disk_moves_votes_and_leadership),
+        cmocka_unit_test(members_that_join_together_are_added_in_turn),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -284,14 +284,38 @@ static void each_check_of_a_port_has_its_health(void **state)
     assert_false(load_balancer_find_closed_port(&lb, &health, &closed));
 }
 
+static bool is_on(void)
+{
+    struct check_config config;
+
+    check_config_of_map(&config, &lb.frontend.config);
+    return check_config_is_on(&config, NULL);
+}
+
+static void only_direct_return_is_checked_by_default(void **state)
+{
+    (void)state;
+    assert_false(is_on());
+    set("traffic.mode", "nat");
+    assert_false(is_on());
+    set("traffic.mode", "direct");
+    assert_true(is_on());
+    set("healthcheck", "false");
+    assert_false(is_on());
+}
+
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(values_are_validated),         TEST(sizes_have_limits),
-        TEST(ports_with_keys_have_a_limit), TEST(all_certificates_have_a_limit),
-        TEST(a_key_names_one_port_entry),   TEST(each_check_of_a_port_has_its_health),
+        TEST(values_are_validated),
+        TEST(sizes_have_limits),
+        TEST(ports_with_keys_have_a_limit),
+        TEST(all_certificates_have_a_limit),
+        TEST(a_key_names_one_port_entry),
+        TEST(each_check_of_a_port_has_its_health),
+        TEST(only_direct_return_is_checked_by_default),
     };
 
     return cmocka_run_group_tests_name("rules check", tests, NULL, NULL);

@@ -570,6 +570,35 @@ static void subnets_come_from_the_seed(void **state)
     arena_close(&arena);
 }
 
+static void a_new_version_keeps_what_the_daemon_filled_in(void **state)
+{
+#define FILLED "ipv4.address=10.1.1.1/24;ipv4.nat=true"
+    static const struct {
+        const char *wanted;
+        const char *result;
+    } cases[] = {
+        {"", FILLED},
+        {"ipv4.address=auto", FILLED},
+        {"ipv4.nat=false", "ipv4.address=10.1.1.1/24;ipv4.nat=false"},
+        {"ipv4.address=10.2.2.1/24", "ipv4.address=10.2.2.1/24;ipv4.nat=true"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct arena arena = {0};
+        struct error error = ERROR_INIT;
+        const struct network current = {.type = NETWORK_OVN,
+                                        .config = config_of(&arena, FILLED ";user.a=b")};
+        struct network network = {.type = NETWORK_OVN,
+                                  .config = config_of(&arena, cases[i].wanted)};
+        const struct string_map result = config_of(&arena, cases[i].result);
+
+        assert_int_equal(network_keep_filled(&current, &network, &arena, &error), ERROR_NONE);
+        assert_true(string_map_equal(&network.config, &result));
+        arena_close(&arena);
+    }
+}
+
 /* A request to create a network on one member only. */
 static void a_network_of_one_member_is_refused(void **state)
 {
@@ -617,6 +646,7 @@ int main(void)
         cmocka_unit_test(configs_are_filled),
         cmocka_unit_test(subnets_come_from_the_seed),
         cmocka_unit_test(a_network_of_one_member_is_refused),
+        cmocka_unit_test(a_new_version_keeps_what_the_daemon_filled_in),
     };
 
     return cmocka_run_group_tests_name("lb network", tests, NULL, NULL);

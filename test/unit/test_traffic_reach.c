@@ -189,6 +189,30 @@ static void a_missing_way_back_moves_nothing(void **state)
     assert_int_equal(after(60), FINDING_UNSERVED);
 }
 
+static void lead_to_both(struct service_port *port)
+{
+    port->targets = targets;
+    port->n_targets = 2;
+    renew_record();
+    hold();
+}
+
+static void a_first_port_without_any_way_back_decides(void **state)
+{
+    (void)state;
+    lead_to_both(&ports[1]);
+    probe(NO_WAY_BACK, "");
+    assert_int_equal(after(0), FINDING_UNSERVED);
+}
+
+static void a_later_port_without_any_way_back_decides(void **state)
+{
+    (void)state;
+    lead_to_both(&ports[0]);
+    probe("", NO_WAY_BACK);
+    assert_int_equal(after(0), FINDING_UNSERVED);
+}
+
 static void fail_and_lose(void)
 {
     hold();
@@ -258,6 +282,8 @@ int main(void)
         TEST(an_earlier_holder_stays_unfit_until_its_probes_pass),
         TEST(a_node_that_fails_only_as_the_holder_backs_off),
         TEST(without_checks_the_routes_decide),
+        TEST(a_first_port_without_any_way_back_decides),
+        TEST(a_later_port_without_any_way_back_decides),
     };
 
     log_configure(LOG_LEVEL_ERROR, LOG_TARGET_STDERR, LOG_FORMAT_TEXT);

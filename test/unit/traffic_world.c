@@ -1,7 +1,7 @@
 #include "test/unit/traffic_world.h"
 
 #include "test/lib/cmocka_all.h"
-#include "traffic/bgp/offers.h"
+#include "traffic/bgp/uplinks.h"
 #include "traffic/kernel/sockets.h"
 #include "traffic/passage/passage.h"
 
@@ -586,7 +586,7 @@ void world_survey(const uint8_t *ways, size_t n_ways)
     world.surveyed->on_changed(world.surveyed->data);
 }
 
-/* -- BGP, which test/traffic/bgp.py covers ---------------------------------- */
+/* -- BGP ------------------------------------------------------------------- */
 
 void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address)
 {
@@ -635,8 +635,9 @@ void offers_close(struct offers *offers, bool withdraws)
 int offers_set(struct offers *offers, const struct shown_address *wanted, struct error *error)
 {
     (void)offers;
-    (void)wanted;
-    return error_set(error, ERROR_IO, "A node without BGP has made an offer");
+    world.rank = wanted->rank;
+    return world.has_bgp ? ERROR_NONE
+                         : error_set(error, ERROR_IO, "A node without BGP has made an offer");
 }
 
 void offers_apply(struct offers *offers)
@@ -649,4 +650,39 @@ const char *offers_get_failure(const struct offers *offers, int family)
     (void)offers;
     (void)family;
     return NULL;
+}
+
+int uplinks_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
+                 struct uplinks **ret_uplinks, struct error *error)
+{
+    (void)loop;
+    (void)on_changed;
+    (void)data;
+    (void)error;
+    *ret_uplinks = (void *)&world;
+    return ERROR_NONE;
+}
+
+void uplinks_close(struct uplinks *uplinks)
+{
+    (void)uplinks;
+}
+
+const char *uplinks_get_name(const struct uplinks *uplinks, int family)
+{
+    (void)uplinks;
+    (void)family;
+    return "eth0";
+}
+
+bool uplinks_lack_peering(const struct uplinks *uplinks)
+{
+    (void)uplinks;
+    return false;
+}
+
+bool uplinks_have_frr(const struct uplinks *uplinks)
+{
+    (void)uplinks;
+    return false;
 }

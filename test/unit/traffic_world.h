@@ -3,6 +3,7 @@
 #ifndef LBSTATE_TEST_TRAFFIC_WORLD_H
 #define LBSTATE_TEST_TRAFFIC_WORLD_H
 
+#include "traffic/bgp/offers.h"
 #include "traffic/checks/prober.h"
 #include "traffic/decisions/survey.h"
 #include "traffic/kernel/addresses.h"
@@ -29,12 +30,14 @@ struct traffic_world {
     bool lacks_ipv4;                /* The interface. */
     const char *listener;           /* The address of the only socket; "*": all. */
     struct link_report report;
+    bool has_bgp; /* Otherwise an offer is an error. */
 
     struct buffer transcript;
     struct forwarding_options forwarding; /* The test calls the callbacks. */
     struct link_options link;
     struct speaker speaker;
     struct pinged *pinged; /* A list of all that were observed. */
+    enum offer_rank rank;  /* Of the latest offer. */
     uint64_t n_commits;
     int64_t last_tag;
     struct queue subscribers;

@@ -1,0 +1,146 @@
+/* The ways to a service's targets follow the kernel's routes. The kernel and the link are stand-ins. */
+#include "test/lib/cmocka_all.h"
+#include "traffic/checks/prober.h"
+#include "traffic/decisions/survey.h"
+#include "traffic/link/link.h"
+#include "traffic/passage/hops.h"
+
+#include <netinet/in.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+static struct hop route; /* To each address. */
+static int notices;      /* The kernel's; none comes. */
+static unsigned n_changes;
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+
+int hops_open(struct hops **ret_hops, struct error *error)
+{
+    notices = eventfd(0, EFD_CLOEXEC);
+    *ret_hops = NULL;
+    return ERROR_NONE;
+}
+
+void hops_close(struct hops *hops)
+{
+    close(notices);
+}
+
+int hops_get_fd(const struct hops *hops)
+{
+    return notices;
+}
+
+unsigned hops_refresh(struct hops *hops)
+{
+    return 0;
+}
+
+struct hop hops_find_forwarded(struct hops *hops, const struct ip *address, const struct ip *listen,
+                               uint32_t front)
+{
+    return route;
+}
+
+struct hop hops_find_default(struct hops *hops, int family)
+{
+    return route;
+}
+
+bool hops_find_neighbour(struct hops *hops, uint32_t index, const struct ip *address,
+                         uint8_t ret_mac[ETH_ALEN])
+{
+    return false;
+}
+
+const struct interface *link_find_place(const struct link *link, const struct ip *address,
+                                        const char *parent)
+{
+    return NULL;
+}
+
+const struct interface *link_locate(const struct link *link, const struct ip_subnet *subnet,
+                                    const char *parent)
+{
+    return NULL;
+}
+
+bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off)
+{
+    *ret_is_cut_off = false;
+    return true;
+}
+
+void link_expect_neighbour(struct link *link, int index, const struct ip *address)
+{
+}
+
+void prober_hurry(struct prober *prober)
+{
+}
+
+static void on_changed(void *data)
+{
+    n_changes++;
+}
+
+/* The loop then ends when the survey has nothing to do. */
+static void wait_only_for_timers(uv_handle_t *handle, void *data)
+{
+    if (handle->type != UV_TIMER) {
+        uv_unref(handle);
+    }
+}
+
+#pragma GCC diagnostic pop
+
+static void repeat(struct survey *survey, uv_loop_t *loop, enum hop_kind kind, bool has_carrier)
+{
+    route = (struct hop){.kind = kind, .interface.index = 2, .has_carrier = has_carrier};
+    survey_repeat(survey);
+    uv_run(loop, UV_RUN_DEFAULT);
+}
+
+static void a_surveyed_service_follows_the_routes(void **state)
+{
+    struct target target = {.port = 80, .weight = 1};
+    struct service_port port = {IPPROTO_TCP, 80, 80, false, &target, 1};
+    const struct service service = {.ports = &port, .n_ports = 1};
+    struct surveyed surveyed = {.on_changed = on_changed};
+    struct survey *survey;
+    struct error error;
+    uv_loop_t loop;
+
+    (void)state;
+    assert_true(ip_parse("10.0.0.1", &target.address));
+    assert_int_equal(uv_loop_init(&loop), 0);
+    assert_int_equal(survey_open(&loop, NULL, NULL, &survey, &error), ERROR_NONE);
+    uv_walk(&loop, wait_only_for_timers, NULL);
+    assert_int_equal(survey_set(survey, &surveyed, &service, "", &error), ERROR_NONE);
+    repeat(survey, &loop, HOP_INTERFACE, true);
+    assert_int_equal(n_changes, 0);
+
+    repeat(survey, &loop, HOP_INTERFACE, false);
+    assert_int_equal(n_changes, 1);
+    assert_int_equal(surveyed.ways[0], WAY_NO_CARRIER);
+    repeat(survey, &loop, HOP_NONE, false);
+    assert_int_equal(n_changes, 2);
+    assert_int_equal(surveyed.ways[0], WAY_NO_ROUTE);
+    repeat(survey, &loop, HOP_INTERFACE, true);
+    assert_int_equal(n_changes, 3);
+    assert_null(surveyed.ways);
+
+    survey_remove(&surveyed);
+    survey_close(survey);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    assert_int_equal(uv_loop_close(&loop), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_surveyed_service_follows_the_routes)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
