@@ -81,6 +81,7 @@ include test/traffic/local.mk
 include test/drills/local.mk
 include test/health/local.mk
 include test/shell/local.mk
+include test/mutation/local.mk
 include bench/local.mk
 include contrib/local.mk
 include doc/local.mk
