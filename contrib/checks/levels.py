@@ -40,11 +40,15 @@ class Checks:
     def test(self, builds: Sequence[Build], early: Sequence[Job] = (),
              fillers: Sequence[Job] = ()) -> None:
         """Runs the tests of BUILDS, of which the first is made. The README explains the queues."""
-        self.run.side_by_side(
-            (0, [build.test_waiting for build in builds]),
-            (5, [*early, *(build.make for build in builds[1:]),
-                 *(build.test_computing for build in builds)]),
-            (19, fillers))
+        try:
+            self.run.side_by_side(
+                (0, [build.test_waiting for build in builds]),
+                (5, [*early, *(build.make for build in builds[1:]),
+                     *(build.test_computing for build in builds)]),
+                (19, fillers))
+        finally:
+            for build in builds:  # After an interrupt, a queue may wait for one that never begins.
+                build.has_ended.set()
 
     def gcc(self, root: Sequence[Argument] = ()) -> Build:
         """Returns the build with gcc that the parts of --all share."""
@@ -160,18 +164,18 @@ class Checks:
         self.make("traffic-torture", self.gcc(), "traffic-torture", "SEED=3", "TIME=600")
 
 
-TESTS = "--tools --servers"
+TESTS = "--tools --servers --clang"
 FIRST = Part(Checks.first, "--check")
-QUICK = Part(Checks.quick, f"{TESTS} --clang --linters")
-CI = Part(Checks.ci, f"{TESTS} --clang", "--tools --clang --linters")
+QUICK = Part(Checks.quick, f"{TESTS} --linters")
+CI = Part(Checks.ci, TESTS, "--tools --clang --linters")
 TORTURE = dataclasses.replace(CI, steps=Checks.torture)
 
-PARTS = {"linters": Part(Checks.all_linters, "--tools --clang", "--tools --clang --linters")}
-for name, options in (("gcc", TESTS), ("asan", f"{TESTS} --clang"), ("tsan", f"{TESTS} --clang")):
-    PARTS[name] = Part(functools.partial(Checks.all_tests, kind=name), options)
+PARTS = {"linters": Part(Checks.all_linters, "--check --clang", "--check --clang --linters")}
+for name in ("gcc", "asan", "tsan"):
+    PARTS[name] = Part(functools.partial(Checks.all_tests, kind=name), TESTS)
     if not HAS_DQLITE:
         PARTS[f"{name}-dqlite"] = Part(
-            functools.partial(Checks.all_tests, kind=name, with_dqlite=True), "--check", options)
+            functools.partial(Checks.all_tests, kind=name, with_dqlite=True), "--check", TESTS)
 PARTS |= {
     "releases": Part(Checks.older_releases, "--tools", "--tools"),
     "packages": Part(Checks.packages, "--tools --packaging --roots"),

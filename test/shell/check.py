@@ -8,6 +8,8 @@ import threading
 import pytest
 
 import results
+from builds import Archive, Build
+from levels import Checks
 from plan import SETS, Plan
 from steps import Run, Stopped
 
@@ -130,6 +132,22 @@ def test_stop_ends_all_processes_of_a_step(tmp_path):
     assert (run.n_passed, run.n_failed) == (0, 0)
 
 
+def test_queue_that_ends_early_leaves_no_other_waiting(tmp_path):
+    def interrupt():
+        raise Stopped
+
+    run = Run(tmp_path, small_plan(), True)
+    archive = Archive(run, TOP)
+    made, never_made = Build(archive, "gcc"), Build(archive, "asan")
+    made.has_ended.set()
+    with pytest.raises(Stopped):
+        Checks(archive).test([made, never_made], early=[interrupt])
+    run.stop()
+    was_released = never_made.has_ended.is_set()
+    never_made.has_ended.set()  # Or a failure would hang.
+    assert was_released
+
+
 def packages(*groups):
     return set(subprocess.check_output([TOP / "contrib/setup", *groups, "--print"],
                                        text=True).split())
@@ -137,6 +155,6 @@ def packages(*groups):
 
 def test_levels_install_only_what_they_need():
     assert packages("--check") - packages("--demo") == \
-        {"xz-utils", "mold", "python3-pytest", "openssl"}
+        {"xz-utils", "mold", "python3-pytest", "openssl", "nftables", "iptables"}
     assert not packages("--packaging") & {"clang", "postgresql", "haproxy"}
     assert packages() > packages("--check")
