@@ -53,6 +53,7 @@ touch "$work/removed/removed"
 ends 1 'was removed from its cluster' --state-dir "$work/removed"
 ends 1 'is empty, but the setting cluster-address' --state-dir "$work/lost" --cluster-address 127.0.0.1
 ends 1 'already has the data of a node' --state-dir "$work/node" --join "@$work/token"
-ends 1 'There is nothing to recover' --state-dir "$work/node" --recover --yes
+exits 1 recover_state "$work/node" --yes
+said 'There is nothing to recover'
 echo '{' >"$work/node/node.json"
 ends 1 'node.json is not JSON' --state-dir "$work/node"
