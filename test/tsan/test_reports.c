@@ -151,7 +151,9 @@ int main(int argc, char **argv)
         tests[i] = (struct CMUnitTest){
             .name = scenes[i].name, .test_func = test_scene, .initial_state = (void *)&scenes[i]};
     }
-    if (setenv("TSAN_OPTIONS", "halt_on_error=1:suppressions='" SUPPRESSIONS "'", 1) != 0) {
+    /* The sanitizer also takes its log_path from UBSAN_OPTIONS. */
+    if (setenv("TSAN_OPTIONS", "halt_on_error=1:suppressions='" SUPPRESSIONS "'", 1) != 0 ||
+        unsetenv("UBSAN_OPTIONS") != 0) {
         return EXIT_FAILURE;
     }
     return cmocka_run_group_tests_name("tsan_reports", tests, NULL, NULL);

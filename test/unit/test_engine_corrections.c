@@ -15,6 +15,8 @@
 
 #define COMMAND 1 /* A type of entry. */
 
+void __sanitizer_set_report_path(const char *path) __attribute__((weak));
+
 struct raft_log *logInit(void);
 void logClose(struct raft_log *log);
 void logStart(struct raft_log *log, raft_index snapshot_index, raft_term snapshot_term,
@@ -81,6 +83,9 @@ static void engine_alone_frees_them_twice(void **state)
         const struct rlimit no_core = {0};
 
         setrlimit(RLIMIT_CORE, &no_core);
+        if (__sanitizer_set_report_path != NULL) {
+            __sanitizer_set_report_path("stderr"); /* A report in a file would fail the test. */
+        }
         fclose(stderr);
         fclose(stdout);
         cut_log_while_sending(logAppend);
