@@ -33,29 +33,29 @@ static syscall_function *syscall_of_libc(void)
 
 /* libuv closes descriptors with syscall(SYS_close), which the sanitizer doesn't see. Other calls are
  * passed on with as many arguments as any system call has, as libc does. */
-__attribute__((visibility("default"))) long syscall(long number, ...)
+__attribute__((visibility("default"))) long syscall(long sysno, ...)
 {
     long a[N_ARGUMENTS];
     va_list arguments;
 
-    va_start(arguments, number);
+    va_start(arguments, sysno);
     for (int i = 0; i < N_ARGUMENTS; i++) {
         a[i] = va_arg(arguments, long);
     }
     va_end(arguments);
-    if (number == SYS_close) {
+    if (sysno == SYS_close) {
         return close((int)a[0]);
     }
-    return syscall_of_libc()(number, a[0], a[1], a[2], a[3], a[4], a[5]);
+    return syscall_of_libc()(sysno, a[0], a[1], a[2], a[3], a[4], a[5]);
 }
 
 /* The engine's UvWriterClose() closes an eventfd before it stops polling it. So libuv removes a
  * number from its epoll set that is free, or another thread's. That fails, and does no harm. */
-__attribute__((visibility("default"))) int epoll_ctl(int epoll_fd, int operation, int fd,
+__attribute__((visibility("default"))) int epoll_ctl(int epfd, int op, int fd,
                                                      struct epoll_event *event)
 {
-    if (operation == EPOLL_CTL_DEL) {
-        return (int)syscall_of_libc()(SYS_epoll_ctl, epoll_fd, operation, fd, event);
+    if (op == EPOLL_CTL_DEL) {
+        return (int)syscall_of_libc()(SYS_epoll_ctl, epfd, op, fd, event);
     }
-    return __interceptor_epoll_ctl(epoll_fd, operation, fd, event);
+    return __interceptor_epoll_ctl(epfd, op, fd, event);
 }
