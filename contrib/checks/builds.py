@@ -10,8 +10,8 @@ import results
 from steps import Argument, Run
 
 N_CPUS = len(os.sched_getaffinity(0))
-N_WAITING = 3 * N_CPUS + 1  # Such tests use about a fifth of a processor.
-N_COMPUTING = N_CPUS + 1
+N_WAITING = 3 * N_CPUS  # Such tests use about a fifth of a processor.
+N_COMPUTING = 2 * N_CPUS  # These wait for disks and short timers, too.
 
 # Each folder is built only once, so dependencies on headers aren't needed. Tracking them would
 # start several processes for each object file.
