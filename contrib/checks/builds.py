@@ -4,7 +4,7 @@ import pathlib
 import re
 import subprocess
 import threading
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 import results
 from steps import Argument, Run
@@ -100,21 +100,24 @@ class Build:
         return [*self.root, "make", f"-j{n_jobs}", *arguments]
 
     def test_waiting(self) -> None:
-        self.test("waiting", N_WAITING, True)
+        self.test("waiting", N_WAITING, self.await_tests(True))
 
     def test_computing(self) -> None:
-        self.test("computing", N_COMPUTING, False)
+        self.test("computing", N_COMPUTING, self.await_tests(False))
 
-    def test(self, label: str, n_jobs: int, are_waiting: bool) -> None:
+    def await_tests(self, are_waiting: bool) -> list[str]:
         """Waits for make(), which another thread may call."""
         self.has_ended.wait()
-        tests = [test for test in self.tests if self.run.plan.has("waiting", test) == are_waiting]
+        return [test for test in self.tests if self.run.plan.has("waiting", test) == are_waiting]
+
+    def test(self, label: str, n_jobs: int, tests: Sequence[str],
+             env: Mapping[str, str] | None = None) -> None:
         if not self.is_built or not tests:
             return
         name = f"{self.name}-{label}-tests"
         command = self.make_command(n_jobs, "-k", "check-TESTS", f"TESTS={' '.join(tests)}",
                                     "test_programs=", f"TEST_SUITE_LOG={label}.log")
-        status, output = self.run.execute(name, command, self.folder, n_tests=len(tests))
+        status, output = self.run.execute(name, command, self.folder, env, len(tests))
         found = [self.read_result(test) for test in tests]
         n_failed = sum(result.n_failed for result in found)
         if status != 0 and n_failed == 0:

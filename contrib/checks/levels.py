@@ -84,13 +84,9 @@ class Checks:
             f"DISTCHECK_CONFIGURE_FLAGS=--enable-werror {ONCE} CFLAGS=-O0"], self.archive.dist)
 
     def change_engines(self, cowsql: Build, dqlite: Build) -> None:
-        dqlite.has_ended.wait()
-        if dqlite.root and cowsql.is_built and dqlite.is_built:
-            self.run.check(
-                "cowsql-to-dqlite",
-                dqlite.make_command(1, "check-TESTS", "TESTS=test/upgrade/engines.py",
-                                    "test_programs=", "TEST_SUITE_LOG=engines.log", "VERBOSE=1"),
-                dqlite.folder, {"LBSTATE_COWSQL_DAEMON": str(cowsql.folder / "lbstated")})
+        if dqlite.root and cowsql.is_built:
+            dqlite.test("engines", 1, ["test/upgrade/engines.py"],
+                        {"LBSTATE_COWSQL_DAEMON": str(cowsql.folder / "lbstated")})
 
     def make(self, name: str, build: Build, *arguments: str) -> None:
         if build.is_built:
