@@ -37,12 +37,15 @@ class Checks:
         return not (self.root and options) or self.run.prepare(
             "debian-13", [*self.root, "contrib/setup", *options.split()], self.top)
 
-    def test(self, builds: Sequence[Build], early: Sequence[Job] = (),
+    def test(self, builds: Sequence[Build], early: Sequence[Job] = (), late: Sequence[Job] = (),
              fillers: Sequence[Job] = ()) -> None:
-        """Runs the tests of BUILDS, of which the first is made. The README explains the queues."""
+        """Runs the tests of BUILDS, of which the first is made. The README explains the queues.
+
+        EARLY comes before the further builds, and LATE after the tests that wait.
+        """
         try:
             self.run.side_by_side(
-                (0, [build.test_waiting for build in builds]),
+                (0, [*(build.test_waiting for build in builds), *late]),
                 (5, [*early, *(build.make for build in builds[1:]),
                      *(build.test_computing for build in builds)]),
                 (19, fillers))
@@ -111,8 +114,8 @@ class Checks:
             build.choose(functools.partial(self.plan.runs_in_ci, build.kind))
         if gcc.make():
             self.test([gcc, asan, tsan], early=[lambda: self.build_previous_release(gcc)],
+                      late=[lambda: self.change_engines(gcc, asan)],
                       fillers=[self.distcheck, lambda: self.lint(gcc, asan, "--changed")])
-            self.change_engines(gcc, asan)
         return gcc
 
     def torture(self) -> None:
