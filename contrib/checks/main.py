@@ -29,7 +29,7 @@ def parse() -> tuple[list[levels.Part], str]:
                "0 if nothing has failed.")
     group = parser.add_mutually_exclusive_group()
     group.add_argument("--ci", action="store_true", help="also the linters and the other tests, "
-                       "with sanitizers and dqlite; about 25 minutes; needs root")
+                       "with sanitizers and dqlite; half an hour; needs root")
     group.add_argument("--all", nargs="*", metavar="PART", help="all tests in each configuration, "
                        f"and more; hours; needs root. Parts: {', '.join(levels.PARTS)}")
     group.add_argument("--quick", action="store_true", help="the linters, and all tests with gcc")
@@ -50,7 +50,7 @@ def parse() -> tuple[list[levels.Part], str]:
         return ([levels.CI if arguments.ci else levels.TORTURE],
                 "The next level takes hours: contrib/check --all")
     return ([levels.QUICK if arguments.quick else levels.FIRST],
-            "The next level takes 25 minutes, as root: contrib/check --ci")
+            "The next level takes half an hour, as root: contrib/check --ci")
 
 
 def make_work_folder() -> pathlib.Path:
