@@ -24,7 +24,7 @@ def parse() -> tuple[list[levels.Part], str]:
     parser = argparse.ArgumentParser(
         "contrib/check", allow_abbrev=False,
         description="Installs what is needed, builds lbstate, and tests it. Without an option: one "
-                    "build with its quick tests, in about four minutes on two cores.",
+                    "build with its quick tests, in about five minutes on two cores.",
         epilog="Logs are in build-check/. The last line is `N passed, N failed`. The exit code is "
                "0 if nothing has failed.")
     group = parser.add_mutually_exclusive_group()
