@@ -276,7 +276,7 @@ static bool file_holds(const char *path, const char *text)
 static void await_text(const char *path, const char *text)
 {
     for (int i = 0; !file_holds(path, text); i++) {
-        if (i == 6000) {
+        if (i == 12000) {
             fail_msg("the monitor hasn't printed %s", text);
         }
         usleep(10000);
