@@ -13,10 +13,12 @@ HAS_DQLITE = platform.freedesktop_os_release().get("VERSION_CODENAME") != "bookw
 @dataclasses.dataclass
 class Part:
     """SETUP has the options of contrib/setup for this machine, and NEWEST_SETUP those for Debian
-    13. That is a root of contrib/dqlite, unless the machine has dqlite itself."""
+    13. That is a root of contrib/dqlite, unless the machine has dqlite itself. MEANWHILE runs while
+    that root is set up, which mostly waits."""
     steps: Callable[["Checks"], object]
     setup: str
     newest_setup: str = ""
+    meanwhile: Callable[["Checks"], object] = lambda _: None
 
     def machine_options(self) -> list[str]:
         if HAS_DQLITE or not self.newest_setup:
@@ -33,9 +35,17 @@ class Checks:
         self.root: list[Argument] = [] if HAS_DQLITE else [self.top / "contrib/dqlite", "--run"]
         self.shared: dict[str, Build] = {}
 
-    def set_up_root(self, options: str) -> bool:
-        return not (self.root and options) or self.run.prepare(
-            "debian-13", [*self.root, "contrib/setup", *options.split()], self.top)
+    def run_part(self, part: Part) -> None:
+        is_ready = False
+
+        def set_up_root() -> None:
+            nonlocal is_ready
+            is_ready = not (self.root and part.newest_setup) or self.run.prepare(
+                "debian-13", [*self.root, "contrib/setup", *part.newest_setup.split()], self.top)
+
+        self.run.side_by_side((0, [set_up_root]), (0, [lambda: part.meanwhile(self)]))
+        if is_ready:
+            part.steps(self)
 
     def test(self, builds: Sequence[Build], early: Sequence[Job] = (), late: Sequence[Job] = (),
              fillers: Sequence[Job] = ()) -> None:
@@ -54,7 +64,7 @@ class Checks:
                 build.has_ended.set()
 
     def gcc(self, root: Sequence[Argument] = ()) -> Build:
-        """Returns the build with gcc that the parts of --all share."""
+        """Returns the build with gcc that the steps share."""
         build = Build(self.archive, "gcc", root)
         if self.shared.setdefault(build.name, build) is build:
             build.make()
@@ -107,12 +117,16 @@ class Checks:
         if build.make():
             self.test([build], fillers=[lambda: self.lint(build, build), self.distcheck])
 
+    def ci_build(self, kind: str, root: Sequence[Argument] = ()) -> Build:
+        return Build(self.archive, kind, root).choose(functools.partial(self.plan.runs_in_ci, kind))
+
+    def begin_ci(self) -> None:
+        self.shared["gcc"] = self.ci_build("gcc")
+        self.shared["gcc"].make()
+
     def ci(self) -> Build:
-        gcc, tsan = Build(self.archive, "gcc"), Build(self.archive, "tsan")
-        asan = Build(self.archive, "asan", self.root)
-        for build in (gcc, asan, tsan):
-            build.choose(functools.partial(self.plan.runs_in_ci, build.kind))
-        if gcc.make():
+        gcc, asan, tsan = self.gcc(), self.ci_build("asan", self.root), self.ci_build("tsan")
+        if gcc.is_built:
             self.test([gcc, asan, tsan], early=[lambda: self.build_previous_release(gcc)],
                       late=[lambda: self.change_engines(gcc, asan)],
                       fillers=[self.distcheck, lambda: self.lint(gcc, asan, "--changed")])
@@ -166,7 +180,7 @@ class Checks:
 TESTS = "--tools --servers --clang"
 FIRST = Part(Checks.first, "--check")
 QUICK = Part(Checks.quick, f"{TESTS} --linters")
-CI = Part(Checks.ci, TESTS, "--tools --clang --linters")
+CI = Part(Checks.ci, TESTS, "--tools --clang --linters", Checks.begin_ci)
 TORTURE = dataclasses.replace(CI, steps=Checks.torture)
 
 PARTS = {"linters": Part(Checks.all_linters, "--check --clang", "--check --clang --linters")}

@@ -110,8 +110,7 @@ def main() -> int:
         checks = levels.Checks(Archive(run, TOP))
         if checks.archive.make():
             for part in parts:
-                if checks.set_up_root(part.newest_setup):
-                    part.steps(checks)
+                checks.run_part(part)
     finally:
         run.stop()
 
