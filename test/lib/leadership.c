@@ -138,7 +138,10 @@ void leadership_watch(struct leadership *leadership, struct leadership_waiter *w
 
 void leadership_confirm(struct leadership *leadership, struct leadership_waiter *waiter)
 {
-    leadership->follower_id = waiter->follower_id;
+    /* The leader asks for confirmations of its own at any time. */
+    if (waiter->follower_id != 0) {
+        leadership->follower_id = waiter->follower_id;
+    }
     add(leadership, &leadership->confirming, waiter);
 }
 

@@ -16,7 +16,7 @@ struct leadership {
     bool holds;                   /* Set by the test: confirmations wait for it to be false. */
     uint64_t followed;            /* Set by the test: by this node's engine; 0: unknown. */
     _Atomic uint64_t term;        /* Set by the test: of this node's engine. */
-    uint64_t follower_id;         /* Of the last confirmation. */
+    uint64_t follower_id;         /* The last one that a confirmation has named. */
     unsigned n_suspects;          /* How often the leader was suspected. */
     unsigned n_confirms;
     unsigned n_waiters; /* Now. */

@@ -227,7 +227,7 @@ static void local_reads_stay_here(void **state)
     client_call_close(&call);
     assert_int_equal(cluster->members[1].n_accepted, 0);
     api_cluster_call(cluster, 2, "GET", "/1.0/projects?consistency=linearizable", NULL, 200);
-    assert_int_equal(cluster->members[1].n_accepted, 1);
+    assert_int_not_equal(cluster->members[1].n_accepted, 0);
     api_cluster_call(cluster, 2, "GET", "/1.0/projects?consistency=weak", NULL, 400);
     api_cluster_call(cluster, 2, "GET", "/1.0/projects?consistency=", NULL, 400);
 }

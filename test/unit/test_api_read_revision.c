@@ -159,6 +159,7 @@ static void a_member_tells_whom_it_follows(void **state)
     create(cluster, "p1");
     for (uint64_t followed = 0; followed <= 3; followed++) {
         cluster->members[2].leadership.followed = followed;
+        cluster->members[1].leadership.follower_id = 0;
         api_cluster_call(cluster, 2, "GET", PROJECTS "/p1", NULL, 200);
         assert_int_equal(cluster->members[1].leadership.follower_id, followed == 1 ? 2 : 0);
     }
