@@ -1,15 +1,13 @@
 #include "traffic/bgp/showcase.h"
 
+#include "traffic/kernel/rtnetlink.h"
+
 #include <errno.h>
-#include <libmnl/libmnl.h>
 #include <linux/if.h>
 #include <linux/if_ether.h>
-#include <linux/rtnetlink.h>
 #include <string.h>
 
 #define MARK 27747 /* That of floating addresses is one less. */
-
-#define MESSAGE_BUFFER_SIZE 32768 /* The most that the kernel puts into one part of a dump. */
 
 #define LIST_ATTEMPTS 5 /* Other programs change addresses, too, which interrupts a dump. */
 
@@ -17,11 +15,6 @@ static const char *const names[] = {[OFFER_STANDBY] = "lbstate1", [OFFER_PREFERR
 
 /* The near end of each peer. */
 static const uint8_t local_ipv4[] = {169, 254, 76, 1};
-
-union message_buffer {
-    struct nlmsghdr header;
-    char bytes[MESSAGE_BUFFER_SIZE];
-};
 
 struct bridge {
     uint32_t index;
@@ -36,41 +29,6 @@ void showcase_close(struct showcase *showcase)
         mnl_socket_close(showcase->socket);
         showcase->socket = NULL;
     }
-}
-
-/* Sends the request in BUFFER, and passes the answers to TAKE, which may be NULL. After a failure the
- * socket is replaced, because it may have the rest of a dump. */
-static int ask(struct showcase *showcase, union message_buffer *buffer, mnl_cb_t take, void *data)
-{
-    int result = MNL_CB_OK;
-    int errno_value;
-
-    if (showcase->socket == NULL) {
-        showcase->socket = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
-    }
-    if (showcase->socket == NULL ||
-        mnl_socket_sendto(showcase->socket, buffer, buffer->header.nlmsg_len) < 0) {
-        result = MNL_CB_ERROR;
-    }
-    while (result == MNL_CB_OK) {
-        ssize_t size = mnl_socket_recvfrom(showcase->socket, buffer, sizeof *buffer);
-
-        result = size < 0 ? MNL_CB_ERROR : mnl_cb_run(buffer, (size_t)size, 0, 0, take, data);
-    }
-    errno_value = result == MNL_CB_STOP ? 0 : errno;
-    if (errno_value != 0) {
-        showcase_close(showcase);
-    }
-    return errno_value;
-}
-
-static void *begin(union message_buffer *buffer, uint16_t type, uint16_t flags, size_t header_size)
-{
-    struct nlmsghdr *request = mnl_nlmsg_put_header(buffer);
-
-    request->nlmsg_type = type;
-    request->nlmsg_flags = NLM_F_REQUEST | flags;
-    return mnl_nlmsg_put_extra_header(request, header_size);
 }
 
 /* Returns the payload of the attribute with TYPE and SIZE between FIRST and END, or NULL. The SIZE 0
@@ -95,10 +53,10 @@ static const void *find(const struct nlmsghdr *message, size_t header_size, uint
 
 /* -- Bridges --------------------------------------------------------------- */
 
-static struct ifinfomsg *begin_link(union message_buffer *buffer, uint16_t type, uint16_t flags,
+static struct ifinfomsg *begin_link(union rtnetlink_buffer *buffer, uint16_t type, uint16_t flags,
                                     enum offer_rank rank)
 {
-    struct ifinfomsg *header = begin(buffer, type, NLM_F_ACK | flags, sizeof *header);
+    struct ifinfomsg *header = rtnetlink_begin(buffer, type, NLM_F_ACK | flags, sizeof *header);
 
     mnl_attr_put_strz(&buffer->header, IFLA_IFNAME, names[rank]);
     return header;
@@ -127,29 +85,29 @@ static int read_bridge(const struct nlmsghdr *message, void *data)
 /* The index stays 0 if there is no such interface. */
 static int get_bridge(struct showcase *showcase, enum offer_rank rank, struct bridge *ret_bridge)
 {
-    union message_buffer buffer;
+    union rtnetlink_buffer buffer;
     int errno_value;
 
     *ret_bridge = (struct bridge){0};
     begin_link(&buffer, RTM_GETLINK, 0, rank);
-    errno_value = ask(showcase, &buffer, read_bridge, ret_bridge);
+    errno_value = rtnetlink_ask(&showcase->socket, &buffer, read_bridge, ret_bridge);
     return errno_value == ENODEV ? 0 : errno_value;
 }
 
 static int delete_bridge(struct showcase *showcase, enum offer_rank rank)
 {
-    union message_buffer buffer;
+    union rtnetlink_buffer buffer;
 
     showcase->indexes[rank] = 0;
     begin_link(&buffer, RTM_DELLINK, 0, rank);
-    return ask(showcase, &buffer, NULL, NULL);
+    return rtnetlink_ask(&showcase->socket, &buffer, NULL, NULL);
 }
 
 /* A bridge without ports loses its carrier for good when its MAC address changes, and FRR then
  * ignores it. udev replaces a random MAC address, but not one that was set to the same value. */
 static int make_bridge(struct showcase *showcase, enum offer_rank rank, struct bridge *ret_bridge)
 {
-    union message_buffer buffer;
+    union rtnetlink_buffer buffer;
     struct ifinfomsg *header = begin_link(&buffer, RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, rank);
     struct nlattr *info = mnl_attr_nest_start(&buffer.header, IFLA_LINKINFO);
     int errno_value;
@@ -157,14 +115,14 @@ static int make_bridge(struct showcase *showcase, enum offer_rank rank, struct b
     header->ifi_flags = header->ifi_change = IFF_UP | IFF_NOARP;
     mnl_attr_put_strz(&buffer.header, IFLA_INFO_KIND, "bridge");
     mnl_attr_nest_end(&buffer.header, info);
-    errno_value = ask(showcase, &buffer, NULL, NULL);
+    errno_value = rtnetlink_ask(&showcase->socket, &buffer, NULL, NULL);
     errno_value = errno_value != 0 ? errno_value : get_bridge(showcase, rank, ret_bridge);
     if (errno_value != 0) {
         return errno_value;
     }
     begin_link(&buffer, RTM_SETLINK, 0, rank);
     mnl_attr_put(&buffer.header, IFLA_ADDRESS, ETH_ALEN, ret_bridge->mac);
-    return ask(showcase, &buffer, NULL, NULL);
+    return rtnetlink_ask(&showcase->socket, &buffer, NULL, NULL);
 }
 
 int showcase_repair(struct showcase *showcase, struct error *error)
@@ -254,7 +212,7 @@ static int collect(const struct nlmsghdr *message, void *data)
 int showcase_adopt(struct showcase *showcase, struct buffer *all)
 {
     struct listing listing = {showcase, all};
-    union message_buffer buffer;
+    union rtnetlink_buffer buffer;
     int errno_value = 0;
 
     for (enum offer_rank rank = OFFER_STANDBY; rank <= OFFER_PREFERRED; rank++) {
@@ -267,20 +225,20 @@ int showcase_adopt(struct showcase *showcase, struct buffer *all)
         showcase->indexes[rank] = bridge.index;
     }
     for (unsigned n = 0; n == 0 || (n < LIST_ATTEMPTS && errno_value == EINTR); n++) {
-        begin(&buffer, RTM_GETADDR, NLM_F_DUMP, sizeof(struct ifaddrmsg));
-        errno_value = ask(showcase, &buffer, collect, &listing);
+        rtnetlink_begin(&buffer, RTM_GETADDR, NLM_F_DUMP, sizeof(struct ifaddrmsg));
+        errno_value = rtnetlink_ask(&showcase->socket, &buffer, collect, &listing);
     }
     return errno_value;
 }
 
 /* A single IPv4 address is a peer, which doesn't make it local. FRR would never withdraw a peer of
  * IPv6, and BIRD takes the subnet of a shorter prefix from the local address. */
-static void begin_change(const struct showcase *showcase, union message_buffer *buffer,
+static void begin_change(const struct showcase *showcase, union rtnetlink_buffer *buffer,
                          uint16_t type, const struct shown_address *shown)
 {
     const struct ip *address = &shown->subnet.address;
     uint16_t flags = type == RTM_NEWADDR ? NLM_F_CREATE | NLM_F_REPLACE : 0;
-    struct ifaddrmsg *header = begin(buffer, type, NLM_F_ACK | flags, sizeof *header);
+    struct ifaddrmsg *header = rtnetlink_begin(buffer, type, NLM_F_ACK | flags, sizeof *header);
     bool is_ipv4 = address->family == 4;
 
     header->ifa_family = is_ipv4 ? AF_INET : AF_INET6;
@@ -298,19 +256,19 @@ int showcase_put(struct showcase *showcase, const struct shown_address *shown, u
     bool is_ipv4 = shown->subnet.address.family == 4;
     const struct ifa_cacheinfo times = {.ifa_prefered = is_ipv4 ? lifetime_s : 0,
                                         .ifa_valid = lifetime_s};
-    union message_buffer buffer;
+    union rtnetlink_buffer buffer;
 
     begin_change(showcase, &buffer, RTM_NEWADDR, shown);
     mnl_attr_put(&buffer.header, IFA_CACHEINFO, sizeof times, &times);
     mnl_attr_put_u32(&buffer.header, IFA_FLAGS, is_ipv4 ? 0 : IFA_F_NODAD);
     mnl_attr_put_u32(&buffer.header, IFA_RT_PRIORITY, MARK);
-    return ask(showcase, &buffer, NULL, NULL);
+    return rtnetlink_ask(&showcase->socket, &buffer, NULL, NULL);
 }
 
 void showcase_take(struct showcase *showcase, const struct shown_address *shown)
 {
-    union message_buffer buffer;
+    union rtnetlink_buffer buffer;
 
     begin_change(showcase, &buffer, RTM_DELADDR, shown);
-    (void)ask(showcase, &buffer, NULL, NULL);
+    (void)rtnetlink_ask(&showcase->socket, &buffer, NULL, NULL);
 }

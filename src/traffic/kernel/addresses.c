@@ -1,21 +1,14 @@
 #include "traffic/kernel/addresses.h"
 
+#include "traffic/kernel/rtnetlink.h"
+
 #include <errno.h>
-#include <libmnl/libmnl.h>
-#include <linux/rtnetlink.h>
 #include <string.h>
 
 /* "lb". Without a route, a metric has no effect. */
 #define MARK 27746
 
-#define MESSAGE_BUFFER_SIZE 32768 /* The most that the kernel puts into one part of a dump. */
-
 #define LIST_ATTEMPTS 5 /* Other programs change addresses, too, which interrupts a dump. */
-
-union message_buffer {
-    struct nlmsghdr header;
-    char bytes[MESSAGE_BUFFER_SIZE];
-};
 
 static size_t size_of(const struct ip *ip)
 {
@@ -57,37 +50,6 @@ bool addresses_is_floating(const struct nlmsghdr *message)
     return parse(message, &address);
 }
 
-/* Sends the request in BUFFER, and passes the answers to TAKE, which may be NULL. Returns 0, or an
- * errno. A new socket has no rest of an interrupted dump. */
-static int ask(union message_buffer *buffer, mnl_cb_t take, void *data)
-{
-    struct mnl_socket *socket = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
-    int result = socket == NULL || mnl_socket_sendto(socket, buffer, buffer->header.nlmsg_len) < 0
-                     ? MNL_CB_ERROR
-                     : MNL_CB_OK;
-    int errno_value;
-
-    while (result == MNL_CB_OK) {
-        ssize_t size = mnl_socket_recvfrom(socket, buffer, sizeof *buffer);
-
-        result = size < 0 ? MNL_CB_ERROR : mnl_cb_run(buffer, (size_t)size, 0, 0, take, data);
-    }
-    errno_value = result == MNL_CB_STOP ? 0 : errno;
-    if (socket != NULL) {
-        mnl_socket_close(socket);
-    }
-    return errno_value;
-}
-
-static struct ifaddrmsg *begin(union message_buffer *buffer, uint16_t type, uint16_t flags)
-{
-    struct nlmsghdr *request = mnl_nlmsg_put_header(buffer);
-
-    request->nlmsg_type = type;
-    request->nlmsg_flags = NLM_F_REQUEST | flags;
-    return mnl_nlmsg_put_extra_header(request, sizeof(struct ifaddrmsg));
-}
-
 static int collect(const struct nlmsghdr *message, void *data)
 {
     struct placed_address address;
@@ -100,13 +62,13 @@ static int collect(const struct nlmsghdr *message, void *data)
 
 int addresses_list(struct buffer *all, struct error *error)
 {
-    union message_buffer buffer;
+    union rtnetlink_buffer buffer;
     int errno_value = EINTR;
 
     for (unsigned n = 0; n < LIST_ATTEMPTS && errno_value == EINTR; n++) {
         buffer_reset(all);
-        begin(&buffer, RTM_GETADDR, NLM_F_DUMP);
-        errno_value = ask(&buffer, collect, all);
+        rtnetlink_begin(&buffer, RTM_GETADDR, NLM_F_DUMP, sizeof(struct ifaddrmsg));
+        errno_value = rtnetlink_ask(NULL, &buffer, collect, all);
     }
     if (errno_value != 0) {
         return error_errno(error, errno_value == EINTR ? ERROR_UNAVAILABLE : ERROR_IO, errno_value,
@@ -115,11 +77,11 @@ int addresses_list(struct buffer *all, struct error *error)
     return buffer_failed(all) ? error_no_memory(error) : ERROR_NONE;
 }
 
-static void begin_change(union message_buffer *buffer, uint16_t type, uint16_t flags,
+static void begin_change(union rtnetlink_buffer *buffer, uint16_t type, uint16_t flags,
                          const struct placed_address *address)
 {
     const struct ip *ip = &address->ip;
-    struct ifaddrmsg *header = begin(buffer, type, NLM_F_ACK | flags);
+    struct ifaddrmsg *header = rtnetlink_begin(buffer, type, NLM_F_ACK | flags, sizeof *header);
 
     header->ifa_family = ip->family == 4 ? AF_INET : AF_INET6;
     header->ifa_prefixlen = (uint8_t)(8 * size_of(ip));
@@ -134,13 +96,13 @@ static int put(const struct placed_address *address, uint16_t flags, unsigned li
     bool is_ipv4 = address->ip.family == 4;
     const struct ifa_cacheinfo times = {.ifa_prefered = is_ipv4 ? lifetime_s : 0,
                                         .ifa_valid = lifetime_s};
-    union message_buffer buffer;
+    union rtnetlink_buffer buffer;
 
     begin_change(&buffer, RTM_NEWADDR, NLM_F_CREATE | flags, address);
     mnl_attr_put(&buffer.header, IFA_CACHEINFO, sizeof times, &times);
     mnl_attr_put_u32(&buffer.header, IFA_FLAGS, IFA_F_NOPREFIXROUTE | (is_ipv4 ? 0 : IFA_F_NODAD));
     mnl_attr_put_u32(&buffer.header, IFA_RT_PRIORITY, MARK);
-    return ask(&buffer, NULL, NULL);
+    return rtnetlink_ask(NULL, &buffer, NULL, NULL);
 }
 
 int addresses_add(const struct placed_address *address, unsigned lifetime_s, struct error *error)
@@ -163,11 +125,11 @@ int addresses_renew(const struct placed_address *address, unsigned lifetime_s, s
 
 int addresses_remove(const struct placed_address *address, struct error *error)
 {
-    union message_buffer buffer;
+    union rtnetlink_buffer buffer;
     int errno_value;
 
     begin_change(&buffer, RTM_DELADDR, 0, address);
-    errno_value = ask(&buffer, NULL, NULL);
+    errno_value = rtnetlink_ask(NULL, &buffer, NULL, NULL);
     return errno_value == 0 || errno_value == EADDRNOTAVAIL
                ? ERROR_NONE
                : error_errno(error, ERROR_IO, errno_value, "Cannot remove a floating address");

@@ -1,0 +1,39 @@
+#include "traffic/kernel/rtnetlink.h"
+
+#include <errno.h>
+
+void *rtnetlink_begin(union rtnetlink_buffer *buffer, uint16_t type, uint16_t flags,
+                      size_t header_size)
+{
+    struct nlmsghdr *request = mnl_nlmsg_put_header(buffer);
+
+    request->nlmsg_type = type;
+    request->nlmsg_flags = NLM_F_REQUEST | flags;
+    return mnl_nlmsg_put_extra_header(request, header_size);
+}
+
+int rtnetlink_ask(struct mnl_socket **socket, union rtnetlink_buffer *buffer, mnl_cb_t take,
+                  void *data)
+{
+    struct mnl_socket *used =
+        socket != NULL && *socket != NULL ? *socket : mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
+    int result = used == NULL || mnl_socket_sendto(used, buffer, buffer->header.nlmsg_len) < 0
+                     ? MNL_CB_ERROR
+                     : MNL_CB_OK;
+    int errno_value;
+
+    while (result == MNL_CB_OK) {
+        ssize_t size = mnl_socket_recvfrom(used, buffer, sizeof *buffer);
+
+        result = size < 0 ? MNL_CB_ERROR : mnl_cb_run(buffer, (size_t)size, 0, 0, take, data);
+    }
+    errno_value = result == MNL_CB_STOP ? 0 : errno;
+    if (used != NULL && (socket == NULL || errno_value != 0)) {
+        mnl_socket_close(used);
+        used = NULL;
+    }
+    if (socket != NULL) {
+        *socket = used;
+    }
+    return errno_value;
+}

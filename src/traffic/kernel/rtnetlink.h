@@ -1,0 +1,26 @@
+/* rtnetlink.h - one request to the kernel's routing subsystem, with its answers. A request blocks
+ * only for the kernel's lock. */
+#ifndef LBSTATE_TRAFFIC_RTNETLINK_H
+#define LBSTATE_TRAFFIC_RTNETLINK_H
+
+#include <libmnl/libmnl.h>
+#include <linux/rtnetlink.h>
+
+union rtnetlink_buffer {
+    struct nlmsghdr header;
+    char bytes[32768]; /* The most that the kernel puts into one part of a dump. */
+};
+
+/* Begins a request in BUFFER, and returns its zeroed header of HEADER_SIZE bytes. */
+void *rtnetlink_begin(union rtnetlink_buffer *buffer, uint16_t type, uint16_t flags,
+                      size_t header_size);
+
+/* Sends the request in BUFFER, which must ask for a dump or an acknowledgement. Passes the answers to
+ * TAKE, which may be NULL. Returns 0, or an errno. EINTR: a change has interrupted the dump.
+ *
+ * *SOCKET is opened if it is NULL, and the caller closes it. A failure closes it, because it may have the
+ * rest of a dump. If SOCKET itself is NULL, the request has a socket of its own. */
+int rtnetlink_ask(struct mnl_socket **socket, union rtnetlink_buffer *buffer, mnl_cb_t take,
+                  void *data);
+
+#endif

@@ -1,0 +1,300 @@
+#include "traffic/link/inventory.h"
+
+#include "traffic/bgp/showcase.h"
+#include "traffic/kernel/addresses.h"
+#include "traffic/kernel/rtnetlink.h"
+
+#include <errno.h>
+#include <linux/if.h>
+#include <linux/if_arp.h>
+#include <linux/netconf.h>
+#include <stdio.h>
+#include <string.h>
+
+#define NOTIFICATIONS_MAX 256 /* That are read at a time. */
+#define CARRIER_FLAGS     (IFF_RUNNING | IFF_LOWER_UP)
+
+struct inventory_watch {
+    struct mnl_socket *socket;
+
+    /* While notifications are read. */
+    struct inventory *inventory;
+    bool has_news;
+};
+
+/* Returns ARRAY with a zeroed element after its N elements. NULL: out of memory. */
+static void *extend(void *array, size_t n, size_t size)
+{
+    bool is_full = (n & (n - 1)) == 0; /* Its capacity is a power of two. */
+    char *extended = is_full ? reallocarray(array, n == 0 ? 1 : 2 * n, size) : array;
+
+    if (extended != NULL) {
+        memset(extended + n * size, 0, size);
+    }
+    return extended;
+}
+
+/* NULL: the SIZE bytes at FIRST have no attribute of that type. */
+static const struct nlattr *find_attribute(const char *first, size_t size, uint16_t type)
+{
+    for (const struct nlattr *at = (const void *)first;
+         mnl_attr_ok(at, (int)(first + size - (const char *)at)); at = mnl_attr_next(at)) {
+        if (mnl_attr_get_type(at) == type) {
+            return at;
+        }
+    }
+    return NULL;
+}
+
+static const struct nlattr *attribute_of(const struct nlmsghdr *message, size_t header_size,
+                                         uint16_t type)
+{
+    const char *first = mnl_nlmsg_get_payload_offset(message, header_size);
+    const char *end = mnl_nlmsg_get_payload_tail(message);
+
+    return find_attribute(first, (size_t)(end - first), type);
+}
+
+/* False: ATTRIBUTE is NULL, or has another size. */
+static bool get_value(const struct nlattr *attribute, void *out, size_t size)
+{
+    if (attribute == NULL || mnl_attr_get_payload_len(attribute) != size) {
+        return false;
+    }
+    memcpy(out, mnl_attr_get_payload(attribute), size);
+    return true;
+}
+
+static const char *get_text(const struct nlattr *attribute)
+{
+    return attribute == NULL || mnl_attr_validate(attribute, MNL_TYPE_NUL_STRING) != 0
+               ? ""
+               : mnl_attr_get_str(attribute);
+}
+
+/* TYPE asks for the kind of the interface, or for that of its master. */
+static const char *get_kind(const struct nlattr *link_info, uint16_t type)
+{
+    return link_info == NULL ? ""
+                             : get_text(find_attribute(mnl_attr_get_payload(link_info),
+                                                       mnl_attr_get_payload_len(link_info), type));
+}
+
+static bool is_port(const struct nlattr *link_info)
+{
+    const char *kind = get_kind(link_info, IFLA_INFO_SLAVE_KIND);
+
+    return strcmp(kind, "bridge") == 0 || strcmp(kind, "bond") == 0;
+}
+
+static int add_interface(const struct nlmsghdr *message, void *data)
+{
+    struct inventory *inventory = data;
+    const struct ifinfomsg *header = mnl_nlmsg_get_payload(message);
+    struct interface *interface =
+        extend(inventory->interfaces, inventory->n_interfaces, sizeof *interface);
+
+    if (interface == NULL) {
+        return MNL_CB_ERROR;
+    }
+    inventory->interfaces = interface;
+    interface += inventory->n_interfaces++;
+    interface->index = header->ifi_index;
+    snprintf(interface->name, sizeof interface->name, "%s",
+             get_text(attribute_of(message, sizeof *header, IFLA_IFNAME)));
+    interface->is_ethernet =
+        header->ifi_type == ARPHRD_ETHER && (header->ifi_flags & IFF_NOARP) == 0 &&
+        get_value(attribute_of(message, sizeof *header, IFLA_ADDRESS), &interface->mac, MAC_SIZE);
+    interface->is_bridge =
+        strcmp(get_kind(attribute_of(message, sizeof *header, IFLA_LINKINFO), IFLA_INFO_KIND),
+               "bridge") == 0;
+    interface->is_port = is_port(attribute_of(message, sizeof *header, IFLA_LINKINFO));
+    interface->is_loopback = (header->ifi_flags & IFF_LOOPBACK) != 0;
+    interface->is_up = (header->ifi_flags & IFF_UP) != 0;
+    interface->has_carrier = (header->ifi_flags & CARRIER_FLAGS) == CARRIER_FLAGS;
+    get_value(attribute_of(message, sizeof *header, IFLA_MTU), &interface->mtu,
+              sizeof interface->mtu);
+    get_value(attribute_of(message, sizeof *header, IFLA_CARRIER_CHANGES),
+              &interface->n_carrier_changes, sizeof interface->n_carrier_changes);
+    return MNL_CB_OK;
+}
+
+static int add_address(const struct nlmsghdr *message, void *data)
+{
+    struct inventory *inventory = data;
+    const struct ifaddrmsg *header = mnl_nlmsg_get_payload(message);
+    struct interface *interface = inventory_find(inventory, (int)header->ifa_index);
+    struct ip ip = {.family = header->ifa_family == AF_INET ? 4 : 6};
+    size_t size = ip.family == 4 ? 4 : 16;
+    struct interface_address *address;
+
+    if ((header->ifa_family != AF_INET && header->ifa_family != AF_INET6) || interface == NULL ||
+        addresses_is_floating(message) || showcase_has(message) ||
+        !get_value(attribute_of(message, sizeof *header, IFA_ADDRESS), ip.bytes, size)) {
+        return MNL_CB_OK;
+    }
+    address = extend(inventory->addresses, inventory->n_addresses, sizeof *address);
+    if (address == NULL) {
+        return MNL_CB_ERROR;
+    }
+    inventory->addresses = address;
+    address += inventory->n_addresses++;
+    address->interface = interface->index;
+    address->scope = header->ifa_scope;
+    address->subnet = (struct ip_subnet){.address = ip, .prefix = header->ifa_prefixlen};
+    address->own = ip;
+    get_value(attribute_of(message, sizeof *header, IFA_LOCAL), address->own.bytes, size);
+    if (ip.family == 4 && interface->ipv4.family == 0) {
+        interface->ipv4 = address->own;
+    }
+    if (ip.family == 6 && (!interface->has_ipv6 || header->ifa_scope == RT_SCOPE_LINK)) {
+        interface->has_ipv6 = true;
+        interface->ipv6 = address->own;
+    }
+    return MNL_CB_OK;
+}
+
+static int add_forwarding(const struct nlmsghdr *message, void *data)
+{
+    struct inventory *inventory = data;
+    const struct netconfmsg *header = mnl_nlmsg_get_payload(message);
+    struct interface *interface;
+    int32_t forwards = 0;
+    int32_t index = 0;
+
+    get_value(attribute_of(message, sizeof *header, NETCONFA_IFINDEX), &index, sizeof index);
+    get_value(attribute_of(message, sizeof *header, NETCONFA_FORWARDING), &forwards,
+              sizeof forwards);
+    interface = inventory_find(inventory, index);
+    if (header->ncm_family == AF_INET && interface != NULL) {
+        interface->forwards_ipv4 = forwards != 0;
+    } else if (header->ncm_family == AF_INET6 && index == NETCONFA_IFINDEX_ALL) {
+        inventory->forwards_ipv6 = forwards != 0;
+    }
+    return MNL_CB_OK;
+}
+
+static void sort(void *array, size_t n, size_t size, int (*compare)(const void *, const void *))
+{
+    if (n > 0) {
+        qsort(array, n, size, compare);
+    }
+}
+
+/* Dumps all families. Returns 0, or an errno. */
+static int dump(uint16_t type, size_t header_size, mnl_cb_t add, struct inventory *inventory)
+{
+    union rtnetlink_buffer buffer;
+
+    rtnetlink_begin(&buffer, type, NLM_F_DUMP, header_size);
+    if (type == RTM_GETLINK) {
+        /* With any mask the kernel also makes each part large enough for the largest interface. */
+        mnl_attr_put_u32(&buffer.header, IFLA_EXT_MASK, RTEXT_FILTER_SKIP_STATS);
+    }
+    return rtnetlink_ask(NULL, &buffer, add, inventory);
+}
+
+int inventory_read(struct inventory *inventory, struct error *error)
+{
+    int errno_value = dump(RTM_GETLINK, sizeof(struct ifinfomsg), add_interface, inventory);
+
+    if (errno_value == 0) {
+        sort(inventory->interfaces, inventory->n_interfaces, sizeof *inventory->interfaces,
+             inventory_compare_interfaces);
+        errno_value = dump(RTM_GETADDR, sizeof(struct ifaddrmsg), add_address, inventory);
+    }
+    if (errno_value == 0) {
+        sort(inventory->addresses, inventory->n_addresses, sizeof *inventory->addresses,
+             inventory_compare_addresses);
+        errno_value = dump(RTM_GETNETCONF, sizeof(struct netconfmsg), add_forwarding, inventory);
+    }
+    return errno_value == 0
+               ? ERROR_NONE
+               : error_errno(error, errno_value == EINTR ? ERROR_UNAVAILABLE : ERROR_IO,
+                             errno_value, "Cannot read the network interfaces");
+}
+
+static bool subscribe(struct mnl_socket *socket)
+{
+    int groups[] = {RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV6_IFADDR, RTNLGRP_IPV4_NETCONF,
+                    RTNLGRP_IPV6_NETCONF};
+    bool is_done = mnl_socket_bind(socket, 0, MNL_SOCKET_AUTOPID) == 0;
+
+    for (size_t i = 0; is_done && i < sizeof groups / sizeof *groups; i++) {
+        is_done = mnl_socket_setsockopt(socket, NETLINK_ADD_MEMBERSHIP, &groups[i],
+                                        sizeof groups[i]) == 0;
+    }
+    return is_done;
+}
+
+int inventory_watch_open(struct inventory_watch **ret_watch, struct error *error)
+{
+    struct inventory_watch *watch = calloc(1, sizeof *watch);
+
+    if (watch == NULL) {
+        return error_no_memory(error);
+    }
+    watch->socket = mnl_socket_open2(NETLINK_ROUTE, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if (watch->socket == NULL || !subscribe(watch->socket)) {
+        int code = error_errno(error, ERROR_IO, errno, "Cannot follow the network interfaces");
+
+        inventory_watch_close(watch);
+        return code;
+    }
+    *ret_watch = watch;
+    return ERROR_NONE;
+}
+
+void inventory_watch_close(struct inventory_watch *watch)
+{
+    if (watch != NULL && watch->socket != NULL) {
+        mnl_socket_close(watch->socket);
+    }
+    free(watch);
+}
+
+int inventory_watch_fd(const struct inventory_watch *watch)
+{
+    return mnl_socket_get_fd(watch->socket);
+}
+
+/* An interface may be up again before the next dump. Each renewal of an address is notified. */
+static int note_change(const struct nlmsghdr *message, void *data)
+{
+    struct inventory_watch *watch = data;
+    const struct ifinfomsg *header = mnl_nlmsg_get_payload(message);
+
+    watch->has_news |= !addresses_is_floating(message) && !showcase_has(message);
+    if (message->nlmsg_type == RTM_NEWLINK && (header->ifi_flags & IFF_UP) == 0) {
+        struct interface *interface = inventory_find(watch->inventory, header->ifi_index);
+
+        if (interface != NULL) {
+            interface->was_down = true;
+        }
+    }
+    return MNL_CB_OK;
+}
+
+bool inventory_watch_read(struct inventory_watch *watch, struct inventory *inventory)
+{
+    union rtnetlink_buffer buffer;
+
+    watch->inventory = inventory;
+    watch->has_news = false;
+    for (unsigned n = 0; n < NOTIFICATIONS_MAX; n++) {
+        ssize_t size = mnl_socket_recvfrom(watch->socket, &buffer, sizeof buffer);
+
+        if (size < 0 && errno == EAGAIN) {
+            break;
+        }
+        if (size < 0 ||
+            mnl_cb_run(&buffer, (size_t)size, 0, 0, note_change, watch) == MNL_CB_ERROR) {
+            /* Notifications are lost. */
+            watch->has_news = true;
+            for (size_t i = 0; i < inventory->n_interfaces; i++) {
+                inventory->interfaces[i].was_down = true;
+            }
+        }
+    }
+    return watch->has_news;
+}

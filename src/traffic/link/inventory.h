@@ -1,0 +1,71 @@
+/* inventory.h - reads the interfaces and their addresses from the kernel, for interfaces.c. */
+#ifndef LBSTATE_TRAFFIC_INVENTORY_H
+#define LBSTATE_TRAFFIC_INVENTORY_H
+
+#include "traffic/link/interfaces.h"
+
+#include <stdlib.h>
+
+struct interface_address {
+    struct ip own;
+    struct ip_subnet subnet; /* For a point-to-point address, that of the peer. */
+    int interface;
+    uint32_t scope;
+};
+
+/* The owner frees both arrays. They are zeroed before they are filled, so that inventories can be
+ * compared as bytes. */
+struct inventory {
+    struct interface *interfaces; /* Ordered by index. */
+    size_t n_interfaces;
+    struct interface_address *addresses; /* Ordered by address. */
+    size_t n_addresses;
+    bool forwards_ipv6; /* One switch decides for all interfaces. */
+};
+
+/* The kernel's notifications of changes. */
+struct inventory_watch;
+
+/* INVENTORY must be zeroed, and may have arrays after a failure, too. ERROR_UNAVAILABLE: a change has
+ * interrupted the reading. ERROR_IO, ERROR_NO_MEMORY. */
+MUST_CHECK int inventory_read(struct inventory *inventory, struct error *error);
+
+/* ERROR_IO, ERROR_NO_MEMORY. */
+MUST_CHECK int inventory_watch_open(struct inventory_watch **ret_watch, struct error *error);
+
+/* WATCH may be NULL. */
+void inventory_watch_close(struct inventory_watch *watch);
+int inventory_watch_fd(const struct inventory_watch *watch);
+
+/* Reads the notifications, and sets WAS_DOWN in the interfaces of INVENTORY. True: INVENTORY may be
+ * outdated. */
+bool inventory_watch_read(struct inventory_watch *watch, struct inventory *inventory);
+
+static inline int inventory_compare_interfaces(const void *left, const void *right)
+{
+    const struct interface *a = left;
+    const struct interface *b = right;
+
+    return (a->index > b->index) - (a->index < b->index);
+}
+
+static inline int inventory_compare_addresses(const void *left, const void *right)
+{
+    const struct interface_address *a = left;
+    const struct interface_address *b = right;
+
+    return ip_compare(&a->own, &b->own);
+}
+
+/* NULL: there is no interface with INDEX. */
+static inline struct interface *inventory_find(const struct inventory *inventory, int index)
+{
+    const struct interface key = {.index = index};
+
+    return inventory->n_interfaces == 0
+               ? NULL
+               : bsearch(&key, inventory->interfaces, inventory->n_interfaces, sizeof key,
+                         inventory_compare_interfaces);
+}
+
+#endif
