@@ -77,6 +77,7 @@ include test/conformance/local.mk
 include test/fuzz/local.mk
 include test/torture/local.mk
 include test/simulation/local.mk
+include test/simulation/failover/local.mk
 include test/upgrade/local.mk
 include test/traffic/local.mk
 include test/drills/local.mk

@@ -38,6 +38,7 @@ export LC_ALL
     list entity_mapper_headers $(ls src/entity/*.h | sed -n '/\.mapper\.h$/d; s/h$/mapper.h/p')
     list schema_files src/schema/checksums src/schema/released/*.sql src/schema/schema.sql \
         src/schema/update-*.sql
+    list failover_sources test/simulation/failover/*.[ch]
     list unit_tests $(unnamed test/unit/test_*.c)
     list integration_tests $(unnamed test/integration/test_*.c)
     list shell_files $(find test -name '*.sh' -o -name '*.bash' | sort)

@@ -1,0 +1,108 @@
+#include "test/simulation/failover/daemon.h"
+
+#include "traffic/session.h"
+
+#include <assert.h>
+
+static struct lbtrafficd {
+    struct sites sites;
+    struct session session;
+    struct wakeup signal;
+    bool is_ending;
+} daemons[NODES_MAX];
+
+static struct lbtrafficd *own(void)
+{
+    return &daemons[running->node->index];
+}
+
+/* A killed daemon takes this way too, to free its memory. It has no effects then. */
+static void finish(void)
+{
+    wakeup_cancel(&own()->signal);
+    session_close(&own()->session);
+    sites_close(&own()->sites);
+    running->runs = running->is_frozen = false;
+    process_reap(running);
+}
+
+static void advance(struct node *node)
+{
+    struct error error;
+
+    must(session_advance(&own()->session, &error), &error);
+    if (session_has_stopped(&own()->session)) {
+        TRACE("    %s lbtrafficd has ended", node->name);
+        finish();
+    }
+}
+
+void lbtrafficd_start(struct node *node)
+{
+    struct error error;
+
+    assert(node->has_power && !node->lbtrafficd.runs);
+    TRACE("    %s lbtrafficd starts", node->name);
+    running = &node->lbtrafficd;
+    running->runs = true;
+    running->before_wait = advance;
+    own()->is_ending = false;
+    must(sites_open(&own()->sites, &running->loop, &error), &error);
+    must(session_open(&own()->session, &running->loop, "", &own()->sites, &error), &error);
+    advance(node);
+}
+
+static void on_stop(struct wakeup *wakeup)
+{
+    (void)wakeup;
+    session_stop(&own()->session);
+}
+
+static void on_leave(struct wakeup *wakeup)
+{
+    (void)wakeup;
+    session_leave(&own()->session);
+}
+
+static void send_signal(struct node *node, void (*handle)(struct wakeup *wakeup))
+{
+    struct lbtrafficd *daemon = &daemons[node->index];
+
+    if (node->lbtrafficd.runs && !daemon->is_ending) {
+        daemon->is_ending = true;
+        process_wake(&node->lbtrafficd, &daemon->signal, 0, handle);
+    }
+}
+
+void lbtrafficd_stop(struct node *node)
+{
+    send_signal(node, on_stop);
+}
+
+void lbtrafficd_leave(struct node *node)
+{
+    send_signal(node, on_leave);
+}
+
+void lbtrafficd_kill(struct node *node)
+{
+    if (node->lbtrafficd.runs) {
+        running = &node->lbtrafficd;
+        running->runs = false;
+        finish();
+    }
+}
+
+bool lbtrafficd_is_ending(const struct node *node)
+{
+    return node->lbtrafficd.runs && daemons[node->index].is_ending;
+}
+
+bool lbtrafficd_answers_for(const struct node *node, const struct address *address)
+{
+    const struct site *site = process_is_awake(&node->lbtrafficd)
+                                  ? sites_find(&daemons[node->index].sites, &address->ip)
+                                  : NULL;
+
+    return site != NULL && site->is_answered;
+}

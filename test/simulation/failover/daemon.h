@@ -1,0 +1,20 @@
+/* daemon.h - the life of each lbtrafficd. It takes the place of traffic/run.c. */
+#ifndef LBSTATE_TEST_FAILOVER_DAEMON_H
+#define LBSTATE_TEST_FAILOVER_DAEMON_H
+
+#include "test/simulation/failover/world.h"
+
+void lbtrafficd_start(struct node *node);
+
+/* These do nothing unless it runs. After the first two it ends by itself. */
+void lbtrafficd_stop(struct node *node);
+void lbtrafficd_leave(struct node *node);
+void lbtrafficd_kill(struct node *node);
+
+/* True: it has been told to stop or to leave. */
+bool lbtrafficd_is_ending(const struct node *node);
+
+/* True: it is awake, and would answer a neighbour that asks for ADDRESS. */
+bool lbtrafficd_answers_for(const struct node *node, const struct address *address);
+
+#endif

@@ -1,0 +1,27 @@
+/* faults.h - what goes wrong with nodes, links and backends. A fault lasts until it is ended. */
+#ifndef LBSTATE_TEST_FAILOVER_FAULTS_H
+#define LBSTATE_TEST_FAILOVER_FAULTS_H
+
+#include <stdbool.h>
+
+/* Boots all nodes. */
+void faults_reset(void);
+
+void faults_begin_one(void);
+
+/* False: there is no fault. */
+bool faults_end_one(void);
+
+/* Causes a short trouble that must move no address, such as a restart. Does nothing beside a fault. */
+void faults_begin_harmless(void);
+
+/* Ends the faults whose time is over, and starts and stops the daemons. Call it often. */
+void faults_tick(void);
+
+/* True: a fault will end by itself, or a daemon is about to start or stop. */
+bool faults_are_changing(void);
+
+/* Kills all daemons. */
+void faults_power_off(void);
+
+#endif

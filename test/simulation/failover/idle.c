@@ -1,0 +1,44 @@
+/* The functions of the replaced modules that have nothing to do in the simulation. */
+#include "traffic/bgp/offers.h"
+#include "traffic/bgp/uplinks.h"
+#include "traffic/decisions/survey.h"
+#include "traffic/kernel/forwarding.h"
+#include "traffic/link/inventory.h"
+#include "traffic/link/multicast.h"
+#include "traffic/passage/passage.h"
+
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+
+// clang-format off
+void inventory_watch_close(struct inventory_watch *watch) {}
+
+int multicast_join(struct multicast *multicast, int interface, const struct ip *group,
+                   struct membership **ret_membership, struct error *error) { return ERROR_NONE; }
+void multicast_leave(struct multicast *multicast, struct membership *membership) {}
+void multicast_close(struct multicast *multicast) {}
+
+int forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag,
+                   struct error *error) { return ERROR_NONE; }
+void forwarding_set_bridges(struct forwarding *forwarding, const struct bridges *bridges) {}
+void forwarding_set_entrances(struct forwarding *forwarding, const struct entrances *entrances) {}
+void forwarding_doubt_adopted(struct forwarding *forwarding) {}
+void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address) {}
+
+void offers_apply(struct offers *offers) {}
+const char *offers_get_failure(const struct offers *offers, int family) { return NULL; }
+bool uplinks_have_frr(const struct uplinks *uplinks) { return false; }
+void uplinks_close(struct uplinks *uplinks) {}
+
+uint32_t survey_find_link(struct survey *survey, const struct ip *target) { return 0; }
+bool survey_has_mac(struct survey *survey, const struct ip *target, const struct mac *macs,
+                    size_t n) { return false; }
+void survey_repeat(struct survey *survey) {}
+void survey_remove(struct surveyed *surveyed) {}
+void survey_close(struct survey *survey) {}
+
+int passage_open(uv_loop_t *loop, struct sites *sites, struct passage **ret_passage,
+                 struct error *error) { return ERROR_NONE; }
+void passage_follow(struct passage *passage, struct site *site, const char *parent) {}
+void passage_forget(struct site *site) {}
+void passage_close(struct passage *passage) {}
+// clang-format on

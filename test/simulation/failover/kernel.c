@@ -1,0 +1,345 @@
+#include "test/simulation/failover/kernel.h"
+
+#include "rules/traffic_body.h"
+#include "test/simulation/failover/wire.h"
+#include "traffic/bgp/offers.h"
+#include "traffic/bgp/uplinks.h"
+#include "traffic/decisions/survey.h"
+#include "traffic/kernel/addresses.h"
+#include "traffic/kernel/forwarding.h"
+#include "traffic/link/inventory.h"
+#include "traffic/link/link.h"
+
+#include <assert.h>
+#include <linux/rtnetlink.h>
+#include <stdio.h>
+#include <string.h>
+
+#define NOTIFICATIONS_FD (FD_FIRST + N_FRAME_SOCKETS)
+
+#define OFFER_RENEWAL_MS  1000
+#define OFFER_LIFETIME_MS 3000
+#define OFFER_PARTING_MS  5000
+
+static struct kernel {
+    bool translates[ADDRESSES_MAX];
+    uint64_t floats_until_ms[ADDRESSES_MAX];
+    enum offer_rank offers[ADDRESSES_MAX];
+    uint64_t offers_until_ms;
+    uint32_t n_carrier_changes[LINKS_MAX];
+
+    /* Of the running lbtrafficd. */
+    struct forwarding_options forwarding;
+    bool is_noted[ADDRESSES_MAX];     /* As held, for the next commit, */
+    bool is_committed[ADDRESSES_MAX]; /* and for the one that is under way. */
+    uint64_t n_commits;
+    struct wakeup commit;
+    struct wakeup offer_renewal;
+    struct link *link;
+} kernels[NODES_MAX];
+
+static struct kernel *own(void)
+{
+    return &kernels[running->node->index];
+}
+
+static unsigned index_of(const struct ip *ip)
+{
+    const struct address *address = world_find_address(ip);
+
+    assert(address != NULL);
+    return address->index;
+}
+
+void kernel_reset(const struct node *node)
+{
+    kernels[node->index] = (struct kernel){0};
+}
+
+void kernel_flush_rules(const struct node *node)
+{
+    assert(!node->lbtrafficd.runs);
+    memset(kernels[node->index].translates, 0, sizeof kernels->translates);
+}
+
+void kernel_set_carrier(struct node *node, unsigned link, bool has_carrier)
+{
+    wire_port(node, link)->is_unplugged = !has_carrier;
+    kernels[node->index].n_carrier_changes[link]++;
+    process_set_readable(&node->lbtrafficd, NOTIFICATIONS_FD);
+}
+
+bool kernel_answers_for(const struct node *node, const struct address *address)
+{
+    return world.now_ms < kernels[node->index].floats_until_ms[address->index];
+}
+
+bool kernel_serves(const struct node *node, const struct address *address)
+{
+    return kernels[node->index].translates[address->index] || kernel_answers_for(node, address);
+}
+
+enum offer_rank kernel_offer(const struct node *node, const struct address *address)
+{
+    const struct kernel *kernel = &kernels[node->index];
+
+    return world.now_ms < kernel->offers_until_ms ? kernel->offers[address->index] : OFFER_NONE;
+}
+
+/* -- Interfaces ------------------------------------------------------------ */
+
+int inventory_read(struct inventory *inventory, struct error *error)
+{
+    const struct node *node = running->node;
+
+    (void)error;
+    inventory->interfaces = allocate(world.n_links * sizeof *inventory->interfaces);
+    inventory->addresses = allocate(world.n_links * sizeof *inventory->addresses * 2);
+    inventory->forwards_ipv6 = true;
+    for (unsigned link = 0; link < world.n_links; link++) {
+        struct interface *interface = &inventory->interfaces[inventory->n_interfaces++];
+
+        interface->index = wire_interface(link);
+        snprintf(interface->name, sizeof interface->name, "eth%u", link);
+        interface->mac = wire_port(node, link)->mac;
+        interface->is_ethernet = interface->is_up = true;
+        interface->forwards_ipv4 = interface->has_ipv6 = true;
+        interface->has_carrier = !wire_port(node, link)->is_unplugged;
+        interface->n_carrier_changes = own()->n_carrier_changes[link];
+        interface->ipv4 = world_ip((enum network_id)link, 4, HOST_NODE + node->index);
+        interface->ipv6 = world_ip((enum network_id)link, 6, HOST_NODE + node->index);
+        inventory->addresses[inventory->n_addresses++] = (struct interface_address){
+            interface->ipv4, {interface->ipv4, 24}, interface->index, RT_SCOPE_UNIVERSE};
+        inventory->addresses[inventory->n_addresses++] = (struct interface_address){
+            interface->ipv6, {interface->ipv6, 64}, interface->index, RT_SCOPE_UNIVERSE};
+    }
+    qsort(inventory->addresses, inventory->n_addresses, sizeof *inventory->addresses,
+          inventory_compare_addresses);
+    return ERROR_NONE;
+}
+
+int inventory_watch_open(struct inventory_watch **ret_watch, struct error *error)
+{
+    (void)error;
+    *ret_watch = NULL;
+    return ERROR_NONE;
+}
+
+int inventory_watch_fd(const struct inventory_watch *watch)
+{
+    (void)watch;
+    return NOTIFICATIONS_FD;
+}
+
+bool inventory_watch_read(struct inventory_watch *watch, struct inventory *inventory)
+{
+    (void)watch;
+    (void)inventory;
+    return true;
+}
+
+/* -- Rules ----------------------------------------------------------------- */
+
+int forwarding_open(const struct forwarding_options *options, struct forwarding **ret_forwarding,
+                    struct error *error)
+{
+    struct kernel *kernel = own();
+
+    (void)error;
+    kernel->forwarding = *options;
+    kernel->n_commits = 0;
+    FOR_ADDRESSES(address) {
+        kernel->is_noted[address->index] = false;
+        if (kernel->translates[address->index]) {
+            options->on_adopted(options->data, &address->ip,
+                                address->network == NETWORK_BGP ? SERVICE_PARENT_BGP : "");
+        }
+    }
+    *ret_forwarding = (void *)kernel;
+    return ERROR_NONE;
+}
+
+void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data), void *data)
+{
+    (void)forwarding;
+    wakeup_cancel(&own()->commit);
+    closed(data);
+}
+
+int forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held,
+                    struct error *error)
+{
+    (void)forwarding;
+    (void)error;
+    own()->is_noted[index_of(address)] = is_held;
+    return ERROR_NONE;
+}
+
+int forwarding_remove(struct forwarding *forwarding, const struct ip *address, struct error *error)
+{
+    return forwarding_hold(forwarding, address, false, error);
+}
+
+static void on_commit(struct wakeup *wakeup)
+{
+    struct kernel *kernel = own();
+
+    (void)wakeup;
+    memcpy(kernel->translates, kernel->is_committed, sizeof kernel->translates);
+    kernel->forwarding.on_committed(kernel->forwarding.data, kernel->n_commits, NULL);
+}
+
+uint64_t forwarding_commit(struct forwarding *forwarding)
+{
+    struct kernel *kernel = own();
+
+    (void)forwarding;
+    memcpy(kernel->is_committed, kernel->is_noted, sizeof kernel->is_committed);
+    if (kernel->commit.due_ms == 0) {
+        wakeup_set(&kernel->commit, 1 + random_below(20), on_commit);
+    }
+    return ++kernel->n_commits;
+}
+
+/* -- Floating addresses ---------------------------------------------------- */
+
+int addresses_list(struct buffer *all, struct error *error)
+{
+    (void)error;
+    buffer_reset(all);
+    FOR_ADDRESSES(address) {
+        if (world.now_ms < own()->floats_until_ms[address->index]) {
+            buffer_append(all, &(struct placed_address){address->ip, wire_interface(address->link)},
+                          sizeof(struct placed_address));
+        }
+    }
+    return ERROR_NONE;
+}
+
+/* A killed daemon only frees its memory, so it changes nothing here and below. */
+int addresses_renew(const struct placed_address *address, unsigned lifetime_s, struct error *error)
+{
+    (void)error;
+    if (running->runs) {
+        own()->floats_until_ms[index_of(&address->ip)] = world.now_ms + lifetime_s * UINT64_C(1000);
+    }
+    return ERROR_NONE;
+}
+
+int addresses_add(const struct placed_address *address, unsigned lifetime_s, struct error *error)
+{
+    return world.now_ms < own()->floats_until_ms[index_of(&address->ip)]
+               ? error_set(error, ERROR_CONFLICT, "The interface has it")
+               : addresses_renew(address, lifetime_s, error);
+}
+
+int addresses_remove(const struct placed_address *address, struct error *error)
+{
+    return addresses_renew(address, 0, error);
+}
+
+/* -- Offers ---------------------------------------------------------------- */
+
+static void renew_offers(struct wakeup *wakeup)
+{
+    own()->offers_until_ms = world.now_ms + OFFER_LIFETIME_MS;
+    wakeup_set(wakeup, OFFER_RENEWAL_MS, renew_offers);
+}
+
+int offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct shown_address *shown),
+                void *data, struct offers **ret_offers, struct error *error)
+{
+    (void)loop;
+    (void)error;
+    FOR_ADDRESSES(address) {
+        const struct shown_address shown = {{address->ip, address->ip.family == 4 ? 32 : 128},
+                                            kernel_offer(running->node, address)};
+
+        own()->offers[address->index] =
+            shown.rank != OFFER_NONE && adopts(data, &shown) ? shown.rank : OFFER_NONE;
+    }
+    renew_offers(&own()->offer_renewal);
+    *ret_offers = (void *)own();
+    return ERROR_NONE;
+}
+
+void offers_close(struct offers *offers, bool withdraws)
+{
+    (void)offers;
+    wakeup_cancel(&own()->offer_renewal);
+    if (running->runs) {
+        own()->offers_until_ms = withdraws ? 0 : world.now_ms + OFFER_PARTING_MS;
+    }
+}
+
+int offers_set(struct offers *offers, const struct shown_address *wanted, struct error *error)
+{
+    enum offer_rank *rank = &own()->offers[index_of(&wanted->subnet.address)];
+
+    (void)offers;
+    (void)error;
+    if (*rank != wanted->rank) {
+        TRACE("    %s offers %s: %s", running->node->name,
+              world_find_address(&wanted->subnet.address)->text, offer_rank_name(wanted->rank));
+    }
+    *rank = wanted->rank;
+    return ERROR_NONE;
+}
+
+int uplinks_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
+                 struct uplinks **ret_uplinks, struct error *error)
+{
+    (void)loop;
+    (void)on_changed;
+    (void)data;
+    (void)error;
+    *ret_uplinks = (void *)own();
+    return ERROR_NONE;
+}
+
+const char *uplinks_get_name(const struct uplinks *uplinks, int family)
+{
+    (void)uplinks;
+    (void)family;
+    return "eth0";
+}
+
+/* The session ends when the router can't be reached. */
+bool uplinks_lack_peering(const struct uplinks *uplinks)
+{
+    (void)uplinks;
+    return !wire_connects(wire_port(running->node, 0), &wires[0].hosts[0].port);
+}
+
+/* -- Routes ---------------------------------------------------------------- */
+
+int survey_open(uv_loop_t *loop, struct link *link, struct prober *prober,
+                struct survey **ret_survey, struct error *error)
+{
+    (void)loop;
+    (void)prober;
+    (void)error;
+    own()->link = link;
+    *ret_survey = (void *)own();
+    return ERROR_NONE;
+}
+
+/* The backends are on the link of their address, and the default route is on the first link. */
+int survey_set(struct survey *survey, struct surveyed *surveyed, const struct service *service,
+               const char *parent, struct error *error)
+{
+    const struct address *address = world_find_address(&service->address);
+    const struct ip gateway = world_ip(NETWORK_FRONT, address->ip.family, HOST_ROUTER);
+
+    (void)survey;
+    (void)error;
+    snprintf(surveyed->parent, sizeof surveyed->parent, "%s", parent);
+    for (size_t i = 0; i < service->n_ports; i++) {
+        link_expect_neighbour(own()->link, wire_interface(address->link),
+                              &service->ports[i].targets[0].address);
+    }
+    if (address->link == 0) {
+        link_expect_neighbour(own()->link, wire_interface(0), &gateway);
+    }
+    return ERROR_NONE;
+}

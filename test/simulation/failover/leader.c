@@ -1,0 +1,327 @@
+#include "test/simulation/failover/leader.h"
+
+#include "api/traffic/assigner.h"
+#include "api/watch/change_feed.h"
+#include "base/clock.h"
+#include "base/json_writer.h"
+#include "cluster/leadership.h"
+#include "entity/traffic.mapper.h"
+#include "records/kind.h"
+#include "records/traffic_assign.h"
+#include "rules/split.h"
+#include "test/simulation/failover/store.h"
+
+#include <assert.h>
+#include <string.h>
+
+static struct lbstated {
+    struct api api;
+    struct change_follower *follower; /* NULL: the assigner follows no changes. */
+    struct wakeup feed;
+    struct store_request *request; /* NULL: no write is under way. */
+    struct wakeup write;
+    bool is_canceled;
+    struct cluster_task rebalance; /* It is under way while it has a DONE. */
+} daemons[NODES_MAX];
+
+static struct lbstated *own(void)
+{
+    return &daemons[running->node->index];
+}
+
+void lbstated_start(struct node *node)
+{
+    struct lbstated *daemon = &daemons[node->index];
+    struct error error;
+
+    running = &node->lbstated;
+    running->runs = true;
+    *daemon = (struct lbstated){.api = {.loop = &running->loop,
+                                        .ready = true,
+                                        .cluster = (void *)daemon,
+                                        .leadership = (void *)daemon}};
+    must(assigner_open(&daemon->api, &error), &error);
+}
+
+static void finish_write(struct wakeup *wakeup)
+{
+    struct lbstated *daemon = own();
+    struct store_request *request = daemon->request;
+
+    wakeup_cancel(wakeup);
+    daemon->request = NULL;
+    if (daemon->is_canceled || store.leader != running->node || !store_has_quorum()) {
+        error_set(&request->error, ERROR_NOT_LEADER, "This member no longer leads");
+    } else {
+        must(request->run(request, NULL, &request->error), &request->error);
+    }
+    request->done(request);
+}
+
+static void on_closed(void *data)
+{
+    (void)data;
+}
+
+void lbstated_end(struct node *node)
+{
+    if (!node->lbstated.runs) {
+        return;
+    }
+    running = &node->lbstated;
+    running->runs = running->is_frozen = false;
+    assigner_close(&own()->api, on_closed, NULL);
+    if (own()->request != NULL) {
+        finish_write(&own()->write);
+    }
+    process_reap(running);
+    store_tick();
+}
+
+/* -- Requests -------------------------------------------------------------- */
+
+static json_t *judge_links(const struct leases *leases, int64_t member_id)
+{
+    const struct lease_body *body = &leases_find(leases, member_id)->lease.body;
+    struct lease_slot slots[MEMBERS_MAX];
+    const struct lease_table table = leases_table(leases, slots);
+    json_t *links = NULL;
+
+    for (const struct lease_link *i = body->links; i < body->links + body->n_links; i++) {
+        enum split_verdict verdict = split_judge(&table, i, clock_monotonic_us());
+
+        if (verdict != SPLIT_NONE) {
+            links = links != NULL ? links : json_array();
+            json_array_append_new(links,
+                                  json_pack("{ss ss ss}", "name", i->name, "verdict",
+                                            split_verdict_name(verdict), "hint",
+                                            split_find_hint(&table, i, clock_monotonic_us())));
+        }
+    }
+    return links;
+}
+
+json_t *leader_take_lease(const struct node *sender, const struct buffer *body)
+{
+    struct process *caller = running;
+    struct arena arena = {0};
+    struct lease lease;
+    struct error error;
+    json_t *links;
+
+    running = &store.leader->lbstated;
+    must(traffic_body_lease(body->data, body->size, &arena, &lease, &error), &error);
+    assigner_renew(&own()->api, sender->id, &lease, &arena);
+    links = judge_links(assigner_leases(&own()->api), sender->id);
+    running = caller;
+    return json_pack("{sI ss sI si sb so*}", "member_id", (json_int_t)sender->id, "member",
+                     sender->name, "revision", (json_int_t)store_head()->revision, "level",
+                     LEASE_LEVEL, "evacuated", store_head()->is_evacuated[sender->index], "links",
+                     links);
+}
+
+/* NULL: the report deletes the health. */
+static const char *write_health(const struct traffic_health *health)
+{
+    struct buffer text = {0};
+    struct json_writer w;
+    const char *copy;
+
+    if (health->n_targets == 0 && health->n_drained == 0) {
+        return NULL;
+    }
+    json_writer_init(&w, &text, false);
+    json_type_write(&w, &traffic_health_v2_0_json, health);
+    copy = arena_memdup(&store.texts, text.data, text.size);
+    buffer_close(&text);
+    return copy;
+}
+
+void leader_take_health(const struct node *sender, const struct buffer *body)
+{
+    struct state state = *store_head();
+    struct health_report *reports;
+    struct arena arena = {0};
+    struct error error;
+    bool has_changed = false;
+    size_t n_reports;
+
+    must(traffic_body_reports(body->data, body->size, &arena, &reports, &n_reports, &error),
+         &error);
+    FOR_ADDRESSES(address) {
+        struct record *record = &state.records[address->index];
+
+        for (size_t i = 0; i < n_reports && record->holder.member_id == sender->id; i++) {
+            if (strcmp(reports[i].health.listen_address, address->text) == 0) {
+                record->health = write_health(&reports[i].health);
+                has_changed = true;
+            }
+        }
+    }
+    arena_close(&arena);
+    if (has_changed) {
+        store_commit(&state);
+    }
+}
+
+static void on_rebalanced(struct cluster_task *task)
+{
+    task->done = NULL;
+}
+
+void leader_rebalance(void)
+{
+    running = &store.leader->lbstated;
+    if (own()->rebalance.done == NULL) {
+        own()->rebalance = (struct cluster_task){.deadline_us = clock_monotonic_us() + 5000000,
+                                                 .done = on_rebalanced};
+        assigner_settle(&own()->api, &own()->rebalance, true);
+    }
+}
+
+/* -- The change feed ------------------------------------------------------- */
+
+/* The assigner reads no record in a change. */
+static void encode_changes(struct buffer *out, const struct state *before,
+                           const struct state *after)
+{
+    if (memcmp(before->is_evacuated, after->is_evacuated, sizeof after->is_evacuated) != 0) {
+        change_encode(out, &(struct change){
+                               .type = CHANGE_UNWATCHED, .project = "", .network = "", .name = ""});
+    }
+    FOR_ADDRESSES(address) {
+        const struct record *old = &before->records[address->index];
+        const struct record *new = &after->records[address->index];
+        struct change change = {.project = "default", .network = "", .name = address->text};
+
+        if (old->holder.member_id != 0 && new->holder.member_id == 0) {
+            change.type = CHANGE_DELETE;
+            change.kind = RECORD_HOLDER;
+            change_encode(out, &change);
+        }
+        if (old->revision != new->revision) {
+            change.type = change_type_between(old->exists ? old : NULL, new->exists ? new : NULL);
+            change.kind = address->is_floating ? RECORD_ADDRESS : RECORD_LOAD_BALANCER;
+            change_encode(out, &change);
+        }
+    }
+}
+
+static void feed(struct wakeup *wakeup)
+{
+    struct change_follower *follower = own()->follower;
+
+    (void)wakeup;
+    while (follower->revision < store.copies[running->node->index]) {
+        struct change_entry entry = {.revision = ++follower->revision};
+        struct buffer changes = {0};
+
+        encode_changes(&changes, store_at(entry.revision - 1), store_at(entry.revision));
+        entry.changes = (struct changes){changes.size == 0 ? "" : changes.data, changes.size};
+        follower->take(follower, &(struct change_page){&entry, 1}, 0);
+        buffer_close(&changes);
+    }
+}
+
+void leader_note_commit(void)
+{
+    struct lbstated *daemon = &daemons[store.leader->index];
+
+    if (daemon->follower != NULL && daemon->feed.due_ms == 0) {
+        process_wake(&store.leader->lbstated, &daemon->feed, 1, feed);
+    }
+}
+
+/* -- What the assigner calls ----------------------------------------------- */
+
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+
+struct change_reader *api_change_log(struct api *api)
+{
+    return &api->change_log;
+}
+
+int change_reader_update(struct change_reader *reader, struct db_image **ret_image,
+                         struct error *error)
+{
+    reader->position.revision = store.copies[running->node->index];
+    return ERROR_NONE;
+}
+
+void change_feed_add(struct change_feed *feed, struct change_follower *follower, int64_t current,
+                     const char *history)
+{
+    own()->follower = follower;
+}
+
+void change_feed_remove(struct change_feed *feed, struct change_follower *follower)
+{
+    own()->follower = NULL;
+    wakeup_cancel(&own()->feed);
+}
+
+void leadership_get(const struct leadership *leadership, struct leadership_view *ret_view)
+{
+    *ret_view = (struct leadership_view){
+        .place = store.leader == running->node ? LEADERSHIP_HERE : LEADERSHIP_NOWHERE,
+        .epoch = store.epoch};
+}
+
+uint64_t cluster_own_id(const struct cluster *cluster)
+{
+    return (uint64_t)running->node->id;
+}
+
+const struct directory *cluster_directory(struct cluster *cluster)
+{
+    static struct directory_member members[NODES_MAX];
+    static struct directory directory = {.members = members};
+
+    directory.n_members = world.n_nodes;
+    FOR_NODES(node) {
+        members[node->index].id = (uint64_t)node->id;
+    }
+    return &directory;
+}
+
+const struct directory_member *directory_by_id(const struct directory *directory, uint64_t id)
+{
+    return &directory->members[world_find_node((int64_t)id)->index];
+}
+
+void directory_free(const struct directory *directory)
+{
+}
+
+uint64_t store_image_number(struct store *unused, enum store_kind kind)
+{
+    return (uint64_t)store.copies[running->node->index];
+}
+
+bool store_traffic_has_records(struct store *unused)
+{
+    bool has_records = false;
+
+    FOR_ADDRESSES(address) {
+        has_records |= store_record(address)->holder.member_id != 0;
+    }
+    return has_records;
+}
+
+void store_request_init(struct store_request *request)
+{
+    *request = (struct store_request){0};
+}
+
+void store_submit(struct store *unused, struct store_request *request)
+{
+    assert(own()->request == NULL);
+    own()->request = request;
+    own()->is_canceled = false;
+    wakeup_set(&own()->write, 1 + random_below(random_percent(5) ? 200 : 10), finish_write);
+}
+
+void store_cancel(struct store_request *request)
+{
+    own()->is_canceled = true;
+}

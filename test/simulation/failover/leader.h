@@ -1,0 +1,29 @@
+/* leader.h - the life of each lbstated, which runs the real assigner. It takes the place of the store,
+ * the change feed and the cluster around that. */
+#ifndef LBSTATE_TEST_FAILOVER_LEADER_H
+#define LBSTATE_TEST_FAILOVER_LEADER_H
+
+#include "base/buffer.h"
+#include "test/simulation/failover/world.h"
+
+#include <jansson.h>
+
+void lbstated_start(struct node *node);
+
+/* Does nothing unless it runs. */
+void lbstated_end(struct node *node);
+
+/* Passes the newest revision to the leader's assigner. */
+void leader_note_commit(void);
+
+/* These need a quorum. */
+
+/* Takes the lease in BODY, and returns the metadata of the response. The caller owns the result. */
+json_t *leader_take_lease(const struct node *sender, const struct buffer *body);
+
+void leader_take_health(const struct node *sender, const struct buffer *body);
+
+/* As `lbctl cluster rebalance`. */
+void leader_rebalance(void);
+
+#endif

@@ -1,0 +1,209 @@
+/* Runs the simulation of the failover for a range of seeds. See README.md. */
+#include "test/simulation/failover/faults.h"
+#include "test/simulation/failover/leader.h"
+#include "test/simulation/failover/orders.h"
+#include "test/simulation/failover/rules.h"
+#include "test/simulation/failover/store.h"
+#include "test/simulation/failover/watch.h"
+#include "test/simulation/failover/wire.h"
+
+#include <errno.h>
+#include <getopt.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#define TICK_MS       25 /* For the store, the faults and the rules. */
+#define START_MS      2500
+#define LONG_QUIET_MS 35000 /* Longer than each timer of the protocol. */
+
+struct options {
+    uint64_t first_seed;
+    uint64_t n_seeds;
+    bool keeps_going;
+};
+
+static char crash_message[64];
+static uint64_t tick_ms;
+static uint64_t broken_ms; /* When a rule was last broken, within its time. */
+
+static void on_fatal_signal(int number)
+{
+    ssize_t size = write(STDOUT_FILENO, crash_message, strlen(crash_message));
+
+    (void)size;
+    signal(number, SIG_DFL);
+    raise(number);
+}
+
+static void on_commit(void)
+{
+    leader_note_commit();
+    watch_note_commit();
+}
+
+static void tick(void)
+{
+    tick_ms += TICK_MS;
+    faults_tick();
+    store_tick();
+    if (world.now_ms % 1000 == 0) {
+        wire_ask();
+    }
+    if (!rules_check() || faults_are_changing()) {
+        broken_ms = world.now_ms;
+    }
+}
+
+static void run_for(unsigned ms)
+{
+    const uint64_t end_ms = world.now_ms + ms;
+
+    while (!world.has_failed) {
+        uint64_t due_ms = MIN(tick_ms, wire_due_ms());
+
+        FOR_NODES(node) {
+            uint64_t traffic_ms = process_due_ms(&node->lbtrafficd);
+            uint64_t store_ms = process_due_ms(&node->lbstated);
+
+            due_ms = MIN(due_ms, MIN(traffic_ms, store_ms));
+        }
+        if (due_ms > end_ms) {
+            world.now_ms = end_ms;
+            return;
+        }
+        world.now_ms = MAX(world.now_ms, due_ms);
+        wire_deliver();
+        if (world.now_ms == tick_ms) {
+            tick();
+        }
+        FOR_NODES(node) {
+            process_run(&node->lbstated);
+            process_run(&node->lbtrafficd);
+        }
+    }
+}
+
+/* Runs until the rules have held for some seconds. Each fails the run if it takes too long. */
+static void run_quietly(void)
+{
+    unsigned quiet_ms = random_percent(8) ? LONG_QUIET_MS : 1500 + random_below(5000);
+
+    broken_ms = world.now_ms;
+    while (!world.has_failed && world.now_ms < broken_ms + quiet_ms) {
+        run_for(100);
+    }
+}
+
+static void pause_briefly(void)
+{
+    unsigned limit_ms = RANDOM_OF(50, 600, 600, 3000, 3000, 8000);
+
+    run_for(random_below(limit_ms));
+}
+
+static void run_episode(void)
+{
+    for (unsigned n = 1 + random_below(4); n > 0 && !world.has_failed; n--) {
+        unsigned choice = random_below(20);
+
+        if (choice < 4) {
+            orders_give_one();
+        } else if (choice < 6 && rules_are_calm()) {
+            faults_begin_harmless();
+            break;
+        } else if (choice < 14 || !faults_end_one()) {
+            faults_begin_one();
+        }
+        if (n > 1) {
+            pause_briefly();
+        }
+    }
+    run_quietly();
+}
+
+static void run_seed(uint64_t seed)
+{
+    snprintf(crash_message, sizeof crash_message, "seed %" PRIu64 ": crash: fatal signal\n", seed);
+    world_reset(seed);
+    tick_ms = world.now_ms;
+    wire_reset();
+    store_reset(on_commit);
+    rules_reset();
+    faults_reset();
+    run_for(START_MS);
+    orders_create_records();
+    run_for(START_MS);
+    if (random_percent(30)) {
+        run_for(12000); /* Then the addresses must stay where they are. */
+    }
+    for (unsigned n = 1 + random_below(3); n > 0 && !world.has_failed; n--) {
+        run_episode();
+    }
+    while (!world.has_failed && faults_end_one()) {
+        pause_briefly();
+    }
+    run_quietly();
+    faults_power_off();
+}
+
+static bool parse_number(const char *text, uint64_t *ret_number)
+{
+    char *end;
+
+    errno = 0;
+    *ret_number = strtoull(text, &end, 10);
+    return text[0] >= '1' && text[0] <= '9' && *end == '\0' && errno == 0;
+}
+
+static bool parse_options(int argc, char **argv, struct options *options)
+{
+    static const struct option known[] = {
+        {"seed", required_argument, NULL, 's'}, {"seeds", required_argument, NULL, 'n'},
+        {"trace", no_argument, NULL, 't'},      {"frames", no_argument, NULL, 'f'},
+        {"keep-going", no_argument, NULL, 'k'}, {NULL, 0, NULL, 0},
+    };
+    bool is_valid = true;
+    int option;
+
+    while (is_valid && (option = getopt_long(argc, argv, "", known, NULL)) != -1) {
+        if (option == 's' || option == 'n') {
+            is_valid =
+                parse_number(optarg, option == 's' ? &options->first_seed : &options->n_seeds);
+        }
+        world.is_traced |= option == 't' || option == 'f';
+        world.traces_frames |= option == 'f';
+        options->keeps_going |= option == 'k';
+        is_valid &= option != '?';
+    }
+    return is_valid && optind == argc;
+}
+
+int main(int argc, char **argv)
+{
+    struct options options = {.first_seed = 1, .n_seeds = 1};
+    uint64_t n_failed = 0;
+    uint64_t n_run = 0;
+
+    if (!parse_options(argc, argv, &options)) {
+        fprintf(stderr,
+                "Usage: %s [--seed FIRST] [--seeds COUNT] [--trace] [--frames] [--keep-going]\n"
+                "FIRST and COUNT are numbers from 1.\n",
+                argv[0]);
+        return 2;
+    }
+    setvbuf(stdout, NULL, _IOLBF, 0);
+    signal(SIGABRT, on_fatal_signal);
+    signal(SIGSEGV, on_fatal_signal);
+    for (; n_run < options.n_seeds && (n_failed == 0 || options.keeps_going); n_run++) {
+        run_seed(options.first_seed + n_run);
+        n_failed += world.has_failed;
+    }
+    world_print_counts();
+    printf("%" PRIu64 " of %" PRIu64 " seeds hold\n", n_run - n_failed, n_run);
+    return n_failed == 0 ? 0 : 1;
+}

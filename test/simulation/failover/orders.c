@@ -1,0 +1,128 @@
+#include "test/simulation/failover/orders.h"
+
+#include "test/simulation/failover/leader.h"
+#include "test/simulation/failover/rules.h"
+#include "test/simulation/failover/store.h"
+
+static const struct address *random_address(void)
+{
+    return &world.addresses[random_below(world.n_addresses)];
+}
+
+static struct node *random_node(void)
+{
+    return &world.nodes[random_below(world.n_nodes)];
+}
+
+static void choose_keys(const struct address *address, struct record *record)
+{
+    const struct address *other = random_address();
+
+    record->with = other != address && random_percent(25) ? other : NULL;
+    record->prefers = random_percent(10) ? random_node() : NULL;
+}
+
+static void write_record(const char *order, const struct address *address, struct record record)
+{
+    struct state state = *store_head();
+
+    TRACE("== %s; %s%s%s%s%s", order, address->text, record.with == NULL ? "" : " with ",
+          record.with == NULL ? "" : record.with->text, record.prefers == NULL ? "" : " prefers ",
+          record.prefers == NULL ? "" : record.prefers->name);
+    world_count(order);
+    rules_note_change();
+    record.revision = state.revision + 1;
+    state.records[address->index] = record;
+    store_commit(&state);
+}
+
+static void create(const struct address *address)
+{
+    struct record record = {.exists = true};
+
+    choose_keys(address, &record);
+    record.has_wrong_backend = !address->is_floating && random_percent(15);
+    write_record("order: create", address, record);
+    rules_allow_moves(address);
+}
+
+void orders_create_records(void)
+{
+    FOR_ADDRESSES(address) {
+        if (store_has_quorum() && (address->index == 0 || random_percent(85))) {
+            create(address);
+        }
+    }
+}
+
+static void edit(const struct address *address)
+{
+    struct record record = *store_record(address);
+
+    if (!record.exists) {
+        create(address);
+    } else if (random_percent(15)) {
+        rules_allow_moves(address);
+        write_record("order: delete", address, (struct record){0});
+    } else if (random_percent(25)) {
+        rules_allow_moves(address);
+        choose_keys(address, &record);
+        write_record("order: change the ties", address, record);
+        rules_allow_moves(address);
+    } else if (!address->is_floating && (record.has_wrong_backend || random_percent(50))) {
+        record.has_wrong_backend = !record.has_wrong_backend;
+        write_record(record.has_wrong_backend ? "order: set a wrong backend"
+                                              : "order: repair a backend",
+                     address, record);
+    } else {
+        write_record("order: edit the description", address, record);
+    }
+}
+
+/* The last member with a vote can't be evacuated. */
+static void evacuate_or_restore(const struct node *node)
+{
+    struct state state = *store_head();
+    bool evacuates = !state.is_evacuated[node->index];
+    const char *order = evacuates ? "order: evacuate" : "order: restore";
+    unsigned n_left = 0;
+
+    state.is_evacuated[node->index] = evacuates;
+    FOR_NODES(other) {
+        n_left += !state.is_evacuated[other->index];
+    }
+    if (n_left > 0) {
+        TRACE("== %s; %s", order, node->name);
+        world_count(order);
+        rules_note_change();
+        rules_count_faults(node, evacuates ? 1 : -1);
+        store_commit(&state);
+    }
+}
+
+static void rebalance(void)
+{
+    TRACE("== order: rebalance");
+    world_count("order: rebalance");
+    rules_note_change();
+    FOR_ADDRESSES(address) {
+        rules_allow_moves(address);
+    }
+    leader_rebalance();
+}
+
+void orders_give_one(void)
+{
+    unsigned choice = random_below(10);
+
+    if (!store_has_quorum()) {
+        return;
+    }
+    if (choice < 6) {
+        edit(random_address());
+    } else if (choice < 9) {
+        evacuate_or_restore(random_node());
+    } else {
+        rebalance();
+    }
+}

@@ -1,0 +1,12 @@
+/* orders.h - what the administrator does: edits of records, evacuations and rebalancing. */
+#ifndef LBSTATE_TEST_FAILOVER_ORDERS_H
+#define LBSTATE_TEST_FAILOVER_ORDERS_H
+
+/* These do nothing without a quorum. */
+
+/* Creates most of the records. */
+void orders_create_records(void);
+
+void orders_give_one(void);
+
+#endif

@@ -1,0 +1,367 @@
+#include "test/simulation/failover/rules.h"
+
+#include "rules/failover.h"
+#include "test/simulation/failover/backends.h"
+#include "test/simulation/failover/daemon.h"
+#include "test/simulation/failover/kernel.h"
+#include "test/simulation/failover/store.h"
+#include "test/simulation/failover/watch.h"
+#include "test/simulation/failover/wire.h"
+
+#include <sys/param.h>
+
+/* From these times on, a rule must hold. A longer traffic.failover_ms adds to them. */
+#define ONE_HOLDER_MS 4000
+#define ANSWERED_MS   20000
+#define SERVED_MS     25000
+#define RECORDED_MS   20000
+
+/* Since the address has had this holder. */
+#define KNOWN_MS            4000
+#define KNOWN_AFTER_LOSS_MS 40000
+
+#define AFTER_FAULT_MS 20000 /* A node's addresses may still move. */
+#define AFTER_ORDER_MS 12000
+#define CALM_MS        3000
+
+static struct judge {
+    uint64_t changed_ms;
+    uint64_t bad_frames_ms;
+    int n_faults[NODES_MAX];
+    uint64_t excused_until_ms[NODES_MAX];
+    bool holds; /* No rule is broken in the current check. */
+
+    struct {
+        uint64_t ordered_until_ms;
+        const struct node *keeper; /* It must keep the address. NULL: any move is right. */
+        const struct node *answerer[HOSTS_MAX];
+        uint64_t answered_ms[HOSTS_MAX]; /* Since then that host has had that one. */
+        const char *refusal;             /* The last one that was counted. */
+    } addresses[ADDRESSES_MAX];
+} judge;
+
+void rules_reset(void)
+{
+    judge = (struct judge){.changed_ms = world.now_ms};
+}
+
+void rules_note_change(void)
+{
+    judge.changed_ms = world.now_ms;
+}
+
+void rules_note_bad_frames(void)
+{
+    judge.bad_frames_ms = world.now_ms;
+}
+
+static uint64_t extra_ms(void)
+{
+    return MAX(world.failover_ms, FAILOVER_SILENT_MS) - FAILOVER_SILENT_MS;
+}
+
+void rules_count_faults(const struct node *node, int n)
+{
+    judge.n_faults[node->index] += n;
+    judge.excused_until_ms[node->index] = world.now_ms + AFTER_FAULT_MS + extra_ms();
+}
+
+static bool is_faulty(const struct node *node)
+{
+    return judge.n_faults[node->index] > 0 || world.now_ms < judge.excused_until_ms[node->index];
+}
+
+bool rules_are_calm(void)
+{
+    bool is_calm = world.now_ms >= judge.changed_ms + CALM_MS;
+
+    FOR_NODES(node) {
+        is_calm &= !is_faulty(node);
+    }
+    return is_calm;
+}
+
+/* Returns a bit for each address that traffic.with connects to ADDRESS in STATE, and for itself. */
+static unsigned group_of(const struct state *state, const struct address *address)
+{
+    unsigned group = 1U << address->index;
+
+    for (unsigned before = 0; before != group;) {
+        before = group;
+        FOR_ADDRESSES(i) {
+            const struct address *with = state->records[i->index].with;
+            unsigned pair = with == NULL ? 0 : 1U << i->index | 1U << with->index;
+
+            group |= (group & pair) != 0 ? pair : 0;
+        }
+    }
+    return group;
+}
+
+#define FOR_GROUP(MEMBER, STATE, ADDRESS)                                                          \
+    FOR_ADDRESSES(MEMBER)                                                                          \
+        if ((group_of(STATE, ADDRESS) & 1U << (MEMBER)->index) != 0 &&                             \
+            (STATE)->records[(MEMBER)->index].exists)
+
+void rules_allow_moves(const struct address *address)
+{
+    FOR_GROUP(i, store_head(), address) {
+        judge.addresses[i->index].ordered_until_ms = world.now_ms + AFTER_ORDER_MS;
+    }
+}
+
+/* True: the rule is broken for good, because SINCE_MS is more than LIMIT_MS ago. */
+static bool is_overdue(uint64_t since_ms, uint64_t limit_ms)
+{
+    judge.holds = false;
+    return world.now_ms >= since_ms + limit_ms + extra_ms();
+}
+
+/* -- Who has an address ---------------------------------------------------- */
+
+/* True: NODE draws the clients of ADDRESS that reach it. */
+static bool attracts(const struct node *node, const struct address *address)
+{
+    if (!node->has_power || node->is_stalled) {
+        return false;
+    }
+    return address->network == NETWORK_BGP
+               ? kernel_offer(node, address) != OFFER_NONE
+               : lbtrafficd_answers_for(node, address) || kernel_answers_for(node, address);
+}
+
+static bool is_reached(const struct node *node, const struct host *host)
+{
+    return wire_connects(wire_port(node, host->port.link), &host->port);
+}
+
+/* Returns the node that HOST should send the clients of ADDRESS to, or NULL. */
+static const struct node *find_answerer(const struct host *host, const struct address *address)
+{
+    const struct node *best = NULL;
+
+    FOR_NODES(node) {
+        if (attracts(node, address) && is_reached(node, host) &&
+            (best == NULL || kernel_offer(node, address) > kernel_offer(best, address))) {
+            best = node;
+        }
+    }
+    return best;
+}
+
+static void check_one_holder(const struct address *address)
+{
+    FOR_NODES(a) {
+        for (const struct node *b = world.nodes; b < a && attracts(a, address); b++) {
+            if (attracts(b, address) &&
+                wire_connects(wire_port(a, address->link), wire_port(b, address->link)) &&
+                is_overdue(judge.changed_ms, ONE_HOLDER_MS)) {
+                world_fail("two holders: %s and %s answer for %s", b->name, a->name, address->text);
+            }
+        }
+    }
+}
+
+static void check_known(const struct address *address, unsigned host_index)
+{
+    const struct host *host = &wires[address->link].hosts[host_index];
+    const struct node *answerer = find_answerer(host, address);
+    const struct node *entry = host->entries[address->index];
+    uint64_t *since_ms = &judge.addresses[address->index].answered_ms[host_index];
+    bool may_be_lost;
+
+    if (answerer != judge.addresses[address->index].answerer[host_index]) {
+        judge.addresses[address->index].answerer[host_index] = answerer;
+        *since_ms = world.now_ms;
+    }
+    may_be_lost = world.now_ms < judge.bad_frames_ms + KNOWN_AFTER_LOSS_MS;
+    if (answerer != NULL && entry != answerer &&
+        is_overdue(MAX(*since_ms, judge.changed_ms), KNOWN_MS) && !may_be_lost) {
+        world_fail("unknown holder: %s answers for %s, but %s sends it to %s", answerer->name,
+                   address->text, host->name, entry == NULL ? "nobody" : entry->name);
+    }
+}
+
+/* -- Whether it is served -------------------------------------------------- */
+
+/* True: the checks of ADDRESS find nothing wrong at NODE that would be better elsewhere. */
+static bool passes(const struct node *node, const struct address *address)
+{
+    if (!address->is_checked) {
+        return true;
+    }
+    if (address->is_floating) {
+        return !backends.has_failed_service[node->index];
+    }
+    return backends_are_reached(node, address) ||
+           (backends.is_down[0] &&
+            (backends.is_down[1] || store_record(address)->has_wrong_backend));
+}
+
+static bool can_serve(const struct node *node, const struct address *address)
+{
+    return process_is_awake(&node->lbtrafficd) && passes(node, address) &&
+           is_reached(node, &wires[address->link].hosts[0]);
+}
+
+static bool is_confirmed(const struct node *node)
+{
+    return store_reaches_leader(node) &&
+           (!store.members[node->index].loses_answers || node == store.leader);
+}
+
+static bool hears_newer_records(const struct node *node, const struct address *address)
+{
+    FOR_NODES(other) {
+        if (process_is_awake(&other->lbtrafficd) && watch_revision(other) > watch_revision(node) &&
+            wire_connects(wire_port(node, address->link), wire_port(other, address->link))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The deliberate refusals of the protocol. Returns why NODE, which could serve ADDRESS, doesn't take it
+ * from HOLDER. That is NULL if no node answers the router. NULL: nothing stands against it. */
+static const char *find_refusal(const struct node *node, const struct address *address,
+                                const struct node *holder)
+{
+    const struct state *known;
+
+    if (watch_revision(node) == 0) {
+        return "refusal: the node has started without records";
+    }
+    known = store_at(watch_revision(node));
+    if (!is_confirmed(node)) {
+        if (known->records[address->index].holder.member_id == 0) {
+            return "refusal: no leader, and the node knows no holder";
+        }
+        if (hears_newer_records(node, address)) {
+            return "refusal: no leader, and another node has newer records";
+        }
+        if (holder != NULL && !address->is_floating) {
+            return "refusal: no leader, and the holder answers";
+        }
+    }
+    FOR_GROUP(tied, known, address) {
+        if (!can_serve(node, tied)) {
+            return "refusal: the node can't serve a tied address";
+        }
+    }
+    return NULL;
+}
+
+static void check_served(const struct address *address)
+{
+    const struct node *holder = find_answerer(&wires[address->link].hosts[0], address);
+    const char *refusal = NULL;
+
+    if (holder != NULL && kernel_serves(holder, address) && passes(holder, address)) {
+        judge.addresses[address->index].refusal = NULL;
+        return;
+    }
+    FOR_NODES(node) {
+        if (!can_serve(node, address)) {
+            continue;
+        }
+        refusal = find_refusal(node, address, holder);
+        if (refusal == NULL) {
+            if (is_overdue(judge.changed_ms, holder == NULL ? ANSWERED_MS : SERVED_MS)) {
+                world_fail("not served: %s could serve %s, but %s%s", node->name, address->text,
+                           holder == NULL ? "no node answers" : "its clients fail at ",
+                           holder == NULL ? "" : holder->name);
+            }
+            return;
+        }
+    }
+    if (refusal != NULL && refusal != judge.addresses[address->index].refusal) {
+        TRACE("%s: %s", address->text, refusal);
+        world_count(refusal);
+        judge.addresses[address->index].refusal = refusal;
+    }
+}
+
+/* -- Moves ----------------------------------------------------------------- */
+
+static bool is_preferred(const struct address *address, int64_t member_id)
+{
+    bool is_named = false;
+
+    FOR_GROUP(tied, store_head(), address) {
+        const struct node *node = store_record(tied)->prefers;
+
+        is_named |= node != NULL && node->id == member_id;
+    }
+    return is_named;
+}
+
+/* A group that a fault has left apart comes together when it can. */
+static bool is_apart(const struct address *address)
+{
+    bool differs = false;
+
+    FOR_GROUP(tied, store_head(), address) {
+        differs |= store_record(tied)->holder.member_id != store_record(address)->holder.member_id;
+    }
+    return differs;
+}
+
+static void check_kept(const struct address *address)
+{
+    const struct node **keeper = &judge.addresses[address->index].keeper;
+    int64_t holder_id = store_record(address)->holder.member_id;
+    const struct node *holder = world_find_node(holder_id);
+
+    if (world.now_ms < judge.addresses[address->index].ordered_until_ms ||
+        (*keeper != NULL &&
+         (is_faulty(*keeper) || (holder != *keeper && is_preferred(address, holder_id))))) {
+        *keeper = NULL;
+    } else if (*keeper == NULL) {
+        bool is_settled = holder != NULL && !is_faulty(holder) && attracts(holder, address) &&
+                          kernel_serves(holder, address) && !is_apart(address);
+
+        *keeper = is_settled ? holder : NULL;
+    } else if (holder != *keeper) {
+        world_fail("needless move: the leader has taken %s from %s", address->text,
+                   (*keeper)->name);
+    } else if (!kernel_serves(holder, address)) {
+        world_fail("needless move: %s has given up %s", holder->name, address->text);
+    }
+}
+
+static void check_recorded(const struct address *address)
+{
+    const struct node *answerer = find_answerer(&wires[address->link].hosts[0], address);
+    bool has_faults = false;
+
+    FOR_NODES(node) {
+        has_faults |= judge.n_faults[node->index] > store_head()->is_evacuated[node->index];
+    }
+    if (!has_faults && answerer != NULL && !store_head()->is_evacuated[answerer->index] &&
+        answerer->id != store_record(address)->holder.member_id &&
+        is_overdue(judge.changed_ms, RECORDED_MS)) {
+        world_fail("wrong record: %s answers for %s, but isn't its holder", answerer->name,
+                   address->text);
+    }
+}
+
+bool rules_check(void)
+{
+    judge.holds = true;
+    FOR_ADDRESSES(address) {
+        if (!store_record(address)->exists) {
+            judge.addresses[address->index].keeper = NULL;
+            continue;
+        }
+        if (address->network != NETWORK_BGP) {
+            check_one_holder(address);
+            for (unsigned i = 0; i < wires[address->link].n_hosts; i++) {
+                check_known(address, i);
+            }
+        }
+        check_served(address);
+        check_kept(address);
+        check_recorded(address);
+    }
+    return judge.holds;
+}

@@ -1,0 +1,27 @@
+/* rules.h - what must hold, and from when on. README.md explains the rules. */
+#ifndef LBSTATE_TEST_FAILOVER_RULES_H
+#define LBSTATE_TEST_FAILOVER_RULES_H
+
+#include "test/simulation/failover/world.h"
+
+void rules_reset(void);
+
+/* A fault has begun or ended, or an order was given. The times of the rules count from now. */
+void rules_note_change(void);
+
+/* The link has lost, delayed or repeated frames until now. */
+void rules_note_bad_frames(void);
+
+/* NODE has N more faults, or fewer. Its addresses may move while it has one, and for some time after. */
+void rules_count_faults(const struct node *node, int n);
+
+/* An order may move ADDRESS, and those that are tied to it. */
+void rules_allow_moves(const struct address *address);
+
+/* True: no node has had a fault lately, and nothing has changed for some seconds. */
+bool rules_are_calm(void);
+
+/* Fails the run if a rule is broken after its time. True: all rules hold. Call it often. */
+bool rules_check(void);
+
+#endif

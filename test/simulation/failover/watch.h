@@ -1,0 +1,17 @@
+/* watch.h - the watches of an lbtrafficd. It takes the place of traffic/follower.c, and writes the
+ * lines that the real client/collector.c reads. */
+#ifndef LBSTATE_TEST_FAILOVER_WATCH_H
+#define LBSTATE_TEST_FAILOVER_WATCH_H
+
+#include "test/simulation/failover/world.h"
+
+/* Has the connected watches deliver the newest revision soon. */
+void watch_note_commit(void);
+
+/* The lbstated of NODE has ended. */
+void watch_note_end(struct node *node);
+
+/* Returns the newest revision that the running lbtrafficd of NODE has got. 0: it has no records. */
+int64_t watch_revision(const struct node *node);
+
+#endif

@@ -1,0 +1,71 @@
+/* wire.h - the Ethernet links, with their switches and the other hosts on them. It takes the place of
+ * link/frame_socket.c.
+ *
+ * A host asks for an address until it has an entry. It never asks again, so only an announcement
+ * corrects the entry. */
+#ifndef LBSTATE_TEST_FAILOVER_WIRE_H
+#define LBSTATE_TEST_FAILOVER_WIRE_H
+
+#include "test/simulation/failover/world.h"
+#include "traffic/link/frame.h"
+
+#define HOSTS_MAX 3
+
+/* Where a machine is plugged in. */
+struct port {
+    unsigned link;
+    unsigned at_switch; /* 0 or 1. */
+    struct mac mac;
+
+    /* Set by faults. */
+    bool is_unplugged;
+    bool drops_received;
+    bool drops_sent;
+};
+
+struct host {
+    const char *name;
+    unsigned number; /* The last byte of its addresses. */
+    struct port port;
+    const struct node *entries[ADDRESSES_MAX]; /* NULL: it has none. */
+};
+
+struct wire {
+    struct port ports[NODES_MAX];
+    struct host hosts[HOSTS_MAX]; /* The router, the machine of the backends, and a client. */
+    unsigned n_hosts;
+
+    /* Set by faults. */
+    bool is_cut_from[2]; /* No frame passes from that switch to the other one. */
+    unsigned lost_percent;
+    unsigned late_percent;
+    unsigned repeated_percent;
+};
+extern struct wire wires[LINKS_MAX];
+
+void wire_reset(void);
+
+static inline struct port *wire_port(const struct node *node, unsigned link)
+{
+    return &wires[link].ports[node->index];
+}
+
+/* Interfaces count from 2, after the loopback. */
+static inline int wire_interface(unsigned link)
+{
+    return (int)link + 2;
+}
+
+/* True: frames pass between A and B in both directions. */
+bool wire_connects(const struct port *a, const struct port *b);
+
+/* Returns when the next frame arrives, or NEVER. */
+uint64_t wire_due_ms(void);
+
+/* Passes on the frames that are due. */
+void wire_deliver(void);
+
+/* Lets the hosts ask for the addresses that they lack. Call it once a second. */
+void wire_ask(void);
+
+#endif
