@@ -7,11 +7,6 @@
 #include "rules/ties.h"
 #include "rules/traffic_body.h"
 
-#define LEASE_FRESH_MS   FAILOVER_SILENT_MS
-#define LEASE_FAILING_MS 3000  /* For a holder that says on the link that its clients fail. */
-#define LEASE_STEADY_MS  10000 /* Until addresses return to a member that they prefer. */
-#define LEASE_EXPIRY_MS  15000 /* Without evidence from the link. */
-
 /* A member's last lease at this leader. */
 struct lease_slot {
     int64_t member_id;

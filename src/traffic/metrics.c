@@ -49,7 +49,7 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
     bool is_complete = true;
 
     prometheus_single(&out, "lbtraffic_held_addresses", PROMETHEUS_GAUGE,
-                      "Listen addresses for which this node answers.", sites->n_answered);
+                      "Listen addresses for which this node answers.", sites_count_answered(sites));
     prometheus_single(&out, "lbtraffic_offered_addresses", PROMETHEUS_GAUGE,
                       "Listen addresses that this node offers to its routing daemon.",
                       sites->offerings.n_offered);

@@ -51,7 +51,7 @@ static void write_refused(const struct sites *sites, struct json_writer *w)
 
 static size_t count_answered(const struct sites *sites)
 {
-    return sites->n_answered - sites->n_borrowed +
+    return sites_count_answered(sites) - witness_count_served(&sites->witness) +
            witness_count_yielded(&sites->witness, sites->link);
 }
 

@@ -132,7 +132,7 @@ static void serve(struct run *run)
     run->prepare.data = run;
     uv_prepare_start(&run->prepare, on_prepare);
     log_event(LOG_LEVEL_INFO, "daemon", "Serving",
-              LOG_INTEGER("adopted_addresses", run->sites.n_answered));
+              LOG_INTEGER("adopted_addresses", sites_count_answered(&run->sites)));
     sd_notify(0, "READY=1");
     uv_run(&run->loop, UV_RUN_DEFAULT);
 }

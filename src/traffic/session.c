@@ -2,14 +2,13 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "rules/failover.h"
 #include "traffic/reports.h"
 
 #include <sys/param.h>
 
-#define LEASE_INTERVAL_MS 200
-#define CONFIRMED_MS      800
 /* Short, so that a new leader gets a fresh lease instead of one that has waited for the old one. */
-#define LEASE_TIMEOUT_MS 200
+#define LEASE_TIMEOUT_MS LEASE_INTERVAL_MS
 
 #define HEALTH_TIMEOUT_MS 5000
 #define HEALTH_PAUSE_MS   50 /* Between batches, so that transitions gather. */
@@ -119,7 +118,7 @@ static void on_lease_done(void *data, const json_t *metadata)
     }
     /* An earlier one isn't replaced, or a watch that is always a little behind would reach none. */
     if (session->confirms_until_us <= clock_monotonic_us()) {
-        session->confirms_until_us = after_ms(session->lease.sent_us, CONFIRMED_MS);
+        session->confirms_until_us = after_ms(session->lease.sent_us, LEASE_FRESH_MS);
         session->confirms_revision = json_integer_value(json_object_get(metadata, "revision"));
     }
 }

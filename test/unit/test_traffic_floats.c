@@ -101,7 +101,7 @@ static void test_a_new_address_waits_for_a_success(void **state)
     assert_lease_has(NO_REFUSAL);
     assert_lease_has("'answered':1,");
     put("address", NULL);
-    deliver("unprobe " OWN "\nremove " VIP "\n" RELEASE TAKE_OFF "commit\n");
+    deliver("unprobe " OWN "\n" RELEASE "remove " VIP "\n" TAKE_OFF "commit\n");
 }
 
 static void test_the_holder_keeps_it_while_its_service_fails(void **state)

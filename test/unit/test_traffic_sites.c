@@ -67,7 +67,7 @@ static void test_an_address_is_answered_after_the_kernel_has_its_rules(void **st
     network("lan", "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28','parent':'eth1'}");
     deliver("set " VIP "\nanswer " VIP " eth1\ncommit\n");
     put("holder", THEIRS);
-    deliver("pass " VIP "\nrelease " VIP "\ncommit\nobserve 2 " VIP "\n");
+    deliver("release " VIP "\npass " VIP "\ncommit\nobserve 2 " VIP "\n");
     put("load-balancer", NULL);
     deliver("remove " VIP "\ncommit\nobserve 2 no more\n");
     assert_int_equal(sites.table.n_entries, 0);
@@ -239,7 +239,7 @@ static void start_and_yield(void)
     start_as(MINE, PLAIN);
     yield_to(0, "pass " VIP "\ncommit\nobserve " SUCCESSOR " " VIP " anew\n");
     finish_commit(NULL, "");
-    assert_int_equal(sites.n_answered, 0);
+    assert_int_equal(sites_count_answered(&sites), 0);
 }
 
 static void test_a_yielded_address_returns_with_a_confirmation(void **state)
@@ -285,7 +285,7 @@ static void test_a_yielded_address_follows_its_successor(void **state)
 #define QUICK_LAN                                                                                  \
     "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28','traffic.failover_ms':'120'}"
 #define TRANSLATE "translate " VIP "\ncommit\n"
-#define PASS      "pass " VIP "\nrelease " VIP "\ncommit\n"
+#define PASS      "release " VIP "\npass " VIP "\ncommit\n"
 
 /* Of a machine that has answered in every way until MS ago. */
 static void stand_in(void)
@@ -466,7 +466,7 @@ static void test_a_tied_address_follows_from_a_link_that_works(void **state)
     finish_commit(NULL, "at once pulled stand in " GATEWAY " eth1\n");
 
     yield_to(2, NULL);
-    tick(gone_for(0), "pass " GATEWAY "\nrelease " GATEWAY "\ncommit\n");
+    tick(gone_for(0), "release " GATEWAY "\npass " GATEWAY "\ncommit\n");
 }
 
 static void test_a_restarted_stand_in_goes_on(void **state)
@@ -570,7 +570,7 @@ static void test_bad_records_stop_no_other_and_held_ones_are_reported_first(void
     line("load-balancer", "lan", "no address", PLAIN);
     deliver("");
     assert_int_equal(sites.n_refused, 300);
-    assert_int_equal(sites.n_answered, 1);
+    assert_int_equal(sites_count_answered(&sites), 1);
     reports_write_lease(&sites, "stopping", &body);
     for (const char *i = buffer_string(&body); (i = strstr(i, "reason")) != NULL; i++) {
         n++;
@@ -602,7 +602,7 @@ static void test_an_ovn_network_is_served_only_on_request(void **state)
     /* A lan network with the same address precedes it. */
     network("lan", LAN);
     put("load-balancer", PLAIN);
-    deliver("set " VIP "\npass " VIP "\nrelease " VIP "\ncommit\n");
+    deliver("release " VIP "\nset " VIP "\npass " VIP "\ncommit\n");
     network("lan", NULL);
     put("load-balancer", NULL);
     deliver("set " VIP "\ntranslate " VIP "\ncommit\n");

@@ -140,6 +140,7 @@ void yield_to(uint64_t member_id, const char *transcript)
 {
     const struct frame frame = frame_from(member_id, WEIGHT_STAND_IN);
 
+    assert_true(world_release(&frame.address));
     world.link.on_yielded(&sites, &frame);
     expect(transcript);
 }

@@ -383,11 +383,43 @@ uint64_t link_get_heard_us(const struct link *link, uint64_t member_id)
     return world.heard_us;
 }
 
+/* NULL: no place has ADDRESS. */
+static struct held *find_held(const struct ip *address)
+{
+    for (size_t i = 0; i < sizeof world.held / sizeof *world.held; i++) {
+        if (memcmp(&world.held[i].address, address, sizeof *address) == 0) {
+            return &world.held[i];
+        }
+    }
+    return NULL;
+}
+
+bool world_release(const struct ip *address)
+{
+    struct held *held = find_held(address);
+
+    if (held != NULL) {
+        *held = (struct held){0};
+    }
+    return held != NULL;
+}
+
+/* The transcript has only the calls that change something. */
 int link_hold(struct link *link, const struct ip *address, const char *parent,
               struct claim_terms terms, struct error *error)
 {
+    struct held *held = find_held(address);
+
     (void)link;
     (void)error;
+    if (held != NULL && held->is_stand_in == terms.is_stand_in &&
+        strcmp(held->parent, parent == NULL ? "" : parent) == 0) {
+        return ERROR_NONE;
+    }
+    held = held != NULL ? held : find_held(&(struct ip){0});
+    assert_non_null(held);
+    *held = (struct held){.address = *address, .is_stand_in = terms.is_stand_in};
+    snprintf(held->parent, sizeof held->parent, "%s", parent == NULL ? "" : parent);
     buffer_append_string(&world.transcript, terms.is_urgent ? "at once " : "");
     buffer_append_string(&world.transcript, terms.is_pulled ? "pulled " : "");
     return note(terms.is_stand_in ? "stand in" : "answer", address, parent);
@@ -396,7 +428,9 @@ int link_hold(struct link *link, const struct ip *address, const char *parent,
 void link_release(struct link *link, const struct ip *address)
 {
     (void)link;
-    note("release", address, NULL);
+    if (world_release(address)) {
+        note("release", address, NULL);
+    }
 }
 
 void link_confirm(struct link *link, uint64_t until_us)

@@ -35,6 +35,11 @@ struct traffic_world {
     struct buffer transcript;
     struct forwarding_options forwarding; /* The test calls the callbacks. */
     struct link_options link;
+    struct held {
+        struct ip address; /* The family 0: the place is free. */
+        char parent[ROUTE_PARENT_SIZE];
+        bool is_stand_in;
+    } held[8]; /* By the link. */
     struct speaker speaker;
     struct pinged *pinged; /* A list of all that were observed. */
     enum offer_rank rank;  /* Of the latest offer. */
@@ -53,5 +58,8 @@ void world_survey(const uint8_t *ways, size_t n_ways);
 
 /* Gives each subscriber of TARGET the status, and the outcome that follows from REASON. */
 void world_probe(const char *target, enum check_status status, const char *reason);
+
+/* The link forgets ADDRESS. False: it hasn't held it. */
+bool world_release(const struct ip *address);
 
 #endif

@@ -156,8 +156,9 @@ static const struct service *choose_service(const struct examination *e, const s
         return NULL;
     }
     if (e->options.kind == EXAMINATION_CHECK) {
-        return site->is_answered || (e->is_routed && site->is_held) ? site_service(site, record)
-                                                                    : NULL;
+        return site_is_answered(site) || (e->is_routed && site->is_held)
+                   ? site_service(site, record)
+                   : NULL;
     }
     link = site->findings.topics[FINDING_LINK];
     return site->is_held || !lookup_has_link(&e->lookup) ||
@@ -215,7 +216,7 @@ static int probe_floating(struct examination *e, const struct site *site,
                           const struct catalog_record *record, struct error *error)
 {
     const struct own_service *service = &site->floating->service;
-    bool visits = e->options.kind == EXAMINATION_VISIT && !site->is_answered &&
+    bool visits = e->options.kind == EXAMINATION_VISIT && !site_is_answered(site) &&
                   !passage_lacks_route(e->options.sites->passage, &site->address);
     const struct ip *own = &service->check.address;
     struct check_settings settings;
@@ -258,7 +259,7 @@ int examination_start(const struct examination_options *options,
     e->announced = e->is_routed && offering_get_obstacle(site, &remedy) == NULL;
     e->options.kind = e->is_routed ? EXAMINATION_CHECK : options->kind;
     e->was_ready = site != NULL && site_attracts(site);
-    e->stood_in = site != NULL && site->is_borrowed;
+    e->stood_in = site != NULL && site_stands_in(site) && site_is_answered(site);
     e->is_floating = record != NULL && record->is_floating;
     e->started_us = clock_monotonic_us();
     e->n_pending = 1;

@@ -111,10 +111,10 @@ static void write_link(struct json_writer *w, const struct site *site, const str
             fault);
     } else if (site->offering.is_routed) {
         write_offer(&step, site);
-    } else if (!site->is_answered && !has_conflict) {
+    } else if (!site_is_answered(site) && !has_conflict) {
         say(&step, FAILED, "Correct what the other steps name",
             "It doesn't answer for the address");
-    } else if (site->is_answered) {
+    } else if (site_is_answered(site)) {
         say(&step, OK, NULL, "It answers for the address on %s, with %s", lookup->interface,
             lookup->own_mac);
     }
@@ -201,7 +201,7 @@ static const struct site *find_held(struct json_writer *w, const struct sites *s
 
     *ret_fault = NULL;
     if (catalog_find(&sites->catalog, address, &route) == NULL || site == NULL ||
-        !(site->is_assigned || site->succession.stands_in || site->offering.is_routed)) {
+        !(site->is_assigned || site_stands_in(site) || site->offering.is_routed)) {
         say(&(struct step){w, "holder", NULL}, FAILED, "See `lbctl status`",
             "Its lbtrafficd doesn't know that it holds the address");
         return NULL;
@@ -566,7 +566,8 @@ void steps_write_floating_visit(struct json_writer *w, const struct sites *sites
 {
     const struct site *site = sites_find(sites, address);
 
-    if (site == NULL || site->floating == NULL || site->is_answered || !lookup_has_link(lookup)) {
+    if (site == NULL || site->floating == NULL || site_is_answered(site) ||
+        !lookup_has_link(lookup)) {
         say(&(struct step){w, "connection", NULL}, UNKNOWN, "See `lbctl status`",
             "It can't be a client: it lacks a working link, or has the address");
         return;

@@ -255,7 +255,7 @@ void floats_update(struct site *site, const struct route *route)
     const struct interface *found = find_interface(site, route);
     int index = found == NULL ? 0 : found->index;
 
-    set_interface(floating, site->is_answered ? index : 0);
+    set_interface(floating, site_is_answered(site) ? index : 0);
     floating->offers_on = fails(floating) && site->clearance.usage == USAGE_SERVED ? index : 0;
     report(site);
 }

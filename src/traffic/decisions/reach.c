@@ -1,13 +1,15 @@
 #include "traffic/decisions/reach.h"
 
+#include "rules/failover.h"
+
 #include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
-/* The leader takes no lease for fresh that is as old. So by then it knows what the other nodes have
- * made of the stored health, or of a fault that all of them have. */
-#define NOTICE_US UINT64_C(1000000)
+/* By then the leader knows what the other nodes have made of the stored health, or of a fault that all
+ * of them have. */
+#define NOTICE_US (FAILOVER_NOTICE_MS * UINT64_C(1000))
 
 /* After the second loss in a row; then four times as long each time. */
 #define BARRED_US        UINT64_C(5000000)

@@ -125,13 +125,22 @@ void site_set_kernel_refusal(struct site *site, const char *reason)
     }
 }
 
-void site_note_release(struct site *site)
+static void enter_answering(struct site *site, bool is_in_doubt)
 {
-    site->sites->n_answered--;
-    site->sites->n_borrowed -= site->is_borrowed;
-    site->is_answered = false;
-    site->is_borrowed = false;
-    floats_release(site);
+    if (is_in_doubt) {
+        site_enter(site, SITE_IN_DOUBT, (struct site_cause){.reason = "Another node may have it"});
+    } else if (site->is_assigned) {
+        site_enter(site, SITE_HOLDER, (struct site_cause){.reason = "The store names this node"});
+    } else {
+        site_enter(site, SITE_STAND_IN, (struct site_cause){.reason = "No other node has it"});
+    }
+}
+
+void site_follow_link(struct site *site, bool is_in_doubt)
+{
+    if (site_is_answered(site)) {
+        enter_answering(site, is_in_doubt);
+    }
 }
 
 static bool is_direct(const struct catalog_record *record)
@@ -264,7 +273,7 @@ static int update_rules(struct site *site, const struct facts *facts, struct err
                                     : facts->is_mine && site->clearance.usage == USAGE_SERVED;
     bool is_probed =
         is_held && facts->has_interface &&
-        (site->is_answered || facts->is_routed || facts->record->service->n_checks == 0);
+        (site_is_answered(site) || facts->is_routed || facts->record->service->n_checks == 0);
     int rv = update_health(site, facts->record, is_probed, error);
 
     if (rv == ERROR_NONE && facts->route != NULL) {
@@ -321,35 +330,44 @@ static int update_traced(struct site *site, const struct facts *facts, struct er
                                 : forwarding_set(sites->forwarding, site->traced, version, error);
 }
 
-/* Answers for SITE on the link of ROUTE. NULL: doesn't answer. */
-static int update_link(struct site *site, const struct route *route, struct error *error)
+static int answer(struct site *site, const struct route *route, struct error *error)
 {
     struct sites *sites = site->sites;
-    const struct claim_terms terms = {.is_stand_in = site->succession.stands_in,
+    const struct claim_terms terms = {.is_stand_in = !site->is_assigned,
                                       .is_announced = !sites->catalog.is_loaded,
                                       .is_urgent = site->succession.is_urgent,
                                       .is_pulled = site->succession.is_pulled};
+    int rv = link_hold(sites->link, &site->address, route_parent(route), terms, error);
 
-    if (route == NULL) {
-        if (site->is_answered) {
-            log_site(LOG_LEVEL_DEBUG, "Releasing an address", site, NULL);
-            link_release(sites->link, &site->address);
-            site_note_release(site);
-        }
+    if (rv == ERROR_NONE) {
+        enter_answering(site, link_is_in_doubt(sites->link, &site->address));
+    }
+    return rv;
+}
+
+static bool is_ready(const struct site *site, const struct facts *facts)
+{
+    if (facts->is_floating) {
+        return site->clearance.usage == USAGE_SERVED && floats_is_ready(site);
+    }
+    return site->is_held && site->commit == 0 && (site_is_answered(site) || !site->awaits_flows);
+}
+
+/* Chooses among the states in which the node should have the address. */
+static int update_wanted(struct site *site, const struct facts *facts, struct error *error)
+{
+    const char *failure = site->sites->failure;
+
+    if (facts->refusal != NULL || failure[0] != '\0') {
+        site_enter(
+            site, SITE_FAULT,
+            (struct site_cause){.reason = facts->refusal != NULL ? facts->refusal : failure});
         return ERROR_NONE;
     }
-    if (!site->is_answered) {
-        log_site(LOG_LEVEL_DEBUG, "Holding an address", site, NULL);
-        site->is_answered = true;
-        sites->n_answered++;
-    } else if (strcmp(site->parent, route->parent) == 0 && site->is_borrowed == terms.is_stand_in) {
-        return ERROR_NONE;
+    if (site->state == SITE_FAULT || !is_ready(site, facts)) {
+        site_enter(site, SITE_PROBING, (struct site_cause){.reason = "This node can serve it"});
     }
-    sites->n_borrowed -= site->is_borrowed;
-    sites->n_borrowed += terms.is_stand_in;
-    site->is_borrowed = terms.is_stand_in;
-    memcpy(site->parent, route->parent, sizeof site->parent);
-    return link_hold(sites->link, &site->address, route_parent(route), terms, error);
+    return is_ready(site, facts) ? answer(site, facts->route, error) : ERROR_NONE;
 }
 
 static void update_refusal(struct site *site, const struct facts *facts)
@@ -375,20 +393,16 @@ static void update_succession(struct site *site, struct facts *facts)
 {
     struct sites *sites = site->sites;
     bool can_serve = facts->is_valid && facts->refusal == NULL && sites->failure[0] == '\0';
-    bool is_yielded;
 
     ties_set(site, facts->record == NULL ? NULL : &facts->record->with);
-    facts->is_mine = succession_follow(site, facts->is_routed ? NULL : facts->record,
-                                       facts->is_assigned, can_serve);
-    is_yielded = facts->is_assigned && !facts->is_mine;
-    enqueue(&sites->yielded, &site->in_yielded, is_yielded);
-    sites->n_yielded -= site->findings.is_yielded;
-    sites->n_yielded += is_yielded;
-    site->findings.is_yielded = is_yielded;
-    site->findings.stands_in = site->succession.stands_in;
+    succession_follow(site, facts->is_routed ? NULL : facts->record,
+                      facts->is_assigned && !facts->is_routed, can_serve);
     sites->n_assigned -= site->is_assigned;
     sites->n_assigned += facts->is_assigned;
     site->is_assigned = facts->is_assigned;
+    facts->is_mine = facts->is_routed ? facts->is_assigned : site_is_wanted(site);
+    site->findings.is_yielded = site->state == SITE_YIELDED;
+    site->findings.stands_in = site_stands_in(site);
 }
 
 static int update_reach(struct site *site, const struct facts *facts, struct error *error)
@@ -442,23 +456,13 @@ static void update_awaited_flows(struct site *site, const struct facts *facts)
     site->awaits_flows = is_direct && site->sites->lacks_flows;
 }
 
-static bool is_ready(const struct site *site, const struct facts *facts)
-{
-    if (facts->is_floating) {
-        return facts->is_mine && site->clearance.usage == USAGE_SERVED && floats_is_ready(site);
-    }
-    return !facts->is_routed && site->is_held && site->commit == 0 &&
-           (site->is_answered || !site->awaits_flows);
-}
-
 int site_update(struct site *site, struct error *error)
 {
     struct sites *sites = site->sites;
     struct facts facts = gather(sites, site);
-    bool was_answered = site->is_answered;
+    bool was_answered = site_is_answered(site);
     bool had_rules = site->health != NULL;
     const struct service *held;
-    bool is_answered;
     int rv = update_floating(site, &facts, error);
 
     if (rv != ERROR_NONE) {
@@ -472,8 +476,9 @@ int site_update(struct site *site, struct error *error)
     }
     rv = rv != ERROR_NONE ? rv : update_traced(site, &facts, error);
     update_awaited_flows(site, &facts);
-    is_answered = is_ready(site, &facts) && facts.refusal == NULL && sites->failure[0] == '\0';
-    rv = rv != ERROR_NONE ? rv : update_link(site, is_answered ? facts.route : NULL, error);
+    if (rv == ERROR_NONE && site_is_wanted(site)) {
+        rv = update_wanted(site, &facts, error);
+    }
     rv = rv != ERROR_NONE
              ? rv
              : succession_watch(
@@ -491,9 +496,6 @@ int site_update(struct site *site, struct error *error)
     if (facts.is_floating) {
         floats_update(site, facts.is_mine && facts.has_interface ? facts.route : NULL);
     }
-    sites->n_missing -= site->is_missing;
-    site->is_missing = facts.is_mine && !facts.is_routed && !site->is_answered;
-    sites->n_missing += site->is_missing;
     assert(!site->is_held || site->health != NULL);
     held = site->is_held ? site->health->service : NULL;
     open_ports_check(&sites->findings, &site->findings, held);
@@ -513,7 +515,7 @@ int site_update(struct site *site, struct error *error)
                 site->health->prober != NULL && health_differs(site->health, facts.record));
     if (facts.record == NULL) {
         site_remove(site);
-    } else if (site->is_answered != was_answered && held != NULL && held->n_checks > 0) {
+    } else if (site_is_answered(site) != was_answered && held != NULL && held->n_checks > 0) {
         sites_mark(site); /* To start or stop its probes. */
     }
     return rv;
@@ -526,7 +528,10 @@ int site_resume(struct site *site, struct error *error)
     int rv;
 
     memcpy(route.parent, site->parent, sizeof route.parent);
+    site->is_assigned = true;
+    sites->n_assigned++;
+    site_enter(site, SITE_PROBING, (struct site_cause){.reason = "An earlier run has held it"});
     rv = clearance_update(&site->clearance, sites->link, &route, &sites->findings, &site->findings,
                           error);
-    return rv != ERROR_NONE ? rv : update_link(site, &route, error);
+    return rv != ERROR_NONE ? rv : answer(site, &route, error);
 }

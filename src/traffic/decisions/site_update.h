@@ -17,8 +17,8 @@ MUST_CHECK int site_resume(struct site *site, struct error *error);
 /* Removes SITE if it has no record. May mark it again. ERROR_NO_MEMORY. */
 MUST_CHECK int site_update(struct site *site, struct error *error);
 
-/* The link no longer answers for SITE. */
-void site_note_release(struct site *site);
+/* For on_doubt() of the link. */
+void site_follow_link(struct site *site, bool is_in_doubt);
 
 /* REASON is copied. NULL: the kernel has taken the rules. */
 void site_set_kernel_refusal(struct site *site, const char *reason);

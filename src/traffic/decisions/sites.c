@@ -169,11 +169,15 @@ static void on_yielded(void *data, const struct frame *frame)
     struct sites *sites = data;
     struct site *site = sites_find(sites, &frame->address);
 
-    assert(site != NULL && site->is_answered);
-    site_note_release(site);
+    assert(site != NULL && site_is_answered(site));
     forwarding_doubt_adopted(sites->forwarding);
     succession_on_yielded(site, frame);
     sites_mark(site);
+}
+
+static void on_doubt(void *data, const struct ip *address, bool is_in_doubt)
+{
+    site_follow_link(sites_find(data, address), is_in_doubt);
 }
 
 static void on_guarded(void *data, const struct ip *address)
@@ -203,16 +207,12 @@ static void on_usage(void *data, const struct frame *frame)
         return;
     }
     if (frame->kind == FRAME_CLAIM && !frame->is_private && floats_is_offered(site)) {
-        if (site->is_answered) {
-            link_release(site->sites->link, &site->address);
-            site_note_release(site);
-        }
         succession_on_offer_taken(site, frame);
         sites_mark(site);
     } else if (succession_on_usage(site, frame)) {
         sites_mark(site);
     }
-    if (!site->is_answered && (!site->is_assigned || site->succession.successor != 0)) {
+    if (!site_is_answered(site) && (!site->is_assigned || site->state == SITE_YIELDED)) {
         site->clearance.usage = frame->kind == FRAME_CLAIM ? USAGE_SERVED : USAGE_BLOCKED;
     }
 }
@@ -291,11 +291,13 @@ static int update_marked(struct sites *sites, struct error *error)
 
 static void update_speaker(const struct sites *sites)
 {
+    const size_t *counts = sites->states.counts;
     const struct speaker speaker = {
         .history = sites->catalog.history,
         .member_id = sites->member_id,
         .revision = (uint64_t)sites->catalog.revision,
-        .is_failing = sites->n_missing > 0 || findings_fail_clients(&sites->findings),
+        .is_failing = counts[SITE_FAULT] + counts[SITE_PROBING] > 0 ||
+                      findings_fail_clients(&sites->findings),
         .is_willing = sites_is_willing(sites),
         .is_stopping = sites->is_stopping,
     };
@@ -338,12 +340,12 @@ int sites_settle(struct sites *sites, struct error *error)
     if (sites->needs_commit) {
         commit(sites);
     }
-    if (sites->n_answered != sites->n_logged) {
+    if (sites_count_answered(sites) != sites->n_logged) {
         sites->has_news = true;
         log_event(LOG_LEVEL_INFO, "traffic", "Holding addresses",
-                  LOG_INTEGER("addresses", sites->n_answered),
+                  LOG_INTEGER("addresses", sites_count_answered(sites)),
                   LOG_INTEGER("before", sites->n_logged));
-        sites->n_logged = sites->n_answered;
+        sites->n_logged = sites_count_answered(sites);
     }
     update_speaker(sites);
     return witness_settle(&sites->witness, sites->link, error);
@@ -407,6 +409,7 @@ int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error)
                                       .data = sites,
                                       .on_interfaces = on_interfaces,
                                       .on_yielded = on_yielded,
+                                      .on_doubt = on_doubt,
                                       .on_guarded = on_guarded,
                                       .on_usage = on_usage,
                                       .on_silence = on_silence,
@@ -443,7 +446,7 @@ int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error)
          site = sites_next(sites, site)) {
         rv = site->offering.is_routed ? ERROR_NONE : site_resume(site, error);
     }
-    sites->n_logged = sites->n_answered;
+    sites->n_logged = sites_count_answered(sites);
     return rv;
 }
 

@@ -15,6 +15,7 @@
 #include "traffic/decisions/offering.h"
 #include "traffic/decisions/reach.h"
 #include "traffic/decisions/routes.h"
+#include "traffic/decisions/state.h"
 #include "traffic/decisions/succession.h"
 #include "traffic/decisions/ties.h"
 #include "traffic/decisions/witness.h"
@@ -26,6 +27,7 @@ struct site {
     struct hash_entry entry;
     struct sites *sites;
     struct ip address;
+    enum site_state state; /* Only site_enter() changes it. */
 
     /* What is known, besides the catalog. */
     bool is_adopted;       /* An earlier run held it. Only until the member's id is known. */
@@ -46,10 +48,7 @@ struct site {
     bool is_held;           /* The kernel was told to translate its packets. */
     bool are_rules_stale;
     bool is_direct;                 /* It counts in N_DIRECT. */
-    bool is_answered;               /* On the link, */
-    char parent[ROUTE_PARENT_SIZE]; /* with this parent, */
-    bool is_borrowed;               /* and in place of its holder. */
-    bool is_missing;                /* The node should answer, and doesn't. */
+    char parent[ROUTE_PARENT_SIZE]; /* With which an earlier run has held it. */
     bool is_refused_by_check; /* REFUSAL comes from the check of a floating address' service. */
     char *refusal;            /* Why this node can't serve it. */
     struct offering offering;
@@ -77,6 +76,7 @@ struct sites {
     struct survey *survey;
     struct passage *passage;
     struct routes routes;
+    struct site_states states;
     struct witness witness;
     struct successions successions;
     struct floats floats;
@@ -85,11 +85,7 @@ struct sites {
     bool has_committed;               /* The kernel has taken or refused the first commit. */
     char failure[ERROR_MESSAGE_SIZE]; /* Why it refuses the table; "": it doesn't. */
     size_t n_assigned;
-    size_t n_answered;
-    size_t n_logged;   /* N_ANSWERED as the log has last said it. */
-    size_t n_borrowed; /* Of the answered ones. */
-    size_t n_yielded;  /* Of the assigned ones. */
-    size_t n_missing;
+    size_t n_logged;  /* sites_count_answered() as the log has last said it. */
     size_t n_refused; /* Without those that only a check refuses. */
     size_t n_direct;  /* Their records have direct return. */
     size_t n_tied;    /* Their records have traffic.with. */
@@ -112,7 +108,7 @@ struct sites {
     bool has_news;        /* The next lease differs from the last. */
     struct queue refused; /* Those that have a refusal. */
     struct queue reports; /* Their health differs from the stored one. */
-    struct queue yielded; /* They are assigned to this node, and have a successor. */
+    struct queue yielded; /* Those with the state SITE_YIELDED. */
 
     /* Private. */
     uv_loop_t *loop;
@@ -169,15 +165,39 @@ static inline void sites_mark(struct site *site)
     }
 }
 
+/* True: this node should have the address of SITE on its link. */
+static inline bool site_is_wanted(const struct site *site)
+{
+    return site->state >= SITE_FAULT;
+}
+
+static inline bool site_is_answered(const struct site *site)
+{
+    return site->state >= SITE_IN_DOUBT;
+}
+
+/* True: it should have it in place of the holder, whether it answers yet or not. */
+static inline bool site_stands_in(const struct site *site)
+{
+    return site_is_wanted(site) && !site->is_assigned;
+}
+
+static inline size_t sites_count_answered(const struct sites *sites)
+{
+    const size_t *counts = sites->states.counts;
+
+    return counts[SITE_IN_DOUBT] + counts[SITE_HOLDER] + counts[SITE_STAND_IN];
+}
+
 /* True: the node means clients of SITE to come here, by ARP or by BGP. */
 static inline bool site_attracts(const struct site *site)
 {
-    return site->is_answered || site->offering.rank != OFFER_NONE;
+    return site_is_answered(site) || site->offering.rank != OFFER_NONE;
 }
 
 static inline bool sites_attract(const struct sites *sites)
 {
-    return sites->n_answered > 0 || sites->offerings.n_offered > 0;
+    return sites_count_answered(sites) > 0 || sites->offerings.n_offered > 0;
 }
 
 /* True: this node would stand in for a holder. */

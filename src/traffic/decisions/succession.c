@@ -1,7 +1,6 @@
 #include "traffic/decisions/succession.h"
 
 #include "base/clock.h"
-#include "base/log.h"
 #include "rules/failover.h"
 #include "traffic/decisions/sites.h"
 
@@ -9,22 +8,14 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-/* For each daemon that comes before this one. That may need a probe and its challenges. */
-#define TURN_MS 500
-
-/* After this silence of a holder, a node that isn't lonely has had an answer from somebody else. */
-#define PULL_AFTER_MS 3000
-
 /* A confirmed holder waits this long for the leader to give the next address to its stand-in. */
 #define HAND_OVER_US UINT64_C(3000000)
-
-#define LOGGED_MAX    200 /* Moves in the next time. Further ones have the level debug. */
-#define LOG_PERIOD_US UINT64_C(10000000)
 
 enum takeover succession_judge(const struct silence *silence, unsigned failover_ms, bool is_unfit)
 {
     const struct line *line = &silence->line;
-    uint64_t wait_ms = TURN_MS * (uint64_t)(line->n_before + (is_unfit ? line->n_others : 0));
+    uint64_t wait_ms =
+        FAILOVER_TURN_MS * (uint64_t)(line->n_before + (is_unfit ? line->n_others : 0));
     /* Release 0.2.0 doesn't say that it stops. One that wasn't heard may have said it. */
     bool may_restart = !silence->is_private || silence->speaker.is_stopping;
 
@@ -37,80 +28,84 @@ enum takeover succession_judge(const struct silence *silence, unsigned failover_
                : TAKEOVER_NONE;
 }
 
-/* Logs that SITE has moved from or to the machine with ID. */
-static void log_move(const struct site *site, const char *message, const char *key, uint64_t id,
-                     const char *reason)
+/* Changes the state, and forgets how the node came to the former one. */
+static void restart(struct site *site, enum site_state state, struct site_cause cause)
 {
-    struct successions *all = &site->sites->successions;
-    const char *name = catalog_find_member(&site->sites->catalog, id);
-    uint64_t now_us = clock_monotonic_us();
-    char address[IP_TEXT_SIZE];
-    char text[32];
-
-    if (all->n_logged == 0 || now_us - all->log_period_us >= LOG_PERIOD_US) {
-        all->log_period_us = now_us;
-        all->n_logged = 0;
-    }
-    all->n_logged++;
-    if (witness_is_member(id)) {
-        snprintf(text, sizeof text, "member %" PRIu64, id);
-    } else {
-        struct mac mac;
-
-        for (size_t i = 0; i < MAC_SIZE; i++) {
-            mac.bytes[i] = (uint8_t)(id >> 8 * (MAC_SIZE - 1 - i));
-        }
-        mac_format(&mac, text);
-    }
-    ip_format(&site->address, address);
-    log_event(all->n_logged <= LOGGED_MAX ? LOG_LEVEL_WARNING : LOG_LEVEL_DEBUG, "traffic", message,
-              LOG_TEXT("address", address), LOG_TEXT(key, name != NULL ? name : text),
-              LOG_TEXT("reason", reason));
+    site->succession = (struct succession){.holder = site->succession.holder};
+    site_enter(site, state, cause);
 }
 
-static void give_way(struct site *site, uint64_t successor)
+/* The node wants the address that the machine with PEER_ID has had. */
+static void take_from(struct site *site, uint64_t peer_id, const char *reason)
+{
+    restart(site, SITE_PROBING,
+            (struct site_cause){reason,
+                                site->is_assigned ? "Taking a yielded address back"
+                                                  : "Standing in for an address",
+                                "from", peer_id});
+    site->sites->has_news = true;
+    sites_mark(site);
+}
+
+static void note_successor(struct site *site, uint64_t successor)
 {
     site->succession = (struct succession){
         .holder = site->succession.holder, .successor = successor, .has_spoken = true};
 }
 
-static void stop_standing_in(struct site *site, const char *reason)
+/* The sender of FRAME has the address now. */
+static void yield(struct site *site, const struct frame *frame, const char *reason)
 {
-    log_move(site, "No longer standing in for an address", "holder", site->succession.holder,
-             reason);
-    site->succession = (struct succession){.holder = site->succession.holder};
+    site_enter(site, site->is_assigned ? SITE_YIELDED : SITE_BACKUP,
+               (struct site_cause){reason, "Yielding an address to another machine", "to",
+                                   witness_id_of(frame)});
+    note_successor(site, witness_id_of(frame));
 }
 
-bool succession_follow(struct site *site, const struct catalog_record *record, bool is_assigned,
+static void stop_standing_in(struct site *site, const char *reason)
+{
+    restart(site, SITE_BACKUP,
+            (struct site_cause){reason, "No longer standing in for an address", "holder",
+                                site->succession.holder});
+}
+
+void succession_follow(struct site *site, const struct catalog_record *record, bool is_assigned,
                        bool can_serve)
 {
     struct succession *s = &site->succession;
     uint64_t holder = record == NULL ? 0 : record->holder;
+    bool stands_in = site_stands_in(site) && !is_assigned && holder != 0;
 
     /* What was yielded before the records came stays so. */
     if (holder != s->holder && s->holder != 0) {
-        if (s->stands_in && !is_assigned && holder != 0) {
+        if (stands_in) {
             stop_standing_in(site, "The leader has given it to another member");
         }
+        stands_in = false;
         *s = (struct succession){0};
     }
     s->holder = holder;
     /* An earlier run may have stood in. If not, the holder meets the challenges. */
     if (site->is_adopted && site->sites->member_id != 0) {
         site->is_adopted = false;
-        s->stands_in = site->is_answered && !is_assigned && holder != 0;
-    }
-    if (s->stands_in && !can_serve) {
-        stop_standing_in(site, "This node can't serve it any more");
+        stands_in = site_is_answered(site) && !is_assigned && holder != 0;
     }
     /* A machine without a known id may be the holder. */
     if (s->successor == holder || (!is_assigned && !witness_is_member(s->successor))) {
         s->successor = 0;
     }
-    s->stands_in &= !is_assigned;
-    s->is_pulled &= s->stands_in;
-    s->is_urgent &= !site->is_answered;
-    return s->stands_in || (is_assigned && s->successor == 0);
+    s->is_pulled &= stands_in;
+    s->is_urgent &= !site_is_answered(site);
+    if (stands_in) {
+        if (!can_serve) {
+            stop_standing_in(site, "This node can't serve it any more");
+        }
+    } else if (!is_assigned) {
+        site_enter(site, holder != 0 ? SITE_BACKUP : SITE_IDLE,
+                   (struct site_cause){.reason = "The store doesn't name this node"});
+    } else if (!site_is_wanted(site) && (site->state != SITE_YIELDED || s->successor == 0)) {
+        restart(site, SITE_PROBING, (struct site_cause){.reason = "The store names this node"});
+    }
 }
 
 int succession_watch(struct site *site, const struct catalog_record *record,
@@ -123,8 +118,8 @@ int succession_watch(struct site *site, const struct catalog_record *record,
     struct witness_facts facts;
 
     s->has_spoken = false;
-    if (route == NULL ||
-        (site->is_assigned ? s->successor == 0 : s->holder == 0 || sites->member_id == 0)) {
+    if (route == NULL || (site->is_assigned ? site->state != SITE_YIELDED
+                                            : site->state == SITE_IDLE || sites->member_id == 0)) {
         witness_remove(&sites->witness, &site->witnessed);
         return ERROR_NONE;
     }
@@ -137,8 +132,8 @@ int succession_watch(struct site *site, const struct catalog_record *record,
         .route = *route,
         .is_quick = record->failover_ms < FAILOVER_SILENT_MS,
         .is_floating = record->is_floating,
-        .is_taken = s->stands_in,
-        .is_served = s->stands_in && site->is_answered,
+        .is_taken = site_stands_in(site),
+        .is_served = site_stands_in(site) && site_is_answered(site),
     };
     facts.route.subnet.address = site->address;
     return witness_set(&sites->witness, &site->witnessed, &facts, has_spoken, error);
@@ -165,9 +160,7 @@ static const char *explain_defeat(const struct frame *frame)
 
 void succession_on_yielded(struct site *site, const struct frame *frame)
 {
-    log_move(site, "Yielding an address to another machine", "to", witness_id_of(frame),
-             explain_defeat(frame));
-    give_way(site, witness_id_of(frame));
+    yield(site, frame, explain_defeat(frame));
 }
 
 bool succession_on_usage(struct site *site, const struct frame *frame)
@@ -178,12 +171,12 @@ bool succession_on_usage(struct site *site, const struct frame *frame)
         frame->is_private && frame->kind == FRAME_CLAIM &&
         (frame->weight == WEIGHT_LONELY_STAND_IN || frame->weight == WEIGHT_STAND_IN);
 
-    if (site->is_answered || s->holder == 0) {
+    if (site_is_answered(site) || s->holder == 0) {
         return false;
     }
     /* A holder that is about to answer gives way only to a stand-in that has met its probe. */
-    if (s->stands_in || (site->is_assigned && s->successor == 0)) {
-        if (!s->stands_in && !(is_stand_in && !site->is_held)) {
+    if (site_is_wanted(site)) {
+        if (site->is_assigned && !(is_stand_in && !site->is_held)) {
             return false;
         }
         succession_on_yielded(site, frame);
@@ -193,7 +186,7 @@ bool succession_on_usage(struct site *site, const struct frame *frame)
         id == (s->successor != 0 ? s->successor : s->holder)) {
         return false;
     }
-    give_way(site, id);
+    note_successor(site, id);
     return true;
 }
 
@@ -213,13 +206,13 @@ static struct tie_facts describe(const struct site *site)
     struct tie_facts facts = {
         .is_refused = site->refusal != NULL,
         .is_unfit = is_unfit(&site->findings) || is_unfit(&site->sites->findings.all),
-        .is_taken = site->succession.stands_in && !site->succession.is_pulled,
+        .is_taken = site_stands_in(site) && !site->succession.is_pulled,
     };
     struct silence silence;
 
     facts.pulls = facts.is_taken && site->sites->n_tied > 0 && group != NULL &&
                   link_get_silence(site->sites->link, group->pinged, &silence) &&
-                  silence.daemon_ms >= PULL_AFTER_MS && !silence.line.is_lonely;
+                  silence.daemon_ms >= FAILOVER_PULL_MS && !silence.line.is_lonely;
     return facts;
 }
 
@@ -233,17 +226,9 @@ static void take(struct site *site, const struct silence *silence, enum takeover
              is_machine ? "That machine has been silent for %" PRIu64 " ms"
                         : "Its lbtrafficd hasn't answered for %" PRIu64 " ms",
              is_machine ? MIN(silence->voice_ms, silence->kernel_ms) : silence->daemon_ms);
-    log_move(site,
-             site->is_assigned ? "Taking a yielded address back" : "Standing in for an address",
-             "from", site->witnessed.group->key.member_id, reason);
-    site->succession = (struct succession){
-        .holder = site->succession.holder,
-        .stands_in = !site->is_assigned,
-        .is_urgent = silence->is_private && silence->line.n_before == 0 &&
-                     (is_machine || silence->voice_ms >= FAILOVER_SILENT_MS),
-    };
-    site->sites->has_news = true;
-    sites_mark(site);
+    take_from(site, site->witnessed.group->key.member_id, reason);
+    site->succession.is_urgent = silence->is_private && silence->line.n_before == 0 &&
+                                 (is_machine || silence->voice_ms >= FAILOVER_SILENT_MS);
 }
 
 /* If several nodes take it, their contest leaves one. */
@@ -253,7 +238,7 @@ void succession_on_offer(struct site *site, const struct frame *frame)
     struct succession *s = &site->succession;
 
     /* Only a node that doesn't have the address watches it. */
-    if (site->floating == NULL || site->witnessed.group == NULL || s->stands_in ||
+    if (site->floating == NULL || site->witnessed.group == NULL || site_is_wanted(site) ||
         site->refusal != NULL || !floats_passes(site) || !sites_is_willing(sites) ||
         frame->speaker.revision > (uint64_t)sites->catalog.revision) {
         return;
@@ -264,23 +249,15 @@ void succession_on_offer(struct site *site, const struct frame *frame)
             return;
         }
     }
-    log_move(site,
-             site->is_assigned ? "Taking a yielded address back" : "Standing in for an address",
-             "from", witness_id_of(frame), "Its service fails the health check");
-    *s = (struct succession){.holder = s->holder,
-                             .stands_in = !site->is_assigned,
-                             .is_urgent = true,
-                             .was_offered = !site->is_assigned};
+    take_from(site, witness_id_of(frame), "Its service fails the health check");
+    s->is_urgent = true;
+    s->was_offered = !site->is_assigned;
     site->clearance.usage = USAGE_SERVED;
-    sites->has_news = true;
-    sites_mark(site);
 }
 
 void succession_on_offer_taken(struct site *site, const struct frame *frame)
 {
-    log_move(site, "Yielding an address to another machine", "to", witness_id_of(frame),
-             "The service of this node fails the health check");
-    give_way(site, witness_id_of(frame));
+    yield(site, frame, "The service of this node fails the health check");
 }
 
 /* On a split link the leader knows that both sides live, and the clients may reach both. Old records
@@ -297,7 +274,7 @@ static void consider(struct sites *sites, const struct witness_group *group,
         struct site *site = queue_object(i, struct site, witnessed.in_group);
         struct tie_facts facts = sites->n_tied > 0 ? ties_get(site) : describe(site);
 
-        if (site->succession.stands_in) {
+        if (site_stands_in(site)) {
             if (line->is_split) {
                 stop_standing_in(site, "The link is split, and this side is connected no better");
                 sites_mark(site);
@@ -329,12 +306,9 @@ static void follow_ties(const struct witness_group *group, const struct silence 
         if (s->is_pulled && !facts.is_taken) {
             stop_standing_in(site, "The address to which it is tied has left");
             sites_mark(site);
-        } else if (!s->stands_in && may_pull && facts.pulls && !facts.is_refused) {
-            log_move(site, "Standing in for an address", "from", s->holder,
-                     "This node stands in for an address to which it is tied");
-            *s = (struct succession){
-                .holder = s->holder, .stands_in = true, .is_urgent = true, .is_pulled = true};
-            sites_mark(site);
+        } else if (!site_is_wanted(site) && may_pull && facts.pulls && !facts.is_refused) {
+            take_from(site, s->holder, "This node stands in for an address to which it is tied");
+            s->is_urgent = s->is_pulled = true;
         }
     }
 }
@@ -424,21 +398,21 @@ void succession_confirm(struct sites *sites, uint64_t until_us)
 {
     struct successions *all = &sites->successions;
     uint64_t now_us = clock_monotonic_us();
+    size_t n_yielded = sites->states.counts[SITE_YIELDED];
+    struct queue *following;
 
-    if (now_us >= all->confirmed_until_us || sites->n_yielded != all->n_yielded) {
+    if (now_us >= all->confirmed_until_us || n_yielded != all->n_yielded) {
         all->takes_back_us = until_us + HAND_OVER_US;
     }
     all->confirmed_until_us = until_us;
-    all->n_yielded = sites->n_yielded;
-    for (struct queue *i = sites->yielded.next; i != &sites->yielded; i = i->next) {
+    all->n_yielded = n_yielded;
+    for (struct queue *i = sites->yielded.next; i != &sites->yielded; i = following) {
         struct site *site = queue_object(i, struct site, in_yielded);
-        struct succession *s = &site->succession;
+        uint64_t successor = site->succession.successor;
 
-        if (!witness_is_member(s->successor) || until_us >= all->takes_back_us) {
-            log_move(site, "Taking a yielded address back", "from", s->successor,
-                     "The store confirms this node");
-            *s = (struct succession){.holder = s->holder};
-            sites_mark(site);
+        following = i->next;
+        if (!witness_is_member(successor) || until_us >= all->takes_back_us) {
+            take_from(site, successor, "The store confirms this node");
         }
     }
 }

@@ -11,9 +11,8 @@ struct sites;
 
 /* Embedded in a site, and zeroed at first. */
 struct succession {
-    /* Read-only. At most one of the first two is set. */
+    /* Read-only. */
     uint64_t successor; /* The other machine that has the address, by witness_id_of(). 0: none. */
-    bool stands_in;     /* This node has it. A holder that takes it back doesn't count. */
     bool is_urgent;     /* See struct claim_terms, also for the next. */
     bool is_pulled;
 
@@ -32,8 +31,6 @@ struct successions {
     /* Private. */
     size_t n_yielded;       /* At the last confirmation. */
     uint64_t takes_back_us; /* The end of the wait for the leader. */
-    uint64_t log_period_us; /* The start of the time in which */
-    unsigned n_logged;      /* so many moves were logged. */
 };
 
 enum takeover {
@@ -45,9 +42,10 @@ enum takeover {
 /* Decides whether this node takes an address of the machine with SILENCE now. Pure. */
 enum takeover succession_judge(const struct silence *silence, unsigned failover_ms, bool is_unfit);
 
-/* Follows the store. To be called first in each update of SITE. RECORD may be NULL. CAN_SERVE: the node
- * has the rules and a working interface. Returns true if the node should have the address. */
-bool succession_follow(struct site *site, const struct catalog_record *record, bool is_assigned,
+/* Follows the store, and decides whether the node should have the address. To be called first in each
+ * update of SITE, before its IS_ASSIGNED changes. RECORD may be NULL. CAN_SERVE: the node has the rules and
+ * a working interface. */
+void succession_follow(struct site *site, const struct catalog_record *record, bool is_assigned,
                        bool can_serve);
 
 /* Has the witness listen for the machine that should answer for SITE, on the link of ROUTE. NULL: for
@@ -62,7 +60,7 @@ bool succession_on_usage(struct site *site, const struct frame *frame);
 /* Another daemon offers the floating address of SITE in FRAME. If this node takes it, SITE is marked. */
 void succession_on_offer(struct site *site, const struct frame *frame);
 
-/* FRAME announces the address that this node has offered, and no longer answers for. */
+/* FRAME announces the address that this node has offered. */
 void succession_on_offer_taken(struct site *site, const struct frame *frame);
 
 /* Takes the addresses of silent machines, and marks their sites. No site may be marked before. */

@@ -165,6 +165,16 @@ static bool hears_successor(const struct witness_group *group, const struct link
     return true;
 }
 
+size_t witness_count_served(const struct witness *witness)
+{
+    size_t n = 0;
+
+    for (const struct witness_group *i = witness->groups; i != NULL; i = i->next) {
+        n += i->n_served;
+    }
+    return n;
+}
+
 /* Only a holder notes a successor that is no known member. */
 size_t witness_count_yielded(const struct witness *witness, const struct link *link)
 {

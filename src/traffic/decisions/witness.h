@@ -79,6 +79,9 @@ static inline bool witness_is_member(uint64_t id)
 /* Tells LINK what to ask for. ERROR_NO_MEMORY. */
 MUST_CHECK int witness_settle(struct witness *witness, struct link *link, struct error *error);
 
+/* Returns for how many addresses this node answers as a stand-in. */
+size_t witness_count_served(const struct witness *witness);
+
 /* Returns how many addresses are yielded to machines that serve them, and that no entry of
  * "stand_ins" covers. */
 size_t witness_count_yielded(const struct witness *witness, const struct link *link);

@@ -1,6 +1,7 @@
 #include "traffic/link/claims.h"
 
 #include "base/clock.h"
+#include "rules/failover.h"
 
 #include <assert.h>
 #include <string.h>
@@ -42,8 +43,8 @@ static const struct {
     [CLAIM_DEFEND] = {FOREIGN_DEFENCE_GAP_US, CLAIM_REST},
     [CLAIM_REFRESH] = {0, CLAIM_REPEAT_LAST},
     [CLAIM_CHALLENGE] = {0, CLAIM_CHALLENGE_AGAIN},
-    [CLAIM_CHALLENGE_AGAIN] = {100 * MS, CLAIM_TRUST},
-    [CLAIM_TRUST] = {150 * MS, CLAIM_REST},
+    [CLAIM_CHALLENGE_AGAIN] = {FAILOVER_CHALLENGE_GAP_MS * MS, CLAIM_TRUST},
+    [CLAIM_TRUST] = {FAILOVER_CHALLENGE_WAIT_MS * MS, CLAIM_REST},
     [CLAIM_REST] = {30 * SECOND, CLAIM_REST},
 };
 
@@ -76,11 +77,16 @@ static struct claim *first_of(const struct queue *queue)
 static void schedule(struct claims *claims, struct claim *claim, enum claim_step step,
                      uint64_t now_us)
 {
+    bool was_in_doubt = claims_is_in_doubt(claim);
+
     claim->step = step;
     claim->due_us = now_us + steps[step].delay_us;
     claim->insists &= step != CLAIM_REST && !claims_is_in_doubt(claim);
     queue_remove(&claim->link);
     queue_push(&claims->steps[step], &claim->link);
+    if (claims->on_doubt != NULL && claims_is_in_doubt(claim) != was_in_doubt) {
+        claims->on_doubt(claims->data, claim);
+    }
 }
 
 static void take_all(struct claims *claims, struct queue *all)
@@ -113,6 +119,9 @@ void claims_add(struct claims *claims, struct claim *claim, struct claim_terms t
     schedule(claims, claim,
              terms.is_urgent || is_backed(claims, claim, now_us) ? first : CLAIM_CHALLENGE, now_us);
     claims->n_claims++;
+    if (claims->on_doubt != NULL) {
+        claims->on_doubt(claims->data, claim);
+    }
 }
 
 void claims_remove(struct claims *claims, struct claim *claim)

@@ -55,6 +55,8 @@ struct claims {
     void *data;
     /* Sends an announcement (FRAME_CLAIM) or a challenge to all. False: it wasn't sent. */
     bool (*send)(void *data, struct claim *claim, enum frame_kind kind, bool is_private);
+    /* CLAIM is new, or claims_is_in_doubt() has another result for it. May be NULL. */
+    void (*on_doubt)(void *data, struct claim *claim);
     bool is_paced; /* The frames are ARP. */
 
     /* Private. */

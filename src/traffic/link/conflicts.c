@@ -1,6 +1,7 @@
 #include "traffic/link/conflicts.h"
 
 #include "base/clock.h"
+#include "rules/failover.h"
 
 #include <stdlib.h>
 
@@ -18,8 +19,8 @@
 
 #define DECOYS_AGAIN_AFTER 10 /* Answered probes: a frame may have been lost. */
 
-static const uint64_t delays_us[GUARD_STEPS] = {[GUARD_PROBE_AGAIN] = 100 * MS,
-                                                [GUARD_DECIDE] = 100 * MS,
+static const uint64_t delays_us[GUARD_STEPS] = {[GUARD_PROBE_AGAIN] = FAILOVER_PROBE_GAP_MS * MS,
+                                                [GUARD_DECIDE] = FAILOVER_PROBE_GAP_MS * MS,
                                                 [GUARD_RECHECK] = 1000 * MS,
                                                 [GUARD_REST] = 3000 * MS};
 

@@ -64,11 +64,22 @@ static bool send_for_claim(void *data, struct claim *claim, enum frame_kind kind
                                  : place_make_frame(&held->place, kind));
 }
 
+static void on_doubt(void *data, struct claim *claim)
+{
+    const struct holdings *holdings = data;
+
+    if (holdings->on_doubt != NULL) {
+        holdings->on_doubt(holdings->outlet.data,
+                           &queue_object(claim, struct held, claim)->place.address,
+                           claims_is_in_doubt(claim));
+    }
+}
+
 void holdings_init(struct holdings *holdings)
 {
     for (size_t i = 0; i < 2; i++) {
-        holdings->claims[i] =
-            (struct claims){.data = holdings, .send = send_for_claim, .is_paced = i == 0};
+        holdings->claims[i] = (struct claims){
+            .data = holdings, .send = send_for_claim, .on_doubt = on_doubt, .is_paced = i == 0};
         claims_init(&holdings->claims[i]);
     }
 }

@@ -14,6 +14,8 @@ struct holdings {
     void (*on_unjoined)(void *data, const struct error *error);
     /* The same. ADDRESS is about to be announced. */
     void (*on_announcing)(void *data, const struct ip *address);
+    /* The same. See struct link_options. It may be NULL. */
+    void (*on_doubt)(void *data, const struct ip *address, bool is_in_doubt);
 
     /* Private. */
     struct hash_table held;  /* By address. */

@@ -11,7 +11,6 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#define FROZEN_US       UINT64_C(600000) /* Addresses move after 0.8 s of silence. */
 #define WARNING_GAP_US  UINT64_C(10000000)
 #define RELOAD_DELAY_MS 10 /* Notifications come in bursts. */
 #define RELOAD_RETRY_MS 200
@@ -111,6 +110,15 @@ static void on_announcing(void *data, const struct ip *address)
     link->options.on_announcing(link->options.data, address);
 }
 
+static void on_doubt(void *data, const struct ip *address, bool is_in_doubt)
+{
+    struct link *link = data;
+
+    if (link->options.on_doubt != NULL) {
+        link->options.on_doubt(link->options.data, address, is_in_doubt);
+    }
+}
+
 static void on_guard_changed(void *data, const struct guard *guard)
 {
     struct link *link = data;
@@ -134,7 +142,7 @@ static uint64_t wake_up(struct link *link)
 {
     uint64_t now_us = clock_monotonic_us();
 
-    if (now_us - link->last_awake_us > FROZEN_US) {
+    if (now_us - link->last_awake_us > FAILOVER_FROZEN_MS * UINT64_C(1000)) {
         holdings_doubt(&link->holdings, now_us);
     }
     link->last_awake_us = now_us;
@@ -438,7 +446,8 @@ int link_open(const struct link_options *options, struct link **ret_link, struct
     link->holdings = (struct holdings){.outlet = outlet,
                                        .segments = &link->segments,
                                        .on_unjoined = on_unjoined,
-                                       .on_announcing = on_announcing};
+                                       .on_announcing = on_announcing,
+                                       .on_doubt = on_doubt};
     link->pings = (struct pings){.segments = &link->segments, .own = &link->speaker};
     pings_init(&link->pings);
     link->conflicts = (struct conflicts){.outlet = outlet,

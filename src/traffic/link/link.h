@@ -44,6 +44,10 @@ struct link_options {
     /* True: the machine with MAC, which has taken the guarded ADDRESS, is one of its backends of direct
      * return. It may call no function of the link. NULL: none is. */
     bool (*is_backend)(void *data, const struct ip *address, const struct mac *mac);
+
+    /* The result of link_is_in_doubt() has changed for the held ADDRESS. It may call no function of the
+     * link, and may be NULL. */
+    void (*on_doubt)(void *data, const struct ip *address, bool is_in_doubt);
 };
 
 struct link_report {
@@ -143,6 +147,8 @@ void link_probe_soon(struct link *link, const struct ip *address);
  * it again changes only the parent and IS_STAND_IN. ERROR_NO_MEMORY. */
 MUST_CHECK int link_hold(struct link *link, const struct ip *address, const char *parent,
                          struct claim_terms terms, struct error *error);
+
+/* Does nothing unless ADDRESS is held. */
 void link_release(struct link *link, const struct ip *address);
 
 /* True: the node doesn't answer neighbours for ADDRESS now, because another one may have it. */

@@ -4,9 +4,8 @@
 #include <sys/param.h>
 
 /* Times without an answer. */
-#define PUBLIC_AFTER_MS      200 /* The holder may not know private frames. */
-#define ASK_ALL_AFTER_MS     500 /* Its MAC address may have changed. */
-#define QUICK_UNTIL_MS       800
+#define PUBLIC_AFTER_MS      200  /* The holder may not know private frames. */
+#define ASK_ALL_AFTER_MS     500  /* Its MAC address may have changed. */
 #define PUBLIC_GAP_MS        1000 /* Between two public pings to a holder that stays silent. */
 #define KERNEL_RARE_AFTER_MS 3000 /* A firewall may log each echo request. */
 #define KERNEL_RARE_GAP_MS   5000
@@ -354,7 +353,7 @@ bool pings_tick(struct pings *pings, bool is_turn, const bool has_heard_all[N_FR
         }
         asks_kernel = get_line(pings, i).n_before < KERNEL_ASKERS;
         is_quick = i->wants_quick && asks_kernel && i->way == WAY_PRIVATE &&
-                   i->daemon.silent_ms < QUICK_UNTIL_MS;
+                   i->daemon.silent_ms < FAILOVER_SILENT_MS;
         has_quick |= is_quick;
         if (is_turn || is_quick) {
             unsigned interval_ms = is_quick ? PINGS_QUICK_MS : PINGS_INTERVAL_MS;

@@ -5,10 +5,8 @@
 #ifndef LBSTATE_TRAFFIC_PINGS_H
 #define LBSTATE_TRAFFIC_PINGS_H
 
+#include "rules/failover.h"
 #include "traffic/link/segments.h"
-
-#define PINGS_INTERVAL_MS 100
-#define PINGS_QUICK_MS    25 /* It divides the former. */
 
 struct pings {
     const struct segments *segments; /* Borrowed, as is the next. */

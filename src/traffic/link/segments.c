@@ -16,11 +16,14 @@
 #define VERDICT_LIFE 20 /* Longer than an election. */
 #define ROUND_MIN    10 /* So that two members have seen the same second. */
 
-#define LONELY_TURNS UINT32_C(0x1ffffe0) /* A bit for each, from the 5th last to the 24th last. */
+/* A bit for each turn that counts. The lowest bit is the present turn. */
+#define LONELY_TURNS                                                                               \
+    (((UINT32_C(1) << FAILOVER_ISOLATED_MS / PINGS_INTERVAL_MS) - 1)                               \
+     << FAILOVER_ISOLATED_SKIP_MS / PINGS_INTERVAL_MS)
 
 /* In unanswered calls. */
 #define DEAF_AFTER   2 /* The repair of a link may fall between one call and the next frame. */
-#define SILENT_AFTER 4
+#define SILENT_AFTER (FAILOVER_SILENT_MS / (CALL_GAP * PINGS_INTERVAL_MS))
 #define GONE_AFTER   50 /* Then only the calls to all reach it. */
 
 #define ROUND_REQUESTS_MIN 4

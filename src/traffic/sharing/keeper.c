@@ -477,7 +477,7 @@ void keeper_add_open(const struct keeper *keeper, struct counts *counts)
     for (size_t i = 0; i < keeper->counts.size / sizeof *open; i++) {
         const struct site *site = sites_find(keeper->sites, &open[i].key.address);
 
-        if (site != NULL && (site->is_assigned || site->is_answered)) {
+        if (site != NULL && (site->is_assigned || site_is_answered(site))) {
             counts_add_open(counts, &open[i]);
         }
     }
