@@ -158,7 +158,7 @@ int forwarding_clean_up(struct error *error)
         code = sets_collect(socket, SET_CONNECTIONS, &services, error);
     }
     if (code == ERROR_NONE) {
-        code = ruleset_delete(error);
+        code = ruleset_delete(socket, error);
     }
     if (code == ERROR_NONE && elements_count(&services) > 0) {
         elements_sort(&services);

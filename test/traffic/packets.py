@@ -5,15 +5,18 @@ import contextlib
 import pathlib
 import signal
 import socket
+import struct
 
 import pytest
 
+import direct_lab
 from fixture import CHECKED, FAMILIES, await_text, backend, health, running_site
 from lab import LIMIT_S, wait_for
 from peers import (TCP, UDP, Connections, Server, ask, await_answer, await_flow, await_outcomes,
                    connect, exchange, open_raw, outcome, read_segment, send_segment)
 
 SYN, RST, ACK = 0x02, 0x04, 0x10
+NETLINK_NETFILTER = 12
 FORWARDING = ("net.ipv4.ip_forward", "net.ipv6.conf.all.forwarding")
 
 
@@ -398,5 +401,67 @@ def test_cleanup_removes_all_of_its_own(site):
     assert node.run("nft", "list", "tables") == "table inet other\n"
     assert address not in node.run("conntrack", "-L")
     assert address not in node.run("ip", "route", "show", "table", "all")
+    node.traffic.start()
+    site.await_backends(address, *site.backends)
+
+
+def add_newer_set(node, table):
+    """Sends what nft 1.1.3 does for a plain set of IPv4 addresses.
+
+    The set's user data describes the key as a constant, on which libnftables 1.0.6 crashes.
+    """
+    def attribute(kind, value):
+        return struct.pack("HH", 4 + len(value), kind) + value + bytes(-len(value) % 4)
+
+    def message(kind, flags, family, subsystem, body=b""):
+        return (struct.pack("IHHII", 20 + len(body), kind, flags, 0, 0) +
+                struct.pack(">BBH", family, 0, subsystem) + body)
+
+    begin, end, new_set, nftables, inet = 16, 17, 0xa09, 10, 1
+    request, acknowledge, create = 1, 4, 0x400
+    name, key_type, key_size, number, user_data = 2, 4, 5, 10, 13
+    big_endian, constant = struct.pack("=BBI", 0, 4, 2), struct.pack("=BBIBB", 0, 4, 4, 1, 0)
+    body = b"".join(attribute(*each) for each in {
+        1: table.encode() + b"\0", name: b"blocked\0", key_type: struct.pack(">I", 7),
+        key_size: struct.pack(">I", 4), number: struct.pack(">I", 1),
+        user_data: big_endian + bytes([3, len(constant)]) + constant}.items())
+    with node.entered():
+        netlink = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, NETLINK_NETFILTER)
+    with netlink:
+        netlink.send(message(begin, request, 0, nftables) +
+                     message(new_set, request | acknowledge | create, inet, 0, body) +
+                     message(end, request, 0, nftables))
+        assert struct.unpack_from("i", netlink.recv(4096), 16) == (0,)
+
+
+def test_sets_of_a_newer_nft_disturb_nothing(keep_for_test):
+    """The test has its own node, because most commands of nft 1.0.6 crash there."""
+    site = keep_for_test(running_site(1))
+    site.add_network()
+    node, program = site.node, site.lab.build / "lbtrafficd"
+
+    def lacks_table(family):
+        return "No such file" in node.attempt("nft", "list", "table", family, "lbstate").stderr
+
+    address = site.serve(site.backends)
+    node.run("nft", "add table inet other; "
+             "add chain inet other pass { type filter hook forward priority 0; }")
+    add_newer_set(node, "other")
+    node.run(program, "--check")
+
+    print("The table for direct return comes and goes.")
+    site.delete(direct_lab.serve(site, site.backends[:1], config={"healthcheck": "false"}))
+    wait_for("the deletion of that table", lambda: lacks_table("netdev"))
+
+    print("The daemon adopts its rules, and makes them anew after a clean-up.")
+    with connect(site.client, address, 80) as client:
+        exchange(client)
+        node.traffic.stop()
+        node.traffic.start()
+        site.serve(site.backends)
+        exchange(client)
+    node.traffic.stop()
+    node.run(program, "--cleanup")
+    assert lacks_table("inet")
     node.traffic.start()
     site.await_backends(address, *site.backends)

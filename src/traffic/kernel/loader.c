@@ -508,7 +508,7 @@ static int finish_direct(struct loader *loader, const struct load_change *change
     code = begin_transaction(loader, error);
     return code != ERROR_NONE
                ? code
-               : end_transaction(loader, ruleset_delete_direct(loader->ruleset, error));
+               : end_transaction(loader, ruleset_delete_direct(loader->socket, error));
 }
 
 /* True: there are changes, and they only hold or release addresses, which concerns no counter. */

@@ -2,11 +2,16 @@
 
 #include "traffic/kernel/direct_rules.h"
 #include "traffic/kernel/nat.h"
+#include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/slots.h"
 #include "traffic/passage/trace.h"
 
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
 #include <nftables/libnftables.h>
+#include <stdalign.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -19,6 +24,10 @@
 #define ADD_DIRECT    "add table netdev " RULESET_TABLE "\n"
 #define FLUSH_DIRECT  ADD_DIRECT "flush table netdev " RULESET_TABLE "\n"
 #define DELETE_DIRECT ADD_DIRECT "delete table netdev " RULESET_TABLE "\n"
+
+/* libnftables reads the sets of all tables before it loads or deletes one, and 1.0.6 crashes on those
+ * that nft 1.1 has made. If the last command lists a set, it reads only that set and its table. */
+#define READ_ONLY_OWN(FAMILY) "list set " FAMILY " " RULESET_TABLE " " RULESET_ALIVE_SET "\n"
 
 /* Without a range, the kernel replaces a port below 512 only by another such port. */
 #define HIGH_PORTS ": 1024-65535"
@@ -383,13 +392,15 @@ void ruleset_close(struct ruleset *ruleset)
 
 static int run(struct ruleset *ruleset, const char *commands, struct error *error)
 {
+    int status;
+
     if (commands == NULL) {
         return error_no_memory(error);
     }
-    if (nft_run_cmd_from_buffer(ruleset->context, commands) != 0) {
-        return set_nft_error(nft_ctx_get_error_buffer(ruleset->context), error);
-    }
-    return ERROR_NONE;
+    status = nft_run_cmd_from_buffer(ruleset->context, commands);
+    (void)nft_ctx_get_output_buffer(ruleset->context); /* That empties it. */
+    return status == 0 ? ERROR_NONE
+                       : set_nft_error(nft_ctx_get_error_buffer(ruleset->context), error);
 }
 
 static int run_with_table(struct ruleset *ruleset, const char *before,
@@ -401,6 +412,7 @@ static int run_with_table(struct ruleset *ruleset, const char *before,
 
     buffer_append_string(&text, before);
     write_table(&text, bridges, extras);
+    buffer_append_string(&text, READ_ONLY_OWN("inet"));
     code = run(ruleset, buffer_string(&text), error);
     buffer_close(&text);
     return code;
@@ -427,15 +439,10 @@ int ruleset_load_direct(struct ruleset *ruleset, const struct entrances *entranc
     buffer_append_string(&text, replaces ? DELETE_DIRECT : FLUSH_DIRECT);
     buffer_append_string(&text, "table netdev " RULESET_TABLE " {\n");
     direct_rules_write(entrances, &text);
-    buffer_append_string(&text, "}\n");
+    buffer_append_string(&text, "}\n" READ_ONLY_OWN("netdev"));
     code = run(ruleset, buffer_string(&text), error);
     buffer_close(&text);
     return code;
-}
-
-int ruleset_delete_direct(struct ruleset *ruleset, struct error *error)
-{
-    return run(ruleset, DELETE_DIRECT, error);
 }
 
 int ruleset_check(bool is_direct, struct error *error)
@@ -453,12 +460,45 @@ int ruleset_check(bool is_direct, struct error *error)
     return code;
 }
 
-int ruleset_delete(struct error *error)
+/* The table is added first, because the deletion of a missing one would fail. Returns the size of the
+ * messages. */
+static size_t put_deletion(char *out, uint8_t family)
 {
-    struct ruleset *ruleset = NULL;
-    int code = ruleset_open(&ruleset, error);
+    static const unsigned types[] = {NFT_MSG_NEWTABLE, NFT_MSG_DELTABLE};
+    size_t size = 0;
 
-    code = ruleset == NULL ? code : run(ruleset, DELETE_TABLE DELETE_DIRECT, error);
-    ruleset_close(ruleset);
-    return code;
+    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+        struct nlmsghdr *message =
+            nfnetlink_begin(out + size, NFNL_SUBSYS_NFTABLES, types[i], family, 0);
+
+        mnl_attr_put_strz(message, NFTA_TABLE_NAME, RULESET_TABLE);
+        size += message->nlmsg_len;
+    }
+    return size;
+}
+
+/* libnftables can't do this, because a deleted table has no set for READ_ONLY_OWN. */
+static int delete_tables(struct mnl_socket *socket, bool only_direct, struct error *error)
+{
+    alignas(struct nlmsghdr) char batch[NFNETLINK_REQUEST_SIZE] = {0};
+    size_t size = nfnetlink_begin(batch, NFNL_SUBSYS_NONE, NFNL_MSG_BATCH_BEGIN, NFPROTO_UNSPEC, 0)
+                      ->nlmsg_len;
+
+    if (!only_direct) {
+        size += put_deletion(batch + size, NFPROTO_INET);
+    }
+    size += put_deletion(batch + size, NFPROTO_NETDEV);
+    size += nfnetlink_begin(batch + size, NFNL_SUBSYS_NONE, NFNL_MSG_BATCH_END, NFPROTO_UNSPEC, 0)
+                ->nlmsg_len;
+    return nfnetlink_send_batch(socket, batch, size, error);
+}
+
+int ruleset_delete_direct(struct mnl_socket *socket, struct error *error)
+{
+    return delete_tables(socket, true, error);
+}
+
+int ruleset_delete(struct mnl_socket *socket, struct error *error)
+{
+    return delete_tables(socket, false, error);
 }

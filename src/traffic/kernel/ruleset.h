@@ -36,10 +36,11 @@ struct ruleset_extras {
     bool has_bgp;         /* The one that shields offered addresses. */
 };
 
+struct mnl_socket;
 struct ruleset;
 
 /* Call it while the process has few descriptors: libnftables passes its socket to select(), which
- * aborts for one above 1,023. The same holds for ruleset_check() and ruleset_delete(). */
+ * aborts for one above 1,023. The same holds for ruleset_check(). */
 MUST_CHECK int ruleset_open(struct ruleset **ret_ruleset, struct error *error);
 
 /* RULESET may be NULL. */
@@ -58,13 +59,12 @@ MUST_CHECK int ruleset_replace(struct ruleset *ruleset, const struct bridges *br
 MUST_CHECK int ruleset_load_direct(struct ruleset *ruleset, const struct entrances *entrances,
                                    bool replaces, struct error *error);
 
-/* Succeeds also if there is no such table. */
-MUST_CHECK int ruleset_delete_direct(struct ruleset *ruleset, struct error *error);
-
 /* Asks the kernel whether it would accept the rules of one table. */
 MUST_CHECK int ruleset_check(bool is_direct, struct error *error);
 
-/* Deletes both tables. Succeeds also if there are none. */
-MUST_CHECK int ruleset_delete(struct error *error);
+/* These delete both tables, or that for direct return. They succeed also if there is none, and have the
+ * errors of nfnetlink.h. */
+MUST_CHECK int ruleset_delete(struct mnl_socket *socket, struct error *error);
+MUST_CHECK int ruleset_delete_direct(struct mnl_socket *socket, struct error *error);
 
 #endif
