@@ -278,6 +278,19 @@ def test_ends(site):
     await_shared(site.nodes, 0)
 
 
+def test_a_node_that_missed_a_deletion_drops_its_connections(site):
+    b1 = site.backends[0]
+    staying, deleted = (direct_lab.serve(site, [b1]) for _ in range(2))
+    absent = site.nodes[2]
+    with Connections(site.client, [staying, deleted], PORT, 6):
+        await_shared(site.nodes, 6)
+        absent.traffic.stop()
+        site.delete(deleted)
+        await_shared(site.nodes[:2], 3)
+        absent.traffic.start()
+        await_shared(site.nodes, 3)
+
+
 def chatter(clients, is_over):
     """Sends parts of a line, which get no answer."""
     for client in clients:

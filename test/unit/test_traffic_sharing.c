@@ -210,6 +210,7 @@ struct bench {
     struct shared_service shared;
     struct audited audited;
     bool is_busy[2];
+    bool is_behind; /* Another node has later records. */
     struct audit audit;
 };
 
@@ -251,7 +252,8 @@ static uint64_t audit_at(struct bench *bench, int64_t after_s)
     uint64_t n = 0;
 
     audit_close(&bench->audit);
-    assert_int_equal(audit_run(&bench->ledger, services, 1, NOW_S + after_s, &bench->audit, &error),
+    assert_int_equal(audit_run(&bench->ledger, services, 1, !bench->is_behind, NOW_S + after_s,
+                               &bench->audit, &error),
                      ERROR_NONE);
     for (size_t i = 0; i < bench->audit.counts.size / sizeof(struct count); i++) {
         n += ((const struct count *)(void *)bench->audit.counts.data)[i].n_open;
@@ -315,6 +317,35 @@ static void test_disabled_and_removed(void **state)
     close_bench(&bench);
 }
 
+static void test_unknown_address(void **state)
+{
+    struct note note = make_note(1, "192.0.2.4");
+    struct bench bench;
+
+    (void)state;
+    open_bench(&bench);
+    note.key.address[3] = 81;
+    merge(&bench.ledger, note);
+    ledger_find(&bench.ledger, &note)->is_kept = true;
+    assert_int_equal(audit_at(&bench, 0), 0);
+    assert_int_equal(audit_at(&bench, AUDIT_RECORD_WAIT_S - 1), 0);
+    assert_false(ledger_find(&bench.ledger, &note)->is_cut);
+
+    bench.is_behind = true;
+    assert_int_equal(audit_at(&bench, AUDIT_RECORD_WAIT_S), 0);
+    assert_false(ledger_find(&bench.ledger, &note)->is_cut);
+
+    bench.is_behind = false;
+    assert_int_equal(audit_at(&bench, AUDIT_RECORD_WAIT_S), 0);
+    assert_int_equal(notes_count(&bench.audit.dropped), 1);
+    assert_int_equal(bench.audit.provoked.size, 0);
+
+    /* The connection doesn't count for a new record with that address. */
+    bench.audited.address[3] = 81;
+    assert_int_equal(audit_at(&bench, AUDIT_RECORD_WAIT_S + 1), 0);
+    close_bench(&bench);
+}
+
 static void test_limits(void **state)
 {
     struct note note = make_note(0, "192.0.2.4");
@@ -374,7 +405,8 @@ static void test_flood_spares_others(void **state)
         memcpy(forged.key.client, &i, sizeof i);
         merge(ledger, forged);
     }
-    assert_int_equal(audit_run(ledger, services, 2, NOW_S, &flooded.audit, &error), ERROR_NONE);
+    assert_int_equal(audit_run(ledger, services, 2, true, NOW_S, &flooded.audit, &error),
+                     ERROR_NONE);
     assert_non_null(ledger_find(ledger, &quiet));
     assert_true(audit_refuses(ledger, audit_find(services, 2, &forged)));
     assert_false(audit_refuses(ledger, audit_find(services, 2, &quiet)));
@@ -385,7 +417,8 @@ static void test_flood_spares_others(void **state)
     merge(ledger, forged);
     for (int i = 0; i < 2; i++) {
         audit_close(&flooded.audit);
-        assert_int_equal(audit_run(ledger, services, 2, NOW_S, &flooded.audit, &error), ERROR_NONE);
+        assert_int_equal(audit_run(ledger, services, 2, true, NOW_S, &flooded.audit, &error),
+                         ERROR_NONE);
         assert_int_equal(flooded.is_busy[1], i == 0);
         assert_int_equal(flooded.audit.was_crowded, i == 0);
     }
@@ -401,7 +434,8 @@ static void test_flood_spares_others(void **state)
     quiet.is_closed = true;
     merge(ledger, quiet);
     audit_close(&flooded.audit);
-    assert_int_equal(audit_run(ledger, services, 2, NOW_S, &flooded.audit, &error), ERROR_NONE);
+    assert_int_equal(audit_run(ledger, services, 2, true, NOW_S, &flooded.audit, &error),
+                     ERROR_NONE);
     assert_false(audit_refuses(ledger, &other.audited));
     assert_true(other.is_busy[1]);
     close_bench(&flooded);
@@ -481,6 +515,7 @@ int main(void)
         cmocka_unit_test(test_versions),
         cmocka_unit_test(test_silence),
         cmocka_unit_test(test_disabled_and_removed),
+        cmocka_unit_test(test_unknown_address),
         cmocka_unit_test(test_limits),
         cmocka_unit_test(test_flood_spares_others),
         cmocka_unit_test(test_formers),

@@ -43,6 +43,7 @@ struct pass {
     struct ledger *ledger;
     struct audited *const *services;
     size_t n_services;
+    bool is_complete;
     int64_t now_s;
     struct audit *audit;
     struct hash_table groups;
@@ -295,6 +296,17 @@ static void keep(const struct pass *pass, struct ledger_entry *entry, struct gro
     plan_provocation(pass, entry, DRAIN_PROVOKE_S);
 }
 
+/* This node has no rules for the address of ENTRY. The record is deleted, or is still on its way. */
+static void await_record(const struct pass *pass, struct ledger_entry *entry, bool is_recent)
+{
+    if (entry->check_s == 0) {
+        entry->check_s = pass->now_s + AUDIT_RECORD_WAIT_S;
+    }
+    if (entry->is_served || !is_recent || (pass->is_complete && pass->now_s >= entry->check_s)) {
+        cut(pass, entry, false);
+    }
+}
+
 static void visit(void *data, struct ledger_entry *entry)
 {
     struct pass *pass = data;
@@ -320,11 +332,8 @@ static void visit(void *data, struct ledger_entry *entry)
         return;
     }
     if (group->first == group->end) {
-        /* Another node may have got the record first. */
         /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the table has the group. */
-        if (entry->is_served || !is_recent) {
-            cut(pass, entry, false);
-        }
+        await_record(pass, entry, is_recent);
         return;
     }
     entry->is_served = true;
@@ -370,11 +379,12 @@ static void hold_drains(struct audited *const *services, size_t n_services, size
 }
 
 int audit_run(struct ledger *ledger, struct audited *const *services, size_t n_services,
-              int64_t now_s, struct audit *ret_audit, struct error *error)
+              bool is_complete, int64_t now_s, struct audit *ret_audit, struct error *error)
 {
     struct pass pass = {.ledger = ledger,
                         .services = services,
                         .n_services = n_services,
+                        .is_complete = is_complete,
                         .now_s = now_s,
                         .audit = ret_audit};
     /* Connections were refused at the peak, even if some have ended since. */

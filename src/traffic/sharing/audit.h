@@ -15,6 +15,9 @@
 /* The kernel is asked so often for the last packet of a connection. */
 #define AUDIT_CHECK_S (5 * 60)
 
+/* Another node may get a record first. The revision in its answers shows that within this time. */
+#define AUDIT_RECORD_WAIT_S 10
+
 /* Anybody can forge connections. So an address that has over AUDIT_SHARE of them gets no more once the
  * ledger has AUDIT_CROWDED. The rest of its room is for the other addresses. */
 #define AUDIT_CROWDED 262144
@@ -67,10 +70,12 @@ struct audit {
     bool was_crowded;       /* The ledger has had AUDIT_CROWDED since the pass before. */
 };
 
-/* Sets IS_BUSY of SERVICES, and removes the entries that have expired. RET_AUDIT
- * must be closed after an error, too. ERROR_NO_MEMORY. */
+/* Sets IS_BUSY of SERVICES, and removes the entries that have expired. IS_COMPLETE: no other node is
+ * known to have a record that SERVICES lack, so any other address is deleted. RET_AUDIT must be closed
+ * after an error, too. ERROR_NO_MEMORY. */
 MUST_CHECK int audit_run(struct ledger *ledger, struct audited *const *services, size_t n_services,
-                         int64_t now_s, struct audit *ret_audit, struct error *error);
+                         bool is_complete, int64_t now_s, struct audit *ret_audit,
+                         struct error *error);
 
 void audit_close(struct audit *audit);
 

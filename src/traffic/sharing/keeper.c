@@ -41,6 +41,7 @@ struct keeper {
     struct queue questions;
     struct buffer counts; /* Of struct count. */
     int64_t horizon;
+    int64_t newest_revision;
     int64_t last_revision; /* Of the records when the last reading began. */
     unsigned n_failures;   /* In a row. */
 
@@ -389,6 +390,8 @@ static void advance(struct keeper *keeper)
         keeper->round_revision = keeper->last_revision;
         keeper->last_revision = keeper->sites->catalog.revision;
     }
+    round->is_complete = keeper->round_revision >= keeper->newest_revision &&
+                         round->n_services == keeper->sites->n_direct;
     keeper->round_horizon = keeper->horizon;
     keeper->is_current = !keeper->sites->lacks_flows;
     keeper->n_taken = keeper_count_waiting(keeper);
@@ -468,6 +471,11 @@ size_t keeper_count_waiting(const struct keeper *keeper)
 void keeper_set_horizon(struct keeper *keeper, int64_t revision)
 {
     keeper->horizon = revision;
+}
+
+void keeper_set_newest(struct keeper *keeper, int64_t revision)
+{
+    keeper->newest_revision = revision;
 }
 
 void keeper_add_open(const struct keeper *keeper, struct counts *counts)

@@ -47,6 +47,10 @@ size_t keeper_count_waiting(const struct keeper *keeper);
  * REVISION. No later change of a backend counts as drained. */
 void keeper_set_horizon(struct keeper *keeper, int64_t revision);
 
+/* No other node has told of later records than those of REVISION. Once this node has these, it drops the
+ * connections of addresses that it doesn't know. */
+void keeper_set_newest(struct keeper *keeper, int64_t revision);
+
 /* Adds the open connections of all nodes to COUNTS, for the addresses of which this node is the holder. */
 void keeper_add_open(const struct keeper *keeper, struct counts *counts);
 

@@ -44,6 +44,7 @@ struct partner {
     uint64_t due_us;
     int64_t cursor;
     int64_t revision;          /* The keeper has its connections of older rules. */
+    int64_t newest_revision;   /* That of its last page, even if more follow. */
     uint64_t failing_since_us; /* 0: the last question was answered. */
     bool has_logged;
 
@@ -83,6 +84,7 @@ static bool take_page(struct partner *partner, const json_t *metadata)
     }
     partner->has_logged = false;
     partner->cursor = MAX(json_integer_value(json_object_get(metadata, "cursor")), 0);
+    partner->newest_revision = json_integer_value(json_object_get(metadata, "revision"));
     return true;
 }
 
@@ -105,7 +107,7 @@ static void on_page(void *data, const json_t *metadata)
     if (json_is_true(json_object_get(metadata, "more"))) {
         return;
     }
-    partner->revision = json_integer_value(json_object_get(metadata, "revision"));
+    partner->revision = partner->newest_revision;
     if (sent_us >= partners->doubt_us) {
         partner->is_done = true;
         partner->is_current |= json_is_true(json_object_get(metadata, "current"));
@@ -229,6 +231,20 @@ static int64_t get_horizon(const struct partners *partners)
     return horizon;
 }
 
+/* Without the list of members, any of them may be ahead. */
+static int64_t get_newest(const struct partners *partners)
+{
+    int64_t newest = partners->has_list ? 0 : INT64_MAX;
+
+    for (struct partner *partner = next_partner(partners, NULL); partner != NULL;
+         partner = next_partner(partners, partner)) {
+        if (partner->is_member) {
+            newest = MAX(newest, partner->newest_revision);
+        }
+    }
+    return newest;
+}
+
 static void doubt(struct partners *partners, uint64_t now_us)
 {
     partners->n_doubts = partners->sites->n_flow_doubts;
@@ -275,6 +291,7 @@ void partners_advance(struct partners *partners)
         return;
     }
     now_us = clock_monotonic_us();
+    keeper_set_newest(partners->keeper, get_newest(partners));
     if (!was_active) {
         uv_timer_start(&partners->timer, on_tick, TICK_MS, TICK_MS);
     }

@@ -276,8 +276,8 @@ static int audit(struct round *round, struct buffer *found, struct error *error)
     int rv;
 
     audit_close(audit);
-    rv = audit_run(&round->ledger, round->services, round->n_services, round->maps.now_s, audit,
-                   error);
+    rv = audit_run(&round->ledger, round->services, round->n_services, round->is_complete,
+                   round->maps.now_s, audit, error);
     round->search_us += clock_thread_cpu_us() - start_us;
     round->audited = round->ledger.last;
     round->has_new_services = false;

@@ -13,6 +13,7 @@ struct round {
     bool reads;              /* It also takes the kernel's news, and audits. */
     struct audited **services;
     size_t n_services;
+    bool is_complete;      /* For audit_run(). */
     bool has_new_services; /* An audit clears it. */
 
     /* Results. */
