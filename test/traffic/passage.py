@@ -4,6 +4,7 @@ A loss takes seconds to be certain. So each case has many addresses, with one fa
 """
 import contextlib
 import json
+import signal
 import threading
 
 import pytest
@@ -58,13 +59,13 @@ def passes_check(node):
                         "--check").returncode == 0
 
 
-def knock(host, address, kind=TCP, source=None):
-    """Sends the first packet of a new flow to port 80."""
+def knock(host, address, kind=TCP, source=None, port=80):
+    """Sends the first packet of a new flow."""
     with host.make_socket(address, kind) as client, contextlib.suppress(OSError):
         client.setblocking(False)
         if source:
             client.bind((source, 0))
-        client.connect((address, 80))
+        client.connect((address, port))
         client.send(b"?\n")
 
 
@@ -109,6 +110,36 @@ def test_closed_port_moves_nothing(cluster):
         assert list(found) == [(site.holder(address).name, address)], found
     site.holder(address)
     site.unless_moved(scenario)
+
+
+def test_new_holder_knows_the_open_ports_of_a_default_target(cluster):
+    site = cluster
+    b1, address = site.backends[0], site.free_address()
+    site.write("POST", "networks/lan/forwards", {
+        "listen_address": address, "config": {"target_address": b1.ipv4}})
+
+    def knock_all():
+        for port in (80, 81, 8080):  # Port 81 is closed on purpose.
+            knock(site.client, address, port=port)
+
+    def has_told_all():
+        answers = [node.request("GET", f"/internal/traffic/partners/{partner}/flows/0")
+                   for node in site.nodes
+                   for partner in node.request("GET", "/internal/traffic/partners")]
+        return all({port[1] for port in answer.get("ports", {}).get(address, [])} == {80, 8080}
+                   for answer in answers)
+
+    with Server(b1, 80), repeating(knock_all):
+        wait_for("the open ports on all nodes", has_told_all, pause_s=0.5)
+    old = site.holder(address)
+    old.traffic.stop(signal.SIGKILL)
+    old.pull_cable()
+    asked = next(node for node in site.nodes if node is not old)
+    await_answer(site.client, address, 8080)
+    with repeating(knock_all):
+        found = wait_for("a finding", lambda: findings(asked), pause_s=0.2)
+    for text in found.values():
+        assert f"{b1.ipv4} has accepted none of its recent clients of TCP port 80." in text
 
 
 def test_address_leaves_a_firewall_and_stays_if_all_have_one(cluster):

@@ -85,12 +85,37 @@ static void only_lately_served_ports_are_known(void **state)
 
     (void)state;
     for (key.port = 1; key.port <= KNOWN_PORTS_MAX + 1; key.port++) {
-        assert_int_equal(known_ports_update(&known, &key, REFUSED), key.port == 1);
-        assert_true(known_ports_update(&known, &key, DELIVERED));
-        assert_true(known_ports_update(&known, &key, REFUSED));
+        assert_int_equal(known_ports_update(&known, &key, REFUSED, key.port), key.port == 1);
+        assert_true(known_ports_update(&known, &key, DELIVERED, key.port));
+        assert_true(known_ports_update(&known, &key, REFUSED, key.port));
     }
     key.port = 1;
-    assert_false(known_ports_update(&known, &key, REFUSED));
+    assert_false(known_ports_update(&known, &key, REFUSED, KNOWN_PORTS_MAX + 1));
+}
+
+static void ports_of_other_nodes_are_known_for_a_day(void **state)
+{
+    const struct trace told = {.protocol = IPPROTO_TCP, .port = 443};
+    const struct trace served = {.protocol = IPPROTO_UDP, .port = 443};
+    const int32_t then_s = -100; /* Before this node's boot. */
+    const int32_t end_s = then_s + KNOWN_PORT_MEMORY_S;
+    struct known_ports known = {0};
+
+    (void)state;
+    assert_true(known_ports_update(&known, &served, DELIVERED, 0));
+    assert_false(known_ports_update(&known, &told, REFUSED, 0));
+    known_ports_merge(&known, (struct known_port){IPPROTO_TCP, 443, then_s});
+    assert_true(known_ports_update(&known, &served, DELIVERED, end_s - 1));
+    assert_true(known_ports_update(&known, &told, REFUSED, end_s));
+    assert_true(known_ports_update(&known, &served, DELIVERED, end_s));
+    assert_false(known_ports_update(&known, &told, REFUSED, end_s));
+
+    /* The same time comes back with a delay, and then a later one comes. */
+    known_ports_merge(&known,
+                      (struct known_port){IPPROTO_TCP, 443, then_s + KNOWN_PORT_NEWS_S - 1});
+    assert_false(known_ports_update(&known, &told, REFUSED, end_s));
+    known_ports_merge(&known, (struct known_port){IPPROTO_TCP, 443, then_s + KNOWN_PORT_NEWS_S});
+    assert_true(known_ports_update(&known, &told, REFUSED, end_s));
 }
 
 static bool is_full(struct crowding *crowding, long n_flows, uint32_t n_dropped, uint32_t n_evicted)
@@ -140,6 +165,7 @@ int main(void)
         cmocka_unit_test(old_failures_dont_count),
         cmocka_unit_test(few_targets_are_suspected_at_a_time),
         cmocka_unit_test(only_lately_served_ports_are_known),
+        cmocka_unit_test(ports_of_other_nodes_are_known_for_a_day),
         cmocka_unit_test(a_table_is_full_while_it_drops),
         cmocka_unit_test(tries_become_rare),
     };

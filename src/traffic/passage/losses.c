@@ -72,19 +72,55 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
     return false;
 }
 
-bool known_ports_update(struct known_ports *known, const struct trace *key, unsigned stages)
+static bool is_same_port(const struct known_port *a, const struct known_port *b)
 {
-    uint32_t port = (uint32_t)key->protocol << 16 | key->port;
+    return a->protocol == b->protocol && a->number == b->number;
+}
 
-    for (size_t i = 0; i < KNOWN_PORTS_MAX; i++) {
-        if (known->ports[i] == port) {
+/* Returns the entry of PORT, or else a free one, or else the oldest. */
+static struct known_port *find_entry(struct known_ports *known, const struct known_port *port)
+{
+    struct known_port *oldest = known->ports;
+
+    for (struct known_port *i = known->ports; i < known->ports + KNOWN_PORTS_MAX; i++) {
+        if (i->protocol == 0 || is_same_port(i, port)) {
+            return i;
+        }
+        oldest = i->served_s < oldest->served_s ? i : oldest;
+    }
+    return oldest;
+}
+
+static bool is_retired(const struct known_ports *known, const struct known_port *port)
+{
+    for (size_t i = 0; i < KNOWN_PORTS_MAX && known->ports[i].protocol != 0; i++) {
+        if (known->ports[i].served_s - KNOWN_PORT_MEMORY_S >= port->served_s) {
             return true;
         }
     }
+    return false;
+}
+
+bool known_ports_update(struct known_ports *known, const struct trace *key, unsigned stages,
+                        int32_t now_s)
+{
+    const struct known_port port = {key->protocol, key->port, now_s};
+    struct known_port *entry = find_entry(known, &port);
+
     if (has(stages, TRACE_DELIVERED)) {
-        known->ports[known->n_added++ % KNOWN_PORTS_MAX] = port;
+        *entry = port;
     }
-    return has(stages, TRACE_DELIVERED) || known->n_added == 0;
+    return known_ports_are_empty(known) ||
+           (is_same_port(entry, &port) && !is_retired(known, entry));
+}
+
+void known_ports_merge(struct known_ports *known, struct known_port port)
+{
+    struct known_port *entry = find_entry(known, &port);
+
+    if (entry->protocol == 0 || port.served_s - KNOWN_PORT_NEWS_S >= entry->served_s) {
+        *entry = port;
+    }
 }
 
 bool suspects_add_sample(struct suspect suspects[SUSPECTS_MAX], const struct trace *key,

@@ -51,15 +51,37 @@ bool suspects_add_sample(struct suspect suspects[SUSPECTS_MAX], const struct tra
 
 #define KNOWN_PORTS_MAX 8
 
-/* The ports at which a default target has last served clients. Any other may rightly be closed. */
-struct known_ports {
-    uint32_t ports[KNOWN_PORTS_MAX]; /* Each with its protocol. */
-    size_t n_added;
+/* A port counts as closed once the target has served only other ports for so long. */
+#define KNOWN_PORT_MEMORY_S (24 * 3600)
+
+/* Another node's time for a port is news only if it is so much later. That exceeds any delay between
+ * the nodes, so a time that comes back never renews itself. */
+#define KNOWN_PORT_NEWS_S 60
+
+struct known_port {
+    uint8_t protocol; /* 0: the entry is free. */
+    uint16_t number;
+    int32_t served_s; /* When it has last served a client, by this node's monotonic clock. */
 };
+
+/* The ports at which a range or a default target has last served clients, through any node. Any other
+ * may rightly be closed. A zeroed one is empty. */
+struct known_ports {
+    struct known_port ports[KNOWN_PORTS_MAX]; /* The free ones come last. */
+};
+
+static inline bool known_ports_are_empty(const struct known_ports *known)
+{
+    return known->ports[0].protocol == 0;
+}
 
 /* Learns the port of KEY if STAGES show a served client. Returns true if it is known, or if none
  * is: then nothing speaks for the target. */
-bool known_ports_update(struct known_ports *known, const struct trace *key, unsigned stages);
+bool known_ports_update(struct known_ports *known, const struct trace *key, unsigned stages,
+                        int32_t now_s);
+
+/* Takes what another node knows of PORT. */
+void known_ports_merge(struct known_ports *known, struct known_port port);
 
 /* The kernel's table of flows. The counters wrap. */
 struct tracking_sample {

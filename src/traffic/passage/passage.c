@@ -11,6 +11,7 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* Readings take at most a fiftieth of a core, as long as the traces last. */
 #define PAUSE_MS     1000
@@ -31,6 +32,12 @@
 /* A firewall that is being loaded may block for a moment. */
 #define SETTLING_US 1500000
 
+/* Another node is told the ports of so many sites at a time. */
+#define TOLD_SITES_MAX 128
+
+/* A greater age of a port is cut, so that it fits the time of struct known_port. */
+#define AGE_MAX_S (365 * 24 * 3600)
+
 struct passage_site {
     struct site *site;
     char parent[ROUTE_PARENT_SIZE];
@@ -38,6 +45,7 @@ struct passage_site {
     struct queue in_all;
     struct queue in_stale;
     struct queue in_waiting; /* Time may change its finding. */
+    struct queue in_wide;    /* It needs KNOWN_PORTS. */
 
     uint64_t blocked_since_us; /* By what is foreseen. 0: it isn't. */
     bool was_held;
@@ -94,6 +102,7 @@ struct passage {
     struct queue all;
     struct queue stale;
     struct queue waiting;
+    struct queue wide; /* Those that were told longest ago come first. */
     unsigned n_at_once;
 
     bool is_closing;
@@ -125,12 +134,22 @@ static const struct service *get_service(const struct passage_site *entry)
     return site->traced != NULL ? site->traced : site->health->service;
 }
 
+static int32_t get_seconds(uint64_t time_us)
+{
+    return (int32_t)(time_us / 1000000);
+}
+
+static void forget_suspects(struct passage_site *entry)
+{
+    free(entry->suspects);
+    entry->suspects = NULL;
+}
+
 static void forget_losses(struct passage_site *entry)
 {
     free(entry->losses);
     entry->losses = NULL;
-    free(entry->suspects);
-    entry->suspects = NULL;
+    forget_suspects(entry);
 }
 
 static void forget_served(struct passage_site *entry)
@@ -389,7 +408,7 @@ static void add_target_samples(struct passage *passage, struct passage_site *ent
     }
     for (size_t first = 0, end = 0; first < n; first = end) {
         const struct trace *key = &traces[first];
-        bool knew_none = entry->known_ports.n_added == 0;
+        bool knew_none = known_ports_are_empty(&entry->known_ports);
         unsigned stages = 0;
 
         for (; end < n && ip_compare(&key->target, &traces[end].target) == 0; end++) {
@@ -400,13 +419,13 @@ static void add_target_samples(struct passage *passage, struct passage_site *ent
             tell_of_refusal(passage, service, lane, key);
         }
         if (key->target.family == 0 || service_trusts_checks(service) ||
-            (!is_single && !known_ports_update(&entry->known_ports, key, stages))) {
+            (!is_single && !known_ports_update(&entry->known_ports, key, stages,
+                                               get_seconds(passage->reading.started_us)))) {
             continue;
         }
         /* The ports that have failed so far may just be closed. */
-        if (knew_none && entry->known_ports.n_added > 0) {
-            free(entry->suspects);
-            entry->suspects = NULL;
+        if (knew_none && !known_ports_are_empty(&entry->known_ports)) {
+            forget_suspects(entry);
         }
         if (entry->suspects == NULL && (stages & 1U << TRACE_DELIVERED) == 0) {
             entry->suspects = calloc(SUSPECTS_MAX, sizeof(*entry->suspects));
@@ -656,6 +675,7 @@ int passage_open(uv_loop_t *loop, struct sites *sites, struct passage **ret_pass
     queue_init(&passage->all);
     queue_init(&passage->stale);
     queue_init(&passage->waiting);
+    queue_init(&passage->wide);
     uv_timer_init(loop, &passage->reading_timer);
     uv_timer_init(loop, &passage->slice_timer);
     passage->reading_timer.data = passage;
@@ -687,10 +707,23 @@ static struct passage_site *add_site(struct passage *passage, struct site *site)
         entry->site = site;
         queue_init(&entry->in_stale);
         queue_init(&entry->in_waiting);
+        queue_init(&entry->in_wide);
         queue_push(&passage->all, &entry->in_all);
         site->passage = entry;
     }
     return entry;
+}
+
+/* True: SERVICE passes ports to a target that may have closed them on purpose. */
+static bool is_wide(const struct service *service)
+{
+    bool has_range = false;
+
+    for (size_t i = 0; i < service->n_ports && !has_range; i++) {
+        has_range = service->ports[i].first != service->ports[i].last;
+    }
+    return (has_range || service->has_default) && !service->is_direct &&
+           !service_trusts_checks(service);
 }
 
 void passage_follow(struct passage *passage, struct site *site, const char *parent)
@@ -710,6 +743,11 @@ void passage_follow(struct passage *passage, struct site *site, const char *pare
     }
     if (entry->version != version || entry->was_held != is_held) {
         forget_losses(entry);
+    }
+    if (is_wide(get_service(entry))) {
+        enqueue(&passage->wide, &entry->in_wide);
+    } else {
+        queue_remove(&entry->in_wide);
     }
     entry->version = version;
     entry->was_held = is_held;
@@ -731,6 +769,7 @@ void passage_forget(struct site *site)
         queue_remove(&entry->in_all);
         queue_remove(&entry->in_stale);
         queue_remove(&entry->in_waiting);
+        queue_remove(&entry->in_wide);
         forget_losses(entry);
         free(entry);
         site->passage = NULL;
@@ -770,6 +809,91 @@ bool passage_catch_up(const struct site *site, uint64_t since_us)
         uv_timer_start(&passage->reading_timer, on_reading_due, 0, 0);
     }
     return false;
+}
+
+bool passage_shares_ports(const struct passage *passage)
+{
+    return !queue_empty(&passage->wide);
+}
+
+static void write_ports(const struct passage_site *entry, int32_t now_s, struct json_writer *w)
+{
+    const struct known_port *ports = entry->known_ports.ports;
+    char address[IP_TEXT_SIZE];
+
+    ip_format(&entry->site->address, address);
+    json_write_key(w, address);
+    json_write_array_begin(w);
+    for (size_t i = 0; i < KNOWN_PORTS_MAX && ports[i].protocol != 0; i++) {
+        json_write_array_begin(w);
+        json_write_integer(w, ports[i].protocol);
+        json_write_integer(w, ports[i].number);
+        json_write_integer(w, now_s - ports[i].served_s);
+        json_write_array_end(w);
+    }
+    json_write_array_end(w);
+}
+
+void passage_write_ports(struct passage *passage, struct json_writer *w)
+{
+    int32_t now_s = get_seconds(clock_monotonic_us());
+    struct queue visited;
+
+    queue_init(&visited);
+    json_write_object_begin(w);
+    for (size_t n = 0; n < TOLD_SITES_MAX && !queue_empty(&passage->wide);) {
+        struct passage_site *entry =
+            queue_object(queue_pop(&passage->wide), struct passage_site, in_wide);
+
+        queue_push(&visited, &entry->in_wide);
+        if (!known_ports_are_empty(&entry->known_ports)) {
+            write_ports(entry, now_s, w);
+            n++;
+        }
+    }
+    json_write_object_end(w);
+    queue_move(&passage->wide, &visited);
+}
+
+static void read_ports(struct passage_site *entry, const json_t *list, int32_t now_s)
+{
+    bool knew_none = known_ports_are_empty(&entry->known_ports);
+
+    for (size_t i = 0; i < MIN(json_array_size(list), KNOWN_PORTS_MAX); i++) {
+        const json_t *item = json_array_get(list, i);
+        json_int_t protocol = json_integer_value(json_array_get(item, 0));
+        json_int_t number = json_integer_value(json_array_get(item, 1));
+        json_int_t age_s = json_integer_value(json_array_get(item, 2));
+
+        if ((protocol == IPPROTO_TCP || protocol == IPPROTO_UDP) && number > 0 &&
+            number <= UINT16_MAX && age_s >= 0) {
+            known_ports_merge(&entry->known_ports,
+                              (struct known_port){(uint8_t)protocol, (uint16_t)number,
+                                                  now_s - (int32_t)MIN(age_s, AGE_MAX_S)});
+        }
+    }
+    /* The ports that have failed so far may just be closed. */
+    if (knew_none && !known_ports_are_empty(&entry->known_ports)) {
+        forget_suspects(entry);
+    }
+}
+
+void passage_read_ports(struct passage *passage, const json_t *ports)
+{
+    int32_t now_s = get_seconds(clock_monotonic_us());
+    json_t *object = (json_t *)ports; /* jansson's iterators take no const. */
+
+    for (void *i = json_object_iter(object); i != NULL; i = json_object_iter_next(object, i)) {
+        const struct site *site = NULL;
+        struct ip address;
+
+        if (ip_parse(json_object_iter_key(i), &address)) {
+            site = sites_find(passage->sites, &address);
+        }
+        if (site != NULL && site->passage != NULL && !queue_empty(&site->passage->in_wide)) {
+            read_ports(site->passage, json_object_iter_value(i), now_s);
+        }
+    }
 }
 
 bool passage_lacks_route(const struct passage *passage, const struct ip *address)

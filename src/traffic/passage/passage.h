@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "traffic/decisions/findings.h"
 
+#include <jansson.h>
 #include <uv.h>
 
 struct ip;
@@ -41,6 +42,16 @@ const struct finding *passage_get_verdict(const struct site *site);
 /* True: the verdict on SITE reflects the host at SINCE_US or later. Otherwise this brings the next
  * reading forward. A firewall that has just begun to block takes up to 3 s. */
 bool passage_catch_up(const struct site *site, uint64_t since_us);
+
+/* Only a served client shows that a port of a range or a default target is meant to be open. So the
+ * nodes tell each other these ports, and a new holder knows them. True: this node has such a record. */
+bool passage_shares_ports(const struct passage *passage);
+
+/* Writes an object with those ports. If they are too many, the next call goes on with the others. */
+void passage_write_ports(struct passage *passage, struct json_writer *w);
+
+/* Takes such an object of another node, or NULL. What is malformed is left out. */
+void passage_read_ports(struct passage *passage, const json_t *ports);
 
 /* True: this host's own packets have no route to ADDRESS. */
 bool passage_lacks_route(const struct passage *passage, const struct ip *address);

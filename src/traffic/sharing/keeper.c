@@ -207,6 +207,10 @@ static void finish_questions(const struct keeper *keeper, struct queue *question
             json_write_key(question->writer, "removed");
             formers_write(&keeper->formers, question->writer);
         }
+        if (keeper->sites != NULL && passage_shares_ports(keeper->sites->passage)) {
+            json_write_key(question->writer, "ports");
+            passage_write_ports(keeper->sites->passage, question->writer);
+        }
         question->done(question->data);
     }
 }

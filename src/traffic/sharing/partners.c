@@ -18,6 +18,9 @@
 /* For a member that has been silent for SILENT_US, such as one without lbtrafficd. */
 #define ASK_SILENT_US (1000 * 1000)
 
+/* For a node without direct services, which needs only the open ports. */
+#define ASK_PORTS_US (2000 * 1000)
+
 /* Then a drain no longer waits for its connections. */
 #define SILENT_US (5 * 1000 * 1000)
 
@@ -95,6 +98,11 @@ static void on_page(void *data, const json_t *metadata)
     uint64_t sent_us = partner->caller.sent_us;
 
     partners->n_asked--;
+    passage_read_ports(partners->sites->passage, json_object_get(metadata, "ports"));
+    if (!keeper_is_active(partners->keeper)) {
+        partner->due_us = clock_monotonic_us() + ASK_PORTS_US;
+        return;
+    }
     if (!take_page(partner, metadata)) {
         if (partner->failing_since_us == 0) {
             partner->failing_since_us = clock_monotonic_us();
@@ -261,9 +269,7 @@ static void doubt(struct partners *partners, uint64_t now_us)
 /* The keeper forgets all without a direct service. */
 static void rest(struct partners *partners)
 {
-    uv_timer_stop(&partners->timer);
-    partners->list_due_us = 0;
-    partners->has_list = false;
+    partners->asks_flows = false;
     keeper_set_horizon(partners->keeper, 0);
     for (struct partner *partner = next_partner(partners, NULL); partner != NULL;
          partner = next_partner(partners, partner)) {
@@ -280,22 +286,32 @@ static void on_tick(uv_timer_t *timer)
 void partners_advance(struct partners *partners)
 {
     struct sites *sites = partners->sites;
-    bool was_active = uv_is_active((uv_handle_t *)&partners->timer);
+    bool has_direct = keeper_is_active(partners->keeper);
     uint64_t now_us;
 
-    if (!keeper_is_active(partners->keeper)) {
+    if (!has_direct) {
         rest(partners);
         if (sites->lacks_flows && sites->has_committed) {
             sites_note_flows(sites);
         }
+    }
+    if (!has_direct && !passage_shares_ports(sites->passage)) {
+        uv_timer_stop(&partners->timer);
+        partners->list_due_us = 0;
+        partners->has_list = false;
         return;
     }
     now_us = clock_monotonic_us();
-    keeper_set_newest(partners->keeper, get_newest(partners));
-    if (!was_active) {
+    if (!uv_is_active((uv_handle_t *)&partners->timer)) {
         uv_timer_start(&partners->timer, on_tick, TICK_MS, TICK_MS);
     }
-    if (!was_active || partners->n_doubts != sites->n_flow_doubts) {
+    if (!has_direct) {
+        ask_due(partners, now_us);
+        return;
+    }
+    keeper_set_newest(partners->keeper, get_newest(partners));
+    if (!partners->asks_flows || partners->n_doubts != sites->n_flow_doubts) {
+        partners->asks_flows = true;
         doubt(partners, now_us);
     }
     if (sites->lacks_flows && has_heard_all(partners)) {

@@ -1,6 +1,7 @@
 /* partners.h - asks the lbtrafficd of each other member for the changes of its direct connections, and
  * gives them to the keeper. The questions are inquiries, so they pass the members' TLS and need no leader.
- * It asks only while the keeper is active. All functions run on the loop. */
+ * The answers also have the open ports of passage_shares_ports(). It asks only while the keeper is active,
+ * or that is true. All functions run on the loop. */
 #ifndef LBSTATE_TRAFFIC_PARTNERS_H
 #define LBSTATE_TRAFFIC_PARTNERS_H
 
@@ -15,6 +16,7 @@ struct partners {
     uv_timer_t timer;
     struct caller lister; /* Asks for the members. */
     uint64_t list_due_us;
+    bool asks_flows;    /* The keeper was active at the last partners_advance(). */
     bool has_list;      /* The last such question was answered. */
     bool has_lost_list; /* It has failed, and the doubt waits no longer for it. */
     struct queue all;   /* Of struct partner. */

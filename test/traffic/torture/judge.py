@@ -101,8 +101,6 @@ class Judge:
             if daemon.process and daemon.process.poll() is not None:
                 raise Violation(f"{daemon.log.stem} has ended with {daemon.process.returncode}")
         self.attempts = clients.try_all(network)
-        self.limits.moved &= {each.record.address for each in self.attempts
-                              if each.client is not network.outsider and not is_served(each)}
         self.check = None
         if nodes := network.asked_nodes():
             node = self.limits.asked = nodes[next(self.turns) % len(nodes)]
@@ -126,7 +124,6 @@ class Judge:
         moves = [(address, old, new[address]) for address, old in network.holders.items()
                  if new.get(address, old) != old]
         network.holders |= new
-        self.limits.moved |= {address for address, _, _ in moves}
         return moves
 
     def check_in_time(self, start, began, promise_s, complaints):

@@ -2,7 +2,7 @@
 
 # For a `status --check` that passes although clients fail.
 BLIND_SPOTS = ("may_be_one_way", "may_be_closed_on_purpose", "knows_no_neighbour",
-               "fails_out_of_sight", "has_unknown_port")
+               "fails_out_of_sight")
 EXCUSES = (*BLIND_SPOTS, "hears_no_holder", "has_stale_announcer", "lacks_records",
            "may_lose_flows", "stall_delays_recovery", "stall_explains_circle")
 
@@ -14,7 +14,6 @@ class Limits:
         self.informed = set()  # The processes of lbtrafficd that have heard the clients.
         self.updated = set()  # Those that have all records.
         self.known = {}  # For each node, the records as it has last got them.
-        self.moved = set()  # The addresses whose new holder hasn't served all clients yet.
         self.used = set()  # The EXCUSES that have kept a rule from failing in this step.
 
     def use(self, excuse, applies=True):
@@ -56,12 +55,6 @@ class Limits:
     def excuse(self, record):
         """Whether `status --check` may pass although clients of RECORD fail."""
         return any(self.use(name, getattr(self, name)(record)) for name in BLIND_SPOTS)
-
-    def has_unknown_port(self, record):
-        """A default target answers UDP, and its new holder has never seen its TCP port open."""
-        return (record.is_whole_address and record.address in self.moved and
-                "udp" in record.protocols and
-                not self.network.model.works("silent", record.number, record.backends[0]))
 
     def fails_out_of_sight(self, record):
         """With direct return no node sees the answers. A check goes only as far as the backend."""
