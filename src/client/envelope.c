@@ -1,5 +1,6 @@
 #include "client/envelope.h"
 
+#include "base/json_skip.h"
 #include "client/fail.h"
 
 #include <jansson.h>
@@ -33,50 +34,17 @@ static bool skip_char(struct scan *scan, char c)
     return true;
 }
 
-/* The next character must be the opening quote. */
-static bool skip_string(struct scan *scan)
+/* The next character must open a string, an object or an array. */
+static bool skip_enclosed(struct scan *scan)
 {
-    for (char *p = scan->next + 1; p < scan->end; p++) {
-        if (*p == '\\') {
-            p++;
-        } else if (*p == '"') {
-            scan->next = p + 1;
-            return true;
-        }
-    }
-    return false;
-}
+    struct json_skip skip = {0};
+    char *next = scan->next;
 
-/* The next character must be { or [. Doesn't check that the kinds of brackets match, which the
- * decoder of the value does. */
-static bool skip_brackets(struct scan *scan)
-{
-    size_t depth = 0;
-
-    while (scan->next < scan->end) {
-        switch (*scan->next) {
-        case '"':
-            if (!skip_string(scan)) {
-                return false;
-            }
-            continue;
-        case '{':
-        case '[':
-            depth++;
-            break;
-        case '}':
-        case ']':
-            depth--;
-            break;
-        default:
-            break;
-        }
-        scan->next++;
-        if (depth == 0) {
-            return true;
-        }
-    }
-    return false;
+    do {
+        json_skip_byte(&skip, *next++);
+    } while (next < scan->end && json_skip_is_inside(&skip));
+    scan->next = next;
+    return !json_skip_is_inside(&skip);
 }
 
 static bool skip_word(struct scan *scan)
@@ -99,13 +67,7 @@ static bool scan_value(struct scan *scan, struct slice *ret_slice)
         return false;
     }
     start = scan->next;
-    if (*start == '"') {
-        ok = skip_string(scan);
-    } else if (*start == '{' || *start == '[') {
-        ok = skip_brackets(scan);
-    } else {
-        ok = skip_word(scan);
-    }
+    ok = *start == '"' || *start == '{' || *start == '[' ? skip_enclosed(scan) : skip_word(scan);
     if (!ok) {
         return false;
     }

@@ -16,6 +16,7 @@ liblbstate_la_SOURCES = \
 	src/base/buffer.c src/base/buffer.h \
 	src/base/clock.c src/base/clock.h \
 	src/base/json_read.c src/base/json_read.h \
+	src/base/json_skip.h \
 	src/base/json_writer.c src/base/json_writer.h \
 	src/base/queue.h \
 	src/base/utf8.c src/base/utf8.h \

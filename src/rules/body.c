@@ -1,6 +1,7 @@
 #include "rules/body.h"
 
 #include "base/json_read.h"
+#include "base/json_skip.h"
 #include "entity/network.mapper.h"
 #include "entity/project.mapper.h"
 #include "entity/request_body.mapper.h"
@@ -16,26 +17,21 @@ static int check_depth(const char *text, size_t *size, bool ends_with_value, str
 {
     size_t line = 1;
     size_t line_start = 0;
-    unsigned depth = 0;
-    bool in_string = false;
+    struct json_skip skip = {0};
 
     for (size_t i = 0; i < *size; i++) {
-        if (text[i] == '\n') {
+        if (text[i] == '\n' && !skip.in_escape) {
             line++;
             line_start = i + 1;
-        } else if (text[i] == '"') {
-            in_string = !in_string;
-        } else if (in_string) {
-            i += text[i] == '\\';
-        } else if ((text[i] == '{' || text[i] == '[') && ++depth > BODY_DEPTH_MAX) {
+        }
+        json_skip_byte(&skip, text[i]);
+        if (skip.depth > BODY_DEPTH_MAX) {
             return error_set(error, ERROR_INVALID,
                              "Invalid JSON: nested more than %d deep at line %zu, column %zu",
                              BODY_DEPTH_MAX, line, i - line_start + 1);
-        } else if (text[i] == '}' || text[i] == ']') {
-            depth -= depth > 0;
-            if (depth == 0 && ends_with_value) {
-                *size = i + 1;
-            }
+        }
+        if (ends_with_value && (text[i] == '}' || text[i] == ']') && !json_skip_is_inside(&skip)) {
+            *size = i + 1;
         }
     }
     return ERROR_NONE;

@@ -1,5 +1,6 @@
 /* lbctl export: writes all records in the format that `lbctl import` reads. */
 #include "base/buffer.h"
+#include "base/json_skip.h"
 #include "client/path.h"
 #include "client/stream.h"
 #include "ctl/args.h"
@@ -19,10 +20,8 @@ struct scan {
     bool has_server;  /* The document has "changed_at", a member of "server". */
     char changed_at[TEXT_SIZE];
 
-    size_t depth; /* Open objects and arrays, with the envelope. */
+    struct json_skip skip; /* Its depth counts the envelope. */
     bool in_document;
-    bool in_string;
-    bool in_escape;
     char text[TEXT_SIZE]; /* The beginning of the last string. */
     size_t text_size;
     char key[TEXT_SIZE]; /* Of the value that comes next; else "". */
@@ -37,14 +36,12 @@ struct download {
 
 static void scan_string(struct scan *scan, char c)
 {
-    if (c != '"' || scan->in_escape) {
-        scan->in_escape = c == '\\' && !scan->in_escape;
+    if (scan->skip.in_string) {
         if (scan->text_size < sizeof scan->text - 1) {
             scan->text[scan->text_size++] = c;
         }
         return;
     }
-    scan->in_string = false;
     scan->text[scan->text_size] = '\0';
     if (strcmp(scan->key, "changed_at") == 0) {
         scan->has_server = true;
@@ -55,19 +52,17 @@ static void scan_string(struct scan *scan, char c)
 static void scan_structure(struct scan *scan, char c)
 {
     if (c == '"') {
-        scan->in_string = true;
         scan->text_size = 0;
     } else if (c == ':') {
         memcpy(scan->key, scan->text, sizeof scan->key);
     } else if (c == ',') {
         scan->key[0] = '\0';
     } else if (c == '{' || c == '[') {
-        scan->in_document |= c == '{' && scan->depth == 1 && strcmp(scan->key, "metadata") == 0;
+        scan->in_document |=
+            c == '{' && scan->skip.depth == 2 && strcmp(scan->key, "metadata") == 0;
         scan->key[0] = '\0';
-        scan->depth++;
-    } else if ((c == '}' || c == ']') && scan->depth > 0) {
-        scan->depth--;
-        scan->is_complete = scan->in_document && scan->depth == 1;
+    } else if (c == '}' || c == ']') {
+        scan->is_complete = scan->in_document && scan->skip.depth == 1;
     }
 }
 
@@ -79,10 +74,14 @@ static size_t scan_piece(struct scan *scan, const char *bytes, size_t size, cons
     size_t end = 0;
 
     while (end < size && !scan->is_complete) {
-        if (scan->in_string) {
-            scan_string(scan, bytes[end++]);
+        bool was_in_string = scan->skip.in_string;
+        char c = bytes[end++];
+
+        json_skip_byte(&scan->skip, c);
+        if (was_in_string) {
+            scan_string(scan, c);
         } else {
-            scan_structure(scan, bytes[end++]);
+            scan_structure(scan, c);
         }
         if (!scan->in_document) {
             start = end;
