@@ -19,7 +19,7 @@ struct census {
     unsigned n_free;     /* Online and eligible members without a vote. */
     unsigned n_eligible; /* Members with a vote or without. */
 
-    unsigned n_standbys;      /* Without those that are recovering. */
+    unsigned n_standbys;      /* Without the extra ones. */
     unsigned n_good_standbys; /* Online and eligible. */
 
     /* Wanted voters. */
@@ -48,6 +48,18 @@ static bool is_online(const struct census *census, const struct roles_member *me
 static bool is_recovering(const struct roles_member *member)
 {
     return member->stalled && member->online && !member->disk_full && is_eligible(member);
+}
+
+/* True: the member is evacuated, and without its copy the records would be on one disk only. */
+static bool keeps_second_copy(const struct census *census, const struct roles_member *member)
+{
+    return can_return(member) && !member->disk_full && census->n_staying + census->n_free < 2;
+}
+
+/* True: without a vote the member is a stand-by, beside the wanted ones. */
+static bool is_extra_standby(const struct census *census, const struct roles_member *member)
+{
+    return is_recovering(member) || keeps_second_copy(census, member);
 }
 
 static bool is_answering(const struct census *census, const struct roles_member *member)
@@ -100,8 +112,13 @@ static void count(struct census *census)
         census->n_evacuated += votes && can_return(member);
         census->n_free += !votes && online && eligible;
         census->n_eligible += eligible;
-        census->n_standbys += member->role == RAFT_STANDBY && !is_recovering(member);
         census->n_good_standbys += member->role == RAFT_STANDBY && online && eligible;
+    }
+    /* Which stand-bys are extra depends on the counts above. */
+    for (size_t i = 0; i < census->n_members; i++) {
+        const struct roles_member *member = &census->members[i];
+
+        census->n_standbys += member->role == RAFT_STANDBY && !is_extra_standby(census, member);
     }
 }
 
@@ -207,7 +224,7 @@ static const struct roles_member *find_demotable(const struct census *census, en
         const struct roles_member *member = &census->members[i];
 
         if (member->role == role && member->id != census->leader_id &&
-            (role == RAFT_VOTER || !is_recovering(member)) &&
+            (role == RAFT_VOTER || !is_extra_standby(census, member)) &&
             (is_online(census, member) || !is_eligible(member) || drop_offline) &&
             (best == NULL || is_better_to_demote(census, role, member, best))) {
             best = member;
@@ -286,11 +303,11 @@ static bool choose_demotion(const struct census *census, unsigned max_standbys,
         census->n_answering - is_answering(census, demotable) < majority_of(census->n_voters - 1)) {
         return false;
     }
-    stands_by = is_online(census, demotable) && is_eligible(demotable) &&
-                census->n_good_standbys < max_standbys;
-    *ret_change =
-        assign(demotable, stands_by || is_recovering(demotable) ? RAFT_STANDBY : RAFT_SPARE,
-               reason_to_demote(census, demotable));
+    stands_by = is_extra_standby(census, demotable) ||
+                (is_online(census, demotable) && is_eligible(demotable) &&
+                 census->n_good_standbys < max_standbys);
+    *ret_change = assign(demotable, stands_by ? RAFT_STANDBY : RAFT_SPARE,
+                         reason_to_demote(census, demotable));
     return true;
 }
 
@@ -319,6 +336,21 @@ static bool choose_rebalancing(const struct census *census, struct roles_change 
     }
     *ret_change = assign(candidate, RAFT_VOTER, "a failure domain has no voter");
     return true;
+}
+
+/* Chooses an evacuated spare whose copy has become necessary. False: no change. */
+static bool choose_second_copy(const struct census *census, struct roles_change *ret_change)
+{
+    for (size_t i = 0; i < census->n_members; i++) {
+        const struct roles_member *member = &census->members[i];
+
+        if (member->role == RAFT_SPARE && keeps_second_copy(census, member) &&
+            is_answering(census, member)) {
+            *ret_change = assign(member, RAFT_STANDBY, "only one member stores changes");
+            return true;
+        }
+    }
+    return false;
 }
 
 static void choose_standby(const struct census *census, unsigned max_standbys,
@@ -377,7 +409,8 @@ struct roles_change roles_choose(const struct roles_member *members, size_t n_me
             .reason = "the leader has to give up its role, or can't store changes"};
     }
     if (!choose_demotion(&census, config->max_standbys, &change) &&
-        !choose_promotion(&census, &change) && !choose_rebalancing(&census, &change)) {
+        !choose_promotion(&census, &change) && !choose_rebalancing(&census, &change) &&
+        !choose_second_copy(&census, &change)) {
         choose_standby(&census, config->max_standbys, &change);
     }
     assert(keeps_majority(&census, &change));

@@ -8,7 +8,8 @@
  * needs one more member. The functions choose one change at a time, and are called again with its
  * result. A member that is stalled or has a full disk can't agree to a write and counts as offline.
  * A stalled member stays a stand-by beside the wanted ones: as a spare it would get no entries, and
- * nothing would show when it has recovered.
+ * nothing would show when it has recovered. An evacuated member without a vote is such a stand-by,
+ * too, while only one other member stores changes, as in a pair.
  *
  * A change of votes must not cost the cluster its majority. Raft commits a change of the
  * configuration with a majority of the *new* voters. So before each change of votes the caller asks
@@ -55,8 +56,8 @@ struct roles_member {
     bool disk_full;   /* The member can't store what it agrees to. */
     bool stalled;     /* The member doesn't keep up with the leader's log. */
     bool silent;      /* The member failed the last roll call: no change may depend on it. */
-    bool evacuated;   /* Gets no role, and loses its current one. */
-    bool leaving;     /* Like evacuated, but for good. */
+    bool evacuated;   /* Loses its role, but for the two exceptions above. */
+    bool leaving;     /* Loses its role for good. */
     bool client_only; /* Has the role "database-client" and becomes a spare. */
     const char *failure_domain; /* Members with equal text share a domain. */
 };

@@ -206,10 +206,10 @@ static void a_member_is_spared_while_the_others_answer(void **state)
     world_begin(&w, &task, cluster_settle, "n2");
     assert_int_equal(task.n_done, 1);
     assert_string_equal(w.orders, ""); /* Nobody can take its vote. */
-    /* The other one dies: the evacuated member still makes a majority, and both can be spared. */
+    /* The other one dies: the evacuated member still makes a majority, and then keeps its copy. */
     w.peers[3].answer = ANSWER_REFUSED;
     world_pass(&w, 7000);
-    assert_string_equal(w.orders, "n3=S n2=S");
+    assert_string_equal(w.orders, "n3=S n2=B");
     world_close(&w);
 }
 
@@ -298,7 +298,7 @@ static void an_order_waits_until_a_dead_voter_has_lost_its_vote(void **state)
     assert_int_equal(task.task.error.code, ERROR_NONE);
     evacuate(&w, 2);
     world_pass(&w, 1000);
-    assert_string_equal(w.orders, "n3=S n2=S");
+    assert_string_equal(w.orders, "n3=S n2=B");
     world_close(&w);
 }
 
@@ -310,7 +310,7 @@ static void the_last_member_that_serves_is_not_spared(void **state)
     (void)state;
     world_open(&w, 2);
     evacuate(&w, 2);
-    assert_string_equal(w.orders, "n2=S");
+    assert_string_equal(w.orders, "n2=B");
     world_begin(&w, &task, cluster_check_absence, "n1");
     world_pass(&w, 14000);
     assert_int_equal(task.n_done, 1);

@@ -233,15 +233,35 @@ static void evacuated_members_have_no_role(void **state)
         {"V V V Se", "", "VVVS"},
         {"V V V B- Be B", "n5=S", "VVVBSB"},
         /* The dead one first: else the majority would be lost. */
-        {"V V- Ve", "n2=S n3=S", "VSS"},
+        {"V V- Ve", "n2=S n3=B", "VSB"},
         /* It isn't needed for that. */
         {"V V V-  Ve", "n4=S", "VVVS"},
-        {"V Ve", "n2=S", "VS"},
-        {"V Ve Ve", "n3=S n2=S", "VSS"},
     };
 
     (void)state;
     CHECK(examples, &three);
+}
+
+static void evacuated_members_keep_the_only_other_copy(void **state)
+{
+    static const struct example examples[] = {
+        {"V Ve", "n2=B", "VB"},
+        {"V Ve Ve", "n3=B n2=B", "VBB"},
+        /* It is stopped, and gets the entries as soon as it returns. */
+        {"V Be-", "", "VB"},
+        /* An earlier release has made it a spare. */
+        {"V Se", "n2=B", "VB"},
+        {"V Se-", "", "VS"},
+        {"V Bef", "n2=S", "VS"},
+        {"V Bel", "n2=S", "VS"},
+        /* Another member stores changes again. */
+        {"V S Be", "n2=V n3=S", "VVS"},
+    };
+    const struct roles_config without_standbys = {.max_voters = 3, .max_standbys = 0};
+
+    (void)state;
+    CHECK(examples, &three);
+    CHECK(examples, &without_standbys);
 }
 
 static void members_that_leave_have_no_role(void **state)
@@ -409,12 +429,12 @@ static void leader_that_is_evacuated_hands_over_first(void **state)
         {"Ve V V B", "n2 leads n4=V n1=S", "SVVV"},
         {"Ve V- V B", "n3 leads n4=V n1=S", "SVVV"},
         {"Ve V V", "n2 leads", "VVV"},
-        {"Ve V", "n2 leads n1=S", "SV"},
+        {"Ve V", "n2 leads n1=B", "BV"},
         {"Vc V V", "n2 leads n1=S", "SVV"},
         /* To nobody yet. */
-        {"Ve S", "n2=V n2 leads n1=S", "SV"},
+        {"Ve S", "n2=V n2 leads n1=B", "BV"},
         {"Ve", "", "V"},
-        {"Ve Se", "", "VS"},
+        {"Ve Se", "n2=B", "VB"},
     };
 
     (void)state;
@@ -469,6 +489,7 @@ int main(void)
         cmocka_unit_test(limits_that_are_even_or_zero_count_as_odd),
         cmocka_unit_test(votes_are_spread_over_failure_domains),
         cmocka_unit_test(evacuated_members_have_no_role),
+        cmocka_unit_test(evacuated_members_keep_the_only_other_copy),
         cmocka_unit_test(members_that_leave_have_no_role),
         cmocka_unit_test(clients_have_no_role),
         cmocka_unit_test(no_change_counts_on_silent_members),

@@ -83,6 +83,18 @@ static unsigned count_staying_voters(const struct roles_cluster *cluster)
     return n;
 }
 
+/* Whether MEMBER is evacuated, and at most one other member could have a copy instead. */
+static bool keeps_copy(const struct roles_cluster *cluster, const struct roles_member *member)
+{
+    unsigned n = 0;
+
+    for (size_t i = 0; i < cluster->n_members; i++) {
+        n += stays(&cluster->members[i]);
+    }
+    return n < 2 && member->evacuated && !member->leaving && !member->client_only &&
+           !member->disk_full;
+}
+
 /* What must hold of each change. */
 static bool is_sound(const struct roles_cluster *before, const struct roles_change *change,
                      const struct roles_cluster *after, unsigned max_voters)
@@ -102,7 +114,8 @@ static bool is_sound(const struct roles_cluster *before, const struct roles_chan
         return false;
     }
     if (change->role < member->role) {
-        return stays(member) && new_health.n_voters <= old_health.n_voters + 1;
+        return (stays(member) || (change->role == RAFT_STANDBY && keeps_copy(before, member))) &&
+               new_health.n_voters <= old_health.n_voters + 1;
     }
     if (member->id == before->leader_id) {
         return false;
@@ -130,8 +143,12 @@ static bool is_settled_well(const struct roles_cluster *cluster, unsigned max_vo
         const struct roles_member *member = &cluster->members[i];
 
         n_free += stays(member) && member->role != RAFT_VOTER;
-        if (member->role != RAFT_SPARE && member->id != cluster->leader_id &&
-            (member->evacuated || member->leaving || member->client_only)) {
+        if (member->role != RAFT_VOTER && keeps_copy(cluster, member)) {
+            if (member->role == RAFT_SPARE && member->online && !member->stalled) {
+                return false;
+            }
+        } else if (member->role != RAFT_SPARE && member->id != cluster->leader_id &&
+                   (member->evacuated || member->leaving || member->client_only)) {
             /* Only as the third of three voters. */
             if (member->role != RAFT_VOTER || member->leaving || member->client_only ||
                 n_staying != 2 || health.n_voters != 3) {
