@@ -169,9 +169,6 @@ static void orders_are_sent(void **state)
         {{"remove", "n1", "--force"},
          "DELETE /1.0/cluster/members/n1?force=1 ",
          "Member n1 removed\n"},
-        {{"evacuate", "n1"},
-         "POST /1.0/cluster/members/n1/state {\"action\":\"evacuate\"}",
-         "Member n1 evacuated\n"},
         {{"restore", "n1"},
          "POST /1.0/cluster/members/n1/state {\"action\":\"restore\"}",
          "Member n1 restored\n"},
@@ -207,6 +204,18 @@ static void orders_are_sent(void **state)
     }
 }
 
+static void an_evacuation_says_that_the_node_still_stands_in(void **state)
+{
+    assert_int_equal(lbctl(SOCKET, "cluster", "evacuate", "n1"), 0);
+    assert_string_equal(fake_daemon_request(*state, 0),
+                        "POST /1.0/cluster/members/n1/state {\"action\":\"evacuate\"}");
+    assert_string_equal(ctl_printed.out, "Member n1 evacuated\n");
+    assert_string_equal(ctl_printed.err, "Note: n1 still stands in for addresses while no other "
+                                         "node answers. To prevent that, stop its lbtrafficd.\n");
+    assert_int_equal(lbctl(SOCKET, "cluster", "evacuate", "n1", "--quiet"), 0);
+    assert_string_equal(ctl_printed.err, "");
+}
+
 /* The words of a command line lie one behind the other. */
 static void roles_end_with_their_word(void **state)
 {
@@ -233,6 +242,7 @@ int main(void)
         TEST(tokens_are_listed_and_revoked),
         TEST(members_are_shown_and_changed),
         TEST(orders_are_sent),
+        TEST(an_evacuation_says_that_the_node_still_stands_in),
         TEST(groups_are_listed),
         TEST(roles_end_with_their_word),
     };

@@ -3,6 +3,7 @@
 #include "ctl/commands/edit.h"
 #include "ctl/reach.h"
 #include "ctl/commands/record.h"
+#include "ctl/io/text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -138,13 +139,78 @@ int verb_cluster_remove(struct ctl *ctl, struct lbstate_error *error)
                : rv;
 }
 
+/* Returns the first member of STATUS that has ROLE in Raft, and NAME unless that is NULL. */
+static const json_t *find_with_role(const json_t *status, const char *role, const char *name)
+{
+    const json_t *members = json_object_get(status, "members");
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+
+        if (member_is(member, "raft_role", role) &&
+            (name == NULL || member_is(member, "server_name", name))) {
+            return member;
+        }
+    }
+    return NULL;
+}
+
+/* Frees TEXT. */
+static void print_remark(const struct ctl *ctl, const char *lead, struct buffer *text)
+{
+    fflush(ctl->out); /* The result comes first, also where both streams go to one file. */
+    if (buffer_string(text) != NULL) {
+        text_print_line(ctl->err, lead, text->data);
+    }
+    buffer_close(text);
+}
+
+/* The evacuation of NAME has succeeded, so a status that can't be read doesn't fail the command. */
+static void warn_of_single_voter(struct ctl *ctl, const char *name)
+{
+    struct lbstate_error ignored;
+    struct buffer text = {0};
+    const char *voter;
+    json_t *status;
+
+    if (record_get(ctl, "/internal/cluster/status", &status, NULL, &ignored) != LBSTATE_OK) {
+        return;
+    }
+    voter = member_text(find_with_role(status, "voter", NULL), "server_name");
+    if (member_integer(json_object_get(status, "health"), "voters") == 1 &&
+        strcmp(voter, name) != 0) {
+        buffer_printf(&text, "%s has no vote now, so %s alone confirms changes. ", name, voter);
+        if (find_with_role(status, "stand-by", name) != NULL) {
+            buffer_printf(&text, "%s copies them while its lbstated runs. ", name);
+        }
+        buffer_printf(&text, "If %s is lost for good, so are the changes that %s lacks.", voter,
+                      name);
+        print_remark(ctl, "Warning", &text);
+    }
+    json_decref(status);
+}
+
 int verb_cluster_evacuate(struct ctl *ctl, struct lbstate_error *error)
 {
+    const char *name = ctl->arguments->words[0];
+    struct buffer text = {0};
     int rv = send_pair(ctl, "POST", state_path, "action", "evacuate", error);
 
-    return rv == LBSTATE_OK
-               ? format_done(ctl, "Member ", ctl->arguments->words[0], " evacuated", error)
-               : rv;
+    if (rv == LBSTATE_OK) {
+        rv = format_done(ctl, "Member ", name, " evacuated", error);
+    }
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    if (ctl->arguments->values[OPTION_QUIET] == NULL) {
+        buffer_printf(&text,
+                      "%s still stands in for addresses while no other node answers. To prevent "
+                      "that, stop its lbtrafficd.",
+                      name);
+        print_remark(ctl, "Note", &text);
+    }
+    warn_of_single_voter(ctl, name);
+    return LBSTATE_OK;
 }
 
 int verb_cluster_restore(struct ctl *ctl, struct lbstate_error *error)

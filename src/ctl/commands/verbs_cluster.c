@@ -134,9 +134,11 @@ const struct verb verbs_cluster[] = {
      .n_words_min = 1,
      .n_words_max = 1,
      .notes =
-         "Returns when the member can be stopped. Its vote goes to another member. If no other\n"
-         "member can take the vote, as in a cluster of three, the member keeps it, and no other\n"
-         "member may fail while it is stopped. lbctl cluster restore ends the maintenance.",
+         "Returns when the member can be stopped. Its vote goes to another member. In a cluster\n"
+         "of three it keeps the vote, and no other member may fail while it is stopped. In a\n"
+         "cluster of two the other member confirms changes alone, and this one copies them while\n"
+         "it runs. It still stands in while no other node answers, unless you stop its\n"
+         "lbtrafficd. lbctl cluster restore ends the maintenance.",
      .example = "lbctl cluster evacuate n2"},
     {.name = "get",
      .summary = "Print the value of a config key of a member",
