@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "cluster/cluster_internal.h"
+#include "cluster/traffic_mark.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -471,6 +472,7 @@ int cluster_open(const struct cluster_options *options, struct cluster **ret_clu
         .offline_after_ms = CLUSTER_OFFLINE_THRESHOLD_S * 1000,
         .roles = {.max_voters = ROLES_VOTERS_DEFAULT, .max_standbys = ROLES_STANDBYS_DEFAULT},
     };
+    c->traffic_mark.is_set = state_dir_has(options->state_dir, TRAFFIC_MARK_FILE);
     queue_init(&c->members);
     queue_init(&c->tasks.active);
     queue_init(&c->tasks.failed);

@@ -204,6 +204,12 @@ struct disk_space {
     uint64_t free_size; /* The job's result. */
 };
 
+/* traffic_mark.c */
+struct traffic_mark {
+    bool is_set;
+    struct file_job job;
+};
+
 /* tasks.c */
 struct task_list {
     struct queue active; /* struct task_state, in the order of arrival. */
@@ -255,6 +261,7 @@ struct cluster {
     struct versions versions;
     struct own_copy own_copy;
     struct disk_space disk_space;
+    struct traffic_mark traffic_mark;
     struct directory_writer directory_writer;
     struct task_state *rotation; /* own_record.c: the running change of key, or NULL. */
     unsigned n_file_jobs;        /* Running jobs of file_job.h. */

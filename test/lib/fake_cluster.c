@@ -1,5 +1,6 @@
 #include "test/lib/fake_cluster.h"
 
+#include "cluster/traffic_mark.h"
 #include "test/lib/cmocka_all.h"
 
 #include <stdio.h>
@@ -76,6 +77,17 @@ struct peers *cluster_peers(struct cluster *c)
 }
 
 bool cluster_votes(const struct cluster *c)
+{
+    (void)c;
+    return true;
+}
+
+void cluster_set_traffic_mark(struct cluster *c)
+{
+    (void)c;
+}
+
+bool cluster_has_traffic_mark(const struct cluster *c)
 {
     (void)c;
     return true;

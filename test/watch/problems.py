@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from cluster import CURRENT, running_cluster, step, wait_for
+from cluster import CURRENT, Failure, running_cluster, step, wait_for
 from leases import HEALTH, ROUTES, Node, await_verdict, check
 from watching import address, write
 
@@ -71,6 +71,61 @@ def test_only_so_many_records_are_decoded_for_an_old_holder(keep_for_test):
     node.set(level=1)
     await_verdict(member, "served")
     node.stop()
+
+
+def test_an_empty_server_names_the_failure_of_its_lbtrafficd(keep_for_test):
+    member, = keep_for_test(running_cluster(CURRENT)).members
+    node = Node(member, level=1, failure="Its member has become an empty server")
+    await_verdict(member, "unserved", "Its member has become an empty server")
+    wait_for("the text", lambda: "has become an empty server.\n" in check(member).stdout)
+    wait_for("the metric", lambda: '{severity="error"} 1' in metrics(
+        member, "lbstate_traffic_problems"))
+    node.set(failure="")
+    assert await_verdict(member, "served")["problems"] == []
+    node.stop()
+
+
+def await_remedies(cluster, *expected):
+    """Waits until all members have problems with these remedies, in the status and the metrics."""
+    def attempt():
+        problems = member.call("GET", "/internal/traffic/status")["problems"]
+        counts = metrics(member, "lbstate_traffic_problems")
+        if ([each["remedy"].split(",")[0] for each in problems] != list(expected) or
+                f'{{severity="warning"}} {len(expected)}' not in counts):
+            raise Failure(f"{problems} {counts}")
+        return True
+    for member in cluster.members:
+        wait_for(f"{expected} on {member.name}", attempt)
+
+
+def test_a_member_may_only_vote(keep_for_test):
+    cluster = keep_for_test(running_cluster(CURRENT, CURRENT, CURRENT))
+    n1, n2, n3 = cluster.members
+    mark = n3.state / "has-lbtrafficd"
+    write(n1, "POST", "/1.0/networks", LAN)
+    write(n1, "POST", LBS, {"listen_address": FIRST})
+
+    step("one lbtrafficd can't fail over")
+    nodes = [Node(n1, level=1)]
+    await_remedies(cluster, "Install lbstate-traffic on n2", "Install lbstate-traffic on n3")
+    nodes.append(Node(n2, level=1))
+    await_remedies(cluster)
+
+    step("an lbtrafficd that has run is missed, also when no member remembers its lease")
+    Node(n3, level=1, phase="leaving").stop()
+    wait_for("the mark", mark.exists)
+    n3.restart(CURRENT)
+    n3.take_lead()
+    await_remedies(cluster, "Run `systemctl restart lbtrafficd` on n3")
+
+    step("without the mark it isn't, although the leader remembers its lease")
+    n1.take_lead()
+    Node(n3, level=1, phase="leaving").stop()
+    mark.unlink()
+    n3.restart(CURRENT)
+    await_remedies(cluster)
+    for node in nodes:
+        node.stop()
 
 
 def test_a_server_without_served_records_needs_no_lbtrafficd(member):
@@ -190,6 +245,7 @@ def test_a_cluster(cluster, node):
     n3 = cluster.add(CURRENT)
     cluster.await_voters(3)
     n1.take_lead()
+    Node(n3, level=1, phase="leaving").stop()
     other = Node(n2, level=1, findings=[finding("unfit", cause="n2 is unfit")])
     await_verdict(n3, "served", "n2 is unfit", "lbtrafficd doesn't run on n3")
 
@@ -208,7 +264,7 @@ def test_a_cluster(cluster, node):
     assert sum(len(logged(member, "given its addresses up")) for member in cluster.members) == 200
     node.stop()
     status = await_verdict(n3, "served", "lbtrafficd doesn't run on n1")
-    assert [each["remedy"].split()[0] for each in status["problems"]] == ["Run", "Install"], status
+    assert [each["remedy"].split()[0] for each in status["problems"]] == ["Run", "Run"], status
     silent_member(n1, n2, n3)
 
     step("without a majority, a member asks the others for their leases")

@@ -172,6 +172,32 @@ static const char *start_remedy(struct problem_search *search, const struct sear
     return search_say(search, "Start %s, or repair its network", node->name);
 }
 
+/* Failover takes two members with lbtrafficd. Further ones may be there only to vote. */
+static bool has_two_with_traffic(const struct problem_search *search)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        n += !search->nodes[i].seen->never_had_traffic;
+    }
+    return n >= 2;
+}
+
+/* NODE is online and has no address, and its lbtrafficd doesn't run. */
+static void check_missing_daemon(struct problem_search *search, const struct search_node *node)
+{
+    if (node->seen->never_had_traffic && has_two_with_traffic(search)) {
+        return;
+    }
+    search_add(
+        search, PROBLEM_WARNING, TOPIC_MEMBER, node,
+        search_say(search, "lbtrafficd doesn't run on %s, which can't take addresses", node->name),
+        node->seen->never_had_traffic
+            ? search_say(search, "Install lbstate-traffic on %s, and start lbtrafficd", node->name)
+            : search_say(search, "%s. For a member that only votes, see doc/cluster.md",
+                         start_remedy(search, node)));
+}
+
 /* Returns false if NODE isn't known to answer for any address. */
 static bool check_presence(struct problem_search *search, struct search_node *node)
 {
@@ -193,14 +219,7 @@ static bool check_presence(struct problem_search *search, struct search_node *no
     }
     if (n_uncovered == 0) {
         if (node->seen->is_online && node->seen->is_lease_known) {
-            search_add(
-                search, PROBLEM_WARNING, TOPIC_MEMBER, node,
-                search_say(search, "lbtrafficd doesn't run on %s, which can't take addresses",
-                           node->name),
-                node->body != NULL
-                    ? start_remedy(search, node)
-                    : search_say(search, "Install lbstate-traffic on %s, and start lbtrafficd",
-                                 node->name));
+            check_missing_daemon(search, node);
         }
         return false;
     }
@@ -531,6 +550,49 @@ static void check_cluster(struct problem_search *search)
     }
 }
 
+/* A pair whose member is evacuated has one voter, which acknowledges changes alone. */
+static void check_votes(struct problem_search *search)
+{
+    const struct search_node *voter = NULL;
+    size_t n_voters = 0;
+
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        if (search->nodes[i].seen->votes) {
+            voter = &search->nodes[i];
+            n_voters++;
+        }
+    }
+    for (size_t i = 0; i < search->n_nodes && n_voters == 1; i++) {
+        const struct search_node *node = &search->nodes[i];
+
+        if (node != voter && node->stored->is_evacuated) {
+            search_add(search, PROBLEM_WARNING, TOPIC_MEMBER, node,
+                       search_say(search,
+                                  "%s is evacuated and has no vote, so %s alone confirms changes. "
+                                  "Those that %s hasn't copied yet are on one disk",
+                                  node->name, voter->name, node->name),
+                       search_say(search, "Run `lbctl cluster restore %s` after the maintenance",
+                                  node->name));
+        }
+    }
+}
+
+/* A member that has lost its state directory starts as a single server without records. Only its
+ * lbtrafficd knows that there were some. */
+static void check_empty_server(struct problem_search *search)
+{
+    const struct search_node *node = &search->nodes[0];
+
+    if (strcmp(node->stored->name, "none") == 0 && node->is_running &&
+        node->body->failure[0] != '\0') {
+        search_add(search, PROBLEM_ERROR, TOPIC_HOLDER, node,
+                   search_say(search, "This server has no addresses, and lbtrafficd fails: %s",
+                              node->body->failure),
+                   "If it had records, see \"A state directory is lost\" in doc/recovery.md. "
+                   "Otherwise `lbtrafficd --check` tests the host");
+    }
+}
+
 static void check_size(struct problem_search *search)
 {
     const struct store_size *size = &search->request->size;
@@ -561,6 +623,7 @@ int problems_find(struct store_request *request, struct store_tx *tx, struct err
     search_prepare_nodes(&search);
     if (!r->omits_cluster) {
         check_cluster(&search);
+        check_votes(&search);
         check_size(&search);
     }
     /* Without served records, a cluster needs no lbtrafficd. */
@@ -572,6 +635,8 @@ int problems_find(struct store_request *request, struct store_tx *tx, struct err
         }
         check_stored_ports(&search);
         problem_offers_check(&search);
+    } else {
+        check_empty_server(&search);
     }
     if (r->summary.summary.n_addresses > 0 && !r->omits_cluster) {
         problem_ties_check(&search);

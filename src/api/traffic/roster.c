@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/json_read.h"
 #include "cluster/copies.h"
+#include "cluster/traffic_mark.h"
 #include "entity/traffic_body.mapper.h"
 #include "rules/assignment.h"
 
@@ -111,6 +112,9 @@ void roster_remember(struct api_call *call)
     if (own != NULL && traffic_body_lease(call->http->body, call->http->body_size, &arena, &lease,
                                           &error) == ERROR_NONE) {
         leases_entry_set(own, &lease, &arena, clock_monotonic_us());
+        if (call->api->cluster != NULL) {
+            cluster_set_traffic_mark(call->api->cluster);
+        }
     }
     arena_close(&arena);
 }
@@ -127,6 +131,7 @@ static void take_local(struct roster_member *member, struct api_call *call)
     take_entry(member, assigner_own_lease(api), &call->http->arena);
     if (api->cluster != NULL) {
         member->copy_trouble = cluster_copy_trouble(api->cluster);
+        member->never_had_traffic = !cluster_has_traffic_mark(api->cluster);
     }
 }
 
@@ -140,6 +145,7 @@ void handle_traffic_lease_get(struct api_call *call)
     response_begin(&response);
     json_write_object_begin(&response.json);
     json_write_member(&response.json, "copy", copy_trouble_name(own.copy_trouble));
+    json_write_bool_member(&response.json, "never_had_traffic", own.never_had_traffic);
     roster_write_lease(&response.json, &own, ROSTER_SILENT_MS);
     json_write_object_end(&response.json);
     response_send(&response, call, NULL, 0);
@@ -198,6 +204,7 @@ void roster_take_own(struct roster *roster, struct api_call *call)
         member->is_online = status.online;
         member->is_doubted = !status.known || status.silent_ms >= HEARTBEAT_MISSED_MS;
         member->leads = status.leads;
+        member->votes = status.in_raft && status.role == RAFT_VOTER;
         member->copy_trouble = status.copy_trouble;
         member->is_lease_known = true;
         take_entry(member, leases == NULL ? NULL : leases_find(leases, member->id),
@@ -246,6 +253,7 @@ static void on_answer(struct peer_request *request)
 
     assert(index < roster->n_members);
     member->is_online |= request->error.code == ERROR_NONE;
+    member->never_had_traffic &= request->error.code != ERROR_NONE;
     roster->call->api->silent_ids[index] = request->error.code == ERROR_NONE ? 0 : member->id;
     if (request->error.code == ERROR_NONE && request->status == 200) {
         json_t *response = json_read(request->response_body, request->response_size, 0, NULL);
@@ -254,6 +262,10 @@ static void on_answer(struct peer_request *request)
         if (!roster->is_confirmed || roster->is_outdated) {
             member->copy_trouble =
                 copy_trouble_parse(json_string_value(json_object_get(metadata, "copy")));
+        }
+        if (json_is_true(json_object_get(metadata, "never_had_traffic"))) {
+            member->never_had_traffic = true;
+            member->lease = NULL; /* The leader may have one from before the mark was deleted. */
         }
         take_json(member, metadata, &roster->call->http->arena);
         json_decref(response);
@@ -319,6 +331,8 @@ void roster_complete(struct roster *roster, struct api_call *call, unsigned wait
 
         if (!is_fresh && (member->is_online || !roster->is_confirmed)) {
             member->is_online &= !member->is_doubted;
+            /* A late answer mustn't raise a warning about a member that only votes. */
+            member->never_had_traffic = member->lease == NULL;
             ask(roster, i, wait_ms);
         }
     }

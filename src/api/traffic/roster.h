@@ -19,7 +19,9 @@ struct roster_member {
     bool is_online;  /* Its lbstated. */
     bool is_doubted; /* The leader has missed a heartbeat, so it is online only if it answers. */
     bool leads;
+    bool votes;  /* Only the leader's own roster says so. */
     bool is_new; /* This lbstated has just started, so its lbtrafficd may not have found it yet. */
+    bool never_had_traffic; /* No lbtrafficd is known to have run there. */
     enum copy_trouble copy_trouble;
     bool is_lease_known;       /* If so, and LEASE is NULL, its lbtrafficd doesn't run. */
     const struct lease *lease; /* May be NULL. */
