@@ -1,6 +1,7 @@
 # Alert rules for lbstate. doc/metrics.md lists the metrics.
 #
 # The rules expect the scrape jobs "lbstated" and "lbtrafficd", each with every member as a target.
+# Leave a member that only votes out of the job "lbtrafficd".
 # If one Prometheus scrapes several clusters, give the targets of each a label "cluster".
 groups:
   - name: lbstated
@@ -75,8 +76,11 @@ groups:
         annotations:
           summary: "Member {{ $labels.member }} is offline or blocked. See `lbctl cluster list`."
 
+      # A cluster of two survives no failure even while it is healthy.
       - alert: LbstateNoRedundancy
-        expr: min without (instance) (lbstate_cluster_survivable_failures) == 0
+        expr: >
+          min without (instance) (lbstate_cluster_survivable_failures) == 0
+          unless count without (member) (min without (instance) (lbstate_cluster_member_healthy)) == 2
         for: 5m
         labels: {severity: warning}
         annotations:

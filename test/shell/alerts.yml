@@ -41,6 +41,23 @@ tests:
         eval_time: 24m
         exp_samples: []
 
+  - name: only a cluster that isn't a pair lacks redundancy
+    interval: 1m
+    input_series:
+      - {series: 'lbstate_cluster_survivable_failures{cluster="pair", instance="a1"}', values: 0x25}
+      - {series: 'lbstate_cluster_member_healthy{cluster="pair", instance="a1", member="n1"}', values: 1x25}
+      - {series: 'lbstate_cluster_member_healthy{cluster="pair", instance="a1", member="n2"}', values: 1x25}
+      - {series: 'lbstate_cluster_survivable_failures{cluster="three", instance="b1"}', values: 0x25}
+      - {series: 'lbstate_cluster_member_healthy{cluster="three", instance="b1", member="n1"}', values: 1x25}
+      - {series: 'lbstate_cluster_member_healthy{cluster="three", instance="b1", member="n2"}', values: 1x25}
+      - {series: 'lbstate_cluster_member_healthy{cluster="three", instance="b1", member="n3"}', values: 0x25}
+    promql_expr_test:
+      - expr: count by (alertname, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 24m
+        exp_samples:
+          - {labels: '{alertname="LbstateMemberUnhealthy", cluster="three"}', value: 1}
+          - {labels: '{alertname="LbstateNoRedundancy", cluster="three"}', value: 1}
+
   - name: each lasting fault raises one alert, however many members report it
     interval: 1m
     input_series:
