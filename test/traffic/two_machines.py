@@ -1,0 +1,220 @@
+"""The procedures of doc/cluster.md on two nodes, with and without a third that only votes."""
+import shlex
+import shutil
+import signal
+
+import pytest
+
+from fixture import COMMAND_PAUSE_S, await_text, blocks, running_site
+from lab import Failure, wait_for
+
+BOTH_SET_UPS = pytest.mark.parametrize("machines", [2, 3], ids=["pair", "third"], indirect=True)
+
+
+class Machines:
+    """The nodes n1 and n2 with two addresses. THIRD is a member without lbtrafficd, or None."""
+
+    def __init__(self, site, has_third):
+        self.site = site
+        self.n1, self.n2 = site.nodes
+        site.add_network()
+        site.lab.await_serving()
+        self.third = site.lab.add_node() if has_third else None
+        site.lab.cluster.await_voters(len(site.lab.nodes))
+        self.addresses = []
+        for _ in site.nodes:
+            self.add_address()
+
+    def add_address(self):
+        self.addresses.append(self.site.serve(self.site.backends[:1]))
+
+    def follow(self, node, heading, number):
+        """Runs a block of commands on NODE. All machines share the working directory."""
+        for line in blocks("doc/cluster.md", heading)[number]:
+            match line.split():
+                case ["systemctl", *words]:
+                    systemctl(node, words)
+                case ["sudo", "-u", "lbstate", "lbstated", *options]:
+                    node.run(*node.store.command, *options, "--yes")
+                case _:
+                    script = (f"cd {shlex.quote(str(self.site.lab.folder))}; " +
+                              line.replace("n2.example.net", self.n2.ipv4))
+                    wait_for(line, lambda: [self.site.shell(node, script)])
+
+    def serving_nodes(self):
+        """Waits until the client reaches each address. Returns the nodes that it sends to."""
+        for address in self.addresses:
+            self.site.await_backends(address, self.site.backends[0])
+        known = "".join(self.site.client.run("ip", "neighbour", "show", address)
+                        for address in self.addresses)
+        return {node for node in self.site.nodes if node.mac in known}
+
+    def await_clients(self, holder):
+        wait_for(f"all addresses on {holder}", lambda: self.serving_nodes() == {holder})
+
+    def rebalance(self, heading, number):
+        """A slow machine can make a node seem silent, so that it gets nothing."""
+        def attempt():
+            self.follow(self.n1, heading, number)
+            return self.serving_nodes() == {self.n1, self.n2}
+        self.await_lbtrafficd(self.n2)
+        wait_for("addresses on both nodes", attempt, COMMAND_PAUSE_S)
+
+    def await_lbtrafficd(self, node):
+        def attempt():
+            members = self.n1.request("GET", "/internal/traffic/status")["members"]
+            lease = next(each for each in members if each["name"] == node.name).get("lease")
+            return lease and lease["fresh"] and lease["phase"] == "serving"
+        wait_for(f"lbtrafficd on {node}", attempt)
+
+    def await_health(self):
+        """Waits until all running members vote, and none has a problem to report."""
+        running = [node for node in self.site.lab.nodes if node.store.process]
+        for node in running:
+            await_problems(node)
+        wait_for("the roles", lambda: roles(running[0]) == {node.name: "voter" for node in running})
+
+
+@pytest.fixture
+def machines(request, keep_for_test):
+    return Machines(keep_for_test(running_site(2)), request.param == 3)
+
+
+def systemctl(node, words):
+    for daemon in (daemon for daemon in (node.traffic, node.store) if daemon.label in words):
+        if words[0] == "start":
+            daemon.start()
+        else:
+            assert words[0] == "stop" or words[:2] == ["disable", "--now"], words
+            if daemon.process:
+                daemon.stop()
+    if words[0] == "start" and "lbstated" in words:
+        node.await_ready()
+
+
+def roles(node):
+    return {name: member["raft_role"] for name, member in node.members().items()}
+
+
+def await_problems(node, *causes):
+    """Waits until the problems in the status of NODE are warnings that begin with CAUSES."""
+    def attempt():
+        status = node.request("GET", "/internal/traffic/status")
+        found = [problem["cause"] for problem in status["problems"]]
+        if status["verdict"] != "served" or len(found) != len(causes) or not all(
+                map(str.startswith, found, causes)):
+            raise Failure(str(status["problems"]))
+        return True
+    wait_for(f"the problems {causes} on {node}", attempt)
+
+
+def evacuate(machines):
+    """Returns what the command says on standard error."""
+    def attempt():
+        result = machines.n1.attempt(machines.site.lab.build / "lbctl", "--socket",
+                                     machines.n1.socket, *command.split()[1:])
+        if result.returncode != 0:
+            raise Failure(result.stderr)
+        assert result.stdout == "Member n2 evacuated\n"
+        return [result.stderr]
+    command, = blocks("doc/cluster.md", "Maintenance")[0]
+    return wait_for("the evacuation", attempt)[0]
+
+
+def await_copy(node, address):
+    wait_for(f"{address} in the copy of {node}", lambda: address in str(node.request(
+        "GET", "/internal/traffic/status?consistency=local")["addresses"]))
+
+
+def destroy(node):
+    node.pull_cable()
+    for daemon in node.traffic, node.store:
+        daemon.stop(signal.SIGKILL)
+    shutil.rmtree(node.member.state)
+    node.run(*node.traffic.command, "--cleanup")
+
+
+@BOTH_SET_UPS
+def test_maintenance(machines):
+    n1, n2 = machines.site.nodes
+    machines.await_health()
+    n2.member.take_lead()
+    said = evacuate(machines)
+    assert "n2 still stands in" in said, said
+    machines.await_clients(n1)
+    if not machines.third:
+        assert "Warning: n2 has no vote now, so n1 alone confirms changes" in said, said
+        await_problems(n1, "n2 is evacuated and has no vote, so n1 alone confirms changes")
+
+    machines.follow(n2, "Maintenance", 1)
+    machines.add_address()
+    machines.await_clients(n1)
+    machines.follow(n2, "Maintenance", 2)
+    await_copy(n2, machines.addresses[-1])
+    machines.rebalance("Maintenance", 3)
+    machines.await_health()
+
+
+@pytest.mark.parametrize("machines", [2], indirect=True)
+def test_an_evacuated_survivor_has_the_records(machines):
+    n1, n2 = machines.site.nodes
+    evacuate(machines)
+    machines.add_address()
+    await_copy(n2, machines.addresses[-1])
+    destroy(n1)
+    machines.follow(n2, "Replace a dead member", 1)
+    machines.await_clients(n2)
+    machines.await_health()
+
+
+@BOTH_SET_UPS
+def test_replacement(machines):
+    n1, n2 = machines.site.nodes
+    heading = "Replace a dead member"
+    n2.member.take_lead()
+    machines.await_health()
+    destroy(n2)
+    machines.await_clients(n1)
+    machines.follow(n1, heading, 0 if machines.third else 1)
+    machines.add_address()
+    machines.await_clients(n1)
+
+    n2.plug_in()
+    systemctl(n2, ["start", "lbstated", "lbtrafficd"])  # As the packages do.
+    machines.follow(n1, heading, 2)
+    machines.follow(n2, heading, 3)
+    machines.rebalance(heading, 4)
+    machines.await_health()
+
+
+@BOTH_SET_UPS
+def test_removal(machines):
+    n1, n2 = machines.site.nodes
+    n2.member.take_lead()
+    machines.follow(n1, "Remove a running member", 0)
+    n2.store.reap(1)
+    machines.follow(n2, "Remove a running member", 1)
+    assert "lbstate" not in n2.run("nft", "list", "tables")
+    machines.add_address()
+    machines.await_clients(n1)
+    if machines.third:
+        await_problems(n1, "lbtrafficd doesn't run on n3")
+        wait_for("the removal", lambda: [n1.lbctl("cluster", "remove", "n3")])
+        machines.third.store.reap(1)
+    machines.await_health()
+
+
+@pytest.mark.parametrize("machines", [2], indirect=True)
+def test_a_lost_state_directory(machines):
+    """The survivor of a pair has no majority, although the other machine runs."""
+    n1, n2 = machines.site.nodes
+    heading = "Replace a dead member"
+    n2.store.stop(signal.SIGKILL)
+    shutil.rmtree(n2.member.state)
+    systemctl(n2, ["start", "lbstated"])
+    await_text("the status", lambda: n1.lbctl("status"), "has lost its state")
+    machines.follow(n1, heading, 1)
+    machines.follow(n1, heading, 2)
+    machines.follow(n2, heading, 3)
+    machines.rebalance(heading, 4)
+    machines.await_health()
