@@ -292,12 +292,26 @@ static enum kind choose_kind(void)
     }
 }
 
+/* Faults of a node that has an address matter most. */
+static struct node *choose_node(void)
+{
+    const struct address *address = &world.addresses[random_below(world.n_addresses)];
+    struct node *chosen = &world.nodes[random_below(world.n_nodes)];
+
+    if (random_percent(50)) {
+        FOR_NODES(node) {
+            chosen = lbtrafficd_answers_for(node, address) ? node : chosen;
+        }
+    }
+    return chosen;
+}
+
 void faults_begin_one(void)
 {
     struct fault fault = {.kind = choose_kind(), .end_ms = NEVER};
 
     if (fault.kind < SPLIT) {
-        fault.node = &world.nodes[random_below(world.n_nodes)];
+        fault.node = choose_node();
     }
     if (fault.kind >= UNPLUGGED && fault.kind < FIRST_BACKEND_DOWN) {
         fault.link = random_below(world.n_links);
@@ -314,7 +328,7 @@ void faults_begin_harmless(void)
     struct fault fault = {.kind = (enum kind)RANDOM_OF(TRAFFIC_STOPPED, STORE_KILLED, STALL),
                           .is_harmless = true};
 
-    fault.node = &world.nodes[random_below(world.n_nodes)];
+    fault.node = choose_node();
     fault.end_ms = world.now_ms + 1 +
                    random_below(fault.kind == STALL ? world.failover_ms / 2 : RESTART_MS_MAX);
     if (rules_are_calm()) {

@@ -108,12 +108,12 @@ static void pause_briefly(void)
 
 static void run_episode(void)
 {
-    for (unsigned n = 1 + random_below(4); n > 0 && !world.has_failed; n--) {
+    for (unsigned n = 1 + random_below(5); n > 0 && !world.has_failed; n--) {
         unsigned choice = random_below(20);
 
-        if (choice < 4) {
+        if (choice < 5) {
             orders_give_one();
-        } else if (choice < 6 && rules_are_calm()) {
+        } else if (choice < 8 && rules_are_calm()) {
             faults_begin_harmless();
             break;
         } else if (choice < 14 || !faults_end_one()) {

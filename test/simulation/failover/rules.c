@@ -184,6 +184,11 @@ static void check_known(const struct address *address, unsigned host_index)
 
 /* -- Whether it is served -------------------------------------------------- */
 
+static bool lacks_backends(const struct address *address)
+{
+    return backends.is_down[0] && (backends.is_down[1] || store_record(address)->has_wrong_backend);
+}
+
 /* True: the checks of ADDRESS find nothing wrong at NODE that would be better elsewhere. */
 static bool passes(const struct node *node, const struct address *address)
 {
@@ -193,13 +198,15 @@ static bool passes(const struct node *node, const struct address *address)
     if (address->is_floating) {
         return !backends.has_failed_service[node->index];
     }
-    return backends_are_reached(node, address) ||
-           (backends.is_down[0] &&
-            (backends.is_down[1] || store_record(address)->has_wrong_backend));
+    return backends_are_reached(node, address) || lacks_backends(address);
 }
 
 static bool can_serve(const struct node *node, const struct address *address)
 {
+    /* Behind BGP, an address without any backend may be withdrawn. */
+    if (address->network == NETWORK_BGP && address->is_checked && lacks_backends(address)) {
+        return false;
+    }
     return process_is_awake(&node->lbtrafficd) && passes(node, address) &&
            is_reached(node, &wires[address->link].hosts[0]);
 }
@@ -221,6 +228,26 @@ static bool hears_newer_records(const struct node *node, const struct address *a
     return false;
 }
 
+/* True: another node than NODE is connected to it, and would stand in. */
+static bool hears_willing_node(const struct node *node, const struct address *address)
+{
+    FOR_NODES(other) {
+        if (other != node && process_is_awake(&other->lbtrafficd) &&
+            !store_head()->is_evacuated[other->index] && watch_revision(other) > 0 &&
+            wire_connects(wire_port(node, address->link), wire_port(other, address->link))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_served_beyond_split(const struct address *address)
+{
+    const struct wire *wire = &wires[address->link];
+
+    return wire->n_hosts == HOSTS_MAX && find_answerer(&wire->hosts[HOSTS_MAX - 1], address) != NULL;
+}
+
 /* The deliberate refusals of the protocol. Returns why NODE, which could serve ADDRESS, doesn't take it
  * from HOLDER. That is NULL if no node answers the router. NULL: nothing stands against it. */
 static const char *find_refusal(const struct node *node, const struct address *address,
@@ -229,9 +256,16 @@ static const char *find_refusal(const struct node *node, const struct address *a
     const struct state *known;
 
     if (watch_revision(node) == 0) {
-        return "refusal: the node has started without records";
+        return "refusal: the node has no records";
     }
     known = store_at(watch_revision(node));
+    if (store_head()->is_evacuated[node->index] &&
+        (holder != NULL || address->network == NETWORK_BGP || hears_willing_node(node, address))) {
+        return "refusal: the node is evacuated, and another one answers";
+    }
+    if (holder == NULL && is_served_beyond_split(address)) {
+        return "refusal: the link is split, and the holder's side has clients, too";
+    }
     if (!is_confirmed(node)) {
         if (known->records[address->index].holder.member_id == 0) {
             return "refusal: no leader, and the node knows no holder";

@@ -183,9 +183,7 @@ static void deliver(struct lbstate_watch *watch, int64_t revision)
             must(options->on_event(options->data, &event, &error), &error);
         }
     } while (event.type != 0);
-    if (!is_emptied()) {
-        revisions[running->node->index] = MAX(revisions[running->node->index], revision);
-    }
+    revisions[running->node->index] = is_emptied() ? 0 : revision;
 }
 
 static void step(struct wakeup *wakeup);
