@@ -81,7 +81,6 @@ static void schedule(struct claims *claims, struct claim *claim, enum claim_step
 
     claim->step = step;
     claim->due_us = now_us + steps[step].delay_us;
-    claim->insists &= step != CLAIM_REST && !claims_is_in_doubt(claim);
     queue_remove(&claim->link);
     queue_push(&claims->steps[step], &claim->link);
     if (claims->on_doubt != NULL && claims_is_in_doubt(claim) != was_in_doubt) {
@@ -97,6 +96,12 @@ static void take_all(struct claims *claims, struct queue *all)
     }
 }
 
+/* Only an announcement for which clients wait may go ahead of the pace. */
+static enum claim_step first_announcement(const struct claim *claim)
+{
+    return claim->is_announced ? CLAIM_REFRESH : CLAIM_ANNOUNCE;
+}
+
 void claims_init(struct claims *claims)
 {
     for (size_t step = 0; step < CLAIM_STEPS; step++) {
@@ -108,16 +113,15 @@ void claims_init(struct claims *claims)
 void claims_add(struct claims *claims, struct claim *claim, struct claim_terms terms,
                 uint64_t now_us)
 {
-    enum claim_step first = terms.is_announced ? CLAIM_REFRESH : CLAIM_ANNOUNCE;
-
     *claim = (struct claim){.is_stand_in = terms.is_stand_in,
                             .is_pulled = terms.is_pulled,
-                            .is_announced = terms.is_announced,
-                            .insists = terms.is_urgent};
+                            .is_announced = terms.is_announced};
     queue_init(&claim->link);
     queue_init(&claim->in_round);
     schedule(claims, claim,
-             terms.is_urgent || is_backed(claims, claim, now_us) ? first : CLAIM_CHALLENGE, now_us);
+             terms.is_urgent || is_backed(claims, claim, now_us) ? first_announcement(claim)
+                                                                 : CLAIM_CHALLENGE,
+             now_us);
     claims->n_claims++;
     if (claims->on_doubt != NULL) {
         claims->on_doubt(claims->data, claim);
@@ -182,7 +186,7 @@ void claims_confirm(struct claims *claims, uint64_t until_us, uint64_t now_us)
             queue_remove(&claim->link);
             queue_push(&claims->steps[claim->step], &claim->link);
         } else {
-            schedule(claims, claim, claim->is_announced ? CLAIM_REFRESH : CLAIM_ANNOUNCE, now_us);
+            schedule(claims, claim, first_announcement(claim), now_us);
         }
     }
 }
@@ -240,16 +244,14 @@ static bool challenge(struct claims *claims, struct claim *claim, uint64_t now_u
 void claims_answered(struct claims *claims, struct claim *claim, const struct frame *frame,
                      uint64_t now_us)
 {
-    if (frame->kind == FRAME_PING) {
-        /* A member that pings all has lost touch with this node, and so may its neighbours. */
-        claims->wants_refresh |= !frame->is_unicast;
-    } else if (!is_backed(claims, claim, now_us) && now_us >= claim->next_challenge_us) {
+    if (frame->kind != FRAME_PING && !is_backed(claims, claim, now_us) &&
+        now_us >= claim->next_challenge_us) {
         /* Another holder can't see the answer. Its reaction to the challenge corrects it. */
         challenge(claims, claim, now_us);
     }
 }
 
-static void repeat(struct claims *claims, struct claim *claim, uint64_t now_us)
+void claims_repeat(struct claims *claims, struct claim *claim, uint64_t now_us)
 {
     if (claim->step == CLAIM_REST || claim->step == CLAIM_DEFEND) {
         schedule(claims, claim, CLAIM_REPEAT_LAST, now_us);
@@ -272,16 +274,6 @@ void claims_defend(struct claims *claims, struct claim *claim, uint64_t now_us)
     }
 }
 
-void claims_reclaim(struct claims *claims, struct claim *claim, uint64_t now_us)
-{
-    if (is_backed(claims, claim, now_us)) {
-        repeat(claims, claim, now_us);
-    } else if (claim->next_foreign_defence_us != 0 || claim->step == CLAIM_DEFEND) {
-        claim->next_foreign_defence_us = 0;
-        claims_defend(claims, claim, now_us);
-    }
-}
-
 static void defend(struct claims *claims, struct claim *claim, uint64_t now_us)
 {
     if (now_us >= claim->next_defence_us) {
@@ -291,7 +283,7 @@ static void defend(struct claims *claims, struct claim *claim, uint64_t now_us)
         }
         claims->send(claims->data, claim, FRAME_CLAIM, true);
     }
-    repeat(claims, claim, now_us);
+    claims_repeat(claims, claim, now_us);
 }
 
 /* Neighbours may have learnt the loser, so clients wait for the announcement. */
@@ -300,7 +292,6 @@ static void win(struct claims *claims, struct claim *claim, enum weight loser, u
     claims->send(claims->data, claim, FRAME_CLAIM, true);
     if (loser >= WEIGHT_LONELY_STAND_IN && claim->step != CLAIM_REPEAT_SOON) {
         schedule(claims, claim, CLAIM_ANNOUNCE, now_us);
-        claim->insists = true;
     }
 }
 
@@ -400,23 +391,21 @@ static bool take_step(struct claims *claims, struct claim *claim, uint64_t now_u
     if (claim->step == CLAIM_REST) {
         claims->next_reminder_us = now_us + REMINDER_GAP_US;
     }
-    if (claim->step == CLAIM_DEFEND) {
-        is_done = send_public(claims, claim, FRAME_CLAIM, now_us);
-        claim->next_foreign_defence_us = now_us + FOREIGN_DEFENCE_GAP_US;
-    } else if (claim->insists || is_backed(claims, claim, now_us)) {
+    if (claim->step == CLAIM_TRUST) {
+        next = first_announcement(claim);
+    } else if (claims_is_in_doubt(claim)) {
+        is_done = challenge(claims, claim, now_us);
+    } else if (claim->step == CLAIM_REST && !is_backed(claims, claim, now_us)) {
+        is_done = challenge(claims, claim, now_us);
+        next = CLAIM_REPEAT_LAST;
+    } else {
         is_done = send_public(claims, claim, FRAME_CLAIM, now_us);
         claim->is_announced |= is_done;
-        if (is_done && claim->step == CLAIM_ANNOUNCE) {
+        if (claim->step == CLAIM_DEFEND) {
+            claim->next_foreign_defence_us = now_us + FOREIGN_DEFENCE_GAP_US;
+        } else if (is_done && claim->step == CLAIM_ANNOUNCE) {
             count_rush(claims, now_us);
         }
-    } else if (claim->step == CLAIM_CHALLENGE || claim->step == CLAIM_CHALLENGE_AGAIN ||
-               claim->step == CLAIM_REST) {
-        is_done = challenge(claims, claim, now_us);
-    } else if (claim->step == CLAIM_TRUST && !claim->is_announced) {
-        claim->insists = true;
-        next = CLAIM_ANNOUNCE;
-    } else {
-        next = claim->step == CLAIM_ANNOUNCE ? CLAIM_CHALLENGE : CLAIM_REST;
     }
     schedule(claims, claim, is_done ? next : claim->step, now_us);
     return is_done;
@@ -436,20 +425,20 @@ static uint64_t step_due_us(const struct claims *claims, size_t step)
                  step == CLAIM_REST ? claims->next_reminder_us : 0);
 }
 
-/* Claims that don't rest will be announced soon anyway. */
+/* Claims that don't rest will be announced soon anyway. The round of challenges removes a claim with
+ * the worse right before it is announced. */
 static void refresh(struct claims *claims, uint64_t now_us)
 {
     struct claim *claim;
 
     claims->wants_refresh = false;
-    if (!is_confirmed(claims, now_us)) {
-        return;
-    }
     claims->next_refresh_us =
         now_us + later(REFRESH_GAP_US, claims->n_claims * REFRESH_GAP_PER_CLAIM_US);
     while ((claim = first_of(&claims->steps[CLAIM_REST])) != NULL) {
-        schedule(claims, claim, CLAIM_REFRESH, now_us);
+        schedule(claims, claim,
+                 is_backed(claims, claim, now_us) ? CLAIM_REFRESH : CLAIM_REPEAT_LAST, now_us);
     }
+    claims_compare(claims);
 }
 
 static void begin_round(struct claims *claims, uint64_t now_us)

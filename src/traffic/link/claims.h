@@ -29,7 +29,7 @@ enum claim_step {
 /* How a node comes to answer for an address. */
 struct claim_terms {
     bool is_stand_in;  /* The store names another holder, so it doesn't confirm the claim. */
-    bool is_announced; /* The neighbours know this node as the holder, so no client waits. */
+    bool is_announced; /* An earlier run has announced it, so usually no client waits. */
     bool is_urgent;    /* The holder has just fallen silent, so nobody is challenged. */
     bool is_pulled;    /* For a stand-in: see WEIGHT_PULLED. */
 };
@@ -42,7 +42,6 @@ struct claim {
     bool is_stand_in;
     bool is_pulled;
     bool is_announced;
-    bool insists; /* It is announced without a confirmation, until it rests. */
     uint64_t due_us;
     uint64_t asked_us; /* When it asked an announcer for its weight. 0: it has got the answer. */
     uint64_t next_defence_us; /* The earliest time of each. */
@@ -100,7 +99,8 @@ enum weight claims_weigh(const struct claims *claims, const struct claim *claim,
  * isn't confirmed. */
 void claims_compare(struct claims *claims);
 
-/* Neighbours may remember another holder. A confirmed one soon announces all addresses again. */
+/* Neighbours may remember another holder. Soon announces all addresses again. One that isn't confirmed
+ * is challenged a second before. */
 void claims_refresh(struct claims *claims);
 
 /* See link_confirm(). */
@@ -122,9 +122,8 @@ bool claims_is_in_doubt(const struct claim *claim);
 /* A foreign machine has told the neighbours that it has the address of CLAIM. */
 void claims_defend(struct claims *claims, struct claim *claim, uint64_t now_us);
 
-/* No foreign machine has the address now, but neighbours may remember one. Announces it soon; a
- * holder that isn't confirmed does so only if it has had to defend it. */
-void claims_reclaim(struct claims *claims, struct claim *claim, uint64_t now_us);
+/* No foreign machine has the address now, but neighbours may remember one. Announces it soon. */
+void claims_repeat(struct claims *claims, struct claim *claim, uint64_t now_us);
 
 /* Another lbtrafficd has sent FRAME for the address of CLAIM: an announcement, a challenge, or a private
  * answer. False: the node must yield, and remove CLAIM. */

@@ -197,6 +197,10 @@ static void answer(struct holdings *holdings, struct held *held, const struct fr
         send_frame(holdings, held, reply);
     }
     claims_answered(claims, &held->claim, frame, now_us);
+    /* A member that pings all has lost touch with this node, and so may its neighbours. */
+    if (frame->kind == FRAME_PING && !frame->is_unicast) {
+        holdings_refresh(holdings);
+    }
 }
 
 /* An announcement that meets this node's first challenges may be from a daemon of release 0.2.0,
@@ -252,7 +256,7 @@ void holdings_repeat(struct holdings *holdings, const struct ip *address, uint64
     struct held *held = find(holdings, address);
 
     if (held != NULL && held->place.interface != NULL) {
-        claims_reclaim(claims_of(holdings, held), &held->claim, now_us);
+        claims_repeat(claims_of(holdings, held), &held->claim, now_us);
     }
 }
 

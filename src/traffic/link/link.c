@@ -329,7 +329,7 @@ static void on_tick(uv_timer_t *timer)
         conflicts_turn(&link->conflicts, clock_monotonic_us());
         conflicts_watch_squatters(&link->conflicts, link->interfaces, clock_monotonic_us());
     }
-    if (have_faults_changed) {
+    if (segments_take_reunion(&link->segments) || have_faults_changed) {
         holdings_refresh(&link->holdings); /* A stand-in that isn't heard here may have given up. */
     }
     schedule_burst(link);

@@ -59,6 +59,8 @@ struct segment {
 
     struct daemon daemons[LEASE_HEARD_MAX];
     size_t n_daemons;
+    bool has_lost_daemon;       /* One has fallen silent, and nobody has answered since. */
+    bool has_answer_after_loss; /* Until segments_take_reunion(). */
     struct neighbour neighbours[NEIGHBOURS_MAX]; /* The one that was heard last comes first. */
     size_t n_neighbours;
     struct ip expected[EXPECTED_MAX]; /* The one that was named last comes first. */
@@ -256,10 +258,18 @@ static void remove_neighbour(struct segment *segment, const struct mac *mac)
     }
 }
 
+/* A daemon or a neighbour has answered. */
+static void note_contact(struct segment *segment)
+{
+    segment->unanswered_turns &= ~UINT32_C(1);
+    segment->has_answer_after_loss |= segment->has_lost_daemon;
+    segment->has_lost_daemon = false;
+}
+
 static void note_answer(struct segment *segment)
 {
     segment->has_round_answer = true;
-    segment->unanswered_turns &= ~UINT32_C(1);
+    note_contact(segment);
 }
 
 static void hear_neighbour(struct segment *segment, const struct frame *frame)
@@ -300,7 +310,7 @@ static bool hear_daemon(struct segment *segment, struct daemon *daemon, const st
         daemon->awaits_answer = false;
         daemon->n_unanswered = 0;
         daemon->n_ignored = 0;
-        segment->unanswered_turns &= ~UINT32_C(1);
+        note_contact(segment);
     } else if (daemon->n_unanswered >= GONE_AFTER) {
         daemon->n_unanswered = SILENT_AFTER;
     }
@@ -467,6 +477,7 @@ static void call_daemons(struct segment *segment, bool has_heard_all, const stru
 
         if (daemon->awaits_answer && has_heard_all && daemon->n_unanswered < UINT_MAX) {
             daemon->n_unanswered++;
+            segment->has_lost_daemon |= daemon->n_unanswered == SILENT_AFTER;
         }
         daemon->n_ignored = daemon->awaits_answer && has_heard_all && daemon->has_spoken
                                 ? MIN(daemon->n_ignored + 1, DEAF_AFTER)
@@ -628,6 +639,17 @@ bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_S
         queue_push(&segments->all, &asker->link);
     }
     return has_changed;
+}
+
+bool segments_take_reunion(struct segments *segments)
+{
+    bool has_any = false;
+
+    for (struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
+        has_any |= i->has_answer_after_loss;
+        i->has_answer_after_loss = false;
+    }
+    return has_any;
 }
 
 enum segment_fault segments_fault(const struct segments *segments, int interface)

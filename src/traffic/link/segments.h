@@ -92,6 +92,10 @@ void segments_judge(struct segments *segments, const char *name, enum split_verd
 bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_SOCKETS],
                    const struct outlet *outlet);
 
+/* True: since the last call, some machine has been the first to answer after a daemon fell silent. That
+ * daemon may have stood in for this node meanwhile, and may never say so. */
+bool segments_take_reunion(struct segments *segments);
+
 enum segment_fault segments_fault(const struct segments *segments, int interface);
 
 /* True: the node has asked its neighbours on INTERFACE, and none has answered lately. */
