@@ -64,6 +64,7 @@ enum {
 };
 
 #define ND_HOP_LIMIT    255 /* No router has forwarded it. */
+#define ND_ROUTER       0x80
 #define ND_SOLICITED    0x40
 #define ND_OVERRIDE     0x20
 #define ND_OPTION_NONCE 14
@@ -407,6 +408,7 @@ static size_t write_nd(const struct frame *frame, uint8_t *out)
         destination = is_solicited ? frame->asker : all_nodes;
         out[AT_ND_TYPE] = ND_NEIGHBOR_ADVERT;
         out[AT_ND_FLAGS] = is_solicited ? ND_OVERRIDE | ND_SOLICITED : ND_OVERRIDE;
+        out[AT_ND_FLAGS] |= frame->is_router ? ND_ROUTER : 0; /* RFC 4861, 7.2.4. */
         size += write_nd_option(out + size, ND_OPT_TARGET_LINKADDR, &frame->sender);
     } else {
         out[AT_ND_TYPE] = ND_NEIGHBOR_SOLICIT;

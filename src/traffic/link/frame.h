@@ -73,6 +73,7 @@ struct frame {
     struct mac receiver;    /* Only if IS_UNICAST. */
     bool is_private;        /* It has FRAME_PRIVATE_TYPE, and no asker. */
     bool is_by_proxy;       /* A claim in IPv6 that gives way to any other. It is only parsed. */
+    bool is_router;         /* A claim in IPv6 of a node that forwards. It is only written. */
     struct speaker speaker; /* Only private. */
     enum weight weight;     /* Only in a private claim or challenge. */
 };

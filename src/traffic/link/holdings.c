@@ -35,6 +35,7 @@ static bool is_lonely(const struct holdings *holdings, const struct held *held)
 
 static bool send_frame(struct holdings *holdings, const struct held *held, struct frame frame)
 {
+    frame.is_router = held->place.interface->forwards_ipv6;
     if (frame.is_private) {
         frame.weight = claims_weigh(claims_of(holdings, held), &held->claim,
                                     is_lonely(holdings, held), holdings->now_us);

@@ -28,8 +28,7 @@ static bool arrays_equal(const void *a, size_t n_a, const void *b, size_t n_b, s
 
 static bool inventories_equal(const struct inventory *a, const struct inventory *b)
 {
-    return a->forwards_ipv6 == b->forwards_ipv6 &&
-           arrays_equal(a->interfaces, a->n_interfaces, b->interfaces, b->n_interfaces,
+    return arrays_equal(a->interfaces, a->n_interfaces, b->interfaces, b->n_interfaces,
                         sizeof *a->interfaces) &&
            arrays_equal(a->addresses, a->n_addresses, b->addresses, b->n_addresses,
                         sizeof *a->addresses);
@@ -171,13 +170,12 @@ const struct interface *interfaces_find(const struct interfaces *interfaces,
                                                                                     : interface;
 }
 
-const char *interfaces_find_forwarding_fault(const struct interfaces *interfaces,
-                                             const struct interface *interface, int family)
+const char *interfaces_find_forwarding_fault(const struct interface *interface, int family)
 {
     if (family == 4) {
         return interface->forwards_ipv4 ? NULL : "Its interface " NO_IPV4_FORWARDING;
     }
-    return interfaces->now.forwards_ipv6 ? NULL : "Its interface " NO_IPV6_FORWARDING;
+    return interface->forwards_ipv6 ? NULL : "Its interface " NO_IPV6_FORWARDING;
 }
 
 int interfaces_check(const struct interfaces *interfaces, const struct ip_subnet *subnet,
@@ -205,8 +203,7 @@ int interfaces_check(const struct interfaces *interfaces, const struct ip_subnet
                          text);
     }
     fault = fault_of(interface, family);
-    if (fault == NULL && forwards &&
-        interfaces_find_forwarding_fault(interfaces, interface, family) != NULL) {
+    if (fault == NULL && forwards && interfaces_find_forwarding_fault(interface, family) != NULL) {
         fault = family == 4 ? NO_IPV4_FORWARDING : NO_IPV6_FORWARDING;
     }
     if (fault != NULL) {

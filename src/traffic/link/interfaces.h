@@ -20,6 +20,7 @@ struct interface {
     bool is_up;
     bool has_carrier;
     bool forwards_ipv4;
+    bool forwards_ipv6;
     struct ip ipv4; /* Its first address. The family 0: it has none. */
     bool has_ipv6;
     struct ip ipv6; /* If HAS_IPV6: one of its addresses, link-local if it has one. */
@@ -61,8 +62,7 @@ MUST_CHECK int interfaces_check(const struct interfaces *interfaces, const struc
                                 const char *parent, bool forwards, struct error *error);
 
 /* Returns the sentence that INTERFACE doesn't forward FAMILY. NULL: it does. */
-const char *interfaces_find_forwarding_fault(const struct interfaces *interfaces,
-                                             const struct interface *interface, int family);
+const char *interfaces_find_forwarding_fault(const struct interface *interface, int family);
 
 /* As interfaces_find(), whether the interface works or not. */
 const struct interface *interfaces_locate(const struct interfaces *interfaces,

@@ -169,7 +169,10 @@ static int add_forwarding(const struct nlmsghdr *message, void *data)
     if (header->ncm_family == AF_INET && interface != NULL) {
         interface->forwards_ipv4 = forwards != 0;
     } else if (header->ncm_family == AF_INET6 && index == NETCONFA_IFINDEX_ALL) {
-        inventory->forwards_ipv6 = forwards != 0;
+        /* One switch decides for all interfaces. */
+        for (size_t i = 0; i < inventory->n_interfaces; i++) {
+            inventory->interfaces[i].forwards_ipv6 = forwards != 0;
+        }
     }
     return MNL_CB_OK;
 }

@@ -20,7 +20,6 @@ struct inventory {
     size_t n_interfaces;
     struct interface_address *addresses; /* Ordered by address. */
     size_t n_addresses;
-    bool forwards_ipv6; /* One switch decides for all interfaces. */
 };
 
 /* The kernel's notifications of changes. */

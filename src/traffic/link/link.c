@@ -529,9 +529,7 @@ const char *link_find_excused_fault(const struct link *link, const struct ip *ad
     const struct interface *interface =
         link->excuses_forwarding ? link_find_place(link, address, parent) : NULL;
 
-    return interface == NULL
-               ? NULL
-               : interfaces_find_forwarding_fault(link->interfaces, interface, address->family);
+    return interface == NULL ? NULL : interfaces_find_forwarding_fault(interface, address->family);
 }
 
 int link_check_route(struct link *link, const struct ip_subnet *route, const char *parent,

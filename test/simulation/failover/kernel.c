@@ -95,7 +95,6 @@ int inventory_read(struct inventory *inventory, struct error *error)
     (void)error;
     inventory->interfaces = allocate(world.n_links * sizeof *inventory->interfaces);
     inventory->addresses = allocate(world.n_links * sizeof *inventory->addresses * 2);
-    inventory->forwards_ipv6 = true;
     for (unsigned link = 0; link < world.n_links; link++) {
         struct interface *interface = &inventory->interfaces[inventory->n_interfaces++];
 
@@ -103,7 +102,7 @@ int inventory_read(struct inventory *inventory, struct error *error)
         snprintf(interface->name, sizeof interface->name, "eth%u", link);
         interface->mac = wire_port(node, link)->mac;
         interface->is_ethernet = interface->is_up = true;
-        interface->forwards_ipv4 = interface->has_ipv6 = true;
+        interface->forwards_ipv4 = interface->forwards_ipv6 = interface->has_ipv6 = true;
         interface->has_carrier = !wire_port(node, link)->is_unplugged;
         interface->n_carrier_changes = own()->n_carrier_changes[link];
         interface->ipv4 = world_ip((enum network_id)link, 4, HOST_NODE + node->index);
