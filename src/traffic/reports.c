@@ -55,10 +55,18 @@ static size_t count_answered(const struct sites *sites)
            witness_count_yielded(&sites->witness, sites->link);
 }
 
+/* NULL: nothing keeps the node from all addresses. */
+static const char *find_failure(const struct sites *sites)
+{
+    if (sites->catalog.is_emptied) {
+        return REPORTS_EMPTIED;
+    }
+    return sites->failure[0] != '\0' ? sites->failure : routes_failure(&sites->routes);
+}
+
 uint64_t reports_write_lease(struct sites *sites, const char *phase, struct buffer *body)
 {
-    const char *failure =
-        sites->failure[0] != '\0' ? sites->failure : routes_failure(&sites->routes);
+    const char *failure = find_failure(sites);
     struct json_writer w;
     uint64_t left_ms;
 

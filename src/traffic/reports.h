@@ -5,6 +5,10 @@
 
 #include "traffic/decisions/sites.h"
 
+#define REPORTS_EMPTIED                                                                            \
+    "Its lbstated has become an empty server, probably without its state directory; see "          \
+    "doc/recovery.md"
+
 #define REPORTS_REFUSED_MAX 256
 #define REPORTS_BATCH_MAX   1000
 /* A batch ends with the report that passes this size, so that a body stays under 1 MiB. */

@@ -29,6 +29,9 @@ static uint64_t after_ms(uint64_t start_us, uint64_t ms)
 static int on_event(void *data, const struct lbstate_watch_event *event, struct error *error)
 {
     struct session *session = data;
+    struct catalog *catalog = &session->sites->catalog;
+    bool was_emptied = catalog->is_emptied;
+    int rv;
 
     session->revision = event->revision;
     if (!session->is_connected) {
@@ -37,7 +40,12 @@ static int on_event(void *data, const struct lbstate_watch_event *event, struct 
         session->sites->has_news = true;
         session->is_connected = true;
     }
-    return catalog_apply(&session->sites->catalog, event, error);
+    rv = catalog_apply(catalog, event, error);
+    if (catalog->is_emptied && !was_emptied) {
+        log_event(LOG_LEVEL_ERROR, "store", "All records are gone",
+                  LOG_TEXT("reason", REPORTS_EMPTIED));
+    }
+    return rv;
 }
 
 static void on_loss(void *data, const char *reason)

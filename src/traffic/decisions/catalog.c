@@ -709,13 +709,19 @@ int catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *eve
 {
     catalog->revision = event->revision;
     if (event->type == LBSTATE_WATCH_ALL) {
+        uint64_t history = fnv_add_text(FNV_START, event->history);
+
+        if (history != catalog->history) {
+            catalog->is_emptied = catalog->has_had_network;
+            catalog->has_had_network = false;
+        }
         for (const struct network *network = next_network(catalog, NULL); network != NULL;
              network = next_network(catalog, network)) {
             note_entries(catalog, network);
         }
         catalog_close(catalog);
         catalog->is_loaded = true;
-        catalog->history = fnv_add_text(FNV_START, event->history);
+        catalog->history = history;
         catalog->routes_changed = true;
     }
     /* A holder may come before its record. */
@@ -727,5 +733,7 @@ int catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *eve
             }
         }
     }
+    catalog->has_had_network |= catalog->networks.n_entries > 0;
+    catalog->is_emptied &= !catalog->has_had_network;
     return ERROR_NONE;
 }

@@ -83,6 +83,9 @@ struct catalog {
     int64_t revision;    /* Of the last event. */
     uint64_t history;    /* A hash of the one that the records are from. 0: it isn't loaded. */
 
+    bool has_had_network; /* In that history. */
+    bool is_emptied;      /* It hasn't, but had one in the history before. */
+
     /* Private. */
     struct hash_table networks;
     struct hash_table listings;

@@ -293,7 +293,8 @@ static void update_speaker(const struct sites *sites)
 {
     const size_t *counts = sites->states.counts;
     const struct speaker speaker = {
-        .history = sites->catalog.history,
+        /* Others would take an empty server for a recovered one that has deleted its addresses. */
+        .history = sites->catalog.has_had_network ? sites->catalog.history : 0,
         .member_id = sites->member_id,
         .revision = (uint64_t)sites->catalog.revision,
         .is_failing = counts[SITE_FAULT] + counts[SITE_PROBING] > 0 ||
