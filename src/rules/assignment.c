@@ -229,6 +229,23 @@ static struct assignment strand_elsewhere(struct assignment_member *members, siz
     return (struct assignment){0};
 }
 
+/* Returns an evacuated member that can serve SUBJECT, if all others are gone. Without a holder, no node
+ * could stand in. */
+static struct assignment_member *find_last_resort(struct assignment_member *members,
+                                                  size_t n_members,
+                                                  const struct assignment_subject *subject)
+{
+    struct assignment_member *found = NULL;
+
+    for (size_t i = 0; i < n_members; i++) {
+        if (!members[i].is_evacuated && members[i].standing <= STANDING_SERVING) {
+            return NULL;
+        }
+        found = found == NULL && can_serve(&members[i], subject) ? &members[i] : found;
+    }
+    return found;
+}
+
 struct assignment assignment_decide(struct assignment_member *members, size_t n_members,
                                     const struct assignment_subject *subject,
                                     struct assignment current, bool rebalances)
@@ -264,6 +281,9 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
     }
     should_move |= taker != NULL;
     taker = taker != NULL ? taker : find_taker(members, n_members, subject);
+    if (taker == NULL && (holder == NULL || holder->standing == STANDING_LEAVING)) {
+        taker = find_last_resort(members, n_members, subject);
+    }
     if (must_move && taker != NULL && stand_in != NULL && can_serve(stand_in, subject) &&
         (is_fit(stand_in, subject) || !is_fit(taker, subject))) {
         taker = stand_in;

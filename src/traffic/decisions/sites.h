@@ -200,11 +200,17 @@ static inline bool sites_attract(const struct sites *sites)
     return sites_count_answered(sites) > 0 || sites->offerings.n_offered > 0;
 }
 
-/* True: this node would stand in for a holder. */
-static inline bool sites_is_willing(const struct sites *sites)
+/* True: this node would stand in for a holder if no other one did. */
+static inline bool sites_can_stand_in(const struct sites *sites)
 {
     return sites->member_id != 0 && sites->has_committed && sites->failure[0] == '\0' &&
-           !sites->is_evacuated && !sites->is_stopping && !sites->is_leaving;
+           !sites->is_stopping && !sites->is_leaving;
+}
+
+/* True: it has a place in the line of stand-ins. */
+static inline bool sites_is_willing(const struct sites *sites)
+{
+    return sites_can_stand_in(sites) && !sites->is_evacuated;
 }
 
 /* The node may lack connections of direct return that other nodes have had. It would reset them, so it

@@ -260,6 +260,14 @@ void succession_on_offer_taken(struct site *site, const struct frame *frame)
     yield(site, frame, "The service of this node fails the health check");
 }
 
+/* An evacuated node is the last resort. Its own service may be stopped for the maintenance. */
+static bool may_stand_in(const struct site *site, const struct line *line)
+{
+    return sites_is_willing(site->sites) ||
+           (sites_can_stand_in(site->sites) && line->n_others == 0 &&
+            (site->floating == NULL || floats_passes(site)));
+}
+
 /* On a split link the leader knows that both sides live, and the clients may reach both. Old records
  * may have an address that is deleted, so the daemon with newer ones decides. */
 static void consider(struct sites *sites, const struct witness_group *group,
@@ -279,8 +287,9 @@ static void consider(struct sites *sites, const struct witness_group *group,
                 stop_standing_in(site, "The link is split, and this side is connected no better");
                 sites_mark(site);
             }
-        } else if (may_take && (site->is_assigned ? site->refusal == NULL
-                                                  : !facts.is_refused && sites_is_willing(sites))) {
+        } else if (may_take &&
+                   (site->is_assigned ? site->refusal == NULL
+                                      : !facts.is_refused && may_stand_in(site, line))) {
             const struct catalog_record *record =
                 catalog_find(&sites->catalog, &site->address, NULL);
             enum takeover takeover = succession_judge(silence, record->failover_ms, facts.is_unfit);
@@ -393,6 +402,17 @@ bool succession_hands_over(const struct site *site)
            silence.daemon_ms < FAILOVER_SILENT_MS;
 }
 
+/* True: the successor of SITE has said that it is evacuated or leaving. The leader won't choose it. */
+static bool has_unwilling_successor(const struct site *site)
+{
+    struct silence silence;
+
+    return site->witnessed.group != NULL &&
+           get_silence(site->sites, site->witnessed.group, &silence) && silence.is_private &&
+           silence.speaker.is_confirmed && !silence.speaker.is_willing &&
+           !silence.speaker.is_stopping;
+}
+
 /* A lease has room for a few hundred refusals, so the wait lasts while addresses move. */
 void succession_confirm(struct sites *sites, uint64_t until_us)
 {
@@ -411,7 +431,8 @@ void succession_confirm(struct sites *sites, uint64_t until_us)
         uint64_t successor = site->succession.successor;
 
         following = i->next;
-        if (!witness_is_member(successor) || until_us >= all->takes_back_us) {
+        if (!witness_is_member(successor) || has_unwilling_successor(site) ||
+            until_us >= all->takes_back_us) {
             take_from(site, successor, "The store confirms this node");
         }
     }
