@@ -269,7 +269,8 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
     }
     must_move = holder == NULL || current.is_stranded;
     if (!must_move) {
-        bool is_unfit = holder->standing == STANDING_SERVING && says_unfit(holder->lease, subject);
+        bool is_unfit = holder->standing == STANDING_SERVING && !holder->is_behind &&
+                        says_unfit(holder->lease, subject);
 
         /* An evacuation doesn't take an address to a member where its clients would begin to fail. */
         must_move = is_unfit && holder->is_evacuated;

@@ -34,8 +34,9 @@ struct assignment_member {
     int64_t id;
     enum standing standing;
     bool is_evacuated;
-    bool is_outdated;          /* Its last lease has the level 0. */
-    bool is_steady;            /* It has offered the same for LEASE_STEADY_MS. */
+    bool is_outdated; /* Its last lease has the level 0. */
+    bool is_steady;   /* It has offered the same for LEASE_STEADY_MS. */
+    bool is_behind;   /* Its findings may be about older records than the other members'. */
     const struct lease *lease; /* Needed for STANDING_SERVING. Its texts aren't used. */
     int64_t n_held;
     int64_t stand_in_id; /* The member that says that it stands in for this one; 0: none. */

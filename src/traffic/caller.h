@@ -23,7 +23,9 @@ struct caller_options {
 };
 
 struct caller {
-    struct buffer body; /* The owner writes it while the caller isn't busy. */
+    /* The owner writes these while the caller isn't busy. */
+    struct buffer body;
+    int64_t revision; /* Unless it is 0, the query names it. */
 
     /* Read-only. */
     bool is_busy;
@@ -36,6 +38,7 @@ struct caller {
     struct peer_request request;
     struct peer_header headers[2];
     char timeout[16];
+    char target[64];
     uint64_t failing_since_us; /* 0: the last request has succeeded. */
     bool has_logged;
     bool is_slow; /* Until a response takes less than half of the usual time limit. */

@@ -192,6 +192,7 @@ static int renew_lease(struct session *session, uint64_t now_us, struct error *e
     /* The moment at which a holder has been silent for long enough is news, too. */
     left_ms = reports_write_lease(session->sites, phase_of(session), &session->lease.body);
     session->lease_due_us = after_ms(now_us, MIN(left_ms + 1, LEASE_INTERVAL_MS));
+    session->lease.revision = session->sites->catalog.revision;
     return caller_send(&session->lease, error);
 }
 

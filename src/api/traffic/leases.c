@@ -13,6 +13,7 @@ void leases_reset(struct leases *leases, uint64_t now_us)
     leases->started_us = now_us;
     leases->first_us = 0;
     leases->last_us = 0;
+    leases->news_revision = 0;
 }
 
 static size_t index_of(const struct leases *leases, int64_t member_id)
@@ -79,12 +80,20 @@ void leases_entry_set(struct leases_entry *entry, const struct lease *lease, str
     entry->renewed_us = now_us;
 }
 
+/* An edit may have ended a fault of all members. Those that have seen it are fit already. */
+static bool is_behind(const struct leases *leases, const struct leases_entry *entry)
+{
+    return entry->has_lease && entry->lease.n_unfit > 0 && entry->lease.revision != 0 &&
+           entry->lease.revision < leases->news_revision;
+}
+
 bool leases_renew(struct leases *leases, int64_t member_id, const struct lease *lease,
                   struct arena *arena, uint64_t now_us)
 {
     size_t i = index_of(leases, member_id);
     struct leases_entry *entry = &leases->entries[i];
     bool has_changed;
+    bool was_behind;
 
     if (i == leases->n_entries) {
         arena_close(arena);
@@ -92,12 +101,16 @@ bool leases_renew(struct leases *leases, int64_t member_id, const struct lease *
     }
     has_changed = !entry->has_lease || !serve_the_same(&entry->lease, lease);
     entry->unsteady_us = has_changed ? now_us : entry->unsteady_us;
+    if (has_changed && lease->revision > leases->news_revision) {
+        leases->news_revision = lease->revision;
+    }
+    was_behind = is_behind(leases, entry);
     leases_entry_set(entry, lease, arena, now_us);
     leases->last_us = now_us;
     if (leases->first_us == 0) {
         leases->first_us = now_us;
     }
-    return has_changed;
+    return has_changed || (was_behind && !is_behind(leases, entry));
 }
 
 struct lease_table leases_table(const struct leases *leases, struct lease_slot slots[MEMBERS_MAX])
@@ -231,6 +244,7 @@ struct assignment_member *leases_copy(const struct leases *leases, struct arena 
         members[i].id = entry->member_id;
         members[i].standing = entry->standing;
         members[i].is_steady = entry->is_steady;
+        members[i].is_behind = is_behind(leases, entry);
         members[i].stand_in_id = find_stand_in(leases, entry->member_id);
         members[i].is_outdated = entry->has_lease && entry->lease.body.level == 0;
         if (entry->standing == STANDING_SERVING) {

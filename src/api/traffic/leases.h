@@ -23,6 +23,8 @@ struct leases {
     uint64_t started_us;
     uint64_t first_us; /* When the first lease came; 0: none has. */
     uint64_t last_us;  /* The same for the last one. */
+    int64_t
+        news_revision; /* The highest one of a lease that has changed what a member can serve. */
 };
 
 /* Gives ENTRY the LEASE, and the memory of ARENA. */
@@ -36,7 +38,7 @@ void leases_reset(struct leases *leases, uint64_t now_us);
 void leases_set_members(struct leases *leases, const struct directory *directory, int64_t own_id);
 
 /* Takes LEASE and the memory of ARENA. Ignores an unknown member. True: what the member
- * can serve has changed. */
+ * can serve has changed, or its findings count again. */
 bool leases_renew(struct leases *leases, int64_t member_id, const struct lease *lease,
                   struct arena *arena, uint64_t now_us);
 

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "records/traffic_health.h"
 #include "records/traffic_members.h"
+#include "rules/config_key.h"
 #include "rules/split.h"
 #include "store/schema.h"
 
@@ -69,6 +70,18 @@ static void write_verdicts(const struct leases *leases, int64_t member_id, struc
     json_write_array_end(w);
 }
 
+/* A watch that still has the records of another history may name a revision above NEWEST. 0: the query
+ * has no usable one. */
+static int64_t read_revision(const struct api_call *call, int64_t newest)
+{
+    const char *text = http_query_get(call->http, "revision");
+    int64_t revision;
+
+    return text != NULL && config_parse_int(text, &revision) && revision > 0 && revision <= newest
+               ? revision
+               : 0;
+}
+
 /* Runs on the confirmed leader. It reads the body into memory that outlives the call. */
 static void finish_lease(struct api_call *call, struct store_request *done)
 {
@@ -89,6 +102,7 @@ static void finish_lease(struct api_call *call, struct store_request *done)
         response_error(call, &error);
         return;
     }
+    lease.revision = read_revision(call, done->revision);
     assigner_renew(call->api, member->id, &lease, &arena);
     response_begin(&response);
     json_write_object_begin(&response.json);

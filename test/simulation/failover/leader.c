@@ -101,7 +101,7 @@ static json_t *judge_links(const struct leases *leases, int64_t member_id)
     return links;
 }
 
-json_t *leader_take_lease(const struct node *sender, const struct buffer *body)
+json_t *leader_take_lease(const struct node *sender, const struct buffer *body, int64_t revision)
 {
     struct process *caller = running;
     struct arena arena = {0};
@@ -111,6 +111,7 @@ json_t *leader_take_lease(const struct node *sender, const struct buffer *body)
 
     running = &store.leader->lbstated;
     must(traffic_body_lease(body->data, body->size, &arena, &lease, &error), &error);
+    lease.revision = revision;
     assigner_renew(&own()->api, sender->id, &lease, &arena);
     links = judge_links(assigner_leases(&own()->api), sender->id);
     running = caller;
