@@ -12,7 +12,7 @@ struct health_target {
     struct probe_subscriber subscriber;
     int64_t since;
     char *reason;             /* NULL: "", which most targets have. */
-    enum check_status stored; /* See note_stored(). */
+    enum check_status stored; /* See health_note_stored(). */
     bool has_former_reason;   /* It is from before an edit, which may have changed the check. */
     uint8_t bar;              /* An enum probe_advice; see health_bar(). */
 };
@@ -142,8 +142,7 @@ void health_free(struct health *health)
     }
 }
 
-/* Sets the field STORED of each target. */
-static void note_stored(const struct health *health, const struct catalog_record *record)
+void health_note_stored(const struct health *health, const struct catalog_record *record)
 {
     const struct service *service = health->service;
 
@@ -160,13 +159,18 @@ static void note_stored(const struct health *health, const struct catalog_record
     }
 }
 
+bool health_is_stored_offline(const struct health *health, size_t check)
+{
+    return health->targets[check].stored == CHECK_OFFLINE;
+}
+
 bool health_follow_store(struct health *health, const struct catalog_record *record)
 {
     struct service *service = health->service;
     bool has_changed = false;
 
     assert(health->prober == NULL && health->version == record->version);
-    note_stored(health, record);
+    health_note_stored(health, record);
     for (size_t i = 0; record->health != NULL && i < record->health->n_targets; i++) {
         const struct stored_target *stored = &record->health->targets[i];
         const struct service_check *check = service_find_check(service, &stored->check);
@@ -306,7 +310,7 @@ const struct service_check *health_find_dissent(const struct health *health,
 {
     const struct service *service = health->service;
 
-    note_stored(health, record);
+    health_note_stored(health, record);
     for (size_t i = 0; i < service->n_checks; i++) {
         if (service->checks[i].status == status &&
             (status == CHECK_OFFLINE) != (health->targets[i].stored == CHECK_OFFLINE)) {

@@ -43,6 +43,10 @@ void health_free(struct health *health);
 /* Takes the stored state of the targets. Returns true if a status has changed. */
 bool health_follow_store(struct health *health, const struct catalog_record *record);
 
+/* Only notes the stored statuses, for the next function. CHECK is an index of the service's checks. */
+void health_note_stored(const struct health *health, const struct catalog_record *record);
+bool health_is_stored_offline(const struct health *health, size_t check);
+
 /* When the probes start, the first result decides for each offline target. */
 void health_doubt_offline(struct health *health);
 

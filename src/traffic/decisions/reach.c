@@ -62,11 +62,13 @@ static void add_way(struct port_state *state, const struct ip *target, enum way 
     }
 }
 
+/* Behind BGP each node probes. One that isn't the holder must still see the holder's failures. */
 static void add_checked(struct port_state *state, const struct reach *reach,
                         const struct health *health, const struct target *target, enum way way)
 {
     enum probe_outcome outcome = health_get_outcome(health, target->check);
-    bool is_offline = service_target_is_offline(health->service, target);
+    bool is_offline = service_target_is_offline(health->service, target) ||
+                      (!reach->was_held && health_is_stored_offline(health, target->check));
     bool lacks_way_back = health_lacks_way_back(health, target->check);
     size_t n_cut = state->n_cut;
     bool is_cut;
@@ -278,6 +280,9 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
         say_cut(verdict, &summary->cut, is_unfit ? FINDING_UNFIT : FINDING_UNSERVED);
     } else if (is_unfit) {
         say_unreached(verdict, &summary->failing);
+    } else if (facts->stands_in && summary->down.n_active > 0) {
+        /* Otherwise the leader would take it for better than a holder that has the same port down. */
+        say_unreached(verdict, &summary->down);
     } else if (facts->health->service->source == SOURCE_LISTEN) {
         say_way_back(verdict, summary);
     } else if (facts->health->service->is_direct) {
@@ -372,6 +377,7 @@ int reach_update(struct reach *reach, const struct reach_facts *facts, struct fi
         note_loss(reach, facts->now_us);
     }
     reach->was_held = facts->is_held;
+    health_note_stored(facts->health, facts->record);
     if (update_scout(reach, facts, is_outdated, &summary, error) != ERROR_NONE) {
         return (int)error->code;
     }
