@@ -9,10 +9,11 @@
 /* The same for one that has said that it restarts, unless its kernel falls silent. */
 #define FAILOVER_STOPPING_MS 5000
 
-/* The key of a network for the silence of the whole machine. FAILOVER_SILENT_MS is its default and
- * its upper limit. */
+/* The key of a network for the silence of the whole machine. FAILOVER_SILENT_MS is its default. A higher
+ * value extends the two times above to it. */
 #define FAILOVER_KEY    "traffic.failover_ms"
 #define FAILOVER_MIN_MS 100
+#define FAILOVER_MAX_MS 10000
 
 #define PINGS_INTERVAL_MS 100
 #define PINGS_QUICK_MS    (FAILOVER_MIN_MS / 4) /* Below the default of the key. */
@@ -58,7 +59,7 @@ _Static_assert(FAILOVER_TURN_MS > 2 * FAILOVER_PROBE_GAP_MS + FAILOVER_CHALLENGE
                                       FAILOVER_CHALLENGE_WAIT_MS,
                "A stand-in announces an address before the next one's turn");
 _Static_assert(FAILOVER_SILENT_MS < LEASE_FAILING_MS && LEASE_FAILING_MS < LEASE_EXPIRY_MS &&
-                   FAILOVER_STOPPING_MS < LEASE_EXPIRY_MS,
+                   FAILOVER_STOPPING_MS < LEASE_EXPIRY_MS && FAILOVER_MAX_MS < LEASE_EXPIRY_MS,
                "Evidence from the link shortens the leader's wait");
 
 #endif

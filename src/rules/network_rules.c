@@ -42,7 +42,7 @@ static const struct config_rule lan_rules[] = {
     {.key = FAILOVER_KEY,
      .check = config_check_range,
      .low = FAILOVER_MIN_MS,
-     .high = FAILOVER_SILENT_MS},
+     .high = FAILOVER_MAX_MS},
     {0},
 };
 
@@ -85,7 +85,7 @@ static const struct config_rule ovn_rules[] = {
     {.key = FAILOVER_KEY,
      .check = config_check_range,
      .low = FAILOVER_MIN_MS,
-     .high = FAILOVER_SILENT_MS},
+     .high = FAILOVER_MAX_MS},
     {.key = ANNOUNCE_KEY, .words = ANNOUNCE_WORDS},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
     {.key = TENANT_TARGETS_KEY, .check = tenant_check_targets_key},

@@ -46,11 +46,11 @@ def serve_both_families(site, **options):
 
 
 def test_values_are_checked(site):
-    for value in ("99", "801", "fast"):
+    for value in ("99", "10001", "fast"):
         result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket,
                                    "network", "set", "lan", f"traffic.failover_ms={value}")
         assert result.returncode != 0 and "traffic.failover_ms" in result.stderr, result
-    for value in ("100", "800", "120"):
+    for value in ("100", "10000", "120"):
         set_failover(site, value)
 
 

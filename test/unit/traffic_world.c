@@ -361,6 +361,12 @@ void link_probe_soon(struct link *link, const struct ip *address)
     (void)address;
 }
 
+void link_set_patience(struct link *link, unsigned patience_ms)
+{
+    (void)link;
+    (void)patience_ms;
+}
+
 void link_excuse_forwarding(struct link *link, bool is_excused)
 {
     (void)link;

@@ -180,6 +180,19 @@ void catalog_visit_routes(const struct catalog *catalog,
     }
 }
 
+unsigned catalog_get_patience_ms(const struct catalog *catalog)
+{
+    unsigned longest_ms = FAILOVER_SILENT_MS;
+
+    for (const struct network *network = next_network(catalog, NULL); network != NULL;
+         network = next_network(catalog, network)) {
+        if (pool_of(catalog, network) != NULL && network->failover_ms > longest_ms) {
+            longest_ms = network->failover_ms;
+        }
+    }
+    return longest_ms - FAILOVER_SILENT_MS;
+}
+
 static void clear_service(struct catalog_record *record)
 {
     free(record->backends);
@@ -294,7 +307,7 @@ static uint16_t read_failover_ms(const char *text)
 {
     int64_t ms;
 
-    return config_parse_int(text, &ms) && ms >= FAILOVER_MIN_MS && ms <= FAILOVER_SILENT_MS
+    return config_parse_int(text, &ms) && ms >= FAILOVER_MIN_MS && ms <= FAILOVER_MAX_MS
                ? (uint16_t)ms
                : FAILOVER_SILENT_MS;
 }

@@ -114,6 +114,10 @@ const char *catalog_find_member(const struct catalog *catalog, uint64_t id);
 void catalog_visit_routes(const struct catalog *catalog,
                           void (*visit)(void *data, const struct route *route), void *data);
 
+/* Returns by how much the highest traffic.failover_ms of the served networks exceeds its default, or 0. It
+ * changes only with ROUTES_CHANGED. */
+unsigned catalog_get_patience_ms(const struct catalog *catalog);
+
 static inline const char *route_parent(const struct route *route)
 {
     return route->parent[0] == '\0' ? NULL : route->parent;

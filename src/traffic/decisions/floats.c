@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* The kernel counts whole seconds. An address outlasts any silence that causes no move, and is gone
  * before the last announcement of its next holder. */
@@ -27,6 +28,11 @@ static struct floating *next(const struct floats *floats, const struct floating 
     struct queue *link = floating == NULL ? floats->all.next : floating->link.next;
 
     return link == &floats->all ? NULL : queue_object(link, struct floating, link);
+}
+
+static unsigned get_lifetime_s(const struct sites *sites)
+{
+    return LIFETIME_S + (sites->witness.patience_ms + 999) / 1000;
 }
 
 static void warn(struct floats *floats, const struct error *error)
@@ -265,7 +271,7 @@ static void add(struct floating *floating)
 {
     const struct placed_address address = {floating->site->address, floating->interface};
     struct error error;
-    int rv = addresses_add(&address, LIFETIME_S, &error);
+    int rv = addresses_add(&address, get_lifetime_s(floating->site->sites), &error);
 
     floating->is_added = rv == ERROR_NONE;
     if (rv != ERROR_NONE && rv != ERROR_CONFLICT) {
@@ -374,7 +380,7 @@ void floats_settle(struct sites *sites)
 
     if (floats->has_changed || (is_due && has_any(floats))) {
         floats->has_changed = false;
-        if (review(sites, is_due ? LIFETIME_S : 0, &error) != ERROR_NONE) {
+        if (review(sites, is_due ? get_lifetime_s(sites) : 0, &error) != ERROR_NONE) {
             warn(floats, &error);
         }
         add_missing(sites);
@@ -398,7 +404,8 @@ void floats_part(struct sites *sites)
     for (struct floating *i = next(floats, NULL); i != NULL; i = next(floats, i)) {
         i->interface = sites->is_leaving ? 0 : i->interface;
     }
-    if (review(sites, FAILOVER_STOPPING_MS / 1000, &error) != ERROR_NONE) {
+    if (review(sites, MAX(FAILOVER_STOPPING_MS / 1000, get_lifetime_s(sites)), &error) !=
+        ERROR_NONE) {
         warn(floats, &error);
     }
 }

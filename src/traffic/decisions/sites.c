@@ -263,6 +263,8 @@ static int check_routes(struct sites *sites, struct error *error)
     if (rv != ERROR_NONE) {
         return rv;
     }
+    sites->witness.patience_ms = catalog_get_patience_ms(&sites->catalog);
+    link_set_patience(sites->link, sites->witness.patience_ms);
     link_excuse_forwarding(sites->link, sites->n_direct > 0);
     rv = routes_check(&sites->routes, &sites->catalog, sites->link, sites->offerings.uplinks,
                       &has_changed, error);

@@ -18,14 +18,14 @@ enum takeover succession_judge(const struct silence *silence, unsigned failover_
         FAILOVER_TURN_MS * (uint64_t)(line->n_before + (is_unfit ? line->n_others : 0));
     /* Release 0.2.0 doesn't say that it stops. One that wasn't heard may have said it. */
     bool may_restart = !silence->is_private || silence->speaker.is_stopping;
+    unsigned daemon_ms = may_restart ? FAILOVER_STOPPING_MS : FAILOVER_SILENT_MS;
 
     if (silence->asks_kernel &&
         MIN(silence->voice_ms, silence->kernel_ms) >= failover_ms + wait_ms) {
         return TAKEOVER_MACHINE_SILENT;
     }
-    return silence->daemon_ms >= (may_restart ? FAILOVER_STOPPING_MS : FAILOVER_SILENT_MS) + wait_ms
-               ? TAKEOVER_DAEMON_SILENT
-               : TAKEOVER_NONE;
+    return silence->daemon_ms >= MAX(daemon_ms, failover_ms) + wait_ms ? TAKEOVER_DAEMON_SILENT
+                                                                       : TAKEOVER_NONE;
 }
 
 /* Changes the state, and forgets how the node came to the former one. */

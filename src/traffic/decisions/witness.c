@@ -223,8 +223,9 @@ static size_t gather_heard(const struct witness *witness, const struct link *lin
 
 /* Lowers *LEFT_MS to the time until SILENT_MS reaches FAILOVER_SILENT_MS. */
 static void write_silence(struct json_writer *w, const char *key, uint64_t silent_ms,
-                          uint64_t *left_ms)
+                          unsigned patience_ms, uint64_t *left_ms)
 {
+    silent_ms -= MIN(silent_ms, patience_ms);
     json_write_integer_member(w, key, (int64_t)silent_ms);
     if (silent_ms < FAILOVER_SILENT_MS) {
         *left_ms = MIN(*left_ms, FAILOVER_SILENT_MS - silent_ms);
@@ -244,9 +245,10 @@ static uint64_t write_heard(const struct witness *witness, const struct link *li
 
         json_write_object_begin(w);
         json_write_integer_member(w, "member_id", (int64_t)all[i].member_id);
-        write_silence(w, "silent_ms", silence->daemon_ms, &left_ms);
+        write_silence(w, "silent_ms", silence->daemon_ms, witness->patience_ms, &left_ms);
         if (level >= 1 && silence->asks_kernel) {
-            write_silence(w, "kernel_silent_ms", silence->kernel_ms, &left_ms);
+            write_silence(w, "kernel_silent_ms", silence->kernel_ms, witness->patience_ms,
+                          &left_ms);
         }
         if (level >= 1 && silence->is_private) {
             json_write_integer_member(w, "failing", silence->speaker.is_failing);

@@ -10,7 +10,12 @@
 
 struct witness {
     struct witness_group *groups; /* Read-only. NULL: none. */
-    bool has_changed;             /* Private. */
+
+    /* Set by the owner: see catalog_get_patience_ms(). Leases report so much less silence, because the
+     * leader judges a member by one time for all networks. */
+    unsigned patience_ms;
+
+    bool has_changed; /* Private. */
 };
 
 /* What the addresses of a group share. */

@@ -518,6 +518,11 @@ void link_forget_routes(struct link *link)
     segments_clear_routes(&link->segments);
 }
 
+void link_set_patience(struct link *link, unsigned patience_ms)
+{
+    link->segments.patience_ms = patience_ms;
+}
+
 void link_excuse_forwarding(struct link *link, bool is_excused)
 {
     link->excuses_forwarding = is_excused;

@@ -72,6 +72,9 @@ MUST_CHECK int link_check_route(struct link *link, const struct ip_subnet *route
                                 const char *parent, struct error *error);
 void link_forget_routes(struct link *link);
 
+/* A daemon that has fallen silent stays in the "links" of a lease for so much longer. */
+void link_set_patience(struct link *link, unsigned patience_ms);
+
 /* Direct return needs no forwarding. While IS_EXCUSED, link_check_route() doesn't demand it. */
 void link_excuse_forwarding(struct link *link, bool is_excused);
 

@@ -1,5 +1,7 @@
 #include "traffic/link/segments.h"
 
+#include "rules/failover.h"
+
 #include <assert.h>
 #include <limits.h>
 #include <stdio.h>
@@ -35,6 +37,7 @@ struct daemon {
     struct speaker speaker; /* By the last one. */
     bool awaits_answer;
     unsigned n_unanswered; /* In a row. */
+    uint64_t silent_ms;    /* The time that those had. UINT64_MAX: it has never answered. */
     bool has_spoken;       /* Privately, since the last call. */
     unsigned n_ignored;    /* The last calls that it hasn't answered, although it has spoken. */
 };
@@ -243,7 +246,7 @@ static struct daemon *add_daemon(struct segment *segment, const struct mac *mac)
             }
         }
     }
-    *daemon = (struct daemon){.mac = *mac, .n_unanswered = GONE_AFTER};
+    *daemon = (struct daemon){.mac = *mac, .n_unanswered = GONE_AFTER, .silent_ms = UINT64_MAX};
     return daemon;
 }
 
@@ -309,6 +312,7 @@ static bool hear_daemon(struct segment *segment, struct daemon *daemon, const st
         }
         daemon->awaits_answer = false;
         daemon->n_unanswered = 0;
+        daemon->silent_ms = 0;
         daemon->n_ignored = 0;
         note_contact(segment);
     } else if (daemon->n_unanswered >= GONE_AFTER) {
@@ -477,6 +481,7 @@ static void call_daemons(struct segment *segment, bool has_heard_all, const stru
 
         if (daemon->awaits_answer && has_heard_all && daemon->n_unanswered < UINT_MAX) {
             daemon->n_unanswered++;
+            daemon->silent_ms += daemon->silent_ms == UINT64_MAX ? 0 : CALL_GAP * PINGS_INTERVAL_MS;
             segment->has_lost_daemon |= daemon->n_unanswered == SILENT_AFTER;
         }
         daemon->n_ignored = daemon->awaits_answer && has_heard_all && daemon->has_spoken
@@ -678,7 +683,8 @@ bool segments_are_asking(const struct segments *segments, int interface)
     return false;
 }
 
-static void write_segment(const struct segment *segment, struct json_writer *w)
+static void write_segment(const struct segment *segment, unsigned patience_ms,
+                          struct json_writer *w)
 {
     char text[MAC_TEXT_SIZE];
 
@@ -689,7 +695,7 @@ static void write_segment(const struct segment *segment, struct json_writer *w)
     json_write_key(w, "heard");
     json_write_array_begin(w);
     for (size_t i = 0; i < segment->n_daemons; i++) {
-        if (is_reached(&segment->daemons[i])) {
+        if (segment->daemons[i].silent_ms < FAILOVER_SILENT_MS + patience_ms) {
             mac_format(&segment->daemons[i].mac, text);
             json_write_string(w, text);
         }
@@ -713,7 +719,7 @@ void segments_write(const struct segments *segments, struct json_writer *w)
     json_write_array_begin(w);
     for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
         if (is_watched(i) && n++ < LEASE_LINKS_MAX) {
-            write_segment(i, w);
+            write_segment(i, segments->patience_ms, w);
         }
     }
     json_write_array_end(w);

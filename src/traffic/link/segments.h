@@ -28,7 +28,8 @@ struct line {
 };
 
 struct segments {
-    struct queue all; /* Private. */
+    unsigned patience_ms; /* Set by the owner: see link_set_patience(). */
+    struct queue all;     /* Private. */
 };
 
 void segments_init(struct segments *segments);

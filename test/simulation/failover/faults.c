@@ -9,6 +9,8 @@
 #include "test/simulation/failover/watch.h"
 #include "test/simulation/failover/wire.h"
 
+#include <sys/param.h>
+
 #define ACTIVE_MAX     12
 #define BURST_MS_MAX   4000
 #define BOOT_MS_MAX    600 /* Between the starts of the two daemons. */
@@ -329,8 +331,10 @@ void faults_begin_harmless(void)
                           .is_harmless = true};
 
     fault.node = choose_node();
-    fault.end_ms = world.now_ms + 1 +
-                   random_below(fault.kind == STALL ? world.failover_ms / 2 : RESTART_MS_MAX);
+    fault.end_ms =
+        world.now_ms + 1 +
+        random_below(fault.kind == STALL ? world.failover_ms - MIN(world.failover_ms / 2, 400)
+                                         : RESTART_MS_MAX);
     if (rules_are_calm()) {
         begin(fault);
     }

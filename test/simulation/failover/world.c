@@ -115,7 +115,7 @@ void world_reset(uint64_t seed)
     world.n_links = random_percent(25) ? 2 : 1;
     world.has_two_switches = random_percent(30);
     world.has_cluster_link = random_percent(50);
-    world.failover_ms = RANDOM_OF(800, 800, 800, 800, 800, 800, 120, 120);
+    world.failover_ms = RANDOM_OF(800, 800, 800, 800, 800, 800, 120, 120, 3000, 10000);
     world.n_addresses = 1 + random_below(ADDRESSES_MAX);
     has_bgp = random_percent(15);
     TRACE("%u nodes%s on %s, %s; the members talk over %s; " FAILOVER_KEY "=%u", world.n_nodes,
