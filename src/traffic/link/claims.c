@@ -22,9 +22,6 @@
 #define ROUND_GAP_US           (200 * MS)
 #define ROUND_GAP_PER_CLAIM_US (MS / 4)
 
-/* An announcer that hasn't told its weight by then is of release 0.2.0 again. */
-#define WEIGHT_WAIT_US (150 * MS)
-
 /* Frames that may go ahead of the pace. A reaction may do so during a backlog, too. */
 #define BURST          3
 #define REACTION_BURST 4
@@ -301,7 +298,6 @@ static bool compare_weights(struct claims *claims, struct claim *claim, const st
 {
     enum weight own = claims_weigh(claims, claim, contest->is_lonely, now_us);
 
-    claim->asked_us = 0;
     if (own == WEIGHT_CONFIRMED && frame->weight == WEIGHT_CONFIRMED) {
         defend(claims, claim, now_us); /* The store is about to end that. */
         return true;
@@ -317,18 +313,19 @@ static bool compare_weights(struct claims *claims, struct claim *claim, const st
     return false;
 }
 
-/* An announcement has no weight. False: the node can't learn it, and yields. */
+/* An announcement has no weight. An announcer that doesn't answer the challenge can't hear this node, so
+ * this node announces the address unless it loses before. False: the link carries no private frames, or
+ * the claim is in doubt, and the node yields. */
 static bool ask_for_weight(struct claims *claims, struct claim *claim,
                            const struct contest *contest, uint64_t now_us)
 {
-    if (claims_is_in_doubt(claim) || !contest->tells_weight ||
-        (claim->asked_us != 0 && now_us - claim->asked_us >= WEIGHT_WAIT_US)) {
+    if (claims_is_in_doubt(claim) || !contest->tells_weight) {
         return false;
     }
-    if (claim->asked_us == 0) {
-        claim->asked_us = now_us;
-    }
     claims->send(claims->data, claim, FRAME_CHALLENGE, true);
+    if (claim->step > CLAIM_REPEAT_SOON) {
+        schedule(claims, claim, CLAIM_REPEAT_SOON, now_us);
+    }
     return true;
 }
 

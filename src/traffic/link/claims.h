@@ -43,7 +43,6 @@ struct claim {
     bool is_pulled;
     bool is_announced;
     uint64_t due_us;
-    uint64_t asked_us; /* When it asked an announcer for its weight. 0: it has got the answer. */
     uint64_t next_defence_us; /* The earliest time of each. */
     uint64_t next_foreign_defence_us;
     uint64_t next_challenge_us;
