@@ -534,6 +534,11 @@ void prober_remind(struct probe_subscriber *subscriber)
     (void)subscriber;
 }
 
+void prober_repeat(struct probe_subscriber *subscriber)
+{
+    (void)subscriber;
+}
+
 void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
 {
     (void)prober;

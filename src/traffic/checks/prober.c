@@ -508,6 +508,19 @@ void prober_remind(struct probe_subscriber *subscriber)
     introduce(subscriber, CHECK_OFFLINE);
 }
 
+void prober_repeat(struct probe_subscriber *subscriber)
+{
+    struct probe *probe = subscriber->probe;
+
+    if (probe->subject.attempt != NULL) {
+        leave_lane(probe);
+        probe_attempt_stop(&probe->subject);
+    }
+    if (is_idle(probe)) {
+        wake_after(probe, 0, on_turn);
+    }
+}
+
 int prober_add(struct prober *prober, struct probe_subscriber *subscriber,
                const struct service_check *check, const struct check_settings *settings,
                struct error *error)

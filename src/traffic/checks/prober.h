@@ -77,6 +77,9 @@ MUST_CHECK int prober_add(struct prober *prober, struct probe_subscriber *subscr
  * were new. */
 void prober_remind(struct probe_subscriber *subscriber);
 
+/* Probes the subscriber's target now, in place of an attempt that is under way. */
+void prober_repeat(struct probe_subscriber *subscriber);
+
 void prober_remove(struct prober *prober, struct probe_subscriber *subscriber);
 
 #endif

@@ -298,6 +298,15 @@ void health_doubt_offline(struct health *health)
     }
 }
 
+void health_repeat_failed(struct health *health)
+{
+    for (size_t i = 0; i < health->service->n_checks; i++) {
+        if (health_get_outcome(health, i) == PROBE_DOWN) {
+            prober_repeat(&health->targets[i].subscriber);
+        }
+    }
+}
+
 void health_doubt_all(struct health *health)
 {
     health_stop_probes(health);

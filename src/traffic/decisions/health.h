@@ -50,6 +50,9 @@ bool health_is_stored_offline(const struct health *health, size_t check);
 /* When the probes start, the first result decides for each offline target. */
 void health_doubt_offline(struct health *health);
 
+/* Probes each target whose last probe has failed at once. Does nothing unless HEALTH probes. */
+void health_repeat_failed(struct health *health);
+
 /* Stops the probes. When they start again, the first result decides for each target. */
 void health_doubt_all(struct health *health);
 

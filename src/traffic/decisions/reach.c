@@ -272,6 +272,8 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
                            facts->health->service->n_checks <= HEALTH_REPORTED_MAX &&
                            !health_differs(facts->health, facts->record)))) {
         reach->unfit_us = facts->now_us + NOTICE_US;
+        /* The other nodes probe now. They must not be the first to see a recovery. */
+        health_repeat_failed(facts->health);
     }
     is_unfit = reach->unfit_us != 0 && facts->now_us >= reach->unfit_us;
     reach->is_waiting = reach->unfit_us != 0 && !is_unfit;
@@ -343,9 +345,10 @@ static int update_scout(struct reach *reach, const struct reach_facts *facts, bo
     *summary = summarize(reach, facts->health);
     if (reach->scout == NULL && !facts->is_held &&
         (summary->down.n_active > 0 || reach->has_failed)) {
-        rv = scout_new(facts->prober, service, reach->surveyed.on_changed, reach->surveyed.data,
-                       &reach->scout, error);
+        rv = scout_new(facts->prober, service, reach->were_ports_up, reach->surveyed.on_changed,
+                       reach->surveyed.data, &reach->scout, error);
     }
+    reach->were_ports_up = summary->down.n_active == 0;
     if (is_outdated) {
         scout_free(before);
     }
@@ -403,6 +406,7 @@ void reach_stop(struct reach *reach)
     stop_scout(reach);
     survey_remove(&reach->surveyed);
     reach->version = 0;
+    reach->were_ports_up = false;
     reach->unfit_us = 0;
     reach->is_waiting = false;
     reach->is_cut = false;

@@ -22,7 +22,8 @@ struct reach {
 
     /* Private. */
     bool was_held;
-    int64_t version; /* Of the record that SURVEYED and SCOUT have. */
+    bool were_ports_up; /* At the last update. */
+    int64_t version;    /* Of the record that SURVEYED and SCOUT have. */
     struct scout *scout;
     uint64_t unfit_us;  /* As the holder: from when on its closed port makes it unfit. 0: none. */
     bool has_failed;    /* Its probes have made it unfit as the holder, and haven't passed since. */

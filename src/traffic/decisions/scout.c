@@ -45,8 +45,9 @@ static struct check_settings settings_of(const struct service *service,
     return settings;
 }
 
-int scout_new(struct prober *prober, const struct service *service, void (*on_changed)(void *data),
-              void *data, struct scout **ret_scout, struct error *error)
+int scout_new(struct prober *prober, const struct service *service, bool is_prompt,
+              void (*on_changed)(void *data), void *data, struct scout **ret_scout,
+              struct error *error)
 {
     struct scout *scout = calloc(1, sizeof *scout + service->n_checks * sizeof *scout->targets);
 
@@ -67,7 +68,7 @@ int scout_new(struct prober *prober, const struct service *service, void (*on_ch
             .expects_answer = check.status == CHECK_OFFLINE,
             .on_status = on_status,
         };
-        check.status = CHECK_UNKNOWN;
+        check.status = is_prompt || check.status != CHECK_OFFLINE ? CHECK_UNKNOWN : CHECK_OFFLINE;
         if (prober_add(prober, subscriber, &check, &settings, error) != ERROR_NONE) {
             scout_free(scout);
             return (int)error->code;

@@ -8,8 +8,9 @@
 struct scout;
 
 /* SERVICE has the stored statuses, and isn't kept. ON_CHANGED is called when a result of
- * scout_reaches() changes. ERROR_NO_MEMORY. */
-MUST_CHECK int scout_new(struct prober *prober, const struct service *service,
+ * scout_reaches() changes. IS_PROMPT: the holder has just reported the failures, and probes again now.
+ * Only then does the first result decide for an offline target. ERROR_NO_MEMORY. */
+MUST_CHECK int scout_new(struct prober *prober, const struct service *service, bool is_prompt,
                          void (*on_changed)(void *data), void *data, struct scout **ret_scout,
                          struct error *error);
 
