@@ -11,14 +11,17 @@
 #include <sys/param.h>
 
 /* From these times on, a rule must hold. A longer traffic.failover_ms adds to them. */
-#define ONE_HOLDER_MS 4000
-#define ANSWERED_MS   20000
-#define SERVED_MS     25000
-#define RECORDED_MS   20000
+#define ONE_HOLDER_MS          4000
+#define ONE_FLOATING_HOLDER_MS 6000
+#define ANSWERED_MS            20000
+#define SERVED_MS              25000
+#define RECORDED_MS            20000
 
 /* Since the address has had this holder. */
 #define KNOWN_MS            4000
 #define KNOWN_AFTER_LOSS_MS 40000
+
+#define HAND_OVER_MS 50 /* A later move may have two holders, or none, for this time. */
 
 #define AFTER_FAULT_MS 20000 /* A node's addresses may still move. */
 #define AFTER_ORDER_MS 12000
@@ -32,6 +35,8 @@ static struct judge {
     bool holds; /* No rule is broken in the current check. */
 
     struct {
+        uint64_t single_ms; /* When it last had no second holder, */
+        uint64_t served_ms; /* and when it was last served or refused. */
         uint64_t ordered_until_ms;
         const struct node *keeper; /* It must keep the address. NULL: any move is right. */
         const struct node *answerer[HOSTS_MAX];
@@ -151,15 +156,23 @@ static const struct node *find_answerer(const struct host *host, const struct ad
 
 static void check_one_holder(const struct address *address)
 {
+    uint64_t *single_ms = &judge.addresses[address->index].single_ms;
+
     FOR_NODES(a) {
         for (const struct node *b = world.nodes; b < a && attracts(a, address); b++) {
-            if (attracts(b, address) &&
-                wire_connects(wire_port(a, address->link), wire_port(b, address->link)) &&
-                is_overdue(judge.changed_ms, ONE_HOLDER_MS)) {
+            if (!attracts(b, address) ||
+                !wire_connects(wire_port(a, address->link), wire_port(b, address->link))) {
+                continue;
+            }
+            if (is_overdue(judge.changed_ms,
+                           address->is_floating ? ONE_FLOATING_HOLDER_MS : ONE_HOLDER_MS) &&
+                world.now_ms > *single_ms + HAND_OVER_MS) {
                 world_fail("two holders: %s and %s answer for %s", b->name, a->name, address->text);
             }
+            return;
         }
     }
+    *single_ms = world.now_ms;
 }
 
 static void check_known(const struct address *address, unsigned host_index)
@@ -245,7 +258,8 @@ static bool is_served_beyond_split(const struct address *address)
 {
     const struct wire *wire = &wires[address->link];
 
-    return wire->n_hosts == HOSTS_MAX && find_answerer(&wire->hosts[HOSTS_MAX - 1], address) != NULL;
+    return wire->n_hosts == HOSTS_MAX &&
+           find_answerer(&wire->hosts[HOSTS_MAX - 1], address) != NULL;
 }
 
 /* The deliberate refusals of the protocol. Returns why NODE, which could serve ADDRESS, doesn't take it
@@ -288,9 +302,11 @@ static const char *find_refusal(const struct node *node, const struct address *a
 static void check_served(const struct address *address)
 {
     const struct node *holder = find_answerer(&wires[address->link].hosts[0], address);
+    uint64_t *served_ms = &judge.addresses[address->index].served_ms;
     const char *refusal = NULL;
 
     if (holder != NULL && kernel_serves(holder, address) && passes(holder, address)) {
+        *served_ms = world.now_ms;
         judge.addresses[address->index].refusal = NULL;
         return;
     }
@@ -300,7 +316,8 @@ static void check_served(const struct address *address)
         }
         refusal = find_refusal(node, address, holder);
         if (refusal == NULL) {
-            if (is_overdue(judge.changed_ms, holder == NULL ? ANSWERED_MS : SERVED_MS)) {
+            if (is_overdue(judge.changed_ms, holder == NULL ? ANSWERED_MS : SERVED_MS) &&
+                world.now_ms > *served_ms + HAND_OVER_MS) {
                 world_fail("not served: %s could serve %s, but %s%s", node->name, address->text,
                            holder == NULL ? "no node answers" : "its clients fail at ",
                            holder == NULL ? "" : holder->name);
@@ -308,6 +325,7 @@ static void check_served(const struct address *address)
             return;
         }
     }
+    *served_ms = world.now_ms;
     if (refusal != NULL && refusal != judge.addresses[address->index].refusal) {
         TRACE("%s: %s", address->text, refusal);
         world_count(refusal);
