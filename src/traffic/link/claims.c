@@ -337,10 +337,9 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
     if (frame->is_private) {
         return compare_weights(claims, claim, frame, contest, now_us);
     }
-    /* It takes this node for dead, and may hear no client either. If this node is the mute one, its
-     * announcements do no harm. */
-    if (frame->kind == FRAME_CLAIM && contest->deaf != NULL && !claims_is_in_doubt(claim) &&
-        (!contest->deaf->is_confirmed || is_backed(claims, claim, now_us))) {
+    /* The sender takes this node for dead, and may hear no client either. If this node is the mute one,
+     * its announcements do no harm. */
+    if (frame->kind == FRAME_CLAIM && contest->is_deaf && !claims_is_in_doubt(claim)) {
         win(claims, claim, WEIGHT_STAND_IN, now_us);
         return true;
     }
@@ -394,7 +393,10 @@ static bool take_step(struct claims *claims, struct claim *claim, uint64_t now_u
         is_done = challenge(claims, claim, now_us);
     } else if (claim->step == CLAIM_REST && !is_backed(claims, claim, now_us)) {
         is_done = challenge(claims, claim, now_us);
-        next = CLAIM_REPEAT_LAST;
+        /* A node that only sends would take the clients from a holder that it can't hear. */
+        if (claims->is_lonely == NULL || !claims->is_lonely(claims->data, claim)) {
+            next = CLAIM_REPEAT_LAST;
+        }
     } else {
         is_done = send_public(claims, claim, FRAME_CLAIM, now_us);
         claim->is_announced |= is_done;

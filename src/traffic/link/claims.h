@@ -53,6 +53,8 @@ struct claims {
     void *data;
     /* Sends an announcement (FRAME_CLAIM) or a challenge to all. False: it wasn't sent. */
     bool (*send)(void *data, struct claim *claim, enum frame_kind kind, bool is_private);
+    /* True: nobody answers this node on the link of CLAIM. NULL: somebody does. */
+    bool (*is_lonely)(void *data, const struct claim *claim);
     /* CLAIM is new, or claims_is_in_doubt() has another result for it. May be NULL. */
     void (*on_doubt)(void *data, struct claim *claim);
     bool is_paced; /* The frames are ARP. */
@@ -75,10 +77,10 @@ struct claims {
 
 /* What a contest depends on, besides the frame. */
 struct contest {
-    struct mac own;             /* The address of the interface. */
-    bool is_lonely;             /* See segments_is_lonely(). */
-    bool tells_weight;          /* The sender knows private frames. */
-    const struct speaker *deaf; /* The sender, if it doesn't hear this node. */
+    struct mac own;    /* The address of the interface. */
+    bool is_lonely;    /* See segments_is_lonely(). */
+    bool tells_weight; /* The sender knows private frames. */
+    bool is_deaf;      /* The sender doesn't hear this node. */
 };
 
 /* The caller has set the public members of CLAIMS, and zeroed the others. */

@@ -65,6 +65,11 @@ static bool send_for_claim(void *data, struct claim *claim, enum frame_kind kind
                                  : place_make_frame(&held->place, kind));
 }
 
+static bool is_claim_lonely(void *data, const struct claim *claim)
+{
+    return is_lonely(data, queue_object(claim, struct held, claim));
+}
+
 static void on_doubt(void *data, struct claim *claim)
 {
     const struct holdings *holdings = data;
@@ -79,8 +84,11 @@ static void on_doubt(void *data, struct claim *claim)
 void holdings_init(struct holdings *holdings)
 {
     for (size_t i = 0; i < 2; i++) {
-        holdings->claims[i] = (struct claims){
-            .data = holdings, .send = send_for_claim, .on_doubt = on_doubt, .is_paced = i == 0};
+        holdings->claims[i] = (struct claims){.data = holdings,
+                                              .send = send_for_claim,
+                                              .is_lonely = is_claim_lonely,
+                                              .on_doubt = on_doubt,
+                                              .is_paced = i == 0};
         claims_init(&holdings->claims[i]);
     }
 }
@@ -233,7 +241,7 @@ bool holdings_hear(struct holdings *holdings, const struct received_frame *recei
             .own = held->place.interface->mac,
             .is_lonely = is_lonely(holdings, held),
             .tells_weight = sender >= SENDER_PRIVATE,
-            .deaf = segments_find_deaf(holdings->segments, received->interface, &frame->sender)};
+            .is_deaf = segments_is_deaf(holdings->segments, received->interface, &frame->sender)};
 
         /* What has caused one contest has usually caused others. */
         if (frame->is_private) {

@@ -392,12 +392,11 @@ bool segments_reach_daemon(const struct segments *segments, int interface, const
     return daemon != NULL && is_reached(daemon);
 }
 
-const struct speaker *segments_find_deaf(const struct segments *segments, int interface,
-                                         const struct mac *mac)
+bool segments_is_deaf(const struct segments *segments, int interface, const struct mac *mac)
 {
     const struct daemon *daemon = find_daemon(segments, interface, mac);
 
-    return daemon != NULL && daemon->n_ignored == DEAF_AFTER ? &daemon->speaker : NULL;
+    return daemon != NULL && daemon->n_ignored == DEAF_AFTER;
 }
 
 const struct speaker *segments_find_speaker(const struct segments *segments, int interface,

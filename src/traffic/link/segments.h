@@ -69,9 +69,8 @@ const struct speaker *segments_find_speaker(const struct segments *segments, int
 /* True: the daemon with MAC answers private frames. */
 bool segments_reach_daemon(const struct segments *segments, int interface, const struct mac *mac);
 
-/* NULL unless that daemon keeps sending private frames, but answers no call. */
-const struct speaker *segments_find_deaf(const struct segments *segments, int interface,
-                                         const struct mac *mac);
+/* True: that daemon keeps sending private frames, but answers no call. */
+bool segments_is_deaf(const struct segments *segments, int interface, const struct mac *mac);
 
 /* OWN is this node. Only daemons with its history count. */
 struct line segments_get_line(const struct segments *segments, int interface, uint64_t holder_id,

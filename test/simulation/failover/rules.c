@@ -188,7 +188,8 @@ static void check_known(const struct address *address, unsigned host_index)
         *since_ms = world.now_ms;
     }
     may_be_lost = world.now_ms < judge.bad_frames_ms + KNOWN_AFTER_LOSS_MS;
-    if (answerer != NULL && entry != answerer &&
+    if (answerer != NULL &&
+        (entry == NULL || !attracts(entry, address) || !is_reached(entry, host)) &&
         is_overdue(MAX(*since_ms, judge.changed_ms), KNOWN_MS) && !may_be_lost) {
         world_fail("unknown holder: %s answers for %s, but %s sends it to %s", answerer->name,
                    address->text, host->name, entry == NULL ? "nobody" : entry->name);
