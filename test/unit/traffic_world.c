@@ -564,6 +564,13 @@ void world_probe(const char *target, enum check_status status, const char *reaso
     }
 }
 
+void survey_expect_gateway(struct survey *survey, int family, uint32_t index)
+{
+    (void)survey;
+    (void)family;
+    (void)index;
+}
+
 void survey_repeat(struct survey *survey)
 {
     (void)survey;

@@ -171,10 +171,16 @@ int floats_follow(struct site *site, const struct catalog_record *record, const 
                   struct error *error)
 {
     struct floating *floating = get(site);
+    const struct interface *interface = find_interface(site, route);
     int rv = ERROR_NONE;
 
     if (floating == NULL) {
         return error_no_memory(error);
+    }
+    /* Without backends, the node may know no other machine by which to tell a dead port. */
+    if (interface != NULL) {
+        survey_expect_gateway(site->sites->survey, site->address.family,
+                              (uint32_t)interface->index);
     }
     if (route == NULL) {
         own_service_stop(&floating->service);
@@ -186,7 +192,7 @@ int floats_follow(struct site *site, const struct catalog_record *record, const 
         look(floating);
     }
     if (floating->retry_us == 0) {
-        judge_interface(floating, find_interface(site, route));
+        judge_interface(floating, interface);
     }
     note_result(floating, route != NULL && own_service_status(&floating->service) == CHECK_ONLINE);
     describe(floating);

@@ -79,12 +79,12 @@ static uint32_t find_listen_interface(struct survey *survey, const struct survey
     return interface == NULL ? 0 : (uint32_t)interface->index;
 }
 
-static void name_gateway(struct survey *survey, int family, uint32_t listen_interface)
+void survey_expect_gateway(struct survey *survey, int family, uint32_t index)
 {
     struct hop hop = hops_find_default(survey->hops, family);
 
-    if (hop.gateway.family != 0 && hop.interface.index == listen_interface) {
-        link_expect_neighbour(survey->link, (int)listen_interface, &hop.gateway);
+    if (hop.gateway.family != 0 && hop.interface.index == index) {
+        link_expect_neighbour(survey->link, (int)index, &hop.gateway);
     }
 }
 
@@ -173,7 +173,8 @@ static bool find_ways(struct survey *survey, struct surveyed *surveyed, bool *re
         has_memory &=
             find_way(survey, service, &service->default_target, false, interface, &ways[n - 1]);
     }
-    name_gateway(survey, service->address.family, interface); /* Last, so that it is kept. */
+    survey_expect_gateway(survey, service->address.family,
+                          interface); /* Last, so that it is kept. */
     if (!has_memory) {
         free(ways);
         return false;

@@ -57,6 +57,10 @@ void survey_close(struct survey *survey);
 MUST_CHECK int survey_set(struct survey *survey, struct surveyed *surveyed,
                           const struct service *service, const char *parent, struct error *error);
 
+/* Tells the link that the default gateway of FAMILY should answer, if that is behind the interface with
+ * INDEX. survey_set() does so by itself. */
+void survey_expect_gateway(struct survey *survey, int family, uint32_t index);
+
 /* The link's interfaces or their faults have changed. */
 void survey_repeat(struct survey *survey);
 

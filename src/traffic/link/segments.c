@@ -68,7 +68,7 @@ struct segment {
     size_t n_neighbours;
     struct ip expected[EXPECTED_MAX]; /* The one that was named last comes first. */
     size_t n_expected;
-    size_t n_expected_requests; /* Since the last answer of any neighbour. */
+    size_t n_expected_requests; /* And for hints. Since the last answer of any neighbour. */
 
     enum split_verdict verdict;
     unsigned verdict_life; /* Turns. */
@@ -539,7 +539,7 @@ static bool ask_hint(struct segment *segment, const struct outlet *outlet)
     }
     segment->hint.family = 0;
     segment->n_round_hints++;
-    segment->n_expected_requests += is_expected;
+    segment->n_expected_requests++;
     return true;
 }
 
@@ -675,7 +675,8 @@ bool segments_are_asking(const struct segments *segments, int interface)
 {
     for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
         if ((i->result != NEIGHBOURS_SILENT || i->index == interface) && i->n_round_turns > 0 &&
-            !has_asked_enough(i)) {
+            (!has_asked_enough(i) ||
+             (!i->has_round_answer && i->n_expected > 0 && i->n_round_hints < ROUND_HINTS_MAX))) {
             return true;
         }
     }

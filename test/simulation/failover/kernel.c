@@ -323,22 +323,29 @@ int survey_open(uv_loop_t *loop, struct link *link, struct prober *prober,
     return ERROR_NONE;
 }
 
-/* The backends are on the link of their address, and the default route is on the first link. */
+/* The default route is on the first link. */
+void survey_expect_gateway(struct survey *survey, int family, uint32_t index)
+{
+    const struct ip gateway = world_ip(NETWORK_FRONT, family, HOST_ROUTER);
+
+    (void)survey;
+    if ((int)index == wire_interface(0)) {
+        link_expect_neighbour(own()->link, wire_interface(0), &gateway);
+    }
+}
+
+/* The backends are on the link of their address. */
 int survey_set(struct survey *survey, struct surveyed *surveyed, const struct service *service,
                const char *parent, struct error *error)
 {
     const struct address *address = world_find_address(&service->address);
-    const struct ip gateway = world_ip(NETWORK_FRONT, address->ip.family, HOST_ROUTER);
 
-    (void)survey;
     (void)error;
     snprintf(surveyed->parent, sizeof surveyed->parent, "%s", parent);
     for (size_t i = 0; i < service->n_ports; i++) {
         link_expect_neighbour(own()->link, wire_interface(address->link),
                               &service->ports[i].targets[0].address);
     }
-    if (address->link == 0) {
-        link_expect_neighbour(own()->link, wire_interface(0), &gateway);
-    }
+    survey_expect_gateway(survey, address->ip.family, (uint32_t)wire_interface(address->link));
     return ERROR_NONE;
 }
