@@ -345,8 +345,8 @@ static int update_scout(struct reach *reach, const struct reach_facts *facts, bo
     *summary = summarize(reach, facts->health);
     if (reach->scout == NULL && !facts->is_held &&
         (summary->down.n_active > 0 || reach->has_failed)) {
-        rv = scout_new(facts->prober, service, reach->were_ports_up, reach->surveyed.on_changed,
-                       reach->surveyed.data, &reach->scout, error);
+        rv = scout_new(facts->prober, service, reach->were_ports_up && facts->is_confirmed,
+                       reach->surveyed.on_changed, reach->surveyed.data, &reach->scout, error);
     }
     reach->were_ports_up = summary->down.n_active == 0;
     if (is_outdated) {

@@ -36,8 +36,9 @@ struct reach_facts {
     struct health *health; /* Of RECORD's version. It is borrowed until the next update. */
     const char *parent;
     bool is_held;
-    bool stands_in;  /* Only with IS_HELD. */
-    uint64_t now_us; /* Monotonic. */
+    bool is_confirmed; /* RECORD is up to date. */
+    bool stands_in;    /* Only with IS_HELD. */
+    uint64_t now_us;   /* Monotonic. */
 
     struct survey *survey;
     struct prober *prober;

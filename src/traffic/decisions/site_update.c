@@ -413,6 +413,7 @@ static int update_reach(struct site *site, const struct facts *facts, struct err
         .health = site->health,
         .parent = facts->has_interface ? facts->route->parent : "",
         .is_held = site->is_held && facts->is_mine,
+        .is_confirmed = clock_monotonic_us() < sites->successions.confirmed_until_us,
         .stands_in = site_stands_in(site),
         .now_us = clock_monotonic_us(),
         .survey = sites->survey,

@@ -210,8 +210,8 @@ static struct tie_facts describe(const struct site *site)
     };
     struct silence silence;
 
-    facts.pulls = facts.is_taken && site->sites->n_tied > 0 && group != NULL &&
-                  link_get_silence(site->sites->link, group->pinged, &silence) &&
+    facts.pulls = facts.is_taken && site->state == SITE_STAND_IN && site->sites->n_tied > 0 &&
+                  group != NULL && link_get_silence(site->sites->link, group->pinged, &silence) &&
                   silence.daemon_ms >= FAILOVER_PULL_MS && !silence.line.is_lonely;
     return facts;
 }

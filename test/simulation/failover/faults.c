@@ -252,8 +252,7 @@ static void note(const struct fault *fault, int n_faults)
           : fault->link == 0 ? "; eth0"
                              : "; eth1");
     rules_note_change();
-    if (fault->kind == FRAMES_LOST || fault->kind == FRAMES_LATE ||
-        fault->kind == FRAMES_REPEATED) {
+    if (fault->kind >= SPLIT && fault->kind <= FRAMES_REPEATED) {
         rules_note_bad_frames();
     }
     FOR_NODES(node) {

@@ -35,8 +35,9 @@ static struct judge {
     bool holds; /* No rule is broken in the current check. */
 
     struct {
-        uint64_t single_ms; /* When it last had no second holder, */
-        uint64_t served_ms; /* and when it was last served or refused. */
+        uint64_t single_ms;           /* When it last had no second holder, */
+        uint64_t served_ms;           /* and when it was last served or refused. */
+        uint64_t known_ms[HOSTS_MAX]; /* When that host last had the right entry. */
         uint64_t ordered_until_ms;
         const struct node *keeper; /* It must keep the address. NULL: any move is right. */
         const struct node *answerer[HOSTS_MAX];
@@ -181,6 +182,7 @@ static void check_known(const struct address *address, unsigned host_index)
     const struct node *answerer = find_answerer(host, address);
     const struct node *entry = host->entries[address->index];
     uint64_t *since_ms = &judge.addresses[address->index].answered_ms[host_index];
+    uint64_t *known_ms = &judge.addresses[address->index].known_ms[host_index];
     bool may_be_lost;
 
     if (answerer != judge.addresses[address->index].answerer[host_index]) {
@@ -188,9 +190,11 @@ static void check_known(const struct address *address, unsigned host_index)
         *since_ms = world.now_ms;
     }
     may_be_lost = world.now_ms < judge.bad_frames_ms + KNOWN_AFTER_LOSS_MS;
-    if (answerer != NULL &&
-        (entry == NULL || !attracts(entry, address) || !is_reached(entry, host)) &&
-        is_overdue(MAX(*since_ms, judge.changed_ms), KNOWN_MS) && !may_be_lost) {
+    if (answerer == NULL ||
+        (entry != NULL && attracts(entry, address) && is_reached(entry, host))) {
+        *known_ms = world.now_ms;
+    } else if (is_overdue(MAX(*since_ms, judge.changed_ms), KNOWN_MS) && !may_be_lost &&
+               world.now_ms > *known_ms + HAND_OVER_MS) {
         world_fail("unknown holder: %s answers for %s, but %s sends it to %s", answerer->name,
                    address->text, host->name, entry == NULL ? "nobody" : entry->name);
     }
@@ -201,6 +205,12 @@ static void check_known(const struct address *address, unsigned host_index)
 static bool lacks_backends(const struct address *address)
 {
     return backends.is_down[0] && (backends.is_down[1] || store_record(address)->has_wrong_backend);
+}
+
+static bool has_dead_port(const struct address *address)
+{
+    return address->is_checked && !address->is_floating &&
+           (backends.is_down[0] || backends.is_down[1] || store_record(address)->has_wrong_backend);
 }
 
 /* True: the checks of ADDRESS find nothing wrong at NODE that would be better elsewhere. */
@@ -263,6 +273,24 @@ static bool is_served_beyond_split(const struct address *address)
            find_answerer(&wire->hosts[HOSTS_MAX - 1], address) != NULL;
 }
 
+/* The nodes know of the gateway on the first link, and of backends. */
+static bool lacks_known_neighbours(const struct address *address)
+{
+    bool lacks = address->link != 0;
+
+    FOR_ADDRESSES(i) {
+        lacks &= i->link != address->link || i->is_floating || !store_record(i)->exists;
+    }
+    return lacks;
+}
+
+static bool has_other_holder(const struct node *node, const struct address *address)
+{
+    const struct node *holder = world_find_node(store_record(address)->holder.member_id);
+
+    return holder != NULL && holder != node && attracts(holder, address) && is_confirmed(holder);
+}
+
 /* The deliberate refusals of the protocol. Returns why NODE, which could serve ADDRESS, doesn't take it
  * from HOLDER. That is NULL if no node answers the router. NULL: nothing stands against it. */
 static const char *find_refusal(const struct node *node, const struct address *address,
@@ -281,6 +309,10 @@ static const char *find_refusal(const struct node *node, const struct address *a
     if (holder == NULL && is_served_beyond_split(address)) {
         return "refusal: the link is split, and the holder's side has clients, too";
     }
+    if (holder == NULL && is_confirmed(node) && lacks_known_neighbours(address) &&
+        has_other_holder(node, address)) {
+        return "refusal: the link is split, and no neighbour is known there";
+    }
     if (!is_confirmed(node)) {
         if (known->records[address->index].holder.member_id == 0) {
             return "refusal: no leader, and the node knows no holder";
@@ -293,7 +325,7 @@ static const char *find_refusal(const struct node *node, const struct address *a
         }
     }
     FOR_GROUP(tied, known, address) {
-        if (!can_serve(node, tied)) {
+        if (!can_serve(node, tied) || (tied != address && holder != NULL && has_dead_port(tied))) {
             return "refusal: the node can't serve a tied address";
         }
     }

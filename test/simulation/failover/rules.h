@@ -9,7 +9,7 @@ void rules_reset(void);
 /* A fault has begun or ended, or an order was given. The times of the rules count from now. */
 void rules_note_change(void);
 
-/* The link has lost, delayed or repeated frames until now. */
+/* Announcements may have been lost or late until now, and no node could notice it. */
 void rules_note_bad_frames(void);
 
 /* NODE has N more faults, or fewer. Its addresses may move while it has one, and for some time after. */
