@@ -45,6 +45,7 @@ struct summary {
     struct port_state missed;  /* It has a usable target, and the scout reaches none. */
     bool is_better;            /* The scout reaches a port that is down. */
     bool has_closed_port;
+    bool has_hope; /* A port is down, but the holder's last probes of it haven't all failed. */
     struct port_state without_way_back;
     struct port_state unproven;
 };
@@ -111,6 +112,7 @@ static void add_port(struct summary *summary, const struct port_state *state, bo
         summary->without_way_back.n_usable > 0) {
         summary->without_way_back = *state;
     }
+    summary->has_hope |= is_down && state->n_failing < state->n_active;
     summary->is_better |= is_down && state->n_reached > 0;
     summary->has_closed_port |= is_checked && state->n_usable == 0;
 }
@@ -261,7 +263,8 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
                          const struct summary *summary, struct verdict *verdict)
 {
     bool is_cut = summary->cut.n_active > 0;
-    bool is_failing = summary->failing.n_active > 0;
+    /* Other nodes would seem better for a port that is about to come up here. */
+    bool is_failing = summary->failing.n_active > 0 && !summary->has_hope;
     bool is_unfit;
 
     if (!is_cut && !is_failing) {

@@ -315,8 +315,8 @@ static bool hear_daemon(struct segment *segment, struct daemon *daemon, const st
         daemon->silent_ms = 0;
         daemon->n_ignored = 0;
         note_contact(segment);
-    } else if (daemon->n_unanswered >= GONE_AFTER) {
-        daemon->n_unanswered = SILENT_AFTER;
+    } else {
+        daemon->n_unanswered = MIN(daemon->n_unanswered, SILENT_AFTER); /* It isn't gone. */
     }
     return has_returned;
 }

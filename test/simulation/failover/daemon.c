@@ -104,5 +104,5 @@ bool lbtrafficd_answers_for(const struct node *node, const struct address *addre
                                   ? sites_find(&daemons[node->index].sites, &address->ip)
                                   : NULL;
 
-    return site != NULL && site_is_answered(site);
+    return site != NULL && (site->state == SITE_HOLDER || site->state == SITE_STAND_IN);
 }
