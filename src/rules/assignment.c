@@ -71,7 +71,9 @@ enum standing assignment_judge(const struct lease_table *table, const struct lea
         if (body->phase == LEASE_LEAVING) {
             return STANDING_LEAVING;
         }
-        if (body->failure[0] != '\0') {
+        /* Its leases arrive, but it doesn't learn of its addresses. */
+        if (body->failure[0] != '\0' ||
+            (slot->starting_us != 0 && ms_since(slot->starting_us, now_us) >= LEASE_EXPIRY_MS)) {
             return STANDING_LOST;
         }
         age_ms = ms_since(slot->renewed_us, now_us);
@@ -254,6 +256,7 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
     struct assignment_member *holder = find_member(members, n_members, current.member_id);
     struct assignment_member *stand_in = find_stand_in(members, n_members, holder);
     struct assignment_member *taker;
+    bool is_unfit = false;
     bool must_move;
     bool should_move = false; /* But only to a member that is fit. */
 
@@ -269,9 +272,8 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
     }
     must_move = holder == NULL || current.is_stranded;
     if (!must_move) {
-        bool is_unfit = holder->standing == STANDING_SERVING && !holder->is_behind &&
-                        says_unfit(holder->lease, subject);
-
+        is_unfit = holder->standing == STANDING_SERVING && !holder->is_behind &&
+                   says_unfit(holder->lease, subject);
         /* An evacuation doesn't take an address to a member where its clients would begin to fail. */
         must_move = is_unfit && holder->is_evacuated;
         should_move = is_unfit || holder->is_evacuated;
@@ -282,6 +284,10 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
     }
     should_move |= taker != NULL;
     taker = taker != NULL ? taker : find_taker(members, n_members, subject);
+    /* A member that hasn't seen the fault yet only seems to be fit. */
+    if (is_unfit && !must_move && taker != NULL && taker->is_behind) {
+        return current;
+    }
     if (taker == NULL && (holder == NULL || holder->standing == STANDING_LEAVING)) {
         taker = find_last_resort(members, n_members, subject);
     }

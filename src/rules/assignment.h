@@ -12,6 +12,8 @@ struct lease_slot {
     int64_t member_id;
     const struct lease *lease; /* NULL: it has sent none. */
     uint64_t renewed_us;
+    uint64_t
+        starting_us; /* Since then its leases have had the phase `starting`. 0: the last has another. */
 };
 
 struct lease_table {

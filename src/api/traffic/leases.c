@@ -77,14 +77,32 @@ void leases_entry_set(struct leases_entry *entry, const struct lease *lease, str
     arena_take(&entry->arena, arena);
     entry->lease = *lease;
     entry->has_lease = true;
+    if (lease->body.phase != LEASE_STARTING) {
+        entry->starting_us = 0;
+    } else if (entry->starting_us == 0 ||
+               now_us - entry->renewed_us >= LEASE_FRESH_MS * UINT64_C(1000)) {
+        entry->starting_us = now_us;
+    }
     entry->renewed_us = now_us;
 }
 
-/* An edit may have ended a fault of all members. Those that have seen it are fit already. */
+/* An edit or a report may have changed the findings of all members. Some have seen it already. */
 static bool is_behind(const struct leases *leases, const struct leases_entry *entry)
 {
-    return entry->has_lease && entry->lease.n_unfit > 0 && entry->lease.revision != 0 &&
+    return entry->has_lease && entry->lease.revision != 0 &&
            entry->lease.revision < leases->news_revision;
+}
+
+static bool has_unfit_member(const struct leases *leases)
+{
+    for (size_t i = 0; i < leases->n_entries; i++) {
+        const struct leases_entry *entry = &leases->entries[i];
+
+        if (entry->has_lease && entry->lease.n_unfit + entry->lease.n_unannounced > 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool leases_renew(struct leases *leases, int64_t member_id, const struct lease *lease,
@@ -110,7 +128,7 @@ bool leases_renew(struct leases *leases, int64_t member_id, const struct lease *
     if (leases->first_us == 0) {
         leases->first_us = now_us;
     }
-    return has_changed || (was_behind && !is_behind(leases, entry));
+    return has_changed || (was_behind && !is_behind(leases, entry) && has_unfit_member(leases));
 }
 
 struct lease_table leases_table(const struct leases *leases, struct lease_slot slots[MEMBERS_MAX])
@@ -119,7 +137,7 @@ struct lease_table leases_table(const struct leases *leases, struct lease_slot s
         const struct leases_entry *entry = &leases->entries[i];
 
         slots[i] = (struct lease_slot){entry->member_id, entry->has_lease ? &entry->lease : NULL,
-                                       entry->renewed_us};
+                                       entry->renewed_us, entry->starting_us};
     }
     return (struct lease_table){slots, leases->n_entries, leases->started_us};
 }
@@ -174,7 +192,7 @@ bool leases_judge_steady(struct leases *leases, uint64_t now_us)
 bool leases_are_complete(const struct leases *leases)
 {
     for (size_t i = 0; i < leases->n_entries; i++) {
-        if (!leases->entries[i].has_lease && leases->entries[i].standing != STANDING_LOST) {
+        if (!leases->entries[i].has_lease) {
             return false;
         }
     }

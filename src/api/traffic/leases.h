@@ -11,6 +11,7 @@ struct leases_entry {
     struct lease lease; /* In ARENA. */
     struct arena arena;
     uint64_t renewed_us;
+    uint64_t starting_us;   /* See struct lease_slot. */
     enum standing standing; /* At the last leases_judge(). */
     uint64_t unsteady_us;   /* When it last didn't serve, or changed what it can serve. */
     bool is_steady;         /* At the last leases_judge_steady(). */
@@ -51,7 +52,7 @@ bool leases_judge(struct leases *leases, uint64_t now_us);
 /* Updates IS_STEADY, after leases_judge(). True: a member has become steady. */
 bool leases_judge_steady(struct leases *leases, uint64_t now_us);
 
-/* True: each member has sent a lease, or is lost. */
+/* True: each member has sent a lease. */
 bool leases_are_complete(const struct leases *leases);
 
 /* NULL: the member isn't known. */

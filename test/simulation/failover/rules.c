@@ -13,7 +13,6 @@
 /* From these times on, a rule must hold. A longer traffic.failover_ms adds to them. */
 #define ONE_HOLDER_MS          4000
 #define ONE_FLOATING_HOLDER_MS 6000
-#define ANSWERED_MS            20000
 #define SERVED_MS              25000
 #define RECORDED_MS            20000
 
@@ -349,7 +348,7 @@ static void check_served(const struct address *address)
         }
         refusal = find_refusal(node, address, holder);
         if (refusal == NULL) {
-            if (is_overdue(judge.changed_ms, holder == NULL ? ANSWERED_MS : SERVED_MS) &&
+            if (is_overdue(judge.changed_ms, SERVED_MS) &&
                 world.now_ms > *served_ms + HAND_OVER_MS) {
                 world_fail("not served: %s could serve %s, but %s%s", node->name, address->text,
                            holder == NULL ? "no node answers" : "its clients fail at ",
