@@ -25,11 +25,12 @@
 struct port_state {
     const struct service_port *port; /* NULL: the default target of a forward. */
     size_t n_active;
-    size_t n_cut;     /* The kernel has no working route. */
-    size_t n_down;    /* Offline for another reason than the source. */
-    size_t n_failing; /* Cut, or down with a last probe of this holder that has failed. */
-    size_t n_usable;  /* Not offline. */
-    size_t n_reached; /* By the scout. */
+    size_t n_cut;         /* The kernel has no working route. */
+    size_t n_down;        /* Offline for another reason than the source. */
+    size_t n_stored_down; /* Those that are offline in the store, too. */
+    size_t n_failing;     /* Cut, or down with a last probe of this holder that has failed. */
+    size_t n_usable;      /* Not offline. */
+    size_t n_reached;     /* By the scout. */
     const struct ip *cut;
     enum way cut_way;
     const struct ip *without_way_back;
@@ -39,11 +40,12 @@ struct port_state {
 
 /* The first port of each kind. One without N_ACTIVE means that there is none. */
 struct summary {
-    struct port_state cut;     /* All of its targets are, or one that no check takes out. */
-    struct port_state down;    /* All of its targets are. */
-    struct port_state failing; /* The same. */
-    struct port_state missed;  /* It has a usable target, and the scout reaches none. */
-    bool is_better;            /* The scout reaches a port that is down. */
+    struct port_state cut;         /* All of its targets are, or one that no check takes out. */
+    struct port_state down;        /* All of its targets are. */
+    struct port_state failing;     /* The same, */
+    struct port_state stored_down; /* and the same. */
+    struct port_state missed;      /* It has a usable target, and the scout reaches none. */
+    bool is_better;                /* The scout reaches a port that is down. */
     bool has_closed_port;
     bool has_hope; /* A port is down, but the holder's last probes of it haven't all failed. */
     struct port_state without_way_back;
@@ -79,6 +81,8 @@ static void add_checked(struct port_state *state, const struct reach *reach,
     is_cut = state->n_cut > n_cut;
     state->n_usable += !is_offline;
     state->n_down += is_offline && !lacks_way_back;
+    state->n_stored_down +=
+        is_offline && !lacks_way_back && health_is_stored_offline(health, target->check);
     state->n_failing += is_cut || (is_offline && outcome == PROBE_DOWN);
     state->n_reached +=
         !is_cut && reach->scout != NULL && scout_reaches(reach->scout, target->check);
@@ -104,6 +108,7 @@ static void add_port(struct summary *summary, const struct port_state *state, bo
     }
     note(&summary->cut, state, state->n_cut >= (is_checked ? state->n_active : 1));
     note(&summary->down, state, is_down);
+    note(&summary->stored_down, state, state->n_stored_down == state->n_active);
     note(&summary->failing, state, state->n_failing == state->n_active);
     note(&summary->missed, state, state->n_usable > 0 && state->n_reached == 0);
     note(&summary->unproven, state, state->unproven != NULL);
@@ -285,9 +290,9 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
         say_cut(verdict, &summary->cut, is_unfit ? FINDING_UNFIT : FINDING_UNSERVED);
     } else if (is_unfit) {
         say_unreached(verdict, &summary->failing);
-    } else if (facts->stands_in && summary->down.n_active > 0) {
+    } else if (facts->stands_in && summary->stored_down.n_active > 0) {
         /* Otherwise the leader would take it for better than a holder that has the same port down. */
-        say_unreached(verdict, &summary->down);
+        say_unreached(verdict, &summary->stored_down);
     } else if (facts->health->service->source == SOURCE_LISTEN) {
         say_way_back(verdict, summary);
     } else if (facts->health->service->is_direct) {
@@ -348,7 +353,7 @@ static int update_scout(struct reach *reach, const struct reach_facts *facts, bo
     *summary = summarize(reach, facts->health);
     if (reach->scout == NULL && !facts->is_held &&
         (summary->down.n_active > 0 || reach->has_failed)) {
-        rv = scout_new(facts->prober, service, reach->were_ports_up && facts->is_confirmed,
+        rv = scout_new(facts->prober, facts->health, reach->were_ports_up && facts->is_confirmed,
                        reach->surveyed.on_changed, reach->surveyed.data, &reach->scout, error);
     }
     reach->were_ports_up = summary->down.n_active == 0;

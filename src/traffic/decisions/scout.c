@@ -45,10 +45,11 @@ static struct check_settings settings_of(const struct service *service,
     return settings;
 }
 
-int scout_new(struct prober *prober, const struct service *service, bool is_prompt,
+int scout_new(struct prober *prober, const struct health *health, bool is_prompt,
               void (*on_changed)(void *data), void *data, struct scout **ret_scout,
               struct error *error)
 {
+    const struct service *service = health->service;
     struct scout *scout = calloc(1, sizeof *scout + service->n_checks * sizeof *scout->targets);
 
     if (scout == NULL) {
@@ -68,7 +69,9 @@ int scout_new(struct prober *prober, const struct service *service, bool is_prom
             .expects_answer = check.status == CHECK_OFFLINE,
             .on_status = on_status,
         };
-        check.status = is_prompt || check.status != CHECK_OFFLINE ? CHECK_UNKNOWN : CHECK_OFFLINE;
+        check.status = is_prompt || !health_is_stored_offline(health, scout->n_targets)
+                           ? CHECK_UNKNOWN
+                           : CHECK_OFFLINE;
         if (prober_add(prober, subscriber, &check, &settings, error) != ERROR_NONE) {
             scout_free(scout);
             return (int)error->code;

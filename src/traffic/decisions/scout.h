@@ -3,14 +3,14 @@
 #ifndef LBSTATE_TRAFFIC_SCOUT_H
 #define LBSTATE_TRAFFIC_SCOUT_H
 
-#include "traffic/checks/prober.h"
+#include "traffic/decisions/health.h"
 
 struct scout;
 
-/* SERVICE has the stored statuses, and isn't kept. ON_CHANGED is called when a result of
+/* HEALTH has noted the stored statuses, and isn't kept. ON_CHANGED is called when a result of
  * scout_reaches() changes. IS_PROMPT: the holder has just reported the failures, and probes again now.
  * Only then does the first result decide for an offline target. ERROR_NO_MEMORY. */
-MUST_CHECK int scout_new(struct prober *prober, const struct service *service, bool is_prompt,
+MUST_CHECK int scout_new(struct prober *prober, const struct health *health, bool is_prompt,
                          void (*on_changed)(void *data), void *data, struct scout **ret_scout,
                          struct error *error);
 

@@ -26,7 +26,8 @@
 /* In unanswered calls. */
 #define DEAF_AFTER   2 /* The repair of a link may fall between one call and the next frame. */
 #define SILENT_AFTER (FAILOVER_SILENT_MS / (CALL_GAP * PINGS_INTERVAL_MS))
-#define GONE_AFTER   50 /* Then only the calls to all reach it. */
+#define QUIET_AFTER  (CALL_ALL_GAP / CALL_GAP + 1) /* A daemon that hears nobody only calls all. */
+#define GONE_AFTER   50                            /* Then only the calls to all reach it. */
 
 #define ROUND_REQUESTS_MIN 4
 #define ROUND_HINTS_MAX    2
@@ -38,8 +39,8 @@ struct daemon {
     bool awaits_answer;
     unsigned n_unanswered; /* In a row. */
     uint64_t silent_ms;    /* The time that those had. UINT64_MAX: it has never answered. */
-    bool has_spoken;       /* Privately, since the last call. */
-    unsigned n_ignored;    /* The last calls that it hasn't answered, although it has spoken. */
+    unsigned n_quiet;      /* Calls since its last private frame, up to QUIET_AFTER. */
+    unsigned n_ignored;    /* Calls that it hasn't answered, although it has spoken after each. */
 };
 
 struct neighbour {
@@ -300,7 +301,7 @@ static bool hear_daemon(struct segment *segment, struct daemon *daemon, const st
     bool has_returned = frame->kind == FRAME_PRESENT && !is_reached(daemon);
 
     daemon->speaker = frame->speaker;
-    daemon->has_spoken = true;
+    daemon->n_quiet = 0;
     if (!daemon->is_private) {
         daemon->is_private = true;
         remove_neighbour(segment, &daemon->mac);
@@ -483,10 +484,12 @@ static void call_daemons(struct segment *segment, bool has_heard_all, const stru
             daemon->silent_ms += daemon->silent_ms == UINT64_MAX ? 0 : CALL_GAP * PINGS_INTERVAL_MS;
             segment->has_lost_daemon |= daemon->n_unanswered == SILENT_AFTER;
         }
-        daemon->n_ignored = daemon->awaits_answer && has_heard_all && daemon->has_spoken
-                                ? MIN(daemon->n_ignored + 1, DEAF_AFTER)
-                                : 0;
-        daemon->has_spoken = false;
+        if (daemon->n_quiet == QUIET_AFTER || !has_heard_all) {
+            daemon->n_ignored = 0;
+        } else if (daemon->n_quiet == 0 && daemon->awaits_answer) {
+            daemon->n_ignored = MIN(daemon->n_ignored + 1, DEAF_AFTER);
+        }
+        daemon->n_quiet = MIN(daemon->n_quiet + 1, QUIET_AFTER);
         call.receiver = daemon->mac;
         daemon->awaits_answer =
             calls_all ? has_called

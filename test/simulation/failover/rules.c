@@ -189,7 +189,7 @@ static void check_known(const struct address *address, unsigned host_index)
         *since_ms = world.now_ms;
     }
     may_be_lost = world.now_ms < judge.bad_frames_ms + KNOWN_AFTER_LOSS_MS;
-    if (answerer == NULL ||
+    if (answerer == NULL || !lbtrafficd_answers_for(answerer, address) ||
         (entry != NULL && attracts(entry, address) && is_reached(entry, host))) {
         *known_ms = world.now_ms;
     } else if (is_overdue(MAX(*since_ms, judge.changed_ms), KNOWN_MS) && !may_be_lost &&
