@@ -53,7 +53,7 @@ static void a_holder_is_lost_by_time_and_evidence(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         uint64_t then_us = NOW_US - (uint64_t)cases[i].age_ms * 1000;
         struct lease own = {.body = {.phase = (enum lease_phase)cases[i].phase, .failure = ""}};
-        struct lease_slot slots[3] = {{1, cases[i].phase == NO ? NULL : &own, then_us}};
+        struct lease_slot slots[3] = {{1, cases[i].phase == NO ? NULL : &own, then_us, 0}};
         struct lease_table table = {slots, 3, cases[i].phase == NO ? then_us : 0};
         struct lease_silence heard[2];
         struct lease others[2];
@@ -63,7 +63,7 @@ static void a_holder_is_lost_by_time_and_evidence(void **state)
             others[j] = (struct lease){
                 .body = {.heard = &heard[j], .n_heard = cases[i].silent_ms[j] != NO}};
             slots[j + 1] = (struct lease_slot){j + 2, &others[j],
-                                               NOW_US - (uint64_t)cases[i].report_age_ms * 1000};
+                                               NOW_US - (uint64_t)cases[i].report_age_ms * 1000, 0};
         }
         if (assignment_judge(&table, &slots[0], NOW_US) != cases[i].expected) {
             fail_msg("case %zu", i);
@@ -114,8 +114,8 @@ static void a_holder_without_a_lease_is_lost_early_if_its_clients_fail(void **st
         struct lease_silence heard = {1, 0, -1, cases[i].failing};
         const struct lease all[] = {{.body = {.phase = LEASE_SERVING, .failure = ""}},
                                     {.body = {.heard = &heard, .n_heard = 1}}};
-        const struct lease_slot slots[] = {{1, &all[0], NOW_US - cases[i].lease_age_ms * 1000},
-                                           {2, &all[1], NOW_US - cases[i].report_age_ms * 1000}};
+        const struct lease_slot slots[] = {{1, &all[0], NOW_US - cases[i].lease_age_ms * 1000, 0},
+                                           {2, &all[1], NOW_US - cases[i].report_age_ms * 1000, 0}};
 
         assert_int_equal(assignment_judge(&(struct lease_table){slots, 2, 0}, &slots[0], NOW_US),
                          cases[i].expected);
@@ -149,7 +149,7 @@ static void expect_verdicts(const char *members)
         }
         all[i] = (struct lease){.body = {.phase = LEASE_SERVING, .links = &links[i], .n_links = 1}};
         slots[i] = (struct lease_slot){(int64_t)i + 1, &all[i],
-                                       NOW_US - (members[4 * i] == '-' ? 800000 : 0)};
+                                       NOW_US - (members[4 * i] == '-' ? 800000 : 0), 0};
     }
     for (size_t i = 0; i < n; i++) {
         enum split_verdict verdict =

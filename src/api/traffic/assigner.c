@@ -256,6 +256,9 @@ static void take_result(struct assigner *a)
     a->must_sweep |= a->members.n > 0 && !traffic_members_equal(&a->members, &r->members);
     a->members = r->members;
     moves_log(&a->moves, r, &a->leases);
+    if (r->moves != NULL) {
+        leases_note_moves(&a->leases, r->base.revision);
+    }
     a->must_sweep |= r->needs_sweep;
     if (r->has_read_ties) {
         arena_close(&a->ties_arena);

@@ -3,6 +3,7 @@
 #include "base/log.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 void leases_reset(struct leases *leases, uint64_t now_us)
 {
@@ -129,6 +130,11 @@ bool leases_renew(struct leases *leases, int64_t member_id, const struct lease *
         leases->first_us = now_us;
     }
     return has_changed || (was_behind && !is_behind(leases, entry) && has_unfit_member(leases));
+}
+
+void leases_note_moves(struct leases *leases, int64_t revision)
+{
+    leases->news_revision = MAX(leases->news_revision, revision);
 }
 
 struct lease_table leases_table(const struct leases *leases, struct lease_slot slots[MEMBERS_MAX])

@@ -22,10 +22,9 @@ struct leases {
     struct leases_entry entries[MEMBERS_MAX];
     size_t n_entries;
     uint64_t started_us;
-    uint64_t first_us; /* When the first lease came; 0: none has. */
-    uint64_t last_us;  /* The same for the last one. */
-    int64_t
-        news_revision; /* The highest one of a lease that has changed what a member can serve. */
+    uint64_t first_us;     /* When the first lease came; 0: none has. */
+    uint64_t last_us;      /* The same for the last one. */
+    int64_t news_revision; /* The last one that is known to have changed what members can serve. */
 };
 
 /* Gives ENTRY the LEASE, and the memory of ARENA. */
@@ -42,6 +41,9 @@ void leases_set_members(struct leases *leases, const struct directory *directory
  * can serve has changed, or its findings count again. */
 bool leases_renew(struct leases *leases, int64_t member_id, const struct lease *lease,
                   struct arena *arena, uint64_t now_us);
+
+/* REVISION has moved addresses, which changes findings. Those of earlier leases cause no further move. */
+void leases_note_moves(struct leases *leases, int64_t revision);
 
 /* Returns the leases as the rules take them. The result points to SLOTS and into LEASES. */
 struct lease_table leases_table(const struct leases *leases, struct lease_slot slots[MEMBERS_MAX]);

@@ -176,6 +176,7 @@ int store_traffic_assign(struct store_request *base, struct store_tx *tx, struct
     if (work.has_changed) {
         store_commit(&work.state);
     }
+    base->revision = store_head()->revision;
     return ERROR_NONE;
 }
 
