@@ -4,7 +4,7 @@ import pathlib
 import tomllib
 from collections.abc import Iterable
 
-SETS = ("first", "asan", "tsan", "older_releases", "unsanitized", "single_thread", "waiting",
+SETS = ("first", "asan", "tsan", "older_releases", "unsanitized", "without_tsan", "waiting",
         "slow")
 
 
@@ -28,7 +28,7 @@ class Plan:
         if kind == "gcc":
             return True
         return not self.has("unsanitized", test) and not self.has("older_releases", test) and \
-            (kind == "asan" or not self.has("single_thread", test))
+            (kind == "asan" or not self.has("without_tsan", test))
 
     def runs_in_ci(self, kind: str, test: str) -> bool:
         """gcc takes what no sanitizer takes, so a new test runs without an entry."""

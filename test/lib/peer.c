@@ -229,8 +229,23 @@ void peer_start(struct peer *peer)
     assert_int_equal(pthread_create(&peer->thread, NULL, run, peer), 0);
 }
 
+/* The thread would wait for ever for a client whose deadline has passed before it connected. */
+static void knock(const struct peer *peer)
+{
+    struct sockaddr_storage address;
+    socklen_t size = sizeof address;
+    int fd;
+
+    assert_int_equal(getsockname(peer->listen_fd, (struct sockaddr *)&address, &size), 0);
+    fd = socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    assert_true(fd >= 0);
+    (void)connect(fd, (const struct sockaddr *)&address, size); /* A full queue has a client. */
+    close(fd);
+}
+
 void peer_stop(struct peer *peer)
 {
+    knock(peer);
     pthread_join(peer->thread, NULL);
     close(peer->listen_fd);
     for (unsigned i = 0; i < peer->n_steps; i++) {

@@ -52,6 +52,18 @@ static void each_id_is_applied_once(void **state)
                      N_ROUNDS * N_TASKS);
 }
 
+/* The store writes, too, just after it has opened. */
+static void begin_write(struct db_tx *tx, struct db_conn *conn, const struct db_context *context)
+{
+    struct error error = ERROR_INIT;
+    int rv;
+
+    do {
+        rv = db_tx_begin(tx, conn, DB_WRITE, context, &error);
+    } while (rv == ERROR_BUSY);
+    assert_int_equal(rv, ERROR_NONE);
+}
+
 /* A leader finds the database at revision COMMITTED. In its transaction, which is undone, ID is
  * added with REVISION, and found. */
 static void assert_found(struct db_conn *conn, struct request_ids *ids, int64_t committed,
@@ -66,7 +78,7 @@ static void assert_found(struct db_conn *conn, struct request_ids *ids, int64_t 
     bool found = false;
     struct db_tx tx;
 
-    assert_int_equal(db_tx_begin(&tx, conn, DB_WRITE, &context, &error), ERROR_NONE);
+    begin_write(&tx, conn, &context);
     request_ids_begin(ids, committed);
     assert_int_equal(journal_add_request(&tx, SCHEMA_WITH_CHANGES, &added, &error), ERROR_NONE);
     assert_int_equal(
@@ -130,7 +142,7 @@ static void follower_forgets_the_ids_that_the_leader_has_pruned(void **state)
 
     store_fixture_open(f);
     assert_int_equal(db_conn_open(&options, &context, &conn, &error), ERROR_NONE);
-    assert_int_equal(db_tx_begin(&tx, conn, DB_WRITE, &context, &error), ERROR_NONE);
+    begin_write(&tx, conn, &context);
     for (int64_t revision = 1; revision <= 2000; revision++) {
         add_id(&tx, revision, revision > 1);
         if (revision % 50 == 0) {
