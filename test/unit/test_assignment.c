@@ -89,7 +89,7 @@ static void a_stopped_holder_is_lost_with_its_kernel(void **state)
                                     {.body = {.heard = &heard[0], .n_heard = 1}},
                                     {.body = {.heard = &heard[1], .n_heard = 1}}};
         const struct lease_slot slots[] = {
-            {1, &all[0], NOW_US - 900000}, {2, &all[1], NOW_US}, {3, &all[2], NOW_US}};
+            {1, &all[0], NOW_US - 900000, 0}, {2, &all[1], NOW_US, 0}, {3, &all[2], NOW_US, 0}};
 
         assert_int_equal(assignment_judge(&(struct lease_table){slots, 3, 0}, &slots[0], NOW_US),
                          cases[i].expected);
@@ -236,15 +236,22 @@ static void check_address(const struct world *world, size_t i, struct assignment
     bool works =
         was != NULL && (serves(was, i) || (was->standing == STANDING_KEEPING && !old.is_stranded));
     bool has_taker = false;
+    bool has_evacuated_taker = false;
+    bool are_others_gone = true;
 
     for (size_t j = 0; j < world->n_members; j++) {
-        has_taker |= serves(&world->members[j], i) && !world->members[j].is_evacuated;
+        const struct assignment_member *member = &world->members[j];
+
+        has_taker |= serves(member, i) && !member->is_evacuated;
+        has_evacuated_taker |= serves(member, i) && member->is_evacuated;
+        are_others_gone &= member->is_evacuated || member->standing >= STANDING_LOST;
     }
     if (has_taker && !(works && !was->is_evacuated)) {
         assert_true(serves(&world->members[new.member_id - 1], i));
         assert_false(world->members[new.member_id - 1].is_evacuated || new.is_stranded);
     } else if (was == NULL || was->standing == STANDING_LEAVING) {
-        assert_int_equal(new.member_id, 0);
+        assert_int_equal(new.member_id != 0, has_evacuated_taker && are_others_gone);
+        assert_true(new.member_id == 0 || serves(&world->members[new.member_id - 1], i));
     } else {
         assert_int_equal(new.member_id, old.member_id);
         assert_int_equal(new.is_stranded, !works);

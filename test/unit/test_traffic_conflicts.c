@@ -90,7 +90,12 @@ static void probes_cope_with_a_dead_link(void **state)
     run_until(1000000);
     assert_true(blocked->rival.is_named); /* The other address hasn't held it up. */
 
-    /* The node may have lost the link, and not the rival. */
+    /* Nobody answers, so the node may have lost the link, and not the rival. */
+    assert_true(segments_add_route(&segments, blocked->place.interface,
+                                   &(struct ip_subnet){both[0], 32}, ""));
+    for (unsigned turn = 0; turn < 30; turn++) {
+        segments_turn(&segments, has_heard_all, &conflicts.outlet);
+    }
     run_until(20000000);
     assert_false(blocked->is_free);
     conflicts.confirmed_until_us = CLOCK_NEVER_US;

@@ -94,12 +94,12 @@ static void a_confirmed_holder_announces_and_defends(void **state)
     claims_doubt(&claims, now_us);
     claims_confirm(&claims, now_us + 5000000, now_us);
     expect_until(46000, "");
-    assert_true(ask(FRAME_PING, false));
+    claims_refresh(&claims);
     expect_until(51000, "A46000 A47000");
     claims_confirm(&claims, now_us, now_us); /* A response that came too late. */
     expect_until(52000, "");
     claims_confirm(&claims, now_us + 800000, now_us);
-    expect_until(60000, "A52000");
+    expect_until(60000, "A52000 A53000");
 }
 
 static void an_unconfirmed_holder_asks_first(void **state)
@@ -110,13 +110,15 @@ static void an_unconfirmed_holder_asks_first(void **state)
     assert_false(ask(FRAME_REQUEST, false));
     assert_true(ask(FRAME_PING, false));
     assert_true(contest(FRAME_CHALLENGE, high));
-    expect_until(2000, "");
+    expect_until(2000, "A250 A1250");
     assert_true(ask(FRAME_REQUEST, false));
     assert_true(ask(FRAME_REQUEST, false));
-    expect_until(31000, "C2000 C30250");
+    expect_until(33000, "C2000 C31250 A32250");
+    claims_refresh(&claims);
+    expect_until(35000, "c33000 A34000");
     claims_doubt(&claims, now_us);
     assert_false(ask(FRAME_REQUEST, true));
-    expect_until(31050, "C31000");
+    expect_until(35050, "C35000");
     assert_false(contest(FRAME_CLAIM, high));
 }
 
@@ -124,7 +126,7 @@ static void one_of_two_unconfirmed_holders_defends(void **state)
 {
     (void)state;
     begin(false);
-    expect_until(2000, "C0 C100");
+    expect_until(2000, "C0 C100 A250 A1250");
     assert_true(contest(FRAME_CHALLENGE, low));
     expect_until(4000, "A2000");
     assert_true(ask(FRAME_REQUEST, false));
@@ -159,17 +161,18 @@ static void a_stand_in_announces_without_the_store(void **state)
     expect_until(500, "C0 C100 A251 A451");
 }
 
-static void an_announcer_that_tells_no_weight_wins(void **state)
+static void an_announcer_that_tells_no_weight_loses(void **state)
 {
     const struct frame announcement = {.kind = FRAME_CLAIM, .sender = high};
     const struct contest contest = {.own = own, .tells_weight = true};
 
     (void)state;
     begin(false);
-    expect_until(1000, "C0 C100");
+    expect_until(2000, "C0 C100 A250 A1250");
     assert_true(claims_contest(&claims, held, &announcement, &contest, now_us));
-    expect_until(1200, "c1000");
-    assert_false(claims_contest(&claims, held, &announcement, &contest, now_us));
+    expect_until(2500, "c2000 A2200");
+    assert_true(claims_contest(&claims, held, &announcement, &contest, now_us));
+    expect_until(2800, "c2500 A2700");
 }
 
 static void announcements_are_paced_and_not_lost(void **state)
@@ -199,7 +202,7 @@ static void announcements_are_paced_and_not_lost(void **state)
     expect_until(10000, "A5200 A6200 A7200");
     n_sent = 0;
     for (; now_us < 20000000; now_us += 1000) {
-        assert_true(ask(FRAME_PING, false));
+        claims_refresh(&claims);
         claims_run(&claims, now_us);
     }
     assert_int_equal(n_sent, 2 * N_CLAIMS);
@@ -221,21 +224,21 @@ static void neighbours_are_won_back_without_a_confirmation(void **state)
 {
     (void)state;
     begin(false);
-    expect_until(1000, "C0 C100");
-    claims_reclaim(&claims, held, now_us);
-    expect_until(3000, "");
+    expect_until(1500, "C0 C100 A250 A1250");
+    claims_repeat(&claims, held, now_us); /* As against a backend that answers ARP. */
+    expect_until(3000, "A2500");
     claims_defend(&claims, held, now_us);
     claims_defend(&claims, held, now_us);
     expect_until(7000, "A3000");
-    claims_reclaim(&claims, held, now_us);
-    expect_until(20000, "A7000");
+    claims_repeat(&claims, held, now_us);
+    expect_until(20000, "A8000");
 }
 
 static void only_a_confirmed_holder_answers_probes(void **state)
 {
     (void)state;
     begin(false);
-    expect_until(1000, "C0 C100");
+    expect_until(1000, "C0 C100 A250");
     assert_false(ask(FRAME_PROBE, false));
     claims_confirm(&claims, CLOCK_NEVER_US, now_us);
     assert_true(ask(FRAME_PROBE, false));
@@ -495,7 +498,7 @@ int main(void)
         cmocka_unit_test(an_unconfirmed_holder_asks_first),
         cmocka_unit_test(one_of_two_unconfirmed_holders_defends),
         cmocka_unit_test(a_stand_in_announces_without_the_store),
-        cmocka_unit_test(an_announcer_that_tells_no_weight_wins),
+        cmocka_unit_test(an_announcer_that_tells_no_weight_loses),
         cmocka_unit_test(announcements_are_paced_and_not_lost),
         cmocka_unit_test(a_foreign_claim_is_met_every_ten_seconds),
         cmocka_unit_test(neighbours_are_won_back_without_a_confirmation),

@@ -142,9 +142,9 @@ static void on_announcing(void *data, const struct ip *address)
 
 static void start_node(struct node *node, char letter)
 {
-    const struct link_options options = {&node->machine.loop, node,          on_interfaces,
-                                         on_yielded,          on_guarded,    on_usage,
-                                         on_silence,          on_announcing, NULL};
+    const struct link_options options = {
+        &node->machine.loop, node,          on_interfaces, on_yielded, on_guarded, on_usage,
+        on_silence,          on_announcing, NULL,          NULL};
 
     *node = (struct node){.letter = letter};
     wire_start(&node->machine);

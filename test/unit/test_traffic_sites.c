@@ -407,6 +407,7 @@ static void test_some_nodes_wait_or_stand_back(void **state)
     start_as(THEIRS, PLAIN);
     assert_true(world.speaker.is_willing);
     sites.is_evacuated = true;
+    silence.line.n_others = 1;
     tick(silence, "");
     assert_false(world.speaker.is_willing);
     sites.is_evacuated = false;

@@ -263,8 +263,8 @@ static void a_daemon_is_deaf_while_it_speaks_and_ignores_calls(void **state)
             segments_hear(&segments, &interface, &call, &outlet);
         }
         segments_turn(&segments, has_heard_all, &outlet);
-        assert_int_equal(segments_find_deaf(&segments, interface.index, &call.sender) != NULL,
-                         turn >= 14 && turn < 22);
+        assert_int_equal(segments_is_deaf(&segments, interface.index, &call.sender),
+                         turn >= 14 && turn < 26);
     }
     segments_close(&segments);
 }
