@@ -174,6 +174,7 @@ class Checks:
         self.make("torture", self.gcc(), "torture", "SEED=1", "TIME=300", "NODES=3")
         self.make("torture-five", self.gcc(self.root), "torture", "SEED=2", "TIME=300", "NODES=5")
         self.make("simulation", self.gcc(), "simulate", "SEED=2001")
+        self.make("failover", self.gcc(), "simulate-failover", "SEED=501")
         self.make("traffic-torture", self.gcc(), "traffic-torture", "SEED=3", "TIME=600")
 
 

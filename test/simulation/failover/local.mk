@@ -11,6 +11,37 @@ test_simulation_failover_simulate_SOURCES = $(failover_sources)
 test_simulation_failover_simulate_LDADD = $(failover_libraries)
 $(test_simulation_failover_simulate_OBJECTS): $(client_header)
 
+# Each of these has one file with an old fault in place of the real one.
+failover_put_back = $(AM_V_GEN)$(MKDIR_P) $(@D) && \
+	$(SHELL) $(srcdir)/test/simulation/failover/put-back.sh
+
+test_tools += test/simulation/failover/with-silent-restart
+test_simulation_failover_with_silent_restart_SOURCES = $(failover_sources)
+nodist_test_simulation_failover_with_silent_restart_SOURCES = test/simulation/failover/silent-restart.c
+test_simulation_failover_with_silent_restart_LDADD = $(failover_libraries)
+$(test_simulation_failover_with_silent_restart_OBJECTS): $(client_header)
+test/simulation/failover/silent-restart.c: src/traffic/link/claims.c test/simulation/failover/put-back.sh
+	$(failover_put_back) silent-restart $(srcdir)/src/traffic/link/claims.c >$@.new && mv $@.new $@
+CLEANFILES += test/simulation/failover/silent-restart.c
+
+test_tools += test/simulation/failover/with-old-finding
+test_simulation_failover_with_old_finding_SOURCES = $(failover_sources)
+nodist_test_simulation_failover_with_old_finding_SOURCES = test/simulation/failover/old-finding.c
+test_simulation_failover_with_old_finding_LDADD = $(failover_libraries)
+$(test_simulation_failover_with_old_finding_OBJECTS): $(client_header)
+test/simulation/failover/old-finding.c: src/api/traffic/leases.c test/simulation/failover/put-back.sh
+	$(failover_put_back) old-finding $(srcdir)/src/api/traffic/leases.c >$@.new && mv $@.new $@
+CLEANFILES += test/simulation/failover/old-finding.c
+
+test_tools += test/simulation/failover/with-empty-server
+test_simulation_failover_with_empty_server_SOURCES = $(failover_sources)
+nodist_test_simulation_failover_with_empty_server_SOURCES = test/simulation/failover/empty-server.c
+test_simulation_failover_with_empty_server_LDADD = $(failover_libraries)
+$(test_simulation_failover_with_empty_server_OBJECTS): $(client_header)
+test/simulation/failover/empty-server.c: src/traffic/decisions/sites.c test/simulation/failover/put-back.sh
+	$(failover_put_back) empty-server $(srcdir)/src/traffic/decisions/sites.c >$@.new && mv $@.new $@
+CLEANFILES += test/simulation/failover/empty-server.c
+
 FAILOVER_SEEDS = 10000
 simulate-failover: test/simulation/failover/simulate
 	test/simulation/failover/simulate $(SEED:%=--seed %) --seeds $(FAILOVER_SEEDS) --keep-going

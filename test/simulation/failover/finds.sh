@@ -1,0 +1,25 @@
+#!/bin/bash
+# With an old fault put back, the random search finds a broken rule. Without it, the same seed holds.
+set -u
+folder=test/simulation/failover
+
+fail() {
+    echo "FAIL: $*"
+    exit 1
+}
+
+# expect FAULT RULE
+expect() {
+    local finding seed
+
+    finding=$("$folder/with-$1" --seeds 20000 | grep '^seed ') || fail "$1 breaks no rule"
+    echo "$1: $finding"
+    [[ $finding == *": $2: "* ]] || fail "$1 should break the rule '$2'"
+    IFS=' :' read -r _ seed _ <<<"$finding"
+    "$folder/with-$1" --seed "$seed" | grep -qxF "$finding" || fail "seed $seed doesn't reproduce"
+    "$folder/simulate" --seed "$seed" >/dev/null || fail "seed $seed fails without the fault, too"
+}
+
+expect silent-restart "unknown holder"
+expect old-finding "needless move"
+expect empty-server "not served"

@@ -1,0 +1,25 @@
+#!/bin/sh
+# The failover keeps all rules, each fault and order happens, and a seed reproduces.
+set -eu
+simulate=test/simulation/failover/simulate
+
+fail() {
+    echo "FAIL: $*"
+    exit 1
+}
+
+# trace FIRST COUNT: the traces of these seeds, without the counts.
+trace() {
+    "$simulate" --frames --seed "$1" --seeds "$2" | grep '^ *[0-9]*\.[0-9]* '
+}
+
+report=$("$simulate" --seeds 500) || fail "$report"
+echo "$report"
+[ "$(echo "$report" | grep -c ' fault: ')" = 29 ] || fail "not each fault has happened"
+[ "$(echo "$report" | grep -c ' order: ')" = 9 ] || fail "not each order was given"
+
+# A seed runs in a process of its own as it does after other seeds.
+together=$(trace 1 10 | cksum)
+alone=$(for seed in $(seq 10); do trace "$seed" 1; done | cksum)
+[ "$together" = "$alone" ] || fail "the same seeds have different traces"
+[ "$(trace 1 1 | cksum)" != "$(trace 2 1 | cksum)" ] || fail "two seeds have the same trace"

@@ -1,0 +1,22 @@
+#!/bin/sh
+# Prints a source file with an old fault put back.
+#
+#   put-back.sh FAULT FILE
+set -eu
+
+case $1 in
+silent-restart) # A restarted node takes for granted that the neighbours still know it.
+    edit='s/^        next = first_announcement(claim);/        next = claim->is_announced ? CLAIM_REST : CLAIM_ANNOUNCE;/'
+    ;;
+old-finding) # The leader trusts a finding about the previous version of a record.
+    edit='s/entry->lease.revision < leases->news_revision;/leases->news_revision < 0;/'
+    ;;
+empty-server) # An empty server passes for a recovered one that has deleted its addresses.
+    edit='s/sites->catalog.has_had_network ? \(.*\) : 0,/\1,/'
+    ;;
+esac
+if sed "$edit" "$2" | cmp -s - "$2"; then
+    echo "$0: $2 no longer has the line that $1 changes" >&2
+    exit 1
+fi
+sed "$edit" "$2"
