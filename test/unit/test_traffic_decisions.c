@@ -208,6 +208,26 @@ static void announcements_are_paced_and_not_lost(void **state)
     assert_int_equal(n_sent, 2 * N_CLAIMS);
 }
 
+static void frequent_requests_hold_up_no_announcement(void **state)
+{
+    const struct frame request = {.kind = FRAME_REQUEST};
+
+    (void)state;
+    begin(false);
+    for (size_t i = 1; i <= 10; i++) {
+        claims_add(&claims, &held[i], (struct claim_terms){.is_announced = true}, now_us);
+    }
+    claims.is_paced = true;
+    for (; now_us < 15000000; now_us += 1000) {
+        for (size_t i = 1; i <= 10 && now_us > 1000000; i++) {
+            claims_answered(&claims, &held[i], &request, now_us);
+        }
+        claims_run(&claims, now_us);
+    }
+    assert_non_null(strchr(transcript, 'A'));
+    assert_int_equal(held->step, CLAIM_REST);
+}
+
 static void a_foreign_claim_is_met_every_ten_seconds(void **state)
 {
     (void)state;
@@ -500,6 +520,7 @@ int main(void)
         cmocka_unit_test(a_stand_in_announces_without_the_store),
         cmocka_unit_test(an_announcer_that_tells_no_weight_loses),
         cmocka_unit_test(announcements_are_paced_and_not_lost),
+        cmocka_unit_test(frequent_requests_hold_up_no_announcement),
         cmocka_unit_test(a_foreign_claim_is_met_every_ten_seconds),
         cmocka_unit_test(neighbours_are_won_back_without_a_confirmation),
         cmocka_unit_test(only_a_confirmed_holder_answers_probes),

@@ -91,7 +91,7 @@
     "  parent                        an interface\n"                                               \
     "  traffic.source                the default of its records\n"                                 \
     "  traffic.announce              arp, bgp or bgp-routes\n"                                     \
-    "  traffic.failover_ms           milliseconds, 100 to 800\n"                                   \
+    "  traffic.failover_ms           milliseconds, 100 to 10000\n"                                 \
     "  traffic.targets               the subnets of its backends\n"                                \
     "Keys of an uplink (physical) are the first two, and:\n"                                       \
     "  ipv4.gateway                  an address with a prefix length\n"                            \
@@ -104,7 +104,7 @@
     "  traffic.serve                 true or false\n"                                              \
     "  traffic.source                the default of its records\n"                                 \
     "  traffic.announce              arp, bgp or bgp-routes\n"                                     \
-    "  traffic.failover_ms           milliseconds, 100 to 800\n"                                   \
+    "  traffic.failover_ms           milliseconds, 100 to 10000\n"                                 \
     "  traffic.targets               the subnets of its backends\n"                                \
     "The ipv4 keys also exist for ipv6. user.* is for your own use. lbctl(1) lists\n"              \
     "more keys."

@@ -27,7 +27,7 @@ struct port_state {
     size_t n_active;
     size_t n_cut;         /* The kernel has no working route. */
     size_t n_down;        /* Offline for another reason than the source. */
-    size_t n_stored_down; /* Those that are offline in the store, too. */
+    size_t n_stored_down; /* Offline in the store, and not online here. */
     size_t n_failing;     /* Cut, or down with a last probe of this holder that has failed. */
     size_t n_usable;      /* Not offline. */
     size_t n_reached;     /* By the scout. */
@@ -81,8 +81,8 @@ static void add_checked(struct port_state *state, const struct reach *reach,
     is_cut = state->n_cut > n_cut;
     state->n_usable += !is_offline;
     state->n_down += is_offline && !lacks_way_back;
-    state->n_stored_down +=
-        is_offline && !lacks_way_back && health_is_stored_offline(health, target->check);
+    state->n_stored_down += health_is_stored_offline(health, target->check) && !lacks_way_back &&
+                            health->service->checks[target->check].status != CHECK_ONLINE;
     state->n_failing += is_cut || (is_offline && outcome == PROBE_DOWN);
     state->n_reached +=
         !is_cut && reach->scout != NULL && scout_reaches(reach->scout, target->check);

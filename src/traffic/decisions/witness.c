@@ -250,7 +250,9 @@ static uint64_t write_heard(const struct witness *witness, const struct link *li
             write_silence(w, "kernel_silent_ms", silence->kernel_ms, witness->patience_ms,
                           &left_ms);
         }
-        if (level >= 1 && silence->is_private) {
+        /* The leader mustn't take the last word of a silent holder for a recent one. */
+        if (level >= 1 && silence->is_private &&
+            (witness->patience_ms == 0 || silence->daemon_ms < FAILOVER_SILENT_MS)) {
             json_write_integer_member(w, "failing", silence->speaker.is_failing);
         }
         json_write_object_end(w);

@@ -230,12 +230,16 @@ static bool may_react(const struct claims *claims, uint64_t now_us)
     return now_us >= pace_due_us(&claims->pace, REACTION_BURST);
 }
 
-/* Beyond the pace it is private, which only daemons of release 0.2.0 don't hear. */
+/* Beyond the pace a challenge is private, which only some links drop. That of a claim in doubt is urgent.
+ * Any other must leave room for the announcements, or frequent requests would hold those up for ever. */
 static bool challenge(struct claims *claims, struct claim *claim, uint64_t now_us)
 {
+    unsigned burst = claims_is_in_doubt(claim) ? REACTION_BURST : BURST - 1;
+
     claim->next_challenge_us = now_us + CHALLENGE_GAP_US;
-    return may_react(claims, now_us) ? send_public(claims, claim, FRAME_CHALLENGE, now_us)
-                                     : claims->send(claims->data, claim, FRAME_CHALLENGE, true);
+    return now_us >= pace_due_us(&claims->pace, burst)
+               ? send_public(claims, claim, FRAME_CHALLENGE, now_us)
+               : claims->send(claims->data, claim, FRAME_CHALLENGE, true);
 }
 
 void claims_answered(struct claims *claims, struct claim *claim, const struct frame *frame,
@@ -340,7 +344,8 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
     /* The sender takes this node for dead, and may hear no client either. If this node is the mute one,
      * its announcements do no harm. */
     if (frame->kind == FRAME_CLAIM && contest->is_deaf && !claims_is_in_doubt(claim)) {
-        win(claims, claim, WEIGHT_STAND_IN, now_us);
+        claims->send(claims->data, claim, FRAME_CLAIM, true);
+        schedule(claims, claim, CLAIM_ANNOUNCE, now_us);
         return true;
     }
     if (is_backed(claims, claim, now_us)) {

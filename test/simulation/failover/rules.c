@@ -290,6 +290,26 @@ static bool has_other_holder(const struct node *node, const struct address *addr
     return holder != NULL && holder != node && attracts(holder, address) && is_confirmed(holder);
 }
 
+/* Such a holder answers the pings for its other addresses. */
+static bool is_unknown_to_holder(const struct state *known, const struct address *address)
+{
+    const struct node *holder = world_find_node(known->records[address->index].holder.member_id);
+
+    return process_is_awake(&holder->lbtrafficd) && watch_revision(holder) > 0 &&
+           store_at(watch_revision(holder))->records[address->index].holder.member_id != holder->id;
+}
+
+static bool has_serving_member(void)
+{
+    bool has_any = false;
+
+    FOR_NODES(node) {
+        has_any |= process_is_awake(&node->lbtrafficd) && is_confirmed(node) &&
+                   !store_head()->is_evacuated[node->index];
+    }
+    return has_any;
+}
+
 /* The deliberate refusals of the protocol. Returns why NODE, which could serve ADDRESS, doesn't take it
  * from HOLDER. That is NULL if no node answers the router. NULL: nothing stands against it. */
 static const char *find_refusal(const struct node *node, const struct address *address,
@@ -302,7 +322,8 @@ static const char *find_refusal(const struct node *node, const struct address *a
     }
     known = store_at(watch_revision(node));
     if (store_head()->is_evacuated[node->index] &&
-        (holder != NULL || address->network == NETWORK_BGP || hears_willing_node(node, address))) {
+        (holder != NULL || address->network == NETWORK_BGP || hears_willing_node(node, address) ||
+         (store_record(address)->holder.member_id == 0 && has_serving_member()))) {
         return "refusal: the node is evacuated, and another one answers";
     }
     if (holder == NULL && is_served_beyond_split(address)) {
@@ -318,6 +339,9 @@ static const char *find_refusal(const struct node *node, const struct address *a
         }
         if (hears_newer_records(node, address)) {
             return "refusal: no leader, and another node has newer records";
+        }
+        if (is_unknown_to_holder(known, address)) {
+            return "refusal: no leader, and the holder hasn't learnt of the address";
         }
         if (holder != NULL && !address->is_floating) {
             return "refusal: no leader, and the holder answers";
