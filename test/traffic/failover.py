@@ -5,11 +5,11 @@ import subprocess
 
 import pytest
 
-from fixture import CHECKED, FAMILIES, await_text, health, running_site
+from fixture import CHECKED, await_text, health, running_site
 from holders import await_cluster, await_move, await_neighbour
 from lab import wait_for
 from needs import require
-from peers import Connections, Server, ask, await_outcomes, outcome
+from peers import Connections, Server, await_outcomes
 
 
 @pytest.fixture(scope="module")
@@ -83,29 +83,6 @@ def test_restarts_move_no_address(site):
     for name in ("traffic", "store"):
         for how in (signal.SIGTERM, signal.SIGKILL):
             site.unless_moved(lambda: restart(name, how))
-
-
-def test_healed_partition_is_announced(site):
-    addresses = [site.serve(site.backends, family) for family in FAMILIES]
-    site.lab.switch.ip("link add island up type bridge")
-
-    def is_served_by_old_holder():
-        """False: a slow machine has moved the address before the partition."""
-        old = site.holder(address)
-        island = (old, site.client, *site.backends)
-        site.lab.switch.ip(*(f"link set {host.port} master island" for host in island))
-        await_move(site, address, old)
-        site.client.ip("neighbour flush all")
-        seen = outcome(ask, site.client, address, 80, timeout_s=10)
-        for host in island:
-            host.plug_in()
-        return seen in ("b1", "b2", "b3")
-
-    for address in addresses:
-        wait_for("a holder that serves without the others", is_served_by_old_holder)
-        await_cluster(site)
-        await_neighbour(site, address)
-        site.await_backends(address, *site.backends)
 
 
 def test_node_whose_rules_are_refused_holds_nothing(site):

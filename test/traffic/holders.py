@@ -36,12 +36,15 @@ def translates(node, address):
 
 
 def await_only(site, addresses, among):
-    """Waits until one node of AMONG has all ADDRESSES, and the client goes there. Returns it."""
+    """Waits until one node of AMONG has all ADDRESSES, and the client goes there. Returns it.
+
+    A client that has given an entry up ignores announcements, and asks again.
+    """
     def attempt():
         seen = {tuple(node for node in among if translates(node, each)) for each in addresses}
         known = [site.client.run("ip", "neighbour", "show", each) for each in addresses]
         if len(seen) > 1 or len(nodes := seen.pop()) != 1 or not all(
-                nodes[0].mac in line for line in known):
+                nodes[0].mac in line or "FAILED" in line for line in known):
             raise Failure(str(known))
         return nodes[0]
     node = wait_for(f"one holder of {addresses}", attempt, PAUSE_S)

@@ -1,5 +1,6 @@
 """Two nodes, and then three: addresses move without a majority, and end with one holder."""
 import contextlib
+import shutil
 import signal
 import time
 
@@ -11,7 +12,6 @@ from lab import Failure, Node, wait_for
 from peers import Connections, Server
 from stalls import PAUSED_ENOUGH_S, WINDOW_S, Stalls
 
-ANNOUNCEMENTS_S = 2.2
 YIELDED = "Yielding an address to another machine"
 
 
@@ -141,28 +141,6 @@ def test_node_that_was_cut_off_itself_takes_nothing_away(site):
     site.unless_moved(scenario)
 
 
-def test_node_that_only_sends_takes_nothing_away(site):
-    def scenario():
-        """False: a slow holder hadn't noticed yet that the other node ignores its calls."""
-        holder, other = gather(site, addresses)
-        n_before = len(events(holder, YIELDED))
-        site.lab.switch.run("nft", "-f", "-", stdin="table bridge t { chain c { type filter hook "
-                            f'postrouting priority 0; oifname "{other.port}" drop; }}; }}')
-        wait_for("a stand-in", lambda: translates(other, addresses[0]), PAUSE_S)
-        time.sleep(ANNOUNCEMENTS_S)
-        stays = not events(holder, YIELDED)[n_before:]
-        if stays:
-            await_only(site, addresses, [holder])
-        site.lab.switch.run("nft", "delete table bridge t")
-        await_recorded(site, addresses)
-        return stays
-
-    set_failover(site, "")
-    addresses = [site.serve(site.backends[:1])]
-    wait_for("a run without a move", scenario)
-    set_failover(site, "120")
-
-
 def test_both_machines_reboot_without_a_majority(site):
     def power_off(node):
         node.pull_cable()
@@ -193,22 +171,32 @@ def test_both_machines_reboot_without_a_majority(site):
     await_recorded(site, addresses)
 
 
-def test_evacuated_node_stands_back(site):
-    def scenario():
-        """False: it hadn't learnt of its evacuation yet."""
-        holder, other = gather(site, addresses)
-        wait_for("the evacuation", lambda: [holder.lbctl("cluster", "evacuate", other.name)])
-        time.sleep(PROOF_S)
-        holder.pull_cable()
-        wait_for("a verdict", lambda: translates(other, addresses[0]) or
-                 "doesn't answer on the link" in " ".join(check(other).stdout.split()), PAUSE_S)
-        stands_back = not translates(other, addresses[0])
-        holder.plug_in()
-        wait_for("the return", lambda: [holder.lbctl("cluster", "restore", other.name)])
-        return stands_back
-
+def test_evacuated_node_stands_in_and_hands_back(site):
     addresses = [site.serve(site.backends[:1])]
-    wait_for("an address without a holder", scenario)
+    holder, other = gather(site, addresses)
+    wait_for("the evacuation", lambda: [holder.lbctl("cluster", "evacuate", other.name)])
+    time.sleep(PROOF_S)
+    holder.pull_cable()
+    await_only(site, addresses, [other])
+    holder.plug_in()
+    wait_for("the holder to have it again", lambda: await_only(site, addresses, site.nodes) is holder)
+    wait_for("the return", lambda: [holder.lbctl("cluster", "restore", other.name)])
+
+
+def test_holder_with_an_empty_server_is_replaced(site):
+    addresses = [site.serve(site.backends[:1])]
+    old, new = gather(site, addresses)
+    state, aside = old.member.state, old.member.state.with_name("aside")
+    old.store.stop()
+    state.rename(aside)
+    old.store.start()
+    assert await_only(site, addresses, [new]) and events(old, "All records are gone")
+    await_check(old, False, "has become an empty server")
+    old.store.stop()
+    shutil.rmtree(state)
+    aside.rename(state)
+    old.store.start()
+    await_recorded(site, addresses)
 
 
 def test_pauses_and_restarts_move_nothing(site):

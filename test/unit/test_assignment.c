@@ -71,6 +71,18 @@ static void a_holder_is_lost_by_time_and_evidence(void **state)
     }
 }
 
+static void a_member_that_never_gets_its_watch_is_lost(void **state)
+{
+    const struct lease lease = {.body = {.phase = LEASE_STARTING, .failure = ""}};
+    struct lease_slot slot = {1, &lease, NOW_US, NOW_US - (LEASE_EXPIRY_MS - 1) * UINT64_C(1000)};
+    const struct lease_table table = {&slot, 1, 0};
+
+    (void)state;
+    assert_int_equal(assignment_judge(&table, &slot, NOW_US), STANDING_KEEPING);
+    slot.starting_us -= 1000;
+    assert_int_equal(assignment_judge(&table, &slot, NOW_US), STANDING_LOST);
+}
+
 static void a_stopped_holder_is_lost_with_its_kernel(void **state)
 {
     static const struct {
@@ -459,6 +471,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_holder_is_lost_by_time_and_evidence),
+        cmocka_unit_test(a_member_that_never_gets_its_watch_is_lost),
         cmocka_unit_test(a_stopped_holder_is_lost_with_its_kernel),
         cmocka_unit_test(a_holder_without_a_lease_is_lost_early_if_its_clients_fail),
         cmocka_unit_test(the_worse_side_of_a_split_link_is_cut_off),

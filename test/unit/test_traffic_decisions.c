@@ -314,6 +314,21 @@ static void arp_is_slow_unless_clients_wait(void **state)
     assert_in_range(most_in_a_second(10), 4, 7);
 }
 
+static void a_router_says_so_in_its_advertisements(void **state)
+{
+    struct frame frame = {.kind = FRAME_CLAIM, .sender = own};
+    const size_t at_flags = 58;
+    uint8_t data[FRAME_SIZE_MAX];
+
+    (void)state;
+    assert_true(ip_parse("2001:db8::80", &frame.address));
+    frame_write(&frame, data);
+    assert_int_equal(data[at_flags], 0x20);
+    frame.is_router = true;
+    assert_true(frame_parse(data, frame_write(&frame, data), &frame));
+    assert_int_equal(data[at_flags], 0xa0);
+}
+
 static void private_frames_are_checked(void **state)
 {
     struct frame frame = {.kind = FRAME_BLOCKED, .sender = own, .is_private = true};
@@ -525,6 +540,7 @@ int main(void)
         cmocka_unit_test(neighbours_are_won_back_without_a_confirmation),
         cmocka_unit_test(only_a_confirmed_holder_answers_probes),
         cmocka_unit_test(arp_is_slow_unless_clients_wait),
+        cmocka_unit_test(a_router_says_so_in_its_advertisements),
         cmocka_unit_test(private_frames_are_checked),
         cmocka_unit_test(invalid_frames_are_refused),
         cmocka_unit_test(a_node_without_ipv6_asks_its_neighbours_by_arp),

@@ -15,6 +15,7 @@ class Node:
 
     def __init__(self, member, **fields):
         self.member = member
+        self.path = LEASE
         self.lease = {"phase": "serving", "routes": ROUTES, **fields}
         self.id = wait_for("a lease", lambda: member.call("POST", LEASE, self.lease))["member_id"]
         self.stopped = threading.Event()
@@ -24,12 +25,16 @@ class Node:
     def renew(self):
         while not self.stopped.wait(0.2):
             try:
-                self.member.call("POST", LEASE, self.lease, {"Lbstate-Timeout-Ms": "500"})
+                self.member.call("POST", self.path, self.lease, {"Lbstate-Timeout-Ms": "500"})
             except Failure:
                 pass
 
     def set(self, **fields):
         self.lease = {**self.lease, **fields}
+
+    def follow(self, revision):
+        """The next leases are about the records of REVISION."""
+        self.path = f"{LEASE}?revision={revision}"
 
     def stop(self):
         self.stopped.set()

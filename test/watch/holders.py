@@ -268,3 +268,35 @@ def test_a_cluster(cluster, node):
     wait_for("no holders", lambda: not holders(n2))
     assert statuses(n1)[0] == "unknown"
     nodes[1].stop()
+
+
+def test_a_finding_about_an_older_record_moves_nothing():
+    def follow(node, findings):
+        def has_arrived():
+            members = n1.get("/internal/traffic/status")["members"]
+            lease = next(each for each in members if each["name"] == node.member.name)["lease"]
+            return lease and lease["fresh"] and lease["answered"] == revision
+
+        revision = n1.get("/2.0")["revision"]
+        node.follow(revision)
+        node.set(level=1, findings=findings, answered=revision)  # The count marks this lease.
+        wait_for("the lease", has_arrived)
+
+    unfit = [{"address": FIRST, "topic": "backends", "severity": "unfit", "cause": "Down",
+              "remedy": "Repair it"}]
+    with running_cluster(CURRENT) as pair:
+        n1, n2 = pair.members[0], pair.add(CURRENT)
+        add_lan(n1, 1)
+        first = Node(n1)
+        wait_for("a holder", lambda: holders(n1) == {FIRST: "n1"})
+        second = Node(n2, level=1, findings=unfit)
+        follow(first, unfit)
+        write(n1, "PATCH", f"{LBS}/{FIRST}", {"description": "repaired"})
+        follow(second, [])
+        n1.lbctl("cluster", "rebalance")  # It returns when the leader has judged each address.
+        assert holders(n1) == {FIRST: "n1"}
+
+        follow(first, unfit)
+        wait_for("the move", lambda: holders(n1) == {FIRST: "n2"})
+        for node in (first, second):
+            node.stop()
