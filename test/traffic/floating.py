@@ -2,6 +2,7 @@
 import contextlib
 import json
 import signal
+import socket
 import time
 
 import pytest
@@ -13,7 +14,9 @@ from stalls import PAUSED_ENOUGH_S
 
 CHECK = CHECKED | {"healthcheck.port": "80"}
 PAUSE_S = 0.1
-LIFETIME_S = 2
+ANSWER_S = 2
+NTPD_PAUSE_S = 3
+RTMGRP_ADDRESSES = 0x110  # Of both families.
 UNCLEAR = "meta length > 1"  # It is always true, and lbtrafficd doesn't know that.
 METRICS_AT = "127.0.0.1:9181"
 
@@ -277,7 +280,7 @@ def test_leaves_a_dead_daemon(site):
             time.sleep(0.4)
             holder.traffic.send(signal.SIGCONT)
             holder.traffic.stop()
-            time.sleep(LIFETIME_S + 0.5)
+            time.sleep(ANSWER_S + 0.5)
             assert all(entries(holder, address) for address in addresses)
             holder.traffic.start()
             site.lab.await_serving()
@@ -307,8 +310,81 @@ def test_leaves_a_dead_daemon(site):
         holder.traffic.stop()
         holder.run(site.lab.build / "lbtrafficd", "--cleanup", "--socket", holder.socket)
         assert not any(entries(holder, address) for address in addresses)
+        assert "lbstate" not in holder.run("nft", "list", "tables")
         for node in site.nodes:
             node.traffic.start()
+        await_served(site, addresses, site.nodes)
+
+
+def await_pause(node):
+    """Waits until the kernel has sent no message about addresses for as long as ntpd needs."""
+    def attempt():
+        try:
+            news.recv(65536)
+        except TimeoutError:
+            return True
+        return False
+
+    with node.entered(), socket.socket(socket.AF_NETLINK, socket.SOCK_RAW) as news:
+        news.bind((0, RTMGRP_ADDRESSES))
+        news.settimeout(NTPD_PAUSE_S)
+        wait_for("a pause of the renewals", attempt, 0)
+
+
+@contextlib.contextmanager
+def frozen(nodes):
+    for node in nodes:
+        node.traffic.send(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        for node in nodes:
+            node.traffic.send(signal.SIGCONT)
+
+
+def test_renewals_pause_and_a_frozen_node_falls_silent(site):
+    """The other daemon is frozen, too, so that only the holder's kernel can answer."""
+    def lifetimes(node):
+        return [entry["valid_life_time"] for each in addresses for entry in entries(node, each)]
+
+    def have_long_lifetimes(node):
+        return sum(each > ANSWER_S + 2 for each in lifetimes(node)) == len(addresses)
+
+    def falls_silent_first():
+        """False: the machine was too slow to show it."""
+        node = await_served(site, addresses, site.nodes)
+        if not have_long_lifetimes(node):
+            return False
+        with frozen(site.nodes):
+            if not have_long_lifetimes(node) or lifetimes(other(site, node)):
+                return False
+            time.sleep(ANSWER_S + 0.2)
+            site.client.ip("neighbour flush all")
+            knock(site.client, addresses, 9, UDP)
+            # The client would also learn the addresses from the node's own requests.
+            node.ip("neighbour flush all")
+            for family, address in zip(FAMILIES, addresses):
+                with node.make_socket(address, UDP) as own, contextlib.suppress(OSError):
+                    own.bind((address, 0))
+                    own.sendto(b"?", (getattr(site.client, family), 9))
+            time.sleep(PAUSE_S)
+            for address in addresses:
+                assert node.mac not in site.client.run("ip", "neighbour", "show", address)
+            left = lifetimes(node)
+            assert all(each <= 5 for each in left), left
+            return len(left) == len(addresses)
+
+    with Services(site):
+        addresses = create_pair(site)
+        holder = await_served(site, addresses, site.nodes)
+        print("The rules come back after a flush, and a saved copy of them can be loaded.")
+        wait_for("the rules", lambda: holder.run("nft", "list", "table", "arp", "lbstate"))
+        holder.run("nft", "-f", "-", stdin="flush ruleset\n" + holder.run("nft", "list", "ruleset"))
+        holder.run("nft", "delete", "table", "arp", "lbstate")
+        wait_for("an element", lambda: addresses[0] in holder.run(
+            "nft", "list", "set", "arp", "lbstate", "vouched"), PAUSE_S)
+        await_pause(holder)
+        wait_for("silence before the addresses leave", falls_silent_first, PAUSE_S)
         await_served(site, addresses, site.nodes)
 
 

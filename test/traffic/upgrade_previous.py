@@ -4,7 +4,8 @@ import pytest
 import direct_lab
 from fixture import CHECKED, FAMILIES, running_site
 from holders import await_recorded, gather
-from peers import Connections
+from lab import wait_for
+from peers import Connections, Server, await_answer
 from releases import build_release, restart, takes_over_table_and_flows
 
 
@@ -35,6 +36,28 @@ def test_takes_over_direct_connections(site, released):
                 direct_lab.set_backends(site, address, direct_lab.direct_backend(host, family))
                 direct_lab.await_backends(site.client, address, host)
             connections.check()
+
+
+def test_takes_over_floating_addresses(site, released):
+    """The rules that silence the kernel must not outlast the release that vouches."""
+    def are_known():
+        return [address in node.run("nft", "list", "set", family, "lbstate", "placed")
+                for family, address in zip(("arp", "inet"), addresses)]
+
+    node = site.node
+    addresses = [site.free_address(family) for family in FAMILIES]
+    restart(node, released)
+    with Server(node, 80):
+        for address in addresses:
+            site.write("POST", "networks/lan/addresses", {"listen_address": address})
+            await_answer(site.client, address, 80)
+        with Connections(site.client, addresses, 80, 2) as connections:
+            restart(node, site.lab.build)
+            wait_for("the rules to know the addresses", lambda: all(are_known()))
+            connections.check()
+            restart(node, released)
+            connections.check()
+            assert not any(are_known())
 
 
 def test_each_stands_in_for_the_other(site, released):

@@ -191,6 +191,48 @@ static void test_it_is_renewed_and_restored(void **state)
     after_ms(500, ADD);
 }
 
+/* Returns the lifetime that the address has got in the next half second; 0: it wasn't renewed. */
+static unsigned take_turn(void)
+{
+    world.lifetime_s = world.vouch_s = 0;
+    after_ms(500, "");
+    return world.lifetime_s;
+}
+
+static void test_renewals_pause_if_the_kernel_falls_silent_by_itself(void **state)
+{
+    (void)state;
+    world.can_mute = true;
+    hold();
+    assert_int_equal(take_turn(), 7);
+    for (unsigned n = 0; take_turn() == 0; n++) {
+        assert_true(n < 7);
+    }
+    for (unsigned n = 0; n < 7; n++) {
+        assert_int_equal(take_turn(), 0);
+        assert_int_equal(world.vouch_s, 2);
+    }
+    assert_int_equal(take_turn(), 7);
+
+    world.can_mute = false;
+    assert_int_equal(take_turn(), 2);
+    world.can_mute = true;
+    assert_int_equal(take_turn(), 7);
+    world.is_in_doubt = true;
+    assert_int_equal(take_turn(), 2);
+    assert_int_equal(world.vouch_s, 0);
+    world.is_in_doubt = false;
+    sites.witness.patience_ms = 9200;
+    assert_int_equal(take_turn(), 16);
+    assert_int_equal(world.vouch_s, 12);
+
+    /* The rules forget the address, so the lifetime alone must end the kernel's answers. */
+    sites.witness.patience_ms = 0;
+    restart();
+    assert_int_equal(world.lifetime_s, 2);
+    assert_int_equal(world.vouch_s, 0);
+}
+
 static void test_a_restart_keeps_it_even_if_the_service_fails(void **state)
 {
     (void)state;
@@ -321,6 +363,7 @@ int main(void)
         TEST(test_an_offer_moves_it_without_the_store),
         TEST(test_an_address_in_doubt_is_added_for_its_announcement),
         TEST(test_it_is_renewed_and_restored),
+        TEST(test_renewals_pause_if_the_kernel_falls_silent_by_itself),
         TEST(test_a_restart_keeps_it_even_if_the_service_fails),
         TEST(test_an_adopted_address_without_a_record_is_taken_off),
         TEST(test_a_refusal_of_the_kernel_is_tried_again),

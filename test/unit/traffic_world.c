@@ -288,6 +288,19 @@ int addresses_renew(const struct placed_address *address, unsigned lifetime_s, s
     return ERROR_NONE;
 }
 
+void forwarding_expect_floating(struct forwarding *forwarding)
+{
+    (void)forwarding;
+}
+
+bool forwarding_vouch(struct forwarding *forwarding, const struct ip *address, unsigned vouch_s)
+{
+    (void)forwarding;
+    (void)address;
+    world.vouch_s = vouch_s;
+    return world.can_mute;
+}
+
 int addresses_remove(const struct placed_address *address, struct error *error)
 {
     (void)error;

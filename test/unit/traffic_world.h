@@ -26,6 +26,8 @@ struct traffic_world {
     bool is_in_doubt;
     struct placed_address floating; /* The one that the kernel has. The interface 0: none. */
     unsigned lifetime_s;            /* Its last one. */
+    unsigned vouch_s;               /* The same. */
+    bool can_mute;                  /* The kernel has those rules. */
     bool refuses_addresses;         /* The kernel. */
     bool lacks_ipv4;                /* The interface. */
     const char *listener;           /* The address of the only socket; "*": all. */

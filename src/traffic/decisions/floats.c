@@ -5,15 +5,29 @@
 #include "rules/failover.h"
 #include "traffic/decisions/sites.h"
 #include "traffic/kernel/addresses.h"
+#include "traffic/kernel/mute.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The kernel counts whole seconds. An address outlasts any silence that causes no move, and is gone
- * before the last announcement of its next holder. */
-#define LIFETIME_S 2
-#define RENEWAL_US UINT64_C(500000)
+/* The kernel answers for an address so long after the daemon's last turn. That outlasts any silence that
+ * causes no move, and ends before the last announcement of the next holder. The kernel counts whole
+ * seconds. */
+#define ANSWER_S MUTE_VOUCH_MIN_S
+#define TURN_US  UINT64_C(500000)
+
+/* ntpd looks for new addresses only after 2 s without a message about any, and each renewal is one. So an
+ * address for which the kernel will fall silent gets a longer lifetime, and all are renewed together. The
+ * kernel may remove one a second late. */
+#define LIFETIME_S 7
+#define RENEWAL_US UINT64_C(4000000)
+
+_Static_assert(LIFETIME_S + 1 < ANSWER_S + MUTE_S, "The kernel is silent until an address is gone");
+_Static_assert(RENEWAL_US + 2 * TURN_US <= (LIFETIME_S - ANSWER_S) * UINT64_C(1000000),
+               "An address lasts as long as the kernel may answer for it");
+_Static_assert(ANSWER_S + (FAILOVER_MAX_MS - FAILOVER_SILENT_MS + 999) / 1000 <= MUTE_VOUCH_MAX_S,
+               "The rules have each time");
 
 /* Services often fail on all nodes at once. The holder may then have let the address go already, for a
  * node that the leader took for fit. If that one refused, no node would have it. */
@@ -30,9 +44,20 @@ static struct floating *next(const struct floats *floats, const struct floating 
     return link == &floats->all ? NULL : queue_object(link, struct floating, link);
 }
 
+static unsigned get_answer_s(const struct sites *sites)
+{
+    return ANSWER_S + (sites->witness.patience_ms + 999) / 1000;
+}
+
 static unsigned get_lifetime_s(const struct sites *sites)
 {
-    return LIFETIME_S + (sites->witness.patience_ms + 999) / 1000;
+    return LIFETIME_S + sites->witness.patience_ms / 1000;
+}
+
+/* The rules must not silence an administrator's address that replaces the floating one. */
+static void stop_vouching(const struct sites *sites, const struct ip *address)
+{
+    forwarding_vouch(sites->forwarding, address, 0);
 }
 
 static void warn(struct floats *floats, const struct error *error)
@@ -69,6 +94,7 @@ static struct floating *get(struct site *site)
         site->floating->service = (struct own_service){
             .floating = site->address, .data = site, .on_changed = on_service_changed};
         queue_push(&site->sites->floats.all, &site->floating->link);
+        forwarding_expect_floating(site->sites->forwarding);
     }
     return site->floating;
 }
@@ -77,6 +103,9 @@ void floats_forget(struct site *site)
 {
     if (site->floating != NULL) {
         site->sites->floats.has_changed |= site->floating->interface != 0;
+        if (site->floating->interface != 0) {
+            stop_vouching(site->sites, &site->address);
+        }
         own_service_stop(&site->floating->service);
         queue_remove(&site->floating->link);
         free(site->floating);
@@ -277,9 +306,10 @@ static void add(struct floating *floating)
 {
     const struct placed_address address = {floating->site->address, floating->interface};
     struct error error;
-    int rv = addresses_add(&address, get_lifetime_s(floating->site->sites), &error);
+    int rv = addresses_add(&address, get_answer_s(floating->site->sites), &error);
 
     floating->is_added = rv == ERROR_NONE;
+    floating->is_vouched = false;
     if (rv != ERROR_NONE && rv != ERROR_CONFLICT) {
         snprintf(floating->refusal, sizeof floating->refusal, "%.*s", FINDING_TEXT_MAX - 1,
                  error.message);
@@ -301,12 +331,49 @@ bool floats_is_offered(const struct site *site)
     const struct floating *floating = site->floating;
 
     return floating != NULL && floating->offers_on != 0 && floating->offered_us != 0 &&
-           clock_monotonic_us() - floating->offered_us < 2 * RENEWAL_US;
+           clock_monotonic_us() - floating->offered_us < 2 * TURN_US;
 }
 
-/* Removes the addresses that the node shouldn't have, and renews the others unless LIFETIME_S is 0.
- * Only what the kernel has just listed is touched, because an administrator may have replaced one. */
-static int review(struct sites *sites, unsigned lifetime_s, struct error *error)
+/* What a review does with the addresses that stay. */
+enum upkeep {
+    UPKEEP_NONE,
+    UPKEEP_TURN,
+    UPKEEP_RENEWAL, /* A turn that also renews the long lifetimes. */
+    UPKEEP_PARTING
+};
+
+/* Nobody vouches for an address in doubt: after a pause of the daemon, the kernel must stay silent until
+ * the contest is over. Without the kernel's silence, only a short lifetime ends its answers. */
+static int keep(struct floating *floating, enum upkeep upkeep, struct error *error)
+{
+    const struct sites *sites = floating->site->sites;
+    const struct placed_address address = {floating->site->address, floating->interface};
+    unsigned lifetime_s = get_answer_s(sites);
+    bool was_vouched = floating->is_vouched;
+    int rv;
+
+    if (upkeep == UPKEEP_NONE) {
+        return ERROR_NONE;
+    }
+    floating->is_vouched = upkeep != UPKEEP_PARTING &&
+                           !link_is_in_doubt(sites->link, &address.ip) &&
+                           forwarding_vouch(sites->forwarding, &address.ip, get_answer_s(sites));
+    if (floating->is_vouched && was_vouched && upkeep == UPKEEP_TURN) {
+        return ERROR_NONE;
+    }
+    if (floating->is_vouched) {
+        lifetime_s = get_lifetime_s(sites);
+    } else if (upkeep == UPKEEP_PARTING && sites->is_stopping) {
+        lifetime_s = MAX(FAILOVER_STOPPING_MS / 1000, lifetime_s);
+    }
+    rv = addresses_renew(&address, lifetime_s, error);
+    floating->is_vouched &= rv == ERROR_NONE;
+    return rv;
+}
+
+/* Removes the addresses that the node shouldn't have, and keeps the others. Only what the kernel has just
+ * listed is touched, because an administrator may have replaced one. */
+static int review(struct sites *sites, enum upkeep upkeep, struct error *error)
 {
     struct floats *floats = &sites->floats;
     struct buffer all = {0};
@@ -323,9 +390,10 @@ static int review(struct sites *sites, unsigned lifetime_s, struct error *error)
 
         if (floating == NULL || floating->interface != found[i].interface) {
             result = addresses_remove(&found[i], error);
+            stop_vouching(sites, &found[i].ip);
         } else {
             floating->is_added = true;
-            result = lifetime_s == 0 ? ERROR_NONE : addresses_renew(&found[i], lifetime_s, error);
+            result = keep(floating, upkeep, error);
         }
         if (result != ERROR_NONE) {
             warn(floats, error);
@@ -381,37 +449,40 @@ void floats_settle(struct sites *sites)
 {
     struct floats *floats = &sites->floats;
     uint64_t now_us = clock_monotonic_us();
-    bool is_due = now_us >= floats->renewal_us;
+    bool is_due = now_us >= floats->turn_us;
+    enum upkeep upkeep = now_us >= floats->renewal_us ? UPKEEP_RENEWAL : UPKEEP_TURN;
     struct error error;
 
     if (floats->has_changed || (is_due && has_any(floats))) {
         floats->has_changed = false;
-        if (review(sites, is_due ? get_lifetime_s(sites) : 0, &error) != ERROR_NONE) {
+        if (review(sites, is_due ? upkeep : UPKEEP_NONE, &error) != ERROR_NONE) {
             warn(floats, &error);
+        } else if (is_due && upkeep == UPKEEP_RENEWAL) {
+            floats->renewal_us = now_us + RENEWAL_US;
         }
         add_missing(sites);
     }
     if (is_due) {
-        floats->renewal_us = now_us + RENEWAL_US;
+        floats->turn_us = now_us + TURN_US;
         for (struct floating *i = next(floats, NULL); i != NULL; i = next(floats, i)) {
             take_turn(i, now_us);
         }
     }
 }
 
+/* The addresses get a short lifetime, because the rules forget them with their sites. */
 void floats_part(struct sites *sites)
 {
     struct floats *floats = &sites->floats;
     struct error error;
 
-    if (!(sites->is_stopping || sites->is_leaving) || !has_any(floats)) {
+    if (!has_any(floats)) {
         return;
     }
     for (struct floating *i = next(floats, NULL); i != NULL; i = next(floats, i)) {
         i->interface = sites->is_leaving ? 0 : i->interface;
     }
-    if (review(sites, MAX(FAILOVER_STOPPING_MS / 1000, get_lifetime_s(sites)), &error) !=
-        ERROR_NONE) {
+    if (review(sites, UPKEEP_PARTING, &error) != ERROR_NONE) {
         warn(floats, &error);
     }
 }

@@ -2,7 +2,8 @@
  * sites.h.
  *
  * The link treats one as any listen address. Instead of translation, its holder has it on the interface.
- * There it expires unless it is renewed, because a kernel would answer for it without a daemon. */
+ * A kernel would answer for it without a daemon. So it expires there unless it is renewed, and the kernel
+ * falls silent even earlier (kernel/mute.h). */
 #ifndef LBSTATE_TRAFFIC_FLOATS_H
 #define LBSTATE_TRAFFIC_FLOATS_H
 
@@ -23,7 +24,8 @@ struct floating {
     /* Private. */
     struct site *site;
     struct queue link;
-    int offers_on; /* The interface on which it may be offered; 0: none. */
+    bool is_vouched; /* It has the long lifetime, which relies on the kernel's silence. */
+    int offers_on;   /* The interface on which it may be offered; 0: none. */
     uint64_t offered_us;
     bool passes;
     uint64_t grace_end_us; /* Until then it still takes the address. 0: it has no such time. */
@@ -35,8 +37,9 @@ struct floating {
 /* Embedded in the sites. All members are private. */
 struct floats {
     struct queue all;
-    uint64_t renewal_us;
-    bool has_changed; /* An address has come or gone. */
+    uint64_t turn_us;    /* The next one. */
+    uint64_t renewal_us; /* The same for the long lifetimes. */
+    bool has_changed;    /* An address has come or gone. */
     uint64_t next_warning_us;
 };
 

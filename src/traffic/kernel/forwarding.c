@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/queue.h"
 #include "traffic/kernel/loader.h"
+#include "traffic/kernel/mute.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sweeper.h"
@@ -73,6 +74,9 @@ struct forwarding {
     bool has_own_targets; /* A service has had one. */
     bool has_bgp;         /* The same. */
     size_t n_floating;    /* Of the noted services. */
+    struct mute mute;
+    bool needs_mute;
+    bool has_mute; /* The last rebuild has loaded its rules. */
     bool needs_rebuild;
     bool may_rebuild; /* Once a tick, so that two programs can't fight at full speed. */
     bool needs_keep_alive;
@@ -159,6 +163,7 @@ static void destroy(struct forwarding *forwarding)
     }
     hash_table_close(&forwarding->frontends);
     loader_close(forwarding->loader);
+    mute_close(&forwarding->mute);
     free(forwarding);
 }
 
@@ -437,6 +442,21 @@ bool forwarding_lacks_bridges(const struct forwarding *forwarding)
     return forwarding->lacks_bridges;
 }
 
+void forwarding_expect_floating(struct forwarding *forwarding)
+{
+    if (!forwarding->needs_mute) {
+        forwarding->needs_mute = true;
+        forwarding->needs_rebuild = true;
+        forwarding->may_rebuild = true;
+    }
+}
+
+/* The packet is sent in any case, because the rules of an earlier run may wait for it. */
+bool forwarding_vouch(struct forwarding *forwarding, const struct ip *address, unsigned vouch_s)
+{
+    return mute_vouch(&forwarding->mute, address, vouch_s) && forwarding->has_mute;
+}
+
 uint64_t forwarding_commit(struct forwarding *forwarding)
 {
     struct queue *link;
@@ -554,6 +574,18 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
     return code;
 }
 
+static void note_mute(struct forwarding *forwarding, bool has_failed)
+{
+    const char *failure = loader_get_arp_failure(forwarding->loader);
+
+    forwarding->has_mute = forwarding->job.extras.has_mute && !has_failed && failure == NULL;
+    if (failure != NULL && !has_failed) {
+        log_event(LOG_LEVEL_WARNING, "forwarding",
+                  "Can't load the rules for ARP; floating addresses are renewed twice a second",
+                  LOG_TEXT("error", failure));
+    }
+}
+
 static void finish_job(uv_work_t *work, int status)
 {
     struct forwarding *forwarding = work->data;
@@ -575,6 +607,7 @@ static void finish_job(uv_work_t *work, int status)
     }
     if (job->rebuilds) {
         forwarding->lacks_bridges = loader_get_bridges_failure(forwarding->loader) != NULL;
+        note_mute(forwarding, has_failed);
     }
     if (job->rebuilds && forwarding->lacks_bridges) {
         log_event(LOG_LEVEL_WARNING, "forwarding",
@@ -653,7 +686,8 @@ static void start_job(struct forwarding *forwarding)
         .rebuilds = rebuilds,
         .bridges = forwarding->bridges,
         .entrances = forwarding->entrances,
-        .extras = {forwarding->has_own_targets, forwarding->n_floating > 0, forwarding->has_bgp},
+        .extras = {forwarding->has_own_targets, forwarding->n_floating > 0, forwarding->has_bgp,
+                   forwarding->needs_mute},
         .keeps_alive = forwarding->needs_keep_alive && !rebuilds,
         .changes =
             calloc((rebuilds ? forwarding->frontends.n_entries : n) + 1, sizeof(*job->changes)),

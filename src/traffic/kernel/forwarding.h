@@ -76,6 +76,12 @@ void forwarding_set_entrances(struct forwarding *forwarding, const struct entran
 /* True: the kernel has refused the rules for the bridges. The log says why. */
 bool forwarding_lacks_bridges(const struct forwarding *forwarding);
 
+/* This node knows a floating address. The rules of mute.h come within a second, and stay. */
+void forwarding_expect_floating(struct forwarding *forwarding);
+
+/* As mute_vouch(), at once. True: the kernel will fall silent for ADDRESS after VOUCH_S. */
+bool forwarding_vouch(struct forwarding *forwarding, const struct ip *address, unsigned vouch_s);
+
 /* Has the noted changes applied atomically; thousands of elements go in parts, of whole services.
  * Afterwards the flows are deleted that must not go on.
  * Returns the number of the commit, from 1. Commits that wait are merged. */

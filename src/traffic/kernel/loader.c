@@ -39,6 +39,7 @@ struct loader {
     struct ruleset_extras extras; /* Of the last rebuild. */
     struct elements postponed;    /* The loaded services lack these. */
     struct error bridges_error;
+    struct error arp_error;
 
     size_t n_direct;            /* Of the loaded services. */
     struct entrances entrances; /* As they should be. */
@@ -605,6 +606,17 @@ static int load_rules(struct loader *loader, const struct bridges *bridges, stru
     return code != ERROR_NONE ? code : keep_alive(loader, false, error);
 }
 
+/* Floating addresses work without these rules, so a failure ends nothing. */
+static void try_arp(struct loader *loader)
+{
+    struct error *error = &loader->arp_error;
+
+    error_clear(error);
+    if (loader->extras.has_mute && begin_transaction(loader, error) == ERROR_NONE) {
+        (void)end_transaction(loader, ruleset_load_arp(loader->ruleset, error));
+    }
+}
+
 int loader_rebuild(struct loader *loader, const struct bridges *bridges,
                    struct ruleset_extras extras, struct load_change *changes, size_t n_changes,
                    struct error *error)
@@ -619,6 +631,7 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
     loader->n_direct = 0;
     loader->has_direct_rules = false;
     code = load_rules(loader, bridges, error);
+    try_arp(loader);
     code = code != ERROR_NONE ? code : prepare_direct(loader, changes, n_changes, true, error);
     for (enum set_id set = 0; code == ERROR_NONE && !set_is_former(set); set++) {
         code = sets_collect(loader->socket, set, &found, error);
@@ -644,6 +657,11 @@ const char *loader_get_bridges_failure(const struct loader *loader)
     return loader->bridges_error.code == ERROR_NONE ? NULL : loader->bridges_error.message;
 }
 
+const char *loader_get_arp_failure(const struct loader *loader)
+{
+    return loader->arp_error.code == ERROR_NONE ? NULL : loader->arp_error.message;
+}
+
 bool loader_has_postponed(const struct loader *loader)
 {
     return elements_count(&loader->postponed) > 0;
@@ -664,6 +682,7 @@ static bool is_about_table(const struct nlmsghdr *message)
 {
     return NFNL_MSG_TYPE(message->nlmsg_type) != NFT_MSG_NEWGEN &&
            (nfnetlink_get_family(message) == NFPROTO_INET ||
+            nfnetlink_get_family(message) == NFPROTO_ARP ||
             nfnetlink_get_family(message) == NFPROTO_NETDEV) &&
            nfnetlink_is_text(nfnetlink_find(message, NFTA_TABLE_NAME), RULESET_TABLE);
 }

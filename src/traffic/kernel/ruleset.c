@@ -1,9 +1,11 @@
 #include "traffic/kernel/ruleset.h"
 
 #include "traffic/kernel/direct_rules.h"
+#include "traffic/kernel/mute.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/rule_text.h"
+#include "traffic/kernel/sets.h"
 #include "traffic/kernel/slots.h"
 #include "traffic/passage/trace.h"
 
@@ -24,6 +26,8 @@
 #define ADD_DIRECT    "add table netdev " RULESET_TABLE "\n"
 #define FLUSH_DIRECT  ADD_DIRECT "flush table netdev " RULESET_TABLE "\n"
 #define DELETE_DIRECT ADD_DIRECT "delete table netdev " RULESET_TABLE "\n"
+
+#define FLUSH_ARP "add table arp " RULESET_TABLE "\nflush table arp " RULESET_TABLE "\n"
 
 /* libnftables reads the sets of all tables before it loads or deletes one, and 1.0.6 crashes on those
  * that nft 1.1 has made. If the last command lists a set, it reads only that set and its table. */
@@ -325,6 +329,9 @@ static void write_table(struct buffer *text, const struct bridges *bridges,
     if (extras.has_bgp) {
         buffer_append_string(text, shield_hook);
     }
+    if (extras.has_mute) {
+        mute_write_rules(text, 6);
+    }
     if (extras.has_own_targets) {
         buffer_append_string(text, apart_hooks);
     }
@@ -445,6 +452,20 @@ int ruleset_load_direct(struct ruleset *ruleset, const struct entrances *entranc
     return code;
 }
 
+int ruleset_load_arp(struct ruleset *ruleset, struct error *error)
+{
+    struct buffer text = {0};
+    int code;
+
+    buffer_append_string(&text, FLUSH_ARP "table arp " RULESET_TABLE " {\n");
+    mute_write_rules(&text, 4);
+    /* As READ_ONLY_OWN. */
+    buffer_append_string(&text, "}\nlist set arp " RULESET_TABLE " placed\n");
+    code = run(ruleset, buffer_string(&text), error);
+    buffer_close(&text);
+    return code;
+}
+
 int ruleset_check(bool is_direct, struct error *error)
 {
     struct ruleset *ruleset = NULL;
@@ -452,9 +473,9 @@ int ruleset_check(bool is_direct, struct error *error)
 
     if (ruleset != NULL) {
         nft_ctx_set_dry_run(ruleset->context, true);
-        code = is_direct
-                   ? ruleset_load_direct(ruleset, &(struct entrances){0}, false, error)
-                   : ruleset_load(ruleset, NULL, (struct ruleset_extras){true, true, true}, error);
+        code = is_direct ? ruleset_load_direct(ruleset, &(struct entrances){0}, false, error)
+                         : ruleset_load(ruleset, NULL,
+                                        (struct ruleset_extras){true, true, true, true}, error);
     }
     ruleset_close(ruleset);
     return code;
@@ -486,6 +507,10 @@ static int delete_tables(struct mnl_socket *socket, bool only_direct, struct err
 
     if (!only_direct) {
         size += put_deletion(batch + size, NFPROTO_INET);
+    }
+    /* A kernel may lack that family. */
+    if (!only_direct && sets_have_table(socket, NFPROTO_ARP)) {
+        size += put_deletion(batch + size, NFPROTO_ARP);
     }
     size += put_deletion(batch + size, NFPROTO_NETDEV);
     size += nfnetlink_begin(batch + size, NFNL_SUBSYS_NONE, NFNL_MSG_BATCH_END, NFPROTO_UNSPEC, 0)

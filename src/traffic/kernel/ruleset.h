@@ -10,7 +10,8 @@
 #include "traffic/kernel/bridges.h"
 #include "traffic/kernel/entrances.h"
 
-/* Its family is inet. The table for direct return has the same name, and the family netdev. */
+/* Its family is inet. The table for direct return has the same name, and the family netdev. So has the one
+ * for mute.h, with the family arp. */
 #define RULESET_TABLE "lbstate"
 
 /* The node's own clients are translated only while this set has their protocol family. Elements
@@ -34,6 +35,7 @@ struct ruleset_extras {
     bool has_own_targets; /* Those that look into SET_VISITORS, */
     bool has_floating;    /* and into SET_FLOATING. */
     bool has_bgp;         /* The one that shields offered addresses. */
+    bool has_mute;        /* Those of mute.h. */
 };
 
 struct mnl_socket;
@@ -59,10 +61,13 @@ MUST_CHECK int ruleset_replace(struct ruleset *ruleset, const struct bridges *br
 MUST_CHECK int ruleset_load_direct(struct ruleset *ruleset, const struct entrances *entrances,
                                    bool replaces, struct error *error);
 
+/* Creates the table of the family arp, or replaces its rules. The elements stay. */
+MUST_CHECK int ruleset_load_arp(struct ruleset *ruleset, struct error *error);
+
 /* Asks the kernel whether it would accept the rules of one table. */
 MUST_CHECK int ruleset_check(bool is_direct, struct error *error);
 
-/* These delete both tables, or that for direct return. They succeed also if there is none, and have the
+/* These delete all tables, or that for direct return. They succeed also if there is none, and have the
  * errors of nfnetlink.h. */
 MUST_CHECK int ruleset_delete(struct mnl_socket *socket, struct error *error);
 MUST_CHECK int ruleset_delete_direct(struct mnl_socket *socket, struct error *error);

@@ -316,15 +316,20 @@ static void batch_put_alive(struct batch *batch, uint8_t family, const uint8_t *
     }
 }
 
-bool sets_have_direct_table(struct mnl_socket *socket)
+bool sets_have_table(struct mnl_socket *socket, uint8_t family)
 {
     alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
     struct nlmsghdr *request =
-        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETTABLE, NFPROTO_NETDEV, NLM_F_ACK);
+        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETTABLE, family, NLM_F_ACK);
     struct error error = ERROR_INIT;
 
     mnl_attr_put_strz(request, NFTA_TABLE_NAME, RULESET_TABLE);
     return nfnetlink_request(socket, request, NULL, NULL, &error) == ERROR_NONE;
+}
+
+bool sets_have_direct_table(struct mnl_socket *socket)
+{
+    return sets_have_table(socket, NFPROTO_NETDEV);
 }
 
 int sets_keep_alive(struct mnl_socket *socket, bool has_direct, struct error *error)

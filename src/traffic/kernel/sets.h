@@ -16,6 +16,8 @@ MUST_CHECK int sets_change(struct mnl_socket *socket, const struct elements *del
 MUST_CHECK int sets_renew(struct mnl_socket *socket, const struct elements *former,
                           struct error *error);
 
+/* FAMILY is an NFPROTO_ constant. */
+bool sets_have_table(struct mnl_socket *socket, uint8_t family);
 bool sets_have_direct_table(struct mnl_socket *socket);
 
 /* Restarts the timeouts in RULESET_ALIVE_SET; with HAS_DIRECT, in both tables. */

@@ -21,6 +21,7 @@ int forwarding_set(struct forwarding *forwarding, const struct service *service,
                    struct error *error) { return ERROR_NONE; }
 void forwarding_set_bridges(struct forwarding *forwarding, const struct bridges *bridges) {}
 void forwarding_set_entrances(struct forwarding *forwarding, const struct entrances *entrances) {}
+void forwarding_expect_floating(struct forwarding *forwarding) {}
 void forwarding_doubt_adopted(struct forwarding *forwarding) {}
 void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address) {}
 

@@ -7,6 +7,7 @@
 #include "traffic/decisions/survey.h"
 #include "traffic/kernel/addresses.h"
 #include "traffic/kernel/forwarding.h"
+#include "traffic/kernel/mute.h"
 #include "traffic/link/inventory.h"
 #include "traffic/link/link.h"
 
@@ -24,6 +25,8 @@
 static struct kernel {
     bool translates[ADDRESSES_MAX];
     uint64_t floats_until_ms[ADDRESSES_MAX];
+    uint64_t
+        vouched_until_ms[ADDRESSES_MAX]; /* The kernel is mute for MUTE_S from then. 0: never. */
     enum offer_rank offers[ADDRESSES_MAX];
     uint64_t offers_until_ms;
     uint32_t n_carrier_changes[LINKS_MAX];
@@ -33,6 +36,7 @@ static struct kernel {
     bool is_noted[ADDRESSES_MAX];     /* As held, for the next commit, */
     bool is_committed[ADDRESSES_MAX]; /* and for the one that is under way. */
     uint64_t n_commits;
+    bool has_committed;
     struct wakeup commit;
     struct wakeup offer_renewal;
     struct link *link;
@@ -60,6 +64,7 @@ void kernel_flush_rules(const struct node *node)
 {
     assert(!node->lbtrafficd.runs);
     memset(kernels[node->index].translates, 0, sizeof kernels->translates);
+    memset(kernels[node->index].vouched_until_ms, 0, sizeof kernels->vouched_until_ms);
 }
 
 void kernel_set_carrier(struct node *node, unsigned link, bool has_carrier)
@@ -69,14 +74,23 @@ void kernel_set_carrier(struct node *node, unsigned link, bool has_carrier)
     process_set_readable(&node->lbtrafficd, NOTIFICATIONS_FD);
 }
 
-bool kernel_answers_for(const struct node *node, const struct address *address)
+static bool is_on_interface(const struct node *node, const struct address *address)
 {
     return world.now_ms < kernels[node->index].floats_until_ms[address->index];
 }
 
+bool kernel_answers_for(const struct node *node, const struct address *address)
+{
+    uint64_t until_ms = kernels[node->index].vouched_until_ms[address->index];
+    bool is_mute = until_ms != 0 && world.now_ms >= until_ms &&
+                   world.now_ms < until_ms + MUTE_S * UINT64_C(1000);
+
+    return is_on_interface(node, address) && !is_mute;
+}
+
 bool kernel_serves(const struct node *node, const struct address *address)
 {
-    return kernels[node->index].translates[address->index] || kernel_answers_for(node, address);
+    return kernels[node->index].translates[address->index] || is_on_interface(node, address);
 }
 
 enum offer_rank kernel_offer(const struct node *node, const struct address *address)
@@ -147,6 +161,7 @@ int forwarding_open(const struct forwarding_options *options, struct forwarding 
     (void)error;
     kernel->forwarding = *options;
     kernel->n_commits = 0;
+    kernel->has_committed = false;
     FOR_ADDRESSES(address) {
         kernel->is_noted[address->index] = false;
         if (kernel->translates[address->index]) {
@@ -185,6 +200,7 @@ static void on_commit(struct wakeup *wakeup)
 
     (void)wakeup;
     memcpy(kernel->translates, kernel->is_committed, sizeof kernel->translates);
+    kernel->has_committed = true;
     kernel->forwarding.on_committed(kernel->forwarding.data, kernel->n_commits, NULL);
 }
 
@@ -235,6 +251,16 @@ int addresses_add(const struct placed_address *address, unsigned lifetime_s, str
 int addresses_remove(const struct placed_address *address, struct error *error)
 {
     return addresses_renew(address, 0, error);
+}
+
+bool forwarding_vouch(struct forwarding *forwarding, const struct ip *address, unsigned vouch_s)
+{
+    (void)forwarding;
+    if (running->runs) {
+        own()->vouched_until_ms[index_of(address)] =
+            vouch_s == 0 ? 0 : world.now_ms + vouch_s * UINT64_C(1000);
+    }
+    return own()->has_committed;
 }
 
 /* -- Offers ---------------------------------------------------------------- */

@@ -10,6 +10,8 @@ PREFERRED_S = 10
 NO_STORE_S = 15
 # doc/checks.md, for a silent backend
 CHECK_S = (int(CHECKED["healthcheck.failure_count"]) + 1) * int(CHECKED["healthcheck.interval"])
+# doc/floating.md: the address leaves the interface of a dead or frozen lbtrafficd.
+EXPIRY_S = 8
 # doc/firewalls.md
 NOTICE_S = 9
 # doc/troubleshooting.md
@@ -56,6 +58,9 @@ def find_promise(network, before):
     seconds += longest(after_loss, now & before)
     if not all(map(network.able_nodes, records)):  # The status must find out.
         seconds = max(seconds, NOTICE_S)
+    if any(fact[0] == "lbtrafficd" for fact in now - before) and any(
+            record.is_floating for record in records):
+        seconds = max(seconds, EXPIRY_S)
     if any(record.preferred for record in records):  # The return is a move, too.
         seconds = max(seconds, PREFERRED_S + MOVE_S)
     return seconds
