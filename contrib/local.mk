@@ -56,17 +56,19 @@ contrib/completion/lbctl: contrib/completion/lbctl.bash
 	$(AM_V_GEN)$(MKDIR_P) contrib/completion && cp $< $@
 
 # The directories of an installation are known to make only.
-services = contrib/systemd/lbstated.service contrib/systemd/lbtrafficd.service
+services = contrib/systemd/lbstated.service contrib/systemd/lbtrafficd.service \
+	contrib/systemd/lbtrafficd-holder@.service
 CLEANFILES += $(services) $(sysusers_DATA) $(tmpfiles_DATA)
 EXTRA_DIST += contrib/systemd/lbstated.service.in contrib/systemd/lbtrafficd.service.in \
 	contrib/systemd/lbstate.sysusers contrib/systemd/lbstate-traffic.sysusers \
-	contrib/systemd/lbstate.tmpfiles
+	contrib/systemd/lbstate.tmpfiles contrib/systemd/lbtrafficd-holder@.service.in
 contrib/systemd/lbstated.service: contrib/systemd/lbstated.service.in
 contrib/systemd/lbtrafficd.service: contrib/systemd/lbtrafficd.service.in
+contrib/systemd/lbtrafficd-holder@.service: contrib/systemd/lbtrafficd-holder@.service.in
 $(services): Makefile
 	$(AM_V_GEN)$(MKDIR_P) contrib/systemd && \
 	sed -e 's|@sbindir[@]|$(sbindir)|g' -e 's|@sysconfdir[@]|$(sysconfdir)|g' \
-		$(srcdir)/$@.in >$@.tmp && mv $@.tmp $@
+		-e 's|@pkglibexecdir[@]|$(pkglibexecdir)|g' $(srcdir)/$@.in >$@.tmp && mv $@.tmp $@
 contrib/systemd/lbstate.conf: contrib/systemd/lbstate.sysusers
 	$(AM_V_GEN)$(MKDIR_P) contrib/systemd && cp $< $@
 contrib/systemd/lbstate-traffic.conf: contrib/systemd/lbstate-traffic.sysusers
@@ -77,6 +79,7 @@ contrib/systemd/tmpfiles/lbstate.conf: contrib/systemd/lbstate.tmpfiles
 if SYSTEMD_UNIT
 systemdsystemunit_DATA = $(services)
 dist_systemdsystemunit_DATA = contrib/systemd/lbtrafficd-shutdown.service
+dist_pkglibexec_SCRIPTS = contrib/systemd/follow-holder contrib/systemd/tell-holder
 sysusers_DATA = contrib/systemd/lbstate.conf contrib/systemd/lbstate-traffic.conf
 tmpfiles_DATA = contrib/systemd/tmpfiles/lbstate.conf
 endif

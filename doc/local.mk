@@ -29,6 +29,7 @@ EXTRA_DIST += \
 	doc/install.md \
 	doc/library.md \
 	doc/metrics.md \
+	doc/notify.md \
 	doc/operations.md \
 	doc/quick-start.md \
 	doc/recipes.md \

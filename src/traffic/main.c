@@ -116,7 +116,7 @@ static int run(const struct traffic_options *options, struct error *error)
     rv = rv != ERROR_NONE ? rv : process_drop_privileges(options->socket, error);
     rv = rv != ERROR_NONE ? rv : log_queue_start(error);
     rv = rv != ERROR_NONE ? rv : stop_limit_start(STOP_LIMIT_MS, error);
-    rv = rv != ERROR_NONE ? rv : traffic_run(options->socket, metrics_fd, error);
+    rv = rv != ERROR_NONE ? rv : traffic_run(options, metrics_fd, error);
     stop_limit_end();
     return rv;
 }
@@ -148,6 +148,8 @@ int main(int argc, char **argv)
         return END_USAGE;
     }
     signal(SIGPIPE, SIG_IGN);
+    signal(SIGCHLD,
+           SIG_DFL); /* If it were ignored, the status of --notify's program would be lost. */
     log_configure(options.log_level, options.log_target, options.log_format);
     switch (options.action) {
     case TRAFFIC_HELP:

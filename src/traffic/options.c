@@ -8,6 +8,8 @@
 #include <string.h>
 #include <sys/un.h>
 
+#define REPEAT_MAX_S 3600
+
 const char traffic_help[] =
     "Usage: lbtrafficd [OPTION]...\n"
     "Makes the load balancers and forwards of lbstated balance connections.\n"
@@ -16,6 +18,10 @@ const char traffic_help[] =
     "                             $LBSTATE_SOCKET, or " LBSTATE_SOCKET_DEFAULT ")\n"
     "      --metrics-address=HOST:PORT\n"
     "                             serves GET /metrics there over TCP, to everyone\n"
+    "      --notify=PROGRAM       runs PROGRAM EVENT ADDRESS... when this node gains\n"
+    "                             or loses addresses, starts or stops\n"
+    "      --notify-repeat=SECONDS\n"
+    "                             also tells it all addresses at this interval\n"
     "      --log-level=LEVEL      error, warning, info (default) or debug\n"
     "      --log-target=TARGET    stderr (default) or journal\n"
     "      --log-format=FORMAT    of lines on stderr: json or text\n"
@@ -25,11 +31,13 @@ const char traffic_help[] =
     "      --version              prints the version\n"
     "  -h, --help                 prints this text\n";
 
-enum { SOCKET = 256, METRICS, LEVEL, TARGET, FORMAT, CHECK, CLEANUP, VERSION };
+enum { SOCKET = 256, METRICS, NOTIFY, REPEAT, LEVEL, TARGET, FORMAT, CHECK, CLEANUP, VERSION };
 
 static const struct option known[] = {
     {"socket", required_argument, NULL, SOCKET},
     {"metrics-address", required_argument, NULL, METRICS},
+    {"notify", required_argument, NULL, NOTIFY},
+    {"notify-repeat", required_argument, NULL, REPEAT},
     {"log-level", required_argument, NULL, LEVEL},
     {"log-target", required_argument, NULL, TARGET},
     {"log-format", required_argument, NULL, FORMAT},
@@ -43,6 +51,17 @@ static const struct option known[] = {
 static int require(bool is_valid, const char *rule, const char *value, struct error *error)
 {
     return is_valid ? ERROR_NONE : error_set(error, ERROR_INVALID, "%s, not \"%s\"", rule, value);
+}
+
+static bool parse_repeat(const char *text, unsigned *ret_s)
+{
+    unsigned long n = text[strspn(text, "0123456789")] == '\0' ? strtoul(text, NULL, 10) : 0;
+
+    if (n < 1 || n > REPEAT_MAX_S) {
+        return false;
+    }
+    *ret_s = (unsigned)n;
+    return true;
 }
 
 static int set_action(struct traffic_options *options, enum traffic_action action,
@@ -70,6 +89,13 @@ static int set_option(struct traffic_options *options, int option, const char *v
         options->metrics_address = value;
         return require(address_split(value, host, port),
                        "--metrics-address must be HOST:PORT or [IPV6]:PORT", value, error);
+    case NOTIFY:
+        options->notify = value;
+        return require(value[0] == '/', "--notify must be the absolute path of a program", value,
+                       error);
+    case REPEAT:
+        return require(parse_repeat(value, &options->notify_repeat_s),
+                       "--notify-repeat must be 1 to 3600 seconds", value, error);
     case LEVEL:
         return require(log_level_parse(value, &options->log_level),
                        "--log-level must be error, warning, info or debug", value, error);
@@ -123,6 +149,9 @@ int traffic_options_read(int argc, char **argv, struct traffic_options *ret_opti
     if (options.socket[0] == '\0' || strlen(options.socket) >= socket_size) {
         return error_set(error, ERROR_INVALID, "The socket's path must have 1 to %zu bytes",
                          socket_size - 1);
+    }
+    if (options.notify_repeat_s != 0 && options.notify == NULL) {
+        return error_set(error, ERROR_INVALID, "--notify-repeat needs --notify");
     }
     *ret_options = options;
     return ERROR_NONE;

@@ -12,6 +12,8 @@ struct traffic_options {
     enum traffic_action action;
     const char *socket;
     const char *metrics_address; /* NULL: none. */
+    const char *notify;          /* The same. */
+    unsigned notify_repeat_s;    /* 0: never. */
     enum log_level log_level;
     enum log_target log_target;
     enum log_format log_format;

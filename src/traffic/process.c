@@ -80,3 +80,23 @@ void process_shorten_time_slice(void)
         (void)syscall(SYS_sched_setattr, 0, &scheduling, 0);
     }
 }
+
+/* Without no_new_privs, a program of root would get the capabilities back. */
+int process_demote_thread(struct error *error)
+{
+    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct none[_LINUX_CAPABILITY_U32S_3] = {0};
+    struct scheduling before = {0};
+
+    if (syscall(SYS_sched_getattr, 0, &before, sizeof before, 0) == 0) {
+        struct scheduling usual = {
+            .size = sizeof usual, .policy = SCHED_OTHER, .nice = before.nice > 0 ? before.nice : 0};
+
+        (void)syscall(SYS_sched_setattr, 0, &usual, 0);
+    }
+    if (prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) != 0 ||
+        syscall(SYS_capset, &header, none) != 0) {
+        return error_errno(error, ERROR_IO, errno, "Failed dropping capabilities");
+    }
+    return ERROR_NONE;
+}

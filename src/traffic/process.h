@@ -13,4 +13,8 @@ MUST_CHECK int process_drop_privileges(const char *socket, struct error *error);
  * larger share of the processors. It is a hint, which Linux ignores before 6.12. */
 void process_shorten_time_slice(void);
 
+/* Leaves the calling thread, and the processes that it starts, no capability and no precedence over other
+ * programs. The other threads keep theirs. ERROR_IO. */
+MUST_CHECK int process_demote_thread(struct error *error);
+
 #endif

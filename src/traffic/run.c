@@ -1,11 +1,13 @@
 #include "traffic/run.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/stop_limit.h"
 #include "traffic/inquiries.h"
 #include "traffic/kernel/floods.h"
 #include "traffic/kernel/near_targets.h"
 #include "traffic/metrics.h"
+#include "traffic/notifier.h"
 #include "traffic/sharing/partners.h"
 
 #include <signal.h>
@@ -30,6 +32,7 @@ struct run {
     struct floods *floods;
     struct metrics metrics;
     struct near_targets near_targets;
+    struct notifier notifier;
     struct error *error;
     int result;
 };
@@ -40,6 +43,10 @@ static void on_prepare(uv_prepare_t *prepare)
 
     partners_advance(&run->partners);
     run->result = session_advance(&run->session, run->error);
+    if (run->result == ERROR_NONE) {
+        run->result = notifier_advance(&run->notifier, run->sites.states.counts[SITE_IN_DOUBT] > 0,
+                                       clock_monotonic_us(), run->error);
+    }
     if (run->result != ERROR_NONE || session_has_stopped(&run->session)) {
         uv_stop(&run->loop);
     }
@@ -120,6 +127,26 @@ static int start(struct run *run, const char *socket, int metrics_fd, struct err
     return rv;
 }
 
+static void on_has(void *data, const struct ip *address, bool has)
+{
+    notifier_note(data, address, has);
+}
+
+static void start_notifier(struct run *run, const struct traffic_options *options)
+{
+    struct sites *sites = &run->sites;
+
+    notifier_init(&run->notifier, (struct notifier_options){.path = options->notify,
+                                                            .repeat_s = options->notify_repeat_s,
+                                                            .limit_ms = NOTIFIER_LIMIT_MS});
+    sites->states.on_has = on_has;
+    sites->states.data = &run->notifier;
+    for (struct site *site = sites_next(sites, NULL); site != NULL;
+         site = sites_next(sites, site)) {
+        notifier_note(&run->notifier, &site->address, site->state >= SITE_HOLDER);
+    }
+}
+
 /* The daemon is ready without lbstated, because it serves the adopted addresses. */
 static void serve(struct run *run)
 {
@@ -158,9 +185,10 @@ static void finish(struct run *run)
     partners_free(&run->partners);
     counters_close(&run->counters);
     uv_loop_close(&run->loop);
+    notifier_close(&run->notifier); /* Last, so that its program delays nothing else. */
 }
 
-int traffic_run(const char *socket, int metrics_fd, struct error *error)
+int traffic_run(const struct traffic_options *options, int metrics_fd, struct error *error)
 {
     struct run run = {.error = error};
     int rv = uv_loop_init(&run.loop);
@@ -174,8 +202,9 @@ int traffic_run(const char *socket, int metrics_fd, struct error *error)
     counters_init(&run.counters, &run.loop);
     uv_prepare_init(&run.loop, &run.prepare);
     uv_timer_init(&run.loop, &run.watchdog);
-    run.result = start(&run, socket, metrics_fd, error);
+    run.result = start(&run, options->socket, metrics_fd, error);
     if (run.result == ERROR_NONE) {
+        start_notifier(&run, options);
         serve(&run);
     }
     finish(&run);

@@ -2,11 +2,12 @@
 #ifndef LBSTATE_TRAFFIC_RUN_H
 #define LBSTATE_TRAFFIC_RUN_H
 
-#include "base/error.h"
+#include "traffic/options.h"
 
 /* Serves until SIGTERM or SIGINT, or until it has handed its addresses over after SIGUSR1. The rules stay in the kernel, also after an error, so the next
  * start loses nothing. Owns METRICS_FD, a listening socket or -1. ERROR_FORBIDDEN: a capability is
  * missing. ERROR_INVALID, ERROR_IO, ERROR_NO_MEMORY. */
-MUST_CHECK int traffic_run(const char *socket, int metrics_fd, struct error *error);
+MUST_CHECK int traffic_run(const struct traffic_options *options, int metrics_fd,
+                           struct error *error);
 
 #endif

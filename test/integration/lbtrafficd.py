@@ -136,6 +136,8 @@ def test_refusals(host, program):
             (["word"], "Unexpected argument"), (["--socket", "x" * 108], "1 to 107 bytes"),
             (["--log-level=loud"], "--log-level must"), (["--log-target=x"], "--log-target must"),
             (["--log-format=x"], "--log-format must"), (["--metrics-address=80"], "HOST:PORT"),
+            (["--notify=program"], "absolute path"), (["--notify-repeat=1"], "needs --notify"),
+            *((["--notify=/p", f"--notify-repeat={n}"], "1 to 3600") for n in (0, 3601, "1s", "")),
             (["--check", "--cleanup"], "Only one of")]:
         result = host.attempt(*program, *arguments)
         assert result.returncode == 2 and text in result.stderr, result

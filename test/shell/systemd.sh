@@ -41,6 +41,15 @@ if systemd-analyze verify --man=no "$work/lbtrafficd-shutdown.service" 2>&1 | gr
     exit 1
 fi
 
+holder=$work/lbtrafficd-holder@2001:db8::80.service
+sed -e "s|@pkglibexecdir@|$top/contrib/systemd|" -e "s|@sysconfdir@|/etc|" \
+    "$top/contrib/systemd/lbtrafficd-holder@.service.in" >"$holder"
+if systemd-analyze verify --man=no "$holder" 2>&1 | grep -F lbtrafficd; then
+    exit 1
+fi
+systemd-analyze security --offline=yes --threshold=30 --no-pager "$holder" >"$work/exposure"
+tail -n 1 "$work/exposure"
+
 # A machine that is renamed after the installation joins under its new name.
 if grep '^ProtectHostname=' "$work/lbstated.service"; then
     exit 1

@@ -233,6 +233,34 @@ static void test_renewals_pause_if_the_kernel_falls_silent_by_itself(void **stat
     assert_int_equal(world.vouch_s, 0);
 }
 
+static void note_has(void *data, const struct ip *address, bool has)
+{
+    (void)address;
+    *(bool *)data = has;
+}
+
+static void test_a_doubt_is_neither_a_gain_nor_a_loss(void **state)
+{
+    const struct ip address = world_ip(VIP);
+    static bool has;
+
+    (void)state;
+    sites.states.on_has = note_has;
+    sites.states.data = &has;
+    start_as(THEIRS, PLAIN);
+    world.is_in_doubt = true;
+    lose_holder("at once stand in " VIP " eth0\n");
+    assert_false(has);
+    world.is_in_doubt = false;
+    world.link.on_doubt(&sites, &address, false);
+    expect(ADD); /* A program that is told now can bind it. */
+    assert_true(has);
+    world.link.on_doubt(&sites, &address, true);
+    assert_true(has);
+    yield_to(2, NULL);
+    assert_false(has);
+}
+
 static void test_a_restart_keeps_it_even_if_the_service_fails(void **state)
 {
     (void)state;
@@ -364,6 +392,7 @@ int main(void)
         TEST(test_an_address_in_doubt_is_added_for_its_announcement),
         TEST(test_it_is_renewed_and_restored),
         TEST(test_renewals_pause_if_the_kernel_falls_silent_by_itself),
+        TEST(test_a_doubt_is_neither_a_gain_nor_a_loss),
         TEST(test_a_restart_keeps_it_even_if_the_service_fails),
         TEST(test_an_adopted_address_without_a_record_is_taken_off),
         TEST(test_a_refusal_of_the_kernel_is_tried_again),

@@ -319,6 +319,13 @@ static void add(struct floating *floating)
     }
 }
 
+void floats_on_gained(struct site *site)
+{
+    if (site->floating != NULL && !site->floating->is_added) {
+        site->sites->floats.has_changed = true;
+    }
+}
+
 void floats_on_announcing(struct site *site)
 {
     if (site->floating != NULL && site->floating->interface != 0 && !site->floating->is_added) {

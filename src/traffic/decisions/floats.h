@@ -74,8 +74,11 @@ bool floats_passes(const struct site *site);
  * is NULL unless the node should have it. Sets the finding of the topic `backends`. */
 void floats_update(struct site *site, const struct route *route);
 
-/* The node no longer answers for SITE. It may be any site, as for the next two functions. */
+/* The node no longer answers for SITE. It may be any site, as for the next three functions. */
 void floats_release(struct site *site);
+
+/* The node has the address of SITE beyond doubt. The next floats_settle() puts it on the interface. */
+void floats_on_gained(struct site *site);
 
 /* Neighbours are about to learn that this node has the address of SITE. */
 void floats_on_announcing(struct site *site);

@@ -106,4 +106,10 @@ void site_enter(struct site *site, enum site_state state, struct site_cause caus
         link_release(sites->link, &site->address);
         floats_release(site);
     }
+    if (state >= SITE_HOLDER) {
+        floats_on_gained(site);
+    }
+    if (state != SITE_IN_DOUBT && sites->states.on_has != NULL) {
+        sites->states.on_has(sites->states.data, &site->address, state >= SITE_HOLDER);
+    }
 }

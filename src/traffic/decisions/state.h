@@ -3,9 +3,11 @@
 #ifndef LBSTATE_TRAFFIC_STATE_H
 #define LBSTATE_TRAFFIC_STATE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
+struct ip;
 struct site;
 
 /* The order matters for site_is_wanted() and site_is_answered(). */
@@ -40,6 +42,11 @@ struct site_cause {
 /* Embedded in the sites, and zeroed at first. */
 struct site_states {
     size_t counts[SITE_STATES]; /* Read-only. The idle ones aren't counted. */
+
+    /* May be set. It is told whether the node has ADDRESS, at least after each change. A passage through
+     * SITE_IN_DOUBT changes nothing. */
+    void (*on_has)(void *data, const struct ip *address, bool has);
+    void *data;
 
     /* Private. */
     uint64_t log_period_us; /* The start of the time in which */

@@ -1,0 +1,215 @@
+"""The program of --notify on two nodes, and the recipe for a service on the holder alone."""
+import os
+import re
+import shlex
+import signal
+
+import pytest
+
+from fixture import TOP, await_text, blocks, running_site
+from holders import await_only, gather
+from lab import Failure, wait_for
+from recipe_files import apply, recipe
+from stalls import PAUSED_ENOUGH_S
+
+RECIPE = "A service on the holder alone"
+RECORD = 'echo "$@" >>"$0.calls"\n'
+KILLED = '"event":"stopping","error":"It took too long, and was killed"'
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(2))
+    site.write("POST", "networks", {"name": "lan", "type": "lan", "config": {
+        "ipv4.routes": "192.0.2.80/28,192.0.2.128/25"}})
+    site.lab.await_serving()
+    return site
+
+
+def install(path, text):
+    path.parent.mkdir(exist_ok=True)
+    path.write_text(text)
+    path.chmod(0o755)
+    return path
+
+
+def lines(path):
+    return path.read_text().splitlines() if path.exists() else []
+
+
+def start(node, *options):
+    """Returns when the daemon catches signals."""
+    def count():
+        return node.traffic.log.read_text().count('"message":"Serving"')
+
+    before = count()
+    node.traffic.start(*options)
+    wait_for("the start", lambda: count() > before)
+
+
+def restart(node, *options):
+    node.traffic.stop()
+    start(node, *options)
+
+
+class Program:
+    """It runs SCRIPT, and records its arguments."""
+
+    def __init__(self, node, name, script=""):
+        self.node = node
+        self.path = install(node.lab.folder / f"{node}-{name}", f"#!/bin/sh\n{script}{RECORD}")
+        self.option = f"--notify={self.path}"
+        restart(node, self.option)
+
+    def calls(self):
+        return [line.split() for line in lines(self.path.with_suffix(".calls"))]
+
+    def addresses(self):
+        """Returns what the calls add up to. Each must fit those before it."""
+        has = None
+        for event, *addresses in self.calls():
+            if event == "held":
+                has = set(addresses)
+            elif event == "gained":
+                assert addresses and has.isdisjoint(addresses), self.calls()
+                has |= set(addresses)
+            elif event == "lost":
+                assert addresses and has.issuperset(addresses), self.calls()
+                has -= set(addresses)
+            else:
+                assert event == "stopping"
+                has = None
+        return has
+
+
+def await_told(programs, addresses, among):
+    """Waits until one node AMONG those was told of ADDRESSES, and the other PROGRAMS of none."""
+    def attempt():
+        told = {program.node: program.addresses() for program in programs}
+        for node in among:
+            if told == {each: set(addresses) if each is node else set() for each in told}:
+                return node
+        raise Failure(str(told))
+    return wait_for(f"one of {among} to be told of {addresses}", attempt)
+
+
+def other(site, node):
+    return next(each for each in site.nodes if each is not node)
+
+
+def test_is_told_of_each_move(site):
+    def restart_holder():
+        holder = await_told(programs.values(), addresses, site.nodes)
+        program = programs[holder]
+        n = len(program.calls())
+        restart(holder, program.option)
+        wait_for("a list", lambda: any(call[0] == "held" for call in program.calls()[n:]))
+        calls = [(event, set(named)) for event, *named in program.calls()[n:]]
+        assert calls == [("stopping", set(addresses)), ("held", set(addresses))] or (
+            KILLED in holder.traffic.log.read_text()), calls
+        return holder
+
+    programs = {node: Program(node, "record") for node in site.nodes}
+    site.lab.await_serving()
+    balancer, floating = addresses = [site.create(site.backends), site.free_address()]
+    site.write("POST", "networks/lan/addresses",
+               {"listen_address": floating, "config": {"traffic.with": balancer}})
+    await_told(programs.values(), addresses, site.nodes)
+    first = site.unless_moved(restart_holder, PAUSED_ENOUGH_S)
+    second = other(site, first)
+
+    print("Without a majority, a frozen holder is replaced. It learns that when it wakes.")
+    for node in site.nodes:
+        node.store.stop(signal.SIGKILL)
+    first.traffic.send(signal.SIGSTOP)
+    await_told([programs[second]], addresses, [second])
+    first.traffic.send(signal.SIGCONT)
+    await_told(programs.values(), addresses, site.nodes)
+
+    for node in site.nodes:
+        node.store.start()
+    site.lab.await_serving()
+    site.delete_all()
+    await_told(programs.values(), [], site.nodes)
+
+
+def test_inherits_nothing(site):
+    program = Program(site.node, "look", """[ "$1" = held ] || exit 0
+        { readlink /proc/$$/fd/*; cat /proc/$$/status /proc/$$/environ; } | cat >"$0.seen"
+        """)
+    wait_for("a call", program.calls)
+    seen = program.path.with_suffix(".seen").read_text()
+    for field in ("CapInh", "CapPrm", "CapEff", "CapAmb", "SigBlk"):
+        assert re.search(rf"^{field}:\s0+$", seen, re.MULTILINE), seen
+    assert not int(re.search(r"SigIgn:\s(.*)", seen)[1], 16) & 1 << signal.SIGPIPE - 1
+    assert "socket:" not in seen and "anon_inode:" not in seen, seen
+    assert re.fullmatch(r"PATH=[^\0]*\0", seen.split("\n")[-1]), seen
+
+
+def test_delays_nothing_if_it_hangs(site):
+    first, second = site.nodes
+    address = site.serve(site.backends)
+    gather(site, [address], first)
+    Program(second, "hang", "exec sleep 200\n")
+    site.lab.await_serving()
+    first.traffic.stop(signal.SIGKILL)
+    await_only(site, [address], [second])
+    start(first)
+    n = second.traffic.log.read_text().count(KILLED)
+    restart(second)
+    log = second.traffic.log.read_text()
+    assert log.count(KILLED) == n + 1 or "and doesn't end" in log
+
+
+class Follower:
+    """lbtrafficd-holder@ADDRESS.service, with a systemctl that only records its arguments."""
+
+    def __init__(self, node, address, units):
+        folder = node.lab.folder / f"{node}-run"
+        self.systemctl = install(folder / "systemctl", f"#!/bin/sh\n{RECORD}")
+        self.units = units
+        (folder / address).mkdir()
+        self.program = install(folder / "tell-holder", (
+            TOP / "contrib/systemd/tell-holder").read_text().replace(
+                "/run/lbtrafficd-holder", str(folder)))
+        unit = (TOP / "contrib/systemd/lbtrafficd-holder@.service.in").read_text()
+        node.spawn("follower", "env", f"PATH={folder}:{os.environ['PATH']}",
+                   f"RUNTIME_DIRECTORY={folder / address}", TOP / "contrib/systemd/follow-holder",
+                   re.search("SILENCE_S=(.*)", unit)[1], units)
+
+    def runs(self):
+        return lines(self.systemctl.with_suffix(".calls"))[-1:] == [
+            f"--no-block start -- {self.units}"]
+
+
+def test_service_on_the_holder_alone(site):
+    def await_running(among):
+        def attempt():
+            running = [node for node in site.nodes if followers[node].runs()]
+            if len(running) != 1 or running[0] not in among:
+                raise Failure(str(running))
+            return running[0]
+        return wait_for(f"only one of {among} to run the service", attempt)
+
+    commands = "\n".join(blocks("doc/recipes.md", RECIPE)[1])
+    address = apply(site, recipe(RECIPE))
+    units = re.search(f"UNITS=(.*)' >/etc/lbstate/holder/{address}\n", commands)[1]
+    assert f"enable --now lbtrafficd-holder@{address}" in commands
+    followers = {node: Follower(node, address, units) for node in site.nodes}
+    for node, follower in followers.items():
+        restart(node, *shlex.split(re.search('LBTRAFFICD_OPTIONS="(.*)"', commands)[1].replace(
+            "/usr/libexec/lbstate/tell-holder", str(follower.program))))
+    site.lab.await_serving()
+    first = await_running(site.nodes)
+
+    first.traffic.send(signal.SIGSTOP)
+    await_text("the log", first.log("follower").read_text, "has been silent for 3 s: stop")
+    await_running([other(site, first)])
+    first.traffic.send(signal.SIGCONT)
+    site.lab.await_serving()
+    last = await_running(site.nodes)
+    last.traffic.stop(signal.SIGKILL)
+    await_running([other(site, last)])
+    start(last)
+    site.delete_all()
+    wait_for("no service", lambda: not any(each.runs() for each in followers.values()))
