@@ -179,7 +179,7 @@ def test_evacuated_node_stands_in_and_hands_back(site):
     holder.pull_cable()
     await_only(site, addresses, [other])
     holder.plug_in()
-    wait_for("the holder to have it again", lambda: await_only(site, addresses, site.nodes) is holder)
+    wait_for("the hand-back", lambda: await_only(site, addresses, site.nodes) is holder)
     wait_for("the return", lambda: [holder.lbctl("cluster", "restore", other.name)])
 
 

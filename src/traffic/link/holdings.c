@@ -33,12 +33,18 @@ static bool is_lonely(const struct holdings *holdings, const struct held *held)
     return segments_is_lonely(holdings->segments, held->place.interface->index);
 }
 
+/* True: the claim of HELD has the lower weight of a lonely node. */
+static bool is_weak(const struct holdings *holdings, const struct held *held)
+{
+    return holdings->is_anonymous || is_lonely(holdings, held);
+}
+
 static bool send_frame(struct holdings *holdings, const struct held *held, struct frame frame)
 {
     frame.is_router = held->place.interface->forwards_ipv6;
     if (frame.is_private) {
         frame.weight = claims_weigh(claims_of(holdings, held), &held->claim,
-                                    is_lonely(holdings, held), holdings->now_us);
+                                    is_weak(holdings, held), holdings->now_us);
     }
     return holdings->outlet.send(holdings->outlet.data, held->place.interface, &frame, false);
 }
@@ -239,7 +245,7 @@ bool holdings_hear(struct holdings *holdings, const struct received_frame *recei
         (is_announcement && is_from_daemon(held, sender))) {
         const struct contest contest = {
             .own = held->place.interface->mac,
-            .is_lonely = is_lonely(holdings, held),
+            .is_lonely = is_weak(holdings, held),
             .tells_weight = sender >= SENDER_PRIVATE,
             .is_deaf = segments_is_deaf(holdings->segments, received->interface, &frame->sender)};
 

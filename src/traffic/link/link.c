@@ -739,6 +739,7 @@ void link_set_speaker(struct link *link, const struct speaker *speaker)
     bool begins_stop = speaker->is_stopping && !link->speaker.is_stopping;
 
     link->speaker = *speaker;
+    link->holdings.is_anonymous = speaker->member_id == 0;
     if (begins_stop) {
         segments_call_all(&link->segments, &link->holdings.outlet);
     }

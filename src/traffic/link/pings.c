@@ -278,9 +278,11 @@ static void ask_publicly(struct pinged *pinged, const struct outlet *outlet)
     bool is_due =
         silent_ms >= pinged->next_public_ms &&
         (pinged->way == WAY_UNKNOWN ? pinged->daemon.awaited_ms > 0 : silent_ms >= PUBLIC_AFTER_MS);
+    /* Silence counts only after the first one, and a dead link can use up the pace for ever. */
+    bool is_paced = !is_usual && (pinged->was_asked_publicly || pinged->way != WAY_UNKNOWN);
 
     if ((is_usual || is_due) && !(pinged->is_floating && pinged->way == WAY_PRIVATE) &&
-        send_ping(pinged, place_make_frame(&pinged->place, FRAME_PING), !is_usual, outlet)) {
+        send_ping(pinged, place_make_frame(&pinged->place, FRAME_PING), is_paced, outlet)) {
         pinged->was_asked_publicly = true;
         pinged->next_public_ms =
             silent_ms + (pinged->way == WAY_UNKNOWN && silent_ms < PUBLIC_GAP_MS ? PUBLIC_AFTER_MS
