@@ -94,7 +94,9 @@ int process_demote_thread(struct error *error)
 
         (void)syscall(SYS_sched_setattr, 0, &usual, 0);
     }
-    if (prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) != 0 ||
+    /* The kernel judges access to /proc/PID/mem by thread, and this one shares the others' memory. */
+    if (prctl(PR_SET_DUMPABLE, 0L, 0L, 0L, 0L) != 0 ||
+        prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) != 0 ||
         syscall(SYS_capset, &header, none) != 0) {
         return error_errno(error, ERROR_IO, errno, "Failed dropping capabilities");
     }

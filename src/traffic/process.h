@@ -14,7 +14,7 @@ MUST_CHECK int process_drop_privileges(const char *socket, struct error *error);
 void process_shorten_time_slice(void);
 
 /* Leaves the calling thread, and the processes that it starts, no capability and no precedence over other
- * programs. The other threads keep theirs. ERROR_IO. */
+ * programs. The other threads keep theirs, so the process can no longer be traced, and dumps no core. ERROR_IO. */
 MUST_CHECK int process_demote_thread(struct error *error);
 
 #endif

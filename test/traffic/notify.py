@@ -135,6 +135,7 @@ def test_is_told_of_each_move(site):
 
 def test_inherits_nothing(site):
     program = Program(site.node, "look", """[ "$1" = held ] || exit 0
+        for each in /proc/$PPID/task/*/mem; do (: <"$each") 2>/dev/null && : >"$0.opened"; done
         { readlink /proc/$$/fd/*; cat /proc/$$/status /proc/$$/environ; } | cat >"$0.seen"
         """)
     wait_for("a call", program.calls)
@@ -142,6 +143,7 @@ def test_inherits_nothing(site):
     for field in ("CapInh", "CapPrm", "CapEff", "CapAmb", "SigBlk"):
         assert re.search(rf"^{field}:\s0+$", seen, re.MULTILINE), seen
     assert not int(re.search(r"SigIgn:\s(.*)", seen)[1], 16) & 1 << signal.SIGPIPE - 1
+    assert not program.path.with_suffix(".opened").exists(), "it can read the daemon's memory"
     assert "socket:" not in seen and "anon_inode:" not in seen, seen
     assert re.fullmatch(r"PATH=[^\0]*\0", seen.split("\n")[-1]), seen
 
