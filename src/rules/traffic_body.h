@@ -22,9 +22,10 @@ struct lease {
     struct ip *offer_exceptions;    /* The same. */
     struct ip_subnet *unannounced;  /* The offer routes that have a fault. */
     size_t n_unannounced;
-    /* Of the records that the lease is about. It isn't in the body, because 0.3.0 refuses unknown members.
-     * 0: the sender hasn't said it. */
-    int64_t revision;
+
+    /* From the query, because 0.3.0 refuses unknown members of the body. 0: the sender hasn't said it. */
+    int64_t revision;    /* Of the records that the lease is about. */
+    int64_t patience_ms; /* What their highest traffic.failover_ms has above the default. */
 };
 
 struct health_report {

@@ -6,7 +6,6 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <sys/param.h>
 #include <sys/socket.h>
@@ -146,12 +145,8 @@ int caller_send(struct caller *caller, struct error *error)
     peer_request_init(request);
     request->data = caller;
     request->method = caller->options.method;
-    request->target = caller->options.path;
-    if (caller->revision != 0) {
-        snprintf(caller->target, sizeof caller->target, "%s?revision=%" PRId64,
-                 caller->options.path, caller->revision);
-        request->target = caller->target;
-    }
+    snprintf(caller->target, sizeof caller->target, "%s%s", caller->options.path, caller->query);
+    request->target = caller->target;
     request->headers = caller->headers;
     request->n_headers = sizeof caller->headers / sizeof caller->headers[0];
     request->body = caller->body.data;

@@ -25,7 +25,7 @@ struct caller_options {
 struct caller {
     /* The owner writes these while the caller isn't busy. */
     struct buffer body;
-    int64_t revision; /* Unless it is 0, the query names it. */
+    char query[64]; /* With its question mark, or "". */
 
     /* Read-only. */
     bool is_busy;
@@ -38,7 +38,7 @@ struct caller {
     struct peer_request request;
     struct peer_header headers[2];
     char timeout[16];
-    char target[64];
+    char target[128];
     uint64_t failing_since_us; /* 0: the last request has succeeded. */
     bool has_logged;
     bool is_slow; /* Until a response takes less than half of the usual time limit. */

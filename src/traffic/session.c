@@ -5,6 +5,8 @@
 #include "rules/failover.h"
 #include "traffic/reports.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <sys/param.h>
 
 /* Short, so that a new leader gets a fresh lease instead of one that has waited for the old one. */
@@ -192,7 +194,9 @@ static int renew_lease(struct session *session, uint64_t now_us, struct error *e
     /* The moment at which a holder has been silent for long enough is news, too. */
     left_ms = reports_write_lease(session->sites, phase_of(session), &session->lease.body);
     session->lease_due_us = after_ms(now_us, MIN(left_ms + 1, LEASE_INTERVAL_MS));
-    session->lease.revision = session->sites->catalog.revision;
+    snprintf(session->lease.query, sizeof session->lease.query,
+             "?revision=%" PRId64 "&patience_ms=%u", session->sites->catalog.revision,
+             session->sites->witness.patience_ms);
     return caller_send(&session->lease, error);
 }
 

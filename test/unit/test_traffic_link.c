@@ -214,7 +214,9 @@ static uint64_t silence_ms(const struct node *node, uint64_t member_id)
 
 static bool neighbour_has(const char *text)
 {
-    return wire_holds(&lan, "[ $(ip neighbour | grep -cE '^(" IPV4 "|" IPV6 ") .*%s') = 2 ]", text);
+    return wire_holds(
+        &lan, "[ $(ip neighbour | sed 's/ router//' | grep -cE '^(" IPV4 "|" IPV6 ") .*%s') = 2 ]",
+        text);
 }
 
 static bool neighbour_finds(const char *mac)
@@ -280,6 +282,7 @@ static void answers_a_real_neighbour(void **state)
     wire_do(&lan, "ip link set br0 type bridge mcast_query_response_interval 1 mcast_querier 1");
     hold(&a, false);
     WIRE_WAIT(neighbour_finds(MAC_A " REACHABLE"));
+    assert_true(wire_holds(&lan, "ip neighbour show " IPV6 " | grep -q router"));
     WIRE_WAIT(wire_holds(&lan, "bridge mdb | grep -q 'port pa grp ff02::1:ff00:80 '"));
     wire_do(&a.machine, "! ip address | grep -qE '" IPV4 "|" IPV6 "'");
 
@@ -367,6 +370,7 @@ static void follows_its_interface(void **state)
     plug_in(&a);
     make_neighbour_forget();
     WIRE_WAIT(neighbour_finds(MAC_A " REACHABLE"));
+    assert_true(wire_holds(&lan, "ip neighbour show " IPV6 " | grep -q router"));
 
     wire_do(&a.machine, "ip address flush eth0; ip link add br1 address 02:00:00:00:01:0a type "
                         "bridge; ip link set eth0 master br1");

@@ -70,16 +70,14 @@ static void write_verdicts(const struct leases *leases, int64_t member_id, struc
     json_write_array_end(w);
 }
 
-/* A watch that still has the records of another history may name a revision above NEWEST. 0: the query
- * has no usable one. */
-static int64_t read_revision(const struct api_call *call, int64_t newest)
+/* Returns the number that the query has for KEY. 0: it has none from 1 to MAX. */
+static int64_t read_number(const struct api_call *call, const char *key, int64_t max)
 {
-    const char *text = http_query_get(call->http, "revision");
-    int64_t revision;
+    const char *text = http_query_get(call->http, key);
+    int64_t number;
 
-    return text != NULL && config_parse_int(text, &revision) && revision > 0 && revision <= newest
-               ? revision
-               : 0;
+    return text != NULL && config_parse_int(text, &number) && number > 0 && number <= max ? number
+                                                                                          : 0;
 }
 
 /* Runs on the confirmed leader. It reads the body into memory that outlives the call. */
@@ -102,7 +100,9 @@ static void finish_lease(struct api_call *call, struct store_request *done)
         response_error(call, &error);
         return;
     }
-    lease.revision = read_revision(call, done->revision);
+    /* A watch that still has the records of another history may name a higher revision. */
+    lease.revision = read_number(call, "revision", done->revision);
+    lease.patience_ms = read_number(call, "patience_ms", FAILOVER_MAX_MS - FAILOVER_SILENT_MS);
     assigner_renew(call->api, member->id, &lease, &arena);
     response_begin(&response);
     json_write_object_begin(&response.json);

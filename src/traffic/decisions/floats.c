@@ -44,14 +44,14 @@ static struct floating *next(const struct floats *floats, const struct floating 
     return link == &floats->all ? NULL : queue_object(link, struct floating, link);
 }
 
-static unsigned get_answer_s(const struct sites *sites)
+static unsigned get_answer_s(const struct floating *floating)
 {
-    return ANSWER_S + (sites->witness.patience_ms + 999) / 1000;
+    return ANSWER_S + (floating->patience_ms + 999) / 1000;
 }
 
-static unsigned get_lifetime_s(const struct sites *sites)
+static unsigned get_lifetime_s(const struct floating *floating)
 {
-    return LIFETIME_S + sites->witness.patience_ms / 1000;
+    return LIFETIME_S + floating->patience_ms / 1000;
 }
 
 /* The rules must not silence an administrator's address that replaces the floating one. */
@@ -206,6 +206,7 @@ int floats_follow(struct site *site, const struct catalog_record *record, const 
     if (floating == NULL) {
         return error_no_memory(error);
     }
+    floating->patience_ms = MAX(record->failover_ms, FAILOVER_SILENT_MS) - FAILOVER_SILENT_MS;
     /* Without backends, the node may know no other machine by which to tell a dead port. */
     if (interface != NULL) {
         survey_expect_gateway(site->sites->survey, site->address.family,
@@ -306,7 +307,7 @@ static void add(struct floating *floating)
 {
     const struct placed_address address = {floating->site->address, floating->interface};
     struct error error;
-    int rv = addresses_add(&address, get_answer_s(floating->site->sites), &error);
+    int rv = addresses_add(&address, get_answer_s(floating), &error);
 
     floating->is_added = rv == ERROR_NONE;
     floating->is_vouched = false;
@@ -355,7 +356,7 @@ static int keep(struct floating *floating, enum upkeep upkeep, struct error *err
 {
     const struct sites *sites = floating->site->sites;
     const struct placed_address address = {floating->site->address, floating->interface};
-    unsigned lifetime_s = get_answer_s(sites);
+    unsigned lifetime_s = get_answer_s(floating);
     bool was_vouched = floating->is_vouched;
     int rv;
 
@@ -364,12 +365,12 @@ static int keep(struct floating *floating, enum upkeep upkeep, struct error *err
     }
     floating->is_vouched = upkeep != UPKEEP_PARTING &&
                            !link_is_in_doubt(sites->link, &address.ip) &&
-                           forwarding_vouch(sites->forwarding, &address.ip, get_answer_s(sites));
+                           forwarding_vouch(sites->forwarding, &address.ip, get_answer_s(floating));
     if (floating->is_vouched && was_vouched && upkeep == UPKEEP_TURN) {
         return ERROR_NONE;
     }
     if (floating->is_vouched) {
-        lifetime_s = get_lifetime_s(sites);
+        lifetime_s = get_lifetime_s(floating);
     } else if (upkeep == UPKEEP_PARTING && sites->is_stopping) {
         lifetime_s = MAX(FAILOVER_STOPPING_MS / 1000, lifetime_s);
     }

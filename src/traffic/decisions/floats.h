@@ -27,6 +27,7 @@ struct floating {
     bool is_vouched; /* It has the long lifetime, which relies on the kernel's silence. */
     int offers_on;   /* The interface on which it may be offered; 0: none. */
     uint64_t offered_us;
+    unsigned patience_ms; /* What its traffic.failover_ms has above the default. */
     bool passes;
     uint64_t grace_end_us; /* Until then it still takes the address. 0: it has no such time. */
     uint64_t retry_us;     /* Until then the kernel's refusal stands. 0: there is none. */

@@ -221,14 +221,15 @@ static size_t gather_heard(const struct witness *witness, const struct link *lin
     return n;
 }
 
-/* Lowers *LEFT_MS to the time until SILENT_MS reaches FAILOVER_SILENT_MS. */
+/* Lowers *LEFT_MS to the time until SILENT_MS makes its holder lost. */
 static void write_silence(struct json_writer *w, const char *key, uint64_t silent_ms,
                           unsigned patience_ms, uint64_t *left_ms)
 {
-    silent_ms -= MIN(silent_ms, patience_ms);
+    uint64_t limit_ms = FAILOVER_SILENT_MS + patience_ms;
+
     json_write_integer_member(w, key, (int64_t)silent_ms);
-    if (silent_ms < FAILOVER_SILENT_MS) {
-        *left_ms = MIN(*left_ms, FAILOVER_SILENT_MS - silent_ms);
+    if (silent_ms < limit_ms) {
+        *left_ms = MIN(*left_ms, limit_ms - silent_ms);
     }
 }
 
@@ -250,9 +251,7 @@ static uint64_t write_heard(const struct witness *witness, const struct link *li
             write_silence(w, "kernel_silent_ms", silence->kernel_ms, witness->patience_ms,
                           &left_ms);
         }
-        /* The leader mustn't take the last word of a silent holder for a recent one. */
-        if (level >= 1 && silence->is_private &&
-            (witness->patience_ms == 0 || silence->daemon_ms < FAILOVER_SILENT_MS)) {
+        if (level >= 1 && silence->is_private) {
             json_write_integer_member(w, "failing", silence->speaker.is_failing);
         }
         json_write_object_end(w);

@@ -11,8 +11,7 @@
 struct witness {
     struct witness_group *groups; /* Read-only. NULL: none. */
 
-    /* Set by the owner: see catalog_get_patience_ms(). Leases report so much less silence, because the
-     * leader judges a member by one time for all networks. */
+    /* Set by the owner: see catalog_get_patience_ms(). The leader waits so much longer for a silent holder. */
     unsigned patience_ms;
 
     bool has_changed; /* Private. */

@@ -240,6 +240,20 @@ static void apply(void)
     }
 }
 
+/* Otherwise no daemon notices a cut between the switches. */
+static bool has_daemons_at_both_switches(unsigned link)
+{
+    bool has[2] = {false, false};
+
+    FOR_NODES(node) {
+        const struct port *port = wire_port(node, link);
+
+        has[port->at_switch] |= process_is_awake(&node->lbtrafficd) && !port->is_unplugged &&
+                                !port->drops_received && !port->drops_sent;
+    }
+    return has[0] && has[1];
+}
+
 /* N_FAULTS is 1 when FAULT begins, and -1 when it ends. */
 static void note(const struct fault *fault, int n_faults)
 {
@@ -252,8 +266,10 @@ static void note(const struct fault *fault, int n_faults)
           : fault->link == 0 ? "; eth0"
                              : "; eth1");
     rules_note_change();
-    if (fault->kind >= SPLIT && fault->kind <= FRAMES_REPEATED) {
-        rules_note_bad_frames();
+    if ((fault->kind >= FRAMES_LOST && fault->kind <= FRAMES_REPEATED) ||
+        (fault->kind >= SPLIT && fault->kind < FRAMES_LOST &&
+         !has_daemons_at_both_switches(fault->link))) {
+        rules_note_bad_frames(fault->link);
     }
     FOR_NODES(node) {
         if (!fault->is_harmless && fault->kind < FIRST_BACKEND_DOWN &&
@@ -266,10 +282,17 @@ static void note(const struct fault *fault, int n_faults)
 
 static void begin(struct fault fault)
 {
+    bool is_first = fault.end_ms == NEVER && rules_are_calm();
+
     if (n_active < ACTIVE_MAX && find(fault.kind, fault.node, fault.link) == NULL) {
         world_count(fault.is_harmless ? "harmless restarts and stalls" : kinds[fault.kind].name);
         active[n_active++] = fault;
         note(&fault, 1);
+        if (is_first &&
+            (fault.kind == POWER_OFF || fault.kind == STALL || fault.kind == UNPLUGGED ||
+             fault.kind == TRAFFIC_KILLED || fault.kind == TRAFFIC_FROZEN)) {
+            rules_expect_quick_failover();
+        }
     }
 }
 
@@ -324,16 +347,24 @@ void faults_begin_one(void)
     begin(fault);
 }
 
+static unsigned get_harmless_stall_ms(void)
+{
+    unsigned failover_ms = world.failover_ms;
+
+    FOR_ADDRESSES(address) {
+        failover_ms = MIN(failover_ms, world_failover_ms(address->network));
+    }
+    return failover_ms - MIN(failover_ms / 2, 400);
+}
+
 void faults_begin_harmless(void)
 {
     struct fault fault = {.kind = (enum kind)RANDOM_OF(TRAFFIC_STOPPED, STORE_KILLED, STALL),
                           .is_harmless = true};
 
     fault.node = choose_node();
-    fault.end_ms =
-        world.now_ms + 1 +
-        random_below(fault.kind == STALL ? world.failover_ms - MIN(world.failover_ms / 2, 400)
-                                         : RESTART_MS_MAX);
+    fault.end_ms = world.now_ms + 1 +
+                   random_below(fault.kind == STALL ? get_harmless_stall_ms() : RESTART_MS_MAX);
     if (rules_are_calm()) {
         begin(fault);
     }

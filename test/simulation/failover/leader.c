@@ -12,6 +12,7 @@
 #include "test/simulation/failover/store.h"
 
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
 static struct lbstated {
@@ -101,7 +102,12 @@ static json_t *judge_links(const struct leases *leases, int64_t member_id)
     return links;
 }
 
-json_t *leader_take_lease(const struct node *sender, const struct buffer *body, int64_t revision)
+static int64_t read_number(const char *query, const char *key)
+{
+    return strtoll(strstr(query, key) + strlen(key), NULL, 10);
+}
+
+json_t *leader_take_lease(const struct node *sender, const struct buffer *body, const char *query)
 {
     struct process *caller = running;
     struct arena arena = {0};
@@ -111,7 +117,8 @@ json_t *leader_take_lease(const struct node *sender, const struct buffer *body, 
 
     running = &store.leader->lbstated;
     must(traffic_body_lease(body->data, body->size, &arena, &lease, &error), &error);
-    lease.revision = revision;
+    lease.revision = read_number(query, "revision=");
+    lease.patience_ms = read_number(query, "patience_ms=");
     assigner_renew(&own()->api, sender->id, &lease, &arena);
     links = judge_links(assigner_leases(&own()->api), sender->id);
     running = caller;

@@ -12,8 +12,9 @@
 
 /* From these times on, a rule must hold. A longer traffic.failover_ms adds to them. */
 #define ONE_HOLDER_MS          4000
-#define ONE_FLOATING_HOLDER_MS 6000
+#define ONE_FLOATING_HOLDER_MS 8000
 #define SERVED_MS              25000
+#define QUICK_MS               1500
 #define RECORDED_MS            20000
 
 /* Since the address has had this holder. */
@@ -28,7 +29,8 @@
 
 static struct judge {
     uint64_t changed_ms;
-    uint64_t bad_frames_ms;
+    bool expects_quick_failover;
+    uint64_t bad_frames_ms[LINKS_MAX];
     int n_faults[NODES_MAX];
     uint64_t excused_until_ms[NODES_MAX];
     bool holds; /* No rule is broken in the current check. */
@@ -53,11 +55,18 @@ void rules_reset(void)
 void rules_note_change(void)
 {
     judge.changed_ms = world.now_ms;
+    judge.expects_quick_failover = false;
 }
 
-void rules_note_bad_frames(void)
+void rules_note_bad_frames(unsigned link)
 {
-    judge.bad_frames_ms = world.now_ms;
+    judge.bad_frames_ms[link] = world.now_ms;
+}
+
+void rules_expect_quick_failover(void)
+{
+    judge.expects_quick_failover = true;
+    world_count("plain faults in a calm cluster");
 }
 
 static uint64_t extra_ms(void)
@@ -188,7 +197,7 @@ static void check_known(const struct address *address, unsigned host_index)
         judge.addresses[address->index].answerer[host_index] = answerer;
         *since_ms = world.now_ms;
     }
-    may_be_lost = world.now_ms < judge.bad_frames_ms + KNOWN_AFTER_LOSS_MS;
+    may_be_lost = world.now_ms < judge.bad_frames_ms[address->link] + KNOWN_AFTER_LOSS_MS;
     if (answerer == NULL || !lbtrafficd_answers_for(answerer, address) ||
         (entry != NULL && attracts(entry, address) && is_reached(entry, host))) {
         *known_ms = world.now_ms;
@@ -355,6 +364,14 @@ static const char *find_refusal(const struct node *node, const struct address *a
     return NULL;
 }
 
+/* HOLDER answers the router, or is NULL. Each further node may add its turn. */
+static uint64_t get_served_ms(const struct address *address, const struct node *holder)
+{
+    return judge.expects_quick_failover && holder == NULL && address->network != NETWORK_BGP
+               ? QUICK_MS + FAILOVER_TURN_MS * (uint64_t)(world.n_nodes - 2)
+               : SERVED_MS;
+}
+
 static void check_served(const struct address *address)
 {
     const struct node *holder = find_answerer(&wires[address->link].hosts[0], address);
@@ -372,7 +389,7 @@ static void check_served(const struct address *address)
         }
         refusal = find_refusal(node, address, holder);
         if (refusal == NULL) {
-            if (is_overdue(judge.changed_ms, SERVED_MS) &&
+            if (is_overdue(judge.changed_ms, get_served_ms(address, holder)) &&
                 world.now_ms > *served_ms + HAND_OVER_MS) {
                 world_fail("not served: %s could serve %s, but %s%s", node->name, address->text,
                            holder == NULL ? "no node answers" : "its clients fail at ",

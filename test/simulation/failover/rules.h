@@ -9,8 +9,11 @@ void rules_reset(void);
 /* A fault has begun or ended, or an order was given. The times of the rules count from now. */
 void rules_note_change(void);
 
-/* Announcements may have been lost or late until now, and no node could notice it. */
-void rules_note_bad_frames(void);
+/* Announcements may have been lost or late on LINK until now, and no node could notice it. */
+void rules_note_bad_frames(unsigned link);
+
+/* The last change is a plain fault of one node in a calm cluster. */
+void rules_expect_quick_failover(void);
 
 /* NODE has N more faults, or fewer. Its addresses may move while it has one, and for some time after. */
 void rules_count_faults(const struct node *node, int n);

@@ -77,7 +77,7 @@ static void write_networks(struct buffer *out, int64_t revision)
                           "{\"type\":\"lan\",\"config\":{\"ipv4.routes\":\"%s/28\",\"ipv6.routes\":"
                           "\"%s/124\",\"" FAILOVER_KEY "\":\"%u\"%s}}}\n",
                           format(i, 4, HOST_LISTEN, texts[0]), format(i, 6, HOST_LISTEN, texts[1]),
-                          world.failover_ms,
+                          world_failover_ms(i),
                           i == NETWORK_BGP ? ",\"traffic.announce\":\"bgp\"" : "");
         }
     }

@@ -3,6 +3,7 @@
 #ifndef LBSTATE_TEST_FAILOVER_WORLD_H
 #define LBSTATE_TEST_FAILOVER_WORLD_H
 
+#include "rules/failover.h"
 #include "rules/ip.h"
 #include "test/simulation/failover/process.h"
 
@@ -58,7 +59,7 @@ struct world {
     unsigned n_addresses;
     bool has_two_switches;
     bool has_cluster_link; /* Otherwise the members talk over the first link. */
-    unsigned failover_ms;
+    unsigned failover_ms;  /* Of the first network. The others have the default. */
     bool has_failed;
 
     /* Of all runs. */
@@ -78,6 +79,11 @@ void world_reset(uint64_t seed);
 
 /* Returns the address with the last byte HOST in the subnet of NETWORK. FAMILY is 4 or 6. */
 struct ip world_ip(enum network_id network, int family, unsigned host);
+
+static inline unsigned world_failover_ms(enum network_id network)
+{
+    return network == NETWORK_FRONT ? world.failover_ms : FAILOVER_SILENT_MS;
+}
 
 /* NULL: there is none. */
 const struct address *world_find_address(const struct ip *ip);
