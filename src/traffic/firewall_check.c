@@ -1,6 +1,6 @@
 #include "traffic/firewall_check.h"
 
-#include "traffic/kernel/sysctl.h"
+#include "traffic/net/sysctl.h"
 #include "traffic/passage/firewall.h"
 
 #include <errno.h>
@@ -13,7 +13,7 @@
 #define INTERFACES_MAX 32
 
 struct candidates {
-    struct firewall_interface interfaces[INTERFACES_MAX];
+    struct hop_interface interfaces[INTERFACES_MAX];
     size_t n;
 };
 
@@ -53,7 +53,7 @@ static int find_candidates(struct candidates *candidates, struct error *error)
     for (const struct ifaddrs *i = list; i != NULL && candidates->n < INTERFACES_MAX;
          i = i->ifa_next) {
         const struct sockaddr_in6 *address = (const void *)i->ifa_addr;
-        struct firewall_interface interface = {0};
+        struct hop_interface interface = {0};
 
         if (address == NULL || (i->ifa_flags & IFF_LOOPBACK) != 0 || is_for_guests(i->ifa_name) ||
             (i->ifa_addr->sa_family != AF_INET &&

@@ -1,12 +1,12 @@
 /* The two functions of forwarding.h that work without the module: the check and the clean-up. */
-#include "traffic/bgp/showcase.h"
 #include "traffic/firewall_check.h"
-#include "traffic/kernel/addresses.h"
 #include "traffic/kernel/flows.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sets.h"
-#include "traffic/kernel/sysctl.h"
+#include "traffic/net/addresses.h"
+#include "traffic/net/showcase.h"
+#include "traffic/net/sysctl.h"
 
 #include <linux/capability.h>
 #include <sys/syscall.h>

@@ -3,9 +3,9 @@
 #ifndef LBSTATE_TRAFFIC_INQUIRIES_H
 #define LBSTATE_TRAFFIC_INQUIRIES_H
 
-#include "traffic/caller.h"
 #include "traffic/decisions/sites.h"
 #include "traffic/kernel/counters.h"
+#include "traffic/net/caller.h"
 #include "traffic/sharing/keeper.h"
 
 /* Private. */

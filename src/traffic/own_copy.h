@@ -4,9 +4,9 @@
 #ifndef LBSTATE_TRAFFIC_OWN_COPY_H
 #define LBSTATE_TRAFFIC_OWN_COPY_H
 
-#include "traffic/caller.h"
 #include "traffic/decisions/sites.h"
 #include "traffic/follower.h"
+#include "traffic/net/caller.h"
 
 struct own_copy {
     /* Private. */

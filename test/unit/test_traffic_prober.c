@@ -2,8 +2,8 @@
  * 198.20.0.0/16. */
 #include "test/unit/wire_fixture.h"
 #include "traffic/checks/probe_once.h"
-#include "traffic/checks/probe_target.h"
 #include "traffic/checks/prober.h"
+#include "traffic/net/probe_target.h"
 
 #include <fcntl.h>
 #include <openssl/ssl.h>

@@ -3,7 +3,7 @@
 #include "traffic/checks/prober.h"
 #include "traffic/decisions/survey.h"
 #include "traffic/link/link.h"
-#include "traffic/passage/hops.h"
+#include "traffic/net/hops.h"
 
 #include <netinet/in.h>
 #include <sys/eventfd.h>

@@ -6,9 +6,9 @@
 #include "traffic/bgp/offers.h"
 #include "traffic/checks/prober.h"
 #include "traffic/decisions/survey.h"
-#include "traffic/kernel/addresses.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/link/link.h"
+#include "traffic/net/addresses.h"
 
 #define WORLD_NODE_ADDRESS "192.0.2.11"
 

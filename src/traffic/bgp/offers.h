@@ -6,7 +6,7 @@
 #ifndef LBSTATE_TRAFFIC_OFFERS_H
 #define LBSTATE_TRAFFIC_OFFERS_H
 
-#include "traffic/bgp/showcase.h"
+#include "traffic/net/showcase.h"
 
 #include <uv.h>
 

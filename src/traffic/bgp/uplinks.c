@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "traffic/bgp/peerings.h"
-#include "traffic/passage/hops.h"
+#include "traffic/net/hops.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,8 +2,8 @@
 
 #include "base/clock.h"
 #include "traffic/checks/probe_once.h"
-#include "traffic/checks/probe_target.h"
 #include "traffic/checks/steps.h"
+#include "traffic/net/probe_target.h"
 #include "traffic/passage/passage.h"
 
 #include <stdlib.h>

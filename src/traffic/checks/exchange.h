@@ -4,7 +4,7 @@
 
 #include "base/buffer.h"
 #include "traffic/checks/probe_rules.h"
-#include "traffic/checks/probe_target.h"
+#include "traffic/net/probe_target.h"
 
 #define EXCHANGE_RESPONSE_MAX 16384 /* Bytes. A verdict must follow from these. */
 

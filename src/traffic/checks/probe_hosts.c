@@ -2,8 +2,8 @@
 
 #include "base/hash_table.h"
 #include "base/log.h"
-#include "traffic/checks/checksum.h"
-#include "traffic/passage/hops.h"
+#include "traffic/net/checksum.h"
+#include "traffic/net/hops.h"
 
 #include <assert.h>
 #include <errno.h>

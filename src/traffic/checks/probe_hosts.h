@@ -5,7 +5,7 @@
 #ifndef LBSTATE_TRAFFIC_PROBE_HOSTS_H
 #define LBSTATE_TRAFFIC_PROBE_HOSTS_H
 
-#include "traffic/checks/probe_target.h"
+#include "traffic/net/probe_target.h"
 
 #include <uv.h>
 

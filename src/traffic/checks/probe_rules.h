@@ -2,7 +2,7 @@
 #ifndef LBSTATE_TRAFFIC_PROBE_RULES_H
 #define LBSTATE_TRAFFIC_PROBE_RULES_H
 
-#include "traffic/decisions/service.h"
+#include "traffic/net/service.h"
 
 /* Parts of reasons. A new holder recognises them in the stored health. */
 #define PROBE_DEAD_HOST     "The host doesn't answer"

@@ -8,7 +8,7 @@
 #define LBSTATE_TRAFFIC_PROBE_SOURCE_H
 
 #include "traffic/checks/probe_rules.h"
-#include "traffic/checks/probe_target.h"
+#include "traffic/net/probe_target.h"
 
 /* A zeroed one is ready. */
 struct probe_translator {

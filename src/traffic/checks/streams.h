@@ -8,8 +8,8 @@
 #define LBSTATE_TRAFFIC_STREAMS_H
 
 #include "base/hash_table.h"
-#include "traffic/checks/probe_target.h"
-#include "traffic/passage/hops.h"
+#include "traffic/net/hops.h"
+#include "traffic/net/probe_target.h"
 
 #include <uv.h>
 

@@ -1,6 +1,6 @@
 #include "traffic/checks/tcp_segment.h"
 
-#include "traffic/checks/checksum.h"
+#include "traffic/net/checksum.h"
 
 #include <assert.h>
 #include <netinet/tcp.h>

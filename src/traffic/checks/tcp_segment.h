@@ -3,7 +3,7 @@
 #ifndef LBSTATE_TRAFFIC_TCP_SEGMENT_H
 #define LBSTATE_TRAFFIC_TCP_SEGMENT_H
 
-#include "traffic/checks/probe_target.h"
+#include "traffic/net/probe_target.h"
 
 /* A backend may route a probe once, into a container. One that lacks the listen address may route it
  * back to a node, which then can't pass it to another backend. */

@@ -6,8 +6,9 @@
 #ifndef LBSTATE_TRAFFIC_WIRE_H
 #define LBSTATE_TRAFFIC_WIRE_H
 
+#include "rules/ip.h"
 #include "traffic/checks/tcp_segment.h"
-#include "traffic/link/frame.h"
+#include "traffic/net/mac.h"
 
 #include <uv.h>
 

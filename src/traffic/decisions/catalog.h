@@ -6,7 +6,7 @@
 #include "base/hash_table.h"
 #include "base/queue.h"
 #include "lbstate/watch.h"
-#include "traffic/decisions/service.h"
+#include "traffic/net/service.h"
 
 /* A valid parent fits with its VLAN. No interface has so long a name, so a truncated one matches none. */
 #define ROUTE_PARENT_SIZE 24

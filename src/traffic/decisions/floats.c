@@ -4,8 +4,8 @@
 #include "base/log.h"
 #include "rules/failover.h"
 #include "traffic/decisions/sites.h"
-#include "traffic/kernel/addresses.h"
 #include "traffic/kernel/mute.h"
+#include "traffic/net/addresses.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 #define LBSTATE_TRAFFIC_OPEN_PORTS_H
 
 #include "traffic/decisions/findings.h"
-#include "traffic/decisions/service.h"
+#include "traffic/net/service.h"
 
 /* Sets or clears the topic FINDING_PORT of OF. SERVICE is NULL unless this node holds the address. */
 void open_ports_check(struct findings *findings, struct address_findings *of,

@@ -3,7 +3,7 @@
 #include "base/fnv.h"
 #include "traffic/checks/prober.h"
 #include "traffic/link/link.h"
-#include "traffic/passage/hops.h"
+#include "traffic/net/hops.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 #ifndef LBSTATE_TRAFFIC_AFFINITY_H
 #define LBSTATE_TRAFFIC_AFFINITY_H
 
-#include "traffic/decisions/service.h"
+#include "traffic/net/service.h"
 
 /* Returns how many slots PORT should have. That doesn't depend on the targets' states. */
 size_t affinity_count_slots(const struct service_port *port);

@@ -9,7 +9,7 @@
 #define LBSTATE_TRAFFIC_BRIDGES_H
 
 #include "base/buffer.h"
-#include "traffic/link/interfaces.h"
+#include "traffic/net/interfaces.h"
 
 #define BRIDGES_MAX 256 /* The kernel allows 1,024 base chains for a hook. */
 

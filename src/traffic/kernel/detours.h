@@ -7,8 +7,8 @@
 #ifndef LBSTATE_TRAFFIC_DETOURS_H
 #define LBSTATE_TRAFFIC_DETOURS_H
 
-#include "traffic/checks/probe_target.h"
 #include "traffic/kernel/nfnetlink.h"
+#include "traffic/net/probe_target.h"
 
 /* A zeroed one is ready. */
 struct detours {

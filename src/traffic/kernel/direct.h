@@ -8,8 +8,8 @@
 #ifndef LBSTATE_TRAFFIC_DIRECT_H
 #define LBSTATE_TRAFFIC_DIRECT_H
 
-#include "traffic/decisions/service.h"
 #include "traffic/kernel/element.h"
+#include "traffic/net/service.h"
 
 /* The flags of a held address. */
 #define DIRECT_GUARDED   1U /* It has allowed subnets. */

@@ -2,7 +2,7 @@
 #ifndef LBSTATE_TRAFFIC_ENTRANCES_H
 #define LBSTATE_TRAFFIC_ENTRANCES_H
 
-#include "traffic/link/interfaces.h"
+#include "traffic/net/interfaces.h"
 
 #define ENTRANCES_MAX 256
 

@@ -3,7 +3,7 @@
 #include "base/log.h"
 #include "traffic/kernel/flows.h"
 #include "traffic/kernel/sets.h"
-#include "traffic/kernel/sysctl.h"
+#include "traffic/net/sysctl.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -7,9 +7,9 @@
 #define LBSTATE_TRAFFIC_FORWARDING_H
 
 #include "base/buffer.h"
-#include "traffic/decisions/service.h"
 #include "traffic/kernel/bridges.h"
 #include "traffic/kernel/entrances.h"
+#include "traffic/net/service.h"
 
 #include <uv.h>
 

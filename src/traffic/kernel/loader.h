@@ -3,10 +3,10 @@
 #ifndef LBSTATE_TRAFFIC_LOADER_H
 #define LBSTATE_TRAFFIC_LOADER_H
 
-#include "traffic/decisions/service.h"
 #include "traffic/kernel/bridges.h"
 #include "traffic/kernel/element.h"
 #include "traffic/kernel/ruleset.h"
+#include "traffic/net/service.h"
 
 struct loader;
 struct mnl_socket;

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "traffic/kernel/sockets.h"
-#include "traffic/kernel/sysctl.h"
+#include "traffic/net/sysctl.h"
 
 #include <stdio.h>
 #include <sys/param.h>

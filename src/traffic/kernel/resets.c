@@ -1,7 +1,7 @@
 #include "traffic/kernel/resets.h"
 
-#include "traffic/checks/checksum.h"
-#include "traffic/checks/probe_target.h"
+#include "traffic/net/checksum.h"
+#include "traffic/net/probe_target.h"
 
 #include <errno.h>
 #include <unistd.h>

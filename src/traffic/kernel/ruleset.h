@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "traffic/kernel/bridges.h"
 #include "traffic/kernel/entrances.h"
+#include "traffic/net/socket_marks.h"
 
 /* Its family is inet. The table for direct return has the same name, and the family netdev. So has the one
  * for mute.h, with the family arp. */
@@ -20,14 +21,7 @@
 #define RULESET_ALIVE_SET "alive"
 #define RULESET_ALIVE_S   15
 
-/* Priorities of this process's sockets (SO_PRIORITY), which the rules act on. No other table
- * translates a probe, as none translates a client. The other three are for detours.h, and their
- * packets are dropped. A question has its number in the low 16 bits, and is put into the set if its
- * packet was translated, or is for a held address. */
-#define RULESET_PROBE       0xfffc0000U /* Low bits would choose a slower band of pfifo_fast. */
-#define RULESET_SET_APART   0xfffc0002U
-#define RULESET_UNSET_APART 0xfffc0003U
-#define RULESET_QUESTION    0xfffd0000U
+/* The questions of detours.h that the rules have noted; see RULESET_QUESTION. */
 #define RULESET_DETOURS_SET "detours"
 
 /* The rules that cost packets some time, and so are left out on a node that doesn't need them. */

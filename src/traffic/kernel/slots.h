@@ -5,7 +5,7 @@
 #ifndef LBSTATE_TRAFFIC_SLOTS_H
 #define LBSTATE_TRAFFIC_SLOTS_H
 
-#include "traffic/decisions/service.h"
+#include "traffic/net/service.h"
 
 #define SLOTS_MAX 16384
 

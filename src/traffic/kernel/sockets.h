@@ -3,7 +3,7 @@
 #define LBSTATE_TRAFFIC_SOCKETS_H
 
 #include "base/error.h"
-#include "traffic/checks/probe_target.h"
+#include "traffic/net/probe_target.h"
 
 /* Finds out whether a socket would get a new flow for TARGET, which is on this node. PROTOCOL is
  * IPPROTO_TCP or IPPROTO_UDP. ERROR_IO. */

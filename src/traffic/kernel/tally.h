@@ -3,8 +3,8 @@
 #ifndef LBSTATE_TRAFFIC_TALLY_H
 #define LBSTATE_TRAFFIC_TALLY_H
 
-#include "traffic/decisions/service.h"
 #include "traffic/kernel/counters.h"
+#include "traffic/net/service.h"
 
 struct tally {
     bool is_checked;

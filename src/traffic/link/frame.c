@@ -5,7 +5,6 @@
 #include <net/ethernet.h>
 #include <net/if_arp.h>
 #include <netinet/icmp6.h>
-#include <stdio.h>
 #include <string.h>
 
 /* Offsets in the Ethernet frame. */
@@ -102,19 +101,6 @@ static const struct mac marks[] = {
     [FRAME_CHALLENGE] = {{0x02, 'l', 'b', 's', 't', 2}},
     [FRAME_PROBE] = {{0x02, 'l', 'b', 's', 't', 3}},
 };
-
-void mac_format(const struct mac *mac, char out[MAC_TEXT_SIZE])
-{
-    const uint8_t *b = mac->bytes;
-
-    snprintf(out, MAC_TEXT_SIZE, "%02x:%02x:%02x:%02x:%02x:%02x", b[0], b[1], b[2], b[3], b[4],
-             b[5]);
-}
-
-bool mac_equal(const struct mac *a, const struct mac *b)
-{
-    return memcmp(a, b, MAC_SIZE) == 0;
-}
 
 static unsigned get_16(const uint8_t *at)
 {

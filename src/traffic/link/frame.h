@@ -4,20 +4,9 @@
 #define LBSTATE_TRAFFIC_FRAME_H
 
 #include "rules/ip.h"
+#include "traffic/net/mac.h"
 
-#define MAC_SIZE       6
-#define MAC_TEXT_SIZE  18
 #define FRAME_SIZE_MAX 94 /* Of those that frame_write() makes. */
-
-#define FRAME_PRIVATE_TYPE 0x88b5 /* The first EtherType of IEEE 802 for local use. */
-
-struct mac {
-    uint8_t bytes[MAC_SIZE];
-};
-
-void mac_format(const struct mac *mac, char out[MAC_TEXT_SIZE]);
-
-bool mac_equal(const struct mac *a, const struct mac *b);
 
 /* In ARP and neighbour discovery, pings, challenges and probes are ordinary requests. They have a
  * mark in a field that other software ignores: the target hardware address, or a nonce option. */

@@ -3,7 +3,7 @@
 #define LBSTATE_TRAFFIC_PLACE_H
 
 #include "traffic/link/frame_socket.h"
-#include "traffic/link/interfaces.h"
+#include "traffic/net/interfaces.h"
 
 struct place {
     struct ip address;

@@ -96,8 +96,7 @@ static void put_port(struct packet *packet, size_t offset, uint16_t port)
     put(packet, offset, port == 0 ? NULL : &(uint16_t){htons(port)}, sizeof(port));
 }
 
-static void put_interface(struct packet *packet, bool is_in,
-                          const struct firewall_interface *interface)
+static void put_interface(struct packet *packet, bool is_in, const struct hop_interface *interface)
 {
     if (interface->index != 0) {
         put(packet, is_in ? IMAGE_AT(in_name) : IMAGE_AT(out_name), interface->name, IF_NAMESIZE);
@@ -170,7 +169,7 @@ static bool is_before(const struct firewall_chain *chain, int32_t priority)
 }
 
 static bool meets(const struct firewall_chain *chain, const struct firewall_way *way,
-                  bool is_answer, const struct firewall_interface *in)
+                  bool is_answer, const struct hop_interface *in)
 {
     if (!chain->is_base || chain->family == (way->family == 4 ? NFPROTO_IPV6 : NFPROTO_IPV4)) {
         return false;
@@ -193,7 +192,7 @@ static bool meets(const struct firewall_chain *chain, const struct firewall_way 
 
 /* Makes the packet that CHAIN sees. It has arrived on the interface IN. */
 static void describe(struct walk *walk, const struct firewall_chain *chain, bool is_answer,
-                     const struct firewall_interface *in)
+                     const struct hop_interface *in)
 {
     const struct firewall_way *way = walk->way;
     struct packet *packet = &walk->packet;
@@ -395,7 +394,7 @@ static void write_label(const struct firewall_chain *chain, char out[FIREWALL_LA
 }
 
 static void judge_arrival(const struct firewall *firewall, const struct firewall_way *way,
-                          bool is_answer, const struct firewall_interface *in,
+                          bool is_answer, const struct hop_interface *in,
                           struct firewall_verdict *ret_verdict)
 {
     size_t n_chains = firewall_count(firewall, chains, firewall_chain);

@@ -8,8 +8,7 @@
 #include "base/buffer.h"
 #include "base/error.h"
 #include "rules/ip.h"
-
-#include <net/if.h>
+#include "traffic/net/hops.h"
 
 /* A zeroed one has no rules. */
 struct firewall {
@@ -25,11 +24,6 @@ struct firewall {
     size_t n_ended_tests; /* The others belong to the rule that is being added. */
 };
 
-struct firewall_interface {
-    uint32_t index; /* 0: unknown. */
-    char name[IF_NAMESIZE];
-};
-
 /* The way of a new connection through this host. */
 struct firewall_way {
     int family;
@@ -41,8 +35,8 @@ struct firewall_way {
     bool is_local;            /* The target is this host. */
     bool is_floating;         /* It is, too, and nothing is translated. */
     bool may_answer_at_front; /* A router may bring the answers to the clients' link. */
-    struct firewall_interface front;
-    struct firewall_interface back;
+    struct hop_interface front;
+    struct hop_interface back;
 
     /* May be NULL. False: no client has an address from FIRST to LAST. */
     bool (*may_be_client)(void *data, const struct ip *first, const struct ip *last);

@@ -4,8 +4,9 @@
 #define LBSTATE_TRAFFIC_OBSTACLES_H
 
 #include "traffic/decisions/findings.h"
-#include "traffic/decisions/service.h"
-#include "traffic/passage/hops.h"
+#include "traffic/net/hops.h"
+#include "traffic/net/service.h"
+#include "traffic/passage/firewall.h"
 #include "traffic/passage/losses.h"
 
 /* So many targets of one service are looked at, spread over its ports. */

@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "traffic/decisions/sites.h"
 #include "traffic/kernel/flows.h"
-#include "traffic/kernel/sysctl.h"
+#include "traffic/net/sysctl.h"
 #include "traffic/passage/obstacles.h"
 
 #include <assert.h>

@@ -5,7 +5,7 @@
 #ifndef LBSTATE_TRAFFIC_PARTNERS_H
 #define LBSTATE_TRAFFIC_PARTNERS_H
 
-#include "traffic/caller.h"
+#include "traffic/net/caller.h"
 #include "traffic/sharing/keeper.h"
 
 /* Private. */

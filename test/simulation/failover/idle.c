@@ -3,8 +3,8 @@
 #include "traffic/bgp/uplinks.h"
 #include "traffic/decisions/survey.h"
 #include "traffic/kernel/forwarding.h"
-#include "traffic/link/inventory.h"
 #include "traffic/link/multicast.h"
+#include "traffic/net/inventory.h"
 #include "traffic/passage/passage.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"

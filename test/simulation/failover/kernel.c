@@ -5,11 +5,11 @@
 #include "traffic/bgp/offers.h"
 #include "traffic/bgp/uplinks.h"
 #include "traffic/decisions/survey.h"
-#include "traffic/kernel/addresses.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/kernel/mute.h"
-#include "traffic/link/inventory.h"
 #include "traffic/link/link.h"
+#include "traffic/net/addresses.h"
+#include "traffic/net/inventory.h"
 
 #include <assert.h>
 #include <linux/rtnetlink.h>

@@ -1,4 +1,4 @@
-/* The requests of an lbtrafficd to its lbstated. It takes the place of traffic/caller.c. */
+/* The requests of an lbtrafficd to its lbstated. It takes the place of traffic/net/caller.c. */
 #include "base/clock.h"
 #include "test/simulation/failover/leader.h"
 #include "test/simulation/failover/store.h"

@@ -1,6 +1,6 @@
-#include "traffic/kernel/addresses.h"
+#include "traffic/net/addresses.h"
 
-#include "traffic/kernel/rtnetlink.h"
+#include "traffic/net/rtnetlink.h"
 
 #include <errno.h>
 #include <string.h>

@@ -3,9 +3,16 @@
 #ifndef LBSTATE_TRAFFIC_HOPS_H
 #define LBSTATE_TRAFFIC_HOPS_H
 
-#include "traffic/passage/firewall.h"
+#include "base/error.h"
+#include "rules/ip.h"
 
 #include <linux/if_ether.h>
+#include <net/if.h>
+
+struct hop_interface {
+    uint32_t index; /* 0: unknown. */
+    char name[IF_NAMESIZE];
+};
 
 enum hop_kind {
     HOP_UNKNOWN,
@@ -18,7 +25,7 @@ struct hop {
     enum hop_kind kind;
 
     /* For HOP_INTERFACE; else zero. The two settings are those of IPv4. */
-    struct firewall_interface interface;
+    struct hop_interface interface;
     bool has_carrier;
     bool is_broadcast; /* Of the address. */
     struct ip gateway; /* Towards the address. The family 0: it needs none. */

@@ -1,6 +1,6 @@
-#include "traffic/link/interfaces.h"
+#include "traffic/net/interfaces.h"
 
-#include "traffic/link/inventory.h"
+#include "traffic/net/inventory.h"
 
 #include <linux/rtnetlink.h>
 #include <stdlib.h>

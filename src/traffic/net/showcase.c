@@ -1,6 +1,6 @@
-#include "traffic/bgp/showcase.h"
+#include "traffic/net/showcase.h"
 
-#include "traffic/kernel/rtnetlink.h"
+#include "traffic/net/rtnetlink.h"
 
 #include <errno.h>
 #include <linux/if.h>

@@ -1,6 +1,6 @@
-#include "traffic/passage/hops.h"
+#include "traffic/net/hops.h"
 
-#include "traffic/kernel/sysctl.h"
+#include "traffic/net/sysctl.h"
 
 #include <errno.h>
 #include <libmnl/libmnl.h>

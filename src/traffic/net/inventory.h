@@ -2,7 +2,7 @@
 #ifndef LBSTATE_TRAFFIC_INVENTORY_H
 #define LBSTATE_TRAFFIC_INVENTORY_H
 
-#include "traffic/link/interfaces.h"
+#include "traffic/net/interfaces.h"
 
 #include <stdlib.h>
 

@@ -1,4 +1,4 @@
-#include "traffic/caller.h"
+#include "traffic/net/caller.h"
 
 #include "base/clock.h"
 #include "base/json_read.h"

@@ -1,4 +1,4 @@
-#include "traffic/decisions/service.h"
+#include "traffic/net/service.h"
 
 #include "base/buffer.h"
 #include "rules/config_key.h"

@@ -1,4 +1,4 @@
-#include "traffic/kernel/sysctl.h"
+#include "traffic/net/sysctl.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -4,7 +4,8 @@
 #define LBSTATE_TRAFFIC_INTERFACES_H
 
 #include "base/error.h"
-#include "traffic/link/frame.h"
+#include "rules/ip.h"
+#include "traffic/net/mac.h"
 
 #define INTERFACE_NAME_SIZE 16
 

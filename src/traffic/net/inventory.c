@@ -1,8 +1,8 @@
-#include "traffic/link/inventory.h"
+#include "traffic/net/inventory.h"
 
-#include "traffic/bgp/showcase.h"
-#include "traffic/kernel/addresses.h"
-#include "traffic/kernel/rtnetlink.h"
+#include "traffic/net/addresses.h"
+#include "traffic/net/rtnetlink.h"
+#include "traffic/net/showcase.h"
 
 #include <errno.h>
 #include <linux/if.h>

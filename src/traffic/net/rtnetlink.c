@@ -1,4 +1,4 @@
-#include "traffic/kernel/rtnetlink.h"
+#include "traffic/net/rtnetlink.h"
 
 #include <errno.h>
 

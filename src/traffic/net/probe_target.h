@@ -3,7 +3,7 @@
 #define LBSTATE_TRAFFIC_PROBE_TARGET_H
 
 #include "rules/ip.h"
-#include "traffic/kernel/ruleset.h"
+#include "traffic/net/socket_marks.h"
 
 #include <errno.h>
 #include <netinet/in.h>

@@ -1,0 +1,14 @@
+/* socket_marks.h - how the rules of kernel/ruleset.h recognize the packets of this process. */
+#ifndef LBSTATE_TRAFFIC_SOCKET_MARKS_H
+#define LBSTATE_TRAFFIC_SOCKET_MARKS_H
+
+/* Priorities of this process's sockets (SO_PRIORITY), which the rules act on. No other table
+ * translates a probe, as none translates a client. The other three are for detours.h, and their
+ * packets are dropped. A question has its number in the low 16 bits, and is put into
+ * RULESET_DETOURS_SET if its packet was translated, or is for a held address. */
+#define RULESET_PROBE       0xfffc0000U /* Low bits would choose a slower band of pfifo_fast. */
+#define RULESET_SET_APART   0xfffc0002U
+#define RULESET_UNSET_APART 0xfffc0003U
+#define RULESET_QUESTION    0xfffd0000U
+
+#endif
