@@ -3,8 +3,8 @@
 #include "base/clock.h"
 #include "base/inquiry.h"
 #include "base/log.h"
-#include "traffic/checks/examination.h"
 #include "traffic/kernel/tally.h"
+#include "traffic/ondemand/examination.h"
 
 #include <stdlib.h>
 #include <string.h>

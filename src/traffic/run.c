@@ -5,8 +5,8 @@
 #include "base/stop_limit.h"
 #include "traffic/inquiries.h"
 #include "traffic/kernel/floods.h"
-#include "traffic/kernel/near_targets.h"
 #include "traffic/metrics.h"
+#include "traffic/near_targets.h"
 #include "traffic/notifier.h"
 #include "traffic/sharing/partners.h"
 

@@ -2,8 +2,8 @@
 
 #include "test/lib/cmocka_all.h"
 #include "traffic/bgp/uplinks.h"
+#include "traffic/decisions/passage.h"
 #include "traffic/kernel/sockets.h"
-#include "traffic/passage/passage.h"
 
 #include <inttypes.h>
 #include <stdio.h>

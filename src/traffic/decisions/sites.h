@@ -13,6 +13,7 @@
 #include "traffic/decisions/floats.h"
 #include "traffic/decisions/health.h"
 #include "traffic/decisions/offering.h"
+#include "traffic/decisions/passage.h"
 #include "traffic/decisions/reach.h"
 #include "traffic/decisions/routes.h"
 #include "traffic/decisions/state.h"
@@ -20,7 +21,6 @@
 #include "traffic/decisions/ties.h"
 #include "traffic/decisions/witness.h"
 #include "traffic/kernel/forwarding.h"
-#include "traffic/passage/passage.h"
 
 /* A node may have 10,000 of these, so the order of the fields leaves few gaps. */
 struct site {

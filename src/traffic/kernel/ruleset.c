@@ -7,7 +7,7 @@
 #include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/sets.h"
 #include "traffic/kernel/slots.h"
-#include "traffic/passage/trace.h"
+#include "traffic/kernel/trace.h"
 
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>

@@ -3,7 +3,7 @@
 #ifndef LBSTATE_TRAFFIC_LOSSES_H
 #define LBSTATE_TRAFFIC_LOSSES_H
 
-#include "traffic/passage/trace.h"
+#include "traffic/kernel/trace.h"
 
 /* After so many samples in a row in which all clients have failed, a loss is certain. */
 #define LOSS_SAMPLES 3

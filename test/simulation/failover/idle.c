@@ -1,11 +1,11 @@
 /* The functions of the replaced modules that have nothing to do in the simulation. */
 #include "traffic/bgp/offers.h"
 #include "traffic/bgp/uplinks.h"
+#include "traffic/decisions/passage.h"
 #include "traffic/decisions/survey.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/link/multicast.h"
 #include "traffic/net/inventory.h"
-#include "traffic/passage/passage.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 

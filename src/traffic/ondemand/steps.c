@@ -1,7 +1,7 @@
-#include "traffic/checks/steps.h"
+#include "traffic/ondemand/steps.h"
 
 #include "traffic/bgp/peerings.h"
-#include "traffic/passage/passage.h"
+#include "traffic/decisions/passage.h"
 
 #include <errno.h>
 #include <netinet/in.h>

@@ -1,4 +1,4 @@
-#include "traffic/checks/trials.h"
+#include "traffic/ondemand/trials.h"
 
 #include <netinet/in.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-#include "traffic/passage/obstacles.h"
+#include "traffic/decisions/obstacles.h"
 
 #include <assert.h>
 #include <netinet/in.h>

@@ -1,4 +1,4 @@
-#include "traffic/passage/trace.h"
+#include "traffic/kernel/trace.h"
 
 #include "base/clock.h"
 #include "traffic/kernel/nfnetlink.h"

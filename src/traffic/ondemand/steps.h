@@ -3,8 +3,8 @@
 #ifndef LBSTATE_TRAFFIC_STEPS_H
 #define LBSTATE_TRAFFIC_STEPS_H
 
-#include "traffic/checks/trials.h"
 #include "traffic/decisions/sites.h"
+#include "traffic/ondemand/trials.h"
 
 /* The holder's link, rules and forwarding. */
 void steps_write_holder(struct json_writer *w, const struct sites *sites, const struct ip *address,

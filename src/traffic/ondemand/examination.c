@@ -1,10 +1,10 @@
-#include "traffic/checks/examination.h"
+#include "traffic/ondemand/examination.h"
 
 #include "base/clock.h"
 #include "traffic/checks/probe_once.h"
-#include "traffic/checks/steps.h"
+#include "traffic/decisions/passage.h"
 #include "traffic/net/probe_target.h"
-#include "traffic/passage/passage.h"
+#include "traffic/ondemand/steps.h"
 
 #include <stdlib.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "traffic/kernel/near_targets.h"
+#include "traffic/near_targets.h"
 
 #include "base/clock.h"
 #include "base/log.h"

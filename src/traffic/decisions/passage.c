@@ -1,11 +1,11 @@
-#include "traffic/passage/passage.h"
+#include "traffic/decisions/passage.h"
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "traffic/decisions/obstacles.h"
 #include "traffic/decisions/sites.h"
 #include "traffic/kernel/flows.h"
 #include "traffic/net/sysctl.h"
-#include "traffic/passage/obstacles.h"
 
 #include <assert.h>
 #include <netinet/in.h>
