@@ -1,9 +1,11 @@
-"""The files of a folder of src/ must not call each other in a circle.
+"""The files of a folder of src/ must not call each other in a circle, and the folders of
+src/traffic must not include each other in one.
 
 Run it in a build folder. A file calls another one if its object needs a symbol of the other's."""
 import collections
 import graphlib
 import pathlib
+import re
 import subprocess
 
 import pytest
@@ -23,6 +25,18 @@ def read_calls(objects):
         if kind == "U" and symbol in owners:
             calls[file][owners[symbol]].append(symbol)
     return calls
+
+
+def read_includes(top):
+    """Returns for TOP and each folder in it the others that it includes, each with the includes."""
+    includes = collections.defaultdict(lambda: collections.defaultdict(list))
+    for source in sorted(top.rglob("*.[ch]")):
+        folder = source.parent.relative_to(top.parent)
+        for name in re.findall(rf'^#\s*include "({top.name}/.+?)"', source.read_text(), re.M):
+            header = pathlib.Path(name)
+            if header.parent != folder:
+                includes[str(folder)][str(header.parent)].append(f"{source.name}:{header.name}")
+    return includes
 
 
 def find_circle(calls):
@@ -48,3 +62,22 @@ def test_no_circle(folder):
     assert any(calls.values()), f"found no calls in src/{folder}"
     circle = find_circle(calls)
     assert not circle, "\n".join([f"The files of src/{folder} call in a circle:", *circle])
+
+
+def test_a_circle_of_includes_is_found(tmp_path):
+    top = tmp_path / "top"
+    (top / "low").mkdir(parents=True)
+    (top / "main.c").write_text('#include "top/main.h"\n#include "top/low/a.h"\n')
+    (top / "low/a.c").write_text('#include "top/low/a.h"\n#include "base/log.h"\n')
+    assert not find_circle(read_includes(top))
+
+    (top / "low/a.h").write_text('#include "top/main.h"\n')
+    assert sorted(find_circle(read_includes(top))) == [
+        "top needs top/low: main.c:a.h", "top/low needs top: a.h:main.h"]
+
+
+def test_no_circle_of_includes_in_traffic():
+    includes = read_includes(TOP / "src/traffic")
+    assert includes, "found no includes between the folders of src/traffic"
+    circle = find_circle(includes)
+    assert not circle, "\n".join(["The folders of src/traffic include in a circle:", *circle])
