@@ -56,16 +56,16 @@ static void add_backend(struct listing *listing, const struct catalog_record *re
 }
 
 /* False: out of memory. */
-static bool add_address(struct listing *listing, const struct sites *sites, const struct ip *ip,
+static bool add_address(struct listing *listing, const struct vips *vips, const struct ip *ip,
                         const struct counts *counts)
 {
-    const struct catalog_record *record = catalog_find(&sites->catalog, ip, NULL);
-    const struct site *site = sites_find(sites, ip);
+    const struct catalog_record *record = catalog_find(&vips->catalog, ip, NULL);
+    const struct vip *vip = vips_find(vips, ip);
     char address[IP_TEXT_SIZE];
     struct tally *tallies;
     size_t n;
 
-    if (record == NULL || record->service == NULL || site == NULL || !site->is_held) {
+    if (record == NULL || record->service == NULL || vip == NULL || !vip->is_held) {
         return true;
     }
     n = MIN(record->n_backends, BACKEND_METRICS_MAX - listing->n_listed);
@@ -74,7 +74,7 @@ static bool add_address(struct listing *listing, const struct sites *sites, cons
     if (n == 0) {
         return true;
     }
-    tallies = tally_backends(site_service(site, record), record->n_backends, counts);
+    tallies = tally_backends(vip_service(vip, record), record->n_backends, counts);
     if (tallies == NULL) {
         return false;
     }
@@ -86,15 +86,14 @@ static bool add_address(struct listing *listing, const struct sites *sites, cons
     return true;
 }
 
-bool backend_metrics_write(struct buffer *out, const struct sites *sites,
-                           const struct counts *counts)
+bool backend_metrics_write(struct buffer *out, const struct vips *vips, const struct counts *counts)
 {
     struct listing listing = {0};
     bool ok = true;
 
     for (size_t i = 0; i < counts->n && ok; i++) {
         if (counts->all[i].key.set == SET_CONNECTIONS) {
-            ok = add_address(&listing, sites, &counts->all[i].key.address, counts);
+            ok = add_address(&listing, vips, &counts->all[i].key.address, counts);
         }
     }
     for (size_t i = 0; i < N_FAMILIES; i++) {

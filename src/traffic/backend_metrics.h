@@ -2,14 +2,14 @@
 #ifndef LBSTATE_TRAFFIC_BACKEND_METRICS_H
 #define LBSTATE_TRAFFIC_BACKEND_METRICS_H
 
-#include "traffic/decisions/sites.h"
+#include "traffic/decisions/vips.h"
 #include "traffic/kernel/counters.h"
 
 /* The text is written on the loop, and takes about 700 bytes for a backend. */
 #define BACKEND_METRICS_MAX 10000
 
 /* Lists the backends of the lowest addresses. False: out of memory. */
-bool backend_metrics_write(struct buffer *out, const struct sites *sites,
+bool backend_metrics_write(struct buffer *out, const struct vips *vips,
                            const struct counts *counts);
 
 #endif

@@ -94,14 +94,14 @@ static void write_backends(struct json_writer *w, const struct catalog_record *r
     json_write_object_end(w);
 }
 
-static void write_offer(struct json_writer *w, const struct site *site,
+static void write_offer(struct json_writer *w, const struct vip *vip,
                         const struct catalog_record *record)
 {
     const char *remedy;
-    const char *obstacle = offering_get_obstacle(site, &remedy);
+    const char *obstacle = offering_get_obstacle(vip, &remedy);
 
     json_write_member(w, "offer",
-                      offer_rank_name(obstacle == NULL ? offering_get_rank(site) : OFFER_NONE));
+                      offer_rank_name(obstacle == NULL ? offering_get_rank(vip) : OFFER_NONE));
     json_write_member(w, "offer_reason", log_text_or_empty(obstacle));
     json_write_integer_member(w, "revision", record->revision);
 }
@@ -109,32 +109,32 @@ static void write_offer(struct json_writer *w, const struct site *site,
 static void on_counted(void *data, const struct counts *counts, const char *failure)
 {
     struct inquiry *inquiry = data;
-    const struct sites *sites = inquiry->inquiries->sites;
+    const struct vips *vips = inquiry->inquiries->vips;
     const struct catalog_record *record;
-    const struct site *site;
+    const struct vip *vip;
     struct tally *tallies;
 
-    if (sites == NULL) {
+    if (vips == NULL) {
         free_inquiry(inquiry);
         return;
     }
-    record = catalog_find(&sites->catalog, &inquiry->address, NULL);
-    site = sites_find(sites, &inquiry->address);
+    record = catalog_find(&vips->catalog, &inquiry->address, NULL);
+    vip = vips_find(vips, &inquiry->address);
     if (failure != NULL) {
         refuse(inquiry, failure);
         return;
     }
-    if (record == NULL || record->service == NULL || site == NULL) {
+    if (record == NULL || record->service == NULL || vip == NULL) {
         refuse(inquiry, "It has no rules for the address");
         return;
     }
-    tallies = tally_backends(site_service(site, record), record->n_backends, counts);
+    tallies = tally_backends(vip_service(vip, record), record->n_backends, counts);
     if (tallies == NULL) {
         refuse(inquiry, "Its lbtrafficd is out of memory");
         return;
     }
-    if (site->offering.is_routed) {
-        write_offer(&inquiry->writer, site, record);
+    if (vip->offering.is_routed) {
+        write_offer(&inquiry->writer, vip, record);
     }
     write_backends(&inquiry->writer, record, tallies);
     free(tallies);
@@ -145,7 +145,7 @@ static void on_flows_written(void *data)
 {
     struct inquiry *inquiry = data;
 
-    if (inquiry->inquiries->sites == NULL) {
+    if (inquiry->inquiries->vips == NULL) {
         free_inquiry(inquiry);
     } else {
         finish(inquiry);
@@ -165,7 +165,7 @@ static void examine(struct inquiry *inquiry, enum examination_kind kind)
 {
     struct inquiries *inquiries = inquiry->inquiries;
     const struct examination_options options = {.loop = inquiries->timer.loop,
-                                                .sites = inquiries->sites,
+                                                .vips = inquiries->vips,
                                                 .kind = kind,
                                                 .address = inquiry->address,
                                                 .writer = &inquiry->writer,
@@ -251,7 +251,7 @@ static void on_polled(void *data, const json_t *metadata)
 }
 
 int inquiries_open(struct inquiries *inquiries, uv_loop_t *loop, const char *socket,
-                   const struct sites *sites, struct counters *counters, struct keeper *keeper,
+                   const struct vips *vips, struct counters *counters, struct keeper *keeper,
                    struct error *error)
 {
     /* The lease already logs that lbstated is away, and one of release 0.2.0 refuses every poll. */
@@ -272,7 +272,7 @@ int inquiries_open(struct inquiries *inquiries, uv_loop_t *loop, const char *soc
                                           .done = on_answer_sent};
     int rv;
 
-    *inquiries = (struct inquiries){.sites = sites, .counters = counters, .keeper = keeper};
+    *inquiries = (struct inquiries){.vips = vips, .counters = counters, .keeper = keeper};
     queue_init(&inquiries->examined);
     queue_init(&inquiries->answered);
     uv_timer_init(loop, &inquiries->timer);
@@ -299,10 +299,10 @@ static void free_all(struct queue *queue)
 
 void inquiries_close(struct inquiries *inquiries)
 {
-    if (inquiries->sites == NULL) {
+    if (inquiries->vips == NULL) {
         return;
     }
-    inquiries->sites = NULL;
+    inquiries->vips = NULL;
     free_all(&inquiries->examined);
     free_all(&inquiries->answered);
     caller_close(&inquiries->answer);

@@ -3,14 +3,14 @@
 #ifndef LBSTATE_TRAFFIC_INQUIRIES_H
 #define LBSTATE_TRAFFIC_INQUIRIES_H
 
-#include "traffic/decisions/sites.h"
+#include "traffic/decisions/vips.h"
 #include "traffic/kernel/counters.h"
 #include "traffic/net/caller.h"
 #include "traffic/sharing/keeper.h"
 
 /* Private. */
 struct inquiries {
-    const struct sites *sites; /* NULL: it is closed. */
+    const struct vips *vips; /* NULL: it is closed. */
     struct counters *counters;
     struct keeper *keeper;
     struct caller poll;
@@ -25,10 +25,10 @@ struct inquiries {
 /* All arguments are borrowed. INQUIRIES must be closed after an error, too. ERROR_IO,
  * ERROR_NO_MEMORY. */
 MUST_CHECK int inquiries_open(struct inquiries *inquiries, uv_loop_t *loop, const char *socket,
-                              const struct sites *sites, struct counters *counters,
+                              const struct vips *vips, struct counters *counters,
                               struct keeper *keeper, struct error *error);
 
-/* Comes before sites_close(). INQUIRIES may be zeroed. It must live until the loop has ended. */
+/* Comes before vips_close(). INQUIRIES may be zeroed. It must live until the loop has ended. */
 void inquiries_close(struct inquiries *inquiries);
 
 #endif

@@ -44,31 +44,31 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
                                               "text/plain; version=0.0.4; charset=utf-8"};
     struct http_request *request = data;
     const struct metrics *metrics = request->data;
-    const struct sites *sites = metrics->sites;
+    const struct vips *vips = metrics->vips;
     struct buffer out = {0};
     bool is_complete = true;
 
     prometheus_single(&out, "lbtraffic_held_addresses", PROMETHEUS_GAUGE,
-                      "Listen addresses for which this node answers.", sites_count_answered(sites));
+                      "Listen addresses for which this node answers.", vips_count_answered(vips));
     prometheus_single(&out, "lbtraffic_offered_addresses", PROMETHEUS_GAUGE,
                       "Listen addresses that this node offers to its routing daemon.",
-                      sites->offerings.n_offered);
+                      vips->offerings.n_offered);
     prometheus_single(&out, "lbtraffic_refused_records", PROMETHEUS_GAUGE,
                       "Records that this node can't serve, other than for a failed check.",
-                      sites->n_refused);
+                      vips->n_refused);
     prometheus_single(&out, "lbtraffic_rules_applied", PROMETHEUS_GAUGE,
                       "1 if the kernel has the rules of the records that this node knows.",
-                      sites->has_committed && sites->failure[0] == '\0');
+                      vips->has_committed && vips->failure[0] == '\0');
     prometheus_single(&out, "lbtraffic_store_connected", PROMETHEUS_GAUGE,
                       "1 if this node follows the records.", metrics->session->is_connected);
     if (failure == NULL) {
-        write_counter(&out, &sites->catalog, counts, SET_CONNECTIONS, "lbtraffic_connections_total",
+        write_counter(&out, &vips->catalog, counts, SET_CONNECTIONS, "lbtraffic_connections_total",
                       "Connections that this node has sent to a backend.");
-        write_counter(&out, &sites->catalog, counts, SET_REFUSED, "lbtraffic_refused_total",
+        write_counter(&out, &vips->catalog, counts, SET_REFUSED, "lbtraffic_refused_total",
                       "Connections that this node has refused for lack of a backend.");
-        write_counter(&out, &sites->catalog, counts, SET_DENIED, "lbtraffic_denied_total",
+        write_counter(&out, &vips->catalog, counts, SET_DENIED, "lbtraffic_denied_total",
                       "Connections that this node has refused because of traffic.allow.");
-        is_complete = backend_metrics_write(&out, sites, counts);
+        is_complete = backend_metrics_write(&out, vips, counts);
     }
     if (!is_complete || buffer_failed(&out)) {
         refuse(request, 503, "Out of memory\n");
@@ -96,13 +96,13 @@ static void handle(struct http_request *request, void *data)
     }
 }
 
-int metrics_start(struct metrics *metrics, uv_loop_t *loop, int fd, const struct sites *sites,
+int metrics_start(struct metrics *metrics, uv_loop_t *loop, int fd, const struct vips *vips,
                   const struct session *session, struct counters *counters, struct error *error)
 {
     struct http_server_options options = {
         .loop = loop, .limits = HTTP_LIMITS_DEFAULT, .handler = handle, .data = metrics};
 
-    *metrics = (struct metrics){.sites = sites, .session = session, .counters = counters};
+    *metrics = (struct metrics){.vips = vips, .session = session, .counters = counters};
     options.limits.connections = CLIENTS_MAX;
     options.limits.memory_size = MEMORY_MAX;
     options.limits.body_size = 0;

@@ -9,14 +9,14 @@
 struct metrics {
     /* Private. */
     struct http_server *server;
-    const struct sites *sites;
+    const struct vips *vips;
     const struct session *session;
     struct counters *counters;
 };
 
 /* Owns the listening socket FD, also after an error. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int metrics_start(struct metrics *metrics, uv_loop_t *loop, int fd,
-                             const struct sites *sites, const struct session *session,
+                             const struct vips *vips, const struct session *session,
                              struct counters *counters, struct error *error);
 
 /* METRICS may be zeroed. It must live until the loop has ended. */

@@ -82,13 +82,13 @@ static const struct examined *find(struct round *round, struct examined wanted, 
 static const struct examined *visit_target(struct round *round, const struct service_port *port,
                                            const struct target *target)
 {
-    const struct sites *sites = round->near->sites;
-    bool is_own = link_is_own_address(sites->link, &target->address);
+    const struct vips *vips = round->near->vips;
+    bool is_own = link_is_own_address(vips->link, &target->address);
     unsigned first = target->port != 0 ? target->port : port->first;
     unsigned last = target->port != 0 ? first : MIN(port->last, first + NEAR_RANGE_PORTS_MAX - 1);
     const struct examined *failing = NULL;
 
-    if (!is_own && catalog_find(&sites->catalog, &target->address, NULL) == NULL) {
+    if (!is_own && catalog_find(&vips->catalog, &target->address, NULL) == NULL) {
         return NULL;
     }
     for (unsigned number = first; number <= last; number++) {
@@ -100,26 +100,26 @@ static const struct examined *visit_target(struct round *round, const struct ser
     return target->state == TARGET_ACTIVE ? failing : NULL;
 }
 
-static void report(struct sites *sites, struct site *site, const struct ip *target)
+static void report(struct vips *vips, struct vip *vip, const struct ip *target)
 {
     char cause[FINDING_TEXT_MAX];
     char address[IP_TEXT_SIZE];
-    bool is_own = link_is_own_address(sites->link, target);
+    bool is_own = link_is_own_address(vips->link, target);
 
     ip_format(target, address);
     snprintf(cause, sizeof cause,
              "The backend %s is %s, and the kernel can't translate a connection twice", address,
              is_own ? "a port that the node publishes for a container"
                     : "a listen address that the node holds");
-    findings_set(&sites->findings, &site->findings, FINDING_TRANSLATION, FINDING_UNFIT, cause,
+    findings_set(&vips->findings, &vip->findings, FINDING_TRANSLATION, FINDING_UNFIT, cause,
                  "Name the hosts behind it as backends, or check that port with healthcheck=true "
                  "so that the holder leaves it out");
 }
 
-static void visit_site(struct round *round, struct site *site)
+static void visit_vip(struct round *round, struct vip *vip)
 {
-    const struct service *service = site->health == NULL ? NULL : site->health->service;
-    struct sites *sites = round->near->sites;
+    const struct service *service = vip->health == NULL ? NULL : vip->health->service;
+    struct vips *vips = round->near->vips;
     const struct ip *failing = NULL;
 
     for (size_t i = 0; service != NULL && !service->is_direct && i < service->n_ports; i++) {
@@ -139,22 +139,22 @@ static void visit_site(struct round *round, struct site *site)
         }
     }
     if (failing == NULL && service != NULL && service->has_default) {
-        const struct site *other = sites_find(sites, &service->default_target);
+        const struct vip *other = vips_find(vips, &service->default_target);
 
         failing = other != NULL && other->is_held ? &other->address : NULL;
     }
     if (failing != NULL) {
-        report(sites, site, failing);
+        report(vips, vip, failing);
     } else if (round->error.code == ERROR_NONE) {
-        findings_clear(&sites->findings, &site->findings, FINDING_TRANSLATION);
+        findings_clear(&vips->findings, &vip->findings, FINDING_TRANSLATION);
     }
 }
 
-static void check_bridges(struct sites *sites)
+static void check_bridges(struct vips *vips)
 {
-    struct findings *findings = &sites->findings;
+    struct findings *findings = &vips->findings;
 
-    if (forwarding_lacks_bridges(sites->forwarding) &&
+    if (forwarding_lacks_bridges(vips->forwarding) &&
         (sysctl_read("bridge/bridge-nf-call-iptables") > 0 ||
          sysctl_read("bridge/bridge-nf-call-ip6tables") > 0)) {
         findings_set(
@@ -170,18 +170,17 @@ static void check_bridges(struct sites *sites)
 static void on_timer(uv_timer_t *timer)
 {
     struct near_targets *near = timer->data;
-    struct sites *sites = near->sites;
+    struct vips *vips = near->vips;
     struct round round = {.near = near};
     uint64_t start_us = clock_thread_cpu_us();
 
     /* Without the rules, the packets would reach their targets. */
-    if (sites->has_committed && sites->failure[0] == '\0') {
-        for (struct site *site = sites_next(sites, NULL); site != NULL;
-             site = sites_next(sites, site)) {
-            visit_site(&round, site);
+    if (vips->has_committed && vips->failure[0] == '\0') {
+        for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
+            visit_vip(&round, vip);
         }
     }
-    check_bridges(sites);
+    check_bridges(vips);
     if (round.error.code != ERROR_NONE && !near->has_failed) {
         log_event(LOG_LEVEL_WARNING, "traffic", "Can't examine the backends on this node",
                   LOG_TEXT("error", round.error.message));
@@ -191,9 +190,9 @@ static void on_timer(uv_timer_t *timer)
                    MAX(PAUSE_MS, (clock_thread_cpu_us() - start_us) * PAUSE_FACTOR / 1000), 0);
 }
 
-void near_targets_start(struct near_targets *near, uv_loop_t *loop, struct sites *sites)
+void near_targets_start(struct near_targets *near, uv_loop_t *loop, struct vips *vips)
 {
-    *near = (struct near_targets){.sites = sites};
+    *near = (struct near_targets){.vips = vips};
     uv_timer_init(loop, &near->timer);
     near->timer.data = near;
     uv_timer_start(&near->timer, on_timer, PAUSE_MS, 0);
@@ -201,7 +200,7 @@ void near_targets_start(struct near_targets *near, uv_loop_t *loop, struct sites
 
 void near_targets_stop(struct near_targets *near)
 {
-    if (near->sites != NULL) {
+    if (near->vips != NULL) {
         uv_close((uv_handle_t *)&near->timer, NULL);
         detours_close(&near->detours);
     }

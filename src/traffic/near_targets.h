@@ -10,7 +10,7 @@
 #ifndef LBSTATE_TRAFFIC_NEAR_TARGETS_H
 #define LBSTATE_TRAFFIC_NEAR_TARGETS_H
 
-#include "traffic/decisions/sites.h"
+#include "traffic/decisions/vips.h"
 #include "traffic/kernel/detours.h"
 
 /* Ports of near targets that are examined, in all records together and in one range. */
@@ -19,14 +19,14 @@
 
 struct near_targets {
     /* Private. */
-    struct sites *sites;
+    struct vips *vips;
     uv_timer_t timer;
     struct detours detours;
     bool has_failed;
 };
 
-/* SITES is borrowed. */
-void near_targets_start(struct near_targets *near, uv_loop_t *loop, struct sites *sites);
+/* VIPS is borrowed. */
+void near_targets_start(struct near_targets *near, uv_loop_t *loop, struct vips *vips);
 
 /* NEAR may be zeroed. It must live until the loop has ended. */
 void near_targets_stop(struct near_targets *near);

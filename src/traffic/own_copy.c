@@ -14,8 +14,8 @@ static void on_identity(void *data, const json_t *metadata)
 
     if (member_id == 0) {
         copy->due_us = 0;
-    } else if (copy->sites->member_id == 0) {
-        sites_set_member(copy->sites, member_id);
+    } else if (copy->vips->member_id == 0) {
+        vips_set_member(copy->vips, member_id);
     }
 }
 
@@ -23,12 +23,12 @@ static int on_event(void *data, const struct lbstate_watch_event *event, struct 
 {
     struct own_copy *copy = data;
 
-    if (event->type != LBSTATE_WATCH_ALL || copy->sites->catalog.is_loaded) {
+    if (event->type != LBSTATE_WATCH_ALL || copy->vips->catalog.is_loaded) {
         return ERROR_NONE;
     }
     log_event(LOG_LEVEL_INFO, "store", "No leader answers; serving from this member's own copy",
               LOG_INTEGER("revision", event->revision));
-    return catalog_apply(&copy->sites->catalog, event, error);
+    return catalog_apply(&copy->vips->catalog, event, error);
 }
 
 /* The session's own watch says what is wrong with lbstated. */
@@ -39,7 +39,7 @@ static void on_loss(void *data, const char *reason)
               LOG_TEXT("reason", reason));
 }
 
-int own_copy_open(struct own_copy *copy, uv_loop_t *loop, const char *socket, struct sites *sites,
+int own_copy_open(struct own_copy *copy, uv_loop_t *loop, const char *socket, struct vips *vips,
                   struct error *error)
 {
     const struct caller_options identity = {.loop = loop,
@@ -51,7 +51,7 @@ int own_copy_open(struct own_copy *copy, uv_loop_t *loop, const char *socket, st
                                             .data = copy,
                                             .done = on_identity};
 
-    *copy = (struct own_copy){.sites = sites,
+    *copy = (struct own_copy){.vips = vips,
                               .options = {.loop = loop,
                                           .socket = socket,
                                           .is_local = true,
@@ -78,20 +78,20 @@ void own_copy_note_lease(struct own_copy *copy, bool is_refused)
 
 int own_copy_advance(struct own_copy *copy, struct error *error)
 {
-    const struct sites *sites = copy->sites;
+    const struct vips *vips = copy->vips;
     int rv = follower_check(&copy->follower, error);
 
     /* Without a leader the copy doesn't change. With one, the session's watch delivers. */
-    if (sites->catalog.is_loaded) {
+    if (vips->catalog.is_loaded) {
         follower_close(&copy->follower);
     }
     if (rv != ERROR_NONE || copy->due_us == 0 || clock_monotonic_us() < copy->due_us) {
         return rv;
     }
-    if (sites->member_id == 0) {
+    if (vips->member_id == 0) {
         return copy->identity.is_busy ? ERROR_NONE : caller_send(&copy->identity, error);
     }
-    if (sites->catalog.is_loaded || copy->has_followed) {
+    if (vips->catalog.is_loaded || copy->has_followed) {
         return ERROR_NONE;
     }
     copy->has_followed = true;

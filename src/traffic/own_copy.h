@@ -4,13 +4,13 @@
 #ifndef LBSTATE_TRAFFIC_OWN_COPY_H
 #define LBSTATE_TRAFFIC_OWN_COPY_H
 
-#include "traffic/decisions/sites.h"
+#include "traffic/decisions/vips.h"
 #include "traffic/follower.h"
 #include "traffic/net/caller.h"
 
 struct own_copy {
     /* Private. */
-    struct sites *sites;
+    struct vips *vips;
     struct follower_options options;
     struct caller identity;
     uint64_t due_us; /* Of the next step. 0: lbstated hasn't refused the last lease. */
@@ -20,7 +20,7 @@ struct own_copy {
 
 /* SOCKET is borrowed. COPY must be closed after an error, too. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int own_copy_open(struct own_copy *copy, uv_loop_t *loop, const char *socket,
-                             struct sites *sites, struct error *error);
+                             struct vips *vips, struct error *error);
 
 /* COPY may be zeroed. It must live until the loop has ended. */
 void own_copy_close(struct own_copy *copy);
@@ -28,7 +28,7 @@ void own_copy_close(struct own_copy *copy);
 /* To be called after each lease. IS_REFUSED: lbstated runs, and has answered with an error. */
 void own_copy_note_lease(struct own_copy *copy, bool is_refused);
 
-/* Gets what the sites still lack, once leases have been refused for a second. To be called
+/* Gets what the VIPs still lack, once leases have been refused for a second. To be called
  * whenever the loop is about to wait. Errors of follower_open(). */
 MUST_CHECK int own_copy_advance(struct own_copy *copy, struct error *error);
 

@@ -1,9 +1,9 @@
 /* reports.h - the bodies of leases and of health reports (doc/development/traffic-protocol.md). No
- * I/O. SITES must be settled. */
+ * I/O. VIPS must be settled. */
 #ifndef LBSTATE_TRAFFIC_REPORTS_H
 #define LBSTATE_TRAFFIC_REPORTS_H
 
-#include "traffic/decisions/sites.h"
+#include "traffic/decisions/vips.h"
 
 #define REPORTS_EMPTIED                                                                            \
     "Its lbstated has become an empty server, probably without its state directory; see "          \
@@ -14,11 +14,11 @@
 /* A batch ends with the report that passes this size, so that a body stays under 1 MiB. */
 #define REPORTS_BATCH_SIZE ((size_t)256 * 1024)
 
-/* Writes a lease, and clears sites->has_news. Returns what witness_write() does. */
-uint64_t reports_write_lease(struct sites *sites, const char *phase, struct buffer *body);
+/* Writes a lease, and clears vips->has_news. Returns what witness_write() does. */
+uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer *body);
 
-/* Writes a batch of the first sites->reports, and moves them to SENT. A site leaves SENT when it changes,
- * and returns to sites->reports if its health still differs. */
-void reports_write_health(struct sites *sites, struct queue *sent, struct buffer *body);
+/* Writes a batch of the first vips->reports, and moves them to SENT. A VIP leaves SENT when it
+ * changes, and returns to vips->reports if its health still differs. */
+void reports_write_health(struct vips *vips, struct queue *sent, struct buffer *body);
 
 #endif

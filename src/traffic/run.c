@@ -23,7 +23,7 @@ struct run {
     uv_timer_t watchdog;
     uv_signal_t signals[N_SIGNALS];
     size_t n_signals; /* Initialised ones. */
-    struct sites sites;
+    struct vips vips;
     struct session session;
     struct counters counters;
     struct keeper *keeper;
@@ -44,7 +44,7 @@ static void on_prepare(uv_prepare_t *prepare)
     partners_advance(&run->partners);
     run->result = session_advance(&run->session, run->error);
     if (run->result == ERROR_NONE) {
-        run->result = notifier_advance(&run->notifier, run->sites.states.counts[SITE_IN_DOUBT] > 0,
+        run->result = notifier_advance(&run->notifier, run->vips.states.counts[VIP_IN_DOUBT] > 0,
                                        clock_monotonic_us(), run->error);
     }
     if (run->result != ERROR_NONE || session_has_stopped(&run->session)) {
@@ -96,32 +96,31 @@ static void add_open(void *data, struct counts *counts)
 
 static int share_flows(struct run *run, const char *socket, struct error *error)
 {
-    int rv = keeper_open(&run->loop, &run->sites, &run->keeper, error);
+    int rv = keeper_open(&run->loop, &run->vips, &run->keeper, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
     run->counters.add_open = add_open;
     run->counters.data = run->keeper;
-    return partners_open(&run->partners, &run->loop, socket, &run->sites, run->keeper, error);
+    return partners_open(&run->partners, &run->loop, socket, &run->vips, run->keeper, error);
 }
 
 static int start(struct run *run, const char *socket, int metrics_fd, struct error *error)
 {
-    int rv = sites_open(&run->sites, &run->loop, error);
+    int rv = vips_open(&run->vips, &run->loop, error);
 
     rv = rv != ERROR_NONE ? rv : share_flows(run, socket, error);
     rv = rv != ERROR_NONE ? rv : floods_open(&run->loop, &run->floods, error);
     rv = rv != ERROR_NONE ? rv : catch_signals(run, error);
-    rv =
-        rv != ERROR_NONE ? rv : session_open(&run->session, &run->loop, socket, &run->sites, error);
+    rv = rv != ERROR_NONE ? rv : session_open(&run->session, &run->loop, socket, &run->vips, error);
     rv = rv != ERROR_NONE ? rv
-                          : inquiries_open(&run->inquiries, &run->loop, socket, &run->sites,
+                          : inquiries_open(&run->inquiries, &run->loop, socket, &run->vips,
                                            &run->counters, run->keeper, error);
     if (metrics_fd >= 0 && rv != ERROR_NONE) {
         close(metrics_fd);
     } else if (metrics_fd >= 0) {
-        rv = metrics_start(&run->metrics, &run->loop, metrics_fd, &run->sites, &run->session,
+        rv = metrics_start(&run->metrics, &run->loop, metrics_fd, &run->vips, &run->session,
                            &run->counters, error);
     }
     return rv;
@@ -134,16 +133,15 @@ static void on_has(void *data, const struct ip *address, bool has)
 
 static void start_notifier(struct run *run, const struct traffic_options *options)
 {
-    struct sites *sites = &run->sites;
+    struct vips *vips = &run->vips;
 
     notifier_init(&run->notifier, (struct notifier_options){.path = options->notify,
                                                             .repeat_s = options->notify_repeat_s,
                                                             .limit_ms = NOTIFIER_LIMIT_MS});
-    sites->states.on_has = on_has;
-    sites->states.data = &run->notifier;
-    for (struct site *site = sites_next(sites, NULL); site != NULL;
-         site = sites_next(sites, site)) {
-        notifier_note(&run->notifier, &site->address, site->state >= SITE_HOLDER);
+    vips->states.on_has = on_has;
+    vips->states.data = &run->notifier;
+    for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
+        notifier_note(&run->notifier, &vip->address, vip->state >= VIP_HOLDER);
     }
 }
 
@@ -155,11 +153,11 @@ static void serve(struct run *run)
     if (sd_watchdog_enabled(0, &limit_us) > 0) {
         uv_timer_start(&run->watchdog, on_watchdog, 0, limit_us / 4000 + 1);
     }
-    near_targets_start(&run->near_targets, &run->loop, &run->sites);
+    near_targets_start(&run->near_targets, &run->loop, &run->vips);
     run->prepare.data = run;
     uv_prepare_start(&run->prepare, on_prepare);
     log_event(LOG_LEVEL_INFO, "daemon", "Serving",
-              LOG_INTEGER("adopted_addresses", sites_count_answered(&run->sites)));
+              LOG_INTEGER("adopted_addresses", vips_count_answered(&run->vips)));
     sd_notify(0, "READY=1");
     uv_run(&run->loop, UV_RUN_DEFAULT);
 }
@@ -175,7 +173,7 @@ static void finish(struct run *run)
     run->counters.add_open = NULL;
     keeper_close(run->keeper);
     session_close(&run->session);
-    sites_close(&run->sites);
+    vips_close(&run->vips);
     for (size_t i = 0; i < run->n_signals; i++) {
         uv_close((uv_handle_t *)&run->signals[i], NULL);
     }

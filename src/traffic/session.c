@@ -31,7 +31,7 @@ static uint64_t after_ms(uint64_t start_us, uint64_t ms)
 static int on_event(void *data, const struct lbstate_watch_event *event, struct error *error)
 {
     struct session *session = data;
-    struct catalog *catalog = &session->sites->catalog;
+    struct catalog *catalog = &session->vips->catalog;
     bool was_emptied = catalog->is_emptied;
     int rv;
 
@@ -39,7 +39,7 @@ static int on_event(void *data, const struct lbstate_watch_event *event, struct 
     if (!session->is_connected) {
         log_event(LOG_LEVEL_INFO, "store", "Following the records",
                   LOG_INTEGER("revision", session->revision));
-        session->sites->has_news = true;
+        session->vips->has_news = true;
         session->is_connected = true;
     }
     rv = catalog_apply(catalog, event, error);
@@ -56,7 +56,7 @@ static void on_loss(void *data, const char *reason)
     uint64_t now_us = clock_monotonic_us();
 
     if (session->is_connected) {
-        session->sites->has_news = true;
+        session->vips->has_news = true;
         session->is_connected = false;
         session->warns_us = after_ms(now_us, LOSS_QUIET_MS);
     }
@@ -71,17 +71,17 @@ static void on_loss(void *data, const char *reason)
  * that the first lease at a new leader is complete. */
 static void note_leader_level(struct session *session, const json_t *metadata)
 {
-    struct sites *sites = session->sites;
-    int64_t level = sites->leader_level;
+    struct vips *vips = session->vips;
+    int64_t level = vips->leader_level;
 
     if (metadata != NULL) {
         level = json_integer_value(json_object_get(metadata, "level"));
     } else if (session->lease.status == 400) {
         level = 0;
     }
-    if (level != sites->leader_level) {
-        sites->leader_level = level;
-        sites->has_news = true;
+    if (level != vips->leader_level) {
+        vips->leader_level = level;
+        vips->has_news = true;
         if (metadata == NULL && session->stop == SESSION_STOP_SENT) {
             session->stop = SESSION_STOP_WANTED;
         }
@@ -114,17 +114,17 @@ static void on_lease_done(void *data, const json_t *metadata)
     if (member_id == 0) {
         return;
     }
-    sites_set_evacuated(session->sites, json_is_true(json_object_get(metadata, "evacuated")));
-    take_verdicts(session->sites->link, json_object_get(metadata, "links"));
+    vips_set_evacuated(session->vips, json_is_true(json_object_get(metadata, "evacuated")));
+    take_verdicts(session->vips->link, json_object_get(metadata, "links"));
     if (session->stop == SESSION_LEAVE_SENT) {
         session->stop = SESSION_LEFT;
         session->left_revision = json_integer_value(json_object_get(metadata, "revision"));
     }
-    if (!session->had_lease || member_id != session->sites->member_id) {
+    if (!session->had_lease || member_id != session->vips->member_id) {
         session->had_lease = true;
         log_event(LOG_LEVEL_INFO, "store", "Has a lease",
                   LOG_TEXT("member", json_string_value(json_object_get(metadata, "member"))));
-        sites_set_member(session->sites, member_id);
+        vips_set_member(session->vips, member_id);
     }
     /* An earlier one isn't replaced, or a watch that is always a little behind would reach none. */
     if (session->confirms_until_us <= clock_monotonic_us()) {
@@ -139,7 +139,7 @@ static void on_health_done(void *data, const json_t *metadata)
     uint64_t pause_ms = HEALTH_PAUSE_MS;
 
     if (metadata == NULL) {
-        queue_move(&session->sites->reports, &session->reported);
+        queue_move(&session->vips->reports, &session->reported);
         pause_ms = HEALTH_RETRY_MS;
     }
     while (queue_pop(&session->reported) != NULL) {
@@ -150,12 +150,12 @@ static void on_health_done(void *data, const json_t *metadata)
 static int confirm(struct session *session, uint64_t now_us, struct error *error)
 {
     if (session->confirms_until_us <= now_us || !session->is_connected ||
-        !session->sites->catalog.is_loaded || session->revision < session->confirms_revision) {
+        !session->vips->catalog.is_loaded || session->revision < session->confirms_revision) {
         return ERROR_NONE;
     }
-    sites_confirm(session->sites, session->confirms_until_us);
+    vips_confirm(session->vips, session->confirms_until_us);
     session->confirms_until_us = 0;
-    return sites_settle(session->sites, error);
+    return vips_settle(session->vips, error);
 }
 
 static bool is_leaving(const struct session *session)
@@ -170,16 +170,15 @@ static const char *phase_of(const struct session *session)
     if (session->stop != SESSION_RUNNING) {
         return is_leaving(session) ? "leaving" : "stopping";
     }
-    return session->sites->has_committed && session->is_connected && session->had_lease
-               ? "serving"
-               : "starting";
+    return session->vips->has_committed && session->is_connected && session->had_lease ? "serving"
+                                                                                       : "starting";
 }
 
 static int renew_lease(struct session *session, uint64_t now_us, struct error *error)
 {
     bool is_stopping = session->stop == SESSION_STOP_WANTED;
-    bool has_news = session->sites->has_news ||
-                    (session->sites->findings.has_news && session->sites->leader_level >= 1);
+    bool has_news = session->vips->has_news ||
+                    (session->vips->findings.has_news && session->vips->leader_level >= 1);
     uint64_t left_ms;
 
     if (session->lease.is_busy || session->stop == SESSION_STOP_SENT ||
@@ -192,22 +191,22 @@ static int renew_lease(struct session *session, uint64_t now_us, struct error *e
         session->stop = SESSION_LEAVE_SENT;
     }
     /* The moment at which a holder has been silent for long enough is news, too. */
-    left_ms = reports_write_lease(session->sites, phase_of(session), &session->lease.body);
+    left_ms = reports_write_lease(session->vips, phase_of(session), &session->lease.body);
     session->lease_due_us = after_ms(now_us, MIN(left_ms + 1, LEASE_INTERVAL_MS));
     snprintf(session->lease.query, sizeof session->lease.query,
-             "?revision=%" PRId64 "&patience_ms=%u", session->sites->catalog.revision,
-             session->sites->witness.patience_ms);
+             "?revision=%" PRId64 "&patience_ms=%u", session->vips->catalog.revision,
+             session->vips->witness.patience_ms);
     return caller_send(&session->lease, error);
 }
 
 static bool has_reports(const struct session *session)
 {
-    return !session->health.is_busy && !queue_empty(&session->sites->reports);
+    return !session->health.is_busy && !queue_empty(&session->vips->reports);
 }
 
 static void end_leaving(struct session *session, uint64_t now_us)
 {
-    size_t n_assigned = session->sites->n_assigned;
+    size_t n_assigned = session->vips->n_assigned;
 
     if (session->stop == SESSION_LEFT && session->revision >= session->left_revision &&
         n_assigned == 0) {
@@ -233,12 +232,12 @@ int session_advance(struct session *session, struct error *error)
     int rv = follower_check(&session->follower, error);
 
     rv = rv != ERROR_NONE ? rv : own_copy_advance(&session->own_copy, error);
-    rv = rv != ERROR_NONE ? rv : sites_settle(session->sites, error);
+    rv = rv != ERROR_NONE ? rv : vips_settle(session->vips, error);
     now_us = clock_monotonic_us();
     rv = rv != ERROR_NONE ? rv : confirm(session, now_us, error);
     rv = rv != ERROR_NONE ? rv : renew_lease(session, now_us, error);
     if (rv == ERROR_NONE && has_reports(session) && now_us >= session->health_due_us) {
-        reports_write_health(session->sites, &session->reported, &session->health.body);
+        reports_write_health(session->vips, &session->reported, &session->health.body);
         rv = caller_send(&session->health, error);
     }
     if (is_leaving(session)) {
@@ -261,7 +260,7 @@ void session_stop(struct session *session)
 {
     if (session->stop == SESSION_RUNNING) {
         session->stop = SESSION_STOP_WANTED;
-        session->sites->is_stopping = true;
+        session->vips->is_stopping = true;
     }
 }
 
@@ -270,7 +269,7 @@ void session_leave(struct session *session)
     if (session->stop == SESSION_RUNNING) {
         session->stop = SESSION_LEAVE_WANTED;
         session->leaves_us = after_ms(clock_monotonic_us(), HAND_OVER_MS);
-        sites_leave(session->sites);
+        vips_leave(session->vips);
     }
 }
 
@@ -279,7 +278,7 @@ bool session_has_stopped(const struct session *session)
     return session->has_left || (session->stop == SESSION_STOP_SENT && !session->lease.is_busy);
 }
 
-int session_open(struct session *session, uv_loop_t *loop, const char *socket, struct sites *sites,
+int session_open(struct session *session, uv_loop_t *loop, const char *socket, struct vips *vips,
                  struct error *error)
 {
     uint64_t quiet_until_us = after_ms(clock_monotonic_us(), START_QUIET_MS);
@@ -303,18 +302,18 @@ int session_open(struct session *session, uv_loop_t *loop, const char *socket, s
                                           .done = on_health_done};
     int rv;
 
-    *session = (struct session){.sites = sites, .warns_us = quiet_until_us};
+    *session = (struct session){.vips = vips, .warns_us = quiet_until_us};
     queue_init(&session->reported);
     uv_timer_init(loop, &session->timer);
     rv = caller_open(&session->lease, &lease, error);
     rv = rv != ERROR_NONE ? rv : caller_open(&session->health, &health, error);
-    rv = rv != ERROR_NONE ? rv : own_copy_open(&session->own_copy, loop, socket, sites, error);
+    rv = rv != ERROR_NONE ? rv : own_copy_open(&session->own_copy, loop, socket, vips, error);
     return rv != ERROR_NONE ? rv : follower_open(&session->follower, &follower, error);
 }
 
 void session_close(struct session *session)
 {
-    if (session->sites == NULL) {
+    if (session->vips == NULL) {
         return;
     }
     follower_close(&session->follower);

@@ -20,7 +20,7 @@ struct session {
     bool is_connected; /* Read-only: the watch delivers. */
 
     /* Private. */
-    struct sites *sites;
+    struct vips *vips;
     enum session_ending stop;
     uint64_t leaves_us;    /* The end of the wait for the moves. */
     int64_t left_revision; /* No address is assigned to this node after it. */
@@ -41,18 +41,18 @@ struct session {
 
     struct caller health;
     uint64_t health_due_us;
-    struct queue reported; /* The sites of the current batch. */
+    struct queue reported; /* The VIPs of the current batch. */
 };
 
 /* SOCKET is borrowed. SESSION must be closed after an error, too. ERROR_INVALID, ERROR_IO,
  * ERROR_NO_MEMORY. */
 MUST_CHECK int session_open(struct session *session, uv_loop_t *loop, const char *socket,
-                            struct sites *sites, struct error *error);
+                            struct vips *vips, struct error *error);
 
 /* SESSION may be zeroed. It must live until the loop has ended. */
 void session_close(struct session *session);
 
-/* Settles the sites, and sends what is due. To be called whenever the loop is about to wait. After
+/* Settles the VIPs, and sends what is due. To be called whenever the loop is about to wait. After
  * ERROR_NO_MEMORY the session can only be closed. */
 MUST_CHECK int session_advance(struct session *session, struct error *error);
 

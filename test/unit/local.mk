@@ -248,7 +248,7 @@ test_unit_test_traffic_nat_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_forwarding_OBJECTS) $(test_unit_test_traffic_nat_OBJECTS): $(client_header)
 traffic_watch_sources = test/unit/traffic_watch.c test/unit/traffic_watch.h \
 	test/unit/traffic_world.c test/unit/traffic_world.h
-test_unit_test_traffic_sites_SOURCES = test/unit/test_traffic_sites.c $(traffic_watch_sources)
+test_unit_test_traffic_vips_SOURCES = test/unit/test_traffic_vips.c $(traffic_watch_sources)
 test_unit_test_traffic_floats_SOURCES = test/unit/test_traffic_floats.c $(traffic_watch_sources)
 test_unit_test_traffic_floats_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_floats_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us
@@ -265,5 +265,5 @@ test_unit_test_traffic_reach_SOURCES = test/unit/test_traffic_reach.c test/unit/
 	test/unit/traffic_world.h
 test_unit_test_traffic_reach_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_reach_OBJECTS): $(client_header)
-test_unit_test_traffic_sites_LDADD = $(traffic_test_libraries)
-$(test_unit_test_traffic_service_OBJECTS) $(test_unit_test_traffic_sites_OBJECTS): $(client_header)
+test_unit_test_traffic_vips_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_service_OBJECTS) $(test_unit_test_traffic_vips_OBJECTS): $(client_header)

@@ -49,7 +49,7 @@ static void fail_check(const char *transcript)
 
 static void start_as(const char *holder, const char *record)
 {
-    sites_set_member(&sites, 1);
+    vips_set_member(&vips, 1);
     network("lan", LAN);
     put("address", record);
     put("holder", holder);
@@ -69,7 +69,7 @@ static void hear(enum frame_kind kind, const char *transcript)
 
     frame.kind = kind;
     frame.is_private = kind != FRAME_CLAIM;
-    world.link.on_usage(&sites, &frame);
+    world.link.on_usage(&vips, &frame);
     expect(transcript);
 }
 
@@ -84,9 +84,9 @@ static void restart(void)
     const struct placed_address left = {world_ip(VIP), 4};
     struct error error;
 
-    sites_close(&sites);
+    vips_close(&vips);
     world.floating = left;
-    assert_int_equal(sites_open(&sites, NULL, &error), ERROR_NONE);
+    assert_int_equal(vips_open(&vips, NULL, &error), ERROR_NONE);
 }
 
 static void test_a_new_address_waits_for_a_success(void **state)
@@ -173,7 +173,7 @@ static void test_an_address_in_doubt_is_added_for_its_announcement(void **state)
     world.is_in_doubt = true;
     lose_holder("at once stand in " VIP " eth0\n");
     after_ms(500, "");
-    world.link.on_announcing(&sites, &address);
+    world.link.on_announcing(&vips, &address);
     expect(ADD);
     yield_to(2, TAKE_OFF "observe 2 " VIP " anew\n");
 }
@@ -222,12 +222,12 @@ static void test_renewals_pause_if_the_kernel_falls_silent_by_itself(void **stat
     assert_int_equal(take_turn(), 2);
     assert_int_equal(world.vouch_s, 0);
     world.is_in_doubt = false;
-    sites.witness.patience_ms = 9200;
+    vips.witness.patience_ms = 9200;
     assert_int_equal(take_turn(), 16);
     assert_int_equal(world.vouch_s, 12);
 
     /* The rules forget the address, so the lifetime alone must end the kernel's answers. */
-    sites.witness.patience_ms = 0;
+    vips.witness.patience_ms = 0;
     restart();
     assert_int_equal(world.lifetime_s, 2);
     assert_int_equal(world.vouch_s, 0);
@@ -245,17 +245,17 @@ static void test_a_doubt_is_neither_a_gain_nor_a_loss(void **state)
     static bool has;
 
     (void)state;
-    sites.states.on_has = note_has;
-    sites.states.data = &has;
+    vips.states.on_has = note_has;
+    vips.states.data = &has;
     start_as(THEIRS, PLAIN);
     world.is_in_doubt = true;
     lose_holder("at once stand in " VIP " eth0\n");
     assert_false(has);
     world.is_in_doubt = false;
-    world.link.on_doubt(&sites, &address, false);
+    world.link.on_doubt(&vips, &address, false);
     expect(ADD); /* A program that is told now can bind it. */
     assert_true(has);
-    world.link.on_doubt(&sites, &address, true);
+    world.link.on_doubt(&vips, &address, true);
     assert_true(has);
     yield_to(2, NULL);
     assert_false(has);
@@ -272,7 +272,7 @@ static void test_a_restart_keeps_it_even_if_the_service_fails(void **state)
     after_ms(10000, OFFER);
     assert_int_equal(world.floating.interface, 4);
 
-    sites.is_stopping = true;
+    vips.is_stopping = true;
     restart();
     assert_int_equal(world.lifetime_s, 5);
 }
@@ -307,9 +307,9 @@ static void test_it_is_never_the_only_ipv4_address(void **state)
     start_as(MINE, PLAIN);
     assert_int_equal(world.floating.interface, 0);
     assert_lease_has(REFUSAL "The interface eth0 has no IPv4 address of its own");
-    assert_int_equal(sites.n_refused, 1);
+    assert_int_equal(vips.n_refused, 1);
     world.lacks_ipv4 = false;
-    world.link.on_interfaces(&sites);
+    world.link.on_interfaces(&vips);
     expect(ANSWER ADD);
 }
 

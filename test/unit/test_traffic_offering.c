@@ -10,7 +10,7 @@
 static void start_as(const char *holder)
 {
     world.has_bgp = true;
-    sites_set_member(&sites, 1);
+    vips_set_member(&vips, 1);
     network("lan", LAN);
     put("load-balancer", BACKENDS "," PORTS);
     put("holder", holder);
@@ -28,13 +28,13 @@ static void expect_rank(enum offer_rank rank)
 static void set_unfit(bool is_unfit)
 {
     const struct ip address = world_ip(VIP);
-    struct site *site = sites_find(&sites, &address);
+    struct vip *vip = vips_find(&vips, &address);
 
     if (is_unfit) {
-        findings_set(&sites.findings, &site->findings, FINDING_PASSAGE, FINDING_UNFIT, "A rule",
+        findings_set(&vips.findings, &vip->findings, FINDING_PASSAGE, FINDING_UNFIT, "A rule",
                      "Remove it");
     } else {
-        findings_clear(&sites.findings, &site->findings, FINDING_PASSAGE);
+        findings_clear(&vips.findings, &vip->findings, FINDING_PASSAGE);
     }
 }
 
@@ -62,9 +62,9 @@ static void test_an_evacuated_standby_withdraws(void **state)
 {
     (void)state;
     start_as(THEIRS);
-    sites_set_evacuated(&sites, true);
+    vips_set_evacuated(&vips, true);
     expect_rank(OFFER_NONE);
-    sites_set_evacuated(&sites, false);
+    vips_set_evacuated(&vips, false);
     expect_rank(OFFER_STANDBY);
 }
 
@@ -72,7 +72,7 @@ static void test_a_leaving_standby_withdraws(void **state)
 {
     (void)state;
     start_as(THEIRS);
-    sites_leave(&sites);
+    vips_leave(&vips);
     expect_rank(OFFER_NONE);
 }
 
@@ -80,7 +80,7 @@ static void test_an_evacuated_holder_of_nat_keeps_its_rank(void **state)
 {
     (void)state;
     start_as(MINE);
-    sites_set_evacuated(&sites, true);
+    vips_set_evacuated(&vips, true);
     expect_rank(OFFER_PREFERRED);
 }
 
@@ -104,7 +104,7 @@ static void test_a_standby_that_serves_some_ports_offers_until_it_is_evacuated(v
     world_probe("10.0.0.1", CHECK_ONLINE, "");
     world_probe("10.0.0.2", CHECK_OFFLINE, "Timed out");
     expect_rank(OFFER_STANDBY);
-    sites_set_evacuated(&sites, true);
+    vips_set_evacuated(&vips, true);
     expect_rank(OFFER_NONE);
 }
 

@@ -24,12 +24,12 @@ static void a_route_that_was_lost_is_an_error(void **state)
     network("lan", "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28'}");
     deliver(NULL);
     lacks_memory = true;
-    rv = routes_check(&routes, &sites.catalog, sites.link, NULL, &has_changed, &error);
+    rv = routes_check(&routes, &vips.catalog, vips.link, NULL, &has_changed, &error);
     lacks_memory = false;
     assert_int_equal(rv, ERROR_NO_MEMORY);
     assert_int_equal(routes.n_working, 0);
 
-    rv = routes_check(&routes, &sites.catalog, sites.link, NULL, &has_changed, &error);
+    rv = routes_check(&routes, &vips.catalog, vips.link, NULL, &has_changed, &error);
     assert_int_equal(rv, ERROR_NONE);
     assert_int_equal(routes.n_working, 1);
     routes_close(&routes);

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-struct sites sites;
+struct vips vips;
 static struct collector collector;
 static int revision;
 
@@ -52,7 +52,7 @@ void expect(const char *transcript)
 {
     struct error error;
 
-    assert_int_equal(sites_settle(&sites, &error), ERROR_NONE);
+    assert_int_equal(vips_settle(&vips, &error), ERROR_NONE);
     if (transcript != NULL) {
         assert_string_equal(buffer_string(&world.transcript), transcript);
     }
@@ -74,14 +74,14 @@ void deliver(const char *transcript)
             fail_msg("%s", failure.message);
         }
         event.history = collector.history;
-        assert_int_equal(catalog_apply(&sites.catalog, &event, &error), ERROR_NONE);
+        assert_int_equal(catalog_apply(&vips.catalog, &event, &error), ERROR_NONE);
     } while (event.type != 0);
     expect(transcript);
 }
 
 void finish_commit(const char *failure, const char *transcript)
 {
-    world.forwarding.on_committed(&sites, world.n_commits, failure);
+    world.forwarding.on_committed(&vips, world.n_commits, failure);
     expect(transcript);
 }
 
@@ -101,7 +101,7 @@ void assert_lease_has(const char *part)
 {
     struct buffer body = {0};
 
-    reports_write_lease(&sites, "serving", &body);
+    reports_write_lease(&vips, "serving", &body);
     assert_has(&body, part);
 }
 
@@ -114,13 +114,13 @@ int set_up(void **state)
     collector_begin(&collector);
     strcpy(collector.stream_history, "h");
     revision = 1;
-    return sites_open(&sites, NULL, &error);
+    return vips_open(&vips, NULL, &error);
 }
 
 int tear_down(void **state)
 {
     (void)state;
-    sites_close(&sites);
+    vips_close(&vips);
     collector_close(&collector);
     buffer_close(&world.transcript);
     return 0;
@@ -141,14 +141,14 @@ void yield_to(uint64_t member_id, const char *transcript)
     const struct frame frame = frame_from(member_id, WEIGHT_STAND_IN);
 
     assert_true(world_release(&frame.address));
-    world.link.on_yielded(&sites, &frame);
+    world.link.on_yielded(&vips, &frame);
     expect(transcript);
 }
 
 void tick(struct silence silence, const char *transcript)
 {
     world.silence = silence;
-    world.link.on_silence(&sites);
+    world.link.on_silence(&vips);
     expect(transcript);
 }
 

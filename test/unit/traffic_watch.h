@@ -1,16 +1,16 @@
-/* traffic_watch.h - the sites of the member 1 in traffic_world.h, and the lines of their watch. In JSON,
- * an apostrophe stands for a quotation mark. */
+/* traffic_watch.h - the VIPs of the member 1 in traffic_world.h, and the lines of their watch. In
+ * JSON, an apostrophe stands for a quotation mark. */
 #ifndef LBSTATE_TEST_TRAFFIC_WATCH_H
 #define LBSTATE_TEST_TRAFFIC_WATCH_H
 
 #include "test/unit/traffic_world.h"
-#include "traffic/decisions/sites.h"
+#include "traffic/decisions/vips.h"
 
 #define VIP    "192.0.2.80"
 #define MINE   "'member_id':1"
 #define THEIRS "'member_id':2"
 
-extern struct sites sites;
+extern struct vips vips;
 
 /* *STATE is the adopted address, or NULL. */
 int set_up(void **state);
@@ -22,7 +22,7 @@ void network(const char *name, const char *fields);
 void put(const char *kind, const char *fields); /* For VIP in the network lan. */
 void mark(const char *type);
 
-/* Settles the sites, and compares what they have done. NULL: anything. */
+/* Settles the VIPs, and compares what they have done. NULL: anything. */
 void expect(const char *transcript);
 
 /* Each of these causes an event, and then calls expect(). */

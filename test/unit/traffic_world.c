@@ -121,11 +121,11 @@ uint64_t forwarding_commit(struct forwarding *forwarding)
     return ++world.n_commits;
 }
 
-int passage_open(uv_loop_t *loop, struct sites *sites, struct passage **ret_passage,
+int passage_open(uv_loop_t *loop, struct vips *vips, struct passage **ret_passage,
                  struct error *error)
 {
     (void)loop;
-    (void)sites;
+    (void)vips;
     (void)error;
     *ret_passage = NULL;
     return ERROR_NONE;
@@ -136,16 +136,16 @@ void passage_close(struct passage *passage)
     (void)passage;
 }
 
-void passage_follow(struct passage *passage, struct site *site, const char *parent)
+void passage_follow(struct passage *passage, struct vip *vip, const char *parent)
 {
     (void)passage;
-    (void)site;
+    (void)vip;
     (void)parent;
 }
 
-void passage_forget(struct site *site)
+void passage_forget(struct vip *vip)
 {
-    (void)site;
+    (void)vip;
 }
 
 int link_open(const struct link_options *options, struct link **ret_link, struct error *error)

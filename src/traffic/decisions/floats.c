@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "rules/failover.h"
-#include "traffic/decisions/sites.h"
+#include "traffic/decisions/vips.h"
 #include "traffic/kernel/mute.h"
 #include "traffic/net/addresses.h"
 
@@ -55,9 +55,9 @@ static unsigned get_lifetime_s(const struct floating *floating)
 }
 
 /* The rules must not silence an administrator's address that replaces the floating one. */
-static void stop_vouching(const struct sites *sites, const struct ip *address)
+static void stop_vouching(const struct vips *vips, const struct ip *address)
 {
-    forwarding_vouch(sites->forwarding, address, 0);
+    forwarding_vouch(vips->forwarding, address, 0);
 }
 
 static void warn(struct floats *floats, const struct error *error)
@@ -79,43 +79,43 @@ void floats_init(struct floats *floats)
 
 static void on_service_changed(void *data)
 {
-    sites_mark(data);
+    vips_mark(data);
 }
 
 /* NULL: out of memory. */
-static struct floating *get(struct site *site)
+static struct floating *get(struct vip *vip)
 {
-    if (site->floating != NULL) {
-        return site->floating;
+    if (vip->floating != NULL) {
+        return vip->floating;
     }
-    site->floating = calloc(1, sizeof *site->floating);
-    if (site->floating != NULL) {
-        site->floating->site = site;
-        site->floating->service = (struct own_service){
-            .floating = site->address, .data = site, .on_changed = on_service_changed};
-        queue_push(&site->sites->floats.all, &site->floating->link);
-        forwarding_expect_floating(site->sites->forwarding);
+    vip->floating = calloc(1, sizeof *vip->floating);
+    if (vip->floating != NULL) {
+        vip->floating->vip = vip;
+        vip->floating->service = (struct own_service){
+            .floating = vip->address, .data = vip, .on_changed = on_service_changed};
+        queue_push(&vip->vips->floats.all, &vip->floating->link);
+        forwarding_expect_floating(vip->vips->forwarding);
     }
-    return site->floating;
+    return vip->floating;
 }
 
-void floats_forget(struct site *site)
+void floats_forget(struct vip *vip)
 {
-    if (site->floating != NULL) {
-        site->sites->floats.has_changed |= site->floating->interface != 0;
-        if (site->floating->interface != 0) {
-            stop_vouching(site->sites, &site->address);
+    if (vip->floating != NULL) {
+        vip->vips->floats.has_changed |= vip->floating->interface != 0;
+        if (vip->floating->interface != 0) {
+            stop_vouching(vip->vips, &vip->address);
         }
-        own_service_stop(&site->floating->service);
-        queue_remove(&site->floating->link);
-        free(site->floating);
-        site->floating = NULL;
+        own_service_stop(&vip->floating->service);
+        queue_remove(&vip->floating->link);
+        free(vip->floating);
+        vip->floating = NULL;
     }
 }
 
-int floats_adopt(struct sites *sites,
-                 struct site *(*adopt)(struct sites *sites, const struct ip *address,
-                                       const char *parent),
+int floats_adopt(struct vips *vips,
+                 struct vip *(*adopt)(struct vips *vips, const struct ip *address,
+                                      const char *parent),
                  struct error *error)
 {
     struct buffer all = {0};
@@ -123,13 +123,13 @@ int floats_adopt(struct sites *sites,
     const struct placed_address *found = (const void *)all.data;
 
     for (size_t i = 0; rv == ERROR_NONE && i < all.size / sizeof *found; i++) {
-        const struct interface *interface = link_get_interface(sites->link, found[i].interface);
-        struct site *site = adopt(sites, &found[i].ip, interface == NULL ? "" : interface->name);
+        const struct interface *interface = link_get_interface(vips->link, found[i].interface);
+        struct vip *vip = adopt(vips, &found[i].ip, interface == NULL ? "" : interface->name);
 
-        if (site == NULL || get(site) == NULL) {
+        if (vip == NULL || get(vip) == NULL) {
             rv = error_no_memory(error);
         } else {
-            site->floating->interface = found[i].interface;
+            vip->floating->interface = found[i].interface;
         }
     }
     buffer_close(&all);
@@ -141,7 +141,7 @@ static void look(struct floating *floating)
     struct error error;
 
     if (own_service_look(&floating->service, floating->is_added, &error) != ERROR_NONE) {
-        warn(&floating->site->sites->floats, &error);
+        warn(&floating->vip->vips->floats, &error);
     }
 }
 
@@ -169,16 +169,16 @@ static void describe(struct floating *floating)
     }
 }
 
-static const struct interface *find_interface(const struct site *site, const struct route *route)
+static const struct interface *find_interface(const struct vip *vip, const struct route *route)
 {
-    return route == NULL ? NULL : link_find_place(site->sites->link, &site->address, route->parent);
+    return route == NULL ? NULL : link_find_place(vip->vips->link, &vip->address, route->parent);
 }
 
 /* With the last IPv4 address of an interface, the kernel deletes all its IPv4 routes. */
 static void judge_interface(struct floating *floating, const struct interface *interface)
 {
     floating->is_refused =
-        floating->site->address.family == 4 && interface != NULL && interface->ipv4.family == 0;
+        floating->vip->address.family == 4 && interface != NULL && interface->ipv4.family == 0;
     if (floating->is_refused) {
         snprintf(
             floating->refusal, sizeof floating->refusal,
@@ -196,11 +196,11 @@ static void note_result(struct floating *floating, bool passes)
     }
 }
 
-int floats_follow(struct site *site, const struct catalog_record *record, const struct route *route,
+int floats_follow(struct vip *vip, const struct catalog_record *record, const struct route *route,
                   struct error *error)
 {
-    struct floating *floating = get(site);
-    const struct interface *interface = find_interface(site, route);
+    struct floating *floating = get(vip);
+    const struct interface *interface = find_interface(vip, route);
     int rv = ERROR_NONE;
 
     if (floating == NULL) {
@@ -209,16 +209,14 @@ int floats_follow(struct site *site, const struct catalog_record *record, const 
     floating->patience_ms = MAX(record->failover_ms, FAILOVER_SILENT_MS) - FAILOVER_SILENT_MS;
     /* Without backends, the node may know no other machine by which to tell a dead port. */
     if (interface != NULL) {
-        survey_expect_gateway(site->sites->survey, site->address.family,
-                              (uint32_t)interface->index);
+        survey_expect_gateway(vip->vips->survey, vip->address.family, (uint32_t)interface->index);
     }
     if (route == NULL) {
         own_service_stop(&floating->service);
     } else {
-        const struct ip own =
-            link_find_own_address(site->sites->link, &site->address, route->parent);
+        const struct ip own = link_find_own_address(vip->vips->link, &vip->address, route->parent);
 
-        rv = own_service_follow(&floating->service, site->sites->prober, record, &own, error);
+        rv = own_service_follow(&floating->service, vip->vips->prober, record, &own, error);
         look(floating);
     }
     if (floating->retry_us == 0) {
@@ -229,27 +227,27 @@ int floats_follow(struct site *site, const struct catalog_record *record, const 
     return rv;
 }
 
-bool floats_is_ready(const struct site *site)
+bool floats_is_ready(const struct vip *vip)
 {
-    const struct floating *floating = site->floating;
+    const struct floating *floating = vip->floating;
 
     return floating->interface != 0 || floating->passes || floating->grace_end_us != 0;
 }
 
-bool floats_passes(const struct site *site)
+bool floats_passes(const struct vip *vip)
 {
-    return site->floating->passes;
+    return vip->floating->passes;
 }
 
 /* The first result takes a moment. A refusal meanwhile would move a new address, and those tied to it. */
-const char *floats_get_refusal(const struct site *site, bool has_other_holder)
+const char *floats_get_refusal(const struct vip *vip, bool has_other_holder)
 {
-    const struct floating *floating = site->floating;
+    const struct floating *floating = vip->floating;
 
     if (floating->is_refused) {
         return floating->refusal;
     }
-    if (floats_is_ready(site)) {
+    if (floats_is_ready(vip)) {
         return NULL;
     }
     if (fails(floating)) {
@@ -258,18 +256,18 @@ const char *floats_get_refusal(const struct site *site, bool has_other_holder)
     return has_other_holder ? "The health check of its service has no result yet" : NULL;
 }
 
-static void report(struct site *site)
+static void report(struct vip *vip)
 {
-    const struct floating *floating = site->floating;
-    struct findings *findings = &site->sites->findings;
+    const struct floating *floating = vip->floating;
+    struct findings *findings = &vip->vips->findings;
 
     if (floating->cause[0] == '\0') {
-        findings_clear(findings, &site->findings, FINDING_BACKENDS);
+        findings_clear(findings, &vip->findings, FINDING_BACKENDS);
     } else if (fails(floating)) {
-        findings_set(findings, &site->findings, FINDING_BACKENDS, FINDING_UNFIT, floating->cause,
+        findings_set(findings, &vip->findings, FINDING_BACKENDS, FINDING_UNFIT, floating->cause,
                      own_service_remedy(floating->service.reason));
     } else {
-        findings_set(findings, &site->findings, FINDING_BACKENDS, FINDING_WARNING, floating->cause,
+        findings_set(findings, &vip->findings, FINDING_BACKENDS, FINDING_WARNING, floating->cause,
                      "If clients use that port, let the service listen on all addresses");
     }
 }
@@ -279,33 +277,33 @@ static void set_interface(struct floating *floating, int interface)
     if (interface != floating->interface) {
         floating->interface = interface;
         floating->is_added = false;
-        floating->site->sites->floats.has_changed = true;
+        floating->vip->vips->floats.has_changed = true;
     }
 }
 
-void floats_release(struct site *site)
+void floats_release(struct vip *vip)
 {
-    if (site->floating != NULL) {
-        set_interface(site->floating, 0);
-        sites_mark(site); /* It may have a refusal now. */
+    if (vip->floating != NULL) {
+        set_interface(vip->floating, 0);
+        vips_mark(vip); /* It may have a refusal now. */
     }
 }
 
-void floats_update(struct site *site, const struct route *route)
+void floats_update(struct vip *vip, const struct route *route)
 {
-    struct floating *floating = site->floating;
-    const struct interface *found = find_interface(site, route);
+    struct floating *floating = vip->floating;
+    const struct interface *found = find_interface(vip, route);
     int index = found == NULL ? 0 : found->index;
 
-    set_interface(floating, site_is_answered(site) ? index : 0);
-    floating->offers_on = fails(floating) && site->clearance.usage == USAGE_SERVED ? index : 0;
-    report(site);
+    set_interface(floating, vip_is_answered(vip) ? index : 0);
+    floating->offers_on = fails(floating) && vip->clearance.usage == USAGE_SERVED ? index : 0;
+    report(vip);
 }
 
 /* An address that the interface has already is recognised by the next list. */
 static void add(struct floating *floating)
 {
-    const struct placed_address address = {floating->site->address, floating->interface};
+    const struct placed_address address = {floating->vip->address, floating->interface};
     struct error error;
     int rv = addresses_add(&address, get_answer_s(floating), &error);
 
@@ -316,27 +314,27 @@ static void add(struct floating *floating)
                  error.message);
         floating->is_refused = true;
         floating->retry_us = clock_monotonic_us() + RETRY_US;
-        sites_mark(floating->site);
+        vips_mark(floating->vip);
     }
 }
 
-void floats_on_gained(struct site *site)
+void floats_on_gained(struct vip *vip)
 {
-    if (site->floating != NULL && !site->floating->is_added) {
-        site->sites->floats.has_changed = true;
+    if (vip->floating != NULL && !vip->floating->is_added) {
+        vip->vips->floats.has_changed = true;
     }
 }
 
-void floats_on_announcing(struct site *site)
+void floats_on_announcing(struct vip *vip)
 {
-    if (site->floating != NULL && site->floating->interface != 0 && !site->floating->is_added) {
-        add(site->floating);
+    if (vip->floating != NULL && vip->floating->interface != 0 && !vip->floating->is_added) {
+        add(vip->floating);
     }
 }
 
-bool floats_is_offered(const struct site *site)
+bool floats_is_offered(const struct vip *vip)
 {
-    const struct floating *floating = site->floating;
+    const struct floating *floating = vip->floating;
 
     return floating != NULL && floating->offers_on != 0 && floating->offered_us != 0 &&
            clock_monotonic_us() - floating->offered_us < 2 * TURN_US;
@@ -354,8 +352,8 @@ enum upkeep {
  * the contest is over. Without the kernel's silence, only a short lifetime ends its answers. */
 static int keep(struct floating *floating, enum upkeep upkeep, struct error *error)
 {
-    const struct sites *sites = floating->site->sites;
-    const struct placed_address address = {floating->site->address, floating->interface};
+    const struct vips *vips = floating->vip->vips;
+    const struct placed_address address = {floating->vip->address, floating->interface};
     unsigned lifetime_s = get_answer_s(floating);
     bool was_vouched = floating->is_vouched;
     int rv;
@@ -363,15 +361,14 @@ static int keep(struct floating *floating, enum upkeep upkeep, struct error *err
     if (upkeep == UPKEEP_NONE) {
         return ERROR_NONE;
     }
-    floating->is_vouched = upkeep != UPKEEP_PARTING &&
-                           !link_is_in_doubt(sites->link, &address.ip) &&
-                           forwarding_vouch(sites->forwarding, &address.ip, get_answer_s(floating));
+    floating->is_vouched = upkeep != UPKEEP_PARTING && !link_is_in_doubt(vips->link, &address.ip) &&
+                           forwarding_vouch(vips->forwarding, &address.ip, get_answer_s(floating));
     if (floating->is_vouched && was_vouched && upkeep == UPKEEP_TURN) {
         return ERROR_NONE;
     }
     if (floating->is_vouched) {
         lifetime_s = get_lifetime_s(floating);
-    } else if (upkeep == UPKEEP_PARTING && sites->is_stopping) {
+    } else if (upkeep == UPKEEP_PARTING && vips->is_stopping) {
         lifetime_s = MAX(FAILOVER_STOPPING_MS / 1000, lifetime_s);
     }
     rv = addresses_renew(&address, lifetime_s, error);
@@ -381,9 +378,9 @@ static int keep(struct floating *floating, enum upkeep upkeep, struct error *err
 
 /* Removes the addresses that the node shouldn't have, and keeps the others. Only what the kernel has just
  * listed is touched, because an administrator may have replaced one. */
-static int review(struct sites *sites, enum upkeep upkeep, struct error *error)
+static int review(struct vips *vips, enum upkeep upkeep, struct error *error)
 {
-    struct floats *floats = &sites->floats;
+    struct floats *floats = &vips->floats;
     struct buffer all = {0};
     int rv = addresses_list(&all, error);
     const struct placed_address *found = (const void *)all.data;
@@ -392,13 +389,13 @@ static int review(struct sites *sites, enum upkeep upkeep, struct error *error)
         i->is_added &= rv != ERROR_NONE;
     }
     for (size_t i = 0; rv == ERROR_NONE && i < all.size / sizeof *found; i++) {
-        const struct site *site = sites_find(sites, &found[i].ip);
-        struct floating *floating = site == NULL ? NULL : site->floating;
+        const struct vip *vip = vips_find(vips, &found[i].ip);
+        struct floating *floating = vip == NULL ? NULL : vip->floating;
         int result = ERROR_NONE;
 
         if (floating == NULL || floating->interface != found[i].interface) {
             result = addresses_remove(&found[i], error);
-            stop_vouching(sites, &found[i].ip);
+            stop_vouching(vips, &found[i].ip);
         } else {
             floating->is_added = true;
             result = keep(floating, upkeep, error);
@@ -412,11 +409,10 @@ static int review(struct sites *sites, enum upkeep upkeep, struct error *error)
 }
 
 /* A kernel answers at once, so an address in doubt stays off the interface. */
-static void add_missing(struct sites *sites)
+static void add_missing(struct vips *vips)
 {
-    for (struct floating *i = next(&sites->floats, NULL); i != NULL; i = next(&sites->floats, i)) {
-        if (i->interface != 0 && !i->is_added &&
-            !link_is_in_doubt(sites->link, &i->site->address)) {
+    for (struct floating *i = next(&vips->floats, NULL); i != NULL; i = next(&vips->floats, i)) {
+        if (i->interface != 0 && !i->is_added && !link_is_in_doubt(vips->link, &i->vip->address)) {
             add(i);
         }
     }
@@ -426,19 +422,19 @@ static void expire(struct floating *floating, uint64_t *end_us, uint64_t now_us)
 {
     if (*end_us != 0 && now_us >= *end_us) {
         *end_us = 0;
-        sites_mark(floating->site);
+        vips_mark(floating->vip);
     }
 }
 
 static void take_turn(struct floating *floating, uint64_t now_us)
 {
-    struct site *site = floating->site;
+    struct vip *vip = floating->vip;
 
     look(floating);
     expire(floating, &floating->retry_us, now_us);
     expire(floating, &floating->grace_end_us, now_us);
     if (floating->offers_on != 0 && fails(floating) &&
-        link_offer(site->sites->link, &site->address, floating->offers_on)) {
+        link_offer(vip->vips->link, &vip->address, floating->offers_on)) {
         floating->offered_us = now_us;
     }
 }
@@ -453,9 +449,9 @@ static bool has_any(const struct floats *floats)
     return floating != NULL;
 }
 
-void floats_settle(struct sites *sites)
+void floats_settle(struct vips *vips)
 {
-    struct floats *floats = &sites->floats;
+    struct floats *floats = &vips->floats;
     uint64_t now_us = clock_monotonic_us();
     bool is_due = now_us >= floats->turn_us;
     enum upkeep upkeep = now_us >= floats->renewal_us ? UPKEEP_RENEWAL : UPKEEP_TURN;
@@ -463,12 +459,12 @@ void floats_settle(struct sites *sites)
 
     if (floats->has_changed || (is_due && has_any(floats))) {
         floats->has_changed = false;
-        if (review(sites, is_due ? upkeep : UPKEEP_NONE, &error) != ERROR_NONE) {
+        if (review(vips, is_due ? upkeep : UPKEEP_NONE, &error) != ERROR_NONE) {
             warn(floats, &error);
         } else if (is_due && upkeep == UPKEEP_RENEWAL) {
             floats->renewal_us = now_us + RENEWAL_US;
         }
-        add_missing(sites);
+        add_missing(vips);
     }
     if (is_due) {
         floats->turn_us = now_us + TURN_US;
@@ -478,19 +474,19 @@ void floats_settle(struct sites *sites)
     }
 }
 
-/* The addresses get a short lifetime, because the rules forget them with their sites. */
-void floats_part(struct sites *sites)
+/* The addresses get a short lifetime, because the rules forget them with their VIPs. */
+void floats_part(struct vips *vips)
 {
-    struct floats *floats = &sites->floats;
+    struct floats *floats = &vips->floats;
     struct error error;
 
     if (!has_any(floats)) {
         return;
     }
     for (struct floating *i = next(floats, NULL); i != NULL; i = next(floats, i)) {
-        i->interface = sites->is_leaving ? 0 : i->interface;
+        i->interface = vips->is_leaving ? 0 : i->interface;
     }
-    if (review(sites, UPKEEP_PARTING, &error) != ERROR_NONE) {
+    if (review(vips, UPKEEP_PARTING, &error) != ERROR_NONE) {
         warn(floats, &error);
     }
 }

@@ -1,5 +1,5 @@
 /* floats.h - the floating addresses of this node (doc/development/traffic-protocol.md). A part of
- * sites.h.
+ * vips.h.
  *
  * The link treats one as any listen address. Instead of translation, its holder has it on the interface.
  * A kernel would answer for it without a daemon. So it expires there unless it is renewed, and the kernel
@@ -10,10 +10,10 @@
 #include "traffic/decisions/findings.h"
 #include "traffic/decisions/own_service.h"
 
-struct site;
-struct sites;
+struct vip;
+struct vips;
 
-/* What a site has while its address floats. */
+/* What a VIP has while its address floats. */
 struct floating {
     /* Read-only. */
     struct own_service service;
@@ -22,7 +22,7 @@ struct floating {
     bool is_refused; /* For another cause than the check. */
 
     /* Private. */
-    struct site *site;
+    struct vip *vip;
     struct queue link;
     bool is_vouched; /* It has the long lifetime, which relies on the kernel's silence. */
     int offers_on;   /* The interface on which it may be offered; 0: none. */
@@ -35,7 +35,7 @@ struct floating {
     char cause[FINDING_TEXT_MAX];
 };
 
-/* Embedded in the sites. All members are private. */
+/* Embedded in the VIPs. All members are private. */
 struct floats {
     struct queue all;
     uint64_t turn_us;    /* The next one. */
@@ -46,52 +46,53 @@ struct floats {
 
 void floats_init(struct floats *floats);
 
-/* Takes the addresses that an earlier run has left. ADOPT returns the site of each, or NULL without
+/* Takes the addresses that an earlier run has left. ADOPT returns the VIP of each, or NULL without
  * memory. The errors are those of addresses_list(). */
-MUST_CHECK int floats_adopt(struct sites *sites,
-                            struct site *(*adopt)(struct sites *sites, const struct ip *address,
-                                                  const char *parent),
+MUST_CHECK int floats_adopt(struct vips *vips,
+                            struct vip *(*adopt)(struct vips *vips, const struct ip *address,
+                                                 const char *parent),
                             struct error *error);
 
-/* To be called first in each update of SITE, whose RECORD floats. ROUTE is NULL while the node has no
- * interface for it. ERROR_NO_MEMORY. */
-MUST_CHECK int floats_follow(struct site *site, const struct catalog_record *record,
+/* To be called first in each update of VIP, whose RECORD floats. ROUTE is NULL while the node has
+ * no interface for it. ERROR_NO_MEMORY. */
+MUST_CHECK int floats_follow(struct vip *vip, const struct catalog_record *record,
                              const struct route *route, struct error *error);
 
-/* The address of SITE doesn't float, or no longer. */
-void floats_forget(struct site *site);
+/* The address of VIP doesn't float, or no longer. */
+void floats_forget(struct vip *vip);
 
-/* Returns why this node takes the address of SITE from nobody, or NULL. A node that has it keeps it
+/* Returns why this node takes the address of VIP from nobody, or NULL. A node that has it keeps it
  * whatever its service does, and one whose service has just failed still takes it. */
-const char *floats_get_refusal(const struct site *site, bool has_other_holder);
+const char *floats_get_refusal(const struct vip *vip, bool has_other_holder);
 
-/* False: the node must not answer for SITE, even without a refusal. */
-bool floats_is_ready(const struct site *site);
+/* False: the node must not answer for VIP, even without a refusal. */
+bool floats_is_ready(const struct vip *vip);
 
-/* True: the node has an interface for SITE, and its service passes now. */
-bool floats_passes(const struct site *site);
+/* True: the node has an interface for VIP, and its service passes now. */
+bool floats_passes(const struct vip *vip);
 
-/* To be called last in each update of SITE. The address gets an interface if the site is answered. ROUTE
- * is NULL unless the node should have it. Sets the finding of the topic `backends`. */
-void floats_update(struct site *site, const struct route *route);
+/* To be called last in each update of VIP. The address gets an interface if the VIP is answered.
+ * ROUTE is NULL unless the node should have it. Sets the finding of the topic `backends`. */
+void floats_update(struct vip *vip, const struct route *route);
 
-/* The node no longer answers for SITE. It may be any site, as for the next three functions. */
-void floats_release(struct site *site);
+/* The node no longer answers for VIP. It may be any VIP, as for the next three functions. */
+void floats_release(struct vip *vip);
 
-/* The node has the address of SITE beyond doubt. The next floats_settle() puts it on the interface. */
-void floats_on_gained(struct site *site);
+/* The node has the address of VIP beyond doubt. The next floats_settle() puts it on the
+ * interface. */
+void floats_on_gained(struct vip *vip);
 
-/* Neighbours are about to learn that this node has the address of SITE. */
-void floats_on_announcing(struct site *site);
+/* Neighbours are about to learn that this node has the address of VIP. */
+void floats_on_announcing(struct vip *vip);
 
-/* True: the node has just offered the address of SITE to the other daemons. */
-bool floats_is_offered(const struct site *site);
+/* True: the node has just offered the address of VIP to the other daemons. */
+bool floats_is_offered(const struct vip *vip);
 
 /* Changes the interfaces, and renews the addresses if that is due. Call it at least ten times a second.
- * It may mark sites. */
-void floats_settle(struct sites *sites);
+ * It may mark VIPs. */
+void floats_settle(struct vips *vips);
 
 /* The daemon ends. The addresses stay for its restart, unless it is leaving. */
-void floats_part(struct sites *sites);
+void floats_part(struct vips *vips);
 
 #endif

@@ -4,7 +4,7 @@
 #define TARGETS_MAX 1024
 
 /* Returns the address of a target that has one of the N MACS. The family 0: there is none. */
-static struct ip find_target(const struct site *site, const struct service *service,
+static struct ip find_target(const struct vip *vip, const struct service *service,
                              const struct mac *macs, size_t n)
 {
     size_t n_seen = 0;
@@ -13,7 +13,7 @@ static struct ip find_target(const struct site *site, const struct service *serv
         for (size_t k = 0; k < service->ports[i].n_targets && n_seen++ < TARGETS_MAX; k++) {
             const struct ip *target = &service->ports[i].targets[k].address;
 
-            if (survey_has_mac(site->sites->survey, target, macs, n)) {
+            if (survey_has_mac(vip->vips->survey, target, macs, n)) {
                 return *target;
             }
         }
@@ -21,16 +21,16 @@ static struct ip find_target(const struct site *site, const struct service *serv
     return (struct ip){0};
 }
 
-bool manners_is_backend(const struct site *site, const struct mac *mac)
+bool manners_is_backend(const struct vip *vip, const struct mac *mac)
 {
-    return site != NULL && site->health != NULL && site->health->service->is_direct &&
-           find_target(site, site->health->service, mac, 1).family != 0;
+    return vip != NULL && vip->health != NULL && vip->health->service->is_direct &&
+           find_target(vip, vip->health->service, mac, 1).family != 0;
 }
 
 /* MACS are those of N squatters. */
-static void bar_targets(const struct site *site, const struct mac *macs, size_t n)
+static void bar_targets(const struct vip *vip, const struct mac *macs, size_t n)
 {
-    const struct service *service = site->health->service;
+    const struct service *service = vip->health->service;
 
     for (size_t i = 0; i < service->n_ports; i++) {
         for (size_t k = 0; k < service->ports[i].n_targets; k++) {
@@ -43,29 +43,29 @@ static void bar_targets(const struct site *site, const struct mac *macs, size_t 
             if (service_target_is_away(service, target)) {
                 bar = ADVICE_LINK;
             } else if (n > 0 && target->check < TARGETS_MAX &&
-                       survey_has_mac(site->sites->survey, &target->address, macs, n)) {
+                       survey_has_mac(vip->vips->survey, &target->address, macs, n)) {
                 bar = ADVICE_ARP;
             }
-            health_bar(site->health, target->check, bar);
+            health_bar(vip->health, target->check, bar);
         }
     }
 }
 
-void manners_update(struct site *site)
+void manners_update(struct vip *vip)
 {
-    struct health *health = site->health;
+    struct health *health = vip->health;
     const struct service *service = health->service;
-    bool is_guarded = service->is_direct && site->clearance.is_guarded;
+    bool is_guarded = service->is_direct && vip->clearance.is_guarded;
     struct mac macs[SQUATTERS_MAX];
-    size_t n = is_guarded ? link_get_squatters(site->sites->link, &site->address, macs) : 0;
+    size_t n = is_guarded ? link_get_squatters(vip->vips->link, &vip->address, macs) : 0;
 
     /* The record may have a new backend, and a new holder knows of none. */
-    if (is_guarded && site->probed_version != health->version) {
-        link_probe_soon(site->sites->link, &site->address);
+    if (is_guarded && vip->probed_version != health->version) {
+        link_probe_soon(vip->vips->link, &vip->address);
     }
-    site->probed_version = is_guarded ? health->version : 0;
-    site->reach.squatter = n == 0 ? (struct ip){0} : find_target(site, service, macs, n);
+    vip->probed_version = is_guarded ? health->version : 0;
+    vip->reach.squatter = n == 0 ? (struct ip){0} : find_target(vip, service, macs, n);
     if (service->is_direct && health->prober != NULL) {
-        bar_targets(site, macs, n);
+        bar_targets(vip, macs, n);
     }
 }

@@ -6,13 +6,14 @@
 #ifndef LBSTATE_TRAFFIC_MANNERS_H
 #define LBSTATE_TRAFFIC_MANNERS_H
 
-#include "traffic/decisions/sites.h"
+#include "traffic/decisions/vips.h"
 
-/* True: MAC is that of a backend of SITE, which has direct return. A backend whose MAC address the
- * kernel doesn't know is asked for it, so a later call may know more. SITE may be NULL. */
-bool manners_is_backend(const struct site *site, const struct mac *mac);
+/* True: MAC is that of a backend of VIP, which has direct return. A backend whose MAC address the
+ * kernel doesn't know is asked for it, so a later call may know more. VIP may be NULL. */
+bool manners_is_backend(const struct vip *vip, const struct mac *mac);
 
-/* Follows what the link says. Call it after SITE's clearance, health and places of targets are updated. */
-void manners_update(struct site *site);
+/* Follows what the link says. Call it after VIP's clearance, health and places of targets are
+ * updated. */
+void manners_update(struct vip *vip);
 
 #endif

@@ -1,5 +1,5 @@
 /* offering.h - whether this node offers an address of a network with traffic.announce=bgp, and at which
- * rank (doc/development/traffic-protocol.md). A part of sites.h. */
+ * rank (doc/development/traffic-protocol.md). A part of vips.h. */
 #ifndef LBSTATE_TRAFFIC_OFFERING_H
 #define LBSTATE_TRAFFIC_OFFERING_H
 
@@ -9,10 +9,10 @@
 #include "traffic/decisions/catalog.h"
 #include "traffic/decisions/covers.h"
 
-struct site;
-struct sites;
+struct vip;
+struct vips;
 
-/* Embedded in a site. */
+/* Embedded in a VIP. */
 struct offering {
     bool is_routed;       /* Its network has BGP, so the link knows nothing of it. */
     enum offer_rank rank; /* That it has if addresses are offered singly. */
@@ -25,7 +25,7 @@ struct offering {
     struct queue in_exceptions;
 };
 
-/* Embedded in the sites. */
+/* Embedded in the VIPs. */
 struct offerings {
     struct offers *offers;
     struct uplinks *uplinks; /* NULL: no network has BGP. */
@@ -39,31 +39,32 @@ struct offerings {
     struct queue exceptions; /* Their ranks aren't the usual ones. */
 };
 
-/* Sets the rank of SITE from its findings, which must be up to date. RECORD is NULL unless its network
- * has BGP. ROUTE may be NULL. CAN_SERVE: the node has no refusal of it. HAS_INTERFACE: its route works. ERROR_NO_MEMORY. */
-MUST_CHECK int offering_update(struct site *site, const struct catalog_record *record,
+/* Sets the rank of VIP from its findings, which must be up to date. RECORD is NULL unless its
+ * network has BGP. ROUTE may be NULL. CAN_SERVE: the node has no refusal of it. HAS_INTERFACE: its
+ * route works. ERROR_NO_MEMORY. */
+MUST_CHECK int offering_update(struct vip *vip, const struct catalog_record *record,
                                const struct route *route, bool can_serve, bool has_interface,
                                struct error *error);
 
-/* For a site that is about to be freed. */
-void offering_forget(struct site *site);
+/* For a VIP that is about to be freed. */
+void offering_forget(struct vip *vip);
 
-/* Decides whether the records are stale. To be called after the marked sites were updated, and several
- * times a second. True: all with BGP must be updated again. */
-bool offering_review(struct sites *sites);
+/* Decides whether the records are stale. To be called after the marked VIPs were updated, and
+ * several times a second. True: all with BGP must be updated again. */
+bool offering_review(struct vips *vips);
 
-/* Returns the rank of the offer that leads to SITE. */
-enum offer_rank offering_get_rank(const struct site *site);
+/* Returns the rank of the offer that leads to VIP. */
+enum offer_rank offering_get_rank(const struct vip *vip);
 
-/* SITE probes, and isn't the holder. If the holder has reported something else since the last call,
+/* VIP probes, and isn't the holder. If the holder has reported something else since the last call,
  * this stops the probes, and their next start decides at once. So all nodes agree soon. */
-void offering_follow_holder(struct site *site, const struct catalog_record *record);
+void offering_follow_holder(struct vip *vip, const struct catalog_record *record);
 
-/* Returns why no router learns of SITE from this node, or NULL. RET_REMEDY gets what helps. Both texts
- * are valid until the loop goes on. */
-const char *offering_get_obstacle(const struct site *site, const char **ret_remedy);
+/* Returns why no router learns of VIP from this node, or NULL. RET_REMEDY gets what helps. Both
+ * texts are valid until the loop goes on. */
+const char *offering_get_obstacle(const struct vip *vip, const char **ret_remedy);
 
 /* Writes the members of a lease that describe the offers. Without a network with BGP there are none. */
-void offering_write(const struct sites *sites, struct json_writer *w);
+void offering_write(const struct vips *vips, struct json_writer *w);
 
 #endif

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "traffic/decisions/obstacles.h"
-#include "traffic/decisions/sites.h"
+#include "traffic/decisions/vips.h"
 #include "traffic/kernel/flows.h"
 #include "traffic/net/sysctl.h"
 
@@ -22,24 +22,24 @@
 #define URGENT_PAUSE_MS     250
 #define URGENT_PAUSE_FACTOR 20
 
-/* Sites are examined in slices, so that the loop stays free for the link. */
+/* VIPs are examined in slices, so that the loop stays free for the link. */
 #define SLICE_US       4000
 #define SLICE_PAUSE_MS 10
 
-/* So many new sites a second are examined before a lease offers this node for them. */
+/* So many new VIPs a second are examined before a lease offers this node for them. */
 #define AT_ONCE_MAX 256
 
 /* A firewall that is being loaded may block for a moment. */
 #define SETTLING_US 1500000
 
-/* Another node is told the ports of so many sites at a time. */
-#define TOLD_SITES_MAX 128
+/* Another node is told the ports of so many VIPs at a time. */
+#define TOLD_VIPS_MAX 128
 
 /* A greater age of a port is cut, so that it fits the time of struct known_port. */
 #define AGE_MAX_S (365 * 24 * 3600)
 
-struct passage_site {
-    struct site *site;
+struct passage_vip {
+    struct vip *vip;
     char parent[ROUTE_PARENT_SIZE];
     int64_t version; /* Of the service. Another one begins anew. */
     struct queue in_all;
@@ -81,7 +81,7 @@ struct reading {
 
 struct passage {
     uv_loop_t *loop;
-    struct sites *sites;
+    struct vips *vips;
     struct hops *hops;
     uv_timer_t reading_timer;
     uv_timer_t slice_timer;
@@ -119,7 +119,7 @@ static void enqueue(struct queue *queue, struct queue *link)
     }
 }
 
-static void mark(struct passage *passage, struct passage_site *entry)
+static void mark(struct passage *passage, struct passage_vip *entry)
 {
     enqueue(&passage->stale, &entry->in_stale);
     if (passage->firewall_epoch != 0 && !uv_is_active((uv_handle_t *)&passage->slice_timer)) {
@@ -127,11 +127,11 @@ static void mark(struct passage *passage, struct passage_site *entry)
     }
 }
 
-static const struct service *get_service(const struct passage_site *entry)
+static const struct service *get_service(const struct passage_vip *entry)
 {
-    const struct site *site = entry->site;
+    const struct vip *vip = entry->vip;
 
-    return site->traced != NULL ? site->traced : site->health->service;
+    return vip->traced != NULL ? vip->traced : vip->health->service;
 }
 
 static int32_t get_seconds(uint64_t time_us)
@@ -139,20 +139,20 @@ static int32_t get_seconds(uint64_t time_us)
     return (int32_t)(time_us / 1000000);
 }
 
-static void forget_suspects(struct passage_site *entry)
+static void forget_suspects(struct passage_vip *entry)
 {
     free(entry->suspects);
     entry->suspects = NULL;
 }
 
-static void forget_losses(struct passage_site *entry)
+static void forget_losses(struct passage_vip *entry)
 {
     free(entry->losses);
     entry->losses = NULL;
     forget_suspects(entry);
 }
 
-static void forget_served(struct passage_site *entry)
+static void forget_served(struct passage_vip *entry)
 {
     for (size_t i = 0; entry->losses != NULL && i <= get_service(entry)->n_ports; i++) {
         entry->losses[i].has_served = false;
@@ -160,7 +160,7 @@ static void forget_served(struct passage_site *entry)
 }
 
 /* What clients have met under other rules says nothing of the present ones. */
-static void forget_old_losses(const struct passage *passage, struct passage_site *entry)
+static void forget_old_losses(const struct passage *passage, struct passage_vip *entry)
 {
     if (entry->losses_epoch != passage->firewall_epoch) {
         entry->losses_epoch = passage->firewall_epoch;
@@ -179,7 +179,7 @@ static uint64_t get_epoch(const struct passage *passage, const struct obstacle *
 }
 
 /* Finds the worst of what the recent clients have met. */
-static bool explain_losses(struct passage *passage, struct passage_site *entry,
+static bool explain_losses(struct passage *passage, struct passage_vip *entry,
                            const struct obstacle_scene *scene, uint64_t now_us,
                            struct obstacle *ret_obstacle)
 {
@@ -219,7 +219,7 @@ static bool explain_losses(struct passage *passage, struct passage_site *entry,
     return is_found;
 }
 
-static bool name_suspect(struct passage_site *entry, uint64_t now_us, struct obstacle *ret_obstacle)
+static bool name_suspect(struct passage_vip *entry, uint64_t now_us, struct obstacle *ret_obstacle)
 {
     for (size_t i = 0; entry->suspects != NULL && i < SUSPECTS_MAX; i++) {
         struct suspect *suspect = &entry->suspects[i];
@@ -237,7 +237,7 @@ static bool name_suspect(struct passage_site *entry, uint64_t now_us, struct obs
 }
 
 /* An earlier loss counts while its cause may still be there. */
-static bool recall_loss(const struct passage *passage, struct passage_site *entry,
+static bool recall_loss(const struct passage *passage, struct passage_vip *entry,
                         const struct obstacle_scene *scene, uint64_t now_us,
                         struct obstacle *ret_obstacle)
 {
@@ -250,7 +250,7 @@ static bool recall_loss(const struct passage *passage, struct passage_site *entr
     return entry->is_unfit;
 }
 
-static bool foresee(struct passage_site *entry, const struct obstacle_scene *scene, uint64_t now_us,
+static bool foresee(struct passage_vip *entry, const struct obstacle_scene *scene, uint64_t now_us,
                     struct obstacle *ret_obstacle)
 {
     if (!obstacles_foresee(scene, NULL, ret_obstacle)) {
@@ -265,14 +265,14 @@ static bool foresee(struct passage_site *entry, const struct obstacle_scene *sce
     return entry->losses == NULL || obstacles_foresee(scene, entry->losses, ret_obstacle);
 }
 
-static void examine(struct passage *passage, struct passage_site *entry)
+static void examine(struct passage *passage, struct passage_vip *entry)
 {
     const struct interface *front =
-        link_find_place(passage->sites->link, &entry->site->address, entry->parent);
+        link_find_place(passage->vips->link, &entry->vip->address, entry->parent);
     const struct obstacle_scene scene = {&passage->firewall, passage->hops, get_service(entry),
                                          front == NULL ? "" : front->name};
-    struct findings *findings = &passage->sites->findings;
-    struct address_findings *of = &entry->site->findings;
+    struct findings *findings = &passage->vips->findings;
+    struct address_findings *of = &entry->vip->findings;
     uint64_t now_us = clock_monotonic_us();
     struct obstacle obstacle;
     bool is_found;
@@ -316,7 +316,7 @@ static void on_slice(uv_timer_t *timer)
     uint64_t end_us = clock_monotonic_us() + SLICE_US;
 
     while (!queue_empty(&passage->stale) && clock_monotonic_us() < end_us) {
-        examine(passage, queue_object(passage->stale.next, struct passage_site, in_stale));
+        examine(passage, queue_object(passage->stale.next, struct passage_vip, in_stale));
     }
     if (queue_empty(&passage->stale)) {
         uv_timer_stop(timer);
@@ -335,7 +335,7 @@ static int compare_traces(const void *a, const void *b)
     return order != 0 ? order : first->stage - second->stage;
 }
 
-static void add_sample(struct passage *passage, struct passage_site *entry, size_t lane,
+static void add_sample(struct passage *passage, struct passage_vip *entry, size_t lane,
                        uint8_t protocol, unsigned stages)
 {
     struct loss *loss;
@@ -346,7 +346,7 @@ static void add_sample(struct passage *passage, struct passage_site *entry, size
         entry->losses = calloc(get_service(entry)->n_ports + 1, sizeof(*entry->losses));
     }
     if (entry->losses == NULL) {
-        passage->sites->findings.lacks_memory = true;
+        passage->vips->findings.lacks_memory = true;
         return;
     }
     loss = &entry->losses[lane];
@@ -391,12 +391,12 @@ static void tell_of_refusal(const struct passage *passage, const struct service 
         }
     }
     if (n_found == 1 || lane == service->n_ports) {
-        prober_note_refusal(passage->sites->prober, &key->target, port != 0 ? port : key->port);
+        prober_note_refusal(passage->vips->prober, &key->target, port != 0 ? port : key->port);
     }
 }
 
 /* TRACES are sorted, and have one port. Without an arrival the sources are forged. */
-static void add_target_samples(struct passage *passage, struct passage_site *entry, size_t lane,
+static void add_target_samples(struct passage *passage, struct passage_vip *entry, size_t lane,
                                const struct trace *traces, size_t n)
 {
     const struct service *service = get_service(entry);
@@ -429,7 +429,7 @@ static void add_target_samples(struct passage *passage, struct passage_site *ent
         }
         if (entry->suspects == NULL && (stages & 1U << TRACE_DELIVERED) == 0) {
             entry->suspects = calloc(SUSPECTS_MAX, sizeof(*entry->suspects));
-            passage->sites->findings.lacks_memory |= entry->suspects == NULL;
+            passage->vips->findings.lacks_memory |= entry->suspects == NULL;
         }
         if (entry->suspects != NULL &&
             suspects_add_sample(entry->suspects, key, stages, passage->reading.started_us)) {
@@ -442,8 +442,8 @@ static void add_target_samples(struct passage *passage, struct passage_site *ent
  * lead to the default target. */
 static void add_samples(struct passage *passage, const struct trace *traces, size_t n)
 {
-    const struct site *site = sites_find(passage->sites, &traces->address);
-    struct passage_site *entry = site == NULL ? NULL : site->passage;
+    const struct vip *vip = vips_find(passage->vips, &traces->address);
+    struct passage_vip *entry = vip == NULL ? NULL : vip->passage;
     const struct trace *first = NULL;
     unsigned default_stages = 0;
     unsigned stages = 0;
@@ -502,13 +502,12 @@ static void take_traces(struct passage *passage, const struct buffer *buffer)
 /* A node that has lost its addresses has room again, but would fill up as before. */
 static void take_tracking(struct passage *passage, const struct tracking_sample *sample)
 {
-    struct sites *sites = passage->sites;
-    struct findings *findings = &sites->findings;
+    struct vips *vips = passage->vips;
+    struct findings *findings = &vips->findings;
     uint64_t now_us = passage->reading.started_us;
 
     crowding_add_sample(&passage->crowding, sample);
-    if (sites->n_direct > 0 &&
-        sites->n_direct == sites->table.n_entries) { /* They need no flows. */
+    if (vips->n_direct > 0 && vips->n_direct == vips->table.n_entries) { /* They need no flows. */
         passage->crowded_max = 0;
         findings_clear(findings, &findings->all, FINDING_PASSAGE);
     } else if (passage->crowding.is_full && passage->crowded_max == 0) {
@@ -518,7 +517,7 @@ static void take_tracking(struct passage *passage, const struct tracking_sample 
                      "The kernel's table of connection tracking is full, and drops new connections",
                      "Raise net.netfilter.nf_conntrack_max");
     } else if (!passage->crowding.is_full && passage->crowded_max != 0 &&
-               (sample->max_flows > passage->crowded_max || sites_attract(passage->sites) ||
+               (sample->max_flows > passage->crowded_max || vips_attract(passage->vips) ||
                 backoff_has_ended(&passage->crowding_backoff,
                                   passage->crowding_backoff.n_faults == 1, now_us))) {
         passage->crowded_max = 0;
@@ -560,10 +559,10 @@ static void take_reading(struct passage *passage, struct reading *reading)
     }
     for (link = passage->all.next; (has_changed || route_changes != 0) && link != &passage->all;
          link = link->next) {
-        mark(passage, queue_object(link, struct passage_site, in_all));
+        mark(passage, queue_object(link, struct passage_vip, in_all));
     }
     while ((link = queue_pop(&passage->waiting)) != NULL) {
-        mark(passage, queue_object(link, struct passage_site, in_waiting));
+        mark(passage, queue_object(link, struct passage_vip, in_waiting));
     }
 }
 
@@ -651,14 +650,14 @@ static void on_reading_due(uv_timer_t *timer)
     passage->reading = (struct reading){
         .work.data = passage,
         .insists = passage->insists,
-        .traces_since_us = sites_attract(passage->sites) ? last_us : 0,
+        .traces_since_us = vips_attract(passage->vips) ? last_us : 0,
         .started_us = clock_monotonic_us(),
     };
     passage->n_open++;
     uv_queue_work(passage->loop, &passage->reading.work, run_reading, finish_reading);
 }
 
-int passage_open(uv_loop_t *loop, struct sites *sites, struct passage **ret_passage,
+int passage_open(uv_loop_t *loop, struct vips *vips, struct passage **ret_passage,
                  struct error *error)
 {
     struct passage *passage = calloc(1, sizeof(*passage));
@@ -671,7 +670,7 @@ int passage_open(uv_loop_t *loop, struct sites *sites, struct passage **ret_pass
         return (int)error->code;
     }
     passage->loop = loop;
-    passage->sites = sites;
+    passage->vips = vips;
     queue_init(&passage->all);
     queue_init(&passage->stale);
     queue_init(&passage->waiting);
@@ -699,17 +698,17 @@ void passage_close(struct passage *passage)
     uv_close((uv_handle_t *)&passage->slice_timer, on_timer_closed);
 }
 
-static struct passage_site *add_site(struct passage *passage, struct site *site)
+static struct passage_vip *add_vip(struct passage *passage, struct vip *vip)
 {
-    struct passage_site *entry = calloc(1, sizeof(*entry));
+    struct passage_vip *entry = calloc(1, sizeof(*entry));
 
     if (entry != NULL) {
-        entry->site = site;
+        entry->vip = vip;
         queue_init(&entry->in_stale);
         queue_init(&entry->in_waiting);
         queue_init(&entry->in_wide);
         queue_push(&passage->all, &entry->in_all);
-        site->passage = entry;
+        vip->passage = entry;
     }
     return entry;
 }
@@ -726,15 +725,15 @@ static bool is_wide(const struct service *service)
            !service_trusts_checks(service);
 }
 
-void passage_follow(struct passage *passage, struct site *site, const char *parent)
+void passage_follow(struct passage *passage, struct vip *vip, const char *parent)
 {
-    struct passage_site *entry = site->passage != NULL ? site->passage : add_site(passage, site);
-    int64_t version = site->traced != NULL ? site->traced_version : site->health->version;
+    struct passage_vip *entry = vip->passage != NULL ? vip->passage : add_vip(passage, vip);
+    int64_t version = vip->traced != NULL ? vip->traced_version : vip->health->version;
     bool is_held =
-        site->traced != NULL || site->offering.is_routed ? site_attracts(site) : site->is_held;
+        vip->traced != NULL || vip->offering.is_routed ? vip_attracts(vip) : vip->is_held;
 
     if (entry == NULL) {
-        passage->sites->findings.lacks_memory = true;
+        passage->vips->findings.lacks_memory = true;
         return;
     }
     if (entry->version != version) {
@@ -760,47 +759,47 @@ void passage_follow(struct passage *passage, struct site *site, const char *pare
     }
 }
 
-void passage_forget(struct site *site)
+void passage_forget(struct vip *vip)
 {
-    struct passage_site *entry = site->passage;
+    struct passage_vip *entry = vip->passage;
 
     if (entry != NULL) {
-        findings_clear(&site->sites->findings, &site->findings, FINDING_PASSAGE);
+        findings_clear(&vip->vips->findings, &vip->findings, FINDING_PASSAGE);
         queue_remove(&entry->in_all);
         queue_remove(&entry->in_stale);
         queue_remove(&entry->in_waiting);
         queue_remove(&entry->in_wide);
         forget_losses(entry);
         free(entry);
-        site->passage = NULL;
+        vip->passage = NULL;
     }
 }
 
-const struct finding *passage_get_verdict(const struct site *site)
+const struct finding *passage_get_verdict(const struct vip *vip)
 {
     const struct finding *of_host =
-        site->is_direct ? NULL : site->sites->findings.all.topics[FINDING_PASSAGE];
-    const struct finding *own = site->findings.topics[FINDING_PASSAGE];
+        vip->is_direct ? NULL : vip->vips->findings.all.topics[FINDING_PASSAGE];
+    const struct finding *own = vip->findings.topics[FINDING_PASSAGE];
 
     if (of_host != NULL || own == NULL) {
         return of_host;
     }
-    return !site->passage->blames_backends || get_service(site->passage)->source == SOURCE_CLIENT
+    return !vip->passage->blames_backends || get_service(vip->passage)->source == SOURCE_CLIENT
                ? own
                : NULL;
 }
 
-bool passage_catch_up(const struct site *site, uint64_t since_us)
+bool passage_catch_up(const struct vip *vip, uint64_t since_us)
 {
-    struct passage *passage = site->sites->passage;
-    const struct passage_site *entry = site->passage;
+    struct passage *passage = vip->vips->passage;
+    const struct passage_vip *entry = vip->passage;
     const struct reading *last = &passage->reading;
 
     if (passage->taken_us >= since_us) {
-        /* Without a finding, a site waits only while a firewall settles. */
+        /* Without a finding, a VIP waits only while a firewall settles. */
         return entry == NULL ||
-               (queue_empty(&entry->in_stale) && (queue_empty(&entry->in_waiting) ||
-                                                  site->findings.topics[FINDING_PASSAGE] != NULL));
+               (queue_empty(&entry->in_stale) &&
+                (queue_empty(&entry->in_waiting) || vip->findings.topics[FINDING_PASSAGE] != NULL));
     }
     /* The timer isn't active while the thread owns the reading. */
     if (uv_is_active((uv_handle_t *)&passage->reading_timer) &&
@@ -816,12 +815,12 @@ bool passage_shares_ports(const struct passage *passage)
     return !queue_empty(&passage->wide);
 }
 
-static void write_ports(const struct passage_site *entry, int32_t now_s, struct json_writer *w)
+static void write_ports(const struct passage_vip *entry, int32_t now_s, struct json_writer *w)
 {
     const struct known_port *ports = entry->known_ports.ports;
     char address[IP_TEXT_SIZE];
 
-    ip_format(&entry->site->address, address);
+    ip_format(&entry->vip->address, address);
     json_write_key(w, address);
     json_write_array_begin(w);
     for (size_t i = 0; i < KNOWN_PORTS_MAX && ports[i].protocol != 0; i++) {
@@ -841,9 +840,9 @@ void passage_write_ports(struct passage *passage, struct json_writer *w)
 
     queue_init(&visited);
     json_write_object_begin(w);
-    for (size_t n = 0; n < TOLD_SITES_MAX && !queue_empty(&passage->wide);) {
-        struct passage_site *entry =
-            queue_object(queue_pop(&passage->wide), struct passage_site, in_wide);
+    for (size_t n = 0; n < TOLD_VIPS_MAX && !queue_empty(&passage->wide);) {
+        struct passage_vip *entry =
+            queue_object(queue_pop(&passage->wide), struct passage_vip, in_wide);
 
         queue_push(&visited, &entry->in_wide);
         if (!known_ports_are_empty(&entry->known_ports)) {
@@ -855,7 +854,7 @@ void passage_write_ports(struct passage *passage, struct json_writer *w)
     queue_move(&passage->wide, &visited);
 }
 
-static void read_ports(struct passage_site *entry, const json_t *list, int32_t now_s)
+static void read_ports(struct passage_vip *entry, const json_t *list, int32_t now_s)
 {
     bool knew_none = known_ports_are_empty(&entry->known_ports);
 
@@ -884,14 +883,14 @@ void passage_read_ports(struct passage *passage, const json_t *ports)
     json_t *object = (json_t *)ports; /* jansson's iterators take no const. */
 
     for (void *i = json_object_iter(object); i != NULL; i = json_object_iter_next(object, i)) {
-        const struct site *site = NULL;
+        const struct vip *vip = NULL;
         struct ip address;
 
         if (ip_parse(json_object_iter_key(i), &address)) {
-            site = sites_find(passage->sites, &address);
+            vip = vips_find(passage->vips, &address);
         }
-        if (site != NULL && site->passage != NULL && !queue_empty(&site->passage->in_wide)) {
-            read_ports(site->passage, json_object_iter_value(i), now_s);
+        if (vip != NULL && vip->passage != NULL && !queue_empty(&vip->passage->in_wide)) {
+            read_ports(vip->passage, json_object_iter_value(i), now_s);
         }
     }
 }

@@ -15,33 +15,33 @@
 
 struct ip;
 struct passage;
-struct site;
-struct sites;
+struct vip;
+struct vips;
 
-/* ERROR_IO, ERROR_NO_MEMORY. A later lack of memory is noted in the findings of SITES. */
-MUST_CHECK int passage_open(uv_loop_t *loop, struct sites *sites, struct passage **ret_passage,
+/* ERROR_IO, ERROR_NO_MEMORY. A later lack of memory is noted in the findings of VIPS. */
+MUST_CHECK int passage_open(uv_loop_t *loop, struct vips *vips, struct passage **ret_passage,
                             struct error *error);
 
-/* All sites must be forgotten. The loop must run afterwards, to free the memory. */
+/* All VIPs must be forgotten. The loop must run afterwards, to free the memory. */
 void passage_close(struct passage *passage);
 
-/* To be called after each change of SITE, which must have rules or a traced port. PARENT is that of its
- * route. */
-void passage_follow(struct passage *passage, struct site *site, const char *parent);
+/* To be called after each change of VIP, which must have rules or a traced port. PARENT is that of
+ * its route. */
+void passage_follow(struct passage *passage, struct vip *vip, const char *parent);
 
-/* Ends the finding of SITE, too. It needn't have been followed. */
-void passage_forget(struct site *site);
+/* Ends the finding of VIP, too. It needn't have been followed. */
+void passage_forget(struct vip *vip);
 
-/* Returns what stops the packets of SITE on this host, whether it holds the address or not. NULL:
+/* Returns what stops the packets of VIP on this host, whether it holds the address or not. NULL:
  * nothing is known to. The verdict is about a second old. It is valid until the loop goes on.
  *
  * What clients have lately met at the backends is left out, because a probe knows the present. It
  * counts only for the source `client`, which no probe can have. */
-const struct finding *passage_get_verdict(const struct site *site);
+const struct finding *passage_get_verdict(const struct vip *vip);
 
-/* True: the verdict on SITE reflects the host at SINCE_US or later. Otherwise this brings the next
+/* True: the verdict on VIP reflects the host at SINCE_US or later. Otherwise this brings the next
  * reading forward. A firewall that has just begun to block takes up to 3 s. */
-bool passage_catch_up(const struct site *site, uint64_t since_us);
+bool passage_catch_up(const struct vip *vip, uint64_t since_us);
 
 /* Only a served client shows that a port of a range or a default target is meant to be open. So the
  * nodes tell each other these ports, and a new holder knows them. True: this node has such a record. */

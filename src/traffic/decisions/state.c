@@ -2,7 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "traffic/decisions/sites.h"
+#include "traffic/decisions/vips.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -11,7 +11,7 @@
 #define LOGGED_MAX    200 /* Warnings in the next time. Further ones have the level debug. */
 #define LOG_PERIOD_US UINT64_C(10000000)
 
-#define TO(STATE) (1U << SITE_##STATE)
+#define TO(STATE) (1U << VIP_##STATE)
 #define TO_ANSWER (TO(IN_DOUBT) | TO(HOLDER) | TO(STAND_IN))
 
 /* The store can lead from any state to the first two. */
@@ -20,24 +20,24 @@
 static const struct {
     const char *name;
     unsigned next; /* A bit for each state that may follow. */
-} states[SITE_STATES] = {
-    [SITE_IDLE] = {"idle", BY_STORE | TO(PROBING)},
-    [SITE_BACKUP] = {"backup", BY_STORE | TO(PROBING)},
-    [SITE_YIELDED] = {"yielded", BY_STORE | TO(PROBING)},
-    [SITE_FAULT] = {"fault", BY_STORE | TO(YIELDED) | TO(PROBING)},
-    [SITE_PROBING] = {"probing", BY_STORE | TO(YIELDED) | TO(FAULT) | TO_ANSWER},
-    [SITE_IN_DOUBT] = {"in_doubt", BY_STORE | TO(YIELDED) | TO(FAULT) | TO(PROBING) | TO_ANSWER},
-    [SITE_HOLDER] = {"holder", BY_STORE | TO(YIELDED) | TO(FAULT) | TO(PROBING) | TO_ANSWER},
-    [SITE_STAND_IN] = {"stand_in", BY_STORE | TO(FAULT) | TO(PROBING) | TO_ANSWER},
+} states[VIP_STATES] = {
+    [VIP_IDLE] = {"idle", BY_STORE | TO(PROBING)},
+    [VIP_BACKUP] = {"backup", BY_STORE | TO(PROBING)},
+    [VIP_YIELDED] = {"yielded", BY_STORE | TO(PROBING)},
+    [VIP_FAULT] = {"fault", BY_STORE | TO(YIELDED) | TO(PROBING)},
+    [VIP_PROBING] = {"probing", BY_STORE | TO(YIELDED) | TO(FAULT) | TO_ANSWER},
+    [VIP_IN_DOUBT] = {"in_doubt", BY_STORE | TO(YIELDED) | TO(FAULT) | TO(PROBING) | TO_ANSWER},
+    [VIP_HOLDER] = {"holder", BY_STORE | TO(YIELDED) | TO(FAULT) | TO(PROBING) | TO_ANSWER},
+    [VIP_STAND_IN] = {"stand_in", BY_STORE | TO(FAULT) | TO(PROBING) | TO_ANSWER},
 };
 
-const char *site_state_name(enum site_state state)
+const char *vip_state_name(enum vip_state state)
 {
     return states[state].name;
 }
 
 /* One fault can move thousands of addresses. */
-static enum log_level choose_level(struct site_states *all)
+static enum log_level choose_level(struct vip_states *all)
 {
     uint64_t now_us = clock_monotonic_us();
 
@@ -66,50 +66,49 @@ static const char *name_peer(const struct catalog *catalog, uint64_t id, char ou
     return out;
 }
 
-static void log_change(const struct site *site, enum site_state state,
-                       const struct site_cause *cause)
+static void log_change(const struct vip *vip, enum vip_state state, const struct vip_cause *cause)
 {
     bool is_move = cause->warning != NULL;
-    enum log_level level = is_move ? choose_level(&site->sites->states) : LOG_LEVEL_DEBUG;
+    enum log_level level = is_move ? choose_level(&vip->vips->states) : LOG_LEVEL_DEBUG;
     char address[IP_TEXT_SIZE];
     char peer[PEER_TEXT_SIZE];
 
     if (!log_enabled(level)) {
         return;
     }
-    ip_format(&site->address, address);
+    ip_format(&vip->address, address);
     log_event(level, "traffic", is_move ? cause->warning : "An address has another state",
-              LOG_TEXT("address", address), LOG_TEXT("before", states[site->state].name),
+              LOG_TEXT("address", address), LOG_TEXT("before", states[vip->state].name),
               LOG_TEXT("state", states[state].name), LOG_TEXT("reason", cause->reason),
               LOG_TEXT(cause->peer_key,
-                       is_move ? name_peer(&site->sites->catalog, cause->peer_id, peer) : NULL));
+                       is_move ? name_peer(&vip->vips->catalog, cause->peer_id, peer) : NULL));
 }
 
-void site_enter(struct site *site, enum site_state state, struct site_cause cause)
+void vip_enter(struct vip *vip, enum vip_state state, struct vip_cause cause)
 {
-    struct sites *sites = site->sites;
-    bool was_answered = site_is_answered(site);
+    struct vips *vips = vip->vips;
+    bool was_answered = vip_is_answered(vip);
 
-    if (state == site->state) {
+    if (state == vip->state) {
         return;
     }
-    assert((states[site->state].next & 1U << state) != 0);
-    log_change(site, state, &cause);
-    sites->states.counts[site->state] -= site->state != SITE_IDLE;
-    sites->states.counts[state] += state != SITE_IDLE;
-    site->state = state;
-    queue_remove(&site->in_yielded);
-    if (state == SITE_YIELDED) {
-        queue_push(&sites->yielded, &site->in_yielded);
+    assert((states[vip->state].next & 1U << state) != 0);
+    log_change(vip, state, &cause);
+    vips->states.counts[vip->state] -= vip->state != VIP_IDLE;
+    vips->states.counts[state] += state != VIP_IDLE;
+    vip->state = state;
+    queue_remove(&vip->in_yielded);
+    if (state == VIP_YIELDED) {
+        queue_push(&vips->yielded, &vip->in_yielded);
     }
-    if (was_answered && !site_is_answered(site)) {
-        link_release(sites->link, &site->address);
-        floats_release(site);
+    if (was_answered && !vip_is_answered(vip)) {
+        link_release(vips->link, &vip->address);
+        floats_release(vip);
     }
-    if (state >= SITE_HOLDER) {
-        floats_on_gained(site);
+    if (state >= VIP_HOLDER) {
+        floats_on_gained(vip);
     }
-    if (state != SITE_IN_DOUBT && sites->states.on_has != NULL) {
-        sites->states.on_has(sites->states.data, &site->address, state >= SITE_HOLDER);
+    if (state != VIP_IN_DOUBT && vips->states.on_has != NULL) {
+        vips->states.on_has(vips->states.data, &vip->address, state >= VIP_HOLDER);
     }
 }

@@ -1,5 +1,5 @@
 /* state.h - the state of one listen address on this node, and the only function that changes it.
- * doc/development/traffic-protocol.md has the diagram. A part of sites.h. */
+ * doc/development/traffic-protocol.md has the diagram. A part of vips.h. */
 #ifndef LBSTATE_TRAFFIC_STATE_H
 #define LBSTATE_TRAFFIC_STATE_H
 
@@ -8,28 +8,28 @@
 #include <stdint.h>
 
 struct ip;
-struct site;
+struct vip;
 
-/* The order matters for site_is_wanted() and site_is_answered(). */
-enum site_state {
-    SITE_IDLE,    /* It has no holder on a link: no record, none yet, or it is behind BGP. */
-    SITE_BACKUP,  /* The store names another node. This one listens for its silence. */
-    SITE_YIELDED, /* The store names this node, but another machine has the address. */
+/* The order matters for vip_is_wanted() and vip_is_answered(). */
+enum vip_state {
+    VIP_IDLE,    /* It has no holder on a link: no record, none yet, or it is behind BGP. */
+    VIP_BACKUP,  /* The store names another node. This one listens for its silence. */
+    VIP_YIELDED, /* The store names this node, but another machine has the address. */
 
     /* The node should have the address, as its holder or as a stand-in. */
-    SITE_FAULT,   /* It is the holder, and can't serve it. */
-    SITE_PROBING, /* It waits for the detection of conflicts, the kernel, or a first check. */
+    VIP_FAULT,   /* It is the holder, and can't serve it. */
+    VIP_PROBING, /* It waits for the detection of conflicts, the kernel, or a first check. */
 
     /* The link answers pings for the address. */
-    SITE_IN_DOUBT, /* It answers no neighbour while another node may meet its challenges. */
-    SITE_HOLDER,
-    SITE_STAND_IN,
+    VIP_IN_DOUBT, /* It answers no neighbour while another node may meet its challenges. */
+    VIP_HOLDER,
+    VIP_STAND_IN,
 };
 
-#define SITE_STATES (SITE_STAND_IN + 1)
+#define VIP_STATES (VIP_STAND_IN + 1)
 
 /* Why a state changes. The texts are for the log. */
-struct site_cause {
+struct vip_cause {
     const char *reason;
 
     /* NULL: the change is routine, and has the level debug. Otherwise the address moves between this
@@ -39,12 +39,12 @@ struct site_cause {
     uint64_t peer_id;
 };
 
-/* Embedded in the sites, and zeroed at first. */
-struct site_states {
-    size_t counts[SITE_STATES]; /* Read-only. The idle ones aren't counted. */
+/* Embedded in the VIPs, and zeroed at first. */
+struct vip_states {
+    size_t counts[VIP_STATES]; /* Read-only. The idle ones aren't counted. */
 
     /* May be set. It is told whether the node has ADDRESS, at least after each change. A passage through
-     * SITE_IN_DOUBT changes nothing. */
+     * VIP_IN_DOUBT changes nothing. */
     void (*on_has)(void *data, const struct ip *address, bool has);
     void *data;
 
@@ -53,10 +53,10 @@ struct site_states {
     unsigned n_logged;      /* so many warnings were logged. */
 };
 
-const char *site_state_name(enum site_state state);
+const char *vip_state_name(enum vip_state state);
 
-/* Asserts that the diagram has the change, and logs it. If the node stops answering for SITE, the link
- * and the interface give the address up. Does nothing if SITE has STATE already. */
-void site_enter(struct site *site, enum site_state state, struct site_cause cause);
+/* Asserts that the diagram has the change, and logs it. If the node stops answering for VIP, the
+ * link and the interface give the address up. Does nothing if VIP has STATE already. */
+void vip_enter(struct vip *vip, enum vip_state state, struct vip_cause cause);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include "base/clock.h"
 #include "rules/failover.h"
-#include "traffic/decisions/sites.h"
+#include "traffic/decisions/vips.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -29,101 +29,101 @@ enum takeover succession_judge(const struct silence *silence, unsigned failover_
 }
 
 /* Changes the state, and forgets how the node came to the former one. */
-static void restart(struct site *site, enum site_state state, struct site_cause cause)
+static void restart(struct vip *vip, enum vip_state state, struct vip_cause cause)
 {
-    site->succession = (struct succession){.holder = site->succession.holder};
-    site_enter(site, state, cause);
+    vip->succession = (struct succession){.holder = vip->succession.holder};
+    vip_enter(vip, state, cause);
 }
 
 /* The node wants the address that the machine with PEER_ID has had. */
-static void take_from(struct site *site, uint64_t peer_id, const char *reason)
+static void take_from(struct vip *vip, uint64_t peer_id, const char *reason)
 {
-    restart(site, SITE_PROBING,
-            (struct site_cause){reason,
-                                site->is_assigned ? "Taking a yielded address back"
-                                                  : "Standing in for an address",
-                                "from", peer_id});
-    site->sites->has_news = true;
-    sites_mark(site);
+    restart(vip, VIP_PROBING,
+            (struct vip_cause){reason,
+                               vip->is_assigned ? "Taking a yielded address back"
+                                                : "Standing in for an address",
+                               "from", peer_id});
+    vip->vips->has_news = true;
+    vips_mark(vip);
 }
 
-static void note_successor(struct site *site, uint64_t successor)
+static void note_successor(struct vip *vip, uint64_t successor)
 {
-    site->succession = (struct succession){
-        .holder = site->succession.holder, .successor = successor, .has_spoken = true};
+    vip->succession = (struct succession){
+        .holder = vip->succession.holder, .successor = successor, .has_spoken = true};
 }
 
 /* The sender of FRAME has the address now. */
-static void yield(struct site *site, const struct frame *frame, const char *reason)
+static void yield(struct vip *vip, const struct frame *frame, const char *reason)
 {
-    site_enter(site, site->is_assigned ? SITE_YIELDED : SITE_BACKUP,
-               (struct site_cause){reason, "Yielding an address to another machine", "to",
-                                   witness_id_of(frame)});
-    note_successor(site, witness_id_of(frame));
+    vip_enter(vip, vip->is_assigned ? VIP_YIELDED : VIP_BACKUP,
+              (struct vip_cause){reason, "Yielding an address to another machine", "to",
+                                 witness_id_of(frame)});
+    note_successor(vip, witness_id_of(frame));
 }
 
-static void stop_standing_in(struct site *site, const char *reason)
+static void stop_standing_in(struct vip *vip, const char *reason)
 {
-    restart(site, SITE_BACKUP,
-            (struct site_cause){reason, "No longer standing in for an address", "holder",
-                                site->succession.holder});
+    restart(vip, VIP_BACKUP,
+            (struct vip_cause){reason, "No longer standing in for an address", "holder",
+                               vip->succession.holder});
 }
 
-void succession_follow(struct site *site, const struct catalog_record *record, bool is_assigned,
+void succession_follow(struct vip *vip, const struct catalog_record *record, bool is_assigned,
                        bool can_serve)
 {
-    struct succession *s = &site->succession;
+    struct succession *s = &vip->succession;
     uint64_t holder = record == NULL ? 0 : record->holder;
-    bool stands_in = site_stands_in(site) && !is_assigned && holder != 0;
+    bool stands_in = vip_stands_in(vip) && !is_assigned && holder != 0;
 
     /* What was yielded before the records came stays so. */
     if (holder != s->holder && s->holder != 0) {
         if (stands_in) {
-            stop_standing_in(site, "The leader has given it to another member");
+            stop_standing_in(vip, "The leader has given it to another member");
         }
         stands_in = false;
         *s = (struct succession){0};
     }
     s->holder = holder;
     /* An earlier run may have stood in. If not, the holder meets the challenges. */
-    if (site->is_adopted && site->sites->member_id != 0) {
-        site->is_adopted = false;
-        stands_in = site_is_answered(site) && !is_assigned && holder != 0;
+    if (vip->is_adopted && vip->vips->member_id != 0) {
+        vip->is_adopted = false;
+        stands_in = vip_is_answered(vip) && !is_assigned && holder != 0;
     }
     /* A machine without a known id may be the holder. */
     if (s->successor == holder || (!is_assigned && !witness_is_member(s->successor))) {
         s->successor = 0;
     }
     s->is_pulled &= stands_in;
-    s->is_urgent &= !site_is_answered(site);
+    s->is_urgent &= !vip_is_answered(vip);
     if (stands_in) {
         if (!can_serve) {
-            stop_standing_in(site, "This node can't serve it any more");
+            stop_standing_in(vip, "This node can't serve it any more");
         }
     } else if (!is_assigned) {
-        site_enter(site, holder != 0 ? SITE_BACKUP : SITE_IDLE,
-                   (struct site_cause){.reason = "The store doesn't name this node"});
-    } else if (!site_is_wanted(site) && (site->state != SITE_YIELDED || s->successor == 0)) {
-        restart(site, SITE_PROBING, (struct site_cause){.reason = "The store names this node"});
+        vip_enter(vip, holder != 0 ? VIP_BACKUP : VIP_IDLE,
+                  (struct vip_cause){.reason = "The store doesn't name this node"});
+    } else if (!vip_is_wanted(vip) && (vip->state != VIP_YIELDED || s->successor == 0)) {
+        restart(vip, VIP_PROBING, (struct vip_cause){.reason = "The store names this node"});
     }
 }
 
-int succession_watch(struct site *site, const struct catalog_record *record,
+int succession_watch(struct vip *vip, const struct catalog_record *record,
                      const struct route *route, struct error *error)
 {
-    struct sites *sites = site->sites;
-    struct succession *s = &site->succession;
+    struct vips *vips = vip->vips;
+    struct succession *s = &vip->succession;
     bool has_spoken = s->has_spoken;
     const struct interface *interface;
     struct witness_facts facts;
 
     s->has_spoken = false;
-    if (route == NULL || (site->is_assigned ? site->state != SITE_YIELDED
-                                            : site->state == SITE_IDLE || sites->member_id == 0)) {
-        witness_remove(&sites->witness, &site->witnessed);
+    if (route == NULL || (vip->is_assigned ? vip->state != VIP_YIELDED
+                                           : vip->state == VIP_IDLE || vips->member_id == 0)) {
+        witness_remove(&vips->witness, &vip->witnessed);
         return ERROR_NONE;
     }
-    interface = link_find_place(sites->link, &site->address, route->parent);
+    interface = link_find_place(vips->link, &vip->address, route->parent);
     facts = (struct witness_facts){
         .key = {.holder_id = s->holder,
                 .member_id = s->successor != 0 ? s->successor : s->holder,
@@ -132,11 +132,11 @@ int succession_watch(struct site *site, const struct catalog_record *record,
         .route = *route,
         .is_quick = record->failover_ms < FAILOVER_SILENT_MS,
         .is_floating = record->is_floating,
-        .is_taken = site_stands_in(site),
-        .is_served = site_stands_in(site) && site_is_answered(site),
+        .is_taken = vip_stands_in(vip),
+        .is_served = vip_stands_in(vip) && vip_is_answered(vip),
     };
-    facts.route.subnet.address = site->address;
-    return witness_set(&sites->witness, &site->witnessed, &facts, has_spoken, error);
+    facts.route.subnet.address = vip->address;
+    return witness_set(&vips->witness, &vip->witnessed, &facts, has_spoken, error);
 }
 
 static const char *explain_defeat(const struct frame *frame)
@@ -158,35 +158,35 @@ static const char *explain_defeat(const struct frame *frame)
     }
 }
 
-void succession_on_yielded(struct site *site, const struct frame *frame)
+void succession_on_yielded(struct vip *vip, const struct frame *frame)
 {
-    yield(site, frame, explain_defeat(frame));
+    yield(vip, frame, explain_defeat(frame));
 }
 
-bool succession_on_usage(struct site *site, const struct frame *frame)
+bool succession_on_usage(struct vip *vip, const struct frame *frame)
 {
-    const struct succession *s = &site->succession;
+    const struct succession *s = &vip->succession;
     uint64_t id = witness_id_of(frame);
     bool is_stand_in =
         frame->is_private && frame->kind == FRAME_CLAIM &&
         (frame->weight == WEIGHT_LONELY_STAND_IN || frame->weight == WEIGHT_STAND_IN);
 
-    if (site_is_answered(site) || s->holder == 0) {
+    if (vip_is_answered(vip) || s->holder == 0) {
         return false;
     }
     /* A holder that is about to answer gives way only to a stand-in that has met its probe. */
-    if (site_is_wanted(site)) {
-        if (site->is_assigned && !(is_stand_in && !site->is_held)) {
+    if (vip_is_wanted(vip)) {
+        if (vip->is_assigned && !(is_stand_in && !vip->is_held)) {
             return false;
         }
-        succession_on_yielded(site, frame);
+        succession_on_yielded(vip, frame);
         return true;
     }
-    if (!witness_is_member(id) || id == site->sites->member_id ||
+    if (!witness_is_member(id) || id == vip->vips->member_id ||
         id == (s->successor != 0 ? s->successor : s->holder)) {
         return false;
     }
-    note_successor(site, id);
+    note_successor(vip, id);
     return true;
 }
 
@@ -200,24 +200,24 @@ static bool is_unfit(const struct address_findings *of)
     return false;
 }
 
-static struct tie_facts describe(const struct site *site)
+static struct tie_facts describe(const struct vip *vip)
 {
-    const struct witness_group *group = site->witnessed.group;
+    const struct witness_group *group = vip->witnessed.group;
     struct tie_facts facts = {
-        .is_refused = site->refusal != NULL,
-        .is_unfit = is_unfit(&site->findings) || is_unfit(&site->sites->findings.all),
-        .is_taken = site_stands_in(site) && !site->succession.is_pulled,
+        .is_refused = vip->refusal != NULL,
+        .is_unfit = is_unfit(&vip->findings) || is_unfit(&vip->vips->findings.all),
+        .is_taken = vip_stands_in(vip) && !vip->succession.is_pulled,
     };
     struct silence silence;
 
-    facts.pulls = facts.is_taken && site->state == SITE_STAND_IN && site->sites->n_tied > 0 &&
-                  group != NULL && link_get_silence(site->sites->link, group->pinged, &silence) &&
+    facts.pulls = facts.is_taken && vip->state == VIP_STAND_IN && vip->vips->n_tied > 0 &&
+                  group != NULL && link_get_silence(vip->vips->link, group->pinged, &silence) &&
                   silence.daemon_ms >= FAILOVER_PULL_MS && !silence.line.is_lonely;
     return facts;
 }
 
 /* Only the first in line announces without asking, and only if it has heard the machine go. */
-static void take(struct site *site, const struct silence *silence, enum takeover takeover)
+static void take(struct vip *vip, const struct silence *silence, enum takeover takeover)
 {
     bool is_machine = takeover == TAKEOVER_MACHINE_SILENT;
     char reason[80];
@@ -226,76 +226,73 @@ static void take(struct site *site, const struct silence *silence, enum takeover
              is_machine ? "That machine has been silent for %" PRIu64 " ms"
                         : "Its lbtrafficd hasn't answered for %" PRIu64 " ms",
              is_machine ? MIN(silence->voice_ms, silence->kernel_ms) : silence->daemon_ms);
-    take_from(site, site->witnessed.group->key.member_id, reason);
-    site->succession.is_urgent = silence->is_private && silence->line.n_before == 0 &&
-                                 (is_machine || silence->voice_ms >= FAILOVER_SILENT_MS);
+    take_from(vip, vip->witnessed.group->key.member_id, reason);
+    vip->succession.is_urgent = silence->is_private && silence->line.n_before == 0 &&
+                                (is_machine || silence->voice_ms >= FAILOVER_SILENT_MS);
 }
 
 /* If several nodes take it, their contest leaves one. */
-void succession_on_offer(struct site *site, const struct frame *frame)
+void succession_on_offer(struct vip *vip, const struct frame *frame)
 {
-    struct sites *sites = site->sites;
-    struct succession *s = &site->succession;
+    struct vips *vips = vip->vips;
+    struct succession *s = &vip->succession;
 
     /* Only a node that doesn't have the address watches it. */
-    if (site->floating == NULL || site->witnessed.group == NULL || site_is_wanted(site) ||
-        site->refusal != NULL || !floats_passes(site) || !sites_is_willing(sites) ||
-        frame->speaker.revision > (uint64_t)sites->catalog.revision) {
+    if (vip->floating == NULL || vip->witnessed.group == NULL || vip_is_wanted(vip) ||
+        vip->refusal != NULL || !floats_passes(vip) || !vips_is_willing(vips) ||
+        frame->speaker.revision > (uint64_t)vips->catalog.revision) {
         return;
     }
-    if (sites->n_tied > 0) {
-        ties_gather(sites, describe);
-        if (ties_get(site).is_refused) {
+    if (vips->n_tied > 0) {
+        ties_gather(vips, describe);
+        if (ties_get(vip).is_refused) {
             return;
         }
     }
-    take_from(site, witness_id_of(frame), "Its service fails the health check");
+    take_from(vip, witness_id_of(frame), "Its service fails the health check");
     s->is_urgent = true;
-    s->was_offered = !site->is_assigned;
-    site->clearance.usage = USAGE_SERVED;
+    s->was_offered = !vip->is_assigned;
+    vip->clearance.usage = USAGE_SERVED;
 }
 
-void succession_on_offer_taken(struct site *site, const struct frame *frame)
+void succession_on_offer_taken(struct vip *vip, const struct frame *frame)
 {
-    yield(site, frame, "The service of this node fails the health check");
+    yield(vip, frame, "The service of this node fails the health check");
 }
 
 /* An evacuated node is the last resort. Its own service may be stopped for the maintenance. */
-static bool may_stand_in(const struct site *site, const struct line *line)
+static bool may_stand_in(const struct vip *vip, const struct line *line)
 {
-    return sites_is_willing(site->sites) ||
-           (sites_can_stand_in(site->sites) && line->n_others == 0 &&
-            (site->floating == NULL || floats_passes(site)));
+    return vips_is_willing(vip->vips) || (vips_can_stand_in(vip->vips) && line->n_others == 0 &&
+                                          (vip->floating == NULL || floats_passes(vip)));
 }
 
 /* On a split link the leader knows that both sides live, and the clients may reach both. Old records
  * may have an address that is deleted, so the daemon with newer ones decides. */
-static void consider(struct sites *sites, const struct witness_group *group,
+static void consider(struct vips *vips, const struct witness_group *group,
                      const struct silence *silence)
 {
     const struct line *line = &silence->line;
     bool is_outdated =
-        line->is_behind && clock_monotonic_us() >= sites->successions.confirmed_until_us;
+        line->is_behind && clock_monotonic_us() >= vips->successions.confirmed_until_us;
     bool may_take = !line->is_split && !is_outdated;
 
     for (struct queue *i = group->addresses.next; i != &group->addresses; i = i->next) {
-        struct site *site = queue_object(i, struct site, witnessed.in_group);
-        struct tie_facts facts = sites->n_tied > 0 ? ties_get(site) : describe(site);
+        struct vip *vip = queue_object(i, struct vip, witnessed.in_group);
+        struct tie_facts facts = vips->n_tied > 0 ? ties_get(vip) : describe(vip);
 
-        if (site_stands_in(site)) {
+        if (vip_stands_in(vip)) {
             if (line->is_split) {
-                stop_standing_in(site, "The link is split, and this side is connected no better");
-                sites_mark(site);
+                stop_standing_in(vip, "The link is split, and this side is connected no better");
+                vips_mark(vip);
             }
-        } else if (may_take &&
-                   (site->is_assigned ? site->refusal == NULL
-                                      : !facts.is_refused && may_stand_in(site, line))) {
-            const struct catalog_record *record =
-                catalog_find(&sites->catalog, &site->address, NULL);
+        } else if (may_take && (vip->is_assigned ? vip->refusal == NULL
+                                                 : !facts.is_refused && may_stand_in(vip, line))) {
+            const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
             enum takeover takeover = succession_judge(silence, record->failover_ms, facts.is_unfit);
 
             if (takeover != TAKEOVER_NONE) {
-                take(site, silence, takeover);
+                take(vip, silence, takeover);
             }
         }
     }
@@ -308,44 +305,44 @@ static void follow_ties(const struct witness_group *group, const struct silence 
                     !silence->speaker.is_confirmed && !silence->line.is_split;
 
     for (struct queue *i = group->addresses.next; i != &group->addresses; i = i->next) {
-        struct site *site = queue_object(i, struct site, witnessed.in_group);
-        struct succession *s = &site->succession;
-        struct tie_facts facts = ties_get(site);
+        struct vip *vip = queue_object(i, struct vip, witnessed.in_group);
+        struct succession *s = &vip->succession;
+        struct tie_facts facts = ties_get(vip);
 
         if (s->is_pulled && !facts.is_taken) {
-            stop_standing_in(site, "The address to which it is tied has left");
-            sites_mark(site);
-        } else if (!site_is_wanted(site) && may_pull && facts.pulls && !facts.is_refused) {
-            take_from(site, s->holder, "This node stands in for an address to which it is tied");
+            stop_standing_in(vip, "The address to which it is tied has left");
+            vips_mark(vip);
+        } else if (!vip_is_wanted(vip) && may_pull && facts.pulls && !facts.is_refused) {
+            take_from(vip, s->holder, "This node stands in for an address to which it is tied");
             s->is_urgent = s->is_pulled = true;
         }
     }
 }
 
-static void report_lacking_kernel(struct sites *sites, const struct witness_group *group)
+static void report_lacking_kernel(struct vips *vips, const struct witness_group *group)
 {
     const char *name =
-        group == NULL ? NULL : catalog_find_member(&sites->catalog, group->key.member_id);
+        group == NULL ? NULL : catalog_find_member(&vips->catalog, group->key.member_id);
     char cause[FINDING_TEXT_MAX];
 
     if (group == NULL) {
-        findings_clear(&sites->findings, &sites->findings.all, FINDING_LINK);
+        findings_clear(&vips->findings, &vips->findings.all, FINDING_LINK);
         return;
     }
     snprintf(cause, sizeof cause,
              "Echo requests to the listen addresses of %s get no regular replies, so " FAILOVER_KEY
              " has no effect",
              name != NULL ? name : "a stand-in");
-    findings_set(&sites->findings, &sites->findings.all, FINDING_LINK, FINDING_WARNING, cause,
+    findings_set(&vips->findings, &vips->findings.all, FINDING_LINK, FINDING_WARNING, cause,
                  "Give each node an address of that family on the link, and let the firewalls pass "
                  "40 echo requests a second between the nodes");
 }
 
 /* False: nothing can be judged by its silence now. */
-static bool get_silence(const struct sites *sites, const struct witness_group *group,
+static bool get_silence(const struct vips *vips, const struct witness_group *group,
                         struct silence *ret_silence)
 {
-    return !group->restarts && link_get_silence(sites->link, group->pinged, ret_silence);
+    return !group->restarts && link_get_silence(vips->link, group->pinged, ret_silence);
 }
 
 static bool needs_look(const struct witness_group *group, const struct silence *silence)
@@ -355,70 +352,69 @@ static bool needs_look(const struct witness_group *group, const struct silence *
             succession_judge(silence, FAILOVER_MIN_MS, false) != TAKEOVER_NONE);
 }
 
-void succession_take(struct sites *sites)
+void succession_take(struct vips *vips)
 {
     const struct witness_group *lacking = NULL;
     bool has_work = false;
     struct silence silence;
 
-    if (!sites->successions.has_silence) {
+    if (!vips->successions.has_silence) {
         return;
     }
-    sites->successions.has_silence = false;
-    for (const struct witness_group *i = sites->witness.groups; i != NULL; i = i->next) {
-        if (get_silence(sites, i, &silence)) {
+    vips->successions.has_silence = false;
+    for (const struct witness_group *i = vips->witness.groups; i != NULL; i = i->next) {
+        if (get_silence(vips, i, &silence)) {
             lacking = silence.lacks_kernel ? i : lacking;
             has_work |= i->n_taken > 0 || needs_look(i, &silence);
         }
     }
-    report_lacking_kernel(sites, lacking);
-    if (has_work && sites->n_tied > 0) {
-        ties_gather(sites, describe);
+    report_lacking_kernel(vips, lacking);
+    if (has_work && vips->n_tied > 0) {
+        ties_gather(vips, describe);
     }
-    for (const struct witness_group *i = sites->witness.groups; i != NULL && has_work;
-         i = i->next) {
-        if (!get_silence(sites, i, &silence)) {
+    for (const struct witness_group *i = vips->witness.groups; i != NULL && has_work; i = i->next) {
+        if (!get_silence(vips, i, &silence)) {
             continue;
         }
         if (needs_look(i, &silence)) {
-            consider(sites, i, &silence);
+            consider(vips, i, &silence);
         }
-        if (sites->n_tied > 0) {
+        if (vips->n_tied > 0) {
             follow_ties(i, &silence);
         }
     }
 }
 
 /* A move back would reset the connections again. */
-bool succession_hands_over(const struct site *site)
+bool succession_hands_over(const struct vip *vip)
 {
-    const struct sites *sites = site->sites;
-    const struct witness_group *group = site->witnessed.group;
+    const struct vips *vips = vip->vips;
+    const struct witness_group *group = vip->witnessed.group;
     struct silence silence;
 
-    return clock_monotonic_us() < sites->successions.confirmed_until_us && group != NULL &&
-           link_get_silence(sites->link, group->pinged, &silence) && silence.is_private &&
+    return clock_monotonic_us() < vips->successions.confirmed_until_us && group != NULL &&
+           link_get_silence(vips->link, group->pinged, &silence) && silence.is_private &&
            silence.speaker.is_confirmed && silence.speaker.is_willing &&
            silence.daemon_ms < FAILOVER_SILENT_MS;
 }
 
-/* True: the successor of SITE has said that it is evacuated or leaving. The leader won't choose it. */
-static bool has_unwilling_successor(const struct site *site)
+/* True: the successor of VIP has said that it is evacuated or leaving. The leader won't choose
+ * it. */
+static bool has_unwilling_successor(const struct vip *vip)
 {
     struct silence silence;
 
-    return site->witnessed.group != NULL &&
-           get_silence(site->sites, site->witnessed.group, &silence) && silence.is_private &&
-           silence.speaker.is_confirmed && !silence.speaker.is_willing &&
+    return vip->witnessed.group != NULL && get_silence(vip->vips, vip->witnessed.group, &silence) &&
+           silence.is_private && silence.speaker.is_confirmed && !silence.speaker.is_willing &&
            !silence.speaker.is_stopping;
 }
 
 /* A lease has room for a few hundred refusals, so the wait lasts while addresses move. */
-void succession_confirm(struct sites *sites, uint64_t until_us)
+void succession_confirm(struct vips *vips, uint64_t until_us)
 {
-    struct successions *all = &sites->successions;
+    struct successions *all = &vips->successions;
     uint64_t now_us = clock_monotonic_us();
-    size_t n_yielded = sites->states.counts[SITE_YIELDED];
+    size_t n_yielded = vips->states.counts[VIP_YIELDED];
     struct queue *following;
 
     if (now_us >= all->confirmed_until_us || n_yielded != all->n_yielded) {
@@ -426,14 +422,14 @@ void succession_confirm(struct sites *sites, uint64_t until_us)
     }
     all->confirmed_until_us = until_us;
     all->n_yielded = n_yielded;
-    for (struct queue *i = sites->yielded.next; i != &sites->yielded; i = following) {
-        struct site *site = queue_object(i, struct site, in_yielded);
-        uint64_t successor = site->succession.successor;
+    for (struct queue *i = vips->yielded.next; i != &vips->yielded; i = following) {
+        struct vip *vip = queue_object(i, struct vip, in_yielded);
+        uint64_t successor = vip->succession.successor;
 
         following = i->next;
-        if (!witness_is_member(successor) || has_unwilling_successor(site) ||
+        if (!witness_is_member(successor) || has_unwilling_successor(vip) ||
             until_us >= all->takes_back_us) {
-            take_from(site, successor, "The store confirms this node");
+            take_from(vip, successor, "The store confirms this node");
         }
     }
 }

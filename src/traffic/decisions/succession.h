@@ -1,15 +1,15 @@
 /* succession.h - who has an address while the holder that the store names doesn't: when this node
- * stands in, yields, and takes back (doc/development/traffic-protocol.md). A part of sites.h. */
+ * stands in, yields, and takes back (doc/development/traffic-protocol.md). A part of vips.h. */
 #ifndef LBSTATE_TRAFFIC_SUCCESSION_H
 #define LBSTATE_TRAFFIC_SUCCESSION_H
 
 #include "traffic/decisions/catalog.h"
 #include "traffic/link/link.h"
 
-struct site;
-struct sites;
+struct vip;
+struct vips;
 
-/* Embedded in a site, and zeroed at first. */
+/* Embedded in a VIP, and zeroed at first. */
 struct succession {
     /* Read-only. */
     uint64_t successor; /* The other machine that has the address, by witness_id_of(). 0: none. */
@@ -22,7 +22,7 @@ struct succession {
     uint64_t holder;
 };
 
-/* Embedded in the sites, and zeroed at first. */
+/* Embedded in the VIPs, and zeroed at first. */
 struct successions {
     bool has_silence; /* Set by the owner: see on_silence() of the link. */
 
@@ -42,34 +42,35 @@ enum takeover {
 /* Decides whether this node takes an address of the machine with SILENCE now. Pure. */
 enum takeover succession_judge(const struct silence *silence, unsigned failover_ms, bool is_unfit);
 
-/* Follows the store, and decides whether the node should have the address. To be called first in each
- * update of SITE, before its IS_ASSIGNED changes. RECORD may be NULL. CAN_SERVE: the node has the rules and
- * a working interface. */
-void succession_follow(struct site *site, const struct catalog_record *record, bool is_assigned,
+/* Follows the store, and decides whether the node should have the address. To be called first in
+ * each update of VIP, before its IS_ASSIGNED changes. RECORD may be NULL. CAN_SERVE: the node has
+ * the rules and a working interface. */
+void succession_follow(struct vip *vip, const struct catalog_record *record, bool is_assigned,
                        bool can_serve);
 
-/* Has the witness listen for the machine that should answer for SITE, on the link of ROUTE. NULL: for
- * none. ERROR_NO_MEMORY. */
-MUST_CHECK int succession_watch(struct site *site, const struct catalog_record *record,
+/* Has the witness listen for the machine that should answer for VIP, on the link of ROUTE. NULL:
+ * for none. ERROR_NO_MEMORY. */
+MUST_CHECK int succession_watch(struct vip *vip, const struct catalog_record *record,
                                 const struct route *route, struct error *error);
 
-/* For the link's callbacks with these names. The caller marks SITE if the second returns true. */
-void succession_on_yielded(struct site *site, const struct frame *frame);
-bool succession_on_usage(struct site *site, const struct frame *frame);
+/* For the link's callbacks with these names. The caller marks VIP if the second returns true. */
+void succession_on_yielded(struct vip *vip, const struct frame *frame);
+bool succession_on_usage(struct vip *vip, const struct frame *frame);
 
-/* Another daemon offers the floating address of SITE in FRAME. If this node takes it, SITE is marked. */
-void succession_on_offer(struct site *site, const struct frame *frame);
+/* Another daemon offers the floating address of VIP in FRAME. If this node takes it, VIP is
+ * marked. */
+void succession_on_offer(struct vip *vip, const struct frame *frame);
 
 /* FRAME announces the address that this node has offered. */
-void succession_on_offer_taken(struct site *site, const struct frame *frame);
+void succession_on_offer_taken(struct vip *vip, const struct frame *frame);
 
-/* Takes the addresses of silent machines, and marks their sites. No site may be marked before. */
-void succession_take(struct sites *sites);
+/* Takes the addresses of silent machines, and marks their VIPs. No VIP may be marked before. */
+void succession_take(struct vips *vips);
 
-/* True: the leader should give SITE, which is yielded, to its successor. */
-bool succession_hands_over(const struct site *site);
+/* True: the leader should give VIP, which is yielded, to its successor. */
+bool succession_hands_over(const struct vip *vip);
 
-/* See sites_confirm(). */
-void succession_confirm(struct sites *sites, uint64_t until_us);
+/* See vips_confirm(). */
+void succession_confirm(struct vips *vips, uint64_t until_us);
 
 #endif

@@ -1,16 +1,16 @@
 #include "traffic/decisions/ties.h"
 
-#include "traffic/decisions/sites.h"
+#include "traffic/decisions/vips.h"
 
-void ties_set(struct site *site, const struct ip *with)
+void ties_set(struct vip *vip, const struct ip *with)
 {
-    site->sites->n_tied -= site->tie.with.family != 0;
-    site->tie.with = with == NULL ? (struct ip){0} : *with;
-    site->sites->n_tied += site->tie.with.family != 0;
+    vip->vips->n_tied -= vip->tie.with.family != 0;
+    vip->tie.with = with == NULL ? (struct ip){0} : *with;
+    vip->vips->n_tied += vip->tie.with.family != 0;
 }
 
 /* Halves the path, so that a long chain of keys is walked once. */
-static struct site_tie *find_root(struct site_tie *tie)
+static struct vip_tie *find_root(struct vip_tie *tie)
 {
     while (tie->parent != tie) {
         tie->parent = tie->parent->parent;
@@ -19,18 +19,18 @@ static struct site_tie *find_root(struct site_tie *tie)
     return tie;
 }
 
-void ties_gather(struct sites *sites, struct tie_facts (*describe)(const struct site *site))
+void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vip *vip))
 {
-    for (struct site *i = sites_next(sites, NULL); i != NULL; i = sites_next(sites, i)) {
+    for (struct vip *i = vips_next(vips, NULL); i != NULL; i = vips_next(vips, i)) {
         i->tie.parent = &i->tie;
         i->tie.facts = describe(i);
     }
-    for (struct site *i = sites_next(sites, NULL); i != NULL; i = sites_next(sites, i)) {
-        struct site *other = i->tie.with.family == 0 ? NULL : sites_find(sites, &i->tie.with);
+    for (struct vip *i = vips_next(vips, NULL); i != NULL; i = vips_next(vips, i)) {
+        struct vip *other = i->tie.with.family == 0 ? NULL : vips_find(vips, &i->tie.with);
 
         if (other != NULL) {
-            struct site_tie *root = find_root(&other->tie);
-            struct site_tie *joined = find_root(&i->tie);
+            struct vip_tie *root = find_root(&other->tie);
+            struct vip_tie *joined = find_root(&i->tie);
 
             joined->parent = root;
             root->facts.is_refused |= joined->facts.is_refused;
@@ -41,7 +41,7 @@ void ties_gather(struct sites *sites, struct tie_facts (*describe)(const struct 
     }
 }
 
-struct tie_facts ties_get(struct site *site)
+struct tie_facts ties_get(struct vip *vip)
 {
-    return find_root(&site->tie)->facts;
+    return find_root(&vip->tie)->facts;
 }

@@ -55,16 +55,15 @@ static void write_answer(const struct examination *e)
     json_write_key(w, "steps");
     json_write_array_begin(w);
     if (e->is_floating && e->options.kind == EXAMINATION_VISIT) {
-        steps_write_floating_visit(w, e->options.sites, &e->options.address, &e->lookup,
-                                   &e->trials);
+        steps_write_floating_visit(w, e->options.vips, &e->options.address, &e->lookup, &e->trials);
     } else if (e->is_floating) {
-        steps_write_floating_holder(w, e->options.sites, &e->options.address, &e->lookup,
+        steps_write_floating_holder(w, e->options.vips, &e->options.address, &e->lookup,
                                     &e->trials);
     } else if (e->options.kind == EXAMINATION_VISIT) {
         steps_write_visit(w, &e->lookup, &e->trials,
-                          passage_lacks_route(e->options.sites->passage, &e->options.address));
+                          passage_lacks_route(e->options.vips->passage, &e->options.address));
     } else {
-        steps_write_holder(w, e->options.sites, &e->options.address, &e->lookup);
+        steps_write_holder(w, e->options.vips, &e->options.address, &e->lookup);
         steps_write_targets(w, &e->trials);
     }
     json_write_array_end(w);
@@ -90,19 +89,19 @@ static void on_looked_up(struct lookup *lookup)
 }
 
 /* The link needs about a second to tell whether a machine that has answered is only a proxy. */
-static bool are_findings_current(const struct examination *e, const struct site *site)
+static bool are_findings_current(const struct examination *e, const struct vip *vip)
 {
-    return passage_catch_up(site, e->started_us) && e->is_looked_up &&
-           (e->lookup.n_macs == 0 || site->findings.topics[FINDING_CONFLICT] != NULL ||
-            site->reach.squatter.family != 0);
+    return passage_catch_up(vip, e->started_us) && e->is_looked_up &&
+           (e->lookup.n_macs == 0 || vip->findings.topics[FINDING_CONFLICT] != NULL ||
+            vip->reach.squatter.family != 0);
 }
 
 static void on_tick(uv_timer_t *timer)
 {
     struct examination *e = timer->data;
-    const struct site *site = sites_find(e->options.sites, &e->options.address);
+    const struct vip *vip = vips_find(e->options.vips, &e->options.address);
 
-    if (site == NULL || are_findings_current(e, site) ||
+    if (vip == NULL || are_findings_current(e, vip) ||
         clock_monotonic_us() - e->started_us >= PROBE_MS * UINT64_C(1000)) {
         uv_timer_stop(timer);
         release(e);
@@ -140,31 +139,30 @@ static int start_attempts(struct examination *e, struct trial *trial, const stru
 
         *attempt = (struct attempt){.examination = e, .trial = trial};
         options.data = attempt;
-        rv = probe_once_start(e->options.sites->prober, &options, &attempt->probe, error);
+        rv = probe_once_start(e->options.vips->prober, &options, &attempt->probe, error);
         e->n_pending++;
     }
     return rv;
 }
 
 /* Returns the service to probe. NULL: the probes would say nothing about clients. */
-static const struct service *choose_service(const struct examination *e, const struct site *site,
+static const struct service *choose_service(const struct examination *e, const struct vip *vip,
                                             const struct catalog_record *record)
 {
     const struct finding *link;
 
-    if (site == NULL || record == NULL || site->health == NULL) {
+    if (vip == NULL || record == NULL || vip->health == NULL) {
         return NULL;
     }
     if (e->options.kind == EXAMINATION_CHECK) {
-        return site_is_answered(site) || (e->is_routed && site->is_held)
-                   ? site_service(site, record)
-                   : NULL;
+        return vip_is_answered(vip) || (e->is_routed && vip->is_held) ? vip_service(vip, record)
+                                                                      : NULL;
     }
-    link = site->findings.topics[FINDING_LINK];
-    return site->is_held || !lookup_has_link(&e->lookup) ||
+    link = vip->findings.topics[FINDING_LINK];
+    return vip->is_held || !lookup_has_link(&e->lookup) ||
                    (link != NULL && link->severity == FINDING_UNFIT)
                ? NULL
-               : site_service(site, record);
+               : vip_service(vip, record);
 }
 
 /* Returns the source that this node has as a client of ADDRESS. It sends nothing. The family is 0 after
@@ -212,12 +210,12 @@ static int probe_service(struct examination *e, const struct service *service,
 }
 
 /* Only the holder can probe a socket that is bound to the floating address alone. */
-static int probe_floating(struct examination *e, const struct site *site,
+static int probe_floating(struct examination *e, const struct vip *vip,
                           const struct catalog_record *record, struct error *error)
 {
-    const struct own_service *service = &site->floating->service;
-    bool visits = e->options.kind == EXAMINATION_VISIT && !site_is_answered(site) &&
-                  !passage_lacks_route(e->options.sites->passage, &site->address);
+    const struct own_service *service = &vip->floating->service;
+    bool visits = e->options.kind == EXAMINATION_VISIT && !vip_is_answered(vip) &&
+                  !passage_lacks_route(e->options.vips->passage, &vip->address);
     const struct ip *own = &service->check.address;
     struct check_settings settings;
     int rv;
@@ -226,11 +224,11 @@ static int probe_floating(struct examination *e, const struct site *site,
         return ERROR_NONE;
     }
     if (service->has_socket) {
-        own = site->floating->is_added ? &site->address : NULL;
+        own = vip->floating->is_added ? &vip->address : NULL;
     }
     settings = *record->own_check;
     settings.port = 0;
-    rv = trials_prepare_floating(&e->trials, &service->check, own, visits ? &site->address : NULL,
+    rv = trials_prepare_floating(&e->trials, &service->check, own, visits ? &vip->address : NULL,
                                  error);
     for (size_t i = 0; i < e->trials.n && rv == ERROR_NONE; i++) {
         rv = start_attempts(e, &e->trials.all[i], NULL, &settings, error);
@@ -241,10 +239,10 @@ static int probe_floating(struct examination *e, const struct site *site,
 int examination_start(const struct examination_options *options,
                       struct examination **ret_examination, struct error *error)
 {
-    const struct sites *sites = options->sites;
-    const struct site *site = sites_find(sites, &options->address);
+    const struct vips *vips = options->vips;
+    const struct vip *vip = vips_find(vips, &options->address);
     const struct route *route;
-    const struct catalog_record *record = catalog_find(&sites->catalog, &options->address, &route);
+    const struct catalog_record *record = catalog_find(&vips->catalog, &options->address, &route);
     struct examination *e = calloc(1, sizeof *e);
     const struct service *service;
     const char *remedy;
@@ -255,11 +253,11 @@ int examination_start(const struct examination_options *options,
     }
     e->options = *options;
     e->revision = record == NULL ? 0 : record->revision;
-    e->is_routed = site != NULL && site->offering.is_routed;
-    e->announced = e->is_routed && offering_get_obstacle(site, &remedy) == NULL;
+    e->is_routed = vip != NULL && vip->offering.is_routed;
+    e->announced = e->is_routed && offering_get_obstacle(vip, &remedy) == NULL;
     e->options.kind = e->is_routed ? EXAMINATION_CHECK : options->kind;
-    e->was_ready = site != NULL && site_attracts(site);
-    e->stood_in = site != NULL && site_stands_in(site) && site_is_answered(site);
+    e->was_ready = vip != NULL && vip_attracts(vip);
+    e->stood_in = vip != NULL && vip_stands_in(vip) && vip_is_answered(vip);
     e->is_floating = record != NULL && record->is_floating;
     e->started_us = clock_monotonic_us();
     e->n_pending = 1;
@@ -270,13 +268,13 @@ int examination_start(const struct examination_options *options,
         uv_timer_start(&e->timer, on_tick, 0, TICK_MS);
     }
     e->lookup = (struct lookup){.data = e, .done = on_looked_up, .only_locates = e->is_routed};
-    link_look_up(sites->link, &e->lookup, &options->address,
-                 route == NULL ? NULL : route_parent(routes_resolve(&sites->routes, route)));
-    service = choose_service(e, site, record);
+    link_look_up(vips->link, &e->lookup, &options->address,
+                 route == NULL ? NULL : route_parent(routes_resolve(&vips->routes, route)));
+    service = choose_service(e, vip, record);
     if (service != NULL) {
         rv = probe_service(e, service, record, error);
-    } else if (record != NULL && record->is_floating && site != NULL && site->floating != NULL) {
-        rv = probe_floating(e, site, record, error);
+    } else if (record != NULL && record->is_floating && vip != NULL && vip->floating != NULL) {
+        rv = probe_floating(e, vip, record, error);
     }
     if (rv != ERROR_NONE) {
         examination_cancel(e);

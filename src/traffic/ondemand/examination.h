@@ -3,7 +3,7 @@
 #ifndef LBSTATE_TRAFFIC_EXAMINATION_H
 #define LBSTATE_TRAFFIC_EXAMINATION_H
 
-#include "traffic/decisions/sites.h"
+#include "traffic/decisions/vips.h"
 
 struct examination;
 
@@ -14,7 +14,7 @@ enum examination_kind {
 
 struct examination_options {
     uv_loop_t *loop;
-    const struct sites *sites;
+    const struct vips *vips;
     enum examination_kind kind;
     struct ip address;
     struct json_writer *writer; /* Gets the members of the answer, just before DONE. */

@@ -55,11 +55,11 @@ static bool say_finding(const struct step *step, const struct finding *finding)
 }
 
 /* Returns false if there is no finding of TOPIC. */
-static bool say_topic(const struct step *step, const struct site *site, enum finding_topic topic)
+static bool say_topic(const struct step *step, const struct vip *vip, enum finding_topic topic)
 {
-    bool has_own = say_finding(step, site->findings.topics[topic]);
+    bool has_own = say_finding(step, vip->findings.topics[topic]);
 
-    return say_finding(step, site->sites->findings.all.topics[topic]) || has_own;
+    return say_finding(step, vip->vips->findings.all.topics[topic]) || has_own;
 }
 
 static void format_macs(const struct lookup *lookup, char out[MACS_SIZE])
@@ -80,81 +80,81 @@ static const char *protocol_name(uint8_t protocol)
 
 /* -- The holder ------------------------------------------------------------ */
 
-static void write_offer(const struct step *step, const struct site *site)
+static void write_offer(const struct step *step, const struct vip *vip)
 {
     const char *remedy;
-    const char *obstacle = offering_get_obstacle(site, &remedy);
+    const char *obstacle = offering_get_obstacle(vip, &remedy);
 
     if (obstacle != NULL) {
-        say(step, site->sites->is_evacuated && !site->is_assigned ? WARNING : FAILED, remedy,
+        say(step, vip->vips->is_evacuated && !vip->is_assigned ? WARNING : FAILED, remedy,
             "It doesn't announce the address: %s", obstacle);
-    } else if (peerings_are_missing(site->address.family)) {
+    } else if (peerings_are_missing(vip->address.family)) {
         say(step, WARNING, "Unless the other session carries both families, repair this one",
-            "It offers the address, but has no BGP session over IPv%d", site->address.family);
+            "It offers the address, but has no BGP session over IPv%d", vip->address.family);
     } else {
         say(step, OK, NULL, "It offers the address as %s, and has a BGP session",
-            offer_rank_name(offering_get_rank(site)));
+            offer_rank_name(offering_get_rank(vip)));
     }
-    say_topic(step, site, FINDING_OFFER);
+    say_topic(step, vip, FINDING_OFFER);
 }
 
 /* FAULT is that of the interface, or NULL. */
-static void write_link(struct json_writer *w, const struct site *site, const struct lookup *lookup,
+static void write_link(struct json_writer *w, const struct vip *vip, const struct lookup *lookup,
                        const char *fault)
 {
     const struct step step = {w, "link", NULL};
-    bool has_conflict = say_topic(&step, site, FINDING_CONFLICT);
+    bool has_conflict = say_topic(&step, vip, FINDING_CONFLICT);
     char macs[MACS_SIZE];
 
     if (!lookup_has_link(lookup) && fault != NULL) {
         say(&step, FAILED, "Repair the interface, or correct the network's routes or parent", "%s",
             fault);
-    } else if (site->offering.is_routed) {
-        write_offer(&step, site);
-    } else if (!site_is_answered(site) && !has_conflict) {
+    } else if (vip->offering.is_routed) {
+        write_offer(&step, vip);
+    } else if (!vip_is_answered(vip) && !has_conflict) {
         say(&step, FAILED, "Correct what the other steps name",
             "It doesn't answer for the address");
-    } else if (site_is_answered(site)) {
+    } else if (vip_is_answered(vip)) {
         say(&step, OK, NULL, "It answers for the address on %s, with %s", lookup->interface,
             lookup->own_mac);
     }
-    say_topic(&step, site, FINDING_LINK);
+    say_topic(&step, vip, FINDING_LINK);
     /* The step of the backends names a squatter. */
-    if (!has_conflict && lookup->n_macs > 0 && site->reach.squatter.family == 0) {
+    if (!has_conflict && lookup->n_macs > 0 && vip->reach.squatter.family == 0) {
         format_macs(lookup, macs);
         say(&step, WARNING, "Unless that is a router with proxy ARP, take the address from it",
             "Another machine answers for the address: %s", macs);
     }
 }
 
-static void write_rules(struct json_writer *w, const struct site *site, bool has_interface)
+static void write_rules(struct json_writer *w, const struct vip *vip, bool has_interface)
 {
     const struct step step = {w, "rules", NULL};
-    const struct sites *sites = site->sites;
+    const struct vips *vips = vip->vips;
 
-    if (sites->failure[0] != '\0') {
+    if (vips->failure[0] != '\0') {
         say(&step, FAILED, "Run `lbtrafficd --check` there", "The kernel refuses the rules: %s",
-            sites->failure);
-    } else if (site->refusal != NULL && (has_interface || site->health == NULL)) {
-        say(&step, FAILED, "Change the record", "It can't serve the address: %s", site->refusal);
-    } else if (!site->is_held || site->commit != 0) {
+            vips->failure);
+    } else if (vip->refusal != NULL && (has_interface || vip->health == NULL)) {
+        say(&step, FAILED, "Change the record", "It can't serve the address: %s", vip->refusal);
+    } else if (!vip->is_held || vip->commit != 0) {
         say(&step, UNKNOWN, NULL, "The kernel %s nothing until the holder uses the address",
-            site->is_direct ? "balances" : "translates");
+            vip->is_direct ? "balances" : "translates");
     } else {
         say(&step, OK, NULL, "The kernel has the rules, and %s%s",
-            site->is_direct ? "passes the packets on unchanged" : "translates the address",
-            site->health->service->allowed.n_subnets > 0 ? " for the clients in " ALLOW_KEY : "");
+            vip->is_direct ? "passes the packets on unchanged" : "translates the address",
+            vip->health->service->allowed.n_subnets > 0 ? " for the clients in " ALLOW_KEY : "");
     }
-    say_topic(&step, site, FINDING_TRANSLATION);
-    say_topic(&step, site, FINDING_RECORD);
+    say_topic(&step, vip, FINDING_TRANSLATION);
+    say_topic(&step, vip, FINDING_RECORD);
 }
 
 /* Backends may ask their clients for small segments, so it is no finding. False: it has said nothing. */
-static bool say_small_mtu(const struct step *step, const struct site *site, const char *front_name)
+static bool say_small_mtu(const struct step *step, const struct vip *vip, const char *front_name)
 {
-    const struct link *link = site->sites->link;
-    const struct interface *front = link_find_place(link, &site->address, front_name);
-    const struct service *service = site->health == NULL ? NULL : site->health->service;
+    const struct link *link = vip->vips->link;
+    const struct interface *front = link_find_place(link, &vip->address, front_name);
+    const struct service *service = vip->health == NULL ? NULL : vip->health->service;
 
     for (size_t i = 0; front != NULL && service != NULL && i < service->n_ports; i++) {
         for (size_t k = 0; k < service->ports[i].n_targets; k++) {
@@ -174,7 +174,7 @@ static bool say_small_mtu(const struct step *step, const struct site *site, cons
     return false;
 }
 
-static void write_forwarding(struct json_writer *w, const struct site *site,
+static void write_forwarding(struct json_writer *w, const struct vip *vip,
                              const struct lookup *lookup, const char *fault)
 {
     const struct step step = {w, "forwarding", NULL};
@@ -183,56 +183,56 @@ static void write_forwarding(struct json_writer *w, const struct site *site,
         say(&step, UNKNOWN, NULL, "It has no working interface for the address");
     } else if (fault != NULL) {
         say(&step, FAILED, "Run `lbtrafficd --check` there", "%s", fault);
-    } else if (!say_finding(&step, passage_get_verdict(site)) &&
-               !(site->is_direct && say_small_mtu(&step, site, lookup->interface))) {
+    } else if (!say_finding(&step, passage_get_verdict(vip)) &&
+               !(vip->is_direct && say_small_mtu(&step, vip, lookup->interface))) {
         say(&step, OK, NULL, "%s",
-            site->is_direct ? "Direct return passes by its routes and its forward rules"
-                            : "It forwards, and no firewall is known to drop the packets");
+            vip->is_direct ? "Direct return passes by its routes and its forward rules"
+                           : "It forwards, and no firewall is known to drop the packets");
     }
 }
 
 /* Returns NULL after a step that says why. *RET_FAULT gets that of the interface, in ERROR, or NULL. */
-static const struct site *find_held(struct json_writer *w, const struct sites *sites,
-                                    const struct ip *address, const char **ret_fault,
-                                    struct error *error)
+static const struct vip *find_held(struct json_writer *w, const struct vips *vips,
+                                   const struct ip *address, const char **ret_fault,
+                                   struct error *error)
 {
-    const struct site *site = sites_find(sites, address);
+    const struct vip *vip = vips_find(vips, address);
     const struct route *route;
 
     *ret_fault = NULL;
-    if (catalog_find(&sites->catalog, address, &route) == NULL || site == NULL ||
-        !(site->is_assigned || site_stands_in(site) || site->offering.is_routed)) {
+    if (catalog_find(&vips->catalog, address, &route) == NULL || vip == NULL ||
+        !(vip->is_assigned || vip_stands_in(vip) || vip->offering.is_routed)) {
         say(&(struct step){w, "holder", NULL}, FAILED, "See `lbctl status`",
             "Its lbtrafficd doesn't know that it holds the address");
         return NULL;
     }
     if (route != NULL && route->is_bgp) {
-        *ret_fault = routes_fault(&sites->routes, route);
-    } else if (route != NULL && link_check_route(sites->link, &route->subnet, route_parent(route),
+        *ret_fault = routes_fault(&vips->routes, route);
+    } else if (route != NULL && link_check_route(vips->link, &route->subnet, route_parent(route),
                                                  error) != ERROR_NONE) {
         *ret_fault = error->message;
-    } else if (route != NULL && !site->is_direct) {
-        *ret_fault = link_find_excused_fault(sites->link, address, route->parent);
+    } else if (route != NULL && !vip->is_direct) {
+        *ret_fault = link_find_excused_fault(vips->link, address, route->parent);
     }
-    return site;
+    return vip;
 }
 
-void steps_write_holder(struct json_writer *w, const struct sites *sites, const struct ip *address,
+void steps_write_holder(struct json_writer *w, const struct vips *vips, const struct ip *address,
                         const struct lookup *lookup)
 {
     const struct finding *of_ports;
     const char *fault;
     struct error error;
-    const struct site *site = find_held(w, sites, address, &fault, &error);
+    const struct vip *vip = find_held(w, vips, address, &fault, &error);
 
-    if (site == NULL) {
+    if (vip == NULL) {
         return;
     }
-    of_ports = site->findings.topics[FINDING_PORT];
-    write_link(w, site, lookup, fault);
-    write_rules(w, site, fault == NULL);
-    write_forwarding(w, site, lookup, fault);
-    say_topic(&(struct step){w, "backend", NULL}, site, FINDING_BACKENDS);
+    of_ports = vip->findings.topics[FINDING_PORT];
+    write_link(w, vip, lookup, fault);
+    write_rules(w, vip, fault == NULL);
+    write_forwarding(w, vip, lookup, fault);
+    say_topic(&(struct step){w, "backend", NULL}, vip, FINDING_BACKENDS);
     /* The trials name closed ports. */
     if (of_ports != NULL && of_ports->severity == FINDING_WARNING) {
         say_finding(&(struct step){w, "port", NULL}, of_ports);
@@ -480,10 +480,10 @@ static const struct trial *find_trial(const struct trials *trials, bool is_own,
 }
 
 /* A failure concerns clients only on the holder. */
-static void write_service(struct json_writer *w, const struct site *site,
-                          const struct trials *trials, bool is_holder)
+static void write_service(struct json_writer *w, const struct vip *vip, const struct trials *trials,
+                          bool is_holder)
 {
-    const struct own_service *service = &site->floating->service;
+    const struct own_service *service = &vip->floating->service;
     char subject[SUBJECT_SIZE];
     const struct trial *trial = find_trial(trials, true, subject);
     const struct step step = {w, "service", trial == NULL ? NULL : subject};
@@ -503,36 +503,36 @@ static void write_service(struct json_writer *w, const struct site *site,
     } else if (own_service_status(service) != CHECK_ONLINE) {
         say(&step, WARNING, "Wait for healthcheck.success_count",
             "It passes the health check now, but not for long enough");
-    } else if (!service->is_deaf || !say_finding(&step, site->findings.topics[FINDING_BACKENDS])) {
+    } else if (!service->is_deaf || !say_finding(&step, vip->findings.topics[FINDING_BACKENDS])) {
         say(&step, OK, NULL, "It passes the health check");
     }
 }
 
-void steps_write_floating_holder(struct json_writer *w, const struct sites *sites,
+void steps_write_floating_holder(struct json_writer *w, const struct vips *vips,
                                  const struct ip *address, const struct lookup *lookup,
                                  const struct trials *trials)
 {
     const struct step step = {w, "address", NULL};
     const char *fault;
     struct error error;
-    const struct site *site = find_held(w, sites, address, &fault, &error);
+    const struct vip *vip = find_held(w, vips, address, &fault, &error);
 
-    if (site == NULL) {
+    if (vip == NULL) {
         return;
     }
-    write_link(w, site, lookup, fault);
-    if (site->floating != NULL && site->floating->is_added) {
+    write_link(w, vip, lookup, fault);
+    if (vip->floating != NULL && vip->floating->is_added) {
         say(&step, OK, NULL, "It has the address on %s", lookup->interface);
-    } else if (sites->failure[0] != '\0') {
+    } else if (vips->failure[0] != '\0') {
         say(&step, FAILED, "Run `lbtrafficd --check` there", "The kernel refuses the rules: %s",
-            sites->failure);
+            vips->failure);
     } else {
         say(&step, FAILED, "Correct what this and the other steps name", "It lacks the address%s%s",
-            site->refusal == NULL ? "" : ": ", site->refusal == NULL ? "" : site->refusal);
+            vip->refusal == NULL ? "" : ": ", vip->refusal == NULL ? "" : vip->refusal);
     }
-    if (site->floating != NULL && fault == NULL) {
-        write_service(w, site, trials, true);
-        say_finding(&(struct step){w, "firewall", NULL}, passage_get_verdict(site));
+    if (vip->floating != NULL && fault == NULL) {
+        write_service(w, vip, trials, true);
+        say_finding(&(struct step){w, "firewall", NULL}, passage_get_verdict(vip));
     }
 }
 
@@ -560,19 +560,18 @@ static void write_floating_connection(struct json_writer *w, const struct trials
     }
 }
 
-void steps_write_floating_visit(struct json_writer *w, const struct sites *sites,
+void steps_write_floating_visit(struct json_writer *w, const struct vips *vips,
                                 const struct ip *address, const struct lookup *lookup,
                                 const struct trials *trials)
 {
-    const struct site *site = sites_find(sites, address);
+    const struct vip *vip = vips_find(vips, address);
 
-    if (site == NULL || site->floating == NULL || site_is_answered(site) ||
-        !lookup_has_link(lookup)) {
+    if (vip == NULL || vip->floating == NULL || vip_is_answered(vip) || !lookup_has_link(lookup)) {
         say(&(struct step){w, "connection", NULL}, UNKNOWN, "See `lbctl status`",
             "It can't be a client: it lacks a working link, or has the address");
         return;
     }
     write_heard(w, lookup, trials_have_answer(trials));
-    write_service(w, site, trials, false);
+    write_service(w, vip, trials, false);
     write_floating_connection(w, trials);
 }

@@ -29,7 +29,7 @@ struct version {
 };
 
 struct keeper {
-    struct sites *sites; /* NULL: it closes. */
+    struct vips *vips; /* NULL: it closes. */
     struct forwarding *forwarding;
     uv_timer_t timer;
     struct hash_table versions;
@@ -207,9 +207,9 @@ static void finish_questions(const struct keeper *keeper, struct queue *question
             json_write_key(question->writer, "removed");
             formers_write(&keeper->formers, question->writer);
         }
-        if (keeper->sites != NULL && passage_shares_ports(keeper->sites->passage)) {
+        if (keeper->vips != NULL && passage_shares_ports(keeper->vips->passage)) {
             json_write_key(question->writer, "ports");
-            passage_write_ports(keeper->sites->passage, question->writer);
+            passage_write_ports(keeper->vips->passage, question->writer);
         }
         question->done(question->data);
     }
@@ -218,18 +218,18 @@ static void finish_questions(const struct keeper *keeper, struct queue *question
 static void report_drained(const struct keeper *keeper, const struct version *version)
 {
     const struct catalog_record *record =
-        catalog_find(&keeper->sites->catalog, &version->address, NULL);
-    struct site *site = sites_find(keeper->sites, &version->address);
+        catalog_find(&keeper->vips->catalog, &version->address, NULL);
+    struct vip *vip = vips_find(keeper->vips, &version->address);
 
     if (record == NULL || record->revision > MIN(keeper->round_horizon, keeper->read_revision) ||
-        site == NULL || site->health == NULL ||
-        site->health->version != version->audited.shared->tag) {
+        vip == NULL || vip->health == NULL ||
+        vip->health->version != version->audited.shared->tag) {
         return;
     }
-    for (size_t i = 0; i < MIN(version->audited.n_backends, site->health->n_backends); i++) {
-        if (!version->is_busy[i] && site->health->is_swept[i] && !site->health->is_drained[i]) {
-            health_set_drained(site->health, i);
-            sites_mark(site);
+    for (size_t i = 0; i < MIN(version->audited.n_backends, vip->health->n_backends); i++) {
+        if (!version->is_busy[i] && vip->health->is_swept[i] && !vip->health->is_drained[i]) {
+            health_set_drained(vip->health, i);
+            vips_mark(vip);
         }
     }
 }
@@ -248,7 +248,7 @@ static void log_failure(struct keeper *keeper)
 
 static void report_room(const struct keeper *keeper)
 {
-    struct findings *findings = &keeper->sites->findings;
+    struct findings *findings = &keeper->vips->findings;
 
     if (keeper->round.is_flooded || keeper->round.audit.was_crowded) {
         findings_set(findings, &findings->all, FINDING_CONNECTIONS, FINDING_WARNING,
@@ -321,13 +321,13 @@ static void finish(uv_work_t *work, int status)
     struct keeper *keeper = work->data;
 
     assert(status == 0);
-    if (keeper->sites != NULL) {
+    if (keeper->vips != NULL) {
         take_results(keeper);
     }
     finish_questions(keeper, &keeper->answered);
     keeper->is_running = false;
     keeper->n_taken = 0;
-    if (keeper->sites != NULL) {
+    if (keeper->vips != NULL) {
         advance(keeper);
     } else {
         uv_close((uv_handle_t *)&keeper->timer, on_closed);
@@ -364,7 +364,7 @@ static void rest(struct keeper *keeper)
     forget_all(keeper);
     report_room(keeper);
     keeper->read_revision = keeper->last_revision;
-    keeper->last_revision = keeper->sites->has_committed ? keeper->sites->catalog.revision : 0;
+    keeper->last_revision = keeper->vips->has_committed ? keeper->vips->catalog.revision : 0;
     keeper->is_current = false;
     for (struct queue *i = keeper->questions.next; i != &keeper->questions; i = i->next) {
         write_answer(keeper, queue_object(i, struct keeper_question, link));
@@ -392,14 +392,14 @@ static void advance(struct keeper *keeper)
     if (round->reads && !round->has_more) {
         /* One pause lets the rules reach the kernel, and the handshakes of the old ones end. */
         keeper->round_revision = keeper->last_revision;
-        keeper->last_revision = keeper->sites->catalog.revision;
+        keeper->last_revision = keeper->vips->catalog.revision;
     }
     round->is_complete = keeper->round_revision >= keeper->newest_revision &&
-                         round->n_services == keeper->sites->n_direct;
+                         round->n_services == keeper->vips->n_direct;
     keeper->round_horizon = keeper->horizon;
-    keeper->is_current = !keeper->sites->lacks_flows;
+    keeper->is_current = !keeper->vips->lacks_flows;
     keeper->n_taken = keeper_count_waiting(keeper);
-    formers_take_due(&keeper->formers, keeper->sites->link, note_clock_s(), &round->formers);
+    formers_take_due(&keeper->formers, keeper->vips->link, note_clock_s(), &round->formers);
     round->received = keeper->received;
     keeper->received = (struct buffer){0};
     queue_move(&keeper->answered, &keeper->questions);
@@ -408,8 +408,7 @@ static void advance(struct keeper *keeper)
     uv_queue_work(keeper->timer.loop, &keeper->work, run, finish);
 }
 
-int keeper_open(uv_loop_t *loop, struct sites *sites, struct keeper **ret_keeper,
-                struct error *error)
+int keeper_open(uv_loop_t *loop, struct vips *vips, struct keeper **ret_keeper, struct error *error)
 {
     struct keeper *keeper = calloc(1, sizeof *keeper);
     const struct forwarding_observer observer = {keeper, on_loading, on_loaded};
@@ -417,14 +416,14 @@ int keeper_open(uv_loop_t *loop, struct sites *sites, struct keeper **ret_keeper
     if (keeper == NULL) {
         return error_no_memory(error);
     }
-    if (round_init(&keeper->round, forwarding_observe(sites->forwarding, &observer), error) !=
+    if (round_init(&keeper->round, forwarding_observe(vips->forwarding, &observer), error) !=
         ERROR_NONE) {
-        forwarding_unobserve(sites->forwarding);
+        forwarding_unobserve(vips->forwarding);
         free(keeper);
         return (int)error->code;
     }
-    keeper->sites = sites;
-    keeper->forwarding = sites->forwarding;
+    keeper->vips = vips;
+    keeper->forwarding = vips->forwarding;
     keeper->work.data = keeper;
     queue_init(&keeper->retired);
     queue_init(&keeper->questions);
@@ -440,7 +439,7 @@ void keeper_close(struct keeper *keeper)
     if (keeper == NULL) {
         return;
     }
-    keeper->sites = NULL;
+    keeper->vips = NULL;
     uv_timer_stop(&keeper->timer);
     if (!keeper->is_running) {
         uv_close((uv_handle_t *)&keeper->timer, on_closed);
@@ -487,9 +486,9 @@ void keeper_add_open(const struct keeper *keeper, struct counts *counts)
     const struct count *open = (const void *)keeper->counts.data;
 
     for (size_t i = 0; i < keeper->counts.size / sizeof *open; i++) {
-        const struct site *site = sites_find(keeper->sites, &open[i].key.address);
+        const struct vip *vip = vips_find(keeper->vips, &open[i].key.address);
 
-        if (site != NULL && (site->is_assigned || site_is_answered(site))) {
+        if (vip != NULL && (vip->is_assigned || vip_is_answered(vip))) {
             counts_add_open(counts, &open[i]);
         }
     }

@@ -4,7 +4,7 @@
 #ifndef LBSTATE_TRAFFIC_KEEPER_H
 #define LBSTATE_TRAFFIC_KEEPER_H
 
-#include "traffic/decisions/sites.h"
+#include "traffic/decisions/vips.h"
 #include "traffic/kernel/counters.h"
 
 #include <jansson.h>
@@ -23,12 +23,12 @@ struct keeper_question {
     bool has_notes;
 };
 
-/* Comes before the first sites_settle(). SITES is borrowed. ERROR_IO, ERROR_NO_MEMORY. */
-MUST_CHECK int keeper_open(uv_loop_t *loop, struct sites *sites, struct keeper **ret_keeper,
+/* Comes before the first vips_settle(). VIPS is borrowed. ERROR_IO, ERROR_NO_MEMORY. */
+MUST_CHECK int keeper_open(uv_loop_t *loop, struct vips *vips, struct keeper **ret_keeper,
                            struct error *error);
 
-/* Comes before sites_close(). KEEPER may be NULL. Open questions are still done, while the loop runs to
- * its end. */
+/* Comes before vips_close(). KEEPER may be NULL. Open questions are still done, while the loop runs
+ * to its end. */
 void keeper_close(struct keeper *keeper);
 
 /* True: the kernel has a direct service. */

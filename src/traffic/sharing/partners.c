@@ -98,7 +98,7 @@ static void on_page(void *data, const json_t *metadata)
     uint64_t sent_us = partner->caller.sent_us;
 
     partners->n_asked--;
-    passage_read_ports(partners->sites->passage, json_object_get(metadata, "ports"));
+    passage_read_ports(partners->vips->passage, json_object_get(metadata, "ports"));
     if (!keeper_is_active(partners->keeper)) {
         partner->due_us = clock_monotonic_us() + ASK_PORTS_US;
         return;
@@ -255,7 +255,7 @@ static int64_t get_newest(const struct partners *partners)
 
 static void doubt(struct partners *partners, uint64_t now_us)
 {
-    partners->n_doubts = partners->sites->n_flow_doubts;
+    partners->n_doubts = partners->vips->n_flow_doubts;
     partners->doubt_us = now_us;
     partners->has_lost_list = false;
     for (struct partner *partner = next_partner(partners, NULL); partner != NULL;
@@ -285,17 +285,17 @@ static void on_tick(uv_timer_t *timer)
 
 void partners_advance(struct partners *partners)
 {
-    struct sites *sites = partners->sites;
+    struct vips *vips = partners->vips;
     bool has_direct = keeper_is_active(partners->keeper);
     uint64_t now_us;
 
     if (!has_direct) {
         rest(partners);
-        if (sites->lacks_flows && sites->has_committed) {
-            sites_note_flows(sites);
+        if (vips->lacks_flows && vips->has_committed) {
+            vips_note_flows(vips);
         }
     }
-    if (!has_direct && !passage_shares_ports(sites->passage)) {
+    if (!has_direct && !passage_shares_ports(vips->passage)) {
         uv_timer_stop(&partners->timer);
         partners->list_due_us = 0;
         partners->has_list = false;
@@ -310,23 +310,23 @@ void partners_advance(struct partners *partners)
         return;
     }
     keeper_set_newest(partners->keeper, get_newest(partners));
-    if (!partners->asks_flows || partners->n_doubts != sites->n_flow_doubts) {
+    if (!partners->asks_flows || partners->n_doubts != vips->n_flow_doubts) {
         partners->asks_flows = true;
         doubt(partners, now_us);
     }
-    if (sites->lacks_flows && has_heard_all(partners)) {
+    if (vips->lacks_flows && has_heard_all(partners)) {
         /* No further question is sent, so this ends even while connections change all the time. */
         if (keeper_count_waiting(partners->keeper) > 0) {
             return;
         }
-        sites_note_flows(sites);
+        vips_note_flows(vips);
     }
     keeper_set_horizon(partners->keeper, get_horizon(partners));
     ask_due(partners, now_us);
 }
 
-int partners_open(struct partners *partners, uv_loop_t *loop, const char *socket,
-                  struct sites *sites, struct keeper *keeper, struct error *error)
+int partners_open(struct partners *partners, uv_loop_t *loop, const char *socket, struct vips *vips,
+                  struct keeper *keeper, struct error *error)
 {
     /* The lease already logs that lbstated is away. */
     const struct caller_options lister = {.loop = loop,
@@ -338,20 +338,20 @@ int partners_open(struct partners *partners, uv_loop_t *loop, const char *socket
                                           .data = partners,
                                           .done = on_list};
 
-    *partners = (struct partners){.sites = sites, .keeper = keeper, .socket = socket};
+    *partners = (struct partners){.vips = vips, .keeper = keeper, .socket = socket};
     queue_init(&partners->all);
     uv_timer_init(loop, &partners->timer);
-    sites->shares_flows = true;
-    sites_doubt_flows(sites);
+    vips->shares_flows = true;
+    vips_doubt_flows(vips);
     return caller_open(&partners->lister, &lister, error);
 }
 
 void partners_close(struct partners *partners)
 {
-    if (partners->sites == NULL) {
+    if (partners->vips == NULL) {
         return;
     }
-    partners->sites = NULL;
+    partners->vips = NULL;
     for (struct partner *partner = next_partner(partners, NULL); partner != NULL;
          partner = next_partner(partners, partner)) {
         caller_close(&partner->caller);

@@ -10,7 +10,7 @@
 
 /* Private. */
 struct partners {
-    struct sites *sites; /* NULL: it is closed. */
+    struct vips *vips; /* NULL: it is closed. */
     struct keeper *keeper;
     const char *socket;
     uv_timer_t timer;
@@ -22,15 +22,15 @@ struct partners {
     struct queue all;   /* Of struct partner. */
     size_t n_asked;     /* Questions for flows that are open. */
     uint64_t doubt_us;  /* Since then the node lacks flows. */
-    unsigned n_doubts;  /* That of the sites. */
+    unsigned n_doubts;  /* That of the VIPs. */
 };
 
-/* All arguments are borrowed. SITES lacks flows from now on, until partners_advance() ends that.
+/* All arguments are borrowed. VIPS lacks flows from now on, until partners_advance() ends that.
  * PARTNERS must be closed after an error, too. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int partners_open(struct partners *partners, uv_loop_t *loop, const char *socket,
-                             struct sites *sites, struct keeper *keeper, struct error *error);
+                             struct vips *vips, struct keeper *keeper, struct error *error);
 
-/* To be called before the sites are settled; cheap. */
+/* To be called before the VIPs are settled; cheap. */
 void partners_advance(struct partners *partners);
 
 /* Comes before keeper_close(). PARTNERS may be zeroed. It must live until the loop has ended, and then

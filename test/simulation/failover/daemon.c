@@ -5,7 +5,7 @@
 #include <assert.h>
 
 static struct lbtrafficd {
-    struct sites sites;
+    struct vips vips;
     struct session session;
     struct wakeup signal;
     bool is_ending;
@@ -21,7 +21,7 @@ static void finish(void)
 {
     wakeup_cancel(&own()->signal);
     session_close(&own()->session);
-    sites_close(&own()->sites);
+    vips_close(&own()->vips);
     running->runs = running->is_frozen = false;
     process_reap(running);
 }
@@ -47,8 +47,8 @@ void lbtrafficd_start(struct node *node)
     running->runs = true;
     running->before_wait = advance;
     own()->is_ending = false;
-    must(sites_open(&own()->sites, &running->loop, &error), &error);
-    must(session_open(&own()->session, &running->loop, "", &own()->sites, &error), &error);
+    must(vips_open(&own()->vips, &running->loop, &error), &error);
+    must(session_open(&own()->session, &running->loop, "", &own()->vips, &error), &error);
     advance(node);
 }
 
@@ -100,9 +100,9 @@ bool lbtrafficd_is_ending(const struct node *node)
 
 bool lbtrafficd_answers_for(const struct node *node, const struct address *address)
 {
-    const struct site *site = process_is_awake(&node->lbtrafficd)
-                                  ? sites_find(&daemons[node->index].sites, &address->ip)
-                                  : NULL;
+    const struct vip *vip = process_is_awake(&node->lbtrafficd)
+                                ? vips_find(&daemons[node->index].vips, &address->ip)
+                                : NULL;
 
-    return site != NULL && (site->state == SITE_HOLDER || site->state == SITE_STAND_IN);
+    return vip != NULL && (vip->state == VIP_HOLDER || vip->state == VIP_STAND_IN);
 }

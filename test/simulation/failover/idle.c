@@ -37,9 +37,9 @@ void survey_repeat(struct survey *survey) {}
 void survey_remove(struct surveyed *surveyed) {}
 void survey_close(struct survey *survey) {}
 
-int passage_open(uv_loop_t *loop, struct sites *sites, struct passage **ret_passage,
+int passage_open(uv_loop_t *loop, struct vips *vips, struct passage **ret_passage,
                  struct error *error) { return ERROR_NONE; }
-void passage_follow(struct passage *passage, struct site *site, const char *parent) {}
-void passage_forget(struct site *site) {}
+void passage_follow(struct passage *passage, struct vip *vip, const char *parent) {}
+void passage_forget(struct vip *vip) {}
 void passage_close(struct passage *passage) {}
 // clang-format on

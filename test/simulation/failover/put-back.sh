@@ -12,7 +12,7 @@ old-finding) # The leader trusts a finding about the previous version of a recor
     edit='s/entry->lease.revision < leases->news_revision;/leases->news_revision < 0;/'
     ;;
 empty-server) # An empty server passes for a recovered one that has deleted its addresses.
-    edit='s/sites->catalog.has_had_network ? \(.*\) : 0,/\1,/'
+    edit='s/vips->catalog.has_had_network ? \(.*\) : 0,/\1,/'
     ;;
 esac
 if sed "$edit" "$2" | cmp -s - "$2"; then

@@ -25,7 +25,7 @@ static void assert_report_has(const char *part)
     struct queue sent;
 
     queue_init(&sent);
-    reports_write_health(&sites, &sent, &body);
+    reports_write_health(&vips, &sent, &body);
     assert_non_null(queue_pop(&sent));
     assert_true(queue_empty(&sent));
     assert_has(&body, part);
@@ -33,7 +33,7 @@ static void assert_report_has(const char *part)
 
 static void start_as(const char *holder, const char *record)
 {
-    sites_set_member(&sites, 1);
+    vips_set_member(&vips, 1);
     network("lan", LAN);
     put("load-balancer", record);
     put("holder", holder);
@@ -46,22 +46,22 @@ static void test_an_address_is_answered_after_the_kernel_has_its_rules(void **st
     (void)state;
     expect("");
     assert_lease_has("{'phase':'serving','routes':[],'failure':'','refused':[],'heard':[],");
-    sites_set_member(&sites, 1);
+    vips_set_member(&vips, 1);
     network("lan", LAN);
     deliver("commit\n");
-    assert_false(sites.has_committed);
+    assert_false(vips.has_committed);
     finish_commit(NULL, "");
-    assert_true(sites.has_committed && sites.has_news);
+    assert_true(vips.has_committed && vips.has_news);
     assert_lease_has("{'phase':'serving','routes':['192.0.2.80/28'],'failure':''");
 
     put("load-balancer", PLAIN);
     deliver("set " VIP "\ncommit\n");
     put("holder", MINE);
     deliver("translate " VIP "\ncommit\n");
-    world.forwarding.on_committed(&sites, world.n_commits - 1, NULL);
+    world.forwarding.on_committed(&vips, world.n_commits - 1, NULL);
     expect("");
     finish_commit(NULL, "answer " VIP "\n");
-    assert_true(sites.has_news);
+    assert_true(vips.has_news);
     assert_lease_has("'answered':1,");
 
     network("lan", "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28','parent':'eth1'}");
@@ -70,7 +70,7 @@ static void test_an_address_is_answered_after_the_kernel_has_its_rules(void **st
     deliver("release " VIP "\npass " VIP "\ncommit\nobserve 2 " VIP "\n");
     put("load-balancer", NULL);
     deliver("remove " VIP "\ncommit\nobserve 2 no more\n");
-    assert_int_equal(sites.table.n_entries, 0);
+    assert_int_equal(vips.table.n_entries, 0);
 }
 
 static void test_an_adopted_address_is_answered_without_a_pause(void **state)
@@ -82,9 +82,9 @@ static void test_an_adopted_address_is_answered_without_a_pause(void **state)
     put("holder", MINE);
     put("health", A_FAILED);
     deliver("probe 10.0.0.1 -\nprobe 10.0.0.2 ?\nset " VIP " -?\ntranslate " VIP "\ncommit\n");
-    sites_set_member(&sites, 1);
+    vips_set_member(&vips, 1);
     finish_commit(NULL, "");
-    assert_true(queue_empty(&sites.reports));
+    assert_true(queue_empty(&vips.reports));
 }
 
 static void test_an_adopted_address_without_a_record_is_released(void **state)
@@ -116,7 +116,7 @@ static void test_the_holder_reports_until_the_store_has_its_health(void **state)
 {
     (void)state;
     start_as(MINE, CHECKED);
-    assert_true(queue_empty(&sites.reports));
+    assert_true(queue_empty(&vips.reports));
     world_probe("10.0.0.1", CHECK_OFFLINE, "Refused");
     expect("set " VIP " -?\ncommit\n");
     assert_report_has("{'reports':[{'project':'default','network':'lan','name':'" VIP "','record':"
@@ -124,7 +124,7 @@ static void test_the_holder_reports_until_the_store_has_its_health(void **state)
                       "'last_port':8080,'status':'offline','reason':'Refused','since':1");
     put("health", A_FAILED);
     deliver("");
-    assert_true(queue_empty(&sites.reports));
+    assert_true(queue_empty(&vips.reports));
 
     /* The probes know better than the store. */
     put("health", NULL);
@@ -143,7 +143,7 @@ static void test_other_nodes_follow_the_stored_health(void **state)
     start_as(THEIRS, CHECKED);
     put("health", A_FAILED);
     deliver("set " VIP " -?\ncommit\n");
-    assert_true(queue_empty(&sites.reports));
+    assert_true(queue_empty(&vips.reports));
     put("holder", MINE);
     deliver("translate " VIP "\ncommit\nobserve 2 no more\n");
     finish_commit(NULL, "answer " VIP "\nprobe 10.0.0.1 -\nprobe 10.0.0.2 ?\n");
@@ -158,17 +158,17 @@ static void test_drained_backends_belong_to_a_revision(void **state)
 
     (void)state;
     start_as(MINE, "'revision':7," DRAINING);
-    world.forwarding.on_drained(&sites, &address, world.last_tag - 1, 1);
+    world.forwarding.on_drained(&vips, &address, world.last_tag - 1, 1);
     expect("");
     assert_report_has("'drained':['unused'],'record_revision':7}");
-    world.forwarding.on_drained(&sites, &address, world.last_tag, 1);
+    world.forwarding.on_drained(&vips, &address, world.last_tag, 1);
     expect("");
     assert_report_has("'drained':['b','unused'],'record_revision':7}");
 
     put("load-balancer", "'revision':7," DRAINING);
     put("health", "'drained':['b','unused'],'record_revision':7");
     deliver(NULL);
-    assert_true(queue_empty(&sites.reports));
+    assert_true(queue_empty(&vips.reports));
     put("load-balancer", "'revision':8," DRAINING);
     deliver(NULL);
     assert_report_has("'drained':['unused'],'record_revision':8}");
@@ -184,13 +184,13 @@ static void test_a_new_address_is_translated_only_when_it_is_free(void **state)
     put("holder", MINE);
     deliver("try " VIP "\nobserve 2 no more\n");
     strcpy(world.report.rival, "02:00:00:00:00:fe");
-    world.link.on_guarded(&sites, &address);
+    world.link.on_guarded(&vips, &address);
     expect("");
     assert_lease_has("'topic':'conflict','severity':'unserved','cause':'The machine with the MAC "
                      "address 02:00:00:00:00:fe has this address");
     world.report.rival[0] = '\0';
     world.is_blocked = false;
-    world.link.on_guarded(&sites, &address);
+    world.link.on_guarded(&vips, &address);
     expect("translate " VIP "\ncommit\n");
     assert_lease_has("'findings':[]");
 }
@@ -200,7 +200,7 @@ static void hear_claim(uint64_t member_id, enum weight weight, const char *trans
 {
     const struct frame frame = frame_from(member_id, weight);
 
-    world.link.on_usage(&sites, &frame);
+    world.link.on_usage(&vips, &frame);
     expect(transcript);
 }
 
@@ -219,7 +219,7 @@ static void test_a_failover_is_probed_only_if_the_address_was_blocked(void **sta
     put("holder", THEIRS);
     deliver(NULL);
     frame.kind = FRAME_BLOCKED;
-    world.link.on_usage(&sites, &frame);
+    world.link.on_usage(&vips, &frame);
     put("holder", MINE);
     deliver("try " VIP "\nobserve 2 no more\n");
 
@@ -227,7 +227,7 @@ static void test_a_failover_is_probed_only_if_the_address_was_blocked(void **sta
     deliver("unguard " VIP "\nobserve 2 " VIP "\n");
     world.heard_us = 0;
     frame.kind = FRAME_CLAIM;
-    world.link.on_usage(&sites, &frame);
+    world.link.on_usage(&vips, &frame);
     put("holder", MINE);
     deliver(TAKEN);
 }
@@ -239,14 +239,14 @@ static void start_and_yield(void)
     start_as(MINE, PLAIN);
     yield_to(0, "pass " VIP "\ncommit\nobserve " SUCCESSOR " " VIP " anew\n");
     finish_commit(NULL, "");
-    assert_int_equal(sites_count_answered(&sites), 0);
+    assert_int_equal(vips_count_answered(&vips), 0);
 }
 
 static void test_a_yielded_address_returns_with_a_confirmation(void **state)
 {
     (void)state;
     start_and_yield();
-    sites_confirm(&sites, 1);
+    vips_confirm(&vips, 1);
     expect("confirm\ntranslate " VIP "\ncommit\nobserve " SUCCESSOR " no more\n");
     finish_commit(NULL, "answer " VIP "\n");
 }
@@ -255,20 +255,20 @@ static void expect_in_lease(const char *text, bool is_there)
 {
     struct buffer body = {0};
 
-    reports_write_lease(&sites, "serving", &body);
+    reports_write_lease(&vips, "serving", &body);
     assert_int_equal(strstr(buffer_string(&body), text) != NULL, is_there);
     buffer_close(&body);
 }
 
 static void test_a_yielded_address_follows_its_successor(void **state)
 {
-    struct site *site;
+    struct vip *vip;
 
     (void)state;
     start_and_yield();
-    site = sites_next(&sites, NULL);
-    findings_set(&sites.findings, &site->findings, FINDING_PASSAGE, FINDING_UNFIT, "Blocked", "");
-    assert_false(findings_fail_clients(&sites.findings));
+    vip = vips_next(&vips, NULL);
+    findings_set(&vips.findings, &vip->findings, FINDING_PASSAGE, FINDING_UNFIT, "Blocked", "");
+    assert_false(findings_fail_clients(&vips.findings));
     expect_in_lease("Blocked", false);
     expect_in_lease("\"answered\":1,", true);
 
@@ -355,7 +355,7 @@ static void test_a_stand_in_becomes_the_holder_without_a_pause(void **state)
     world_probe("10.0.0.2", CHECK_OFFLINE, "Refused");
     expect("set " VIP " --\ncommit\n");
     assert_lease_has("'stands_in':true}");
-    assert_true(world.speaker.is_failing && queue_empty(&sites.reports));
+    assert_true(world.speaker.is_failing && queue_empty(&vips.reports));
 
     put("holder", MINE);
     deliver("answer " VIP "\nobserve 2 no more\n");
@@ -392,10 +392,10 @@ static void test_a_stand_in_gives_way(void **state)
     tick(gone_for(800), TRANSLATE);
     finish_commit(NULL, NULL);
     world.route_fault = "No carrier";
-    world.link.on_interfaces(&sites);
+    world.link.on_interfaces(&vips);
     expect(PASS "observe 3 no more\n");
     world.route_fault = NULL;
-    world.link.on_interfaces(&sites);
+    world.link.on_interfaces(&vips);
     expect("observe 3 " VIP "\n");
 }
 
@@ -406,11 +406,11 @@ static void test_some_nodes_wait_or_stand_back(void **state)
     (void)state;
     start_as(THEIRS, PLAIN);
     assert_true(world.speaker.is_willing);
-    sites.is_evacuated = true;
+    vips.is_evacuated = true;
     silence.line.n_others = 1;
     tick(silence, "");
     assert_false(world.speaker.is_willing);
-    sites.is_evacuated = false;
+    vips.is_evacuated = false;
     silence.line.is_behind = true;
     tick(silence, "");
 
@@ -443,9 +443,9 @@ static void test_tied_addresses_are_taken_only_if_all_can_be_served(void **state
 
     (void)state;
     start_tied();
-    world.forwarding.on_refused(&sites, &gateway, "No room");
+    world.forwarding.on_refused(&vips, &gateway, "No room");
     tick(gone_for(800), "");
-    world.forwarding.on_refused(&sites, &gateway, NULL);
+    world.forwarding.on_refused(&vips, &gateway, NULL);
     tick(gone_for(800), TRANSLATE);
 }
 
@@ -474,7 +474,7 @@ static void test_a_restarted_stand_in_goes_on(void **state)
 {
     (void)state;
     expect("answer " VIP "\n");
-    sites_set_member(&sites, 1);
+    vips_set_member(&vips, 1);
     network("lan", LAN);
     put("load-balancer", PLAIN);
     put("holder", THEIRS);
@@ -495,16 +495,16 @@ static void test_a_holder_leaves_its_address_to_a_stand_in_with_a_lease(void **s
     world.silence.speaker = (struct speaker){.is_willing = true, .is_confirmed = true};
     assert_lease_has(
         "'refused':[],'heard':[],'stand_ins':[{'holder_id':1,'member_id':2,'addresses':1,");
-    sites_confirm(&sites, until_us);
+    vips_confirm(&vips, until_us);
     expect("confirm\n");
     assert_lease_has("'refused':[{'address':'" VIP "','reason':'A stand-in has taken it'}]");
     world.silence.speaker.is_confirmed = false;
     assert_lease_has("'refused':[]");
 
     world.is_blocked = false;
-    sites_confirm(&sites, until_us + 2999999);
+    vips_confirm(&vips, until_us + 2999999);
     expect("confirm\n");
-    sites_confirm(&sites, until_us + 3000000);
+    vips_confirm(&vips, until_us + 3000000);
     expect("confirm\n" TRANSLATE "observe 2 no more\n");
 }
 
@@ -514,12 +514,12 @@ static void test_what_the_kernel_refuses_is_released_and_reported(void **state)
 
     (void)state;
     start_as(MINE, PLAIN);
-    world.forwarding.on_refused(&sites, &address, "No room");
+    world.forwarding.on_refused(&vips, &address, "No room");
     expect("release " VIP "\n");
     assert_lease_has("'failure':'','refused':[{'address':'" VIP "','reason':'No room'}]");
-    world.forwarding.on_refused(&sites, &address, NULL);
+    world.forwarding.on_refused(&vips, &address, NULL);
     expect("answer " VIP "\n");
-    assert_true(sites.has_news);
+    assert_true(vips.has_news);
 
     finish_commit("No NAT", "release " VIP "\n");
     assert_lease_has("'failure':'No NAT','refused':[]");
@@ -531,7 +531,7 @@ static void test_an_interface_that_is_down_keeps_the_flows(void **state)
     (void)state;
     start_as(MINE, CHECKED);
     world.route_fault = "No carrier";
-    world.link.on_interfaces(&sites);
+    world.link.on_interfaces(&vips);
     expect("unprobe 10.0.0.1\nunprobe 10.0.0.2\nrelease " VIP "\n");
     assert_lease_has("'routes':[],'failure':'No carrier'");
 
@@ -540,7 +540,7 @@ static void test_an_interface_that_is_down_keeps_the_flows(void **state)
     assert_lease_has("'routes':['2001:db8::/64'],'failure':'',"
                      "'refused':[{'address':'" VIP "','reason':'No carrier'}]");
     world.route_fault = NULL;
-    world.link.on_interfaces(&sites);
+    world.link.on_interfaces(&vips);
     expect("answer " VIP "\nprobe 10.0.0.1 ?\nprobe 10.0.0.2 ?\n");
 }
 
@@ -549,7 +549,7 @@ static void test_an_own_address_gets_no_rules(void **state)
     (void)state;
     start_as(MINE, PLAIN);
     world.own_address = VIP;
-    world.link.on_interfaces(&sites);
+    world.link.on_interfaces(&vips);
     expect("remove " VIP "\nrelease " VIP "\ncommit\n");
     assert_lease_has("'reason':'It is an address of this node'");
 }
@@ -570,9 +570,9 @@ static void test_bad_records_stop_no_other_and_held_ones_are_reported_first(void
     line("holder", "lan", "2001:db8::12c", MINE);
     line("load-balancer", "lan", "no address", PLAIN);
     deliver("");
-    assert_int_equal(sites.n_refused, 300);
-    assert_int_equal(sites_count_answered(&sites), 1);
-    reports_write_lease(&sites, "stopping", &body);
+    assert_int_equal(vips.n_refused, 300);
+    assert_int_equal(vips_count_answered(&vips), 1);
+    reports_write_lease(&vips, "stopping", &body);
     for (const char *i = buffer_string(&body); (i = strstr(i, "reason")) != NULL; i++) {
         n++;
     }
@@ -585,7 +585,7 @@ static void test_an_ovn_network_is_served_only_on_request(void **state)
 {
 #define UPLINK(ROUTES) "'type':'physical','config':{'parent':'eth1','vlan':'7'," ROUTES "}"
     (void)state;
-    sites_set_member(&sites, 1);
+    vips_set_member(&vips, 1);
     network("up", UPLINK("'ipv4.routes':'192.0.2.0/24'"));
     network("ovn", "'type':'ovn','config':{'network':'up'}");
     line("forward", "ovn", VIP, "'config':{'target_address':'10.0.0.1'}");
@@ -624,7 +624,7 @@ static void test_each_other_holder_is_observed_by_one_address(void **state)
     put("holder", THEIRS ",'stranded':true");
     deliver("observe 2 " VIP "\nobserve 2 192.0.2.81\n"); /* No lease reports on the first. */
     world.silence.daemon_ms = 770;
-    assert_int_equal(reports_write_lease(&sites, "serving", &body), 30);
+    assert_int_equal(reports_write_lease(&vips, "serving", &body), 30);
     assert_has(&body, "'heard':[{'member_id':2,'silent_ms':770}]");
 }
 
@@ -655,18 +655,18 @@ static void test_reports_have_limits(void **state)
     finish_commit(NULL, NULL);
     world_probe("10.0.0.1", CHECK_ONLINE, "");
     expect(NULL);
-    assert_true(queue_empty(&sites.reports));
+    assert_true(queue_empty(&vips.reports));
 
     world_probe("10.0.0.1", CHECK_OFFLINE, "Refused");
     expect(NULL);
     queue_init(&sent);
-    reports_write_health(&sites, &sent, &body);
+    reports_write_health(&vips, &sent, &body);
     for (const char *i = buffer_string(&body); (i = strstr(i, "offline")) != NULL; i++) {
         n++;
     }
     assert_int_equal(n, 3 * HEALTH_REPORTED_MAX);
-    assert_false(queue_empty(&sites.reports));
-    queue_move(&sites.reports, &sent);
+    assert_false(queue_empty(&vips.reports));
+    queue_move(&vips.reports, &sent);
     buffer_close(&body);
     buffer_close(&record);
 }
@@ -700,7 +700,7 @@ static void test_routes_have_a_limit(void **state)
     network("lan", buffer_string(&record));
     line("forward", "lan", "fd00:400::1", "'ports':[]");
     deliver(NULL);
-    assert_int_equal(sites.routes.n_working, ROUTES_MAX);
+    assert_int_equal(vips.routes.n_working, ROUTES_MAX);
     assert_lease_has("'reason':'A node serves at most 1024 routes'");
     buffer_close(&record);
 }

@@ -1,11 +1,11 @@
-/* sites.h - decides what this node does for each listen address, and has the kernel, the link and
+/* vips.h - decides what this node does for each listen address, and has the kernel, the link and
  * the prober do it.
  *
- * An event only marks the addresses that it concerns. sites_settle() then derives for each of them
+ * An event only marks the addresses that it concerns. vips_settle() then derives for each of them
  * what should be from what is known, and changes the difference. So the order of events is
  * irrelevant, and a delivery of all records disturbs nothing. */
-#ifndef LBSTATE_TRAFFIC_SITES_H
-#define LBSTATE_TRAFFIC_SITES_H
+#ifndef LBSTATE_TRAFFIC_VIPS_H
+#define LBSTATE_TRAFFIC_VIPS_H
 
 #include "traffic/decisions/catalog.h"
 #include "traffic/decisions/clearance.h"
@@ -23,20 +23,20 @@
 #include "traffic/kernel/forwarding.h"
 
 /* A node may have 10,000 of these, so the order of the fields leaves few gaps. */
-struct site {
+struct vip {
     struct hash_entry entry;
-    struct sites *sites;
+    struct vips *vips;
     struct ip address;
-    enum site_state state; /* Only site_enter() changes it. */
+    enum vip_state state; /* Only vip_enter() changes it. */
 
     /* What is known, besides the catalog. */
     bool is_adopted;       /* An earlier run held it. Only until the member's id is known. */
     bool is_assigned;      /* To this node, by the store. */
     bool was_cut_off;      /* It is direct, and had no interface at the last update. */
-    bool awaits_flows;     /* See sites_doubt_flows(). */
+    bool awaits_flows;     /* See vips_doubt_flows(). */
     struct health *health; /* NULL: the kernel has no rules for it. */
     struct succession succession;
-    struct site_tie tie;
+    struct vip_tie tie;
     struct clearance clearance;
     char *kernel_refusal;
     struct floating *floating; /* NULL: it is no floating address. One has no HEALTH. */
@@ -55,8 +55,8 @@ struct site {
     struct witness_address witnessed;
     struct address_findings findings;
     struct reach reach;
-    int64_t probed_version;       /* Of the record for which manners.h has had the link probed. */
-    struct passage_site *passage; /* Owned by passage.c. */
+    int64_t probed_version;      /* Of the record for which manners.h has had the link probed. */
+    struct passage_vip *passage; /* Owned by passage.c. */
 
     struct queue in_marked;
     struct queue in_commit;
@@ -66,7 +66,7 @@ struct site {
     struct queue in_waiting;
 };
 
-struct sites {
+struct vips {
     struct catalog catalog; /* The owner applies the watch's events. */
 
     /* Read-only. */
@@ -76,7 +76,7 @@ struct sites {
     struct survey *survey;
     struct passage *passage;
     struct routes routes;
-    struct site_states states;
+    struct vip_states states;
     struct witness witness;
     struct successions successions;
     struct floats floats;
@@ -85,7 +85,7 @@ struct sites {
     bool has_committed;               /* The kernel has taken or refused the first commit. */
     char failure[ERROR_MESSAGE_SIZE]; /* Why it refuses the table; "": it doesn't. */
     size_t n_assigned;
-    size_t n_logged;  /* sites_count_answered() as the log has last said it. */
+    size_t n_logged;  /* vips_count_answered() as the log has last said it. */
     size_t n_refused; /* Without those that only a check refuses. */
     size_t n_direct;  /* Their records have direct return. */
     size_t n_tied;    /* Their records have traffic.with. */
@@ -98,7 +98,7 @@ struct sites {
     bool is_leaving;
 
     /* For partners.h. */
-    bool shares_flows; /* Somebody calls sites_note_flows(). */
+    bool shares_flows; /* Somebody calls vips_note_flows(). */
     bool lacks_flows;
     unsigned n_flow_doubts;
 
@@ -108,7 +108,7 @@ struct sites {
     bool has_news;        /* The next lease differs from the last. */
     struct queue refused; /* Those that have a refusal. */
     struct queue reports; /* Their health differs from the stored one. */
-    struct queue yielded; /* Those with the state SITE_YIELDED. */
+    struct queue yielded; /* Those with the state VIP_YIELDED. */
 
     /* Private. */
     uv_loop_t *loop;
@@ -121,116 +121,116 @@ struct sites {
     bool lacks_memory;
 };
 
-/* Answers at once for the addresses that an earlier run held. SITES must be closed after an error,
+/* Answers at once for the addresses that an earlier run held. VIPS must be closed after an error,
  * too. The errors are those of forwarding_open(), link_open(), floats_adopt(), offers_open(),
  * prober_open() and survey_open(). */
-MUST_CHECK int sites_open(struct sites *sites, uv_loop_t *loop, struct error *error);
+MUST_CHECK int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error);
 
 /* Leaves the rules in the kernel. The loop must run afterwards, to free all memory. */
-void sites_close(struct sites *sites);
+void vips_close(struct vips *vips);
 
 /* Acts on all that has happened; cheap if nothing has. The kernel isn't changed before the catalog
- * is loaded. After ERROR_NO_MEMORY, SITES can only be closed. */
-MUST_CHECK int sites_settle(struct sites *sites, struct error *error);
+ * is loaded. After ERROR_NO_MEMORY, VIPS can only be closed. */
+MUST_CHECK int vips_settle(struct vips *vips, struct error *error);
 
-/* NULL: this node knows no record with ADDRESS. Until SITES is settled, the site may lag behind the
+/* NULL: this node knows no record with ADDRESS. Until VIPS is settled, the VIP may lag behind the
  * catalog. */
-static inline struct site *sites_find(const struct sites *sites, const struct ip *address)
+static inline struct vip *vips_find(const struct vips *vips, const struct ip *address)
 {
-    return hash_table_object(hash_table_find(&sites->table, address, sizeof *address), struct site,
+    return hash_table_object(hash_table_find(&vips->table, address, sizeof *address), struct vip,
                              entry);
 }
 
-/* Returns the site after SITE, or the first one for NULL, in no order. NULL: there is none. */
-static inline struct site *sites_next(const struct sites *sites, const struct site *site)
+/* Returns the VIP after VIP, or the first one for NULL, in no order. NULL: there is none. */
+static inline struct vip *vips_next(const struct vips *vips, const struct vip *vip)
 {
-    return hash_table_object(hash_table_next(&sites->table, site == NULL ? NULL : &site->entry),
-                             struct site, entry);
+    return hash_table_object(hash_table_next(&vips->table, vip == NULL ? NULL : &vip->entry),
+                             struct vip, entry);
 }
 
-/* Returns the service of RECORD, which is that of SITE, with the statuses of its checks if they are
+/* Returns the service of RECORD, which is that of VIP, with the statuses of its checks if they are
  * known yet. NULL: the record can't be served. */
-static inline const struct service *site_service(const struct site *site,
-                                                 const struct catalog_record *record)
+static inline const struct service *vip_service(const struct vip *vip,
+                                                const struct catalog_record *record)
 {
-    return site->health != NULL && site->health->version == record->version ? site->health->service
-                                                                            : record->service;
+    return vip->health != NULL && vip->health->version == record->version ? vip->health->service
+                                                                          : record->service;
 }
 
-/* Has SITE updated when the sites are settled. */
-static inline void sites_mark(struct site *site)
+/* Has VIP updated when the VIPs are settled. */
+static inline void vips_mark(struct vip *vip)
 {
-    if (queue_empty(&site->in_marked)) {
-        queue_push(&site->sites->marked, &site->in_marked);
+    if (queue_empty(&vip->in_marked)) {
+        queue_push(&vip->vips->marked, &vip->in_marked);
     }
 }
 
-/* True: this node should have the address of SITE on its link. */
-static inline bool site_is_wanted(const struct site *site)
+/* True: this node should have the address of VIP on its link. */
+static inline bool vip_is_wanted(const struct vip *vip)
 {
-    return site->state >= SITE_FAULT;
+    return vip->state >= VIP_FAULT;
 }
 
-static inline bool site_is_answered(const struct site *site)
+static inline bool vip_is_answered(const struct vip *vip)
 {
-    return site->state >= SITE_IN_DOUBT;
+    return vip->state >= VIP_IN_DOUBT;
 }
 
 /* True: it should have it in place of the holder, whether it answers yet or not. */
-static inline bool site_stands_in(const struct site *site)
+static inline bool vip_stands_in(const struct vip *vip)
 {
-    return site_is_wanted(site) && !site->is_assigned;
+    return vip_is_wanted(vip) && !vip->is_assigned;
 }
 
-static inline size_t sites_count_answered(const struct sites *sites)
+static inline size_t vips_count_answered(const struct vips *vips)
 {
-    const size_t *counts = sites->states.counts;
+    const size_t *counts = vips->states.counts;
 
-    return counts[SITE_IN_DOUBT] + counts[SITE_HOLDER] + counts[SITE_STAND_IN];
+    return counts[VIP_IN_DOUBT] + counts[VIP_HOLDER] + counts[VIP_STAND_IN];
 }
 
-/* True: the node means clients of SITE to come here, by ARP or by BGP. */
-static inline bool site_attracts(const struct site *site)
+/* True: the node means clients of VIP to come here, by ARP or by BGP. */
+static inline bool vip_attracts(const struct vip *vip)
 {
-    return site_is_answered(site) || site->offering.rank != OFFER_NONE;
+    return vip_is_answered(vip) || vip->offering.rank != OFFER_NONE;
 }
 
-static inline bool sites_attract(const struct sites *sites)
+static inline bool vips_attract(const struct vips *vips)
 {
-    return sites_count_answered(sites) > 0 || sites->offerings.n_offered > 0;
+    return vips_count_answered(vips) > 0 || vips->offerings.n_offered > 0;
 }
 
 /* True: this node would stand in for a holder if no other one did. */
-static inline bool sites_can_stand_in(const struct sites *sites)
+static inline bool vips_can_stand_in(const struct vips *vips)
 {
-    return sites->member_id != 0 && sites->has_committed && sites->failure[0] == '\0' &&
-           !sites->is_stopping && !sites->is_leaving;
+    return vips->member_id != 0 && vips->has_committed && vips->failure[0] == '\0' &&
+           !vips->is_stopping && !vips->is_leaving;
 }
 
 /* True: it has a place in the line of stand-ins. */
-static inline bool sites_is_willing(const struct sites *sites)
+static inline bool vips_is_willing(const struct vips *vips)
 {
-    return sites_can_stand_in(sites) && !sites->is_evacuated;
+    return vips_can_stand_in(vips) && !vips->is_evacuated;
 }
 
 /* The node may lack connections of direct return that other nodes have had. It would reset them, so it
- * begins to attract no direct address until sites_note_flows(). */
-static inline void sites_doubt_flows(struct sites *sites)
+ * begins to attract no direct address until vips_note_flows(). */
+static inline void vips_doubt_flows(struct vips *vips)
 {
-    sites->lacks_flows = sites->shares_flows;
-    sites->n_flow_doubts++;
+    vips->lacks_flows = vips->shares_flows;
+    vips->n_flow_doubts++;
 }
 
-void sites_note_flows(struct sites *sites);
+void vips_note_flows(struct vips *vips);
 
-void sites_set_member(struct sites *sites, uint64_t member_id);
-void sites_set_evacuated(struct sites *sites, bool is_evacuated);
+void vips_set_member(struct vips *vips, uint64_t member_id);
+void vips_set_evacuated(struct vips *vips, bool is_evacuated);
 
 /* The daemon will stop, and doesn't expect to be back. */
-void sites_leave(struct sites *sites);
+void vips_leave(struct vips *vips);
 
-/* The store confirms the catalog's holders until UNTIL_US. SITES must be settled, and must be
+/* The store confirms the catalog's holders until UNTIL_US. VIPS must be settled, and must be
  * settled again afterwards. */
-void sites_confirm(struct sites *sites, uint64_t until_us);
+void vips_confirm(struct vips *vips, uint64_t until_us);
 
 #endif

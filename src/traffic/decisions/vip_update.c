@@ -1,0 +1,536 @@
+#include "traffic/decisions/vip_update.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "rules/mode.h"
+#include "traffic/decisions/manners.h"
+#include "traffic/decisions/oddities.h"
+#include "traffic/decisions/open_ports.h"
+#include "traffic/decisions/target_places.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* What is known of an address. */
+struct facts {
+    const struct catalog_record *record; /* NULL: it isn't served. */
+    const struct route *route;
+    bool is_assigned; /* To this node. */
+    bool is_routed;   /* Its network has BGP: every node balances it, and none answers for it. */
+    bool is_mine;     /* It is, and isn't yielded; or the node stands in for its holder. */
+    bool has_rules;   /* The kernel should have its rules. */
+    bool is_floating; /* It has none, and goes on the interface instead. */
+    bool is_valid;    /* One of those two is set. */
+    bool has_interface;
+    const char *refusal; /* NULL: this node can serve it. */
+};
+
+/* Has LINK in QUEUE, or in none. It keeps its place. */
+static void enqueue(struct queue *queue, struct queue *link, bool is_wanted)
+{
+    if (!is_wanted) {
+        queue_remove(link);
+    } else if (queue_empty(link)) {
+        queue_push(queue, link);
+    }
+}
+
+static void on_vip_changed(void *data)
+{
+    vips_mark(data);
+}
+
+static void on_health_changed(void *data)
+{
+    struct vip *vip = data;
+
+    vip->are_rules_stale = true;
+    vips_mark(vip);
+}
+
+struct vip *vip_add(struct vips *vips, const struct ip *address)
+{
+    struct vip *vip = calloc(1, sizeof *vip);
+
+    if (vip == NULL) {
+        return NULL;
+    }
+    vip->address = *address;
+    vip->findings.address = *address;
+    vip->vips = vips;
+    vip->reach.surveyed.data = vip;
+    vip->reach.surveyed.on_changed = on_vip_changed;
+    queue_init(&vip->in_marked);
+    queue_init(&vip->in_commit);
+    queue_init(&vip->in_yielded);
+    queue_init(&vip->in_refused);
+    queue_init(&vip->in_reports);
+    queue_init(&vip->in_waiting);
+    queue_init(&vip->offering.in_exceptions);
+    hash_table_add(&vips->table, &vip->entry, &vip->address, sizeof *address);
+    return vip;
+}
+
+void vip_remove(struct vip *vip)
+{
+    queue_remove(&vip->in_commit);
+    queue_remove(&vip->in_yielded);
+    queue_remove(&vip->in_refused);
+    queue_remove(&vip->in_reports);
+    queue_remove(&vip->in_waiting);
+    reach_stop(&vip->reach);
+    witness_remove(&vip->vips->witness, &vip->witnessed);
+    passage_forget(vip);
+    floats_forget(vip);
+    findings_forget(&vip->vips->findings, &vip->findings);
+    offering_forget(vip);
+    queue_remove(&vip->in_marked); /* Last, because the end of a finding may mark it. */
+    hash_table_remove(&vip->vips->table, &vip->entry);
+    health_free(vip->health);
+    free(vip->traced);
+    free(vip->kernel_refusal);
+    free(vip->refusal);
+    free(vip);
+}
+
+/* Replaces *TEXT by a copy of VALUE; either may be NULL. Returns true if they differed. */
+static bool set_text(struct vips *vips, char **text, const char *value)
+{
+    if (*text == NULL || value == NULL ? *text == value : strcmp(*text, value) == 0) {
+        return false;
+    }
+    free(*text);
+    *text = value == NULL ? NULL : strdup(value);
+    vips->lacks_memory |= *text == NULL && value != NULL;
+    return true;
+}
+
+static void log_vip(enum log_level level, const char *message, const struct vip *vip,
+                    const char *reason)
+{
+    char address[IP_TEXT_SIZE];
+
+    if (log_enabled(level)) {
+        ip_format(&vip->address, address);
+        log_event(level, "traffic", message, LOG_TEXT("address", address),
+                  LOG_TEXT(reason == NULL ? NULL : "reason", reason));
+    }
+}
+
+void vip_set_kernel_refusal(struct vip *vip, const char *reason)
+{
+    if (set_text(vip->vips, &vip->kernel_refusal, reason)) {
+        vips_mark(vip);
+    }
+}
+
+static void enter_answering(struct vip *vip, bool is_in_doubt)
+{
+    if (is_in_doubt) {
+        vip_enter(vip, VIP_IN_DOUBT, (struct vip_cause){.reason = "Another node may have it"});
+    } else if (vip->is_assigned) {
+        vip_enter(vip, VIP_HOLDER, (struct vip_cause){.reason = "The store names this node"});
+    } else {
+        vip_enter(vip, VIP_STAND_IN, (struct vip_cause){.reason = "No other node has it"});
+    }
+}
+
+void vip_follow_link(struct vip *vip, bool is_in_doubt)
+{
+    if (vip_is_answered(vip)) {
+        enter_answering(vip, is_in_doubt);
+    }
+}
+
+static bool is_direct(const struct catalog_record *record)
+{
+    return record != NULL && record->service != NULL && record->service->is_direct;
+}
+
+/* The first and the last of these records change what a route needs. */
+static void count_direct(struct vip *vip, const struct catalog_record *record)
+{
+    struct vips *vips = vip->vips;
+    bool had_none = vips->n_direct == 0;
+
+    vips->n_direct -= vip->is_direct;
+    vip->is_direct = is_direct(record);
+    vips->n_direct += vip->is_direct;
+    vips->catalog.routes_changed |= had_none != (vips->n_direct == 0);
+}
+
+static struct facts gather(const struct vips *vips, const struct vip *vip)
+{
+    struct facts facts = {0};
+    const char *fault;
+    bool is_own;
+
+    facts.record = catalog_find(&vips->catalog, &vip->address, &facts.route);
+    if (facts.record == NULL) {
+        return facts;
+    }
+    fault = facts.route == NULL ? NULL : routes_fault(&vips->routes, facts.route);
+    if (facts.route == NULL || (facts.route->is_stray && fault != NULL)) {
+        fault = "It isn't in a route of its network";
+    }
+    facts.route = facts.route == NULL ? NULL : routes_resolve(&vips->routes, facts.route);
+    if (fault == NULL && !is_direct(facts.record)) {
+        fault = link_find_excused_fault(vips->link, &vip->address, facts.route->parent);
+    }
+    facts.is_routed = facts.record->is_bgp;
+    /* A node that is a backend of direct return has the address as any other does. */
+    is_own = link_is_own_address(vips->link, &vip->address) &&
+             !(is_direct(facts.record) && link_is_on_loopback(vips->link, &vip->address));
+    facts.is_assigned =
+        vips->member_id == 0 ? vip->is_adopted : facts.record->holder == vips->member_id;
+    facts.has_rules = facts.record->service != NULL && !is_own;
+    facts.is_floating =
+        facts.record->is_floating && facts.record->fault == NULL && !is_own && !facts.is_routed;
+    facts.is_valid = facts.has_rules || facts.is_floating;
+    facts.has_interface = fault == NULL;
+    if (facts.record->is_floating && facts.is_routed) {
+        facts.refusal = ANNOUNCE_NO_FLOATING;
+    } else if (!facts.is_valid) {
+        facts.refusal = is_own ? "It is an address of this node" : facts.record->fault;
+    } else {
+        facts.refusal = fault != NULL ? fault : vip->kernel_refusal;
+    }
+    return facts;
+}
+
+/* Follows the version of the record, and probes if IS_PROBED. */
+static int update_health(struct vip *vip, const struct catalog_record *record, bool is_probed,
+                         struct error *error)
+{
+    struct health *before = vip->health;
+    bool was_probed = before != NULL && before->prober != NULL;
+    int rv = ERROR_NONE;
+
+    if (before == NULL || before->version != record->version) {
+        struct health *health = health_new(record, before);
+
+        if (health == NULL) {
+            return error_no_memory(error);
+        }
+        health->data = vip;
+        health->on_changed = on_health_changed;
+        health->on_outcome = on_vip_changed;
+        vip->health = health;
+        vip->are_rules_stale = true;
+    }
+    if (was_probed && record->is_bgp && !vip->is_assigned) {
+        offering_follow_holder(vip, record);
+    }
+    if (!is_probed || !was_probed) {
+        health_stop_probes(vip->health);
+        vip->are_rules_stale |= health_follow_store(vip->health, record);
+    }
+    if (is_probed && vip->health->prober == NULL) {
+        rv = health_start_probes(vip->health, vip->vips->prober, error);
+    }
+    rv = vip->health->lacks_memory ? error_no_memory(error) : rv;
+    /* Last, so that the prober keeps the targets that both versions have. */
+    if (vip->health != before) {
+        health_free(before);
+    }
+    return rv;
+}
+
+static int remove_rules(struct vip *vip, struct error *error)
+{
+    vip->is_held = false;
+    queue_remove(&vip->in_commit);
+    if (vip->health == NULL) {
+        return ERROR_NONE;
+    }
+    health_free(vip->health);
+    vip->health = NULL;
+    set_text(vip->vips, &vip->kernel_refusal, NULL);
+    vip->vips->needs_commit = true;
+    return forwarding_remove(vip->vips->forwarding, &vip->address, error);
+}
+
+static int update_clearance(struct vip *vip, const struct facts *facts, struct error *error)
+{
+    bool is_wanted = facts->is_mine && facts->is_valid && facts->has_interface && !facts->is_routed;
+
+    if (facts->is_routed) {
+        vip->clearance.usage = USAGE_UNKNOWN;
+    } else if (!facts->is_assigned) {
+        clearance_follow(&vip->clearance, facts->record);
+    }
+    return clearance_update(&vip->clearance, vip->vips->link, is_wanted ? facts->route : NULL,
+                            &vip->vips->findings, &vip->findings, error);
+}
+
+/* An interface that is down doesn't end the translation, so that the flows survive its restart. It
+ * ends the probes, which would blame the targets. They also wait until neighbours get answers. */
+static int update_rules(struct vip *vip, const struct facts *facts, struct error *error)
+{
+    struct vips *vips = vip->vips;
+    bool is_held = facts->is_routed ? facts->route != NULL
+                                    : facts->is_mine && vip->clearance.usage == USAGE_SERVED;
+    bool is_probed =
+        is_held && facts->has_interface &&
+        (vip_is_answered(vip) || facts->is_routed || facts->record->service->n_checks == 0);
+    int rv = update_health(vip, facts->record, is_probed, error);
+
+    if (rv == ERROR_NONE && facts->route != NULL) {
+        vip->are_rules_stale |= service_set_parent(vip->health->service, facts->route->parent);
+    }
+    if (rv == ERROR_NONE) {
+        rv = target_places_note(vip->health->service, vips->link, vips->survey,
+                                vip->reach.surveyed.odd_links != 0, &vip->are_rules_stale, error);
+    }
+    if (rv == ERROR_NONE) {
+        manners_update(vip);
+    }
+    if (rv == ERROR_NONE && vip->are_rules_stale) {
+        vip->are_rules_stale = false;
+        vips->needs_commit = true;
+        rv = forwarding_set(vips->forwarding, vip->health->service, vip->health->version, error);
+    }
+    if (rv == ERROR_NONE && is_held != vip->is_held) {
+        /* One that attracts clients already was adopted: the kernel still has the earlier rules. */
+        bool must_wait = is_held && !vip_attracts(vip);
+
+        vip->is_held = is_held;
+        vip->commit = must_wait ? UINT64_MAX : 0;
+        enqueue(&vips->uncommitted, &vip->in_commit, must_wait);
+        vips->needs_commit = true;
+        rv = forwarding_hold(vips->forwarding, &vip->address, is_held, error);
+    }
+    return rv;
+}
+
+/* Has the kernel trace the checked port of a floating address. It must follow the update of the rules,
+ * because the address may have had rules until now, or have them from now on. */
+static int update_traced(struct vip *vip, const struct facts *facts, struct error *error)
+{
+    const struct catalog_record *record = facts->record;
+    struct vips *vips = vip->vips;
+    int64_t version = facts->is_floating && record->own_check != NULL ? record->version : 0;
+
+    if (version == vip->traced_version) {
+        return ERROR_NONE;
+    }
+    vip->traced_version = version;
+    free(vip->traced);
+    vip->traced = NULL;
+    vips->needs_commit = true;
+    if (version == 0) {
+        set_text(vips, &vip->kernel_refusal, NULL);
+        return facts->has_rules ? ERROR_NONE
+                                : forwarding_remove(vips->forwarding, &vip->address, error);
+    }
+    vip->traced =
+        service_from_floating(&vip->address, own_service_protocol(record), record->own_check->port);
+    return vip->traced == NULL ? error_no_memory(error)
+                               : forwarding_set(vips->forwarding, vip->traced, version, error);
+}
+
+static int answer(struct vip *vip, const struct route *route, struct error *error)
+{
+    struct vips *vips = vip->vips;
+    const struct claim_terms terms = {.is_stand_in = !vip->is_assigned,
+                                      .is_announced = !vips->catalog.is_loaded,
+                                      .is_urgent = vip->succession.is_urgent,
+                                      .is_pulled = vip->succession.is_pulled};
+    int rv = link_hold(vips->link, &vip->address, route_parent(route), terms, error);
+
+    if (rv == ERROR_NONE) {
+        enter_answering(vip, link_is_in_doubt(vips->link, &vip->address));
+    }
+    return rv;
+}
+
+static bool is_ready(const struct vip *vip, const struct facts *facts)
+{
+    if (facts->is_floating) {
+        return vip->clearance.usage == USAGE_SERVED && floats_is_ready(vip);
+    }
+    return vip->is_held && vip->commit == 0 && (vip_is_answered(vip) || !vip->awaits_flows);
+}
+
+/* Chooses among the states in which the node should have the address. */
+static int update_wanted(struct vip *vip, const struct facts *facts, struct error *error)
+{
+    const char *failure = vip->vips->failure;
+
+    if (facts->refusal != NULL || failure[0] != '\0') {
+        vip_enter(vip, VIP_FAULT,
+                  (struct vip_cause){.reason = facts->refusal != NULL ? facts->refusal : failure});
+        return ERROR_NONE;
+    }
+    if (vip->state == VIP_FAULT || !is_ready(vip, facts)) {
+        vip_enter(vip, VIP_PROBING, (struct vip_cause){.reason = "This node can serve it"});
+    }
+    return is_ready(vip, facts) ? answer(vip, facts->route, error) : ERROR_NONE;
+}
+
+static void update_refusal(struct vip *vip, const struct facts *facts)
+{
+    struct vips *vips = vip->vips;
+
+    vips->n_refused -= vip->refusal != NULL && !vip->is_refused_by_check;
+    vip->is_refused_by_check = facts->refusal != NULL && facts->is_floating &&
+                               facts->has_interface && !vip->floating->is_refused;
+    if (set_text(vips, &vip->refusal, facts->refusal)) {
+        vips->has_news = true;
+        /* The fault of a route is logged once for all its addresses, and a check as a finding. */
+        if (facts->refusal != NULL && (!facts->is_floating || vip->floating->is_refused) &&
+            (facts->has_interface || !facts->is_valid || facts->route == NULL)) {
+            log_vip(LOG_LEVEL_WARNING, "Can't serve an address", vip, facts->refusal);
+        }
+    }
+    vips->n_refused += vip->refusal != NULL && !vip->is_refused_by_check;
+    enqueue(&vips->refused, &vip->in_refused, vip->refusal != NULL);
+}
+
+static void update_succession(struct vip *vip, struct facts *facts)
+{
+    struct vips *vips = vip->vips;
+    bool can_serve = facts->is_valid && facts->refusal == NULL && vips->failure[0] == '\0';
+
+    ties_set(vip, facts->record == NULL ? NULL : &facts->record->with);
+    succession_follow(vip, facts->is_routed ? NULL : facts->record,
+                      facts->is_assigned && !facts->is_routed, can_serve);
+    vips->n_assigned -= vip->is_assigned;
+    vips->n_assigned += facts->is_assigned;
+    vip->is_assigned = facts->is_assigned;
+    facts->is_mine = facts->is_routed ? facts->is_assigned : vip_is_wanted(vip);
+    vip->findings.is_yielded = vip->state == VIP_YIELDED;
+    vip->findings.stands_in = vip_stands_in(vip);
+}
+
+static int update_reach(struct vip *vip, const struct facts *facts, struct error *error)
+{
+    struct vips *vips = vip->vips;
+    const struct reach_facts known = {
+        .record = facts->record,
+        .health = vip->health,
+        .parent = facts->has_interface ? facts->route->parent : "",
+        .is_held = vip->is_held && facts->is_mine,
+        .is_confirmed = clock_monotonic_us() < vips->successions.confirmed_until_us,
+        .stands_in = vip_stands_in(vip),
+        .now_us = clock_monotonic_us(),
+        .survey = vips->survey,
+        .prober = vips->prober,
+    };
+    int rv = reach_update(&vip->reach, facts->has_rules && facts->has_interface ? &known : NULL,
+                          &vips->findings, &vip->findings, error);
+
+    enqueue(&vips->waiting, &vip->in_waiting, vip->reach.is_waiting);
+    if (rv == ERROR_NONE) {
+        oddities_check(&vips->findings, &vip->findings, known.is_held ? vip->health->service : NULL,
+                       facts->route != NULL && facts->route->is_stray, vip->reach.surveyed.ways);
+    }
+    return rv;
+}
+
+static int update_floating(struct vip *vip, struct facts *facts, struct error *error)
+{
+    int rv;
+
+    if (!facts->is_floating) {
+        floats_forget(vip);
+        return ERROR_NONE;
+    }
+    rv = floats_follow(vip, facts->record, facts->has_interface ? facts->route : NULL, error);
+    if (rv == ERROR_NONE && facts->has_interface) {
+        facts->refusal = floats_get_refusal(vip, facts->record->holder != 0 && !facts->is_assigned);
+    }
+    return rv;
+}
+
+static void update_awaited_flows(struct vip *vip, const struct facts *facts)
+{
+    bool is_direct = facts->has_rules && facts->record->service->is_direct;
+
+    if (is_direct && vip->was_cut_off && facts->has_interface) {
+        vips_doubt_flows(vip->vips);
+    }
+    vip->was_cut_off = is_direct && !facts->has_interface;
+    vip->awaits_flows = is_direct && vip->vips->lacks_flows;
+}
+
+int vip_update(struct vip *vip, struct error *error)
+{
+    struct vips *vips = vip->vips;
+    struct facts facts = gather(vips, vip);
+    bool was_answered = vip_is_answered(vip);
+    bool had_rules = vip->health != NULL;
+    const struct service *held;
+    int rv = update_floating(vip, &facts, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    count_direct(vip, facts.record);
+    update_succession(vip, &facts);
+    rv = update_clearance(vip, &facts, error);
+    if (rv == ERROR_NONE) {
+        rv = facts.has_rules ? update_rules(vip, &facts, error) : remove_rules(vip, error);
+    }
+    rv = rv != ERROR_NONE ? rv : update_traced(vip, &facts, error);
+    update_awaited_flows(vip, &facts);
+    if (rv == ERROR_NONE && vip_is_wanted(vip)) {
+        rv = update_wanted(vip, &facts, error);
+    }
+    rv = rv != ERROR_NONE
+             ? rv
+             : succession_watch(
+                   vip, facts.record,
+                   facts.is_valid && facts.has_interface && !facts.is_routed ? facts.route : NULL,
+                   error);
+    /* A floating address has its own finding of that topic. */
+    if (rv == ERROR_NONE && (!facts.is_floating || had_rules)) {
+        rv = update_reach(vip, &facts, error);
+    }
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    update_refusal(vip, &facts);
+    if (facts.is_floating) {
+        floats_update(vip, facts.is_mine && facts.has_interface ? facts.route : NULL);
+    }
+    assert(!vip->is_held || vip->health != NULL);
+    held = vip->is_held ? vip->health->service : NULL;
+    open_ports_check(&vips->findings, &vip->findings, held);
+    findings_assign(&vips->findings, &vip->findings, facts.is_mine);
+    rv = offering_update(vip, facts.is_routed ? facts.record : NULL, facts.route,
+                         vip->is_held && facts.refusal == NULL && vips->failure[0] == '\0',
+                         facts.has_interface, error);
+    if ((facts.has_rules || vip->traced != NULL) && facts.has_interface) {
+        passage_follow(vips->passage, vip, facts.route->parent);
+    } else {
+        passage_forget(vip);
+    }
+    /* It may be in a batch that was written before this change. */
+    queue_remove(&vip->in_reports);
+    enqueue(&vips->reports, &vip->in_reports,
+            vips->member_id != 0 && facts.is_assigned && vip->health != NULL &&
+                vip->health->prober != NULL && health_differs(vip->health, facts.record));
+    if (facts.record == NULL) {
+        vip_remove(vip);
+    } else if (vip_is_answered(vip) != was_answered && held != NULL && held->n_checks > 0) {
+        vips_mark(vip); /* To start or stop its probes. */
+    }
+    return rv;
+}
+
+int vip_resume(struct vip *vip, struct error *error)
+{
+    struct vips *vips = vip->vips;
+    struct route route = {0};
+    int rv;
+
+    memcpy(route.parent, vip->parent, sizeof route.parent);
+    vip->is_assigned = true;
+    vips->n_assigned++;
+    vip_enter(vip, VIP_PROBING, (struct vip_cause){.reason = "An earlier run has held it"});
+    rv = clearance_update(&vip->clearance, vips->link, &route, &vips->findings, &vip->findings,
+                          error);
+    return rv != ERROR_NONE ? rv : answer(vip, &route, error);
+}

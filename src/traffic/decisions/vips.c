@@ -1,0 +1,489 @@
+#include "traffic/decisions/vips.h"
+
+#include "base/log.h"
+#include "traffic/decisions/manners.h"
+#include "traffic/decisions/vip_update.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+static void mark_all(struct vips *vips)
+{
+    for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
+        vips_mark(vip);
+    }
+}
+
+static void mark_routed(struct vips *vips)
+{
+    for (struct vip *vip = vips->offerings.uplinks == NULL ? NULL : vips_next(vips, NULL);
+         vip != NULL; vip = vips_next(vips, vip)) {
+        if (vip->offering.is_routed) {
+            vips_mark(vip);
+        }
+    }
+}
+
+/* Finds or adds a VIP, and marks it. NULL: out of memory, which vips_settle() reports. */
+static struct vip *touch(struct vips *vips, const struct ip *address)
+{
+    struct vip *vip = vips_find(vips, address);
+
+    if (vip == NULL) {
+        vip = vip_add(vips, address);
+    }
+    if (vip == NULL) {
+        vips->lacks_memory = true;
+        return NULL;
+    }
+    vips_mark(vip);
+    return vip;
+}
+
+static void on_record_changed(void *data, const struct ip *address)
+{
+    touch(data, address);
+}
+
+static struct vip *adopt(struct vips *vips, const struct ip *address, const char *parent)
+{
+    struct vip *vip = touch(vips, address);
+
+    if (vip != NULL) {
+        vip->is_adopted = true;
+        snprintf(vip->parent, sizeof vip->parent, "%s", parent);
+        vip->clearance.usage = USAGE_SERVED;
+    }
+    return vip;
+}
+
+static void on_adopted(void *data, const struct ip *address, const char *parent)
+{
+    struct vip *vip = adopt(data, address, parent);
+
+    if (vip != NULL) {
+        vip->offering.is_routed = strcmp(parent, SERVICE_PARENT_BGP) == 0;
+    }
+}
+
+/* Somebody may have flushed the rules since. */
+static bool adopts_offer(void *data, const struct shown_address *shown)
+{
+    struct vips *vips = data;
+    struct vip *vip = vips_find(vips, &shown->subnet.address);
+
+    if (vip == NULL || !vip->offering.is_routed) {
+        return false;
+    }
+    vip->offering.rank = shown->rank;
+    vips->offerings.n_offered++;
+    return true;
+}
+
+static void on_unfit(struct findings *findings, struct address_findings *of)
+{
+    struct vips *vips = queue_object(findings, struct vips, findings);
+    struct vip *vip = vips_find(vips, &of->address);
+
+    if (of == &findings->all) {
+        mark_routed(vips);
+    } else if (vip != NULL && vip->offering.is_routed) {
+        vips_mark(vip);
+    }
+}
+
+static void on_uplinks(void *data)
+{
+    struct vips *vips = data;
+
+    vips->catalog.routes_changed = true;
+    mark_routed(vips);
+}
+
+static void on_committed(void *data, uint64_t number, const char *failure)
+{
+    struct vips *vips = data;
+
+    vips->has_news |= !vips->has_committed;
+    vips->has_committed = true;
+    if (strcmp(vips->failure, log_text_or_empty(failure)) != 0) {
+        if (failure != NULL) {
+            log_event(LOG_LEVEL_ERROR, "traffic", "The kernel refuses the rules",
+                      LOG_TEXT("reason", failure));
+        } else {
+            log_event(LOG_LEVEL_INFO, "traffic", "The kernel has the rules");
+        }
+        snprintf(vips->failure, sizeof vips->failure, "%s", log_text_or_empty(failure));
+        vips->has_news = true;
+        mark_all(vips);
+    }
+    while (failure == NULL && !queue_empty(&vips->committed)) {
+        struct vip *vip = queue_object(vips->committed.next, struct vip, in_commit);
+
+        if (vip->commit > number) {
+            break;
+        }
+        vip->commit = 0;
+        queue_remove(&vip->in_commit);
+        vips_mark(vip);
+    }
+}
+
+static void on_refused(void *data, const struct ip *address, const char *reason)
+{
+    struct vip *vip = vips_find(data, address);
+
+    if (vip != NULL) {
+        vip_set_kernel_refusal(vip, reason);
+    }
+}
+
+static void on_drained(void *data, const struct ip *address, int64_t tag, size_t backend)
+{
+    struct vip *vip = vips_find(data, address);
+
+    if (vip == NULL || vip->health == NULL || vip->health->version != tag ||
+        backend >= vip->health->n_backends) {
+        return;
+    }
+    vip->health->is_swept[backend] = true;
+    if (!vip->health->service->is_direct) {
+        health_set_drained(vip->health, backend);
+        vips_mark(vip);
+    }
+}
+
+static void on_interfaces(void *data)
+{
+    struct vips *vips = data;
+
+    vips->catalog.routes_changed = true;
+    survey_repeat(vips->survey);
+    mark_all(vips);
+}
+
+static void on_yielded(void *data, const struct frame *frame)
+{
+    struct vips *vips = data;
+    struct vip *vip = vips_find(vips, &frame->address);
+
+    assert(vip != NULL && vip_is_answered(vip));
+    forwarding_doubt_adopted(vips->forwarding);
+    succession_on_yielded(vip, frame);
+    vips_mark(vip);
+}
+
+static void on_doubt(void *data, const struct ip *address, bool is_in_doubt)
+{
+    vip_follow_link(vips_find(data, address), is_in_doubt);
+}
+
+static void on_guarded(void *data, const struct ip *address)
+{
+    touch(data, address);
+}
+
+static bool is_backend(void *data, const struct ip *address, const struct mac *mac)
+{
+    return manners_is_backend(vips_find(data, address), mac);
+}
+
+static void on_announcing(void *data, const struct ip *address)
+{
+    floats_on_announcing(vips_find(data, address));
+}
+
+static void on_usage(void *data, const struct frame *frame)
+{
+    struct vip *vip = vips_find(data, &frame->address);
+
+    if (vip == NULL || vip->offering.is_routed) {
+        return;
+    }
+    if (frame->kind == FRAME_OFFER) {
+        succession_on_offer(vip, frame);
+        return;
+    }
+    if (frame->kind == FRAME_CLAIM && !frame->is_private && floats_is_offered(vip)) {
+        succession_on_offer_taken(vip, frame);
+        vips_mark(vip);
+    } else if (succession_on_usage(vip, frame)) {
+        vips_mark(vip);
+    }
+    if (!vip_is_answered(vip) && (!vip->is_assigned || vip->state == VIP_YIELDED)) {
+        vip->clearance.usage = frame->kind == FRAME_CLAIM ? USAGE_SERVED : USAGE_BLOCKED;
+    }
+}
+
+static void on_silence(void *data)
+{
+    ((struct vips *)data)->successions.has_silence = true;
+}
+
+static void commit(struct vips *vips)
+{
+    uint64_t number = forwarding_commit(vips->forwarding);
+
+    for (struct queue *i = vips->uncommitted.next; i != &vips->uncommitted; i = i->next) {
+        queue_object(i, struct vip, in_commit)->commit = number;
+    }
+    queue_move(&vips->committed, &vips->uncommitted);
+    vips->needs_commit = false;
+}
+
+static void note_bgp(void *data, const struct route *route)
+{
+    *(bool *)data |= route->is_bgp != 0;
+}
+
+static int follow_uplinks(struct vips *vips, struct error *error)
+{
+    struct uplinks **uplinks = &vips->offerings.uplinks;
+    bool has_bgp = false;
+
+    catalog_visit_routes(&vips->catalog, note_bgp, &has_bgp);
+    if (!has_bgp) {
+        uplinks_close(*uplinks);
+        *uplinks = NULL;
+    }
+    return has_bgp && *uplinks == NULL ? uplinks_open(vips->loop, on_uplinks, vips, uplinks, error)
+                                       : ERROR_NONE;
+}
+
+static int check_routes(struct vips *vips, struct error *error)
+{
+    struct bridges bridges = {0};
+    struct entrances entrances = {0};
+    bool has_changed;
+    int rv = follow_uplinks(vips, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    vips->witness.patience_ms = catalog_get_patience_ms(&vips->catalog);
+    link_set_patience(vips->link, vips->witness.patience_ms);
+    link_excuse_forwarding(vips->link, vips->n_direct > 0);
+    rv = routes_check(&vips->routes, &vips->catalog, vips->link, vips->offerings.uplinks,
+                      &has_changed, error);
+    routes_find_bridges(&vips->routes, vips->link, &bridges);
+    routes_find_entrances(&vips->routes, vips->link, &entrances);
+    forwarding_set_entrances(vips->forwarding, &entrances);
+    forwarding_set_bridges(vips->forwarding, &bridges);
+    vips->catalog.routes_changed = false;
+    vips->has_news = true;
+    if (has_changed) {
+        mark_all(vips);
+    }
+    return rv;
+}
+
+static int update_marked(struct vips *vips, struct error *error)
+{
+    struct queue *link;
+    int rv = ERROR_NONE;
+
+    while (rv == ERROR_NONE && (link = queue_pop(&vips->marked)) != NULL) {
+        rv = vip_update(queue_object(link, struct vip, in_marked), error);
+    }
+    return rv;
+}
+
+static void update_speaker(const struct vips *vips)
+{
+    const size_t *counts = vips->states.counts;
+    const struct speaker speaker = {
+        /* Others would take an empty server for a recovered one that has deleted its addresses. */
+        .history = vips->catalog.has_had_network ? vips->catalog.history : 0,
+        .member_id = vips->member_id,
+        .revision = (uint64_t)vips->catalog.revision,
+        .is_failing =
+            counts[VIP_FAULT] + counts[VIP_PROBING] > 0 || findings_fail_clients(&vips->findings),
+        .is_willing = vips_is_willing(vips),
+        .is_stopping = vips->is_stopping,
+    };
+
+    link_set_speaker(vips->link, &speaker);
+}
+
+int vips_settle(struct vips *vips, struct error *error)
+{
+    int rv = ERROR_NONE;
+
+    if (vips->lacks_memory || vips->findings.lacks_memory) {
+        return error_no_memory(error);
+    }
+    if (!vips->catalog.is_loaded) {
+        floats_settle(vips);
+        update_speaker(vips);
+        return ERROR_NONE;
+    }
+    if (vips->catalog.routes_changed) {
+        rv = check_routes(vips, error);
+    }
+    rv = rv != ERROR_NONE ? rv : update_marked(vips, error);
+    if (rv == ERROR_NONE && offering_review(vips)) {
+        mark_routed(vips);
+        rv = update_marked(vips, error);
+    }
+    if (rv == ERROR_NONE) {
+        succession_take(vips);
+        rv = update_marked(vips, error);
+    }
+    if (rv == ERROR_NONE) {
+        floats_settle(vips);
+        rv = update_marked(vips, error);
+    }
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    offers_apply(vips->offerings.offers);
+    if (vips->needs_commit) {
+        commit(vips);
+    }
+    if (vips_count_answered(vips) != vips->n_logged) {
+        vips->has_news = true;
+        log_event(LOG_LEVEL_INFO, "traffic", "Holding addresses",
+                  LOG_INTEGER("addresses", vips_count_answered(vips)),
+                  LOG_INTEGER("before", vips->n_logged));
+        vips->n_logged = vips_count_answered(vips);
+    }
+    update_speaker(vips);
+    return witness_settle(&vips->witness, vips->link, error);
+}
+
+void vips_set_member(struct vips *vips, uint64_t member_id)
+{
+    if (member_id != vips->member_id) {
+        vips->member_id = member_id;
+        mark_all(vips);
+    }
+}
+
+void vips_note_flows(struct vips *vips)
+{
+    vips->lacks_flows = false;
+    for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
+        if (vip->awaits_flows) {
+            vips_mark(vip);
+        }
+    }
+}
+
+void vips_set_evacuated(struct vips *vips, bool is_evacuated)
+{
+    if (is_evacuated != vips->is_evacuated) {
+        vips->is_evacuated = is_evacuated;
+        mark_routed(vips);
+    }
+}
+
+void vips_leave(struct vips *vips)
+{
+    vips->is_leaving = true;
+    vips->has_news = true;
+    mark_routed(vips);
+}
+
+void vips_confirm(struct vips *vips, uint64_t until_us)
+{
+    struct queue *link;
+
+    assert(vips->catalog.is_loaded && vips->member_id != 0 && queue_empty(&vips->marked));
+    link_confirm(vips->link, until_us);
+    succession_confirm(vips, until_us);
+    while ((link = queue_pop(&vips->waiting)) != NULL) {
+        vips_mark(queue_object(link, struct vip, in_waiting));
+    }
+}
+
+int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
+{
+    const struct forwarding_options forwarding = {.loop = loop,
+                                                  .data = vips,
+                                                  .on_adopted = on_adopted,
+                                                  .on_committed = on_committed,
+                                                  .on_refused = on_refused,
+                                                  .on_drained = on_drained};
+    const struct link_options link = {.loop = loop,
+                                      .data = vips,
+                                      .on_interfaces = on_interfaces,
+                                      .on_yielded = on_yielded,
+                                      .on_doubt = on_doubt,
+                                      .on_guarded = on_guarded,
+                                      .on_usage = on_usage,
+                                      .on_silence = on_silence,
+                                      .on_announcing = on_announcing,
+                                      .is_backend = is_backend};
+    int rv;
+
+    /* The first commit removes what an earlier run has left, even if there are no records. */
+    *vips = (struct vips){.catalog = {.data = vips, .on_changed = on_record_changed},
+                          .leader_level = LEASE_LEVEL,
+                          .loop = loop,
+                          .needs_commit = true};
+    findings_init(&vips->findings);
+    vips->findings.on_unfit = on_unfit;
+    queue_init(&vips->offerings.exceptions);
+    floats_init(&vips->floats);
+    queue_init(&vips->refused);
+    queue_init(&vips->reports);
+    queue_init(&vips->marked);
+    queue_init(&vips->uncommitted);
+    queue_init(&vips->committed);
+    queue_init(&vips->yielded);
+    queue_init(&vips->waiting);
+    rv = forwarding_open(&forwarding, &vips->forwarding, error);
+    rv = rv != ERROR_NONE ? rv : link_open(&link, &vips->link, error);
+    rv = rv != ERROR_NONE ? rv : floats_adopt(vips, adopt, error);
+    rv = rv != ERROR_NONE ? rv
+                          : offers_open(loop, adopts_offer, vips, &vips->offerings.offers, error);
+    rv = rv != ERROR_NONE ? rv : prober_open(loop, &vips->prober, error);
+    rv = rv != ERROR_NONE ? rv : survey_open(loop, vips->link, vips->prober, &vips->survey, error);
+    rv = rv != ERROR_NONE ? rv : passage_open(loop, vips, &vips->passage, error);
+    for (struct vip *vip = vips_next(vips, NULL); vip != NULL && rv == ERROR_NONE;
+         vip = vips_next(vips, vip)) {
+        rv = vip->offering.is_routed ? ERROR_NONE : vip_resume(vip, error);
+    }
+    vips->n_logged = vips_count_answered(vips);
+    return rv;
+}
+
+/* The modules free themselves while the loop runs to its end. */
+static void on_closed(void *data)
+{
+    (void)data;
+}
+
+void vips_close(struct vips *vips)
+{
+    struct vip *following;
+
+    floats_part(vips);
+    offers_close(vips->offerings.offers, vips->is_leaving);
+    uplinks_close(vips->offerings.uplinks);
+    vips->findings.on_unfit = NULL;
+    for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = following) {
+        following = vips_next(vips, vip);
+        vip_remove(vip);
+    }
+    hash_table_close(&vips->table);
+    covers_close(&vips->offerings.covers);
+    findings_forget(&vips->findings, &vips->findings.all);
+    witness_close(&vips->witness);
+    routes_close(&vips->routes);
+    catalog_close(&vips->catalog);
+    survey_close(vips->survey);
+    if (vips->passage != NULL) {
+        passage_close(vips->passage);
+    }
+    if (vips->prober != NULL) {
+        prober_close(vips->prober, on_closed, NULL);
+    }
+    if (vips->link != NULL) {
+        link_close(vips->link, on_closed, NULL);
+    }
+    if (vips->forwarding != NULL) {
+        forwarding_close(vips->forwarding, on_closed, NULL);
+    }
+}
