@@ -30,7 +30,7 @@ static void write_refused(const struct vips *vips, struct json_writer *w)
          i = i->next) {
         const struct vip *vip = queue_object(i, struct vip, in_yielded);
 
-        if (succession_hands_over(vip)) {
+        if (vip_failover_hands_over(vip)) {
             write_refusal(w, vip, "A stand-in has taken it");
             n++;
         }

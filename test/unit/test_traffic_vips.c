@@ -331,7 +331,7 @@ static void test_silence_has_its_times(void **state)
             silence.daemon_ms = ms;
             silence.voice_ms *= ms;
             silence.kernel_ms *= ms;
-            assert_int_equal(succession_judge(&silence, 120, cases[i].is_unfit) != TAKEOVER_NONE,
+            assert_int_equal(vip_failover_judge(&silence, 120, cases[i].is_unfit) != TAKEOVER_NONE,
                              ms == cases[i].due_ms);
         }
     }

@@ -335,8 +335,8 @@ static int answer(struct vip *vip, const struct route *route, struct error *erro
     struct vips *vips = vip->vips;
     const struct claim_terms terms = {.is_stand_in = !vip->is_assigned,
                                       .is_announced = !vips->catalog.is_loaded,
-                                      .is_urgent = vip->succession.is_urgent,
-                                      .is_pulled = vip->succession.is_pulled};
+                                      .is_urgent = vip->failover.is_urgent,
+                                      .is_pulled = vip->failover.is_pulled};
     int rv = link_hold(vips->link, &vip->address, route_parent(route), terms, error);
 
     if (rv == ERROR_NONE) {
@@ -388,14 +388,14 @@ static void update_refusal(struct vip *vip, const struct facts *facts)
     enqueue(&vips->refused, &vip->in_refused, vip->refusal != NULL);
 }
 
-static void update_succession(struct vip *vip, struct facts *facts)
+static void update_failover(struct vip *vip, struct facts *facts)
 {
     struct vips *vips = vip->vips;
     bool can_serve = facts->is_valid && facts->refusal == NULL && vips->failure[0] == '\0';
 
     ties_set(vip, facts->record == NULL ? NULL : &facts->record->with);
-    succession_follow(vip, facts->is_routed ? NULL : facts->record,
-                      facts->is_assigned && !facts->is_routed, can_serve);
+    vip_failover_follow(vip, facts->is_routed ? NULL : facts->record,
+                        facts->is_assigned && !facts->is_routed, can_serve);
     vips->n_assigned -= vip->is_assigned;
     vips->n_assigned += facts->is_assigned;
     vip->is_assigned = facts->is_assigned;
@@ -412,7 +412,7 @@ static int update_reach(struct vip *vip, const struct facts *facts, struct error
         .health = vip->health,
         .parent = facts->has_interface ? facts->route->parent : "",
         .is_held = vip->is_held && facts->is_mine,
-        .is_confirmed = clock_monotonic_us() < vips->successions.confirmed_until_us,
+        .is_confirmed = clock_monotonic_us() < vips->failovers.confirmed_until_us,
         .stands_in = vip_stands_in(vip),
         .now_us = clock_monotonic_us(),
         .survey = vips->survey,
@@ -468,7 +468,7 @@ int vip_update(struct vip *vip, struct error *error)
         return rv;
     }
     count_direct(vip, facts.record);
-    update_succession(vip, &facts);
+    update_failover(vip, &facts);
     rv = update_clearance(vip, &facts, error);
     if (rv == ERROR_NONE) {
         rv = facts.has_rules ? update_rules(vip, &facts, error) : remove_rules(vip, error);
@@ -480,7 +480,7 @@ int vip_update(struct vip *vip, struct error *error)
     }
     rv = rv != ERROR_NONE
              ? rv
-             : succession_watch(
+             : vip_failover_watch(
                    vip, facts.record,
                    facts.is_valid && facts.has_interface && !facts.is_routed ? facts.route : NULL,
                    error);

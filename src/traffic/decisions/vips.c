@@ -170,7 +170,7 @@ static void on_yielded(void *data, const struct frame *frame)
 
     assert(vip != NULL && vip_is_answered(vip));
     forwarding_doubt_adopted(vips->forwarding);
-    succession_on_yielded(vip, frame);
+    vip_failover_on_yielded(vip, frame);
     vips_mark(vip);
 }
 
@@ -202,13 +202,13 @@ static void on_usage(void *data, const struct frame *frame)
         return;
     }
     if (frame->kind == FRAME_OFFER) {
-        succession_on_offer(vip, frame);
+        vip_failover_on_offer(vip, frame);
         return;
     }
     if (frame->kind == FRAME_CLAIM && !frame->is_private && floats_is_offered(vip)) {
-        succession_on_offer_taken(vip, frame);
+        vip_failover_on_offer_taken(vip, frame);
         vips_mark(vip);
-    } else if (succession_on_usage(vip, frame)) {
+    } else if (vip_failover_on_usage(vip, frame)) {
         vips_mark(vip);
     }
     if (!vip_is_answered(vip) && (!vip->is_assigned || vip->state == VIP_YIELDED)) {
@@ -218,7 +218,7 @@ static void on_usage(void *data, const struct frame *frame)
 
 static void on_silence(void *data)
 {
-    ((struct vips *)data)->successions.has_silence = true;
+    ((struct vips *)data)->failovers.has_silence = true;
 }
 
 static void commit(struct vips *vips)
@@ -327,7 +327,7 @@ int vips_settle(struct vips *vips, struct error *error)
         rv = update_marked(vips, error);
     }
     if (rv == ERROR_NONE) {
-        succession_take(vips);
+        vip_failover_take(vips);
         rv = update_marked(vips, error);
     }
     if (rv == ERROR_NONE) {
@@ -391,7 +391,7 @@ void vips_confirm(struct vips *vips, uint64_t until_us)
 
     assert(vips->catalog.is_loaded && vips->member_id != 0 && queue_empty(&vips->marked));
     link_confirm(vips->link, until_us);
-    succession_confirm(vips, until_us);
+    vip_failover_confirm(vips, until_us);
     while ((link = queue_pop(&vips->waiting)) != NULL) {
         vips_mark(queue_object(link, struct vip, in_waiting));
     }

@@ -17,8 +17,8 @@
 #include "traffic/decisions/reach.h"
 #include "traffic/decisions/routes.h"
 #include "traffic/decisions/state.h"
-#include "traffic/decisions/succession.h"
 #include "traffic/decisions/ties.h"
+#include "traffic/decisions/vip_failover.h"
 #include "traffic/decisions/witness.h"
 #include "traffic/kernel/forwarding.h"
 
@@ -35,7 +35,7 @@ struct vip {
     bool was_cut_off;      /* It is direct, and had no interface at the last update. */
     bool awaits_flows;     /* See vips_doubt_flows(). */
     struct health *health; /* NULL: the kernel has no rules for it. */
-    struct succession succession;
+    struct vip_failover failover;
     struct vip_tie tie;
     struct clearance clearance;
     char *kernel_refusal;
@@ -78,7 +78,7 @@ struct vips {
     struct routes routes;
     struct vip_states states;
     struct witness witness;
-    struct successions successions;
+    struct vip_failovers failovers;
     struct floats floats;
     struct offerings offerings;
     uint64_t member_id;               /* 0: unknown. */

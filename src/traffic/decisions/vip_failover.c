@@ -1,4 +1,4 @@
-#include "traffic/decisions/succession.h"
+#include "traffic/decisions/vip_failover.h"
 
 #include "base/clock.h"
 #include "rules/failover.h"
@@ -11,7 +11,7 @@
 /* A confirmed holder waits this long for the leader to give the next address to its stand-in. */
 #define HAND_OVER_US UINT64_C(3000000)
 
-enum takeover succession_judge(const struct silence *silence, unsigned failover_ms, bool is_unfit)
+enum takeover vip_failover_judge(const struct silence *silence, unsigned failover_ms, bool is_unfit)
 {
     const struct line *line = &silence->line;
     uint64_t wait_ms =
@@ -31,7 +31,7 @@ enum takeover succession_judge(const struct silence *silence, unsigned failover_
 /* Changes the state, and forgets how the node came to the former one. */
 static void restart(struct vip *vip, enum vip_state state, struct vip_cause cause)
 {
-    vip->succession = (struct succession){.holder = vip->succession.holder};
+    vip->failover = (struct vip_failover){.holder = vip->failover.holder};
     vip_enter(vip, state, cause);
 }
 
@@ -49,8 +49,8 @@ static void take_from(struct vip *vip, uint64_t peer_id, const char *reason)
 
 static void note_successor(struct vip *vip, uint64_t successor)
 {
-    vip->succession = (struct succession){
-        .holder = vip->succession.holder, .successor = successor, .has_spoken = true};
+    vip->failover = (struct vip_failover){
+        .holder = vip->failover.holder, .successor = successor, .has_spoken = true};
 }
 
 /* The sender of FRAME has the address now. */
@@ -66,13 +66,13 @@ static void stop_standing_in(struct vip *vip, const char *reason)
 {
     restart(vip, VIP_BACKUP,
             (struct vip_cause){reason, "No longer standing in for an address", "holder",
-                               vip->succession.holder});
+                               vip->failover.holder});
 }
 
-void succession_follow(struct vip *vip, const struct catalog_record *record, bool is_assigned,
-                       bool can_serve)
+void vip_failover_follow(struct vip *vip, const struct catalog_record *record, bool is_assigned,
+                         bool can_serve)
 {
-    struct succession *s = &vip->succession;
+    struct vip_failover *s = &vip->failover;
     uint64_t holder = record == NULL ? 0 : record->holder;
     bool stands_in = vip_stands_in(vip) && !is_assigned && holder != 0;
 
@@ -82,7 +82,7 @@ void succession_follow(struct vip *vip, const struct catalog_record *record, boo
             stop_standing_in(vip, "The leader has given it to another member");
         }
         stands_in = false;
-        *s = (struct succession){0};
+        *s = (struct vip_failover){0};
     }
     s->holder = holder;
     /* An earlier run may have stood in. If not, the holder meets the challenges. */
@@ -108,11 +108,11 @@ void succession_follow(struct vip *vip, const struct catalog_record *record, boo
     }
 }
 
-int succession_watch(struct vip *vip, const struct catalog_record *record,
-                     const struct route *route, struct error *error)
+int vip_failover_watch(struct vip *vip, const struct catalog_record *record,
+                       const struct route *route, struct error *error)
 {
     struct vips *vips = vip->vips;
-    struct succession *s = &vip->succession;
+    struct vip_failover *s = &vip->failover;
     bool has_spoken = s->has_spoken;
     const struct interface *interface;
     struct witness_facts facts;
@@ -158,14 +158,14 @@ static const char *explain_defeat(const struct frame *frame)
     }
 }
 
-void succession_on_yielded(struct vip *vip, const struct frame *frame)
+void vip_failover_on_yielded(struct vip *vip, const struct frame *frame)
 {
     yield(vip, frame, explain_defeat(frame));
 }
 
-bool succession_on_usage(struct vip *vip, const struct frame *frame)
+bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
 {
-    const struct succession *s = &vip->succession;
+    const struct vip_failover *s = &vip->failover;
     uint64_t id = witness_id_of(frame);
     bool is_stand_in =
         frame->is_private && frame->kind == FRAME_CLAIM &&
@@ -179,7 +179,7 @@ bool succession_on_usage(struct vip *vip, const struct frame *frame)
         if (vip->is_assigned && !(is_stand_in && !vip->is_held)) {
             return false;
         }
-        succession_on_yielded(vip, frame);
+        vip_failover_on_yielded(vip, frame);
         return true;
     }
     if (!witness_is_member(id) || id == vip->vips->member_id ||
@@ -206,7 +206,7 @@ static struct tie_facts describe(const struct vip *vip)
     struct tie_facts facts = {
         .is_refused = vip->refusal != NULL,
         .is_unfit = is_unfit(&vip->findings) || is_unfit(&vip->vips->findings.all),
-        .is_taken = vip_stands_in(vip) && !vip->succession.is_pulled,
+        .is_taken = vip_stands_in(vip) && !vip->failover.is_pulled,
     };
     struct silence silence;
 
@@ -227,15 +227,15 @@ static void take(struct vip *vip, const struct silence *silence, enum takeover t
                         : "Its lbtrafficd hasn't answered for %" PRIu64 " ms",
              is_machine ? MIN(silence->voice_ms, silence->kernel_ms) : silence->daemon_ms);
     take_from(vip, vip->witnessed.group->key.member_id, reason);
-    vip->succession.is_urgent = silence->is_private && silence->line.n_before == 0 &&
-                                (is_machine || silence->voice_ms >= FAILOVER_SILENT_MS);
+    vip->failover.is_urgent = silence->is_private && silence->line.n_before == 0 &&
+                              (is_machine || silence->voice_ms >= FAILOVER_SILENT_MS);
 }
 
 /* If several nodes take it, their contest leaves one. */
-void succession_on_offer(struct vip *vip, const struct frame *frame)
+void vip_failover_on_offer(struct vip *vip, const struct frame *frame)
 {
     struct vips *vips = vip->vips;
-    struct succession *s = &vip->succession;
+    struct vip_failover *s = &vip->failover;
 
     /* Only a node that doesn't have the address watches it. */
     if (vip->floating == NULL || vip->witnessed.group == NULL || vip_is_wanted(vip) ||
@@ -255,7 +255,7 @@ void succession_on_offer(struct vip *vip, const struct frame *frame)
     vip->clearance.usage = USAGE_SERVED;
 }
 
-void succession_on_offer_taken(struct vip *vip, const struct frame *frame)
+void vip_failover_on_offer_taken(struct vip *vip, const struct frame *frame)
 {
     yield(vip, frame, "The service of this node fails the health check");
 }
@@ -274,7 +274,7 @@ static void consider(struct vips *vips, const struct witness_group *group,
 {
     const struct line *line = &silence->line;
     bool is_outdated =
-        line->is_behind && clock_monotonic_us() >= vips->successions.confirmed_until_us;
+        line->is_behind && clock_monotonic_us() >= vips->failovers.confirmed_until_us;
     bool may_take = !line->is_split && !is_outdated;
 
     for (struct queue *i = group->addresses.next; i != &group->addresses; i = i->next) {
@@ -289,7 +289,8 @@ static void consider(struct vips *vips, const struct witness_group *group,
         } else if (may_take && (vip->is_assigned ? vip->refusal == NULL
                                                  : !facts.is_refused && may_stand_in(vip, line))) {
             const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
-            enum takeover takeover = succession_judge(silence, record->failover_ms, facts.is_unfit);
+            enum takeover takeover =
+                vip_failover_judge(silence, record->failover_ms, facts.is_unfit);
 
             if (takeover != TAKEOVER_NONE) {
                 take(vip, silence, takeover);
@@ -306,7 +307,7 @@ static void follow_ties(const struct witness_group *group, const struct silence 
 
     for (struct queue *i = group->addresses.next; i != &group->addresses; i = i->next) {
         struct vip *vip = queue_object(i, struct vip, witnessed.in_group);
-        struct succession *s = &vip->succession;
+        struct vip_failover *s = &vip->failover;
         struct tie_facts facts = ties_get(vip);
 
         if (s->is_pulled && !facts.is_taken) {
@@ -349,19 +350,19 @@ static bool needs_look(const struct witness_group *group, const struct silence *
 {
     return (group->n_taken > 0 && silence->line.is_split) ||
            (group->n_taken < group->n_addresses &&
-            succession_judge(silence, FAILOVER_MIN_MS, false) != TAKEOVER_NONE);
+            vip_failover_judge(silence, FAILOVER_MIN_MS, false) != TAKEOVER_NONE);
 }
 
-void succession_take(struct vips *vips)
+void vip_failover_take(struct vips *vips)
 {
     const struct witness_group *lacking = NULL;
     bool has_work = false;
     struct silence silence;
 
-    if (!vips->successions.has_silence) {
+    if (!vips->failovers.has_silence) {
         return;
     }
-    vips->successions.has_silence = false;
+    vips->failovers.has_silence = false;
     for (const struct witness_group *i = vips->witness.groups; i != NULL; i = i->next) {
         if (get_silence(vips, i, &silence)) {
             lacking = silence.lacks_kernel ? i : lacking;
@@ -386,13 +387,13 @@ void succession_take(struct vips *vips)
 }
 
 /* A move back would reset the connections again. */
-bool succession_hands_over(const struct vip *vip)
+bool vip_failover_hands_over(const struct vip *vip)
 {
     const struct vips *vips = vip->vips;
     const struct witness_group *group = vip->witnessed.group;
     struct silence silence;
 
-    return clock_monotonic_us() < vips->successions.confirmed_until_us && group != NULL &&
+    return clock_monotonic_us() < vips->failovers.confirmed_until_us && group != NULL &&
            link_get_silence(vips->link, group->pinged, &silence) && silence.is_private &&
            silence.speaker.is_confirmed && silence.speaker.is_willing &&
            silence.daemon_ms < FAILOVER_SILENT_MS;
@@ -410,9 +411,9 @@ static bool has_unwilling_successor(const struct vip *vip)
 }
 
 /* A lease has room for a few hundred refusals, so the wait lasts while addresses move. */
-void succession_confirm(struct vips *vips, uint64_t until_us)
+void vip_failover_confirm(struct vips *vips, uint64_t until_us)
 {
-    struct successions *all = &vips->successions;
+    struct vip_failovers *all = &vips->failovers;
     uint64_t now_us = clock_monotonic_us();
     size_t n_yielded = vips->states.counts[VIP_YIELDED];
     struct queue *following;
@@ -424,7 +425,7 @@ void succession_confirm(struct vips *vips, uint64_t until_us)
     all->n_yielded = n_yielded;
     for (struct queue *i = vips->yielded.next; i != &vips->yielded; i = following) {
         struct vip *vip = queue_object(i, struct vip, in_yielded);
-        uint64_t successor = vip->succession.successor;
+        uint64_t successor = vip->failover.successor;
 
         following = i->next;
         if (!witness_is_member(successor) || has_unwilling_successor(vip) ||

@@ -1,7 +1,7 @@
-/* succession.h - who has an address while the holder that the store names doesn't: when this node
+/* vip_failover.h - who has an address while the holder that the store names doesn't: when this node
  * stands in, yields, and takes back (doc/development/traffic-protocol.md). A part of vips.h. */
-#ifndef LBSTATE_TRAFFIC_SUCCESSION_H
-#define LBSTATE_TRAFFIC_SUCCESSION_H
+#ifndef LBSTATE_TRAFFIC_VIP_FAILOVER_H
+#define LBSTATE_TRAFFIC_VIP_FAILOVER_H
 
 #include "traffic/decisions/catalog.h"
 #include "traffic/link/link.h"
@@ -10,7 +10,7 @@ struct vip;
 struct vips;
 
 /* Embedded in a VIP, and zeroed at first. */
-struct succession {
+struct vip_failover {
     /* Read-only. */
     uint64_t successor; /* The other machine that has the address, by witness_id_of(). 0: none. */
     bool is_urgent;     /* See struct claim_terms, also for the next. */
@@ -23,7 +23,7 @@ struct succession {
 };
 
 /* Embedded in the VIPs, and zeroed at first. */
-struct successions {
+struct vip_failovers {
     bool has_silence; /* Set by the owner: see on_silence() of the link. */
 
     uint64_t confirmed_until_us; /* Read-only. */
@@ -40,37 +40,38 @@ enum takeover {
 };
 
 /* Decides whether this node takes an address of the machine with SILENCE now. Pure. */
-enum takeover succession_judge(const struct silence *silence, unsigned failover_ms, bool is_unfit);
+enum takeover vip_failover_judge(const struct silence *silence, unsigned failover_ms,
+                                 bool is_unfit);
 
 /* Follows the store, and decides whether the node should have the address. To be called first in
  * each update of VIP, before its IS_ASSIGNED changes. RECORD may be NULL. CAN_SERVE: the node has
  * the rules and a working interface. */
-void succession_follow(struct vip *vip, const struct catalog_record *record, bool is_assigned,
-                       bool can_serve);
+void vip_failover_follow(struct vip *vip, const struct catalog_record *record, bool is_assigned,
+                         bool can_serve);
 
 /* Has the witness listen for the machine that should answer for VIP, on the link of ROUTE. NULL:
  * for none. ERROR_NO_MEMORY. */
-MUST_CHECK int succession_watch(struct vip *vip, const struct catalog_record *record,
-                                const struct route *route, struct error *error);
+MUST_CHECK int vip_failover_watch(struct vip *vip, const struct catalog_record *record,
+                                  const struct route *route, struct error *error);
 
 /* For the link's callbacks with these names. The caller marks VIP if the second returns true. */
-void succession_on_yielded(struct vip *vip, const struct frame *frame);
-bool succession_on_usage(struct vip *vip, const struct frame *frame);
+void vip_failover_on_yielded(struct vip *vip, const struct frame *frame);
+bool vip_failover_on_usage(struct vip *vip, const struct frame *frame);
 
 /* Another daemon offers the floating address of VIP in FRAME. If this node takes it, VIP is
  * marked. */
-void succession_on_offer(struct vip *vip, const struct frame *frame);
+void vip_failover_on_offer(struct vip *vip, const struct frame *frame);
 
 /* FRAME announces the address that this node has offered. */
-void succession_on_offer_taken(struct vip *vip, const struct frame *frame);
+void vip_failover_on_offer_taken(struct vip *vip, const struct frame *frame);
 
 /* Takes the addresses of silent machines, and marks their VIPs. No VIP may be marked before. */
-void succession_take(struct vips *vips);
+void vip_failover_take(struct vips *vips);
 
 /* True: the leader should give VIP, which is yielded, to its successor. */
-bool succession_hands_over(const struct vip *vip);
+bool vip_failover_hands_over(const struct vip *vip);
 
 /* See vips_confirm(). */
-void succession_confirm(struct vips *vips, uint64_t until_us);
+void vip_failover_confirm(struct vips *vips, uint64_t until_us);
 
 #endif
