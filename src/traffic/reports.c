@@ -51,8 +51,8 @@ static void write_refused(const struct vips *vips, struct json_writer *w)
 
 static size_t count_answered(const struct vips *vips)
 {
-    return vips_count_answered(vips) - witness_count_served(&vips->witness) +
-           witness_count_yielded(&vips->witness, vips->link);
+    return vips_count_answered(vips) - liveness_count_served(&vips->liveness) +
+           liveness_count_yielded(&vips->liveness, vips->link);
 }
 
 /* NULL: nothing keeps the node from all addresses. */
@@ -78,7 +78,7 @@ uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer
     json_write_member(&w, "failure", failure == NULL ? "" : failure);
     json_write_key(&w, "refused");
     write_refused(vips, &w);
-    left_ms = witness_write(&vips->witness, vips->link, vips->member_id, vips->leader_level, &w);
+    left_ms = liveness_write(&vips->liveness, vips->link, vips->member_id, vips->leader_level, &w);
     if (vips->leader_level >= 1) {
         json_write_key(&w, "level");
         json_write_integer(&w, LEASE_LEVEL);

@@ -14,7 +14,7 @@
 /* A batch ends with the report that passes this size, so that a body stays under 1 MiB. */
 #define REPORTS_BATCH_SIZE ((size_t)256 * 1024)
 
-/* Writes a lease, and clears vips->has_news. Returns what witness_write() does. */
+/* Writes a lease, and clears vips->has_news. Returns what liveness_write() does. */
 uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer *body);
 
 /* Writes a batch of the first vips->reports, and moves them to SENT. A VIP leaves SENT when it

@@ -195,7 +195,7 @@ static int renew_lease(struct session *session, uint64_t now_us, struct error *e
     session->lease_due_us = after_ms(now_us, MIN(left_ms + 1, LEASE_INTERVAL_MS));
     snprintf(session->lease.query, sizeof session->lease.query,
              "?revision=%" PRId64 "&patience_ms=%u", session->vips->catalog.revision,
-             session->vips->witness.patience_ms);
+             session->vips->liveness.patience_ms);
     return caller_send(&session->lease, error);
 }
 

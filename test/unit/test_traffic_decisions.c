@@ -357,7 +357,7 @@ static void private_frames_are_checked(void **state)
         assert_false(frame_parse(data, 68, &parsed));
         data[i] ^= 0x10;
     }
-    frame.kind = FRAME_CALL; /* It has no address. */
+    frame.kind = FRAME_HELLO; /* It has no address. */
     assert_false(frame_parse(data, frame_write(&frame, data), &parsed));
 }
 

@@ -222,12 +222,12 @@ static void test_renewals_pause_if_the_kernel_falls_silent_by_itself(void **stat
     assert_int_equal(take_turn(), 2);
     assert_int_equal(world.vouch_s, 0);
     world.is_in_doubt = false;
-    vips.witness.patience_ms = 9200;
+    vips.liveness.patience_ms = 9200;
     assert_int_equal(take_turn(), 16);
     assert_int_equal(world.vouch_s, 12);
 
     /* The rules forget the address, so the lifetime alone must end the kernel's answers. */
-    vips.witness.patience_ms = 0;
+    vips.liveness.patience_ms = 0;
     restart();
     assert_int_equal(world.lifetime_s, 2);
     assert_int_equal(world.vouch_s, 0);

@@ -141,7 +141,7 @@ static void the_heaviest_holder_is_left_after_a_partition(void **state)
         }
         run_for(260 + draw(3000));
 
-        /* The neighbour was on any side. Each daemon notices the others with its next call. */
+        /* The neighbour was on any side. Each daemon notices the others with its next hello. */
         is_healed = true;
         announced = &nodes[draw(n_nodes)];
         for (unsigned i = 0; i < n_nodes; i++) {
@@ -177,7 +177,7 @@ static const struct outlet outlet = {NULL, send_nothing};
 
 static bool hear_answer(struct segments *segments, const struct speaker *speaker, uint8_t index)
 {
-    const struct frame frame = {.kind = FRAME_PRESENT,
+    const struct frame frame = {.kind = FRAME_HELLO_REPLY,
                                 .sender = {{2, 0, 0, 0, 0, index}},
                                 .is_private = true,
                                 .speaker = *speaker};
@@ -245,13 +245,13 @@ static void a_node_stays_lonely_for_a_moment_after_a_repair(void **state)
     segments_close(&segments);
 }
 
-/* A call is sent in every other turn. */
-static void a_daemon_is_deaf_while_it_speaks_and_ignores_calls(void **state)
+/* A hello is sent in every other turn. */
+static void a_daemon_is_deaf_while_it_speaks_and_ignores_hellos(void **state)
 {
     const bool has_heard_all[N_FRAME_SOCKETS] = {true, true, true};
     const struct ip_subnet route = {{4, {192, 0, 2}}, 24};
     const struct frame call = {
-        .kind = FRAME_CALL, .sender = {{2, 0, 0, 0, 0, 2}}, .is_private = true};
+        .kind = FRAME_HELLO, .sender = {{2, 0, 0, 0, 0, 2}}, .is_private = true};
     struct segments segments;
 
     (void)state;
@@ -274,7 +274,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_heaviest_holder_is_left_after_a_partition),
         cmocka_unit_test(each_willing_daemon_has_its_own_place_in_line),
-        cmocka_unit_test(a_daemon_is_deaf_while_it_speaks_and_ignores_calls),
+        cmocka_unit_test(a_daemon_is_deaf_while_it_speaks_and_ignores_hellos),
         cmocka_unit_test(a_node_stays_lonely_for_a_moment_after_a_repair),
     };
 

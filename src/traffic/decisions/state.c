@@ -55,7 +55,7 @@ static const char *name_peer(const struct catalog *catalog, uint64_t id, char ou
     const char *name = catalog_find_member(catalog, id);
     struct mac mac;
 
-    if (witness_is_member(id)) {
+    if (liveness_is_member(id)) {
         snprintf(out, PEER_TEXT_SIZE, "member %" PRIu64, id);
         return name != NULL ? name : out;
     }

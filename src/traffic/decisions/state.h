@@ -33,7 +33,7 @@ struct vip_cause {
     const char *reason;
 
     /* NULL: the change is routine, and has the level debug. Otherwise the address moves between this
-     * node and the machine with PEER_ID (witness_id_of()), which is logged under PEER_KEY. */
+     * node and the machine with PEER_ID (liveness_id_of()), which is logged under PEER_KEY. */
     const char *warning;
     const char *peer_key;
     uint64_t peer_id;

@@ -1,7 +1,7 @@
 #include "traffic/decisions/target_places.h"
 
-/* The rules know the other nodes by their answers to this node's calls. So the link of a target on
- * this node needs calls. False: out of memory. */
+/* The rules know the other nodes by their answers to this node's hellos. So the link of a target on
+ * this node needs hellos. False: out of memory. */
 static bool place(struct target *target, bool is_own, struct link *link, struct survey *survey,
                   bool has_odd_links, bool *is_stale)
 {

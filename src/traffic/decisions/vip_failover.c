@@ -58,8 +58,8 @@ static void yield(struct vip *vip, const struct frame *frame, const char *reason
 {
     vip_enter(vip, vip->is_assigned ? VIP_YIELDED : VIP_BACKUP,
               (struct vip_cause){reason, "Yielding an address to another machine", "to",
-                                 witness_id_of(frame)});
-    note_successor(vip, witness_id_of(frame));
+                                 liveness_id_of(frame)});
+    note_successor(vip, liveness_id_of(frame));
 }
 
 static void stop_standing_in(struct vip *vip, const char *reason)
@@ -91,7 +91,7 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
         stands_in = vip_is_answered(vip) && !is_assigned && holder != 0;
     }
     /* A machine without a known id may be the holder. */
-    if (s->successor == holder || (!is_assigned && !witness_is_member(s->successor))) {
+    if (s->successor == holder || (!is_assigned && !liveness_is_member(s->successor))) {
         s->successor = 0;
     }
     s->is_pulled &= stands_in;
@@ -115,16 +115,16 @@ int vip_failover_watch(struct vip *vip, const struct catalog_record *record,
     struct vip_failover *s = &vip->failover;
     bool has_spoken = s->has_spoken;
     const struct interface *interface;
-    struct witness_facts facts;
+    struct liveness_facts facts;
 
     s->has_spoken = false;
     if (route == NULL || (vip->is_assigned ? vip->state != VIP_YIELDED
                                            : vip->state == VIP_IDLE || vips->member_id == 0)) {
-        witness_remove(&vips->witness, &vip->witnessed);
+        liveness_remove(&vips->liveness, &vip->monitored);
         return ERROR_NONE;
     }
     interface = link_find_place(vips->link, &vip->address, route->parent);
-    facts = (struct witness_facts){
+    facts = (struct liveness_facts){
         .key = {.holder_id = s->holder,
                 .member_id = s->successor != 0 ? s->successor : s->holder,
                 .interface = interface == NULL ? 0 : interface->index,
@@ -136,7 +136,7 @@ int vip_failover_watch(struct vip *vip, const struct catalog_record *record,
         .is_served = vip_stands_in(vip) && vip_is_answered(vip),
     };
     facts.route.subnet.address = vip->address;
-    return witness_set(&vips->witness, &vip->witnessed, &facts, has_spoken, error);
+    return liveness_set(&vips->liveness, &vip->monitored, &facts, has_spoken, error);
 }
 
 static const char *explain_defeat(const struct frame *frame)
@@ -166,7 +166,7 @@ void vip_failover_on_yielded(struct vip *vip, const struct frame *frame)
 bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
 {
     const struct vip_failover *s = &vip->failover;
-    uint64_t id = witness_id_of(frame);
+    uint64_t id = liveness_id_of(frame);
     bool is_stand_in =
         frame->is_private && frame->kind == FRAME_CLAIM &&
         (frame->weight == WEIGHT_LONELY_STAND_IN || frame->weight == WEIGHT_STAND_IN);
@@ -182,7 +182,7 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
         vip_failover_on_yielded(vip, frame);
         return true;
     }
-    if (!witness_is_member(id) || id == vip->vips->member_id ||
+    if (!liveness_is_member(id) || id == vip->vips->member_id ||
         id == (s->successor != 0 ? s->successor : s->holder)) {
         return false;
     }
@@ -202,7 +202,7 @@ static bool is_unfit(const struct address_findings *of)
 
 static struct tie_facts describe(const struct vip *vip)
 {
-    const struct witness_group *group = vip->witnessed.group;
+    const struct liveness_group *group = vip->monitored.group;
     struct tie_facts facts = {
         .is_refused = vip->refusal != NULL,
         .is_unfit = is_unfit(&vip->findings) || is_unfit(&vip->vips->findings.all),
@@ -226,7 +226,7 @@ static void take(struct vip *vip, const struct silence *silence, enum takeover t
              is_machine ? "That machine has been silent for %" PRIu64 " ms"
                         : "Its lbtrafficd hasn't answered for %" PRIu64 " ms",
              is_machine ? MIN(silence->voice_ms, silence->kernel_ms) : silence->daemon_ms);
-    take_from(vip, vip->witnessed.group->key.member_id, reason);
+    take_from(vip, vip->monitored.group->key.member_id, reason);
     vip->failover.is_urgent = silence->is_private && silence->line.n_before == 0 &&
                               (is_machine || silence->voice_ms >= FAILOVER_SILENT_MS);
 }
@@ -238,7 +238,7 @@ void vip_failover_on_offer(struct vip *vip, const struct frame *frame)
     struct vip_failover *s = &vip->failover;
 
     /* Only a node that doesn't have the address watches it. */
-    if (vip->floating == NULL || vip->witnessed.group == NULL || vip_is_wanted(vip) ||
+    if (vip->floating == NULL || vip->monitored.group == NULL || vip_is_wanted(vip) ||
         vip->refusal != NULL || !floats_passes(vip) || !vips_is_willing(vips) ||
         frame->speaker.revision > (uint64_t)vips->catalog.revision) {
         return;
@@ -249,7 +249,7 @@ void vip_failover_on_offer(struct vip *vip, const struct frame *frame)
             return;
         }
     }
-    take_from(vip, witness_id_of(frame), "Its service fails the health check");
+    take_from(vip, liveness_id_of(frame), "Its service fails the health check");
     s->is_urgent = true;
     s->was_offered = !vip->is_assigned;
     vip->clearance.usage = USAGE_SERVED;
@@ -269,7 +269,7 @@ static bool may_stand_in(const struct vip *vip, const struct line *line)
 
 /* On a split link the leader knows that both sides live, and the clients may reach both. Old records
  * may have an address that is deleted, so the daemon with newer ones decides. */
-static void consider(struct vips *vips, const struct witness_group *group,
+static void consider(struct vips *vips, const struct liveness_group *group,
                      const struct silence *silence)
 {
     const struct line *line = &silence->line;
@@ -278,7 +278,7 @@ static void consider(struct vips *vips, const struct witness_group *group,
     bool may_take = !line->is_split && !is_outdated;
 
     for (struct queue *i = group->addresses.next; i != &group->addresses; i = i->next) {
-        struct vip *vip = queue_object(i, struct vip, witnessed.in_group);
+        struct vip *vip = queue_object(i, struct vip, monitored.in_group);
         struct tie_facts facts = vips->n_tied > 0 ? ties_get(vip) : describe(vip);
 
         if (vip_stands_in(vip)) {
@@ -300,13 +300,13 @@ static void consider(struct vips *vips, const struct witness_group *group,
 }
 
 /* The holder may still answer for a tied address on another link. If it has a leader, that moves both. */
-static void follow_ties(const struct witness_group *group, const struct silence *silence)
+static void follow_ties(const struct liveness_group *group, const struct silence *silence)
 {
     bool may_pull = group->key.member_id == group->key.holder_id && silence->is_private &&
                     !silence->speaker.is_confirmed && !silence->line.is_split;
 
     for (struct queue *i = group->addresses.next; i != &group->addresses; i = i->next) {
-        struct vip *vip = queue_object(i, struct vip, witnessed.in_group);
+        struct vip *vip = queue_object(i, struct vip, monitored.in_group);
         struct vip_failover *s = &vip->failover;
         struct tie_facts facts = ties_get(vip);
 
@@ -320,7 +320,7 @@ static void follow_ties(const struct witness_group *group, const struct silence 
     }
 }
 
-static void report_lacking_kernel(struct vips *vips, const struct witness_group *group)
+static void report_lacking_kernel(struct vips *vips, const struct liveness_group *group)
 {
     const char *name =
         group == NULL ? NULL : catalog_find_member(&vips->catalog, group->key.member_id);
@@ -340,13 +340,13 @@ static void report_lacking_kernel(struct vips *vips, const struct witness_group 
 }
 
 /* False: nothing can be judged by its silence now. */
-static bool get_silence(const struct vips *vips, const struct witness_group *group,
+static bool get_silence(const struct vips *vips, const struct liveness_group *group,
                         struct silence *ret_silence)
 {
     return !group->restarts && link_get_silence(vips->link, group->pinged, ret_silence);
 }
 
-static bool needs_look(const struct witness_group *group, const struct silence *silence)
+static bool needs_look(const struct liveness_group *group, const struct silence *silence)
 {
     return (group->n_taken > 0 && silence->line.is_split) ||
            (group->n_taken < group->n_addresses &&
@@ -355,7 +355,7 @@ static bool needs_look(const struct witness_group *group, const struct silence *
 
 void vip_failover_take(struct vips *vips)
 {
-    const struct witness_group *lacking = NULL;
+    const struct liveness_group *lacking = NULL;
     bool has_work = false;
     struct silence silence;
 
@@ -363,7 +363,7 @@ void vip_failover_take(struct vips *vips)
         return;
     }
     vips->failovers.has_silence = false;
-    for (const struct witness_group *i = vips->witness.groups; i != NULL; i = i->next) {
+    for (const struct liveness_group *i = vips->liveness.groups; i != NULL; i = i->next) {
         if (get_silence(vips, i, &silence)) {
             lacking = silence.lacks_kernel ? i : lacking;
             has_work |= i->n_taken > 0 || needs_look(i, &silence);
@@ -373,7 +373,8 @@ void vip_failover_take(struct vips *vips)
     if (has_work && vips->n_tied > 0) {
         ties_gather(vips, describe);
     }
-    for (const struct witness_group *i = vips->witness.groups; i != NULL && has_work; i = i->next) {
+    for (const struct liveness_group *i = vips->liveness.groups; i != NULL && has_work;
+         i = i->next) {
         if (!get_silence(vips, i, &silence)) {
             continue;
         }
@@ -390,7 +391,7 @@ void vip_failover_take(struct vips *vips)
 bool vip_failover_hands_over(const struct vip *vip)
 {
     const struct vips *vips = vip->vips;
-    const struct witness_group *group = vip->witnessed.group;
+    const struct liveness_group *group = vip->monitored.group;
     struct silence silence;
 
     return clock_monotonic_us() < vips->failovers.confirmed_until_us && group != NULL &&
@@ -405,7 +406,7 @@ static bool has_unwilling_successor(const struct vip *vip)
 {
     struct silence silence;
 
-    return vip->witnessed.group != NULL && get_silence(vip->vips, vip->witnessed.group, &silence) &&
+    return vip->monitored.group != NULL && get_silence(vip->vips, vip->monitored.group, &silence) &&
            silence.is_private && silence.speaker.is_confirmed && !silence.speaker.is_willing &&
            !silence.speaker.is_stopping;
 }
@@ -428,7 +429,7 @@ void vip_failover_confirm(struct vips *vips, uint64_t until_us)
         uint64_t successor = vip->failover.successor;
 
         following = i->next;
-        if (!witness_is_member(successor) || has_unwilling_successor(vip) ||
+        if (!liveness_is_member(successor) || has_unwilling_successor(vip) ||
             until_us >= all->takes_back_us) {
             take_from(vip, successor, "The store confirms this node");
         }

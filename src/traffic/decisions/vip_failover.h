@@ -12,13 +12,13 @@ struct vips;
 /* Embedded in a VIP, and zeroed at first. */
 struct vip_failover {
     /* Read-only. */
-    uint64_t successor; /* The other machine that has the address, by witness_id_of(). 0: none. */
+    uint64_t successor; /* The other machine that has the address, by liveness_id_of(). 0: none. */
     bool is_urgent;     /* See struct claim_terms, also for the next. */
     bool is_pulled;
 
     /* Private. */
     bool was_offered; /* So a holder that lives doesn't answer for it. */
-    bool has_spoken;  /* See witness_set(). */
+    bool has_spoken;  /* See liveness_set(). */
     uint64_t holder;
 };
 
@@ -49,8 +49,8 @@ enum takeover vip_failover_judge(const struct silence *silence, unsigned failove
 void vip_failover_follow(struct vip *vip, const struct catalog_record *record, bool is_assigned,
                          bool can_serve);
 
-/* Has the witness listen for the machine that should answer for VIP, on the link of ROUTE. NULL:
- * for none. ERROR_NO_MEMORY. */
+/* Has the liveness monitor listen for the machine that should answer for VIP, on the link of ROUTE.
+ * NULL: for none. ERROR_NO_MEMORY. */
 MUST_CHECK int vip_failover_watch(struct vip *vip, const struct catalog_record *record,
                                   const struct route *route, struct error *error);
 

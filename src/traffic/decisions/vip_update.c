@@ -80,7 +80,7 @@ void vip_remove(struct vip *vip)
     queue_remove(&vip->in_reports);
     queue_remove(&vip->in_waiting);
     reach_stop(&vip->reach);
-    witness_remove(&vip->vips->witness, &vip->witnessed);
+    liveness_remove(&vip->vips->liveness, &vip->monitored);
     passage_forget(vip);
     floats_forget(vip);
     findings_forget(&vip->vips->findings, &vip->findings);

@@ -261,8 +261,8 @@ static int check_routes(struct vips *vips, struct error *error)
     if (rv != ERROR_NONE) {
         return rv;
     }
-    vips->witness.patience_ms = catalog_get_patience_ms(&vips->catalog);
-    link_set_patience(vips->link, vips->witness.patience_ms);
+    vips->liveness.patience_ms = catalog_get_patience_ms(&vips->catalog);
+    link_set_patience(vips->link, vips->liveness.patience_ms);
     link_excuse_forwarding(vips->link, vips->n_direct > 0);
     rv = routes_check(&vips->routes, &vips->catalog, vips->link, vips->offerings.uplinks,
                       &has_changed, error);
@@ -349,7 +349,7 @@ int vips_settle(struct vips *vips, struct error *error)
         vips->n_logged = vips_count_answered(vips);
     }
     update_speaker(vips);
-    return witness_settle(&vips->witness, vips->link, error);
+    return liveness_settle(&vips->liveness, vips->link, error);
 }
 
 void vips_set_member(struct vips *vips, uint64_t member_id)
@@ -470,7 +470,7 @@ void vips_close(struct vips *vips)
     hash_table_close(&vips->table);
     covers_close(&vips->offerings.covers);
     findings_forget(&vips->findings, &vips->findings.all);
-    witness_close(&vips->witness);
+    liveness_close(&vips->liveness);
     routes_close(&vips->routes);
     catalog_close(&vips->catalog);
     survey_close(vips->survey);

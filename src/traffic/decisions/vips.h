@@ -12,6 +12,7 @@
 #include "traffic/decisions/findings.h"
 #include "traffic/decisions/floats.h"
 #include "traffic/decisions/health.h"
+#include "traffic/decisions/liveness.h"
 #include "traffic/decisions/offering.h"
 #include "traffic/decisions/passage.h"
 #include "traffic/decisions/reach.h"
@@ -19,7 +20,6 @@
 #include "traffic/decisions/state.h"
 #include "traffic/decisions/ties.h"
 #include "traffic/decisions/vip_failover.h"
-#include "traffic/decisions/witness.h"
 #include "traffic/kernel/forwarding.h"
 
 /* A node may have 10,000 of these, so the order of the fields leaves few gaps. */
@@ -52,7 +52,7 @@ struct vip {
     bool is_refused_by_check; /* REFUSAL comes from the check of a floating address' service. */
     char *refusal;            /* Why this node can't serve it. */
     struct offering offering;
-    struct witness_address witnessed;
+    struct liveness_address monitored;
     struct address_findings findings;
     struct reach reach;
     int64_t probed_version;      /* Of the record for which manners.h has had the link probed. */
@@ -77,7 +77,7 @@ struct vips {
     struct passage *passage;
     struct routes routes;
     struct vip_states states;
-    struct witness witness;
+    struct liveness liveness;
     struct vip_failovers failovers;
     struct floats floats;
     struct offerings offerings;

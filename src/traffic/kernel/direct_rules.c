@@ -207,7 +207,7 @@ static const char arrival_chains[] =
     "}\n";
 
 /* The type in the frame itself leaves out those with a VLAN tag. They come again on their own
- * interface. Each lbtrafficd calls the others several times a second (segments.h). */
+ * interface. Each lbtrafficd sends the others a hello several times a second (segments.h). */
 static const char shared_chains[] =
     "set " RULESET_ALIVE_SET " { type inet_proto; flags timeout; timeout 15s; }\n"
     "set nodes { type ether_addr; flags dynamic, timeout; timeout 1d; size 4096; }\n"

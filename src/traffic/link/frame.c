@@ -81,8 +81,8 @@ static const uint8_t private_header[] = {'l', 'b', 's', 't'};
 
 /* The numbers of the kinds in private frames. 0: there is none. */
 static const uint8_t private_kinds[] = {
-    [FRAME_PING] = 1, [FRAME_CHALLENGE] = 2, [FRAME_CLAIM] = 3, [FRAME_BLOCKED] = 4,
-    [FRAME_CALL] = 5, [FRAME_PRESENT] = 6,   [FRAME_OFFER] = 7,
+    [FRAME_PING] = 1,  [FRAME_CHALLENGE] = 2,   [FRAME_CLAIM] = 3, [FRAME_BLOCKED] = 4,
+    [FRAME_HELLO] = 5, [FRAME_HELLO_REPLY] = 6, [FRAME_OFFER] = 7,
 };
 
 /* The identifier, the sequence number and the data. They never change, so that all echoes of a node
@@ -316,7 +316,7 @@ bool frame_parse(const uint8_t *data, size_t size, struct frame *ret_frame)
     }
     if (!is_valid || !is_station(&frame.sender) ||
         is_unspecified(&frame.address) !=
-            (frame.kind == FRAME_CALL || frame.kind == FRAME_PRESENT)) {
+            (frame.kind == FRAME_HELLO || frame.kind == FRAME_HELLO_REPLY)) {
         return false;
     }
     *ret_frame = frame;
@@ -483,7 +483,7 @@ size_t frame_write(const struct frame *frame, uint8_t out[FRAME_SIZE_MAX])
 struct frame frame_answer(const struct frame *request, const struct mac *own)
 {
     return (struct frame){
-        .kind = request->kind == FRAME_CALL ? FRAME_PRESENT : FRAME_CLAIM,
+        .kind = request->kind == FRAME_HELLO ? FRAME_HELLO_REPLY : FRAME_CLAIM,
         .address = request->address,
         .asker = request->asker,
         .sender = *own,

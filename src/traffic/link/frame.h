@@ -18,10 +18,10 @@ enum frame_kind {
     FRAME_CLAIM,     /* An answer or an announcement: the sender has the address. */
 
     /* Only private. */
-    FRAME_BLOCKED, /* The address is assigned to the sender, which may not use it. */
-    FRAME_OFFER,   /* The sender's service behind the floating address fails. */
-    FRAME_CALL,    /* Asks daemons whether they hear the sender. It has no address, */
-    FRAME_PRESENT, /* and neither has the answer. */
+    FRAME_BLOCKED,     /* The address is assigned to the sender, which may not use it. */
+    FRAME_OFFER,       /* The sender's service behind the floating address fails. */
+    FRAME_HELLO,       /* Asks daemons whether they hear the sender. It has no address, */
+    FRAME_HELLO_REPLY, /* and neither has the answer. */
 
     /* ICMP. A reply has only an address. */
     FRAME_ECHO_REQUEST, /* Asks the kernel of the receiver. */

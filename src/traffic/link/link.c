@@ -95,7 +95,7 @@ static bool send_frame(void *data, const struct interface *interface, const stru
         warn(link, "Could not send on the link", LOG_TEXT("error", error.message));
     }
     /* These test the link. One that refuses them is as dead as one that loses them. */
-    return code == ERROR_NONE || frame->kind == FRAME_CALL || frame->kind == FRAME_REQUEST;
+    return code == ERROR_NONE || frame->kind == FRAME_HELLO || frame->kind == FRAME_REQUEST;
 }
 
 static void on_unjoined(void *data, const struct error *error)
@@ -183,9 +183,9 @@ static void note_usage(struct link *link, const struct frame *frame)
 /* The asker may not know yet that the address has left. It must not take this machine for dead. */
 static void excuse(struct link *link, const struct interface *interface, const struct frame *ping)
 {
-    const struct frame call = {
-        .kind = FRAME_CALL, .address = {.family = 4}, .sender = ping->sender, .is_private = true};
-    const struct frame answer = frame_answer(&call, &interface->mac);
+    const struct frame hello = {
+        .kind = FRAME_HELLO, .address = {.family = 4}, .sender = ping->sender, .is_private = true};
+    const struct frame answer = frame_answer(&hello, &interface->mac);
 
     if (!holdings_answer_for(&link->holdings, &ping->address)) {
         send_frame(link, interface, &answer, false);
@@ -741,7 +741,7 @@ void link_set_speaker(struct link *link, const struct speaker *speaker)
     link->speaker = *speaker;
     link->holdings.is_anonymous = speaker->member_id == 0;
     if (begins_stop) {
-        segments_call_all(&link->segments, &link->holdings.outlet);
+        segments_broadcast_hello(&link->segments, &link->holdings.outlet);
     }
 }
 

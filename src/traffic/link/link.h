@@ -66,7 +66,7 @@ void link_close(struct link *link, void (*closed)(void *data), void *data);
  * the same subnet. */
 
 /* Checks that ROUTE has an interface that is up, has a carrier, forwards its family and isn't cut
- * off. The node calls the other daemons there, until link_forget_routes(). ERROR_UNAVAILABLE says
+ * off. The node sends hellos there, until link_forget_routes(). ERROR_UNAVAILABLE says
  * what is missing. ERROR_NO_MEMORY. */
 MUST_CHECK int link_check_route(struct link *link, const struct ip_subnet *route,
                                 const char *parent, struct error *error);
@@ -89,8 +89,8 @@ MUST_CHECK int link_check_interface(const struct link *link, const struct ip_sub
 /* See interfaces_name_only(). */
 const char *link_name_only_interface(const struct link *link, int family);
 
-/* Says whether the interface with INDEX, which leads to backends, is cut off. The node calls the
- * other daemons there from now on. False: out of memory. */
+/* Says whether the interface with INDEX, which leads to backends, is cut off. The node sends hellos
+ * there from now on. False: out of memory. */
 MUST_CHECK bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off);
 
 /* Writes the array "links" of a lease, and takes the leader's verdict on one of them; see segments_judge(). */

@@ -15,7 +15,7 @@ struct place {
 /* The way to the link. */
 struct outlet {
     void *data;
-    /* False: it wasn't sent. With IS_PACED, ARP isn't sent if too much was lately. A call or
+    /* False: it wasn't sent. With IS_PACED, ARP isn't sent if too much was lately. A hello or
      * request that the interface refuses counts as sent. */
     bool (*send)(void *data, const struct interface *interface, const struct frame *frame,
                  bool is_paced);

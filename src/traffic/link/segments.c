@@ -13,21 +13,22 @@
 #define EXPECTED_MAX   4
 
 /* In turns. */
-#define CALL_GAP     2
-#define CALL_ALL_GAP 4
-#define VERDICT_LIFE 20 /* Longer than an election. */
-#define ROUND_MIN    10 /* So that two members have seen the same second. */
+#define HELLO_GAP     2
+#define BROADCAST_GAP 4
+#define VERDICT_LIFE  20 /* Longer than an election. */
+#define ROUND_MIN     10 /* So that two members have seen the same second. */
 
 /* A bit for each turn that counts. The lowest bit is the present turn. */
 #define LONELY_TURNS                                                                               \
     (((UINT32_C(1) << FAILOVER_ISOLATED_MS / PINGS_INTERVAL_MS) - 1)                               \
      << FAILOVER_ISOLATED_SKIP_MS / PINGS_INTERVAL_MS)
 
-/* In unanswered calls. */
-#define DEAF_AFTER   2 /* The repair of a link may fall between one call and the next frame. */
-#define SILENT_AFTER (FAILOVER_SILENT_MS / (CALL_GAP * PINGS_INTERVAL_MS))
-#define QUIET_AFTER  (CALL_ALL_GAP / CALL_GAP + 1) /* A daemon that hears nobody only calls all. */
-#define GONE_AFTER   50                            /* Then only the calls to all reach it. */
+/* In unanswered hellos. */
+#define DEAF_AFTER   2 /* The repair of a link may fall between one hello and the next frame. */
+#define SILENT_AFTER (FAILOVER_SILENT_MS / (HELLO_GAP * PINGS_INTERVAL_MS))
+#define QUIET_AFTER                                                                                \
+    (BROADCAST_GAP / HELLO_GAP + 1) /* A daemon that hears nobody only broadcasts its hellos. */
+#define GONE_AFTER 50               /* Then only the broadcast hellos reach it. */
 
 #define ROUND_REQUESTS_MIN 4
 #define ROUND_HINTS_MAX    2
@@ -39,8 +40,8 @@ struct daemon {
     bool awaits_answer;
     unsigned n_unanswered; /* In a row. */
     uint64_t silent_ms;    /* The time that those had. UINT64_MAX: it has never answered. */
-    unsigned n_quiet;      /* Calls since its last private frame, up to QUIET_AFTER. */
-    unsigned n_ignored;    /* Calls that it hasn't answered, although it has spoken after each. */
+    unsigned n_quiet;      /* Hellos since its last private frame, up to QUIET_AFTER. */
+    unsigned n_ignored;    /* Hellos that it hasn't answered, although it has spoken after each. */
 };
 
 struct neighbour {
@@ -298,7 +299,7 @@ static void hear_neighbour(struct segment *segment, const struct frame *frame)
 /* True: DAEMON is reached again. */
 static bool hear_daemon(struct segment *segment, struct daemon *daemon, const struct frame *frame)
 {
-    bool has_returned = frame->kind == FRAME_PRESENT && !is_reached(daemon);
+    bool has_returned = frame->kind == FRAME_HELLO_REPLY && !is_reached(daemon);
 
     daemon->speaker = frame->speaker;
     daemon->n_quiet = 0;
@@ -306,7 +307,7 @@ static bool hear_daemon(struct segment *segment, struct daemon *daemon, const st
         daemon->is_private = true;
         remove_neighbour(segment, &daemon->mac);
     }
-    if (frame->kind == FRAME_PRESENT) {
+    if (frame->kind == FRAME_HELLO_REPLY) {
         /* The verdict was about a link that has changed since. */
         if (has_returned && segment->verdict != SPLIT_ASK) {
             segment->verdict_life = 0;
@@ -343,7 +344,7 @@ bool segments_hear(struct segments *segments, const struct interface *interface,
     struct daemon *daemon = NULL;
     size_t index;
 
-    if (frame->kind == FRAME_CALL) {
+    if (frame->kind == FRAME_HELLO) {
         struct frame answer = frame_answer(frame, &interface->mac);
 
         outlet->send(outlet->data, interface, &answer, false);
@@ -452,36 +453,37 @@ void segments_judge(struct segments *segments, const char *name, enum split_verd
     }
 }
 
-static struct frame make_call(const struct segment *segment)
+static struct frame make_hello(const struct segment *segment)
 {
-    return (struct frame){.kind = FRAME_CALL,
+    return (struct frame){.kind = FRAME_HELLO,
                           .address = {.family = 4},
                           .sender = segment->interface->mac,
                           .is_private = true};
 }
 
-void segments_call_all(const struct segments *segments, const struct outlet *outlet)
+void segments_broadcast_hello(const struct segments *segments, const struct outlet *outlet)
 {
     for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
-        const struct frame call = make_call(i);
+        const struct frame hello = make_hello(i);
 
-        outlet->send(outlet->data, i->interface, &call, false);
+        outlet->send(outlet->data, i->interface, &hello, false);
     }
 }
 
-static void call_daemons(struct segment *segment, bool has_heard_all, const struct outlet *outlet)
+static void send_hellos(struct segment *segment, bool has_heard_all, const struct outlet *outlet)
 {
-    struct frame call = make_call(segment);
-    bool calls_all = segment->n_turns % CALL_ALL_GAP == 0;
-    bool has_called = calls_all && outlet->send(outlet->data, segment->interface, &call, false);
+    struct frame hello = make_hello(segment);
+    bool broadcasts = segment->n_turns % BROADCAST_GAP == 0;
+    bool has_sent = broadcasts && outlet->send(outlet->data, segment->interface, &hello, false);
 
-    call.is_unicast = true;
+    hello.is_unicast = true;
     for (size_t i = 0; i < segment->n_daemons; i++) {
         struct daemon *daemon = &segment->daemons[i];
 
         if (daemon->awaits_answer && has_heard_all && daemon->n_unanswered < UINT_MAX) {
             daemon->n_unanswered++;
-            daemon->silent_ms += daemon->silent_ms == UINT64_MAX ? 0 : CALL_GAP * PINGS_INTERVAL_MS;
+            daemon->silent_ms +=
+                daemon->silent_ms == UINT64_MAX ? 0 : HELLO_GAP * PINGS_INTERVAL_MS;
             segment->has_lost_daemon |= daemon->n_unanswered == SILENT_AFTER;
         }
         if (daemon->n_quiet == QUIET_AFTER || !has_heard_all) {
@@ -490,11 +492,11 @@ static void call_daemons(struct segment *segment, bool has_heard_all, const stru
             daemon->n_ignored = MIN(daemon->n_ignored + 1, DEAF_AFTER);
         }
         daemon->n_quiet = MIN(daemon->n_quiet + 1, QUIET_AFTER);
-        call.receiver = daemon->mac;
+        hello.receiver = daemon->mac;
         daemon->awaits_answer =
-            calls_all ? has_called
-                      : daemon->n_unanswered < GONE_AFTER &&
-                            outlet->send(outlet->data, segment->interface, &call, false);
+            broadcasts ? has_sent
+                       : daemon->n_unanswered < GONE_AFTER &&
+                             outlet->send(outlet->data, segment->interface, &hello, false);
     }
 }
 
@@ -634,8 +636,8 @@ bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_S
                    ask_neighbours(i, outlet) && asker == NULL) {
             asker = i;
         }
-        if (is_watched(i) && i->n_turns % CALL_GAP == 0) {
-            call_daemons(i, has_heard_all[SOCKET_PRIVATE], outlet);
+        if (is_watched(i) && i->n_turns % HELLO_GAP == 0) {
+            send_hellos(i, has_heard_all[SOCKET_PRIVATE], outlet);
         }
         i->unanswered_turns = i->unanswered_turns << 1 | 1;
         i->n_turns = is_watched(i) ? i->n_turns + 1 : 0;
@@ -708,8 +710,9 @@ static void write_segment(const struct segment *segment, unsigned patience_ms,
     if (segment->verdict != SPLIT_NONE && segment->n_neighbours > 0) {
         char hint[IP_TEXT_SIZE];
 
-        ip_format(&segment->neighbours[segment->n_turns / CALL_GAP % segment->n_neighbours].address,
-                  hint);
+        ip_format(
+            &segment->neighbours[segment->n_turns / HELLO_GAP % segment->n_neighbours].address,
+            hint);
         json_write_member(w, "hint", hint);
     }
     json_write_object_end(w);

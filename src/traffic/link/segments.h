@@ -35,7 +35,7 @@ struct segments {
 void segments_init(struct segments *segments);
 void segments_close(struct segments *segments);
 
-/* Forgets the routes. Only an interface with a route or with backends calls the other daemons. */
+/* Forgets the routes. Only an interface with a route or with backends sends hellos. */
 void segments_clear_routes(struct segments *segments);
 
 /* Notes that ROUTE with PARENT, which may be "", is on INTERFACE. False: out of memory. */
@@ -54,8 +54,8 @@ void segments_expect(struct segments *segments, int index, const struct ip *addr
 /* The interfaces have changed. */
 void segments_locate(struct segments *segments, const struct interfaces *interfaces);
 
-/* FRAME is from another machine, and has arrived on INTERFACE. Answers a call. True: its sender is a
- * daemon that answers again, or for the first time. */
+/* FRAME is from another machine, and has arrived on INTERFACE. Answers a hello. True: its sender is
+ * a daemon that answers again, or for the first time. */
 bool segments_hear(struct segments *segments, const struct interface *interface,
                    const struct frame *frame, const struct outlet *outlet);
 
@@ -69,7 +69,7 @@ const struct speaker *segments_find_speaker(const struct segments *segments, int
 /* True: the daemon with MAC answers private frames. */
 bool segments_reach_daemon(const struct segments *segments, int interface, const struct mac *mac);
 
-/* True: that daemon keeps sending private frames, but answers no call. */
+/* True: that daemon keeps sending private frames, but answers no hello. */
 bool segments_is_deaf(const struct segments *segments, int interface, const struct mac *mac);
 
 /* OWN is this node. Only daemons with its history count. */
@@ -80,8 +80,8 @@ struct line segments_get_line(const struct segments *segments, int interface, ui
  * after a repair it still tells whose link was dead. */
 bool segments_is_lonely(const struct segments *segments, int interface);
 
-/* Calls all daemons at once, so that they learn what private frames say of this node. */
-void segments_call_all(const struct segments *segments, const struct outlet *outlet);
+/* Sends a hello to all daemons at once, so that they learn what private frames say of this node. */
+void segments_broadcast_hello(const struct segments *segments, const struct outlet *outlet);
 
 /* Takes the leader's verdict on the link with that NAME. It lapses unless it is repeated. HINT is
  * the address of another member's neighbour, or NULL. */

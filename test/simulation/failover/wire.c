@@ -291,7 +291,7 @@ bool frame_socket_has_dropped(int fd)
     return has_dropped;
 }
 
-/* Pings, calls and their answers would hide the rest. */
+/* Pings, hellos and their answers would hide the rest. */
 static void trace_frame(const struct frame *frame)
 {
     static const char *const names[] = {

@@ -1,4 +1,4 @@
-#include "traffic/decisions/witness.h"
+#include "traffic/decisions/liveness.h"
 
 #include "rules/failover.h"
 #include "rules/traffic_body.h"
@@ -9,18 +9,18 @@
 
 #define ITEMS_MAX 64 /* Of "heard" and of "stand_ins". */
 
-void witness_close(struct witness *witness)
+void liveness_close(struct liveness *liveness)
 {
-    while (witness->groups != NULL) {
-        struct witness_group *group = witness->groups;
+    while (liveness->groups != NULL) {
+        struct liveness_group *group = liveness->groups;
 
-        witness->groups = group->next;
+        liveness->groups = group->next;
         free(group);
     }
 }
 
 /* The ids of members are positive as signed numbers. */
-uint64_t witness_id_of(const struct frame *frame)
+uint64_t liveness_id_of(const struct frame *frame)
 {
     uint64_t id = UINT64_MAX;
 
@@ -30,7 +30,7 @@ uint64_t witness_id_of(const struct frame *frame)
     return frame->speaker.member_id != 0 ? frame->speaker.member_id : id;
 }
 
-static void uncount(const struct witness_address *entry)
+static void uncount(const struct liveness_address *entry)
 {
     entry->group->n_addresses--;
     entry->group->n_quick -= entry->facts.is_quick;
@@ -38,26 +38,26 @@ static void uncount(const struct witness_address *entry)
     entry->group->n_served -= entry->facts.is_served;
 }
 
-void witness_remove(struct witness *witness, struct witness_address *entry)
+void liveness_remove(struct liveness *liveness, struct liveness_address *entry)
 {
     if (entry->group != NULL) {
         uncount(entry);
         queue_remove(&entry->in_group);
         entry->group = NULL;
-        witness->has_changed = true;
+        liveness->has_changed = true;
     }
 }
 
-static bool has_key(const struct witness_group *group, const struct witness_key *key)
+static bool has_key(const struct liveness_group *group, const struct liveness_key *key)
 {
     return group->key.holder_id == key->holder_id && group->key.member_id == key->member_id &&
            group->key.interface == key->interface && group->key.is_stranded == key->is_stranded;
 }
 
 /* NULL: out of memory. */
-static struct witness_group *find_or_add(struct witness *witness, const struct witness_key *key)
+static struct liveness_group *find_or_add(struct liveness *liveness, const struct liveness_key *key)
 {
-    struct witness_group *group = witness->groups;
+    struct liveness_group *group = liveness->groups;
 
     while (group != NULL && !has_key(group, key)) {
         group = group->next;
@@ -69,23 +69,23 @@ static struct witness_group *find_or_add(struct witness *witness, const struct w
     if (group != NULL) {
         group->key = *key;
         queue_init(&group->addresses);
-        group->next = witness->groups;
-        witness->groups = group;
+        group->next = liveness->groups;
+        liveness->groups = group;
     }
     return group;
 }
 
 /* Usually the holder has had the first address for the longest time, so it surely knows of it. */
-int witness_set(struct witness *witness, struct witness_address *entry,
-                const struct witness_facts *facts, bool has_spoken, struct error *error)
+int liveness_set(struct liveness *liveness, struct liveness_address *entry,
+                 const struct liveness_facts *facts, bool has_spoken, struct error *error)
 {
-    struct witness_group *group = entry->group;
+    struct liveness_group *group = entry->group;
 
     if (group != NULL && has_key(group, &facts->key) && !has_spoken) {
         uncount(entry);
     } else {
-        witness_remove(witness, entry);
-        group = find_or_add(witness, &facts->key);
+        liveness_remove(liveness, entry);
+        group = find_or_add(liveness, &facts->key);
         if (group == NULL) {
             return error_no_memory(error);
         }
@@ -99,14 +99,14 @@ int witness_set(struct witness *witness, struct witness_address *entry,
     group->n_quick += facts->is_quick;
     group->n_taken += facts->is_taken;
     group->n_served += facts->is_served;
-    witness->has_changed = true;
+    liveness->has_changed = true;
     return ERROR_NONE;
 }
 
-static int observe(struct witness_group *group, struct link *link, struct error *error)
+static int observe(struct liveness_group *group, struct link *link, struct error *error)
 {
-    const struct witness_facts *facts =
-        &queue_object(group->addresses.next, struct witness_address, in_group)->facts;
+    const struct liveness_facts *facts =
+        &queue_object(group->addresses.next, struct liveness_address, in_group)->facts;
     const struct route *first = &facts->route;
     const struct ping_order order = {.member_id = group->key.member_id,
                                      .address = first->subnet.address,
@@ -129,13 +129,13 @@ static int observe(struct witness_group *group, struct link *link, struct error 
     return link_observe(link, &group->pinged, &order, error);
 }
 
-int witness_settle(struct witness *witness, struct link *link, struct error *error)
+int liveness_settle(struct liveness *liveness, struct link *link, struct error *error)
 {
-    struct witness_group **at = &witness->groups;
+    struct liveness_group **at = &liveness->groups;
     int rv = ERROR_NONE;
 
-    while (witness->has_changed && *at != NULL && rv == ERROR_NONE) {
-        struct witness_group *group = *at;
+    while (liveness->has_changed && *at != NULL && rv == ERROR_NONE) {
+        struct liveness_group *group = *at;
 
         if (group->n_addresses == 0) {
             link_unobserve(group->pinged);
@@ -146,12 +146,12 @@ int witness_settle(struct witness *witness, struct link *link, struct error *err
             at = &group->next;
         }
     }
-    witness->has_changed = false;
+    liveness->has_changed = false;
     return rv;
 }
 
 /* True: GROUP has a successor that answers. */
-static bool hears_successor(const struct witness_group *group, const struct link *link,
+static bool hears_successor(const struct liveness_group *group, const struct link *link,
                             bool *ret_is_failing)
 {
     struct silence silence;
@@ -165,25 +165,25 @@ static bool hears_successor(const struct witness_group *group, const struct link
     return true;
 }
 
-size_t witness_count_served(const struct witness *witness)
+size_t liveness_count_served(const struct liveness *liveness)
 {
     size_t n = 0;
 
-    for (const struct witness_group *i = witness->groups; i != NULL; i = i->next) {
+    for (const struct liveness_group *i = liveness->groups; i != NULL; i = i->next) {
         n += i->n_served;
     }
     return n;
 }
 
 /* Only a holder notes a successor that is no known member. */
-size_t witness_count_yielded(const struct witness *witness, const struct link *link)
+size_t liveness_count_yielded(const struct liveness *liveness, const struct link *link)
 {
     size_t n = 0;
 
-    for (const struct witness_group *i = witness->groups; i != NULL; i = i->next) {
+    for (const struct liveness_group *i = liveness->groups; i != NULL; i = i->next) {
         bool is_failing;
 
-        if (!witness_is_member(i->key.member_id) && hears_successor(i, link, &is_failing) &&
+        if (!liveness_is_member(i->key.member_id) && hears_successor(i, link, &is_failing) &&
             !is_failing) {
             n += i->n_addresses;
         }
@@ -197,12 +197,12 @@ struct heard {
 };
 
 /* Each holder counts with the link on which it was heard last. */
-static size_t gather_heard(const struct witness *witness, const struct link *link,
+static size_t gather_heard(const struct liveness *liveness, const struct link *link,
                            struct heard all[ITEMS_MAX])
 {
     size_t n = 0;
 
-    for (const struct witness_group *i = witness->groups; i != NULL; i = i->next) {
+    for (const struct liveness_group *i = liveness->groups; i != NULL; i = i->next) {
         struct silence silence;
         size_t at = 0;
 
@@ -233,11 +233,11 @@ static void write_silence(struct json_writer *w, const char *key, uint64_t silen
     }
 }
 
-static uint64_t write_heard(const struct witness *witness, const struct link *link, int64_t level,
+static uint64_t write_heard(const struct liveness *liveness, const struct link *link, int64_t level,
                             struct json_writer *w)
 {
     struct heard all[ITEMS_MAX];
-    size_t n = gather_heard(witness, link, all);
+    size_t n = gather_heard(liveness, link, all);
     uint64_t left_ms = FAILOVER_SILENT_MS;
 
     json_write_array_begin(w);
@@ -246,9 +246,9 @@ static uint64_t write_heard(const struct witness *witness, const struct link *li
 
         json_write_object_begin(w);
         json_write_integer_member(w, "member_id", (int64_t)all[i].member_id);
-        write_silence(w, "silent_ms", silence->daemon_ms, witness->patience_ms, &left_ms);
+        write_silence(w, "silent_ms", silence->daemon_ms, liveness->patience_ms, &left_ms);
         if (level >= 1 && silence->asks_kernel) {
-            write_silence(w, "kernel_silent_ms", silence->kernel_ms, witness->patience_ms,
+            write_silence(w, "kernel_silent_ms", silence->kernel_ms, liveness->patience_ms,
                           &left_ms);
         }
         if (level >= 1 && silence->is_private) {
@@ -283,17 +283,17 @@ static void add_stand_in(struct stand_ins *list, uint64_t holder_id, uint64_t me
     }
 }
 
-static void write_stand_ins(const struct witness *witness, const struct link *link, uint64_t own_id,
-                            struct json_writer *w)
+static void write_stand_ins(const struct liveness *liveness, const struct link *link,
+                            uint64_t own_id, struct json_writer *w)
 {
     struct stand_ins list = {.n = 0};
 
-    for (const struct witness_group *i = witness->groups; i != NULL; i = i->next) {
+    for (const struct liveness_group *i = liveness->groups; i != NULL; i = i->next) {
         bool is_failing;
 
         if (i->n_taken > 0) {
             add_stand_in(&list, i->key.holder_id, own_id, i->n_served, false);
-        } else if (witness_is_member(i->key.member_id) && hears_successor(i, link, &is_failing)) {
+        } else if (liveness_is_member(i->key.member_id) && hears_successor(i, link, &is_failing)) {
             add_stand_in(&list, i->key.holder_id, i->key.member_id, i->n_addresses, is_failing);
         }
     }
@@ -309,16 +309,16 @@ static void write_stand_ins(const struct witness *witness, const struct link *li
     json_write_array_end(w);
 }
 
-uint64_t witness_write(const struct witness *witness, const struct link *link, uint64_t own_id,
-                       int64_t level, struct json_writer *w)
+uint64_t liveness_write(const struct liveness *liveness, const struct link *link, uint64_t own_id,
+                        int64_t level, struct json_writer *w)
 {
     uint64_t left_ms;
 
     json_write_key(w, "heard");
-    left_ms = write_heard(witness, link, level, w);
+    left_ms = write_heard(liveness, link, level, w);
     if (level >= 1) {
         json_write_key(w, "stand_ins");
-        write_stand_ins(witness, link, own_id, w);
+        write_stand_ins(liveness, link, own_id, w);
     }
     return left_ms;
 }

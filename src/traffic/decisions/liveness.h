@@ -1,15 +1,15 @@
-/* witness.h - listens on each link for the other machines that have addresses, by one address of
+/* liveness.h - listens on each link for the other machines that have addresses, by one address of
  * each. The leader needs that to tell a dead holder from one whose lbstated is away, and a stand-in
  * to take over. */
-#ifndef LBSTATE_TRAFFIC_WITNESS_H
-#define LBSTATE_TRAFFIC_WITNESS_H
+#ifndef LBSTATE_TRAFFIC_LIVENESS_H
+#define LBSTATE_TRAFFIC_LIVENESS_H
 
 #include "base/json_writer.h"
 #include "traffic/decisions/catalog.h"
 #include "traffic/link/link.h"
 
-struct witness {
-    struct witness_group *groups; /* Read-only. NULL: none. */
+struct liveness {
+    struct liveness_group *groups; /* Read-only. NULL: none. */
 
     /* Set by the owner: see catalog_get_patience_ms(). The leader waits so much longer for a silent holder. */
     unsigned patience_ms;
@@ -18,23 +18,23 @@ struct witness {
 };
 
 /* What the addresses of a group share. */
-struct witness_key {
+struct liveness_key {
     uint64_t holder_id; /* By the store. */
-    uint64_t member_id; /* Who is asked: the holder, or its successor by witness_id_of(). */
+    uint64_t member_id; /* Who is asked: the holder, or its successor by liveness_id_of(). */
     int interface;
     bool is_stranded; /* A holder that lives may not answer for them. */
 };
 
 /* Read-only. */
-struct witness_group {
-    struct witness_group *next;
-    struct witness_key key;
+struct liveness_group {
+    struct liveness_group *next;
+    struct liveness_key key;
     struct queue addresses; /* The first is observed. */
     size_t n_addresses;
     size_t n_taken;  /* Those for which this node stands in, */
     size_t n_served; /* and answers. */
     struct pinged *pinged;
-    bool restarts; /* Its silence is over, but the link doesn't know before witness_settle(). */
+    bool restarts; /* Its silence is over, but the link doesn't know before liveness_settle(). */
 
     /* Private. */
     size_t n_quick;
@@ -44,8 +44,8 @@ struct witness_group {
     bool is_floating;
 };
 
-struct witness_facts {
-    struct witness_key key;
+struct liveness_facts {
+    struct liveness_key key;
     struct route route; /* Its subnet's address is the address itself. */
     bool is_quick;      /* Its network shortens the failover. */
     bool is_floating;
@@ -54,45 +54,46 @@ struct witness_facts {
 };
 
 /* An address for which another machine should answer. Embedded in its owner, and zeroed at first. */
-struct witness_address {
+struct liveness_address {
     /* Read-only. */
-    struct witness_group *group; /* NULL: it isn't set. */
+    struct liveness_group *group; /* NULL: it isn't set. */
     struct queue in_group;
-    struct witness_facts facts;
+    struct liveness_facts facts;
 };
 
 /* The addresses needn't have been removed. The link frees its part. */
-void witness_close(struct witness *witness);
+void liveness_close(struct liveness *liveness);
 
 /* HAS_SPOKEN: the member has just claimed the address, so it is asked for this one, and isn't silent.
  * ERROR_NO_MEMORY. */
-MUST_CHECK int witness_set(struct witness *witness, struct witness_address *entry,
-                           const struct witness_facts *facts, bool has_spoken, struct error *error);
+MUST_CHECK int liveness_set(struct liveness *liveness, struct liveness_address *entry,
+                            const struct liveness_facts *facts, bool has_spoken,
+                            struct error *error);
 
 /* Does nothing unless ENTRY is set. */
-void witness_remove(struct witness *witness, struct witness_address *entry);
+void liveness_remove(struct liveness *liveness, struct liveness_address *entry);
 
 /* Returns the member's id of the sender of FRAME. If that is unknown, its MAC address stands for it. */
-uint64_t witness_id_of(const struct frame *frame);
+uint64_t liveness_id_of(const struct frame *frame);
 
-static inline bool witness_is_member(uint64_t id)
+static inline bool liveness_is_member(uint64_t id)
 {
     return id != 0 && id <= INT64_MAX;
 }
 
 /* Tells LINK what to ask for. ERROR_NO_MEMORY. */
-MUST_CHECK int witness_settle(struct witness *witness, struct link *link, struct error *error);
+MUST_CHECK int liveness_settle(struct liveness *liveness, struct link *link, struct error *error);
 
 /* Returns for how many addresses this node answers as a stand-in. */
-size_t witness_count_served(const struct witness *witness);
+size_t liveness_count_served(const struct liveness *liveness);
 
 /* Returns how many addresses are yielded to machines that serve them, and that no entry of
  * "stand_ins" covers. */
-size_t witness_count_yielded(const struct witness *witness, const struct link *link);
+size_t liveness_count_yielded(const struct liveness *liveness, const struct link *link);
 
 /* Writes the members "heard" and "stand_ins" of a lease of LEVEL, for the member OWN_ID. Returns the
  * time until a holder that stays silent is lost, in milliseconds. */
-uint64_t witness_write(const struct witness *witness, const struct link *link, uint64_t own_id,
-                       int64_t level, struct json_writer *w);
+uint64_t liveness_write(const struct liveness *liveness, const struct link *link, uint64_t own_id,
+                        int64_t level, struct json_writer *w);
 
 #endif
