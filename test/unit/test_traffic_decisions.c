@@ -150,21 +150,21 @@ static void a_stand_in_announces_without_the_store(void **state)
     expect_until(100, "A0");
     claims_confirm(&claims, CLOCK_NEVER_US,
                    now_us); /* That concerns only the node's own addresses. */
-    assert_int_equal(claims_weigh(&claims, held, false, now_us), WEIGHT_STAND_IN);
+    assert_int_equal(claims_get_priority(&claims, held, false, now_us), PRIORITY_STAND_IN);
     assert_true(ask(FRAME_PROBE, false));
     expect_until(33000, "C100 A200 A1200 A2200 C32200");
     claims_set_stand_in(held, false);
-    assert_int_equal(claims_weigh(&claims, held, false, now_us), WEIGHT_CONFIRMED);
+    assert_int_equal(claims_get_priority(&claims, held, false, now_us), PRIORITY_CONFIRMED);
 
     begin_with((struct claim_terms){.is_stand_in = true}, true);
     assert_false(ask(FRAME_PROBE, false));
     expect_until(500, "C0 C100 A251 A451");
 }
 
-static void an_announcer_that_tells_no_weight_loses(void **state)
+static void an_announcer_that_tells_no_priority_loses(void **state)
 {
     const struct frame announcement = {.kind = FRAME_CLAIM, .sender = high};
-    const struct contest contest = {.own = own, .tells_weight = true};
+    const struct contest contest = {.own = own, .tells_priority = true};
 
     (void)state;
     begin(false);
@@ -339,15 +339,15 @@ static void private_frames_are_checked(void **state)
     assert_true(ip_parse("2001:db8::80", &frame.address));
     frame.speaker = (struct speaker){
         .history = 7, .member_id = INT64_MAX, .revision = 812, .is_stopping = true};
-    frame.weight = WEIGHT_CONFIRMED;
+    frame.priority = PRIORITY_CONFIRMED;
     assert_true(frame_parse(data, frame_write(&frame, data), &parsed));
     assert_true(parsed.speaker.history == 7 && parsed.speaker.member_id == INT64_MAX &&
                 parsed.speaker.revision == 812 && parsed.speaker.is_stopping &&
-                !parsed.speaker.is_willing && parsed.weight == WEIGHT_CONFIRMED);
+                !parsed.speaker.is_willing && parsed.priority == PRIORITY_CONFIRMED);
     assert_true(parsed.is_private && parsed.kind == FRAME_BLOCKED && !parsed.is_unicast);
     assert_int_equal(ip_compare(&parsed.address, &frame.address), 0);
     assert_false(frame_parse(data, 67, &parsed));
-    for (size_t i = 43; i < 45; i++) { /* The weight and the member's id. */
+    for (size_t i = 43; i < 45; i++) { /* The priority and the member's id. */
         data[i]++;
         assert_false(frame_parse(data, 68, &parsed));
         data[i]--;
@@ -533,7 +533,7 @@ int main(void)
         cmocka_unit_test(an_unconfirmed_holder_asks_first),
         cmocka_unit_test(one_of_two_unconfirmed_holders_defends),
         cmocka_unit_test(a_stand_in_announces_without_the_store),
-        cmocka_unit_test(an_announcer_that_tells_no_weight_loses),
+        cmocka_unit_test(an_announcer_that_tells_no_priority_loses),
         cmocka_unit_test(announcements_are_paced_and_not_lost),
         cmocka_unit_test(frequent_requests_hold_up_no_announcement),
         cmocka_unit_test(a_foreign_claim_is_met_every_ten_seconds),

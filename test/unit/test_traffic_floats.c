@@ -65,7 +65,7 @@ static void hold(void)
 
 static void hear(enum frame_kind kind, const char *transcript)
 {
-    struct frame frame = frame_from(2, WEIGHT_HOLDER);
+    struct frame frame = frame_from(2, PRIORITY_HOLDER);
 
     frame.kind = kind;
     frame.is_private = kind != FRAME_CLAIM;

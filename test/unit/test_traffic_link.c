@@ -404,7 +404,7 @@ static void ignores_other_vlans_and_its_own_frames(void **state)
     hold(&a, false);
     claim.address = wire_ip(IPV4);
     claim.is_private = true;
-    claim.weight = WEIGHT_CONFIRMED;
+    claim.priority = PRIORITY_CONFIRMED;
     inject(&claim, 0);
     claim.sender.bytes[5] = 1;
     inject(&claim, 7);

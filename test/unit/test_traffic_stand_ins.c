@@ -45,16 +45,18 @@ static unsigned draw(unsigned n)
     return (unsigned)(seed >> 33) % n;
 }
 
-static enum weight weigh(const struct node *node)
+static enum claim_priority priority_of(const struct node *node)
 {
-    return claims_weigh(&node->claims, &node->claim, node->contest.is_lonely, now_us);
+    return claims_get_priority(&node->claims, &node->claim, node->contest.is_isolated, now_us);
 }
 
 static bool broadcast(void *data, struct claim *claim, enum frame_kind kind, bool is_private)
 {
     const struct node *from = data;
-    const struct frame frame = {
-        .kind = kind, .sender = from->contest.own, .is_private = is_private, .weight = weigh(from)};
+    const struct frame frame = {.kind = kind,
+                                .sender = from->contest.own,
+                                .is_private = is_private,
+                                .priority = priority_of(from)};
 
     (void)claim;
     if (is_healed && kind == FRAME_CLAIM && !is_private) {
@@ -117,19 +119,19 @@ static void start(struct node *node)
 
     *node = (struct node){.claims = {.data = node, .send = broadcast, .is_paced = draw(2) > 0},
                           .contest = {.own = {{2, 0, 0, 0, (uint8_t)draw(256), index}},
-                                      .is_lonely = draw(2) > 0,
-                                      .tells_weight = true},
+                                      .is_isolated = draw(2) > 0,
+                                      .tells_priority = true},
                           .holds = true};
     claims_init(&node->claims);
     claims_confirm(&node->claims, index == 0 && draw(2) > 0 ? CLOCK_NEVER_US : 0, now_us);
     claims_add(&node->claims, &node->claim, terms, now_us);
 }
 
-static void the_heaviest_holder_is_left_after_a_partition(void **state)
+static void the_highest_priority_is_left_after_a_partition(void **state)
 {
     (void)state;
     for (unsigned run = 0; run < N_RUNS; run++) {
-        enum weight heaviest = WEIGHT_DOUBTING_STAND_IN;
+        enum claim_priority highest = PRIORITY_DOUBTING_STAND_IN;
         const struct node *left = NULL;
         unsigned n_left = 0;
 
@@ -145,7 +147,7 @@ static void the_heaviest_holder_is_left_after_a_partition(void **state)
         is_healed = true;
         announced = &nodes[draw(n_nodes)];
         for (unsigned i = 0; i < n_nodes; i++) {
-            heaviest = weigh(&nodes[i]) > heaviest ? weigh(&nodes[i]) : heaviest;
+            highest = priority_of(&nodes[i]) > highest ? priority_of(&nodes[i]) : highest;
         }
         for (unsigned i = 0; i < n_nodes; i++) {
             claims_compare(&nodes[i].claims);
@@ -156,7 +158,7 @@ static void the_heaviest_holder_is_left_after_a_partition(void **state)
             n_left += nodes[i].holds;
             left = nodes[i].holds ? &nodes[i] : left;
         }
-        if (n_left != 1 || weigh(left) != heaviest || announced != left) {
+        if (n_left != 1 || priority_of(left) != highest || announced != left) {
             fail_msg("run %u leaves %u of %u holders, or the wrong one", run, n_left, n_nodes);
         }
     }
@@ -226,7 +228,7 @@ static void each_willing_daemon_has_its_own_place_in_line(void **state)
     }
 }
 
-static void a_node_stays_lonely_for_a_moment_after_a_repair(void **state)
+static void a_node_stays_isolated_for_a_moment_after_a_repair(void **state)
 {
     const bool has_heard_all[N_FRAME_SOCKETS] = {true, true, true};
     const struct speaker other = {.member_id = 2};
@@ -240,7 +242,7 @@ static void a_node_stays_lonely_for_a_moment_after_a_repair(void **state)
         if (turn >= 30) {
             hear_answer(&segments, &other, 2);
         }
-        assert_int_equal(segments_is_lonely(&segments, interface.index), turn >= 25 && turn < 35);
+        assert_int_equal(segments_is_isolated(&segments, interface.index), turn >= 25 && turn < 35);
     }
     segments_close(&segments);
 }
@@ -272,10 +274,10 @@ static void a_daemon_is_deaf_while_it_speaks_and_ignores_hellos(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_heaviest_holder_is_left_after_a_partition),
+        cmocka_unit_test(the_highest_priority_is_left_after_a_partition),
         cmocka_unit_test(each_willing_daemon_has_its_own_place_in_line),
         cmocka_unit_test(a_daemon_is_deaf_while_it_speaks_and_ignores_hellos),
-        cmocka_unit_test(a_node_stays_lonely_for_a_moment_after_a_repair),
+        cmocka_unit_test(a_node_stays_isolated_for_a_moment_after_a_repair),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -196,9 +196,9 @@ static void test_a_new_address_is_translated_only_when_it_is_free(void **state)
 }
 
 /* A private claim for VIP. */
-static void hear_claim(uint64_t member_id, enum weight weight, const char *transcript)
+static void hear_claim(uint64_t member_id, enum claim_priority priority, const char *transcript)
 {
-    const struct frame frame = frame_from(member_id, weight);
+    const struct frame frame = frame_from(member_id, priority);
 
     world.link.on_usage(&vips, &frame);
     expect(transcript);
@@ -207,7 +207,7 @@ static void hear_claim(uint64_t member_id, enum weight weight, const char *trans
 static void test_a_failover_is_probed_only_if_the_address_was_blocked(void **state)
 {
 #define TAKEN "guard " VIP "\ntranslate " VIP "\ncommit\nobserve 2 no more\n"
-    struct frame frame = frame_from(2, WEIGHT_CONFIRMED);
+    struct frame frame = frame_from(2, PRIORITY_CONFIRMED);
 
     (void)state;
     world.shows_guards = true;
@@ -373,7 +373,7 @@ static void test_a_stand_in_gives_way(void **state)
     yield_to(2, "pass " VIP "\ncommit\nobserve 2 " VIP " anew\n");
     assert_false(world.pings_all);
     tick(gone_for(800), TRANSLATE);
-    hear_claim(3, WEIGHT_STAND_IN,
+    hear_claim(3, PRIORITY_STAND_IN,
                "pass " VIP "\ncommit\nobserve 3 " VIP " anew\nobserve 2 no more\n");
     world.silence = gone_for(0);
     assert_lease_has("'heard':[],'stand_ins':[{'holder_id':2,'member_id':3,'addresses':1,");
@@ -451,15 +451,15 @@ static void test_tied_addresses_are_taken_only_if_all_can_be_served(void **state
 
 static void test_a_tied_address_follows_from_a_link_that_works(void **state)
 {
-    struct silence lonely = gone_for(3000);
+    struct silence isolated = gone_for(3000);
 
     (void)state;
     start_tied();
     tick(gone_for(800), TRANSLATE);
     finish_commit(NULL, NULL);
     tick(gone_for(2900), "");
-    lonely.line.is_lonely = true;
-    tick(lonely, "");
+    isolated.line.is_isolated = true;
+    tick(isolated, "");
     world.parent_silence.speaker.is_confirmed = true;
     tick(gone_for(3000), "");
     world.parent_silence.speaker.is_confirmed = false;
@@ -489,8 +489,8 @@ static void test_a_holder_leaves_its_address_to_a_stand_in_with_a_lease(void **s
     world.shows_guards = true;
     start_as(MINE, PLAIN);
     world.shows_guards = false;
-    hear_claim(2, WEIGHT_HOLDER, "");
-    hear_claim(2, WEIGHT_LONELY_STAND_IN, "observe 2 " VIP " anew\n");
+    hear_claim(2, PRIORITY_HOLDER, "");
+    hear_claim(2, PRIORITY_ISOLATED_STAND_IN, "observe 2 " VIP " anew\n");
     world.silence = gone_for(0);
     world.silence.speaker = (struct speaker){.is_willing = true, .is_confirmed = true};
     assert_lease_has(

@@ -126,19 +126,19 @@ int tear_down(void **state)
     return 0;
 }
 
-struct frame frame_from(uint64_t member_id, enum weight weight)
+struct frame frame_from(uint64_t member_id, enum claim_priority priority)
 {
     return (struct frame){.kind = FRAME_CLAIM,
                           .address = world_ip(VIP),
                           .sender.bytes[5] = 1,
                           .is_private = true,
                           .speaker.member_id = member_id,
-                          .weight = weight};
+                          .priority = priority};
 }
 
 void yield_to(uint64_t member_id, const char *transcript)
 {
-    const struct frame frame = frame_from(member_id, WEIGHT_STAND_IN);
+    const struct frame frame = frame_from(member_id, PRIORITY_STAND_IN);
 
     assert_true(world_release(&frame.address));
     world.link.on_yielded(&vips, &frame);

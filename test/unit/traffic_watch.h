@@ -32,7 +32,7 @@ void yield_to(uint64_t member_id, const char *transcript);
 void tick(struct silence silence, const char *transcript);
 
 /* Returns a private claim of VIP. */
-struct frame frame_from(uint64_t member_id, enum weight weight);
+struct frame frame_from(uint64_t member_id, enum claim_priority priority);
 
 /* Returns the silence of a whole machine. */
 struct silence gone_for(uint64_t ms);

@@ -144,14 +144,14 @@ static const char *explain_defeat(const struct frame *frame)
     if (!frame->is_private) {
         return "That one announces it, and the store doesn't confirm this node";
     }
-    switch (frame->weight) {
-    case WEIGHT_CONFIRMED:
+    switch (frame->priority) {
+    case PRIORITY_CONFIRMED:
         return "The store confirms that one";
-    case WEIGHT_PULLED:
+    case PRIORITY_PULLED:
         return "That one stands in for an address to which this one is tied";
-    case WEIGHT_DOUBTING_STAND_IN:
-    case WEIGHT_LONELY_STAND_IN:
-    case WEIGHT_STAND_IN:
+    case PRIORITY_DOUBTING_STAND_IN:
+    case PRIORITY_ISOLATED_STAND_IN:
+    case PRIORITY_STAND_IN:
         return "That one has stood in while this node was away";
     default:
         return "That one is the holder by its records, and is connected no worse";
@@ -169,7 +169,7 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
     uint64_t id = liveness_id_of(frame);
     bool is_stand_in =
         frame->is_private && frame->kind == FRAME_CLAIM &&
-        (frame->weight == WEIGHT_LONELY_STAND_IN || frame->weight == WEIGHT_STAND_IN);
+        (frame->priority == PRIORITY_ISOLATED_STAND_IN || frame->priority == PRIORITY_STAND_IN);
 
     if (vip_is_answered(vip) || s->holder == 0) {
         return false;
@@ -212,7 +212,7 @@ static struct tie_facts describe(const struct vip *vip)
 
     facts.pulls = facts.is_taken && vip->state == VIP_STAND_IN && vip->vips->n_tied > 0 &&
                   group != NULL && link_get_silence(vip->vips->link, group->pinged, &silence) &&
-                  silence.daemon_ms >= FAILOVER_PULL_MS && !silence.line.is_lonely;
+                  silence.daemon_ms >= FAILOVER_PULL_MS && !silence.line.is_isolated;
     return facts;
 }
 

@@ -138,22 +138,22 @@ void claims_set_stand_in(struct claim *claim, bool is_stand_in)
     claim->is_stand_in = is_stand_in;
 }
 
-enum weight claims_weigh(const struct claims *claims, const struct claim *claim, bool is_lonely,
-                         uint64_t now_us)
+enum claim_priority claims_get_priority(const struct claims *claims, const struct claim *claim,
+                                        bool is_isolated, uint64_t now_us)
 {
     if (is_backed(claims, claim, now_us)) {
-        return WEIGHT_CONFIRMED;
+        return PRIORITY_CONFIRMED;
     }
     if (claims_is_in_doubt(claim)) {
-        return claim->is_stand_in ? WEIGHT_DOUBTING_STAND_IN : WEIGHT_DOUBTING_HOLDER;
+        return claim->is_stand_in ? PRIORITY_DOUBTING_STAND_IN : PRIORITY_DOUBTING_HOLDER;
     }
     if (claim->is_stand_in && claim->is_pulled) {
-        return WEIGHT_PULLED;
+        return PRIORITY_PULLED;
     }
-    if (is_lonely) {
-        return claim->is_stand_in ? WEIGHT_LONELY_STAND_IN : WEIGHT_LONELY_HOLDER;
+    if (is_isolated) {
+        return claim->is_stand_in ? PRIORITY_ISOLATED_STAND_IN : PRIORITY_ISOLATED_HOLDER;
     }
-    return claim->is_stand_in ? WEIGHT_STAND_IN : WEIGHT_HOLDER;
+    return claim->is_stand_in ? PRIORITY_STAND_IN : PRIORITY_HOLDER;
 }
 
 void claims_compare(struct claims *claims)
@@ -288,27 +288,29 @@ static void defend(struct claims *claims, struct claim *claim, uint64_t now_us)
 }
 
 /* Neighbours may have learnt the loser, so clients wait for the announcement. */
-static void win(struct claims *claims, struct claim *claim, enum weight loser, uint64_t now_us)
+static void win(struct claims *claims, struct claim *claim, enum claim_priority loser,
+                uint64_t now_us)
 {
     claims->send(claims->data, claim, FRAME_CLAIM, true);
-    if (loser >= WEIGHT_LONELY_STAND_IN && claim->step != CLAIM_REPEAT_SOON) {
+    if (loser >= PRIORITY_ISOLATED_STAND_IN && claim->step != CLAIM_REPEAT_SOON) {
         schedule(claims, claim, CLAIM_ANNOUNCE, now_us);
     }
 }
 
 /* Both daemons come to the same result. */
-static bool compare_weights(struct claims *claims, struct claim *claim, const struct frame *frame,
-                            const struct contest *contest, uint64_t now_us)
+static bool compare_priorities(struct claims *claims, struct claim *claim,
+                               const struct frame *frame, const struct contest *contest,
+                               uint64_t now_us)
 {
-    enum weight own = claims_weigh(claims, claim, contest->is_lonely, now_us);
+    enum claim_priority own = claims_get_priority(claims, claim, contest->is_isolated, now_us);
 
-    if (own == WEIGHT_CONFIRMED && frame->weight == WEIGHT_CONFIRMED) {
+    if (own == PRIORITY_CONFIRMED && frame->priority == PRIORITY_CONFIRMED) {
         defend(claims, claim, now_us); /* The store is about to end that. */
         return true;
     }
-    if (own != frame->weight ? own > frame->weight
-                             : memcmp(&contest->own, &frame->sender, MAC_SIZE) < 0) {
-        win(claims, claim, frame->weight, now_us);
+    if (own != frame->priority ? own > frame->priority
+                               : memcmp(&contest->own, &frame->sender, MAC_SIZE) < 0) {
+        win(claims, claim, frame->priority, now_us);
         return true;
     }
     if (!claims_is_in_doubt(claim)) {
@@ -317,13 +319,13 @@ static bool compare_weights(struct claims *claims, struct claim *claim, const st
     return false;
 }
 
-/* An announcement has no weight. An announcer that doesn't answer the challenge can't hear this node, so
- * this node announces the address unless it loses before. False: the link carries no private frames, or
- * the claim is in doubt, and the node yields. */
-static bool ask_for_weight(struct claims *claims, struct claim *claim,
-                           const struct contest *contest, uint64_t now_us)
+/* An announcement has no priority. An announcer that doesn't answer the challenge can't hear this
+ * node, so this node announces the address unless it loses before. False: the link carries no
+ * private frames, or the claim is in doubt, and the node yields. */
+static bool ask_for_priority(struct claims *claims, struct claim *claim,
+                             const struct contest *contest, uint64_t now_us)
 {
-    if (claims_is_in_doubt(claim) || !contest->tells_weight) {
+    if (claims_is_in_doubt(claim) || !contest->tells_priority) {
         return false;
     }
     claims->send(claims->data, claim, FRAME_CHALLENGE, true);
@@ -339,7 +341,7 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
     bool loses_tie;
 
     if (frame->is_private) {
-        return compare_weights(claims, claim, frame, contest, now_us);
+        return compare_priorities(claims, claim, frame, contest, now_us);
     }
     /* The sender takes this node for dead, and may hear no client either. If this node is the mute one,
      * its announcements do no harm. */
@@ -353,7 +355,7 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
         return true;
     }
     if (frame->kind == FRAME_CLAIM) {
-        return ask_for_weight(claims, claim, contest, now_us);
+        return ask_for_priority(claims, claim, contest, now_us);
     }
     /* Two holders that challenge each other must not both defend, because both would yield. */
     loses_tie =
@@ -399,7 +401,7 @@ static bool take_step(struct claims *claims, struct claim *claim, uint64_t now_u
     } else if (claim->step == CLAIM_REST && !is_backed(claims, claim, now_us)) {
         is_done = challenge(claims, claim, now_us);
         /* A node that only sends would take the clients from a holder that it can't hear. */
-        if (claims->is_lonely == NULL || !claims->is_lonely(claims->data, claim)) {
+        if (claims->is_isolated == NULL || !claims->is_isolated(claims->data, claim)) {
             next = CLAIM_REPEAT_LAST;
         }
     } else {

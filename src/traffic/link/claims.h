@@ -31,7 +31,7 @@ struct claim_terms {
     bool is_stand_in;  /* The store names another holder, so it doesn't confirm the claim. */
     bool is_announced; /* An earlier run has announced it, so usually no client waits. */
     bool is_urgent;    /* The holder has just fallen silent, so nobody is challenged. */
-    bool is_pulled;    /* For a stand-in: see WEIGHT_PULLED. */
+    bool is_pulled;    /* For a stand-in: see PRIORITY_PULLED. */
 };
 
 /* A held address that has a working interface. Embedded in its owner. All members are private. */
@@ -54,7 +54,7 @@ struct claims {
     /* Sends an announcement (FRAME_CLAIM) or a challenge to all. False: it wasn't sent. */
     bool (*send)(void *data, struct claim *claim, enum frame_kind kind, bool is_private);
     /* True: nobody answers this node on the link of CLAIM. NULL: somebody does. */
-    bool (*is_lonely)(void *data, const struct claim *claim);
+    bool (*is_isolated)(void *data, const struct claim *claim);
     /* CLAIM is new, or claims_is_in_doubt() has another result for it. May be NULL. */
     void (*on_doubt)(void *data, struct claim *claim);
     bool is_paced; /* The frames are ARP. */
@@ -77,10 +77,10 @@ struct claims {
 
 /* What a contest depends on, besides the frame. */
 struct contest {
-    struct mac own;    /* The address of the interface. */
-    bool is_lonely;    /* See segments_is_lonely(). */
-    bool tells_weight; /* The sender knows private frames. */
-    bool is_deaf;      /* The sender doesn't hear this node. */
+    struct mac own;      /* The address of the interface. */
+    bool is_isolated;    /* See segments_is_isolated(). */
+    bool tells_priority; /* The sender knows private frames. */
+    bool is_deaf;        /* The sender doesn't hear this node. */
 };
 
 /* The caller has set the public members of CLAIMS, and zeroed the others. */
@@ -93,8 +93,8 @@ void claims_remove(struct claims *claims, struct claim *claim);
 /* Changes that one of the terms of CLAIM. */
 void claims_set_stand_in(struct claim *claim, bool is_stand_in);
 
-enum weight claims_weigh(const struct claims *claims, const struct claim *claim, bool is_lonely,
-                         uint64_t now_us);
+enum claim_priority claims_get_priority(const struct claims *claims, const struct claim *claim,
+                                        bool is_isolated, uint64_t now_us);
 
 /* Another daemon may have some of the addresses, too. Soon sends a private challenge for each that
  * isn't confirmed. */

@@ -328,7 +328,7 @@ static bool keeps_rival(struct conflicts *conflicts, struct guard *guard, uint64
     }
     /* A node that is cut off hears no rival either, and would keep the address after the repair. */
     if ((!guard->is_free && now_us >= conflicts->confirmed_until_us &&
-         segments_is_lonely(conflicts->segments, guard->place.interface->index)) ||
+         segments_is_isolated(conflicts->segments, guard->place.interface->index)) ||
         waits_for_link(conflicts, guard)) {
         rival->n_missed = 0;
     }

@@ -48,7 +48,7 @@ enum {
     AT_PRIVATE_SENDER = 20, /* A bond may replace the one in the header. */
     AT_PRIVATE_ADDRESS = 26,
     AT_PRIVATE_FLAGS = 42,
-    AT_PRIVATE_WEIGHT = 43,
+    AT_PRIVATE_PRIORITY = 43,
     AT_PRIVATE_MEMBER = 44,
     AT_PRIVATE_REVISION = 52,
     AT_PRIVATE_HISTORY = 60,
@@ -274,7 +274,7 @@ static bool parse_private(const uint8_t *data, size_t size, struct frame *frame)
         return false;
     }
     kind = memchr(private_kinds, data[AT_PRIVATE_KIND], sizeof private_kinds);
-    if (kind == NULL || *kind == 0 || data[AT_PRIVATE_WEIGHT] > WEIGHT_CONFIRMED ||
+    if (kind == NULL || *kind == 0 || data[AT_PRIVATE_PRIORITY] > PRIORITY_CONFIRMED ||
         get_64(data + AT_PRIVATE_MEMBER) > INT64_MAX) {
         return false;
     }
@@ -288,7 +288,7 @@ static bool parse_private(const uint8_t *data, size_t size, struct frame *frame)
         .is_stopping = (data[AT_PRIVATE_FLAGS] & FLAG_STOPPING) != 0,
         .is_confirmed = (data[AT_PRIVATE_FLAGS] & FLAG_CONFIRMED) != 0,
     };
-    frame->weight = (enum weight)data[AT_PRIVATE_WEIGHT];
+    frame->priority = (enum claim_priority)data[AT_PRIVATE_PRIORITY];
     frame->kind = (enum frame_kind)(kind - private_kinds);
     frame->address = get_ip(data + AT_PRIVATE_ADDRESS, data[AT_PRIVATE_FAMILY]);
     frame->asker.family = frame->address.family;
@@ -453,7 +453,7 @@ static size_t write_private(const struct frame *frame, uint8_t *out)
                                       (speaker->is_willing ? FLAG_WILLING : 0) |
                                       (speaker->is_stopping ? FLAG_STOPPING : 0) |
                                       (speaker->is_confirmed ? FLAG_CONFIRMED : 0));
-    out[AT_PRIVATE_WEIGHT] = (uint8_t)frame->weight;
+    out[AT_PRIVATE_PRIORITY] = (uint8_t)frame->priority;
     put_64(out + AT_PRIVATE_MEMBER, speaker->member_id);
     put_64(out + AT_PRIVATE_REVISION, speaker->revision);
     put_64(out + AT_PRIVATE_HISTORY, speaker->history);

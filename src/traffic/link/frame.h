@@ -28,16 +28,17 @@ enum frame_kind {
     FRAME_ECHO_REPLY,
 };
 
-/* How good a daemon's right to an address is. Of two daemons that have it, the lighter one yields. */
-enum weight {
-    WEIGHT_DOUBTING_STAND_IN, /* These two haven't answered a neighbour yet. */
-    WEIGHT_DOUBTING_HOLDER,
-    WEIGHT_LONELY_STAND_IN, /* Nobody has answered these two on the link lately. */
-    WEIGHT_LONELY_HOLDER,
-    WEIGHT_STAND_IN,
-    WEIGHT_HOLDER,
-    WEIGHT_PULLED, /* A stand-in that has an address to which this one is tied. */
-    WEIGHT_CONFIRMED,
+/* How good a daemon's right to an address is. Of two daemons that have it, that with the lower
+ * priority yields. */
+enum claim_priority {
+    PRIORITY_DOUBTING_STAND_IN, /* These two haven't answered a neighbour yet. */
+    PRIORITY_DOUBTING_HOLDER,
+    PRIORITY_ISOLATED_STAND_IN, /* Nobody has answered these two on the link lately. */
+    PRIORITY_ISOLATED_HOLDER,
+    PRIORITY_STAND_IN,
+    PRIORITY_HOLDER,
+    PRIORITY_PULLED, /* A stand-in that has an address to which this one is tied. */
+    PRIORITY_CONFIRMED,
 };
 
 /* What each private frame says of its sender. Clusters may share a link, so ids and revisions mean
@@ -64,7 +65,7 @@ struct frame {
     bool is_by_proxy;       /* A claim in IPv6 that gives way to any other. It is only parsed. */
     bool is_router;         /* A claim in IPv6 of a node that forwards. It is only written. */
     struct speaker speaker; /* Only private. */
-    enum weight weight;     /* Only in a private claim or challenge. */
+    enum claim_priority priority; /* Only in a private claim or challenge. */
 };
 
 /* Parses an Ethernet frame without a VLAN tag. False: it is of another kind, or invalid. */

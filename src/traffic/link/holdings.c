@@ -28,23 +28,23 @@ static struct claims *claims_of(struct holdings *holdings, const struct held *he
     return &holdings->claims[held->place.address.family == 6];
 }
 
-static bool is_lonely(const struct holdings *holdings, const struct held *held)
+static bool is_isolated(const struct holdings *holdings, const struct held *held)
 {
-    return segments_is_lonely(holdings->segments, held->place.interface->index);
+    return segments_is_isolated(holdings->segments, held->place.interface->index);
 }
 
-/* True: the claim of HELD has the lower weight of a lonely node. */
+/* True: the claim of HELD has the lower priority of an isolated node. */
 static bool is_weak(const struct holdings *holdings, const struct held *held)
 {
-    return holdings->is_anonymous || is_lonely(holdings, held);
+    return holdings->is_anonymous || is_isolated(holdings, held);
 }
 
 static bool send_frame(struct holdings *holdings, const struct held *held, struct frame frame)
 {
     frame.is_router = held->place.interface->forwards_ipv6;
     if (frame.is_private) {
-        frame.weight = claims_weigh(claims_of(holdings, held), &held->claim,
-                                    is_weak(holdings, held), holdings->now_us);
+        frame.priority = claims_get_priority(claims_of(holdings, held), &held->claim,
+                                             is_weak(holdings, held), holdings->now_us);
     }
     return holdings->outlet.send(holdings->outlet.data, held->place.interface, &frame, false);
 }
@@ -71,9 +71,9 @@ static bool send_for_claim(void *data, struct claim *claim, enum frame_kind kind
                                  : place_make_frame(&held->place, kind));
 }
 
-static bool is_claim_lonely(void *data, const struct claim *claim)
+static bool is_claim_isolated(void *data, const struct claim *claim)
 {
-    return is_lonely(data, queue_object(claim, struct held, claim));
+    return is_isolated(data, queue_object(claim, struct held, claim));
 }
 
 static void on_doubt(void *data, struct claim *claim)
@@ -92,7 +92,7 @@ void holdings_init(struct holdings *holdings)
     for (size_t i = 0; i < 2; i++) {
         holdings->claims[i] = (struct claims){.data = holdings,
                                               .send = send_for_claim,
-                                              .is_lonely = is_claim_lonely,
+                                              .is_isolated = is_claim_isolated,
                                               .on_doubt = on_doubt,
                                               .is_paced = i == 0};
         claims_init(&holdings->claims[i]);
@@ -245,8 +245,8 @@ bool holdings_hear(struct holdings *holdings, const struct received_frame *recei
         (is_announcement && is_from_daemon(held, sender))) {
         const struct contest contest = {
             .own = held->place.interface->mac,
-            .is_lonely = is_weak(holdings, held),
-            .tells_weight = sender >= SENDER_PRIVATE,
+            .is_isolated = is_weak(holdings, held),
+            .tells_priority = sender >= SENDER_PRIVATE,
             .is_deaf = segments_is_deaf(holdings->segments, received->interface, &frame->sender)};
 
         /* What has caused one contest has usually caused others. */

@@ -19,7 +19,7 @@
 #define ROUND_MIN     10 /* So that two members have seen the same second. */
 
 /* A bit for each turn that counts. The lowest bit is the present turn. */
-#define LONELY_TURNS                                                                               \
+#define ISOLATED_TURNS                                                                             \
     (((UINT32_C(1) << FAILOVER_ISOLATED_MS / PINGS_INTERVAL_MS) - 1)                               \
      << FAILOVER_ISOLATED_SKIP_MS / PINGS_INTERVAL_MS)
 
@@ -414,7 +414,7 @@ struct line segments_get_line(const struct segments *segments, int interface, ui
 {
     const struct segment *segment = find(segments, interface);
     struct line line = {.is_split = segment != NULL && segment->fault == SEGMENT_SPLIT,
-                        .is_lonely = segments_is_lonely(segments, interface)};
+                        .is_isolated = segments_is_isolated(segments, interface)};
 
     for (size_t i = 0; segment != NULL && i < segment->n_daemons; i++) {
         const struct speaker *other = &segment->daemons[i].speaker;
@@ -434,11 +434,11 @@ struct line segments_get_line(const struct segments *segments, int interface, ui
     return line;
 }
 
-bool segments_is_lonely(const struct segments *segments, int interface)
+bool segments_is_isolated(const struct segments *segments, int interface)
 {
     const struct segment *segment = find(segments, interface);
 
-    return segment != NULL && (segment->unanswered_turns & LONELY_TURNS) == LONELY_TURNS;
+    return segment != NULL && (segment->unanswered_turns & ISOLATED_TURNS) == ISOLATED_TURNS;
 }
 
 void segments_judge(struct segments *segments, const char *name, enum split_verdict verdict,

@@ -21,10 +21,10 @@ enum segment_fault {
 struct line {
     unsigned n_others; /* Those that answer and are willing, without the holder. */
     unsigned
-        n_before;   /* Of those: between the holder and this node, in the circle of member ids. */
-    bool is_behind; /* One of the others, or the holder, has newer records. */
-    bool is_split;  /* The link has the fault SEGMENT_SPLIT. */
-    bool is_lonely; /* See segments_is_lonely(). */
+        n_before;     /* Of those: between the holder and this node, in the circle of member ids. */
+    bool is_behind;   /* One of the others, or the holder, has newer records. */
+    bool is_split;    /* The link has the fault SEGMENT_SPLIT. */
+    bool is_isolated; /* See segments_is_isolated(). */
 };
 
 struct segments {
@@ -78,7 +78,7 @@ struct line segments_get_line(const struct segments *segments, int interface, ui
 
 /* True: nobody has answered on INTERFACE for two seconds. The last half second doesn't count, so
  * after a repair it still tells whose link was dead. */
-bool segments_is_lonely(const struct segments *segments, int interface);
+bool segments_is_isolated(const struct segments *segments, int interface);
 
 /* Sends a hello to all daemons at once, so that they learn what private frames say of this node. */
 void segments_broadcast_hello(const struct segments *segments, const struct outlet *outlet);

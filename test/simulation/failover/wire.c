@@ -305,7 +305,7 @@ static void trace_frame(const struct frame *frame)
     ip_format(&frame->address, address);
     if (frame->is_private) {
         TRACE("    %s -> all: private %s %s, priority %d", running->node->name, names[frame->kind],
-              address, (int)frame->weight);
+              address, (int)frame->priority);
     } else {
         TRACE("    %s -> %s: %s %s", running->node->name, frame->is_unicast ? "one" : "all",
               names[frame->kind], address);
