@@ -20,7 +20,7 @@ static struct segments segments;
 static struct conflicts conflicts;
 static uint64_t now_us;
 
-static void ignore_change(void *data, const struct guard *changed)
+static void ignore_change(void *data, const struct acd *changed)
 {
     (void)data;
     (void)changed;
@@ -77,7 +77,7 @@ static void probes_cope_with_a_dead_link(void **state)
     const struct ip both[] = {wire_ip(IPV4), wire_ip(IPV6)};
     struct received_frame answer = {
         .frame = {.kind = FRAME_CLAIM, .address = both[0], .is_unicast = true}};
-    const struct guard *blocked;
+    const struct acd *blocked;
 
     (void)state;
     conflicts.outlet.send = send_only_ipv4;
@@ -88,9 +88,9 @@ static void probes_cope_with_a_dead_link(void **state)
     answer.frame.sender = (struct mac){{2, 0, 0, 0, 0, 1}};
     conflicts_hear(&conflicts, &answer, false, now_us);
     run_until(1000000);
-    assert_true(blocked->rival.is_named); /* The other address hasn't held it up. */
+    assert_true(blocked->conflict.is_named); /* The other address hasn't held it up. */
 
-    /* Nobody answers, so the node may have lost the link, and not the rival. */
+    /* Nobody answers, so the node may have lost the link, and not the conflicting host. */
     assert_true(segments_add_route(&segments, blocked->place.interface,
                                    &(struct ip_subnet){both[0], 32}, ""));
     for (unsigned turn = 0; turn < 30; turn++) {
@@ -120,7 +120,7 @@ static void addresses_that_awaited_the_link_dont_await_the_pace(void **state)
     const struct ip_subnet route = {wire_ip(IPV4), 32};
     struct frame heard = {
         .kind = FRAME_CLAIM, .address = wire_ip("192.0.2.1"), .sender = {{2, 0, 0, 0, 0, 1}}};
-    const struct guard *waiting;
+    const struct acd *waiting;
 
     (void)state;
     conflicts.outlet.send = refuse_paced_probes;
@@ -174,7 +174,7 @@ static void probe_many_beside_requests_on(const char *name, unsigned dead_ms)
             {.kind = FRAME_CLAIM, .address = wire_ip("198.18.0.2"), .sender = {{2, 2}}}}};
     const struct ip_subnet route = {wire_ip("198.18.16.0"), 20};
     struct ip address = route.address;
-    const struct guard *last = NULL;
+    const struct acd *last = NULL;
 
     assert_non_null(asking);
     conflicts.outlet = (struct outlet){.send = send_with_pace, .data = &link};

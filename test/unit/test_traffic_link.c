@@ -86,7 +86,7 @@ static void on_yielded(void *data, const struct frame *frame)
     ((struct node *)data)->n_yielded++;
 }
 
-static void on_guarded(void *data, const struct ip *address)
+static void on_acd_changed(void *data, const struct ip *address)
 {
     (void)data;
     (void)address;
@@ -143,7 +143,7 @@ static void on_announcing(void *data, const struct ip *address)
 static void start_node(struct node *node, char letter)
 {
     const struct link_options options = {
-        &node->machine.loop, node,          on_interfaces, on_yielded, on_guarded, on_usage,
+        &node->machine.loop, node,          on_interfaces, on_yielded, on_acd_changed, on_usage,
         on_silence,          on_announcing, NULL,          NULL};
 
     *node = (struct node){.letter = letter};
@@ -491,20 +491,20 @@ static void finds_out_who_has_an_address(void **state)
     assert_string_equal(look_up(&a, "192.0.2.1").interface, "");
 }
 
-static void guard(const struct node *node, const char *text, bool is_new)
+static void acd(const struct node *node, const char *text, bool is_new)
 {
     const struct ip address = wire_ip(text);
 
-    assert_int_equal(link_guard(node->link, &address, NULL, is_new, &error), 0);
+    assert_int_equal(link_start_acd(node->link, &address, NULL, is_new, &error), 0);
 }
 
-static bool reports(const struct node *node, const char *text, bool is_free, const char *rival)
+static bool reports(const struct node *node, const char *text, bool is_free, const char *conflict)
 {
     const struct ip address = wire_ip(text);
     struct link_report report;
 
     link_inspect(node->link, &address, &report);
-    return report.is_free == is_free && strcmp(report.rival, rival) == 0;
+    return report.is_free == is_free && strcmp(report.conflict, conflict) == 0;
 }
 
 /* The switch answers ARP for every address, also to a probe. */
@@ -517,7 +517,7 @@ static void imitate_proxy(const struct frame *frame)
     }
 }
 
-static void a_proxy_is_no_rival_but_for_its_own_address(void **state)
+static void a_proxy_is_no_conflict_but_for_its_own_address(void **state)
 {
     (void)state;
     imitate = imitate_proxy;
@@ -525,9 +525,9 @@ static void a_proxy_is_no_rival_but_for_its_own_address(void **state)
                   "echo 1 | tee conf/all/forwarding conf/br0/proxy_ndp >/dev/null;"
                   "ip neighbour add proxy " IPV6 " dev br0; ip link set lo up;"
                   "ip neighbour add 198.18.0.10 dev br0 lladdr " MAC_A);
-    guard(&a, IPV4, true);
-    guard(&a, IPV6, true);
-    guard(&a, "198.18.0.1", true);
+    acd(&a, IPV4, true);
+    acd(&a, IPV6, true);
+    acd(&a, "198.18.0.1", true);
     assert_true(reports(&a, IPV4, false, ""));
     WIRE_WAIT(reports(&a, IPV4, true, "") && reports(&a, IPV6, true, "") &&
               reports(&a, "198.18.0.1", false, MAC_LAN));
@@ -546,8 +546,8 @@ static bool names_announcer(const char *text)
 static void yields_to_no_foreign_machine(void **state)
 {
     (void)state;
-    guard(&a, IPV4, true);
-    guard(&a, IPV6, true);
+    acd(&a, IPV4, true);
+    acd(&a, IPV6, true);
     WIRE_WAIT(reports(&a, IPV4, true, "") && reports(&a, IPV6, true, ""));
     hold(&a, false);
     WIRE_WAIT(neighbour_finds(MAC_A));
@@ -560,12 +560,12 @@ static void takes_no_daemon_for_a_foreign_machine(void **state)
     (void)state;
     hold(&b, false); /* A stale holder blocks nothing. */
     link_confirm(a.link, CLOCK_NEVER_US);
-    guard(&a, IPV4, true);
+    acd(&a, IPV4, true);
     WIRE_WAIT(reports(&a, IPV4, true, ""));
 
     link_confirm(b.link, CLOCK_NEVER_US); /* A stale node leaves the matter to the challenges. */
     link_confirm(a.link, 0);
-    guard(&a, IPV6, true);
+    acd(&a, IPV6, true);
     WIRE_WAIT(reports(&a, IPV6, true, ""));
 }
 
@@ -673,7 +673,7 @@ int main(void)
         TEST(ignores_other_vlans_and_its_own_frames),
         TEST(counts_only_real_silence),
         TEST(finds_out_who_has_an_address),
-        TEST(a_proxy_is_no_rival_but_for_its_own_address),
+        TEST(a_proxy_is_no_conflict_but_for_its_own_address),
         TEST(yields_to_no_foreign_machine),
         TEST(takes_no_daemon_for_a_foreign_machine),
         TEST(hears_a_holder_that_knows_only_public_pings),

@@ -179,18 +179,18 @@ static void test_a_new_address_is_translated_only_when_it_is_free(void **state)
     const struct ip address = world_ip(VIP);
 
     (void)state;
-    world.shows_guards = true;
+    world.shows_acd = true;
     start_as(THEIRS, PLAIN);
     put("holder", MINE);
     deliver("try " VIP "\nobserve 2 no more\n");
-    strcpy(world.report.rival, "02:00:00:00:00:fe");
-    world.link.on_guarded(&vips, &address);
+    strcpy(world.report.conflict, "02:00:00:00:00:fe");
+    world.link.on_acd_changed(&vips, &address);
     expect("");
     assert_lease_has("'topic':'conflict','severity':'unserved','cause':'The machine with the MAC "
                      "address 02:00:00:00:00:fe has this address");
-    world.report.rival[0] = '\0';
+    world.report.conflict[0] = '\0';
     world.is_blocked = false;
-    world.link.on_guarded(&vips, &address);
+    world.link.on_acd_changed(&vips, &address);
     expect("translate " VIP "\ncommit\n");
     assert_lease_has("'findings':[]");
 }
@@ -210,7 +210,7 @@ static void test_a_failover_is_probed_only_if_the_address_was_blocked(void **sta
     struct frame frame = frame_from(2, PRIORITY_CONFIRMED);
 
     (void)state;
-    world.shows_guards = true;
+    world.shows_acd = true;
     start_as(THEIRS, PLAIN);
     world.heard_us = UINT64_MAX; /* The holder has long been heard, and hasn't complained. */
     put("holder", MINE);
@@ -486,9 +486,9 @@ static void test_a_holder_leaves_its_address_to_a_stand_in_with_a_lease(void **s
     uint64_t until_us = clock_monotonic_us() + UINT64_C(3600000000);
 
     (void)state;
-    world.shows_guards = true;
+    world.shows_acd = true;
     start_as(MINE, PLAIN);
-    world.shows_guards = false;
+    world.shows_acd = false;
     hear_claim(2, PRIORITY_HOLDER, "");
     hear_claim(2, PRIORITY_ISOLATED_STAND_IN, "observe 2 " VIP " anew\n");
     world.silence = gone_for(0);

@@ -331,22 +331,22 @@ void link_write_segments(const struct link *link, struct json_writer *w)
     json_write_array_end(w);
 }
 
-int link_guard(struct link *link, const struct ip *address, const char *parent, bool is_new,
-               struct error *error)
+int link_start_acd(struct link *link, const struct ip *address, const char *parent, bool is_new,
+                   struct error *error)
 {
     (void)link;
     (void)error;
-    if (!world.shows_guards) {
+    if (!world.shows_acd) {
         return ERROR_NONE;
     }
     world.is_blocked = is_new;
     return note(is_new ? "try" : "guard", address, parent);
 }
 
-void link_unguard(struct link *link, const struct ip *address)
+void link_stop_acd(struct link *link, const struct ip *address)
 {
     (void)link;
-    if (world.shows_guards) {
+    if (world.shows_acd) {
         note("unguard", address, NULL);
     }
 }

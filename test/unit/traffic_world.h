@@ -21,7 +21,7 @@ struct traffic_world {
     bool pings_all;                /* IS_TAKEN of the last order. */
     struct silence parent_silence; /* and with one. */
     uint64_t heard_us;
-    bool shows_guards; /* In the transcript. A new address is then blocked at first. */
+    bool shows_acd; /* In the transcript. A new address is then blocked at first. */
     bool is_blocked;
     bool is_in_doubt;
     struct placed_address floating; /* The one that the kernel has. The interface 0: none. */

@@ -296,7 +296,7 @@ void floats_update(struct vip *vip, const struct route *route)
     int index = found == NULL ? 0 : found->index;
 
     set_interface(floating, vip_is_answered(vip) ? index : 0);
-    floating->offers_on = fails(floating) && vip->clearance.usage == USAGE_SERVED ? index : 0;
+    floating->offers_on = fails(floating) && vip->conflict_check.usage == USAGE_SERVED ? index : 0;
     report(vip);
 }
 

@@ -55,15 +55,15 @@ void manners_update(struct vip *vip)
 {
     struct health *health = vip->health;
     const struct service *service = health->service;
-    bool is_guarded = service->is_direct && vip->clearance.is_guarded;
+    bool has_acd = service->is_direct && vip->conflict_check.has_acd;
     struct mac macs[SQUATTERS_MAX];
-    size_t n = is_guarded ? link_get_squatters(vip->vips->link, &vip->address, macs) : 0;
+    size_t n = has_acd ? link_get_squatters(vip->vips->link, &vip->address, macs) : 0;
 
     /* The record may have a new backend, and a new holder knows of none. */
-    if (is_guarded && vip->probed_version != health->version) {
+    if (has_acd && vip->probed_version != health->version) {
         link_probe_soon(vip->vips->link, &vip->address);
     }
-    vip->probed_version = is_guarded ? health->version : 0;
+    vip->probed_version = has_acd ? health->version : 0;
     vip->reach.squatter = n == 0 ? (struct ip){0} : find_target(vip, service, macs, n);
     if (service->is_direct && health->prober != NULL) {
         bar_targets(vip, macs, n);

@@ -1,7 +1,7 @@
 /* manners.h - takes a backend of direct return out for the faults that its probes can't find.
  *
- * - It answers for the listen address on the link, or asks from it. Only the node that guards the
- *   address learns of that (link/squatters.h).
+ * - It answers for the listen address on the link, or asks from it. Only the node that runs ACD for
+ *   the address learns of that (link/squatters.h).
  * - The rules have no interface for it, although a route may lead there. */
 #ifndef LBSTATE_TRAFFIC_MANNERS_H
 #define LBSTATE_TRAFFIC_MANNERS_H
@@ -12,7 +12,7 @@
  * kernel doesn't know is asked for it, so a later call may know more. VIP may be NULL. */
 bool manners_is_backend(const struct vip *vip, const struct mac *mac);
 
-/* Follows what the link says. Call it after VIP's clearance, health and places of targets are
+/* Follows what the link says. Call it after VIP's conflict check, health and places of targets are
  * updated. */
 void manners_update(struct vip *vip);
 

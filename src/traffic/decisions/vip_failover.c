@@ -252,7 +252,7 @@ void vip_failover_on_offer(struct vip *vip, const struct frame *frame)
     take_from(vip, liveness_id_of(frame), "Its service fails the health check");
     s->is_urgent = true;
     s->was_offered = !vip->is_assigned;
-    vip->clearance.usage = USAGE_SERVED;
+    vip->conflict_check.usage = USAGE_SERVED;
 }
 
 void vip_failover_on_offer_taken(struct vip *vip, const struct frame *frame)

@@ -251,17 +251,18 @@ static int remove_rules(struct vip *vip, struct error *error)
     return forwarding_remove(vip->vips->forwarding, &vip->address, error);
 }
 
-static int update_clearance(struct vip *vip, const struct facts *facts, struct error *error)
+static int update_conflict_check(struct vip *vip, const struct facts *facts, struct error *error)
 {
     bool is_wanted = facts->is_mine && facts->is_valid && facts->has_interface && !facts->is_routed;
 
     if (facts->is_routed) {
-        vip->clearance.usage = USAGE_UNKNOWN;
+        vip->conflict_check.usage = USAGE_UNKNOWN;
     } else if (!facts->is_assigned) {
-        clearance_follow(&vip->clearance, facts->record);
+        conflict_check_follow(&vip->conflict_check, facts->record);
     }
-    return clearance_update(&vip->clearance, vip->vips->link, is_wanted ? facts->route : NULL,
-                            &vip->vips->findings, &vip->findings, error);
+    return conflict_check_update(&vip->conflict_check, vip->vips->link,
+                                 is_wanted ? facts->route : NULL, &vip->vips->findings,
+                                 &vip->findings, error);
 }
 
 /* An interface that is down doesn't end the translation, so that the flows survive its restart. It
@@ -270,7 +271,7 @@ static int update_rules(struct vip *vip, const struct facts *facts, struct error
 {
     struct vips *vips = vip->vips;
     bool is_held = facts->is_routed ? facts->route != NULL
-                                    : facts->is_mine && vip->clearance.usage == USAGE_SERVED;
+                                    : facts->is_mine && vip->conflict_check.usage == USAGE_SERVED;
     bool is_probed =
         is_held && facts->has_interface &&
         (vip_is_answered(vip) || facts->is_routed || facts->record->service->n_checks == 0);
@@ -348,7 +349,7 @@ static int answer(struct vip *vip, const struct route *route, struct error *erro
 static bool is_ready(const struct vip *vip, const struct facts *facts)
 {
     if (facts->is_floating) {
-        return vip->clearance.usage == USAGE_SERVED && floats_is_ready(vip);
+        return vip->conflict_check.usage == USAGE_SERVED && floats_is_ready(vip);
     }
     return vip->is_held && vip->commit == 0 && (vip_is_answered(vip) || !vip->awaits_flows);
 }
@@ -469,7 +470,7 @@ int vip_update(struct vip *vip, struct error *error)
     }
     count_direct(vip, facts.record);
     update_failover(vip, &facts);
-    rv = update_clearance(vip, &facts, error);
+    rv = update_conflict_check(vip, &facts, error);
     if (rv == ERROR_NONE) {
         rv = facts.has_rules ? update_rules(vip, &facts, error) : remove_rules(vip, error);
     }
@@ -530,7 +531,7 @@ int vip_resume(struct vip *vip, struct error *error)
     vip->is_assigned = true;
     vips->n_assigned++;
     vip_enter(vip, VIP_PROBING, (struct vip_cause){.reason = "An earlier run has held it"});
-    rv = clearance_update(&vip->clearance, vips->link, &route, &vips->findings, &vip->findings,
-                          error);
+    rv = conflict_check_update(&vip->conflict_check, vips->link, &route, &vips->findings,
+                               &vip->findings, error);
     return rv != ERROR_NONE ? rv : answer(vip, &route, error);
 }

@@ -53,7 +53,7 @@ static struct vip *adopt(struct vips *vips, const struct ip *address, const char
     if (vip != NULL) {
         vip->is_adopted = true;
         snprintf(vip->parent, sizeof vip->parent, "%s", parent);
-        vip->clearance.usage = USAGE_SERVED;
+        vip->conflict_check.usage = USAGE_SERVED;
     }
     return vip;
 }
@@ -179,7 +179,7 @@ static void on_doubt(void *data, const struct ip *address, bool is_in_doubt)
     vip_follow_link(vips_find(data, address), is_in_doubt);
 }
 
-static void on_guarded(void *data, const struct ip *address)
+static void on_acd_changed(void *data, const struct ip *address)
 {
     touch(data, address);
 }
@@ -212,7 +212,7 @@ static void on_usage(void *data, const struct frame *frame)
         vips_mark(vip);
     }
     if (!vip_is_answered(vip) && (!vip->is_assigned || vip->state == VIP_YIELDED)) {
-        vip->clearance.usage = frame->kind == FRAME_CLAIM ? USAGE_SERVED : USAGE_BLOCKED;
+        vip->conflict_check.usage = frame->kind == FRAME_CLAIM ? USAGE_SERVED : USAGE_BLOCKED;
     }
 }
 
@@ -410,7 +410,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
                                       .on_interfaces = on_interfaces,
                                       .on_yielded = on_yielded,
                                       .on_doubt = on_doubt,
-                                      .on_guarded = on_guarded,
+                                      .on_acd_changed = on_acd_changed,
                                       .on_usage = on_usage,
                                       .on_silence = on_silence,
                                       .on_announcing = on_announcing,

@@ -8,7 +8,7 @@
 #define LBSTATE_TRAFFIC_VIPS_H
 
 #include "traffic/decisions/catalog.h"
-#include "traffic/decisions/clearance.h"
+#include "traffic/decisions/conflict_check.h"
 #include "traffic/decisions/findings.h"
 #include "traffic/decisions/floats.h"
 #include "traffic/decisions/health.h"
@@ -37,7 +37,7 @@ struct vip {
     struct health *health; /* NULL: the kernel has no rules for it. */
     struct vip_failover failover;
     struct vip_tie tie;
-    struct clearance clearance;
+    struct conflict_check conflict_check;
     char *kernel_refusal;
     struct floating *floating; /* NULL: it is no floating address. One has no HEALTH. */
 

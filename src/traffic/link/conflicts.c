@@ -13,16 +13,17 @@
 #define QUESTIONS_PER_TURN                                                                         \
     32 /* Each asks the kernel for the MAC addresses of a record's backends. */
 
-/* Missed probes after which a rival has left. One that has never answered needs time to speak. */
+/* Missed probes after which a conflicting host has left. One that has never answered needs time to
+ * speak. */
 #define GONE_AFTER      3
 #define MUTE_GONE_AFTER 6
 
 #define DECOYS_AGAIN_AFTER 10 /* Answered probes: a frame may have been lost. */
 
-static const uint64_t delays_us[GUARD_STEPS] = {[GUARD_PROBE_AGAIN] = FAILOVER_PROBE_GAP_MS * MS,
-                                                [GUARD_DECIDE] = FAILOVER_PROBE_GAP_MS * MS,
-                                                [GUARD_RECHECK] = 1000 * MS,
-                                                [GUARD_REST] = 3000 * MS};
+static const uint64_t delays_us[ACD_STEPS] = {[ACD_PROBE_AGAIN] = FAILOVER_PROBE_GAP_MS * MS,
+                                              [ACD_DECIDE] = FAILOVER_PROBE_GAP_MS * MS,
+                                              [ACD_RECHECK] = 1000 * MS,
+                                              [ACD_REST] = 3000 * MS};
 
 /* Change the last byte of an IPv4 address into that of a decoy: one near it and one far from it. A
  * proxy answers for both, and an owner hardly has both. */
@@ -30,103 +31,102 @@ static const uint8_t decoy_masks[] = {0x05, 0x55};
 #define N_DECOYS   (sizeof decoy_masks)
 #define ALL_DECOYS ((1U << N_DECOYS) - 1)
 
-static struct guard *find(const struct conflicts *conflicts, const struct ip *address)
+static struct acd *find(const struct conflicts *conflicts, const struct ip *address)
 {
-    return hash_table_object(hash_table_find(&conflicts->guards, address, sizeof *address),
-                             struct guard, entry);
+    return hash_table_object(hash_table_find(&conflicts->acds, address, sizeof *address),
+                             struct acd, entry);
 }
 
-static struct guard *next(const struct conflicts *conflicts, const struct guard *guard)
+static struct acd *next(const struct conflicts *conflicts, const struct acd *acd)
 {
-    return hash_table_object(
-        hash_table_next(&conflicts->guards, guard == NULL ? NULL : &guard->entry), struct guard,
-        entry);
+    return hash_table_object(hash_table_next(&conflicts->acds, acd == NULL ? NULL : &acd->entry),
+                             struct acd, entry);
 }
 
-/* NULL: no guard is due for STEP. */
-static struct guard *first_due(const struct conflicts *conflicts, size_t step, uint64_t now_us)
+/* NULL: no ACD entry is due for STEP. */
+static struct acd *first_due(const struct conflicts *conflicts, size_t step, uint64_t now_us)
 {
     const struct queue *queue = &conflicts->steps[step];
-    struct guard *first = queue_empty(queue) ? NULL : queue_object(queue->next, struct guard, link);
+    struct acd *first = queue_empty(queue) ? NULL : queue_object(queue->next, struct acd, link);
 
     return first != NULL && first->due_us <= now_us ? first : NULL;
 }
 
-static void schedule(struct conflicts *conflicts, struct guard *guard, enum guard_step step,
+static void schedule(struct conflicts *conflicts, struct acd *acd, enum acd_step step,
                      uint64_t now_us)
 {
-    guard->step = step;
-    guard->due_us = now_us + delays_us[step];
-    queue_remove(&guard->link);
-    queue_push(&conflicts->steps[step], &guard->link);
+    acd->step = step;
+    acd->due_us = now_us + delays_us[step];
+    queue_remove(&acd->link);
+    queue_push(&conflicts->steps[step], &acd->link);
 }
 
 void conflicts_init(struct conflicts *conflicts)
 {
-    for (size_t step = 0; step < GUARD_STEPS; step++) {
+    for (size_t step = 0; step < ACD_STEPS; step++) {
         queue_init(&conflicts->steps[step]);
     }
 }
 
 void conflicts_close(struct conflicts *conflicts)
 {
-    struct guard *following;
+    struct acd *following;
 
-    for (struct guard *guard = next(conflicts, NULL); guard != NULL; guard = following) {
-        following = next(conflicts, guard);
-        free(guard);
+    for (struct acd *acd = next(conflicts, NULL); acd != NULL; acd = following) {
+        following = next(conflicts, acd);
+        free(acd);
     }
-    hash_table_close(&conflicts->guards);
+    hash_table_close(&conflicts->acds);
 }
 
-static void locate(struct conflicts *conflicts, struct guard *guard,
+static void locate(struct conflicts *conflicts, struct acd *acd,
                    const struct interfaces *interfaces, uint64_t now_us)
 {
-    if (!place_locate(&guard->place, interfaces)) {
+    if (!place_locate(&acd->place, interfaces)) {
         return;
     }
-    if (guard->place.interface == NULL) {
-        queue_remove(&guard->link);
-    } else if (guard->has_rival) {
-        schedule(conflicts, guard, GUARD_RECHECK, now_us);
+    if (acd->place.interface == NULL) {
+        queue_remove(&acd->link);
+    } else if (acd->has_conflict) {
+        schedule(conflicts, acd, ACD_RECHECK, now_us);
     } else {
-        schedule(conflicts, guard, guard->is_free ? GUARD_REST : GUARD_PROBE, now_us);
+        schedule(conflicts, acd, acd->is_free ? ACD_REST : ACD_PROBE, now_us);
     }
 }
 
 bool conflicts_add(struct conflicts *conflicts, const struct interfaces *interfaces,
                    const struct ip *address, const char *parent, bool is_new, uint64_t now_us)
 {
-    struct guard *guard = find(conflicts, address);
+    struct acd *acd = find(conflicts, address);
 
-    if (guard == NULL) {
-        guard = calloc(1, sizeof *guard);
-        if (guard == NULL) {
+    if (acd == NULL) {
+        acd = calloc(1, sizeof *acd);
+        if (acd == NULL) {
             return false;
         }
-        guard->place.address = *address;
-        guard->is_free = !is_new;
-        guard->moved_until_us = is_new ? 0 : now_us + MOVE_US;
-        queue_init(&guard->link);
-        hash_table_add(&conflicts->guards, &guard->entry, &guard->place.address, sizeof *address);
+        acd->place.address = *address;
+        acd->is_free = !is_new;
+        acd->moved_until_us = is_new ? 0 : now_us + MOVE_US;
+        queue_init(&acd->link);
+        hash_table_add(&conflicts->acds, &acd->entry, &acd->place.address, sizeof *address);
     }
-    place_set_parent(&guard->place, parent);
-    locate(conflicts, guard, interfaces, now_us);
+    place_set_parent(&acd->place, parent);
+    locate(conflicts, acd, interfaces, now_us);
     return true;
 }
 
 void conflicts_remove(struct conflicts *conflicts, const struct ip *address)
 {
-    struct guard *guard = find(conflicts, address);
+    struct acd *acd = find(conflicts, address);
 
-    if (guard != NULL) {
-        queue_remove(&guard->link);
-        hash_table_remove(&conflicts->guards, &guard->entry);
-        free(guard);
+    if (acd != NULL) {
+        queue_remove(&acd->link);
+        hash_table_remove(&conflicts->acds, &acd->entry);
+        free(acd);
     }
 }
 
-const struct guard *conflicts_find(const struct conflicts *conflicts, const struct ip *address)
+const struct acd *conflicts_find(const struct conflicts *conflicts, const struct ip *address)
 {
     return find(conflicts, address);
 }
@@ -134,108 +134,109 @@ const struct guard *conflicts_find(const struct conflicts *conflicts, const stru
 void conflicts_locate(struct conflicts *conflicts, const struct interfaces *interfaces,
                       uint64_t now_us)
 {
-    for (struct guard *guard = next(conflicts, NULL); guard != NULL;
-         guard = next(conflicts, guard)) {
-        locate(conflicts, guard, interfaces, now_us);
+    for (struct acd *acd = next(conflicts, NULL); acd != NULL; acd = next(conflicts, acd)) {
+        locate(conflicts, acd, interfaces, now_us);
     }
 }
 
-static bool send_frame(const struct conflicts *conflicts, const struct guard *guard,
-                       struct frame frame, bool is_paced)
+static bool send_frame(const struct conflicts *conflicts, const struct acd *acd, struct frame frame,
+                       bool is_paced)
 {
-    return conflicts->outlet.send(conflicts->outlet.data, guard->place.interface, &frame, is_paced);
+    return conflicts->outlet.send(conflicts->outlet.data, acd->place.interface, &frame, is_paced);
 }
 
-static bool probe(const struct conflicts *conflicts, const struct guard *guard, bool is_paced)
+static bool probe(const struct conflicts *conflicts, const struct acd *acd, bool is_paced)
 {
-    return send_frame(conflicts, guard, place_make_frame(&guard->place, FRAME_PROBE), is_paced);
+    return send_frame(conflicts, acd, place_make_frame(&acd->place, FRAME_PROBE), is_paced);
 }
 
 /* A router may be a proxy for other addresses and own this one. Then it answers the echo. */
-static void test_for_proxy(const struct conflicts *conflicts, const struct guard *guard)
+static void test_for_proxy(const struct conflicts *conflicts, const struct acd *acd)
 {
-    place_send_echo(&guard->place, &guard->rival.mac, &conflicts->outlet);
+    place_send_echo(&acd->place, &acd->conflict.mac, &conflicts->outlet);
     for (size_t i = 0; i < N_DECOYS; i++) {
-        struct frame frame = place_make_frame(&guard->place, FRAME_PROBE);
+        struct frame frame = place_make_frame(&acd->place, FRAME_PROBE);
 
         frame.address.bytes[3] ^= decoy_masks[i];
         frame.is_unicast = true;
-        frame.receiver = guard->rival.mac;
-        send_frame(conflicts, guard, frame, false);
+        frame.receiver = acd->conflict.mac;
+        send_frame(conflicts, acd, frame, false);
     }
 }
 
-static bool is_backend(const struct conflicts *conflicts, const struct guard *guard,
+static bool is_backend(const struct conflicts *conflicts, const struct acd *acd,
                        const struct mac *mac)
 {
     return conflicts->is_backend != NULL &&
-           conflicts->is_backend(conflicts->outlet.data, &guard->place.address, mac);
+           conflicts->is_backend(conflicts->outlet.data, &acd->place.address, mac);
 }
 
-static void note_squatter(struct conflicts *conflicts, struct guard *guard, const struct mac *mac,
+static void note_squatter(struct conflicts *conflicts, struct acd *acd, const struct mac *mac,
                           bool is_answer, uint64_t now_us)
 {
-    uint64_t added = squatters_note(&conflicts->squatters, &guard->place, mac, is_answer, now_us) &
-                     ~guard->squatters;
+    uint64_t added = squatters_note(&conflicts->squatters, &acd->place, mac, is_answer, now_us) &
+                     ~acd->squatters;
 
-    guard->squatters |= added;
+    acd->squatters |= added;
     if (added != 0 || !is_answer) {
-        conflicts->on_changed(conflicts->outlet.data, guard);
+        conflicts->on_changed(conflicts->outlet.data, acd);
     }
 }
 
-/* A daemon may answer for itself, and not as a backend. That shows only when it stays a rival. */
-static bool is_from_squatter(struct conflicts *conflicts, struct guard *guard,
+/* A daemon may answer for itself, and not as a backend. That shows only when it stays a conflicting
+ * host. */
+static bool is_from_squatter(struct conflicts *conflicts, struct acd *acd,
                              const struct frame *frame, bool is_daemon)
 {
-    uint64_t known = squatters_find(&conflicts->squatters, frame) & guard->squatters;
+    uint64_t known = squatters_find(&conflicts->squatters, frame) & acd->squatters;
 
     if (known != 0 && (conflicts->n_questions++ >= QUESTIONS_PER_TURN ||
-                       is_backend(conflicts, guard, &frame->sender))) {
+                       is_backend(conflicts, acd, &frame->sender))) {
         return true;
     }
-    guard->squatters &= ~known; /* It has left the record. */
-    return !is_daemon && !mac_equal(&frame->sender, &guard->proxy) &&
-           !(guard->has_rival && mac_equal(&frame->sender, &guard->rival.mac)) &&
+    acd->squatters &= ~known; /* It has left the record. */
+    return !is_daemon && !mac_equal(&frame->sender, &acd->proxy) &&
+           !(acd->has_conflict && mac_equal(&frame->sender, &acd->conflict.mac)) &&
            conflicts->n_questions++ < QUESTIONS_PER_TURN &&
-           is_backend(conflicts, guard, &frame->sender);
+           is_backend(conflicts, acd, &frame->sender);
 }
 
-static void note_rival(struct conflicts *conflicts, struct guard *guard, const struct frame *frame,
-                       bool is_daemon, uint64_t now_us)
+static void note_conflict(struct conflicts *conflicts, struct acd *acd, const struct frame *frame,
+                          bool is_daemon, uint64_t now_us)
 {
     bool is_answer = frame->kind == FRAME_CLAIM && frame->is_unicast;
-    struct rival *rival = &guard->rival;
+    struct conflict *conflict = &acd->conflict;
 
-    if (is_from_squatter(conflicts, guard, frame, is_daemon)) {
-        note_squatter(conflicts, guard, &frame->sender, is_answer, now_us);
+    if (is_from_squatter(conflicts, acd, frame, is_daemon)) {
+        note_squatter(conflicts, acd, &frame->sender, is_answer, now_us);
         return;
     }
     /* Daemons settle their announcements among themselves. One of release 0.2.0 may be unknown. */
-    if (is_answer ? mac_equal(&frame->sender, &guard->proxy)
-                  : frame->kind == FRAME_CLAIM && (is_daemon || now_us < guard->moved_until_us)) {
+    if (is_answer ? mac_equal(&frame->sender, &acd->proxy)
+                  : frame->kind == FRAME_CLAIM && (is_daemon || now_us < acd->moved_until_us)) {
         return;
     }
-    if (!guard->has_rival || (rival->n_missed > 0 && !mac_equal(&frame->sender, &rival->mac))) {
-        *rival =
-            (struct rival){.mac = frame->sender, .is_named = guard->has_rival && rival->is_named};
-        guard->has_rival = true;
-        if (guard->step == GUARD_REST) {
-            schedule(conflicts, guard, GUARD_RECHECK, now_us);
+    if (!acd->has_conflict ||
+        (conflict->n_missed > 0 && !mac_equal(&frame->sender, &conflict->mac))) {
+        *conflict = (struct conflict){.mac = frame->sender,
+                                      .is_named = acd->has_conflict && conflict->is_named};
+        acd->has_conflict = true;
+        if (acd->step == ACD_REST) {
+            schedule(conflicts, acd, ACD_RECHECK, now_us);
         }
-        if (rival->is_named) {
-            conflicts->on_changed(conflicts->outlet.data, guard);
+        if (conflict->is_named) {
+            conflicts->on_changed(conflicts->outlet.data, acd);
         }
-    } else if (!mac_equal(&frame->sender, &rival->mac)) {
+    } else if (!mac_equal(&frame->sender, &conflict->mac)) {
         return;
     }
-    rival->is_daemon = is_daemon;
-    rival->is_owner |= !is_answer || is_daemon || frame->address.family == 6;
-    rival->was_heard = true;
-    if (is_answer && !rival->has_answered) {
-        rival->has_answered = true;
-        if (rival->n_answered++ % DECOYS_AGAIN_AFTER == 0 && !rival->is_owner) {
-            test_for_proxy(conflicts, guard);
+    conflict->is_daemon = is_daemon;
+    conflict->is_owner |= !is_answer || is_daemon || frame->address.family == 6;
+    conflict->was_heard = true;
+    if (is_answer && !conflict->has_answered) {
+        conflict->has_answered = true;
+        if (conflict->n_answered++ % DECOYS_AGAIN_AFTER == 0 && !conflict->is_owner) {
+            test_for_proxy(conflicts, acd);
         }
     }
 }
@@ -244,34 +245,34 @@ static void note_decoys(const struct conflicts *conflicts, const struct frame *f
 {
     for (size_t i = 0; i < N_DECOYS; i++) {
         struct ip address = frame->address;
-        struct guard *guard;
+        struct acd *acd;
 
         address.bytes[3] ^= decoy_masks[i];
-        guard = find(conflicts, &address);
-        if (guard != NULL && guard->has_rival && mac_equal(&frame->sender, &guard->rival.mac)) {
-            guard->rival.decoys |= 1U << i;
+        acd = find(conflicts, &address);
+        if (acd != NULL && acd->has_conflict && mac_equal(&frame->sender, &acd->conflict.mac)) {
+            acd->conflict.decoys |= 1U << i;
         }
     }
 }
 
-static void set_free(struct conflicts *conflicts, struct guard *guard, uint64_t now_us)
+static void set_free(struct conflicts *conflicts, struct acd *acd, uint64_t now_us)
 {
-    bool has_changed = !guard->is_free || (guard->has_rival && guard->rival.is_named);
+    bool has_changed = !acd->is_free || (acd->has_conflict && acd->conflict.is_named);
 
-    guard->is_free = true;
-    guard->has_rival = false;
-    schedule(conflicts, guard, GUARD_REST, now_us);
+    acd->is_free = true;
+    acd->has_conflict = false;
+    schedule(conflicts, acd, ACD_REST, now_us);
     if (has_changed) {
-        conflicts->on_changed(conflicts->outlet.data, guard);
+        conflicts->on_changed(conflicts->outlet.data, acd);
     }
 }
 
 /* Of two daemons with one address, the one that isn't confirmed yields. */
-static bool is_settled_by_claims(const struct conflicts *conflicts, const struct guard *guard,
+static bool is_settled_by_claims(const struct conflicts *conflicts, const struct acd *acd,
                                  const struct frame *frame, uint64_t now_us)
 {
     if (frame->kind == FRAME_CHALLENGE) {
-        return guard->has_rival && mac_equal(&frame->sender, &guard->rival.mac);
+        return acd->has_conflict && mac_equal(&frame->sender, &acd->conflict.mac);
     }
     return frame->kind == FRAME_CLAIM && frame->is_private &&
            now_us >= conflicts->confirmed_until_us;
@@ -281,124 +282,126 @@ void conflicts_hear(struct conflicts *conflicts, const struct received_frame *re
                     bool is_daemon, uint64_t now_us)
 {
     const struct frame *frame = &received->frame;
-    struct guard *guard = frame_has_asker(frame) ? find(conflicts, &frame->asker) : NULL;
+    struct acd *acd = frame_has_asker(frame) ? find(conflicts, &frame->asker) : NULL;
 
-    if (guard != NULL && place_is_on(&guard->place, received->interface)) {
-        note_rival(conflicts, guard, frame, is_daemon, now_us);
+    if (acd != NULL && place_is_on(&acd->place, received->interface)) {
+        note_conflict(conflicts, acd, frame, is_daemon, now_us);
     }
     if (frame->kind == FRAME_CLAIM && frame->is_unicast && frame->address.family == 4) {
         note_decoys(conflicts, frame);
     }
-    guard = find(conflicts, &frame->address);
-    if (guard == NULL || !place_has_frame(&guard->place, received)) {
+    acd = find(conflicts, &frame->address);
+    if (acd == NULL || !place_has_frame(&acd->place, received)) {
         return;
     }
     if (frame->kind == FRAME_CLAIM && !frame->is_private && !frame->is_by_proxy) {
-        note_rival(conflicts, guard, frame, is_daemon, now_us);
-    } else if (frame->kind == FRAME_REQUEST && guard->squatters != 0) {
-        conflicts->on_changed(conflicts->outlet.data, guard); /* Their answers aren't heard here. */
+        note_conflict(conflicts, acd, frame, is_daemon, now_us);
+    } else if (frame->kind == FRAME_REQUEST && acd->squatters != 0) {
+        conflicts->on_changed(conflicts->outlet.data, acd); /* Their answers aren't heard here. */
     } else if (frame->kind == FRAME_ECHO_REPLY) {
-        guard->rival.is_owner = true;
-    } else if (frame->kind == FRAME_PING && frame->is_private && !guard->is_free) {
-        struct frame answer = frame_answer(frame, &guard->place.interface->mac);
+        acd->conflict.is_owner = true;
+    } else if (frame->kind == FRAME_PING && frame->is_private && !acd->is_free) {
+        struct frame answer = frame_answer(frame, &acd->place.interface->mac);
 
         answer.kind = FRAME_BLOCKED;
-        send_frame(conflicts, guard, answer, false);
-    } else if (is_settled_by_claims(conflicts, guard, frame, now_us)) {
-        set_free(conflicts, guard, now_us);
+        send_frame(conflicts, acd, answer, false);
+    } else if (is_settled_by_claims(conflicts, acd, frame, now_us)) {
+        set_free(conflicts, acd, now_us);
     }
 }
 
 /* On a link on which nobody answers, a probe can't show that an address is free. */
-static bool waits_for_link(const struct conflicts *conflicts, const struct guard *guard)
+static bool waits_for_link(const struct conflicts *conflicts, const struct acd *acd)
 {
-    return !guard->is_free &&
-           segments_are_silent(conflicts->segments, guard->place.interface->index);
+    return !acd->is_free && segments_are_silent(conflicts->segments, acd->place.interface->index);
 }
 
-/* Judges the rival by what it has done since the last probe. False: it is none any more. */
-static bool keeps_rival(struct conflicts *conflicts, struct guard *guard, uint64_t now_us)
+/* Judges the conflicting host by what it has done since the last probe. False: it is none any
+ * more. */
+static bool keeps_conflict(struct conflicts *conflicts, struct acd *acd, uint64_t now_us)
 {
-    struct rival *rival = &guard->rival;
-    unsigned n_missed_max = rival->n_answered > 0 ? GONE_AFTER : MUTE_GONE_AFTER;
+    struct conflict *conflict = &acd->conflict;
+    unsigned n_missed_max = conflict->n_answered > 0 ? GONE_AFTER : MUTE_GONE_AFTER;
 
-    if (rival->decoys == ALL_DECOYS && !rival->is_owner) {
-        guard->proxy = rival->mac;
+    if (conflict->decoys == ALL_DECOYS && !conflict->is_owner) {
+        acd->proxy = conflict->mac;
         return false;
     }
-    /* A node that is cut off hears no rival either, and would keep the address after the repair. */
-    if ((!guard->is_free && now_us >= conflicts->confirmed_until_us &&
-         segments_is_isolated(conflicts->segments, guard->place.interface->index)) ||
-        waits_for_link(conflicts, guard)) {
-        rival->n_missed = 0;
+    /* A node that is cut off hears no conflicting host either, and would keep the address after the
+     * repair. */
+    if ((!acd->is_free && now_us >= conflicts->confirmed_until_us &&
+         segments_is_isolated(conflicts->segments, acd->place.interface->index)) ||
+        waits_for_link(conflicts, acd)) {
+        conflict->n_missed = 0;
     }
-    rival->n_missed = rival->was_heard ? 0 : rival->n_missed + 1;
-    if (rival->n_missed >= (rival->is_named ? n_missed_max : 1)) {
+    conflict->n_missed = conflict->was_heard ? 0 : conflict->n_missed + 1;
+    if (conflict->n_missed >= (conflict->is_named ? n_missed_max : 1)) {
         return false;
     }
-    if ((!rival->is_daemon || rival->n_answered > 1) && is_backend(conflicts, guard, &rival->mac)) {
-        note_squatter(conflicts, guard, &rival->mac, rival->n_answered > 0, now_us);
-        rival->is_squatter = true;
+    if ((!conflict->is_daemon || conflict->n_answered > 1) &&
+        is_backend(conflicts, acd, &conflict->mac)) {
+        note_squatter(conflicts, acd, &conflict->mac, conflict->n_answered > 0, now_us);
+        conflict->is_squatter = true;
         return false;
     }
-    if (!rival->is_named && (!rival->is_daemon || rival->n_answered > 1)) {
-        rival->is_named = true;
-        conflicts->on_changed(conflicts->outlet.data, guard);
+    if (!conflict->is_named && (!conflict->is_daemon || conflict->n_answered > 1)) {
+        conflict->is_named = true;
+        conflicts->on_changed(conflicts->outlet.data, acd);
     }
-    rival->was_heard = rival->has_answered = false;
-    if (!guard->is_free) {
-        send_frame(conflicts, guard, place_make_private(&guard->place, FRAME_BLOCKED), false);
+    conflict->was_heard = conflict->has_answered = false;
+    if (!acd->is_free) {
+        send_frame(conflicts, acd, place_make_private(&acd->place, FRAME_BLOCKED), false);
     }
     return true;
 }
 
-/* A squatter may have hidden a true rival, so a new address begins anew. */
-static void end_rival(struct conflicts *conflicts, struct guard *guard, uint64_t now_us)
+/* A squatter may have hidden a true conflicting host, so a new address begins anew. */
+static void end_conflict(struct conflicts *conflicts, struct acd *acd, uint64_t now_us)
 {
-    if (guard->has_rival && guard->rival.is_squatter && !guard->is_free) {
-        guard->has_rival = false;
-        schedule(conflicts, guard, GUARD_PROBE, now_us);
-        conflicts->on_changed(conflicts->outlet.data, guard);
+    if (acd->has_conflict && acd->conflict.is_squatter && !acd->is_free) {
+        acd->has_conflict = false;
+        schedule(conflicts, acd, ACD_PROBE, now_us);
+        conflicts->on_changed(conflicts->outlet.data, acd);
     } else {
-        set_free(conflicts, guard, now_us);
+        set_free(conflicts, acd, now_us);
     }
 }
 
 /* False: the frame wasn't sent, and the step will be taken again. */
-static bool take_step(struct conflicts *conflicts, struct guard *guard, uint64_t now_us)
+static bool take_step(struct conflicts *conflicts, struct acd *acd, uint64_t now_us)
 {
-    if (guard->step == GUARD_PROBE) {
-        if (!probe(conflicts, guard, false)) {
-            schedule(conflicts, guard, GUARD_PROBE, now_us); /* Other interfaces may work. */
+    if (acd->step == ACD_PROBE) {
+        if (!probe(conflicts, acd, false)) {
+            schedule(conflicts, acd, ACD_PROBE, now_us); /* Other interfaces may work. */
             return false;
         }
-        schedule(conflicts, guard, GUARD_PROBE_AGAIN, now_us);
-    } else if (guard->step == GUARD_PROBE_AGAIN) {
+        schedule(conflicts, acd, ACD_PROBE_AGAIN, now_us);
+    } else if (acd->step == ACD_PROBE_AGAIN) {
         /* Thousands of second probes would take the whole pace, and make a link seem silent. */
-        if (guard->place.address.family == 6 ||
-            !segments_are_asking(conflicts->segments, guard->place.interface->index)) {
-            probe(conflicts, guard, true);
+        if (acd->place.address.family == 6 ||
+            !segments_are_asking(conflicts->segments, acd->place.interface->index)) {
+            probe(conflicts, acd, true);
         }
-        schedule(conflicts, guard, GUARD_DECIDE, now_us);
-    } else if (guard->has_rival && keeps_rival(conflicts, guard, now_us)) {
+        schedule(conflicts, acd, ACD_DECIDE, now_us);
+    } else if (acd->has_conflict && keeps_conflict(conflicts, acd, now_us)) {
         /* The next judgement needs a probe, too. */
-        guard->rival.was_heard = !probe(conflicts, guard, true);
-        schedule(conflicts, guard, GUARD_RECHECK, now_us);
-    } else if (!guard->has_rival && waits_for_link(conflicts, guard)) {
-        schedule(conflicts, guard, GUARD_RECHECK, now_us);
+        acd->conflict.was_heard = !probe(conflicts, acd, true);
+        schedule(conflicts, acd, ACD_RECHECK, now_us);
+    } else if (!acd->has_conflict && waits_for_link(conflicts, acd)) {
+        schedule(conflicts, acd, ACD_RECHECK, now_us);
     } else {
-        end_rival(conflicts, guard, now_us);
+        end_conflict(conflicts, acd, now_us);
     }
     return true;
 }
 
 void conflicts_run(struct conflicts *conflicts, unsigned burst, uint64_t now_us)
 {
-    for (size_t step = GUARD_PROBE; step <= GUARD_DECIDE; step++) {
-        struct guard *guard;
+    for (size_t step = ACD_PROBE; step <= ACD_DECIDE; step++) {
+        struct acd *acd;
 
-        for (unsigned n = 0; n < burst && (guard = first_due(conflicts, step, now_us)) != NULL &&
-                             take_step(conflicts, guard, now_us);
+        for (unsigned n = 0; n < burst && (acd = first_due(conflicts, step, now_us)) != NULL &&
+                             take_step(conflicts, acd, now_us);
              n++) {
         }
     }
@@ -408,8 +411,8 @@ uint64_t conflicts_due_us(const struct conflicts *conflicts)
 {
     uint64_t due_us = CLOCK_NEVER_US;
 
-    for (size_t step = GUARD_PROBE; step <= GUARD_DECIDE; step++) {
-        const struct guard *first = first_due(conflicts, step, due_us);
+    for (size_t step = ACD_PROBE; step <= ACD_DECIDE; step++) {
+        const struct acd *first = first_due(conflicts, step, due_us);
 
         due_us = first == NULL ? due_us : first->due_us;
     }
@@ -419,36 +422,36 @@ uint64_t conflicts_due_us(const struct conflicts *conflicts)
 /* Each judgement goes with the next probe, so a probe that the pace delays isn't missed. */
 void conflicts_turn(struct conflicts *conflicts, uint64_t now_us)
 {
-    struct guard *guard;
+    struct acd *acd;
     unsigned n = 0;
 
     conflicts->n_questions = 0;
-    while ((guard = first_due(conflicts, GUARD_RECHECK, now_us)) != NULL) {
-        if (!guard->has_rival) {
+    while ((acd = first_due(conflicts, ACD_RECHECK, now_us)) != NULL) {
+        if (!acd->has_conflict) {
             /* It starts again as a new address, for which the pace would be too slow. */
-            schedule(conflicts, guard,
-                     waits_for_link(conflicts, guard) ? GUARD_RECHECK : GUARD_PROBE, now_us);
-        } else if (n++ == RECHECKS_PER_TURN || !probe(conflicts, guard, true)) {
+            schedule(conflicts, acd, waits_for_link(conflicts, acd) ? ACD_RECHECK : ACD_PROBE,
+                     now_us);
+        } else if (n++ == RECHECKS_PER_TURN || !probe(conflicts, acd, true)) {
             break;
-        } else if (keeps_rival(conflicts, guard, now_us)) {
-            schedule(conflicts, guard, GUARD_RECHECK, now_us);
+        } else if (keeps_conflict(conflicts, acd, now_us)) {
+            schedule(conflicts, acd, ACD_RECHECK, now_us);
         } else {
-            end_rival(conflicts, guard, now_us);
+            end_conflict(conflicts, acd, now_us);
         }
     }
-    guard = first_due(conflicts, GUARD_REST, now_us);
-    if (guard != NULL && now_us >= conflicts->next_round_us && probe(conflicts, guard, true)) {
+    acd = first_due(conflicts, ACD_REST, now_us);
+    if (acd != NULL && now_us >= conflicts->next_round_us && probe(conflicts, acd, true)) {
         conflicts->next_round_us = now_us + ROUND_GAP_US;
-        schedule(conflicts, guard, GUARD_REST, now_us);
+        schedule(conflicts, acd, ACD_REST, now_us);
     }
 }
 
-static void hurry(struct conflicts *conflicts, struct guard *guard)
+static void hurry(struct conflicts *conflicts, struct acd *acd)
 {
-    if (guard->step == GUARD_REST && guard->place.interface != NULL) {
-        guard->due_us = 0;
-        queue_remove(&guard->link);
-        queue_push(conflicts->steps[GUARD_REST].next, &guard->link); /* Before the first. */
+    if (acd->step == ACD_REST && acd->place.interface != NULL) {
+        acd->due_us = 0;
+        queue_remove(&acd->link);
+        queue_push(conflicts->steps[ACD_REST].next, &acd->link); /* Before the first. */
     }
 }
 
@@ -463,12 +466,12 @@ void conflicts_watch_squatters(struct conflicts *conflicts, const struct interfa
 {
     uint64_t gone = squatters_turn(&conflicts->squatters, interfaces, &conflicts->outlet, now_us);
 
-    for (struct guard *guard = gone == 0 ? NULL : next(conflicts, NULL); guard != NULL;
-         guard = next(conflicts, guard)) {
-        if ((guard->squatters & gone) != 0) {
-            guard->squatters &= ~gone;
-            hurry(conflicts, guard);
-            conflicts->on_changed(conflicts->outlet.data, guard);
+    for (struct acd *acd = gone == 0 ? NULL : next(conflicts, NULL); acd != NULL;
+         acd = next(conflicts, acd)) {
+        if ((acd->squatters & gone) != 0) {
+            acd->squatters &= ~gone;
+            hurry(conflicts, acd);
+            conflicts->on_changed(conflicts->outlet.data, acd);
         }
     }
 }

@@ -8,18 +8,18 @@
 #include "traffic/link/segments.h"
 #include "traffic/link/squatters.h"
 
-/* What is done next for a guard. */
-enum guard_step {
-    GUARD_PROBE, /* The first three are for a new address. */
-    GUARD_PROBE_AGAIN,
-    GUARD_DECIDE,
-    GUARD_RECHECK, /* It has a rival, or waits until a neighbour answers. */
-    GUARD_REST,
-    GUARD_STEPS
+/* What is done next for an ACD entry. */
+enum acd_step {
+    ACD_PROBE, /* The first three are for a new address. */
+    ACD_PROBE_AGAIN,
+    ACD_DECIDE,
+    ACD_RECHECK, /* It has a conflicting host, or waits until a neighbour answers. */
+    ACD_REST,
+    ACD_STEPS
 };
 
 /* A machine that seems to have the address. */
-struct rival {
+struct conflict {
     struct mac mac;
     bool is_named; /* It is reported. */
 
@@ -35,18 +35,18 @@ struct rival {
 };
 
 /* An address that is assigned to this node. Read-only. */
-struct guard {
+struct acd {
     struct place place;
     bool is_free; /* The node may use it. It then stays so. */
-    bool has_rival;
-    struct rival rival;
+    bool has_conflict;
+    struct conflict conflict;
     struct mac proxy;   /* Its answers are ignored. All zeros: none is known. */
     uint64_t squatters; /* The set of those that take this address. */
 
     /* Private. */
     struct hash_entry entry;
     struct queue link; /* In the queue of its step, while it has an interface. */
-    enum guard_step step;
+    enum acd_step step;
     uint64_t due_us;
     uint64_t moved_until_us; /* Until then its former holder may still announce it. */
 };
@@ -54,9 +54,9 @@ struct guard {
 struct conflicts {
     struct outlet outlet;
     const struct segments *segments; /* Borrowed. */
-    /* IS_FREE, the named rival or the squatters have changed, or a neighbour may have learnt one of
-     * those. It gets the data of OUTLET, and may remove no guard. */
-    void (*on_changed)(void *data, const struct guard *guard);
+    /* IS_FREE, the named conflicting host or the squatters have changed, or a neighbour may have
+     * learnt one of those. It gets the data of OUTLET, and may remove no ACD entry. */
+    void (*on_changed)(void *data, const struct acd *acd);
     /* As in struct link_options, with the data of OUTLET. It may be NULL. */
     bool (*is_backend)(void *data, const struct ip *address, const struct mac *mac);
     uint64_t confirmed_until_us; /* See link_confirm(). */
@@ -65,23 +65,23 @@ struct conflicts {
 
     /* Private. */
     unsigned n_questions; /* To IS_BACKEND for frames, in this turn. */
-    struct hash_table guards;
-    struct queue steps[GUARD_STEPS]; /* Each is ordered by the time that its guards are due. */
-    uint64_t next_round_us;          /* The earliest time of a probe of a resting guard. */
+    struct hash_table acds;
+    struct queue steps[ACD_STEPS]; /* Each is ordered by the time that its ACD entries are due. */
+    uint64_t next_round_us;        /* The earliest time of a probe of a resting ACD entry. */
 };
 
 /* The caller has set the public members of CONFLICTS, and zeroed the others. */
 void conflicts_init(struct conflicts *conflicts);
 void conflicts_close(struct conflicts *conflicts);
 
-/* See link_guard(). False: out of memory. */
+/* See link_start_acd(). False: out of memory. */
 MUST_CHECK bool conflicts_add(struct conflicts *conflicts, const struct interfaces *interfaces,
                               const struct ip *address, const char *parent, bool is_new,
                               uint64_t now_us);
 void conflicts_remove(struct conflicts *conflicts, const struct ip *address);
 
-/* NULL: ADDRESS isn't guarded. */
-const struct guard *conflicts_find(const struct conflicts *conflicts, const struct ip *address);
+/* NULL: ADDRESS isn't under ACD. */
+const struct acd *conflicts_find(const struct conflicts *conflicts, const struct ip *address);
 
 /* The interfaces have changed. */
 void conflicts_locate(struct conflicts *conflicts, const struct interfaces *interfaces,
@@ -104,7 +104,7 @@ void conflicts_turn(struct conflicts *conflicts, uint64_t now_us);
 void conflicts_watch_squatters(struct conflicts *conflicts, const struct interfaces *interfaces,
                                uint64_t now_us);
 
-/* ADDRESS is the next resting one that is probed. It must be guarded. */
+/* ADDRESS is the next resting one that is probed. It must be under ACD. */
 void conflicts_hurry(struct conflicts *conflicts, const struct ip *address);
 
 #endif

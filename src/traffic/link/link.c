@@ -119,14 +119,14 @@ static void on_doubt(void *data, const struct ip *address, bool is_in_doubt)
     }
 }
 
-static void on_guard_changed(void *data, const struct guard *guard)
+static void on_acd_changed(void *data, const struct acd *acd)
 {
     struct link *link = data;
 
-    if (!guard->has_rival) {
-        holdings_repeat(&link->holdings, &guard->place.address, clock_monotonic_us());
+    if (!acd->has_conflict) {
+        holdings_repeat(&link->holdings, &acd->place.address, clock_monotonic_us());
     }
-    link->options.on_guarded(link->options.data, &guard->place.address);
+    link->options.on_acd_changed(link->options.data, &acd->place.address);
 }
 
 static bool is_backend(void *data, const struct ip *address, const struct mac *mac)
@@ -155,7 +155,7 @@ static enum sender identify(const struct link *link, struct received_frame *rece
     const struct mac *mac = &received->frame.sender;
     const struct speaker *speaker =
         segments_find_speaker(&link->segments, received->interface, mac);
-    const struct guard *guard;
+    const struct acd *acd;
 
     if (speaker != NULL) {
         received->frame.speaker.member_id = speaker->member_id;
@@ -166,8 +166,8 @@ static enum sender identify(const struct link *link, struct received_frame *rece
         segments_know_daemon(&link->segments, received->interface, mac)) {
         return SENDER_DAEMON;
     }
-    guard = conflicts_find(&link->conflicts, &received->frame.address);
-    return guard != NULL && guard->has_rival && mac_equal(&guard->rival.mac, mac) ? SENDER_FOREIGN
+    acd = conflicts_find(&link->conflicts, &received->frame.address);
+    return acd != NULL && acd->has_conflict && mac_equal(&acd->conflict.mac, mac) ? SENDER_FOREIGN
                                                                                   : SENDER_UNKNOWN;
 }
 
@@ -452,7 +452,7 @@ int link_open(const struct link_options *options, struct link **ret_link, struct
     pings_init(&link->pings);
     link->conflicts = (struct conflicts){.outlet = outlet,
                                          .segments = &link->segments,
-                                         .on_changed = on_guard_changed,
+                                         .on_changed = on_acd_changed,
                                          .is_backend = is_backend};
     holdings_init(&link->holdings);
     conflicts_init(&link->conflicts);
@@ -644,8 +644,8 @@ const char *link_name_only_interface(const struct link *link, int family)
     return interfaces_name_only(link->interfaces, family);
 }
 
-int link_guard(struct link *link, const struct ip *address, const char *parent, bool is_new,
-               struct error *error)
+int link_start_acd(struct link *link, const struct ip *address, const char *parent, bool is_new,
+                   struct error *error)
 {
     if (!conflicts_add(&link->conflicts, link->interfaces, address, parent, is_new,
                        clock_monotonic_us())) {
@@ -655,23 +655,23 @@ int link_guard(struct link *link, const struct ip *address, const char *parent, 
     return ERROR_NONE;
 }
 
-void link_unguard(struct link *link, const struct ip *address)
+void link_stop_acd(struct link *link, const struct ip *address)
 {
     conflicts_remove(&link->conflicts, address);
 }
 
 void link_inspect(const struct link *link, const struct ip *address, struct link_report *ret_report)
 {
-    const struct guard *guard = conflicts_find(&link->conflicts, address);
+    const struct acd *acd = conflicts_find(&link->conflicts, address);
 
-    assert(guard != NULL);
-    *ret_report = (struct link_report){.is_free = guard->is_free};
-    if (guard->has_rival && guard->rival.is_named) {
-        mac_format(&guard->rival.mac, ret_report->rival);
+    assert(acd != NULL);
+    *ret_report = (struct link_report){.is_free = acd->is_free};
+    if (acd->has_conflict && acd->conflict.is_named) {
+        mac_format(&acd->conflict.mac, ret_report->conflict);
     }
-    if (guard->place.interface != NULL) {
-        memcpy(ret_report->interface, guard->place.interface->name, sizeof ret_report->interface);
-        ret_report->fault = segments_fault(&link->segments, guard->place.interface->index);
+    if (acd->place.interface != NULL) {
+        memcpy(ret_report->interface, acd->place.interface->name, sizeof ret_report->interface);
+        ret_report->fault = segments_fault(&link->segments, acd->place.interface->index);
     }
 }
 
@@ -771,15 +771,15 @@ uint64_t link_get_heard_us(const struct link *link, uint64_t member_id)
 void link_look_up(struct link *link, struct lookup *lookup, const struct ip *address,
                   const char *parent)
 {
-    const struct guard *guard = conflicts_find(&link->conflicts, address);
+    const struct acd *acd = conflicts_find(&link->conflicts, address);
 
     lookups_add(&link->lookups, lookup, link->interfaces, address, parent);
     lookup->is_cut_off =
         lookup->place.interface != NULL &&
         segments_fault(&link->segments, lookup->place.interface->index) == SEGMENT_CUT_OFF;
     lookup->is_answered = holdings_answer_for(&link->holdings, address);
-    if (guard != NULL) {
-        lookup->proxy = guard->proxy;
+    if (acd != NULL) {
+        lookup->proxy = acd->proxy;
     }
 }
 

@@ -29,7 +29,7 @@ struct link_options {
     void (*on_yielded)(void *data, const struct frame *frame);
 
     /* link_inspect() has another result for ADDRESS. It may call no function of the link. */
-    void (*on_guarded)(void *data, const struct ip *address);
+    void (*on_acd_changed)(void *data, const struct ip *address);
 
     /* Another lbtrafficd serves the address of FRAME, which may be any. With FRAME_BLOCKED it says
      * that it may not, and with FRAME_OFFER that its service fails. It may call link_release(). */
@@ -41,8 +41,8 @@ struct link_options {
     /* The held ADDRESS is about to be announced. It may call no function of the link. */
     void (*on_announcing)(void *data, const struct ip *address);
 
-    /* True: the machine with MAC, which has taken the guarded ADDRESS, is one of its backends of direct
-     * return. It may call no function of the link. NULL: none is. */
+    /* True: the machine with MAC, which has taken ADDRESS under ACD, is one of its backends of
+     * direct return. It may call no function of the link. NULL: none is. */
     bool (*is_backend)(void *data, const struct ip *address, const struct mac *mac);
 
     /* The result of link_is_in_doubt() has changed for the held ADDRESS. It may call no function of the
@@ -52,7 +52,7 @@ struct link_options {
 
 struct link_report {
     bool is_free;                        /* The node may use the address. It then stays so. */
-    char rival[MAC_TEXT_SIZE];           /* A foreign machine that has it; "": none. */
+    char conflict[MAC_TEXT_SIZE];        /* A foreign machine that has it; "": none. */
     char interface[INTERFACE_NAME_SIZE]; /* "": it has no working one. */
     enum segment_fault fault;            /* Of that. */
 };
@@ -130,20 +130,20 @@ bool link_is_on_loopback(const struct link *link, const struct ip *address);
 
 /* Watches for foreign machines that have ADDRESS. With IS_NEW it isn't free before a probe of 0.2 s
  * has found none. Calling it again changes only the parent. ERROR_NO_MEMORY. */
-MUST_CHECK int link_guard(struct link *link, const struct ip *address, const char *parent,
-                          bool is_new, struct error *error);
-void link_unguard(struct link *link, const struct ip *address);
+MUST_CHECK int link_start_acd(struct link *link, const struct ip *address, const char *parent,
+                              bool is_new, struct error *error);
+void link_stop_acd(struct link *link, const struct ip *address);
 
-/* ADDRESS must be guarded. */
+/* ADDRESS must be under ACD. */
 void link_inspect(const struct link *link, const struct ip *address,
                   struct link_report *ret_report);
 
-/* Gets the backends that take the guarded ADDRESS, and returns their number. ON_GUARDED follows a
- * change. */
+/* Gets the backends that take ADDRESS under ACD, and returns their number. ON_ACD_CHANGED follows
+ * a change. */
 size_t link_get_squatters(const struct link *link, const struct ip *address,
                           struct mac out[SQUATTERS_MAX]);
 
-/* The guarded ADDRESS is the next one that is probed. */
+/* ADDRESS, which is under ACD, is the next one that is probed. */
 void link_probe_soon(struct link *link, const struct ip *address);
 
 /* Answers for ADDRESS from now on, whenever it has an interface, and announces it some times. Calling

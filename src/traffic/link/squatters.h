@@ -1,8 +1,8 @@
 /* squatters.h - backends of direct return that take their listen address on the link.
  *
- * Such a backend has the address by right, so it is no rival (conflicts.h). It lacks a setting, which
- * concerns all its addresses. So each is asked for only one of them, until it no longer answers. It has
- * no socket and no clock. */
+ * Such a backend has the address by right, so it is no conflicting host (conflicts.h). It lacks a
+ * setting, which concerns all its addresses. So each is asked for only one of them, until it no
+ * longer answers. It has no socket and no clock. */
 #ifndef LBSTATE_TRAFFIC_SQUATTERS_H
 #define LBSTATE_TRAFFIC_SQUATTERS_H
 

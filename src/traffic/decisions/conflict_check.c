@@ -1,4 +1,4 @@
-#include "traffic/decisions/clearance.h"
+#include "traffic/decisions/conflict_check.h"
 
 #include "base/clock.h"
 
@@ -8,24 +8,25 @@
 /* A holder that is blocked says so once a second. */
 #define BLOCK_HEARD_US UINT64_C(1500000)
 
-void clearance_follow(struct clearance *clearance, const struct catalog_record *record)
+void conflict_check_follow(struct conflict_check *conflict_check,
+                           const struct catalog_record *record)
 {
     uint64_t holder = record == NULL || record->is_stranded ? 0 : record->holder;
 
-    if (holder != clearance->holder) {
-        clearance->holder = holder;
-        clearance->holder_since_us = clock_monotonic_us();
+    if (holder != conflict_check->holder) {
+        conflict_check->holder = holder;
+        conflict_check->holder_since_us = clock_monotonic_us();
     }
 }
 
 /* This node may have started after the announcements. */
-static bool was_served(const struct clearance *clearance, const struct link *link)
+static bool was_served(const struct conflict_check *conflict_check, const struct link *link)
 {
-    if (clearance->usage != USAGE_UNKNOWN) {
-        return clearance->usage == USAGE_SERVED;
+    if (conflict_check->usage != USAGE_UNKNOWN) {
+        return conflict_check->usage == USAGE_SERVED;
     }
-    return clearance->holder != 0 && link_get_heard_us(link, clearance->holder) >=
-                                         clearance->holder_since_us + BLOCK_HEARD_US;
+    return conflict_check->holder != 0 && link_get_heard_us(link, conflict_check->holder) >=
+                                              conflict_check->holder_since_us + BLOCK_HEARD_US;
 }
 
 static void report_conflict(const struct link_report *report, struct findings *findings,
@@ -33,7 +34,7 @@ static void report_conflict(const struct link_report *report, struct findings *f
 {
     char cause[FINDING_TEXT_MAX];
 
-    if (report->rival[0] == '\0') {
+    if (report->conflict[0] == '\0') {
         findings_clear(findings, of, FINDING_CONFLICT);
         return;
     }
@@ -43,7 +44,7 @@ static void report_conflict(const struct link_report *report, struct findings *f
             ? "The machine with the MAC address %s claims this address too, so clients may reach "
               "it instead"
             : "The machine with the MAC address %s has this address, so lbstate doesn't use it",
-        report->rival);
+        report->conflict);
     findings_set(findings, of, FINDING_CONFLICT, FINDING_UNSERVED, cause,
                  "Take the address from that machine, or choose another listen address");
 }
@@ -69,26 +70,27 @@ static void report_link(const struct link_report *report, struct findings *findi
                       "link passes the EtherType 0x88b5");
 }
 
-int clearance_update(struct clearance *clearance, struct link *link, const struct route *route,
-                     struct findings *findings, struct address_findings *of, struct error *error)
+int conflict_check_update(struct conflict_check *conflict_check, struct link *link,
+                          const struct route *route, struct findings *findings,
+                          struct address_findings *of, struct error *error)
 {
     struct link_report report = {0};
 
     if (route == NULL) {
-        if (clearance->is_guarded) {
-            link_unguard(link, &of->address);
+        if (conflict_check->has_acd) {
+            link_stop_acd(link, &of->address);
         }
     } else {
-        if ((!clearance->is_guarded || strcmp(clearance->parent, route->parent) != 0) &&
-            link_guard(link, &of->address, route_parent(route), !was_served(clearance, link),
-                       error) != ERROR_NONE) {
+        if ((!conflict_check->has_acd || strcmp(conflict_check->parent, route->parent) != 0) &&
+            link_start_acd(link, &of->address, route_parent(route),
+                           !was_served(conflict_check, link), error) != ERROR_NONE) {
             return (int)error->code;
         }
-        memcpy(clearance->parent, route->parent, sizeof clearance->parent);
+        memcpy(conflict_check->parent, route->parent, sizeof conflict_check->parent);
         link_inspect(link, &of->address, &report);
-        clearance->usage = report.is_free ? USAGE_SERVED : USAGE_BLOCKED;
+        conflict_check->usage = report.is_free ? USAGE_SERVED : USAGE_BLOCKED;
     }
-    clearance->is_guarded = route != NULL;
+    conflict_check->has_acd = route != NULL;
     report_conflict(&report, findings, of);
     report_link(&report, findings, of);
     return ERROR_NONE;
