@@ -5,7 +5,7 @@
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sets.h"
 #include "traffic/net/addresses.h"
-#include "traffic/net/showcase.h"
+#include "traffic/net/export_interface.h"
 #include "traffic/net/sysctl.h"
 
 #include <linux/capability.h>
@@ -147,10 +147,10 @@ int forwarding_clean_up(struct error *error)
 {
     struct elements services = {0};
     struct mnl_socket *socket = NULL;
-    struct showcase showcase = {0};
-    int code = showcase_remove(&showcase, error); /* First, so that the router turns away. */
+    struct export_interface exports = {0};
+    int code = export_interface_remove(&exports, error); /* First, so that the router turns away. */
 
-    showcase_close(&showcase);
+    export_interface_close(&exports);
     if (code == ERROR_NONE) {
         code = nfnetlink_open(&socket, error);
     }

@@ -98,10 +98,10 @@ static void write_offer(struct json_writer *w, const struct vip *vip,
                         const struct catalog_record *record)
 {
     const char *remedy;
-    const char *obstacle = offering_get_obstacle(vip, &remedy);
+    const char *obstacle = advertisement_get_obstacle(vip, &remedy);
 
     json_write_member(w, "offer",
-                      offer_rank_name(obstacle == NULL ? offering_get_rank(vip) : OFFER_NONE));
+                      offer_rank_name(obstacle == NULL ? advertisement_get_rank(vip) : OFFER_NONE));
     json_write_member(w, "offer_reason", log_text_or_empty(obstacle));
     json_write_integer_member(w, "revision", record->revision);
 }
@@ -133,7 +133,7 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
         refuse(inquiry, "Its lbtrafficd is out of memory");
         return;
     }
-    if (vip->offering.is_routed) {
+    if (vip->advertisement.is_routed) {
         write_offer(&inquiry->writer, vip, record);
     }
     write_backends(&inquiry->writer, record, tallies);

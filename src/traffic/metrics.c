@@ -52,7 +52,7 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
                       "Listen addresses for which this node answers.", vips_count_answered(vips));
     prometheus_single(&out, "lbtraffic_offered_addresses", PROMETHEUS_GAUGE,
                       "Listen addresses that this node offers to its routing daemon.",
-                      vips->offerings.n_offered);
+                      vips->advertisements.n_offered);
     prometheus_single(&out, "lbtraffic_refused_records", PROMETHEUS_GAUGE,
                       "Records that this node can't serve, other than for a failed check.",
                       vips->n_refused);

@@ -87,7 +87,7 @@ uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer
         json_write_key(&w, "links");
         link_write_segments(vips->link, &w);
         findings_write(&vips->findings, &w);
-        offering_write(vips, &w);
+        advertisement_write(vips, &w);
     }
     json_write_object_end(&w);
     vips->has_news = false;

@@ -253,9 +253,9 @@ test_unit_test_traffic_floats_SOURCES = test/unit/test_traffic_floats.c $(traffi
 test_unit_test_traffic_floats_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_floats_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us
 $(test_unit_test_traffic_floats_OBJECTS): $(client_header)
-test_unit_test_traffic_offering_SOURCES = test/unit/test_traffic_offering.c $(traffic_watch_sources)
-test_unit_test_traffic_offering_LDADD = $(traffic_test_libraries)
-$(test_unit_test_traffic_offering_OBJECTS): $(client_header)
+test_unit_test_traffic_advertisement_SOURCES = test/unit/test_traffic_advertisement.c $(traffic_watch_sources)
+test_unit_test_traffic_advertisement_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_advertisement_OBJECTS): $(client_header)
 test_unit_test_traffic_routes_SOURCES = test/unit/test_traffic_routes.c $(traffic_watch_sources)
 test_unit_test_traffic_routes_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_routes_LINK = $(LINK) -Wl,--wrap=malloc

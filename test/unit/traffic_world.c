@@ -680,7 +680,7 @@ bool link_is_on_loopback(const struct link *link, const struct ip *address)
     return false;
 }
 
-int offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct shown_address *shown),
+int offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct exported_address *shown),
                 void *data, struct offers **ret_offers, struct error *error)
 {
     (void)loop;
@@ -697,7 +697,7 @@ void offers_close(struct offers *offers, bool withdraws)
     (void)withdraws;
 }
 
-int offers_set(struct offers *offers, const struct shown_address *wanted, struct error *error)
+int offers_set(struct offers *offers, const struct exported_address *wanted, struct error *error)
 {
     (void)offers;
     world.rank = wanted->rank;

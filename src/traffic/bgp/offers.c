@@ -23,8 +23,8 @@
 
 struct offer {
     struct hash_entry entry;
-    struct shown_address wanted;
-    struct shown_address shown;
+    struct exported_address wanted;
+    struct exported_address shown;
     bool has_waited; /* See get_next_change(). */
     uint64_t renewed_us;
     struct queue in_changes;
@@ -33,7 +33,7 @@ struct offer {
 
 struct offers {
     uv_timer_t timer;
-    struct showcase showcase;
+    struct export_interface exports;
     struct hash_table table;
     size_t n_offers;
     struct queue changes;
@@ -85,12 +85,12 @@ static void drop(struct offers *offers, struct offer *offer)
     free(offer);
 }
 
-static bool are_same(const struct shown_address *a, const struct shown_address *b)
+static bool are_same(const struct exported_address *a, const struct exported_address *b)
 {
     return a->rank == b->rank && (a->rank == OFFER_NONE || a->subnet.prefix == b->subnet.prefix);
 }
 
-static bool is_route(const struct shown_address *shown)
+static bool is_route(const struct exported_address *shown)
 {
     return shown->rank != OFFER_NONE &&
            shown->subnet.prefix < (shown->subnet.address.family == 4 ? 32 : 128);
@@ -103,7 +103,7 @@ static void take_former_anchor(struct offers *offers, const struct offer *offer)
     for (struct offer *other = next(offers, NULL); other != NULL; other = next(offers, other)) {
         if (is_route(&other->shown) && !is_route(&other->wanted) &&
             ip_subnet_contains(&other->shown.subnet, &offer->wanted.subnet.address)) {
-            showcase_take(&offers->showcase, &other->shown);
+            export_interface_take(&offers->exports, &other->shown);
             other->shown.rank = OFFER_NONE;
         }
     }
@@ -118,7 +118,7 @@ static void show(struct offers *offers, struct offer *offer)
     int errno_value;
 
     if (offer->shown.rank != OFFER_NONE && !are_same(&offer->shown, &offer->wanted)) {
-        showcase_take(&offers->showcase, &offer->shown);
+        export_interface_take(&offers->exports, &offer->shown);
     }
     if (offer->wanted.rank == OFFER_NONE) {
         drop(offers, offer);
@@ -127,7 +127,7 @@ static void show(struct offers *offers, struct offer *offer)
     if (is_route(&offer->wanted) && !is_route(&offer->shown)) {
         take_former_anchor(offers, offer);
     }
-    errno_value = showcase_put(&offers->showcase, &offer->wanted, LIFETIME_S);
+    errno_value = export_interface_put(&offers->exports, &offer->wanted, LIFETIME_S);
     failure->code = ERROR_NONE;
     if (errno_value != 0) {
         error_errno(failure, ERROR_IO, errno_value,
@@ -146,7 +146,7 @@ static void repair(struct offers *offers, uint64_t now_us)
 {
     offers->has_bridges = true;
     offers->repair_us = now_us + SECOND_US;
-    if (showcase_repair(&offers->showcase, &offers->of_bridges) == ERROR_NONE) {
+    if (export_interface_repair(&offers->exports, &offers->of_bridges) == ERROR_NONE) {
         offers->of_bridges.code = ERROR_NONE;
     }
 }
@@ -227,7 +227,7 @@ void offers_apply(struct offers *offers)
     }
 }
 
-int offers_set(struct offers *offers, const struct shown_address *wanted, struct error *error)
+int offers_set(struct offers *offers, const struct exported_address *wanted, struct error *error)
 {
     struct offer *offer = find(offers, &wanted->subnet.address);
 
@@ -256,12 +256,12 @@ const char *offers_get_failure(const struct offers *offers, int family)
 
 /* An address that the list repeats, or that is on both bridges, is adopted once. */
 static int adopt(struct offers *offers,
-                 bool (*adopts)(void *data, const struct shown_address *shown), void *data,
+                 bool (*adopts)(void *data, const struct exported_address *shown), void *data,
                  struct error *error)
 {
     struct buffer all = {0};
-    int errno_value = showcase_adopt(&offers->showcase, &all);
-    const struct shown_address *shown = (const void *)all.data;
+    int errno_value = export_interface_adopt(&offers->exports, &all);
+    const struct exported_address *shown = (const void *)all.data;
     size_t n = buffer_failed(&all) ? 0 : all.size / sizeof *shown;
     bool lacks_memory = buffer_failed(&all);
 
@@ -283,7 +283,7 @@ static int adopt(struct offers *offers,
         }
     }
     buffer_close(&all);
-    showcase_close(&offers->showcase);
+    export_interface_close(&offers->exports);
     if (errno_value != 0) {
         log_event(LOG_LEVEL_WARNING, "traffic", "Can't read all offers of the last run",
                   LOG_TEXT("reason", strerror(errno_value)));
@@ -291,7 +291,7 @@ static int adopt(struct offers *offers,
     return lacks_memory ? error_no_memory(error) : ERROR_NONE;
 }
 
-int offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct shown_address *shown),
+int offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct exported_address *shown),
                 void *data, struct offers **ret_offers, struct error *error)
 {
     struct offers *offers = calloc(1, sizeof *offers);
@@ -330,18 +330,18 @@ void offers_close(struct offers *offers, bool withdraws)
         return;
     }
     if (withdraws && offers->has_bridges &&
-        showcase_remove(&offers->showcase, &error) != ERROR_NONE) {
+        export_interface_remove(&offers->exports, &error) != ERROR_NONE) {
         log_event(LOG_LEVEL_WARNING, "traffic", "The offers stay until they expire",
                   LOG_TEXT("reason", error.message));
     }
     for (struct offer *offer = next(offers, NULL); offer != NULL; offer = following) {
         following = next(offers, offer);
         if (!withdraws && offer->shown.rank != OFFER_NONE) {
-            (void)!showcase_put(&offers->showcase, &offer->shown, STOPPING_S);
+            (void)!export_interface_put(&offers->exports, &offer->shown, STOPPING_S);
         }
         drop(offers, offer);
     }
     hash_table_close(&offers->table);
-    showcase_close(&offers->showcase);
+    export_interface_close(&offers->exports);
     uv_close((uv_handle_t *)&offers->timer, on_closed);
 }

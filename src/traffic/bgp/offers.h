@@ -1,4 +1,4 @@
-/* offers.h - keeps the addresses that this node offers on the bridges of showcase.h.
+/* offers.h - keeps the addresses that this node offers on the bridges of export_interface.h.
  *
  * The kernel and the routing daemon search all addresses for each change and each renewal. So both
  * are paced, and suit about a thousand addresses. Without an offer there is no bridge
@@ -6,7 +6,7 @@
 #ifndef LBSTATE_TRAFFIC_OFFERS_H
 #define LBSTATE_TRAFFIC_OFFERS_H
 
-#include "traffic/net/showcase.h"
+#include "traffic/net/export_interface.h"
 
 #include <uv.h>
 
@@ -15,7 +15,7 @@ struct offers;
 /* Calls ADOPTS for each offer of an earlier run. If that returns true, the offer is renewed until it is
  * set otherwise. The others end. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int offers_open(uv_loop_t *loop,
-                           bool (*adopts)(void *data, const struct shown_address *shown),
+                           bool (*adopts)(void *data, const struct exported_address *shown),
                            void *data, struct offers **ret_offers, struct error *error);
 
 /* With WITHDRAWS all offers end now. Otherwise they last long enough for a restart. OFFERS may be
@@ -23,7 +23,7 @@ MUST_CHECK int offers_open(uv_loop_t *loop,
 void offers_close(struct offers *offers, bool withdraws);
 
 /* Notes a change of the offer that has the address of WANTED. ERROR_NO_MEMORY. */
-MUST_CHECK int offers_set(struct offers *offers, const struct shown_address *wanted,
+MUST_CHECK int offers_set(struct offers *offers, const struct exported_address *wanted,
                           struct error *error);
 
 /* Applies the first changes at once, and the others soon. Cheap if there are none. */

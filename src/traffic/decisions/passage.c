@@ -730,7 +730,7 @@ void passage_follow(struct passage *passage, struct vip *vip, const char *parent
     struct passage_vip *entry = vip->passage != NULL ? vip->passage : add_vip(passage, vip);
     int64_t version = vip->traced != NULL ? vip->traced_version : vip->health->version;
     bool is_held =
-        vip->traced != NULL || vip->offering.is_routed ? vip_attracts(vip) : vip->is_held;
+        vip->traced != NULL || vip->advertisement.is_routed ? vip_attracts(vip) : vip->is_held;
 
     if (entry == NULL) {
         passage->vips->findings.lacks_memory = true;

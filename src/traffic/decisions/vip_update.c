@@ -67,7 +67,7 @@ struct vip *vip_add(struct vips *vips, const struct ip *address)
     queue_init(&vip->in_refused);
     queue_init(&vip->in_reports);
     queue_init(&vip->in_waiting);
-    queue_init(&vip->offering.in_exceptions);
+    queue_init(&vip->advertisement.in_exceptions);
     hash_table_add(&vips->table, &vip->entry, &vip->address, sizeof *address);
     return vip;
 }
@@ -84,7 +84,7 @@ void vip_remove(struct vip *vip)
     passage_forget(vip);
     floats_forget(vip);
     findings_forget(&vip->vips->findings, &vip->findings);
-    offering_forget(vip);
+    advertisement_forget(vip);
     queue_remove(&vip->in_marked); /* Last, because the end of a finding may mark it. */
     hash_table_remove(&vip->vips->table, &vip->entry);
     health_free(vip->health);
@@ -220,7 +220,7 @@ static int update_health(struct vip *vip, const struct catalog_record *record, b
         vip->are_rules_stale = true;
     }
     if (was_probed && record->is_bgp && !vip->is_assigned) {
-        offering_follow_holder(vip, record);
+        advertisement_follow_holder(vip, record);
     }
     if (!is_probed || !was_probed) {
         health_stop_probes(vip->health);
@@ -500,9 +500,9 @@ int vip_update(struct vip *vip, struct error *error)
     held = vip->is_held ? vip->health->service : NULL;
     open_ports_check(&vips->findings, &vip->findings, held);
     findings_assign(&vips->findings, &vip->findings, facts.is_mine);
-    rv = offering_update(vip, facts.is_routed ? facts.record : NULL, facts.route,
-                         vip->is_held && facts.refusal == NULL && vips->failure[0] == '\0',
-                         facts.has_interface, error);
+    rv = advertisement_update(vip, facts.is_routed ? facts.record : NULL, facts.route,
+                              vip->is_held && facts.refusal == NULL && vips->failure[0] == '\0',
+                              facts.has_interface, error);
     if ((facts.has_rules || vip->traced != NULL) && facts.has_interface) {
         passage_follow(vips->passage, vip, facts.route->parent);
     } else {

@@ -17,9 +17,9 @@ static void mark_all(struct vips *vips)
 
 static void mark_routed(struct vips *vips)
 {
-    for (struct vip *vip = vips->offerings.uplinks == NULL ? NULL : vips_next(vips, NULL);
+    for (struct vip *vip = vips->advertisements.uplinks == NULL ? NULL : vips_next(vips, NULL);
          vip != NULL; vip = vips_next(vips, vip)) {
-        if (vip->offering.is_routed) {
+        if (vip->advertisement.is_routed) {
             vips_mark(vip);
         }
     }
@@ -63,21 +63,21 @@ static void on_adopted(void *data, const struct ip *address, const char *parent)
     struct vip *vip = adopt(data, address, parent);
 
     if (vip != NULL) {
-        vip->offering.is_routed = strcmp(parent, SERVICE_PARENT_BGP) == 0;
+        vip->advertisement.is_routed = strcmp(parent, SERVICE_PARENT_BGP) == 0;
     }
 }
 
 /* Somebody may have flushed the rules since. */
-static bool adopts_offer(void *data, const struct shown_address *shown)
+static bool adopts_offer(void *data, const struct exported_address *shown)
 {
     struct vips *vips = data;
     struct vip *vip = vips_find(vips, &shown->subnet.address);
 
-    if (vip == NULL || !vip->offering.is_routed) {
+    if (vip == NULL || !vip->advertisement.is_routed) {
         return false;
     }
-    vip->offering.rank = shown->rank;
-    vips->offerings.n_offered++;
+    vip->advertisement.rank = shown->rank;
+    vips->advertisements.n_offered++;
     return true;
 }
 
@@ -88,7 +88,7 @@ static void on_unfit(struct findings *findings, struct address_findings *of)
 
     if (of == &findings->all) {
         mark_routed(vips);
-    } else if (vip != NULL && vip->offering.is_routed) {
+    } else if (vip != NULL && vip->advertisement.is_routed) {
         vips_mark(vip);
     }
 }
@@ -198,7 +198,7 @@ static void on_usage(void *data, const struct frame *frame)
 {
     struct vip *vip = vips_find(data, &frame->address);
 
-    if (vip == NULL || vip->offering.is_routed) {
+    if (vip == NULL || vip->advertisement.is_routed) {
         return;
     }
     if (frame->kind == FRAME_OFFER) {
@@ -239,7 +239,7 @@ static void note_bgp(void *data, const struct route *route)
 
 static int follow_uplinks(struct vips *vips, struct error *error)
 {
-    struct uplinks **uplinks = &vips->offerings.uplinks;
+    struct uplinks **uplinks = &vips->advertisements.uplinks;
     bool has_bgp = false;
 
     catalog_visit_routes(&vips->catalog, note_bgp, &has_bgp);
@@ -264,7 +264,7 @@ static int check_routes(struct vips *vips, struct error *error)
     vips->liveness.patience_ms = catalog_get_patience_ms(&vips->catalog);
     link_set_patience(vips->link, vips->liveness.patience_ms);
     link_excuse_forwarding(vips->link, vips->n_direct > 0);
-    rv = routes_check(&vips->routes, &vips->catalog, vips->link, vips->offerings.uplinks,
+    rv = routes_check(&vips->routes, &vips->catalog, vips->link, vips->advertisements.uplinks,
                       &has_changed, error);
     routes_find_bridges(&vips->routes, vips->link, &bridges);
     routes_find_entrances(&vips->routes, vips->link, &entrances);
@@ -322,7 +322,7 @@ int vips_settle(struct vips *vips, struct error *error)
         rv = check_routes(vips, error);
     }
     rv = rv != ERROR_NONE ? rv : update_marked(vips, error);
-    if (rv == ERROR_NONE && offering_review(vips)) {
+    if (rv == ERROR_NONE && advertisement_review(vips)) {
         mark_routed(vips);
         rv = update_marked(vips, error);
     }
@@ -337,7 +337,7 @@ int vips_settle(struct vips *vips, struct error *error)
     if (rv != ERROR_NONE) {
         return rv;
     }
-    offers_apply(vips->offerings.offers);
+    offers_apply(vips->advertisements.offers);
     if (vips->needs_commit) {
         commit(vips);
     }
@@ -424,7 +424,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
                           .needs_commit = true};
     findings_init(&vips->findings);
     vips->findings.on_unfit = on_unfit;
-    queue_init(&vips->offerings.exceptions);
+    queue_init(&vips->advertisements.exceptions);
     floats_init(&vips->floats);
     queue_init(&vips->refused);
     queue_init(&vips->reports);
@@ -436,14 +436,15 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
     rv = forwarding_open(&forwarding, &vips->forwarding, error);
     rv = rv != ERROR_NONE ? rv : link_open(&link, &vips->link, error);
     rv = rv != ERROR_NONE ? rv : floats_adopt(vips, adopt, error);
-    rv = rv != ERROR_NONE ? rv
-                          : offers_open(loop, adopts_offer, vips, &vips->offerings.offers, error);
+    rv = rv != ERROR_NONE
+             ? rv
+             : offers_open(loop, adopts_offer, vips, &vips->advertisements.offers, error);
     rv = rv != ERROR_NONE ? rv : prober_open(loop, &vips->prober, error);
     rv = rv != ERROR_NONE ? rv : survey_open(loop, vips->link, vips->prober, &vips->survey, error);
     rv = rv != ERROR_NONE ? rv : passage_open(loop, vips, &vips->passage, error);
     for (struct vip *vip = vips_next(vips, NULL); vip != NULL && rv == ERROR_NONE;
          vip = vips_next(vips, vip)) {
-        rv = vip->offering.is_routed ? ERROR_NONE : vip_resume(vip, error);
+        rv = vip->advertisement.is_routed ? ERROR_NONE : vip_resume(vip, error);
     }
     vips->n_logged = vips_count_answered(vips);
     return rv;
@@ -460,15 +461,15 @@ void vips_close(struct vips *vips)
     struct vip *following;
 
     floats_part(vips);
-    offers_close(vips->offerings.offers, vips->is_leaving);
-    uplinks_close(vips->offerings.uplinks);
+    offers_close(vips->advertisements.offers, vips->is_leaving);
+    uplinks_close(vips->advertisements.uplinks);
     vips->findings.on_unfit = NULL;
     for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = following) {
         following = vips_next(vips, vip);
         vip_remove(vip);
     }
     hash_table_close(&vips->table);
-    covers_close(&vips->offerings.covers);
+    aggregates_close(&vips->advertisements.aggregates);
     findings_forget(&vips->findings, &vips->findings.all);
     liveness_close(&vips->liveness);
     routes_close(&vips->routes);

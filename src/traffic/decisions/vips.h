@@ -7,13 +7,13 @@
 #ifndef LBSTATE_TRAFFIC_VIPS_H
 #define LBSTATE_TRAFFIC_VIPS_H
 
+#include "traffic/decisions/advertisement.h"
 #include "traffic/decisions/catalog.h"
 #include "traffic/decisions/conflict_check.h"
 #include "traffic/decisions/findings.h"
 #include "traffic/decisions/floats.h"
 #include "traffic/decisions/health.h"
 #include "traffic/decisions/liveness.h"
-#include "traffic/decisions/offering.h"
 #include "traffic/decisions/passage.h"
 #include "traffic/decisions/reach.h"
 #include "traffic/decisions/routes.h"
@@ -51,7 +51,7 @@ struct vip {
     char parent[ROUTE_PARENT_SIZE]; /* With which an earlier run has held it. */
     bool is_refused_by_check; /* REFUSAL comes from the check of a floating address' service. */
     char *refusal;            /* Why this node can't serve it. */
-    struct offering offering;
+    struct advertisement advertisement;
     struct liveness_address monitored;
     struct address_findings findings;
     struct reach reach;
@@ -80,7 +80,7 @@ struct vips {
     struct liveness liveness;
     struct vip_failovers failovers;
     struct floats floats;
-    struct offerings offerings;
+    struct advertisements advertisements;
     uint64_t member_id;               /* 0: unknown. */
     bool has_committed;               /* The kernel has taken or refused the first commit. */
     char failure[ERROR_MESSAGE_SIZE]; /* Why it refuses the table; "": it doesn't. */
@@ -192,12 +192,12 @@ static inline size_t vips_count_answered(const struct vips *vips)
 /* True: the node means clients of VIP to come here, by ARP or by BGP. */
 static inline bool vip_attracts(const struct vip *vip)
 {
-    return vip_is_answered(vip) || vip->offering.rank != OFFER_NONE;
+    return vip_is_answered(vip) || vip->advertisement.rank != OFFER_NONE;
 }
 
 static inline bool vips_attract(const struct vips *vips)
 {
-    return vips_count_answered(vips) > 0 || vips->offerings.n_offered > 0;
+    return vips_count_answered(vips) > 0 || vips->advertisements.n_offered > 0;
 }
 
 /* True: this node would stand in for a holder if no other one did. */

@@ -1,8 +1,8 @@
 #include "traffic/net/inventory.h"
 
 #include "traffic/net/addresses.h"
+#include "traffic/net/export_interface.h"
 #include "traffic/net/rtnetlink.h"
-#include "traffic/net/showcase.h"
 
 #include <errno.h>
 #include <linux/if.h>
@@ -129,7 +129,7 @@ static int add_address(const struct nlmsghdr *message, void *data)
     struct interface_address *address;
 
     if ((header->ifa_family != AF_INET && header->ifa_family != AF_INET6) || interface == NULL ||
-        addresses_is_floating(message) || showcase_has(message) ||
+        addresses_is_floating(message) || export_interface_has(message) ||
         !get_value(attribute_of(message, sizeof *header, IFA_ADDRESS), ip.bytes, size)) {
         return MNL_CB_OK;
     }
@@ -267,7 +267,7 @@ static int note_change(const struct nlmsghdr *message, void *data)
     struct inventory_watch *watch = data;
     const struct ifinfomsg *header = mnl_nlmsg_get_payload(message);
 
-    watch->has_news |= !addresses_is_floating(message) && !showcase_has(message);
+    watch->has_news |= !addresses_is_floating(message) && !export_interface_has(message);
     if (message->nlmsg_type == RTM_NEWLINK && (header->ifi_flags & IFF_UP) == 0) {
         struct interface *interface = inventory_find(watch->inventory, header->ifi_index);
 

@@ -253,8 +253,8 @@ int examination_start(const struct examination_options *options,
     }
     e->options = *options;
     e->revision = record == NULL ? 0 : record->revision;
-    e->is_routed = vip != NULL && vip->offering.is_routed;
-    e->announced = e->is_routed && offering_get_obstacle(vip, &remedy) == NULL;
+    e->is_routed = vip != NULL && vip->advertisement.is_routed;
+    e->announced = e->is_routed && advertisement_get_obstacle(vip, &remedy) == NULL;
     e->options.kind = e->is_routed ? EXAMINATION_CHECK : options->kind;
     e->was_ready = vip != NULL && vip_attracts(vip);
     e->stood_in = vip != NULL && vip_stands_in(vip) && vip_is_answered(vip);

@@ -83,7 +83,7 @@ static const char *protocol_name(uint8_t protocol)
 static void write_offer(const struct step *step, const struct vip *vip)
 {
     const char *remedy;
-    const char *obstacle = offering_get_obstacle(vip, &remedy);
+    const char *obstacle = advertisement_get_obstacle(vip, &remedy);
 
     if (obstacle != NULL) {
         say(step, vip->vips->is_evacuated && !vip->is_assigned ? WARNING : FAILED, remedy,
@@ -93,7 +93,7 @@ static void write_offer(const struct step *step, const struct vip *vip)
             "It offers the address, but has no BGP session over IPv%d", vip->address.family);
     } else {
         say(step, OK, NULL, "It offers the address as %s, and has a BGP session",
-            offer_rank_name(offering_get_rank(vip)));
+            offer_rank_name(advertisement_get_rank(vip)));
     }
     say_topic(step, vip, FINDING_OFFER);
 }
@@ -109,7 +109,7 @@ static void write_link(struct json_writer *w, const struct vip *vip, const struc
     if (!lookup_has_link(lookup) && fault != NULL) {
         say(&step, FAILED, "Repair the interface, or correct the network's routes or parent", "%s",
             fault);
-    } else if (vip->offering.is_routed) {
+    } else if (vip->advertisement.is_routed) {
         write_offer(&step, vip);
     } else if (!vip_is_answered(vip) && !has_conflict) {
         say(&step, FAILED, "Correct what the other steps name",
@@ -201,7 +201,7 @@ static const struct vip *find_held(struct json_writer *w, const struct vips *vip
 
     *ret_fault = NULL;
     if (catalog_find(&vips->catalog, address, &route) == NULL || vip == NULL ||
-        !(vip->is_assigned || vip_stands_in(vip) || vip->offering.is_routed)) {
+        !(vip->is_assigned || vip_stands_in(vip) || vip->advertisement.is_routed)) {
         say(&(struct step){w, "holder", NULL}, FAILED, "See `lbctl status`",
             "Its lbtrafficd doesn't know that it holds the address");
         return NULL;

@@ -271,14 +271,14 @@ static void renew_offers(struct wakeup *wakeup)
     wakeup_set(wakeup, OFFER_RENEWAL_MS, renew_offers);
 }
 
-int offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct shown_address *shown),
+int offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct exported_address *shown),
                 void *data, struct offers **ret_offers, struct error *error)
 {
     (void)loop;
     (void)error;
     FOR_ADDRESSES(address) {
-        const struct shown_address shown = {{address->ip, address->ip.family == 4 ? 32 : 128},
-                                            kernel_offer(running->node, address)};
+        const struct exported_address shown = {{address->ip, address->ip.family == 4 ? 32 : 128},
+                                               kernel_offer(running->node, address)};
 
         own()->offers[address->index] =
             shown.rank != OFFER_NONE && adopts(data, &shown) ? shown.rank : OFFER_NONE;
@@ -297,7 +297,7 @@ void offers_close(struct offers *offers, bool withdraws)
     }
 }
 
-int offers_set(struct offers *offers, const struct shown_address *wanted, struct error *error)
+int offers_set(struct offers *offers, const struct exported_address *wanted, struct error *error)
 {
     enum offer_rank *rank = &own()->offers[index_of(&wanted->subnet.address)];
 

@@ -1,4 +1,4 @@
-#include "traffic/net/showcase.h"
+#include "traffic/net/export_interface.h"
 
 #include "traffic/net/rtnetlink.h"
 
@@ -23,11 +23,11 @@ struct bridge {
     uint8_t mac[ETH_ALEN];
 };
 
-void showcase_close(struct showcase *showcase)
+void export_interface_close(struct export_interface *exports)
 {
-    if (showcase->socket != NULL) {
-        mnl_socket_close(showcase->socket);
-        showcase->socket = NULL;
+    if (exports->socket != NULL) {
+        mnl_socket_close(exports->socket);
+        exports->socket = NULL;
     }
 }
 
@@ -83,29 +83,31 @@ static int read_bridge(const struct nlmsghdr *message, void *data)
 }
 
 /* The index stays 0 if there is no such interface. */
-static int get_bridge(struct showcase *showcase, enum offer_rank rank, struct bridge *ret_bridge)
+static int get_bridge(struct export_interface *exports, enum offer_rank rank,
+                      struct bridge *ret_bridge)
 {
     union rtnetlink_buffer buffer;
     int errno_value;
 
     *ret_bridge = (struct bridge){0};
     begin_link(&buffer, RTM_GETLINK, 0, rank);
-    errno_value = rtnetlink_ask(&showcase->socket, &buffer, read_bridge, ret_bridge);
+    errno_value = rtnetlink_ask(&exports->socket, &buffer, read_bridge, ret_bridge);
     return errno_value == ENODEV ? 0 : errno_value;
 }
 
-static int delete_bridge(struct showcase *showcase, enum offer_rank rank)
+static int delete_bridge(struct export_interface *exports, enum offer_rank rank)
 {
     union rtnetlink_buffer buffer;
 
-    showcase->indexes[rank] = 0;
+    exports->indexes[rank] = 0;
     begin_link(&buffer, RTM_DELLINK, 0, rank);
-    return rtnetlink_ask(&showcase->socket, &buffer, NULL, NULL);
+    return rtnetlink_ask(&exports->socket, &buffer, NULL, NULL);
 }
 
 /* A bridge without ports loses its carrier for good when its MAC address changes, and FRR then
  * ignores it. udev replaces a random MAC address, but not one that was set to the same value. */
-static int make_bridge(struct showcase *showcase, enum offer_rank rank, struct bridge *ret_bridge)
+static int make_bridge(struct export_interface *exports, enum offer_rank rank,
+                       struct bridge *ret_bridge)
 {
     union rtnetlink_buffer buffer;
     struct ifinfomsg *header = begin_link(&buffer, RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, rank);
@@ -115,49 +117,49 @@ static int make_bridge(struct showcase *showcase, enum offer_rank rank, struct b
     header->ifi_flags = header->ifi_change = IFF_UP | IFF_NOARP;
     mnl_attr_put_strz(&buffer.header, IFLA_INFO_KIND, "bridge");
     mnl_attr_nest_end(&buffer.header, info);
-    errno_value = rtnetlink_ask(&showcase->socket, &buffer, NULL, NULL);
-    errno_value = errno_value != 0 ? errno_value : get_bridge(showcase, rank, ret_bridge);
+    errno_value = rtnetlink_ask(&exports->socket, &buffer, NULL, NULL);
+    errno_value = errno_value != 0 ? errno_value : get_bridge(exports, rank, ret_bridge);
     if (errno_value != 0) {
         return errno_value;
     }
     begin_link(&buffer, RTM_SETLINK, 0, rank);
     mnl_attr_put(&buffer.header, IFLA_ADDRESS, ETH_ALEN, ret_bridge->mac);
-    return rtnetlink_ask(&showcase->socket, &buffer, NULL, NULL);
+    return rtnetlink_ask(&exports->socket, &buffer, NULL, NULL);
 }
 
-int showcase_repair(struct showcase *showcase, struct error *error)
+int export_interface_repair(struct export_interface *exports, struct error *error)
 {
     for (enum offer_rank rank = OFFER_STANDBY; rank <= OFFER_PREFERRED; rank++) {
         struct bridge bridge;
-        int errno_value = get_bridge(showcase, rank, &bridge);
+        int errno_value = get_bridge(exports, rank, &bridge);
 
         if (bridge.index != 0 && !bridge.is_bridge) {
-            showcase->indexes[rank] = 0;
+            exports->indexes[rank] = 0;
             return error_set(error, ERROR_CONFLICT, "The interface %s is no bridge", names[rank]);
         }
         if (errno_value == 0 && bridge.index != 0 && !bridge.works) {
-            errno_value = delete_bridge(showcase, rank);
+            errno_value = delete_bridge(exports, rank);
         }
         if (errno_value == 0 && !bridge.works) {
-            errno_value = make_bridge(showcase, rank, &bridge);
+            errno_value = make_bridge(exports, rank, &bridge);
         }
         if (errno_value != 0) {
             return error_errno(error, ERROR_IO, errno_value, "Can't make the bridge %s",
                                names[rank]);
         }
-        showcase->indexes[rank] = bridge.index;
+        exports->indexes[rank] = bridge.index;
     }
     return ERROR_NONE;
 }
 
-int showcase_remove(struct showcase *showcase, struct error *error)
+int export_interface_remove(struct export_interface *exports, struct error *error)
 {
     for (enum offer_rank rank = OFFER_STANDBY; rank <= OFFER_PREFERRED; rank++) {
         struct bridge bridge;
-        int errno_value = get_bridge(showcase, rank, &bridge);
+        int errno_value = get_bridge(exports, rank, &bridge);
 
         if (bridge.is_bridge) {
-            errno_value = delete_bridge(showcase, rank);
+            errno_value = delete_bridge(exports, rank);
         }
         if (errno_value != 0) {
             return error_errno(error, ERROR_IO, errno_value, "Can't remove the bridge %s",
@@ -174,7 +176,7 @@ static size_t size_of(const struct ip *ip)
     return ip->family == 4 ? 4 : 16;
 }
 
-bool showcase_has(const struct nlmsghdr *message)
+bool export_interface_has(const struct nlmsghdr *message)
 {
     const uint32_t *metric =
         message->nlmsg_type == RTM_NEWADDR || message->nlmsg_type == RTM_DELADDR
@@ -185,7 +187,7 @@ bool showcase_has(const struct nlmsghdr *message)
 }
 
 struct listing {
-    const struct showcase *showcase;
+    const struct export_interface *exports;
     struct buffer *all;
 };
 
@@ -193,13 +195,13 @@ static int collect(const struct nlmsghdr *message, void *data)
 {
     const struct listing *listing = data;
     const struct ifaddrmsg *header = mnl_nlmsg_get_payload(message);
-    struct shown_address shown = {
+    struct exported_address shown = {
         .subnet = {{.family = header->ifa_family == AF_INET ? 4 : 6}, header->ifa_prefixlen}};
     struct ip *address = &shown.subnet.address;
     const void *bytes = find(message, sizeof *header, IFA_ADDRESS, size_of(address));
 
     for (enum offer_rank rank = OFFER_STANDBY; rank <= OFFER_PREFERRED; rank++) {
-        if (header->ifa_index == listing->showcase->indexes[rank] && showcase_has(message) &&
+        if (header->ifa_index == listing->exports->indexes[rank] && export_interface_has(message) &&
             bytes != NULL) {
             memcpy(address->bytes, bytes, size_of(address));
             shown.rank = rank;
@@ -209,32 +211,32 @@ static int collect(const struct nlmsghdr *message, void *data)
     return MNL_CB_OK;
 }
 
-int showcase_adopt(struct showcase *showcase, struct buffer *all)
+int export_interface_adopt(struct export_interface *exports, struct buffer *all)
 {
-    struct listing listing = {showcase, all};
+    struct listing listing = {exports, all};
     union rtnetlink_buffer buffer;
     int errno_value = 0;
 
     for (enum offer_rank rank = OFFER_STANDBY; rank <= OFFER_PREFERRED; rank++) {
         struct bridge bridge;
 
-        errno_value = get_bridge(showcase, rank, &bridge);
+        errno_value = get_bridge(exports, rank, &bridge);
         if (!bridge.is_bridge) {
             return errno_value;
         }
-        showcase->indexes[rank] = bridge.index;
+        exports->indexes[rank] = bridge.index;
     }
     for (unsigned n = 0; n == 0 || (n < LIST_ATTEMPTS && errno_value == EINTR); n++) {
         rtnetlink_begin(&buffer, RTM_GETADDR, NLM_F_DUMP, sizeof(struct ifaddrmsg));
-        errno_value = rtnetlink_ask(&showcase->socket, &buffer, collect, &listing);
+        errno_value = rtnetlink_ask(&exports->socket, &buffer, collect, &listing);
     }
     return errno_value;
 }
 
 /* A single IPv4 address is a peer, which doesn't make it local. FRR would never withdraw a peer of
  * IPv6, and BIRD takes the subnet of a shorter prefix from the local address. */
-static void begin_change(const struct showcase *showcase, union rtnetlink_buffer *buffer,
-                         uint16_t type, const struct shown_address *shown)
+static void begin_change(const struct export_interface *exports, union rtnetlink_buffer *buffer,
+                         uint16_t type, const struct exported_address *shown)
 {
     const struct ip *address = &shown->subnet.address;
     uint16_t flags = type == RTM_NEWADDR ? NLM_F_CREATE | NLM_F_REPLACE : 0;
@@ -244,31 +246,32 @@ static void begin_change(const struct showcase *showcase, union rtnetlink_buffer
     header->ifa_family = is_ipv4 ? AF_INET : AF_INET6;
     header->ifa_prefixlen = (uint8_t)shown->subnet.prefix;
     header->ifa_scope = is_ipv4 ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE;
-    header->ifa_index = showcase->indexes[shown->rank];
+    header->ifa_index = exports->indexes[shown->rank];
     mnl_attr_put(&buffer->header, IFA_LOCAL, size_of(address),
                  is_ipv4 && shown->subnet.prefix == 32 ? local_ipv4 : address->bytes);
     mnl_attr_put(&buffer->header, IFA_ADDRESS, size_of(address), address->bytes);
 }
 
 /* An IPv6 address is deprecated, so that it isn't chosen as a source. */
-int showcase_put(struct showcase *showcase, const struct shown_address *shown, unsigned lifetime_s)
+int export_interface_put(struct export_interface *exports, const struct exported_address *shown,
+                         unsigned lifetime_s)
 {
     bool is_ipv4 = shown->subnet.address.family == 4;
     const struct ifa_cacheinfo times = {.ifa_prefered = is_ipv4 ? lifetime_s : 0,
                                         .ifa_valid = lifetime_s};
     union rtnetlink_buffer buffer;
 
-    begin_change(showcase, &buffer, RTM_NEWADDR, shown);
+    begin_change(exports, &buffer, RTM_NEWADDR, shown);
     mnl_attr_put(&buffer.header, IFA_CACHEINFO, sizeof times, &times);
     mnl_attr_put_u32(&buffer.header, IFA_FLAGS, is_ipv4 ? 0 : IFA_F_NODAD);
     mnl_attr_put_u32(&buffer.header, IFA_RT_PRIORITY, MARK);
-    return rtnetlink_ask(&showcase->socket, &buffer, NULL, NULL);
+    return rtnetlink_ask(&exports->socket, &buffer, NULL, NULL);
 }
 
-void showcase_take(struct showcase *showcase, const struct shown_address *shown)
+void export_interface_take(struct export_interface *exports, const struct exported_address *shown)
 {
     union rtnetlink_buffer buffer;
 
-    begin_change(showcase, &buffer, RTM_DELADDR, shown);
-    (void)rtnetlink_ask(&showcase->socket, &buffer, NULL, NULL);
+    begin_change(exports, &buffer, RTM_DELADDR, shown);
+    (void)rtnetlink_ask(&exports->socket, &buffer, NULL, NULL);
 }

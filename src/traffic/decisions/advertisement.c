@@ -1,4 +1,4 @@
-#include "traffic/decisions/offering.h"
+#include "traffic/decisions/advertisement.h"
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -30,7 +30,7 @@ static enum offer_rank get_usual_rank(const struct vip *vip, const struct catalo
         (struct offer_facts){.is_holder = vip->is_assigned,
                              .is_direct = record->service != NULL && record->service->is_direct,
                              .is_willing = is_willing(vip->vips),
-                             .is_stale = vip->vips->offerings.is_stale});
+                             .is_stale = vip->vips->advertisements.is_stale});
 }
 
 /* The topic `backends` is left out: it compares the node with the holder, for the leader. */
@@ -80,8 +80,8 @@ static bool is_hidden(const struct vip *vip, const struct catalog_record *record
 {
     const struct vips *vips = vip->vips;
 
-    return record != NULL && !record->is_whole && vips->offerings.uplinks != NULL &&
-           uplinks_have_frr(vips->offerings.uplinks) &&
+    return record != NULL && !record->is_whole && vips->advertisements.uplinks != NULL &&
+           uplinks_have_frr(vips->advertisements.uplinks) &&
            link_is_on_loopback(vips->link, &vip->address);
 }
 
@@ -146,33 +146,33 @@ static bool report_subnet(struct vip *vip, const struct catalog_record *record)
  * would hold up each drain for days. */
 static void note_holder(struct vip *vip, const struct catalog_record *record)
 {
-    struct offering *offering = &vip->offering;
+    struct advertisement *advertisement = &vip->advertisement;
     uint64_t holder = record == NULL ? 0 : record->holder;
 
-    if (offering->knows_holder && holder != offering->holder && holder != 0 && vip->is_held &&
-        !vip->is_assigned && !record->is_whole && !record->service->is_direct) {
+    if (advertisement->knows_holder && holder != advertisement->holder && holder != 0 &&
+        vip->is_held && !vip->is_assigned && !record->is_whole && !record->service->is_direct) {
         forwarding_note_loss(vip->vips->forwarding, &vip->address);
         vip->vips->needs_commit = true;
     }
-    offering->holder = holder;
-    offering->knows_holder = record != NULL;
+    advertisement->holder = holder;
+    advertisement->knows_holder = record != NULL;
 }
 
-/* Marks the VIP that offers the route of COVER, which may be NULL, unless that is UPDATED. */
-static void mark_anchor(const struct cover *cover, const struct vip *updated)
+/* Marks the VIP that offers the route of AGGREGATE, which may be NULL, unless that is UPDATED. */
+static void mark_anchor(const struct aggregate *aggregate, const struct vip *updated)
 {
-    struct cover_member *anchor = cover_get_anchor(cover);
+    struct aggregate_member *anchor = aggregate_get_anchor(aggregate);
 
-    if (anchor != NULL && anchor != &updated->offering.in_cover) {
-        vips_mark(queue_object(anchor, struct vip, offering.in_cover));
+    if (anchor != NULL && anchor != &updated->advertisement.in_aggregate) {
+        vips_mark(queue_object(anchor, struct vip, advertisement.in_aggregate));
     }
 }
 
 /* Stale records lower no share: each change of a route's rank would move connections of NAT. */
-static enum cover_share judge_share(const struct vip *vip, const struct catalog_record *record,
-                                    bool is_pending)
+static enum aggregate_share judge_share(const struct vip *vip, const struct catalog_record *record,
+                                        bool is_pending)
 {
-    enum offer_rank rank = vip->offering.rank;
+    enum offer_rank rank = vip->advertisement.rank;
 
     if (rank == OFFER_NONE) {
         return is_pending ? SHARE_PENDING : SHARE_NONE;
@@ -184,61 +184,63 @@ static enum cover_share judge_share(const struct vip *vip, const struct catalog_
 static int update_offer(struct vip *vip, const struct catalog_record *record,
                         const struct route *route, bool is_pending, struct error *error)
 {
-    struct offerings *all = &vip->vips->offerings;
-    struct cover_member *member = &vip->offering.in_cover;
+    struct advertisements *all = &vip->vips->advertisements;
+    struct aggregate_member *member = &vip->advertisement.in_aggregate;
     bool counts = record != NULL && record->is_whole && record->service != NULL && route != NULL;
-    struct shown_address wanted = {{vip->address, vip->address.family == 4 ? 32 : 128},
-                                   vip->offering.rank};
+    struct exported_address wanted = {{vip->address, vip->address.family == 4 ? 32 : 128},
+                                      vip->advertisement.rank};
 
-    if (member->cover != NULL &&
-        (!counts || memcmp(&member->cover->route, &route->subnet, sizeof route->subnet) != 0)) {
-        mark_anchor(covers_leave(&all->covers, member), vip);
+    if (member->aggregate != NULL &&
+        (!counts || memcmp(&member->aggregate->route, &route->subnet, sizeof route->subnet) != 0)) {
+        mark_anchor(aggregates_leave(&all->aggregates, member), vip);
     }
-    if (counts &&
-        !covers_join(&all->covers, member, &route->subnet, judge_share(vip, record, is_pending))) {
+    if (counts && !aggregates_join(&all->aggregates, member, &route->subnet,
+                                   judge_share(vip, record, is_pending))) {
         return error_no_memory(error);
     }
-    mark_anchor(member->cover, vip);
+    mark_anchor(member->aggregate, vip);
     if (counts) {
-        wanted.rank = cover_get_anchor(member->cover) == member ? member->cover->rank : OFFER_NONE;
+        wanted.rank = aggregate_get_anchor(member->aggregate) == member ? member->aggregate->rank
+                                                                        : OFFER_NONE;
         wanted.subnet.prefix = route->subnet.prefix;
     }
     return offers_set(all->offers, &wanted, error);
 }
 
-int offering_update(struct vip *vip, const struct catalog_record *record, const struct route *route,
-                    bool can_serve, bool has_interface, struct error *error)
+int advertisement_update(struct vip *vip, const struct catalog_record *record,
+                         const struct route *route, bool can_serve, bool has_interface,
+                         struct error *error)
 {
-    struct offering *offering = &vip->offering;
+    struct advertisement *advertisement = &vip->advertisement;
     struct vips *vips = vip->vips;
-    struct offerings *all = &vips->offerings;
+    struct advertisements *all = &vips->advertisements;
     enum offer_rank rank = OFFER_NONE;
     bool is_pending = false;
     bool is_exception;
 
-    if (record == NULL && !offering->is_routed) {
+    if (record == NULL && !advertisement->is_routed) {
         return ERROR_NONE;
     }
     if (record != NULL && can_serve) {
         /* An adopted offer stays as it is until the node knows better. */
-        rank = vips->member_id == 0 ? offering->rank : choose_rank(vip, record);
-        is_pending = offering->rank == OFFER_NONE &&
+        rank = vips->member_id == 0 ? advertisement->rank : choose_rank(vip, record);
+        is_pending = advertisement->rank == OFFER_NONE &&
                      (vips->member_id == 0 || vip->commit != 0 || vip->awaits_flows);
         rank = is_pending ? OFFER_NONE : rank;
     }
     is_exception = record != NULL && (!record->is_whole || record->service == NULL) &&
                    has_interface && rank != get_usual_rank(vip, record);
-    if (is_exception == queue_empty(&offering->in_exceptions)) {
+    if (is_exception == queue_empty(&advertisement->in_exceptions)) {
         vips->has_news = true;
-        queue_remove(&offering->in_exceptions);
+        queue_remove(&advertisement->in_exceptions);
         if (is_exception) {
-            queue_push(&all->exceptions, &offering->in_exceptions);
+            queue_push(&all->exceptions, &advertisement->in_exceptions);
         }
     }
-    all->n_offered -= offering->rank != OFFER_NONE;
+    all->n_offered -= advertisement->rank != OFFER_NONE;
     all->n_offered += rank != OFFER_NONE;
-    offering->is_routed = record != NULL;
-    offering->rank = rank;
+    advertisement->is_routed = record != NULL;
+    advertisement->rank = rank;
     if (is_hidden(vip, record)) {
         findings_set(&vips->findings, &vip->findings, FINDING_OFFER, FINDING_UNFIT,
                      "FRR can't follow the offer of the address, because it is on the node's lo",
@@ -250,15 +252,15 @@ int offering_update(struct vip *vip, const struct catalog_record *record, const 
     return update_offer(vip, record, route, is_pending, error);
 }
 
-void offering_forget(struct vip *vip)
+void advertisement_forget(struct vip *vip)
 {
-    covers_leave(&vip->vips->offerings.covers, &vip->offering.in_cover);
-    queue_remove(&vip->offering.in_exceptions);
+    aggregates_leave(&vip->vips->advertisements.aggregates, &vip->advertisement.in_aggregate);
+    queue_remove(&vip->advertisement.in_exceptions);
 }
 
 static bool judge_records(struct vips *vips)
 {
-    struct offerings *all = &vips->offerings;
+    struct advertisements *all = &vips->advertisements;
     uint64_t now_us = clock_monotonic_us();
     bool was_stale = all->is_stale;
 
@@ -268,9 +270,9 @@ static bool judge_records(struct vips *vips)
     return all->is_stale != was_stale;
 }
 
-bool offering_review(struct vips *vips)
+bool advertisement_review(struct vips *vips)
 {
-    struct offerings *all = &vips->offerings;
+    struct advertisements *all = &vips->advertisements;
 
     if (all->n_offered != all->n_logged) {
         log_event(LOG_LEVEL_INFO, "traffic", "Offering addresses",
@@ -280,29 +282,29 @@ bool offering_review(struct vips *vips)
     return all->uplinks != NULL && judge_records(vips);
 }
 
-enum offer_rank offering_get_rank(const struct vip *vip)
+enum offer_rank advertisement_get_rank(const struct vip *vip)
 {
-    const struct cover *cover = vip->offering.in_cover.cover;
+    const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
 
-    return cover != NULL ? cover->rank : vip->offering.rank;
+    return aggregate != NULL ? aggregate->rank : vip->advertisement.rank;
 }
 
-void offering_follow_holder(struct vip *vip, const struct catalog_record *record)
+void advertisement_follow_holder(struct vip *vip, const struct catalog_record *record)
 {
     struct health *health = vip->health;
 
-    if (vip->offering.n_reports != record->n_reports && health->version == record->version &&
+    if (vip->advertisement.n_reports != record->n_reports && health->version == record->version &&
         (health_find_dissent(health, record, CHECK_ONLINE) != NULL ||
          health_find_dissent(health, record, CHECK_OFFLINE) != NULL)) {
         health_doubt_all(health);
     }
-    vip->offering.n_reports = record->n_reports;
+    vip->advertisement.n_reports = record->n_reports;
 }
 
 /* Returns why no router can learn of any offer of FAMILY, or NULL. */
 static const char *get_fault(const struct vips *vips, int family, const char **ret_remedy)
 {
-    const char *failure = offers_get_failure(vips->offerings.offers, family);
+    const char *failure = offers_get_failure(vips->advertisements.offers, family);
 
     if (failure != NULL) {
         *ret_remedy = "Let lbtrafficd have the interfaces lbstate0 and lbstate1: they need the "
@@ -310,16 +312,17 @@ static const char *get_fault(const struct vips *vips, int family, const char **r
         return failure;
     }
     *ret_remedy = "Start BIRD or FRR, and check its session with the router; see doc/bgp.md";
-    return vips->offerings.uplinks != NULL && uplinks_lack_peering(vips->offerings.uplinks)
+    return vips->advertisements.uplinks != NULL &&
+                   uplinks_lack_peering(vips->advertisements.uplinks)
                ? "No routing daemon has a BGP session"
                : NULL;
 }
 
-const char *offering_get_obstacle(const struct vip *vip, const char **ret_remedy)
+const char *advertisement_get_obstacle(const struct vip *vip, const char **ret_remedy)
 {
     const struct vips *vips = vip->vips;
 
-    if (offering_get_rank(vip) != OFFER_NONE) {
+    if (advertisement_get_rank(vip) != OFFER_NONE) {
         return get_fault(vips, vip->address.family, ret_remedy);
     }
     *ret_remedy = "See `lbctl status`";
@@ -350,7 +353,8 @@ struct route_writer {
 static void write_route(void *data, const struct route *route, const char *fault)
 {
     struct route_writer *writer = data;
-    const struct cover *cover = covers_find(&writer->vips->offerings.covers, &route->subnet);
+    const struct aggregate *aggregate =
+        aggregates_find(&writer->vips->advertisements.aggregates, &route->subnet);
     const char *remedy = "Repair the interface, or correct the network's parent";
     char text[IP_TEXT_SIZE];
 
@@ -363,9 +367,9 @@ static void write_route(void *data, const struct route *route, const char *fault
     ip_subnet_format(&route->subnet, text);
     json_write_object_begin(writer->w);
     json_write_member(writer->w, "route", text);
-    if (cover != NULL) {
+    if (aggregate != NULL) {
         json_write_bool_member(writer->w, "is_whole", true);
-        json_write_member(writer->w, "rank", offer_rank_name(cover->rank));
+        json_write_member(writer->w, "rank", offer_rank_name(aggregate->rank));
     }
     if (fault != NULL) {
         json_write_member(writer->w, "fault", fault);
@@ -374,12 +378,12 @@ static void write_route(void *data, const struct route *route, const char *fault
     json_write_object_end(writer->w);
 }
 
-void offering_write(const struct vips *vips, struct json_writer *w)
+void advertisement_write(const struct vips *vips, struct json_writer *w)
 {
-    const struct queue *exceptions = &vips->offerings.exceptions;
+    const struct queue *exceptions = &vips->advertisements.exceptions;
     const struct queue *link = exceptions->next;
 
-    if (vips->offerings.uplinks == NULL) {
+    if (vips->advertisements.uplinks == NULL) {
         return;
     }
     json_write_key(w, "offer_routes");
@@ -387,17 +391,17 @@ void offering_write(const struct vips *vips, struct json_writer *w)
     routes_visit_bgp(&vips->routes, write_route, &(struct route_writer){vips, w, 0});
     json_write_array_end(w);
     json_write_bool_member(w, "offers_only_held", !is_willing(vips));
-    json_write_bool_member(w, "offers_stale", vips->offerings.is_stale);
+    json_write_bool_member(w, "offers_stale", vips->advertisements.is_stale);
     json_write_key(w, "offer_exceptions");
     json_write_array_begin(w);
     for (size_t n = 0; link != exceptions && n < OFFER_EXCEPTIONS_MAX; link = link->next, n++) {
-        const struct vip *vip = queue_object(link, struct vip, offering.in_exceptions);
+        const struct vip *vip = queue_object(link, struct vip, advertisement.in_exceptions);
         char address[IP_TEXT_SIZE];
 
         ip_format(&vip->address, address);
         json_write_object_begin(w);
         json_write_member(w, "address", address);
-        json_write_member(w, "rank", offer_rank_name(vip->offering.rank));
+        json_write_member(w, "rank", offer_rank_name(vip->advertisement.rank));
         json_write_object_end(w);
     }
     json_write_array_end(w);

@@ -1,19 +1,19 @@
-/* offering.h - whether this node offers an address of a network with traffic.announce=bgp, and at which
- * rank (doc/development/traffic-protocol.md). A part of vips.h. */
-#ifndef LBSTATE_TRAFFIC_OFFERING_H
-#define LBSTATE_TRAFFIC_OFFERING_H
+/* advertisement.h - whether this node offers an address of a network with traffic.announce=bgp, and
+ * at which rank (doc/development/traffic-protocol.md). A part of vips.h. */
+#ifndef LBSTATE_TRAFFIC_ADVERTISEMENT_H
+#define LBSTATE_TRAFFIC_ADVERTISEMENT_H
 
 #include "base/json_writer.h"
 #include "traffic/bgp/offers.h"
 #include "traffic/bgp/uplinks.h"
+#include "traffic/decisions/aggregates.h"
 #include "traffic/decisions/catalog.h"
-#include "traffic/decisions/covers.h"
 
 struct vip;
 struct vips;
 
 /* Embedded in a VIP. */
-struct offering {
+struct advertisement {
     bool is_routed;       /* Its network has BGP, so the link knows nothing of it. */
     enum offer_rank rank; /* That it has if addresses are offered singly. */
 
@@ -21,16 +21,16 @@ struct offering {
     uint64_t n_reports; /* Of its record, when its probes last started or were compared. */
     uint64_t holder;
     bool knows_holder;
-    struct cover_member in_cover; /* Only with bgp-routes. */
+    struct aggregate_member in_aggregate; /* Only with bgp-routes. */
     struct queue in_exceptions;
 };
 
 /* Embedded in the VIPs. */
-struct offerings {
+struct advertisements {
     struct offers *offers;
     struct uplinks *uplinks; /* NULL: no network has BGP. */
     size_t n_offered;
-    struct covers covers;
+    struct aggregates aggregates;
 
     /* Private. */
     size_t n_logged; /* N_OFFERED as the log has last said it. */
@@ -42,29 +42,29 @@ struct offerings {
 /* Sets the rank of VIP from its findings, which must be up to date. RECORD is NULL unless its
  * network has BGP. ROUTE may be NULL. CAN_SERVE: the node has no refusal of it. HAS_INTERFACE: its
  * route works. ERROR_NO_MEMORY. */
-MUST_CHECK int offering_update(struct vip *vip, const struct catalog_record *record,
-                               const struct route *route, bool can_serve, bool has_interface,
-                               struct error *error);
+MUST_CHECK int advertisement_update(struct vip *vip, const struct catalog_record *record,
+                                    const struct route *route, bool can_serve, bool has_interface,
+                                    struct error *error);
 
 /* For a VIP that is about to be freed. */
-void offering_forget(struct vip *vip);
+void advertisement_forget(struct vip *vip);
 
 /* Decides whether the records are stale. To be called after the marked VIPs were updated, and
  * several times a second. True: all with BGP must be updated again. */
-bool offering_review(struct vips *vips);
+bool advertisement_review(struct vips *vips);
 
 /* Returns the rank of the offer that leads to VIP. */
-enum offer_rank offering_get_rank(const struct vip *vip);
+enum offer_rank advertisement_get_rank(const struct vip *vip);
 
 /* VIP probes, and isn't the holder. If the holder has reported something else since the last call,
  * this stops the probes, and their next start decides at once. So all nodes agree soon. */
-void offering_follow_holder(struct vip *vip, const struct catalog_record *record);
+void advertisement_follow_holder(struct vip *vip, const struct catalog_record *record);
 
 /* Returns why no router learns of VIP from this node, or NULL. RET_REMEDY gets what helps. Both
  * texts are valid until the loop goes on. */
-const char *offering_get_obstacle(const struct vip *vip, const char **ret_remedy);
+const char *advertisement_get_obstacle(const struct vip *vip, const char **ret_remedy);
 
 /* Writes the members of a lease that describe the offers. Without a network with BGP there are none. */
-void offering_write(const struct vips *vips, struct json_writer *w);
+void advertisement_write(const struct vips *vips, struct json_writer *w);
 
 #endif

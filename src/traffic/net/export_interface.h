@@ -1,53 +1,53 @@
-/* showcase.h - the two bridges on which a routing daemon finds the offered addresses, through
- * rtnetlink (doc/development/traffic-protocol.md).
+/* export_interface.h - the two bridges on which a routing daemon finds the offered addresses,
+ * through rtnetlink (doc/development/traffic-protocol.md).
  *
  * The bridges have no ports. Each address on them has a lifetime, and a metric that marks it as an
  * offer. The functions block only for the kernel's lock. Those that return an int without an ERROR
  * return 0 or an errno. */
-#ifndef LBSTATE_TRAFFIC_SHOWCASE_H
-#define LBSTATE_TRAFFIC_SHOWCASE_H
+#ifndef LBSTATE_TRAFFIC_EXPORT_INTERFACE_H
+#define LBSTATE_TRAFFIC_EXPORT_INTERFACE_H
 
 #include "base/buffer.h"
 #include "base/error.h"
-#include "rules/offer.h"
 #include "rules/ip.h"
+#include "rules/offer.h"
 
 struct nlmsghdr;
 
-struct shown_address {
+struct exported_address {
     struct ip_subnet subnet; /* A listen address, with the length of a host or of its route. */
     enum offer_rank rank;
 };
 
 /* A zeroed struct has no bridges. */
-struct showcase {
+struct export_interface {
     /* Private. */
     struct mnl_socket *socket;
     uint32_t indexes[OFFER_PREFERRED + 1]; /* By rank. 0: there is no such bridge. */
 };
 
 /* Leaves the bridges and their addresses. */
-void showcase_close(struct showcase *showcase);
+void export_interface_close(struct export_interface *exports);
 
-/* Finds the bridges of an earlier run, and appends a struct shown_address to ALL for each of their
- * addresses. Changes nothing. */
-MUST_CHECK int showcase_adopt(struct showcase *showcase, struct buffer *all);
+/* Finds the bridges of an earlier run, and appends a struct exported_address to ALL for each of
+ * their addresses. Changes nothing. */
+MUST_CHECK int export_interface_adopt(struct export_interface *exports, struct buffer *all);
 
 /* Makes each bridge that is missing, and replaces one that is down or has no carrier.
  * ERROR_CONFLICT: another kind of interface has the name. ERROR_IO. */
-MUST_CHECK int showcase_repair(struct showcase *showcase, struct error *error);
+MUST_CHECK int export_interface_repair(struct export_interface *exports, struct error *error);
 
 /* Removes the bridges with all their addresses. It is no error if there are none. ERROR_IO. */
-MUST_CHECK int showcase_remove(struct showcase *showcase, struct error *error);
+MUST_CHECK int export_interface_remove(struct export_interface *exports, struct error *error);
 
 /* Adds or renews SHOWN. Its rank isn't OFFER_NONE, here and below. */
-MUST_CHECK int showcase_put(struct showcase *showcase, const struct shown_address *shown,
-                            unsigned lifetime_s);
+MUST_CHECK int export_interface_put(struct export_interface *exports,
+                                    const struct exported_address *shown, unsigned lifetime_s);
 
 /* An address that can't be taken away expires. */
-void showcase_take(struct showcase *showcase, const struct shown_address *shown);
+void export_interface_take(struct export_interface *exports, const struct exported_address *shown);
 
 /* True: MESSAGE describes an offered address. It may be any message of rtnetlink. */
-bool showcase_has(const struct nlmsghdr *message);
+bool export_interface_has(const struct nlmsghdr *message);
 
 #endif

@@ -1,0 +1,64 @@
+/* aggregates.h - the rank at which this node offers each route of a network with bgp-routes
+ * (doc/development/traffic-protocol.md). No I/O. */
+#ifndef LBSTATE_TRAFFIC_AGGREGATES_H
+#define LBSTATE_TRAFFIC_AGGREGATES_H
+
+#include "base/error.h"
+#include "base/hash_table.h"
+#include "base/queue.h"
+#include "rules/ip.h"
+#include "rules/offer.h"
+
+/* How well the node serves an address. */
+enum aggregate_share {
+    SHARE_PENDING, /* It is about to. */
+    SHARE_NONE,
+    SHARE_WEAK,
+    SHARE_FULL,
+};
+
+struct aggregate {
+    struct ip_subnet route;
+    enum offer_rank rank;
+
+    /* Private. */
+    struct hash_entry entry;
+    size_t counts[SHARE_FULL + 1];
+    struct queue served; /* The members with SHARE_WEAK or SHARE_FULL. */
+};
+
+/* Embedded in its owner, who zeroes it. */
+struct aggregate_member {
+    struct aggregate *aggregate; /* Read-only. NULL: it is in none. */
+
+    /* Private. */
+    enum aggregate_share share;
+    struct queue in_served;
+};
+
+/* A zeroed struct has no aggregates. */
+struct aggregates {
+    /* Private. */
+    struct hash_table table;
+};
+
+/* AGGREGATES must have no member. */
+void aggregates_close(struct aggregates *aggregates);
+
+/* Puts MEMBER into the aggregate of ROUTE, or changes its SHARE there. It must be in no other.
+ * False: out of memory. */
+MUST_CHECK bool aggregates_join(struct aggregates *aggregates, struct aggregate_member *member,
+                                const struct ip_subnet *route, enum aggregate_share share);
+
+/* Returns the aggregate that MEMBER has left. NULL: it was in none, or that one has ended. */
+struct aggregate *aggregates_leave(struct aggregates *aggregates, struct aggregate_member *member);
+
+/* NULL: ROUTE has no address. */
+const struct aggregate *aggregates_find(const struct aggregates *aggregates,
+                                        const struct ip_subnet *route);
+
+/* Returns the member whose address stands for the route. It stays the same while it is served. NULL:
+ * AGGREGATE is NULL, or no member is served. */
+struct aggregate_member *aggregate_get_anchor(const struct aggregate *aggregate);
+
+#endif
