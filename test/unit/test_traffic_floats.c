@@ -19,7 +19,7 @@
 #define ADD      "add " VIP "\n"
 #define RELEASE  "release " VIP "\n"
 #define TAKE_OFF "take off " VIP "\n"
-#define OFFER    "offer " VIP "\n"
+#define HANDOVER "offer " VIP "\n"
 
 static uint64_t now_us = 1;
 
@@ -109,7 +109,7 @@ static void test_the_holder_keeps_it_while_its_service_fails(void **state)
     (void)state;
     hold();
     fail_check("");
-    after_ms(10000, OFFER);
+    after_ms(10000, HANDOVER);
     assert_lease_has(NO_REFUSAL);
     assert_lease_has(UNFIT ",'remedy':'Start or repair the service, and let it listen on all");
     put("holder", THEIRS);
@@ -130,10 +130,10 @@ static void test_a_node_takes_what_was_sent_before_its_service_failed(void **sta
     after_ms(1500, "");
     assert_lease_has(NO_REFUSAL);
     assert_lease_has(UNFIT);
-    hear(FRAME_OFFER, ""); /* Two that fail would pass it back and forth. */
+    hear(FRAME_HANDOVER, ""); /* Two that fail would pass it back and forth. */
     put("holder", MINE);
     deliver(ANSWER ADD "observe 2 no more\n");
-    after_ms(10000, OFFER);
+    after_ms(10000, HANDOVER);
     assert_lease_has(NO_REFUSAL);
 }
 
@@ -150,18 +150,18 @@ static void test_a_node_whose_service_has_failed_for_longer_takes_nothing(void *
     deliver("observe 2 no more\n");
 }
 
-static void test_an_offer_moves_it_without_the_store(void **state)
+static void test_a_handover_moves_it_without_the_store(void **state)
 {
     (void)state;
     hold();
     fail_check("");
     hear(FRAME_CLAIM, "");
-    after_ms(500, OFFER);
+    after_ms(500, HANDOVER);
     hear(FRAME_CLAIM, RELEASE TAKE_OFF "observe 2 " VIP " anew\n");
     after_ms(500, "");
-    hear(FRAME_OFFER, "");
+    hear(FRAME_HANDOVER, "");
     pass("");
-    hear(FRAME_OFFER, "at once " ANSWER ADD "observe 2 no more\n");
+    hear(FRAME_HANDOVER, "at once " ANSWER ADD "observe 2 no more\n");
 }
 
 static void test_an_address_in_doubt_is_added_for_its_announcement(void **state)
@@ -269,7 +269,7 @@ static void test_a_restart_keeps_it_even_if_the_service_fails(void **state)
     assert_int_equal(world.lifetime_s, 2);
     start_as(MINE, CHECKED);
     fail_check("");
-    after_ms(10000, OFFER);
+    after_ms(10000, HANDOVER);
     assert_int_equal(world.floating.interface, 4);
 
     vips.is_stopping = true;
@@ -360,7 +360,7 @@ static void test_a_socket_at_the_floating_address_passes_a_check_that_only_conne
     world.listener = VIP;
     put("address", "'config':{" KEYS ",'healthcheck.type':'http'}");
     deliver(NULL);
-    after_ms(500, OFFER);
+    after_ms(500, HANDOVER);
     assert_lease_has(UNFIT);
 }
 
@@ -388,7 +388,7 @@ int main(void)
         TEST(test_the_holder_keeps_it_while_its_service_fails),
         TEST(test_a_node_takes_what_was_sent_before_its_service_failed),
         TEST(test_a_node_whose_service_has_failed_for_longer_takes_nothing),
-        TEST(test_an_offer_moves_it_without_the_store),
+        TEST(test_a_handover_moves_it_without_the_store),
         TEST(test_an_address_in_doubt_is_added_for_its_announcement),
         TEST(test_it_is_renewed_and_restored),
         TEST(test_renewals_pause_if_the_kernel_falls_silent_by_itself),

@@ -253,7 +253,7 @@ bool link_is_in_doubt(struct link *link, const struct ip *address)
     return world.is_in_doubt;
 }
 
-bool link_offer(struct link *link, const struct ip *address, int index)
+bool link_request_handover(struct link *link, const struct ip *address, int index)
 {
     (void)link;
     (void)index;

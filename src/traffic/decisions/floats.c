@@ -296,7 +296,8 @@ void floats_update(struct vip *vip, const struct route *route)
     int index = found == NULL ? 0 : found->index;
 
     set_interface(floating, vip_is_answered(vip) ? index : 0);
-    floating->offers_on = fails(floating) && vip->conflict_check.usage == USAGE_SERVED ? index : 0;
+    floating->handover_on =
+        fails(floating) && vip->conflict_check.usage == USAGE_SERVED ? index : 0;
     report(vip);
 }
 
@@ -332,12 +333,12 @@ void floats_on_announcing(struct vip *vip)
     }
 }
 
-bool floats_is_offered(const struct vip *vip)
+bool floats_awaits_handover(const struct vip *vip)
 {
     const struct floating *floating = vip->floating;
 
-    return floating != NULL && floating->offers_on != 0 && floating->offered_us != 0 &&
-           clock_monotonic_us() - floating->offered_us < 2 * TURN_US;
+    return floating != NULL && floating->handover_on != 0 && floating->handover_us != 0 &&
+           clock_monotonic_us() - floating->handover_us < 2 * TURN_US;
 }
 
 /* What a review does with the addresses that stay. */
@@ -433,9 +434,9 @@ static void take_turn(struct floating *floating, uint64_t now_us)
     look(floating);
     expire(floating, &floating->retry_us, now_us);
     expire(floating, &floating->grace_end_us, now_us);
-    if (floating->offers_on != 0 && fails(floating) &&
-        link_offer(vip->vips->link, &vip->address, floating->offers_on)) {
-        floating->offered_us = now_us;
+    if (floating->handover_on != 0 && fails(floating) &&
+        link_request_handover(vip->vips->link, &vip->address, floating->handover_on)) {
+        floating->handover_us = now_us;
     }
 }
 

@@ -25,8 +25,8 @@ struct floating {
     struct vip *vip;
     struct queue link;
     bool is_vouched; /* It has the long lifetime, which relies on the kernel's silence. */
-    int offers_on;   /* The interface on which it may be offered; 0: none. */
-    uint64_t offered_us;
+    int handover_on; /* The interface on which it may be handed over; 0: none. */
+    uint64_t handover_us;
     unsigned patience_ms; /* What its traffic.failover_ms has above the default. */
     bool passes;
     uint64_t grace_end_us; /* Until then it still takes the address. 0: it has no such time. */
@@ -85,8 +85,8 @@ void floats_on_gained(struct vip *vip);
 /* Neighbours are about to learn that this node has the address of VIP. */
 void floats_on_announcing(struct vip *vip);
 
-/* True: the node has just offered the address of VIP to the other daemons. */
-bool floats_is_offered(const struct vip *vip);
+/* True: the node has just asked the other daemons to take the address of VIP. */
+bool floats_awaits_handover(const struct vip *vip);
 
 /* Changes the interfaces, and renews the addresses if that is due. Call it at least ten times a second.
  * It may mark VIPs. */

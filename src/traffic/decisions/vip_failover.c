@@ -128,7 +128,7 @@ int vip_failover_watch(struct vip *vip, const struct catalog_record *record,
         .key = {.holder_id = s->holder,
                 .member_id = s->successor != 0 ? s->successor : s->holder,
                 .interface = interface == NULL ? 0 : interface->index,
-                .is_stranded = (record->is_stranded || s->was_offered) && s->successor == 0},
+                .is_stranded = (record->is_stranded || s->is_handed_over) && s->successor == 0},
         .route = *route,
         .is_quick = record->failover_ms < FAILOVER_SILENT_MS,
         .is_floating = record->is_floating,
@@ -232,7 +232,7 @@ static void take(struct vip *vip, const struct silence *silence, enum takeover t
 }
 
 /* If several nodes take it, their contest leaves one. */
-void vip_failover_on_offer(struct vip *vip, const struct frame *frame)
+void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
 {
     struct vips *vips = vip->vips;
     struct vip_failover *s = &vip->failover;
@@ -251,11 +251,11 @@ void vip_failover_on_offer(struct vip *vip, const struct frame *frame)
     }
     take_from(vip, liveness_id_of(frame), "Its service fails the health check");
     s->is_urgent = true;
-    s->was_offered = !vip->is_assigned;
+    s->is_handed_over = !vip->is_assigned;
     vip->conflict_check.usage = USAGE_SERVED;
 }
 
-void vip_failover_on_offer_taken(struct vip *vip, const struct frame *frame)
+void vip_failover_on_handover_taken(struct vip *vip, const struct frame *frame)
 {
     yield(vip, frame, "The service of this node fails the health check");
 }

@@ -17,8 +17,8 @@ struct vip_failover {
     bool is_pulled;
 
     /* Private. */
-    bool was_offered; /* So a holder that lives doesn't answer for it. */
-    bool has_spoken;  /* See liveness_set(). */
+    bool is_handed_over; /* So a holder that lives doesn't answer for it. */
+    bool has_spoken;     /* See liveness_set(). */
     uint64_t holder;
 };
 
@@ -58,12 +58,12 @@ MUST_CHECK int vip_failover_watch(struct vip *vip, const struct catalog_record *
 void vip_failover_on_yielded(struct vip *vip, const struct frame *frame);
 bool vip_failover_on_usage(struct vip *vip, const struct frame *frame);
 
-/* Another daemon offers the floating address of VIP in FRAME. If this node takes it, VIP is
+/* Another daemon hands over the floating address of VIP in FRAME. If this node takes it, VIP is
  * marked. */
-void vip_failover_on_offer(struct vip *vip, const struct frame *frame);
+void vip_failover_on_handover(struct vip *vip, const struct frame *frame);
 
-/* FRAME announces the address that this node has offered. */
-void vip_failover_on_offer_taken(struct vip *vip, const struct frame *frame);
+/* FRAME announces the address that this node is handing over. */
+void vip_failover_on_handover_taken(struct vip *vip, const struct frame *frame);
 
 /* Takes the addresses of silent machines, and marks their VIPs. No VIP may be marked before. */
 void vip_failover_take(struct vips *vips);

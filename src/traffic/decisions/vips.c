@@ -201,12 +201,12 @@ static void on_usage(void *data, const struct frame *frame)
     if (vip == NULL || vip->advertisement.is_routed) {
         return;
     }
-    if (frame->kind == FRAME_OFFER) {
-        vip_failover_on_offer(vip, frame);
+    if (frame->kind == FRAME_HANDOVER) {
+        vip_failover_on_handover(vip, frame);
         return;
     }
-    if (frame->kind == FRAME_CLAIM && !frame->is_private && floats_is_offered(vip)) {
-        vip_failover_on_offer_taken(vip, frame);
+    if (frame->kind == FRAME_CLAIM && !frame->is_private && floats_awaits_handover(vip)) {
+        vip_failover_on_handover_taken(vip, frame);
         vips_mark(vip);
     } else if (vip_failover_on_usage(vip, frame)) {
         vips_mark(vip);

@@ -81,8 +81,8 @@ static const uint8_t private_header[] = {'l', 'b', 's', 't'};
 
 /* The numbers of the kinds in private frames. 0: there is none. */
 static const uint8_t private_kinds[] = {
-    [FRAME_PING] = 1,  [FRAME_CHALLENGE] = 2,   [FRAME_CLAIM] = 3, [FRAME_BLOCKED] = 4,
-    [FRAME_HELLO] = 5, [FRAME_HELLO_REPLY] = 6, [FRAME_OFFER] = 7,
+    [FRAME_PING] = 1,  [FRAME_CHALLENGE] = 2,   [FRAME_CLAIM] = 3,    [FRAME_BLOCKED] = 4,
+    [FRAME_HELLO] = 5, [FRAME_HELLO_REPLY] = 6, [FRAME_HANDOVER] = 7,
 };
 
 /* The identifier, the sequence number and the data. They never change, so that all echoes of a node

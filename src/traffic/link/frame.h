@@ -19,7 +19,7 @@ enum frame_kind {
 
     /* Only private. */
     FRAME_BLOCKED,     /* The address is assigned to the sender, which may not use it. */
-    FRAME_OFFER,       /* The sender's service behind the floating address fails. */
+    FRAME_HANDOVER,    /* The sender's service behind the floating address fails. */
     FRAME_HELLO,       /* Asks daemons whether they hear the sender. It has no address, */
     FRAME_HELLO_REPLY, /* and neither has the answer. */
 

@@ -174,7 +174,7 @@ static enum sender identify(const struct link *link, struct received_frame *rece
 /* A unicast answer may be that of the kernel of the daemon's machine. */
 static void note_usage(struct link *link, const struct frame *frame)
 {
-    if (frame->kind == FRAME_BLOCKED || frame->kind == FRAME_OFFER ||
+    if (frame->kind == FRAME_BLOCKED || frame->kind == FRAME_HANDOVER ||
         (frame->kind == FRAME_CLAIM && (frame->is_private || !frame->is_unicast))) {
         link->options.on_usage(link->options.data, frame);
     }
@@ -714,7 +714,7 @@ bool link_is_in_doubt(struct link *link, const struct ip *address)
     return holdings_is_in_doubt(&link->holdings, address);
 }
 
-bool link_offer(struct link *link, const struct ip *address, int index)
+bool link_request_handover(struct link *link, const struct ip *address, int index)
 {
     const struct place place = {.address = *address,
                                 .interface = interfaces_get(link->interfaces, index)};
@@ -723,7 +723,7 @@ bool link_offer(struct link *link, const struct ip *address, int index)
     if (place.interface == NULL || clock_monotonic_us() < link->conflicts.confirmed_until_us) {
         return false;
     }
-    frame = place_make_private(&place, FRAME_OFFER);
+    frame = place_make_private(&place, FRAME_HANDOVER);
     return send_frame(link, place.interface, &frame, false);
 }
 

@@ -32,7 +32,8 @@ struct link_options {
     void (*on_acd_changed)(void *data, const struct ip *address);
 
     /* Another lbtrafficd serves the address of FRAME, which may be any. With FRAME_BLOCKED it says
-     * that it may not, and with FRAME_OFFER that its service fails. It may call link_release(). */
+     * that it may not, and with FRAME_HANDOVER that its service fails. It may call
+     * link_release(). */
     void (*on_usage)(void *data, const struct frame *frame);
 
     /* Pings were sent, so silences may have grown. */
@@ -157,9 +158,9 @@ void link_release(struct link *link, const struct ip *address);
 /* True: the node doesn't answer neighbours for ADDRESS now, because another one may have it. */
 bool link_is_in_doubt(struct link *link, const struct ip *address);
 
-/* Sends a FRAME_OFFER on the interface with INDEX. False: it wasn't sent, as while the store confirms this
- * node, whose leader then moves ADDRESS. */
-bool link_offer(struct link *link, const struct ip *address, int index);
+/* Sends a FRAME_HANDOVER on the interface with INDEX. False: it wasn't sent, as while the store
+ * confirms this node, whose leader then moves ADDRESS. */
+bool link_request_handover(struct link *link, const struct ip *address, int index);
 
 /* The store confirms this node's addresses until UNTIL_US (monotonic). If it didn't just before,
  * they are announced again, because a neighbour may remember another holder. */
