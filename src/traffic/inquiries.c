@@ -22,7 +22,7 @@ struct inquiry {
     struct buffer answer;
     struct json_writer writer; /* Of ANSWER, within its object. */
     struct counters_request reading;
-    struct keeper_question flows;
+    struct conn_sync_question flows;
     struct examination *examination; /* NULL: none runs. */
 };
 
@@ -206,12 +206,12 @@ static void begin(struct inquiries *inquiries, const json_t *item)
     json_write_integer_member(&inquiry->writer, "id",
                               json_integer_value(json_object_get(item, "id")));
     if (strcmp(question, INQUIRY_FLOWS) == 0) {
-        inquiry->flows =
-            (struct keeper_question){.cursor = json_integer_value(json_object_get(item, "cursor")),
-                                     .writer = &inquiry->writer,
-                                     .data = inquiry,
-                                     .done = on_flows_written};
-        keeper_ask(inquiries->keeper, &inquiry->flows);
+        inquiry->flows = (struct conn_sync_question){
+            .cursor = json_integer_value(json_object_get(item, "cursor")),
+            .writer = &inquiry->writer,
+            .data = inquiry,
+            .done = on_flows_written};
+        conn_sync_ask(inquiries->conn_sync, &inquiry->flows);
     } else if (!ip_parse(text_of(item, "address"), &inquiry->address)) {
         refuse(inquiry, "The inquiry has no address");
     } else if (strcmp(question, INQUIRY_BACKENDS) == 0) {
@@ -251,7 +251,7 @@ static void on_polled(void *data, const json_t *metadata)
 }
 
 int inquiries_open(struct inquiries *inquiries, uv_loop_t *loop, const char *socket,
-                   const struct vips *vips, struct counters *counters, struct keeper *keeper,
+                   const struct vips *vips, struct counters *counters, struct conn_sync *conn_sync,
                    struct error *error)
 {
     /* The lease already logs that lbstated is away, and one of release 0.2.0 refuses every poll. */
@@ -272,7 +272,7 @@ int inquiries_open(struct inquiries *inquiries, uv_loop_t *loop, const char *soc
                                           .done = on_answer_sent};
     int rv;
 
-    *inquiries = (struct inquiries){.vips = vips, .counters = counters, .keeper = keeper};
+    *inquiries = (struct inquiries){.vips = vips, .counters = counters, .conn_sync = conn_sync};
     queue_init(&inquiries->examined);
     queue_init(&inquiries->answered);
     uv_timer_init(loop, &inquiries->timer);

@@ -6,13 +6,13 @@
 #include "traffic/decisions/vips.h"
 #include "traffic/kernel/counters.h"
 #include "traffic/net/caller.h"
-#include "traffic/sharing/keeper.h"
+#include "traffic/sync/conn_sync.h"
 
 /* Private. */
 struct inquiries {
     const struct vips *vips; /* NULL: it is closed. */
     struct counters *counters;
-    struct keeper *keeper;
+    struct conn_sync *conn_sync;
     struct caller poll;
     struct caller answer;
     uv_timer_t timer; /* Starts the next poll. */
@@ -26,7 +26,7 @@ struct inquiries {
  * ERROR_NO_MEMORY. */
 MUST_CHECK int inquiries_open(struct inquiries *inquiries, uv_loop_t *loop, const char *socket,
                               const struct vips *vips, struct counters *counters,
-                              struct keeper *keeper, struct error *error);
+                              struct conn_sync *conn_sync, struct error *error);
 
 /* Comes before vips_close(). INQUIRIES may be zeroed. It must live until the loop has ended. */
 void inquiries_close(struct inquiries *inquiries);

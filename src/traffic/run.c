@@ -8,7 +8,7 @@
 #include "traffic/metrics.h"
 #include "traffic/near_targets.h"
 #include "traffic/notifier.h"
-#include "traffic/sharing/partners.h"
+#include "traffic/sync/sync_peers.h"
 
 #include <signal.h>
 #include <systemd/sd-daemon.h>
@@ -26,8 +26,8 @@ struct run {
     struct vips vips;
     struct session session;
     struct counters counters;
-    struct keeper *keeper;
-    struct partners partners;
+    struct conn_sync *conn_sync;
+    struct sync_peers peers;
     struct inquiries inquiries;
     struct floods *floods;
     struct metrics metrics;
@@ -41,7 +41,7 @@ static void on_prepare(uv_prepare_t *prepare)
 {
     struct run *run = prepare->data;
 
-    partners_advance(&run->partners);
+    sync_peers_advance(&run->peers);
     run->result = session_advance(&run->session, run->error);
     if (run->result == ERROR_NONE) {
         run->result = notifier_advance(&run->notifier, run->vips.states.counts[VIP_IN_DOUBT] > 0,
@@ -91,19 +91,19 @@ static int catch_signals(struct run *run, struct error *error)
 
 static void add_open(void *data, struct counts *counts)
 {
-    keeper_add_open(data, counts);
+    conn_sync_add_open(data, counts);
 }
 
 static int share_flows(struct run *run, const char *socket, struct error *error)
 {
-    int rv = keeper_open(&run->loop, &run->vips, &run->keeper, error);
+    int rv = conn_sync_open(&run->loop, &run->vips, &run->conn_sync, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
     run->counters.add_open = add_open;
-    run->counters.data = run->keeper;
-    return partners_open(&run->partners, &run->loop, socket, &run->vips, run->keeper, error);
+    run->counters.data = run->conn_sync;
+    return sync_peers_open(&run->peers, &run->loop, socket, &run->vips, run->conn_sync, error);
 }
 
 static int start(struct run *run, const char *socket, int metrics_fd, struct error *error)
@@ -116,7 +116,7 @@ static int start(struct run *run, const char *socket, int metrics_fd, struct err
     rv = rv != ERROR_NONE ? rv : session_open(&run->session, &run->loop, socket, &run->vips, error);
     rv = rv != ERROR_NONE ? rv
                           : inquiries_open(&run->inquiries, &run->loop, socket, &run->vips,
-                                           &run->counters, run->keeper, error);
+                                           &run->counters, run->conn_sync, error);
     if (metrics_fd >= 0 && rv != ERROR_NONE) {
         close(metrics_fd);
     } else if (metrics_fd >= 0) {
@@ -169,9 +169,9 @@ static void finish(struct run *run)
     near_targets_stop(&run->near_targets);
     metrics_stop(&run->metrics);
     inquiries_close(&run->inquiries);
-    partners_close(&run->partners);
+    sync_peers_close(&run->peers);
     run->counters.add_open = NULL;
-    keeper_close(run->keeper);
+    conn_sync_close(run->conn_sync);
     session_close(&run->session);
     vips_close(&run->vips);
     for (size_t i = 0; i < run->n_signals; i++) {
@@ -180,7 +180,7 @@ static void finish(struct run *run)
     uv_close((uv_handle_t *)&run->watchdog, NULL);
     uv_close((uv_handle_t *)&run->prepare, NULL);
     uv_run(&run->loop, UV_RUN_DEFAULT);
-    partners_free(&run->partners);
+    sync_peers_free(&run->peers);
     counters_close(&run->counters);
     uv_loop_close(&run->loop);
     notifier_close(&run->notifier); /* Last, so that its program delays nothing else. */

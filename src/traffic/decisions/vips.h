@@ -97,7 +97,7 @@ struct vips {
     bool is_evacuated;
     bool is_leaving;
 
-    /* For partners.h. */
+    /* For sync_peers.h. */
     bool shares_flows; /* Somebody calls vips_note_flows(). */
     bool lacks_flows;
     unsigned n_flow_doubts;

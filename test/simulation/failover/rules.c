@@ -40,7 +40,7 @@ static struct judge {
         uint64_t served_ms;           /* and when it was last served or refused. */
         uint64_t known_ms[HOSTS_MAX]; /* When that host last had the right entry. */
         uint64_t ordered_until_ms;
-        const struct node *keeper; /* It must keep the address. NULL: any move is right. */
+        const struct node *conn_sync; /* It must keep the address. NULL: any move is right. */
         const struct node *answerer[HOSTS_MAX];
         uint64_t answered_ms[HOSTS_MAX]; /* Since then that host has had that one. */
         const char *refusal;             /* The last one that was counted. */
@@ -433,22 +433,22 @@ static bool is_apart(const struct address *address)
 
 static void check_kept(const struct address *address)
 {
-    const struct node **keeper = &judge.addresses[address->index].keeper;
+    const struct node **conn_sync = &judge.addresses[address->index].conn_sync;
     int64_t holder_id = store_record(address)->holder.member_id;
     const struct node *holder = world_find_node(holder_id);
 
     if (world.now_ms < judge.addresses[address->index].ordered_until_ms ||
-        (*keeper != NULL &&
-         (is_faulty(*keeper) || (holder != *keeper && is_preferred(address, holder_id))))) {
-        *keeper = NULL;
-    } else if (*keeper == NULL) {
+        (*conn_sync != NULL &&
+         (is_faulty(*conn_sync) || (holder != *conn_sync && is_preferred(address, holder_id))))) {
+        *conn_sync = NULL;
+    } else if (*conn_sync == NULL) {
         bool is_settled = holder != NULL && !is_faulty(holder) && attracts(holder, address) &&
                           kernel_serves(holder, address) && !is_apart(address);
 
-        *keeper = is_settled ? holder : NULL;
-    } else if (holder != *keeper) {
+        *conn_sync = is_settled ? holder : NULL;
+    } else if (holder != *conn_sync) {
         world_fail("needless move: the leader has taken %s from %s", address->text,
-                   (*keeper)->name);
+                   (*conn_sync)->name);
     } else if (!kernel_serves(holder, address)) {
         world_fail("needless move: %s has given up %s", holder->name, address->text);
     }
@@ -475,7 +475,7 @@ bool rules_check(void)
     judge.holds = true;
     FOR_ADDRESSES(address) {
         if (!store_record(address)->exists) {
-            judge.addresses[address->index].keeper = NULL;
+            judge.addresses[address->index].conn_sync = NULL;
             continue;
         }
         if (address->network != NETWORK_BGP) {

@@ -1,10 +1,10 @@
-/* round.h - makes the ledger and the kernel's maps agree. It blocks, and one thread at a time may use a
- * round. */
+/* round.h - makes the sync table and the kernel's maps agree. It blocks, and one thread at a time
+ * may use a round. */
 #ifndef LBSTATE_TRAFFIC_ROUND_H
 #define LBSTATE_TRAFFIC_ROUND_H
 
-#include "traffic/sharing/audit.h"
-#include "traffic/sharing/maps.h"
+#include "traffic/sync/audit.h"
+#include "traffic/sync/maps.h"
 
 struct round {
     /* Set by the owner for each run. */
@@ -17,7 +17,7 @@ struct round {
     bool has_new_services; /* An audit clears it. */
 
     /* Results. */
-    struct ledger ledger;
+    struct sync_table sync_table;
     bool has_more; /* The last reading has left some of the kernel's news. */
     bool has_audited;
     struct audit audit; /* The last one. */
@@ -27,7 +27,7 @@ struct round {
     /* Private. */
     struct maps maps;
     uint64_t table;  /* 0: what MAP_KEPT has is unknown. */
-    int64_t written; /* Cursors of the ledger. */
+    int64_t written; /* Cursors of the sync table. */
     int64_t audited;
 };
 

@@ -1,10 +1,10 @@
-#include "traffic/sharing/formers.h"
+#include "traffic/sync/formers.h"
 
 #include "traffic/kernel/direct.h"
 
 #include <stdlib.h>
 
-/* Its connections reach the ledger well within this time. */
+/* Its connections reach the sync table well within this time. */
 #define UNUSED_S 60
 
 /* That also repairs a lost table, and follows a new interface. */

@@ -5,7 +5,7 @@
 
 #include "traffic/kernel/loader.h"
 #include "traffic/kernel/nfnetlink.h"
-#include "traffic/sharing/note.h"
+#include "traffic/sync/note.h"
 
 enum map {
     MAP_FLOWS,   /* The rules add the connections that MAP_KEPT lacks. */

@@ -1,4 +1,4 @@
-#include "traffic/sharing/audit.h"
+#include "traffic/sync/audit.h"
 
 #include "traffic/kernel/counters.h"
 #include "traffic/kernel/direct.h"
@@ -11,7 +11,7 @@
 
 #define REPEAT_S 10
 
-/* That is enough for a full ledger in AUDIT_CHECK_S. */
+/* That is enough for a full sync table in AUDIT_CHECK_S. */
 #define CHECKS_MAX 16384
 
 /* A connection that this node has ended stays known, so that no other node brings it back. */
@@ -40,7 +40,7 @@ struct group {
 };
 
 struct pass {
-    struct ledger *ledger;
+    struct sync_table *sync_table;
     struct audited *const *services;
     size_t n_services;
     bool is_complete;
@@ -92,7 +92,7 @@ struct audited *audit_find(struct audited *const *services, size_t n_services,
                : NULL;
 }
 
-static void count_entry(void *data, struct ledger_entry *entry)
+static void count_entry(void *data, struct sync_table_entry *entry)
 {
     struct pass *pass = data;
     struct audited *service = audit_find(pass->services, pass->n_services, &entry->note);
@@ -102,25 +102,27 @@ static void count_entry(void *data, struct ledger_entry *entry)
     }
 }
 
-bool audit_count(const struct ledger *ledger, struct audited *const *services, size_t n_services)
+bool audit_count(const struct sync_table *sync_table, struct audited *const *services,
+                 size_t n_services)
 {
     struct pass pass = {.services = services, .n_services = n_services};
 
     for (size_t i = 0; i < n_services; i++) {
         services[i]->n_entries = 0;
     }
-    ledger_visit(ledger, 0, count_entry, &pass);
+    sync_table_visit(sync_table, 0, count_entry, &pass);
     return pass.has_excess;
 }
 
 static size_t limit_for(const struct audited *service)
 {
-    return service != NULL && service->n_entries > AUDIT_SHARE ? AUDIT_CROWDED : LEDGER_OPEN_MAX;
+    return service != NULL && service->n_entries > AUDIT_SHARE ? AUDIT_CROWDED
+                                                               : SYNC_TABLE_OPEN_MAX;
 }
 
-bool audit_refuses(const struct ledger *ledger, const struct audited *service)
+bool audit_refuses(const struct sync_table *sync_table, const struct audited *service)
 {
-    return ledger->n_open >= limit_for(service);
+    return sync_table->n_open >= limit_for(service);
 }
 
 static void find_services(const struct pass *pass, struct group *group)
@@ -218,7 +220,7 @@ static struct group *get_group(struct pass *pass, const struct note *note)
     return group;
 }
 
-static void drop(const struct pass *pass, struct ledger_entry *entry)
+static void drop(const struct pass *pass, struct sync_table_entry *entry)
 {
     struct note note = entry->note;
 
@@ -229,10 +231,10 @@ static void drop(const struct pass *pass, struct ledger_entry *entry)
     }
 }
 
-static void forget(const struct pass *pass, struct ledger_entry *entry)
+static void forget(const struct pass *pass, struct sync_table_entry *entry)
 {
     drop(pass, entry);
-    ledger_remove(pass->ledger, entry);
+    sync_table_remove(pass->sync_table, entry);
 }
 
 /* The client answers with a reset if it has no such connection, and else with an acknowledgement. The
@@ -251,7 +253,8 @@ static void provoke(const struct pass *pass, const struct note *note)
     }
 }
 
-static void plan_provocation(const struct pass *pass, struct ledger_entry *entry, int64_t delay_s)
+static void plan_provocation(const struct pass *pass, struct sync_table_entry *entry,
+                             int64_t delay_s)
 {
     if (entry->provoke_s != 0 && pass->now_s >= entry->provoke_s) {
         provoke(pass, &entry->note);
@@ -264,7 +267,7 @@ static void plan_provocation(const struct pass *pass, struct ledger_entry *entry
 
 /* Each node does this by its own rules, so one with old rules ends nothing elsewhere. The client's next
  * packet goes to another backend, which resets it. */
-static void cut(const struct pass *pass, struct ledger_entry *entry, bool tells_client)
+static void cut(const struct pass *pass, struct sync_table_entry *entry, bool tells_client)
 {
     drop(pass, entry);
     entry->is_cut = true;
@@ -277,7 +280,7 @@ static void cut(const struct pass *pass, struct ledger_entry *entry, bool tells_
     }
 }
 
-static void keep(const struct pass *pass, struct ledger_entry *entry, struct group *group,
+static void keep(const struct pass *pass, struct sync_table_entry *entry, struct group *group,
                  bool is_open)
 {
     group->n_open += is_open;
@@ -297,7 +300,7 @@ static void keep(const struct pass *pass, struct ledger_entry *entry, struct gro
 }
 
 /* This node has no rules for the address of ENTRY. The record is deleted, or is still on its way. */
-static void await_record(const struct pass *pass, struct ledger_entry *entry, bool is_recent)
+static void await_record(const struct pass *pass, struct sync_table_entry *entry, bool is_recent)
 {
     if (entry->check_s == 0) {
         entry->check_s = pass->now_s + AUDIT_RECORD_WAIT_S;
@@ -307,7 +310,7 @@ static void await_record(const struct pass *pass, struct ledger_entry *entry, bo
     }
 }
 
-static void visit(void *data, struct ledger_entry *entry)
+static void visit(void *data, struct sync_table_entry *entry)
 {
     struct pass *pass = data;
     int64_t silence_s = pass->now_s - entry->note.seen_s;
@@ -337,7 +340,7 @@ static void visit(void *data, struct ledger_entry *entry)
         return;
     }
     entry->is_served = true;
-    if (!is_recent && pass->ledger->n_open > AUDIT_TIGHT &&
+    if (!is_recent && pass->sync_table->n_open > AUDIT_TIGHT &&
         (!pass->has_excess || pass->services[group->first]->n_entries > AUDIT_SHARE)) {
         forget(pass, entry);
     } else if (group->is_ended || silence_s >= NOTE_LIFETIME_S) {
@@ -368,7 +371,7 @@ static void count_group(const struct pass *pass, const struct group *group)
     }
 }
 
-/* The ledger may lack connections of a service whose limit it has reached. */
+/* The sync table may lack connections of a service whose limit it has reached. */
 static void hold_drains(struct audited *const *services, size_t n_services, size_t peak)
 {
     for (size_t i = 0; i < n_services; i++) {
@@ -378,29 +381,29 @@ static void hold_drains(struct audited *const *services, size_t n_services, size
     }
 }
 
-int audit_run(struct ledger *ledger, struct audited *const *services, size_t n_services,
+int audit_run(struct sync_table *sync_table, struct audited *const *services, size_t n_services,
               bool is_complete, int64_t now_s, struct audit *ret_audit, struct error *error)
 {
-    struct pass pass = {.ledger = ledger,
+    struct pass pass = {.sync_table = sync_table,
                         .services = services,
                         .n_services = n_services,
                         .is_complete = is_complete,
                         .now_s = now_s,
                         .audit = ret_audit};
     /* Connections were refused at the peak, even if some have ended since. */
-    size_t peak = ledger->n_open_peak;
+    size_t peak = sync_table->n_open_peak;
     struct hash_entry *next;
 
-    ledger->n_open_peak = ledger->n_open;
+    sync_table->n_open_peak = sync_table->n_open;
     *ret_audit = (struct audit){.next_s = now_s + REPEAT_S, .was_crowded = peak >= AUDIT_CROWDED};
     for (size_t i = 0; i < n_services; i++) {
         memset(services[i]->is_busy, false, services[i]->n_backends);
     }
     /* Refusals were judged by the count before this audit. A new service has no such count. */
     hold_drains(services, n_services, peak);
-    pass.has_excess = peak > AUDIT_TIGHT && audit_count(ledger, services, n_services);
+    pass.has_excess = peak > AUDIT_TIGHT && audit_count(sync_table, services, n_services);
     hold_drains(services, n_services, peak);
-    ledger_visit(ledger, 0, visit, &pass);
+    sync_table_visit(sync_table, 0, visit, &pass);
     for (struct hash_entry *i = hash_table_next(&pass.groups, NULL); i != NULL; i = next) {
         struct group *group = hash_table_object(i, struct group, entry);
 

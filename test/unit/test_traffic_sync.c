@@ -1,8 +1,8 @@
-/* The notes, the ledger, the audit and the removed targets of src/traffic/sharing. */
+/* The notes, the sync table, the audit and the removed targets of src/traffic/sync. */
 #include "traffic/kernel/counters.h"
 #include "traffic/kernel/direct.h"
 #include "traffic/kernel/nat.h"
-#include "traffic/sharing/formers.h"
+#include "traffic/sync/formers.h"
 
 #include <arpa/inet.h>
 #include <setjmp.h>
@@ -46,13 +46,13 @@ static struct note make_note(uint32_t client, const char *target)
     return note;
 }
 
-static void merge(struct ledger *ledger, struct note note)
+static void merge(struct sync_table *sync_table, struct note note)
 {
-    assert_int_equal(ledger_merge(ledger, &note, &error), ERROR_NONE);
+    assert_int_equal(sync_table_merge(sync_table, &note, &error), ERROR_NONE);
 }
 
 /* Returns the number of notes that TO has got. The way takes DELAY_S. */
-static size_t pass_on(const struct ledger *from, int64_t *cursor, struct ledger *to,
+static size_t pass_on(const struct sync_table *from, int64_t *cursor, struct sync_table *to,
                       int64_t delay_s)
 {
     struct buffer notes = {0};
@@ -62,7 +62,7 @@ static size_t pass_on(const struct ledger *from, int64_t *cursor, struct ledger 
     while (has_more) {
         struct buffer text = {0};
 
-        has_more = ledger_write_page(from, cursor, NOW_S + 1000, &text);
+        has_more = sync_table_write_page(from, cursor, NOW_S + 1000, &text);
         assert_int_equal(notes_read(text.data, text.size, NOW_S + 1000 + delay_s, &notes, &error),
                          ERROR_NONE);
         buffer_close(&text);
@@ -150,30 +150,30 @@ static void test_bad_texts(void **state)
 static void test_echo_is_no_news(void **state)
 {
     struct note note = make_note(1, "192.0.2.4");
-    struct ledger a;
-    struct ledger b;
+    struct sync_table a;
+    struct sync_table b;
     int64_t of_a = 0;
     int64_t of_b = 0;
 
     (void)state;
-    ledger_init(&a, 1, UINT64_MAX);
-    ledger_init(&b, 2, 0);
+    sync_table_init(&a, 1, UINT64_MAX);
+    sync_table_init(&b, 2, 0);
     merge(&a, note);
     assert_int_equal(pass_on(&a, &of_a, &b, 10), 1);
     assert_int_equal(pass_on(&b, &of_b, &a, 10), 1);
     assert_int_equal(pass_on(&a, &of_a, &b, 10), 0);
-    assert_int_equal(ledger_find(&a, &note)->note.seen_s, NOW_S);
+    assert_int_equal(sync_table_find(&a, &note)->note.seen_s, NOW_S);
 
-    note.seen_s += LEDGER_NEWS_S + 10;
+    note.seen_s += SYNC_TABLE_NEWS_S + 10;
     merge(&a, note);
     assert_int_equal(pass_on(&a, &of_a, &b, 0), 1);
-    assert_int_equal(ledger_find(&b, &note)->note.seen_s, note.seen_s);
+    assert_int_equal(sync_table_find(&b, &note)->note.seen_s, note.seen_s);
 
-    /* The cursor of another ledger gets everything, whichever side it is on. */
+    /* The cursor of another sync table gets everything, whichever side it is on. */
     assert_int_equal(pass_on(&b, &of_a, &a, 0), 1);
     assert_int_equal(pass_on(&a, &of_b, &b, 0), 1);
-    ledger_clear(&a);
-    ledger_clear(&b);
+    sync_table_clear(&a);
+    sync_table_clear(&b);
 }
 
 static void test_versions(void **state)
@@ -181,29 +181,29 @@ static void test_versions(void **state)
     struct note open = make_note(1, "192.0.2.4");
     struct note other = make_note(1, "192.0.2.5");
     struct note closed = open;
-    struct ledger ledger;
+    struct sync_table sync_table;
 
     (void)state;
-    ledger_init(&ledger, 1, 1);
+    sync_table_init(&sync_table, 1, 1);
     open.version = (uint64_t)WALL_S * 2000; /* That node's clock is far ahead. */
-    merge(&ledger, open);
+    merge(&sync_table, open);
     closed.is_closed = true;
-    assert_int_equal(ledger_record(&ledger, closed, WALL_S, &error), ERROR_NONE);
+    assert_int_equal(sync_table_record(&sync_table, closed, WALL_S, &error), ERROR_NONE);
     open.seen_s += 1000;
-    merge(&ledger, open);
-    assert_int_equal(ledger.n_open, 0);
+    merge(&sync_table, open);
+    assert_int_equal(sync_table.n_open, 0);
 
-    assert_int_equal(ledger_record(&ledger, other, WALL_S, &error), ERROR_NONE);
-    assert_int_equal(ledger.n_open, 1);
-    assert_int_equal(ledger_find(&ledger, &open)->note.target, other.target);
+    assert_int_equal(sync_table_record(&sync_table, other, WALL_S, &error), ERROR_NONE);
+    assert_int_equal(sync_table.n_open, 1);
+    assert_int_equal(sync_table_find(&sync_table, &open)->note.target, other.target);
     closed.version = open.version + 2;
-    merge(&ledger, closed);
-    assert_int_equal(ledger.n_open, 0);
-    ledger_clear(&ledger);
+    merge(&sync_table, closed);
+    assert_int_equal(sync_table.n_open, 0);
+    sync_table_clear(&sync_table);
 }
 
 struct bench {
-    struct ledger ledger;
+    struct sync_table sync_table;
     struct target targets[2];
     struct service_port port;
     struct service service;
@@ -236,13 +236,13 @@ static void open_bench(struct bench *bench)
                     .n_backends = 2,
                     .is_busy = bench->is_busy},
     };
-    ledger_init(&bench->ledger, 1, 1);
+    sync_table_init(&bench->sync_table, 1, 1);
 }
 
 static void close_bench(struct bench *bench)
 {
     audit_close(&bench->audit);
-    ledger_clear(&bench->ledger);
+    sync_table_clear(&bench->sync_table);
 }
 
 /* Returns the number of open connections. */
@@ -252,7 +252,7 @@ static uint64_t audit_at(struct bench *bench, int64_t after_s)
     uint64_t n = 0;
 
     audit_close(&bench->audit);
-    assert_int_equal(audit_run(&bench->ledger, services, 1, !bench->is_behind, NOW_S + after_s,
+    assert_int_equal(audit_run(&bench->sync_table, services, 1, !bench->is_behind, NOW_S + after_s,
                                &bench->audit, &error),
                      ERROR_NONE);
     for (size_t i = 0; i < bench->audit.counts.size / sizeof(struct count); i++) {
@@ -269,8 +269,8 @@ static void test_silence(void **state)
     (void)state;
     open_bench(&bench);
     bench.targets[0].state = TARGET_DRAIN;
-    merge(&bench.ledger, note);
-    ledger_find(&bench.ledger, &note)->is_kept = true;
+    merge(&bench.sync_table, note);
+    sync_table_find(&bench.sync_table, &note)->is_kept = true;
     assert_int_equal(audit_at(&bench, 0), 1);
     assert_int_equal(bench.audit.provoked.size + bench.audit.checked.size, 0);
     assert_int_equal(audit_at(&bench, AUDIT_OPEN_S - 1), 1);
@@ -285,7 +285,7 @@ static void test_silence(void **state)
     assert_int_equal(audit_at(&bench, NOTE_LIFETIME_S), 0);
     assert_int_equal(notes_count(&bench.audit.dropped), 1);
     assert_int_equal(audit_at(&bench, NOTE_LIFETIME_S + AUDIT_OPEN_S), 0);
-    assert_null(ledger_find(&bench.ledger, &note));
+    assert_null(sync_table_find(&bench.sync_table, &note));
     close_bench(&bench);
 }
 
@@ -298,9 +298,9 @@ static void test_disabled_and_removed(void **state)
 
     (void)state;
     open_bench(&bench);
-    merge(&bench.ledger, disabled);
-    merge(&bench.ledger, make_note(2, "192.0.2.5"));
-    merge(&bench.ledger, make_note(3, "192.0.2.6"));
+    merge(&bench.sync_table, disabled);
+    merge(&bench.sync_table, make_note(2, "192.0.2.5"));
+    merge(&bench.sync_table, make_note(3, "192.0.2.6"));
     bench.targets[0].state = TARGET_OFF;
     atomic_store(&bench.audited.is_outdated, true);
     assert_int_equal(audit_at(&bench, 0), 2);
@@ -309,9 +309,9 @@ static void test_disabled_and_removed(void **state)
     assert_int_equal(audit_at(&bench, 0), 1);
     assert_int_equal(bench.audit.provoked.size, sizeof(struct flow));
     assert_int_equal(bench.audit.orphans.size, sizeof(struct orphan));
-    merge(&bench.ledger, disabled);
-    assert_true(ledger_find(&bench.ledger, &disabled)->is_cut);
-    assert_false(ledger_write_page(&bench.ledger, &cursor, NOW_S, &text));
+    merge(&bench.sync_table, disabled);
+    assert_true(sync_table_find(&bench.sync_table, &disabled)->is_cut);
+    assert_false(sync_table_write_page(&bench.sync_table, &cursor, NOW_S, &text));
     assert_int_equal(text.size, 2 * NOTE_TEXT_SIZE);
     buffer_close(&text);
     close_bench(&bench);
@@ -325,15 +325,15 @@ static void test_unknown_address(void **state)
     (void)state;
     open_bench(&bench);
     note.key.address[3] = 81;
-    merge(&bench.ledger, note);
-    ledger_find(&bench.ledger, &note)->is_kept = true;
+    merge(&bench.sync_table, note);
+    sync_table_find(&bench.sync_table, &note)->is_kept = true;
     assert_int_equal(audit_at(&bench, 0), 0);
     assert_int_equal(audit_at(&bench, AUDIT_RECORD_WAIT_S - 1), 0);
-    assert_false(ledger_find(&bench.ledger, &note)->is_cut);
+    assert_false(sync_table_find(&bench.sync_table, &note)->is_cut);
 
     bench.is_behind = true;
     assert_int_equal(audit_at(&bench, AUDIT_RECORD_WAIT_S), 0);
-    assert_false(ledger_find(&bench.ledger, &note)->is_cut);
+    assert_false(sync_table_find(&bench.sync_table, &note)->is_cut);
 
     bench.is_behind = false;
     assert_int_equal(audit_at(&bench, AUDIT_RECORD_WAIT_S), 0);
@@ -350,39 +350,39 @@ static void test_limits(void **state)
 {
     struct note note = make_note(0, "192.0.2.4");
     struct bench bench;
-    struct ledger other;
+    struct sync_table other;
     int64_t cursor = 0;
 
     (void)state;
     open_bench(&bench);
-    ledger_init(&other, 2, 2);
-    for (uint32_t i = 1; i <= LEDGER_OPEN_MAX; i++) {
+    sync_table_init(&other, 2, 2);
+    for (uint32_t i = 1; i <= SYNC_TABLE_OPEN_MAX; i++) {
         memcpy(note.key.client, &i, sizeof i);
-        merge(&bench.ledger, note);
+        merge(&bench.sync_table, note);
     }
     note.key.client_port++;
-    assert_int_equal(ledger_merge(&bench.ledger, &note, &error), ERROR_TOO_LARGE);
-    assert_int_equal(audit_at(&bench, 0), LEDGER_OPEN_MAX);
-    assert_int_equal(pass_on(&bench.ledger, &cursor, &other, 0), LEDGER_OPEN_MAX);
-    assert_int_equal(other.n_open, LEDGER_OPEN_MAX);
+    assert_int_equal(sync_table_merge(&bench.sync_table, &note, &error), ERROR_TOO_LARGE);
+    assert_int_equal(audit_at(&bench, 0), SYNC_TABLE_OPEN_MAX);
+    assert_int_equal(pass_on(&bench.sync_table, &cursor, &other, 0), SYNC_TABLE_OPEN_MAX);
+    assert_int_equal(other.n_open, SYNC_TABLE_OPEN_MAX);
 
     assert_true(bench.is_busy[1]);
 
     /* Silent connections make room, but only as many as must. */
     assert_int_equal(audit_at(&bench, AUDIT_OPEN_S), 0);
-    assert_int_equal(bench.ledger.n_open, AUDIT_TIGHT);
-    merge(&bench.ledger, note);
+    assert_int_equal(bench.sync_table.n_open, AUDIT_TIGHT);
+    merge(&bench.sync_table, note);
 
-    ledger_clear(&other);
+    sync_table_clear(&other);
     note.is_closed = true;
-    for (uint32_t i = 0; i <= LEDGER_CLOSED_MAX; i++) {
+    for (uint32_t i = 0; i <= SYNC_TABLE_CLOSED_MAX; i++) {
         memcpy(note.key.client, &i, sizeof i);
         merge(&other, note);
     }
-    assert_non_null(ledger_find(&other, &note));
+    assert_non_null(sync_table_find(&other, &note));
     memset(note.key.client, 0, sizeof note.key.client);
-    assert_null(ledger_find(&other, &note));
-    ledger_clear(&other);
+    assert_null(sync_table_find(&other, &note));
+    sync_table_clear(&other);
     close_bench(&bench);
 }
 
@@ -393,31 +393,31 @@ static void test_flood_spares_others(void **state)
     struct bench flooded;
     struct bench other;
     struct audited *services[] = {&flooded.audited, &other.audited};
-    struct ledger *ledger = &flooded.ledger;
+    struct sync_table *sync_table = &flooded.sync_table;
 
     (void)state;
     open_bench(&flooded);
     open_bench(&other);
     quiet.key.address[3] = other.audited.address[3] = 81;
     quiet.seen_s -= AUDIT_OPEN_S;
-    merge(ledger, quiet);
+    merge(sync_table, quiet);
     for (uint32_t i = 1; i < AUDIT_CROWDED; i++) {
         memcpy(forged.key.client, &i, sizeof i);
-        merge(ledger, forged);
+        merge(sync_table, forged);
     }
-    assert_int_equal(audit_run(ledger, services, 2, true, NOW_S, &flooded.audit, &error),
+    assert_int_equal(audit_run(sync_table, services, 2, true, NOW_S, &flooded.audit, &error),
                      ERROR_NONE);
-    assert_non_null(ledger_find(ledger, &quiet));
-    assert_true(audit_refuses(ledger, audit_find(services, 2, &forged)));
-    assert_false(audit_refuses(ledger, audit_find(services, 2, &quiet)));
+    assert_non_null(sync_table_find(sync_table, &quiet));
+    assert_true(audit_refuses(sync_table, audit_find(services, 2, &forged)));
+    assert_false(audit_refuses(sync_table, audit_find(services, 2, &quiet)));
     assert_true(flooded.is_busy[1] && !other.is_busy[1]);
 
     /* One that ends before the audit doesn't hide that others were refused. */
     forged.is_closed = true;
-    merge(ledger, forged);
+    merge(sync_table, forged);
     for (int i = 0; i < 2; i++) {
         audit_close(&flooded.audit);
-        assert_int_equal(audit_run(ledger, services, 2, true, NOW_S, &flooded.audit, &error),
+        assert_int_equal(audit_run(sync_table, services, 2, true, NOW_S, &flooded.audit, &error),
                          ERROR_NONE);
         assert_int_equal(flooded.is_busy[1], i == 0);
         assert_int_equal(flooded.audit.was_crowded, i == 0);
@@ -427,16 +427,16 @@ static void test_flood_spares_others(void **state)
     quiet.seen_s = NOW_S;
     for (uint32_t i = 1; i <= AUDIT_SHARE; i++) {
         memcpy(quiet.key.client, &i, sizeof i);
-        merge(ledger, quiet);
+        merge(sync_table, quiet);
     }
-    assert_true(audit_count(ledger, services, 2));
-    assert_true(audit_refuses(ledger, &other.audited));
+    assert_true(audit_count(sync_table, services, 2));
+    assert_true(audit_refuses(sync_table, &other.audited));
     quiet.is_closed = true;
-    merge(ledger, quiet);
+    merge(sync_table, quiet);
     audit_close(&flooded.audit);
-    assert_int_equal(audit_run(ledger, services, 2, true, NOW_S, &flooded.audit, &error),
+    assert_int_equal(audit_run(sync_table, services, 2, true, NOW_S, &flooded.audit, &error),
                      ERROR_NONE);
-    assert_false(audit_refuses(ledger, &other.audited));
+    assert_false(audit_refuses(sync_table, &other.audited));
     assert_true(other.is_busy[1]);
     close_bench(&flooded);
     close_bench(&other);
@@ -493,7 +493,7 @@ static void test_formers(void **state)
     assert_int_equal(formers.n_new, 1);
     assert_formers(&formers, "[]");
     open_bench(&bench);
-    merge(&bench.ledger, make_note(1, "192.0.2.6"));
+    merge(&bench.sync_table, make_note(1, "192.0.2.6"));
     assert_int_equal(audit_at(&bench, 0), 0);
     formers_note_use(&formers, &bench.audit.orphans, NOW_S + 1);
     assert_formers(&formers, good);

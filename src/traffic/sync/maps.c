@@ -1,4 +1,4 @@
-#include "traffic/sharing/maps.h"
+#include "traffic/sync/maps.h"
 
 #include "traffic/kernel/ruleset.h"
 

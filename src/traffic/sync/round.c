@@ -1,4 +1,4 @@
-#include "traffic/sharing/round.h"
+#include "traffic/sync/round.h"
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -27,14 +27,14 @@ int round_init(struct round *round, struct loader *loader, struct error *error)
 
     if (rv == ERROR_NONE) {
         *round = (struct round){.maps.loader = loader};
-        ledger_init(&round->ledger, (uint32_t)seeds[0], seeds[1]);
+        sync_table_init(&round->sync_table, (uint32_t)seeds[0], seeds[1]);
     }
     return rv;
 }
 
 void round_clear(struct round *round)
 {
-    ledger_clear(&round->ledger);
+    sync_table_clear(&round->sync_table);
     buffer_close(&round->received);
     elements_close(&round->formers);
     audit_close(&round->audit);
@@ -45,7 +45,7 @@ void round_clear(struct round *round)
     round->audit.was_crowded = false;
 }
 
-/* A full ledger is no failure: the connections that it lacks go on without it. */
+/* A full sync table is no failure: the connections that it lacks go on without it. */
 static int allow_full(int rv, struct error *error)
 {
     if (rv != ERROR_TOO_LARGE) {
@@ -60,12 +60,12 @@ static int merge_all(struct round *round, const struct buffer *notes, struct err
     int rv = ERROR_NONE;
 
     for (size_t i = 0; i < notes_count(notes) && rv == ERROR_NONE; i++) {
-        rv = allow_full(ledger_merge(&round->ledger, notes_at(notes, i), error), error);
+        rv = allow_full(sync_table_merge(&round->sync_table, notes_at(notes, i), error), error);
     }
     return rv;
 }
 
-static void doubt_entry(void *data, struct ledger_entry *entry)
+static void doubt_entry(void *data, struct sync_table_entry *entry)
 {
     (void)data;
     entry->is_kept = false;
@@ -84,9 +84,9 @@ static int adopt(struct round *round, struct buffer *found, struct error *error)
     }
     rv = maps_read(&round->maps, MAP_KEPT, found, &reading, error);
     rv = rv != ERROR_NONE ? rv : merge_all(round, found, error);
-    ledger_visit(&round->ledger, 0, doubt_entry, NULL);
+    sync_table_visit(&round->sync_table, 0, doubt_entry, NULL);
     for (size_t i = 0; i < notes_count(found); i++) {
-        struct ledger_entry *entry = ledger_find(&round->ledger, notes_at(found, i));
+        struct sync_table_entry *entry = sync_table_find(&round->sync_table, notes_at(found, i));
 
         if (entry != NULL) {
             entry->is_kept = true;
@@ -106,13 +106,13 @@ static int record_ends(struct round *round, const struct buffer *ended, struct e
 
     for (size_t i = 0; i < notes_count(ended) && rv == ERROR_NONE; i++) {
         struct note note = *notes_at(ended, i);
-        struct ledger_entry *entry = ledger_find(&round->ledger, &note);
+        struct sync_table_entry *entry = sync_table_find(&round->sync_table, &note);
 
         if (entry != NULL) {
             entry->is_kept = false;
         }
         note.is_closed = true;
-        rv = ledger_record(&round->ledger, note, wall_s, error);
+        rv = sync_table_record(&round->sync_table, note, wall_s, error);
     }
     return rv != ERROR_NONE ? rv : maps_delete(&round->maps, MAP_KEPT, ended, error);
 }
@@ -123,25 +123,26 @@ static int record_fresh(struct round *round, const struct buffer *fresh, struct 
     int64_t wall_s = clock_wall_s();
     int rv = ERROR_NONE;
 
-    if (fresh->size > 0 && round->ledger.n_open + notes_count(fresh) > AUDIT_CROWDED) {
-        (void)audit_count(&round->ledger, round->services, round->n_services);
+    if (fresh->size > 0 && round->sync_table.n_open + notes_count(fresh) > AUDIT_CROWDED) {
+        (void)audit_count(&round->sync_table, round->services, round->n_services);
     }
     for (size_t i = 0; i < notes_count(fresh) && rv == ERROR_NONE; i++) {
         const struct note *note = notes_at(fresh, i);
         struct audited *service = audit_find(round->services, round->n_services, note);
-        struct ledger_entry *entry = ledger_find(&round->ledger, note);
+        struct sync_table_entry *entry = sync_table_find(&round->sync_table, note);
 
         if (entry != NULL) {
             /* Its packets have missed MAP_KEPT. */
             entry->is_kept &= entry->kept_target != note->target;
         }
-        if ((entry == NULL || entry->note.is_closed) && audit_refuses(&round->ledger, service)) {
+        if ((entry == NULL || entry->note.is_closed) &&
+            audit_refuses(&round->sync_table, service)) {
             continue;
         }
         if (service != NULL) {
             service->n_entries++;
         }
-        rv = ledger_record(&round->ledger, *note, wall_s, error);
+        rv = sync_table_record(&round->sync_table, *note, wall_s, error);
     }
     return rv;
 }
@@ -168,7 +169,7 @@ static int read_news(struct round *round, struct lists *lists, struct error *err
     return rv != ERROR_NONE ? rv : record_fresh(round, &lists->fresh, error);
 }
 
-static void compare_entry(void *data, struct ledger_entry *entry)
+static void compare_entry(void *data, struct sync_table_entry *entry)
 {
     struct lists *lists = data;
     struct note kept = entry->note;
@@ -211,7 +212,7 @@ static int write_changes(struct round *round, struct lists *lists, struct error 
     const struct maps *maps = &round->maps;
     int rv;
 
-    round->written = ledger_visit(&round->ledger, round->written, compare_entry, lists);
+    round->written = sync_table_visit(&round->sync_table, round->written, compare_entry, lists);
     rv = maps_delete(maps, MAP_KEPT, &lists->deleted, error);
     rv = rv != ERROR_NONE ? rv : maps_keep(maps, &lists->added, false, error);
 
@@ -250,7 +251,7 @@ static int check_packets(struct round *round, const struct buffer *checked, stru
             notes_add(&behind, &note);
         }
         note.seen_s = kept->seen_s;
-        rv = ledger_merge(&round->ledger, &note, error);
+        rv = sync_table_merge(&round->sync_table, &note, error);
     }
     rv = rv != ERROR_NONE ? rv : maps_keep(&round->maps, &behind, true, error);
     buffer_close(&behind);
@@ -276,10 +277,10 @@ static int audit(struct round *round, struct buffer *found, struct error *error)
     int rv;
 
     audit_close(audit);
-    rv = audit_run(&round->ledger, round->services, round->n_services, round->is_complete,
+    rv = audit_run(&round->sync_table, round->services, round->n_services, round->is_complete,
                    round->maps.now_s, audit, error);
     round->search_us += clock_thread_cpu_us() - start_us;
-    round->audited = round->ledger.last;
+    round->audited = round->sync_table.last;
     round->has_new_services = false;
     rv = rv != ERROR_NONE ? rv : maps_delete(&round->maps, MAP_KEPT, &audit->dropped, error);
     rv = rv != ERROR_NONE ? rv : check_packets(round, &audit->checked, found, error);
@@ -312,7 +313,7 @@ int round_run(struct round *round, struct error *error)
         rv = write_changes(round, &lists, error);
     }
     if (rv == ERROR_NONE && round->reads &&
-        (round->has_new_services || round->audited != round->ledger.last ||
+        (round->has_new_services || round->audited != round->sync_table.last ||
          round->maps.now_s >= round->audit.next_s)) {
         rv = audit(round, &lists.found, error);
     }

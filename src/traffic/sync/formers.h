@@ -8,7 +8,7 @@
 #include "base/json_writer.h"
 #include "traffic/kernel/element.h"
 #include "traffic/link/link.h"
-#include "traffic/sharing/audit.h"
+#include "traffic/sync/audit.h"
 
 #include <jansson.h>
 

@@ -1,10 +1,10 @@
-/* audit.h - one pass over the ledger, which judges each connection by the rules of its address. It does
- * no I/O. */
+/* audit.h - one pass over the sync table, which judges each connection by the rules of its address.
+ * It does no I/O. */
 #ifndef LBSTATE_TRAFFIC_AUDIT_H
 #define LBSTATE_TRAFFIC_AUDIT_H
 
 #include "traffic/kernel/shared_service.h"
-#include "traffic/sharing/ledger.h"
+#include "traffic/sync/sync_table.h"
 
 #include <stdatomic.h>
 
@@ -19,7 +19,7 @@
 #define AUDIT_RECORD_WAIT_S 10
 
 /* Anybody can forge connections. So an address that has over AUDIT_SHARE of them gets no more once the
- * ledger has AUDIT_CROWDED. The rest of its room is for the other addresses. */
+ * sync table has AUDIT_CROWDED. The rest of its room is for the other addresses. */
 #define AUDIT_CROWDED 262144
 #define AUDIT_SHARE   16384
 
@@ -49,10 +49,11 @@ struct audited *audit_find(struct audited *const *services, size_t n_services,
                            const struct note *note);
 
 /* Sets N_ENTRIES of SERVICES. True: one exceeds its share. */
-bool audit_count(const struct ledger *ledger, struct audited *const *services, size_t n_services);
+bool audit_count(const struct sync_table *sync_table, struct audited *const *services,
+                 size_t n_services);
 
-/* True: LEDGER takes no further connection of SERVICE, which may be NULL. */
-bool audit_refuses(const struct ledger *ledger, const struct audited *service);
+/* True: SYNC_TABLE takes no further connection of SERVICE, which may be NULL. */
+bool audit_refuses(const struct sync_table *sync_table, const struct audited *service);
 
 /* A target that has connections, and that the service of ADDRESS lacks. */
 struct orphan {
@@ -67,15 +68,15 @@ struct audit {
     struct buffer checked;  /* Of notes whose last packet is to be looked up. */
     struct buffer provoked; /* Of struct flow, for resets_provoke(). */
     int64_t next_s;         /* The next pass is due then, even if nothing changes. */
-    bool was_crowded;       /* The ledger has had AUDIT_CROWDED since the pass before. */
+    bool was_crowded;       /* The sync table has had AUDIT_CROWDED since the pass before. */
 };
 
 /* Sets IS_BUSY of SERVICES, and removes the entries that have expired. IS_COMPLETE: no other node is
  * known to have a record that SERVICES lack, so any other address is deleted. RET_AUDIT must be closed
  * after an error, too. ERROR_NO_MEMORY. */
-MUST_CHECK int audit_run(struct ledger *ledger, struct audited *const *services, size_t n_services,
-                         bool is_complete, int64_t now_s, struct audit *ret_audit,
-                         struct error *error);
+MUST_CHECK int audit_run(struct sync_table *sync_table, struct audited *const *services,
+                         size_t n_services, bool is_complete, int64_t now_s,
+                         struct audit *ret_audit, struct error *error);
 
 void audit_close(struct audit *audit);
 

@@ -1,4 +1,4 @@
-#include "traffic/sharing/note.h"
+#include "traffic/sync/note.h"
 
 #include "base/clock.h"
 
