@@ -1,7 +1,7 @@
 #include "traffic/firewall_check.h"
 
+#include "traffic/diagnosis/firewall.h"
 #include "traffic/net/sysctl.h"
-#include "traffic/passage/firewall.h"
 
 #include <errno.h>
 #include <fnmatch.h>

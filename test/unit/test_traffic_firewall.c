@@ -2,7 +2,7 @@
  * eth0 to 192.0.2.80:80, translated to 10.0.1.4:8080 on eth1. */
 #include "test/lib/cmocka_all.h"
 #include "test/unit/forwarding_fixture.h"
-#include "traffic/passage/firewall.h"
+#include "traffic/diagnosis/firewall.h"
 
 #include <netinet/in.h>
 #include <stdio.h>

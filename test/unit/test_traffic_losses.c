@@ -1,5 +1,5 @@
 #include "test/lib/cmocka_all.h"
-#include "traffic/passage/losses.h"
+#include "traffic/diagnosis/losses.h"
 
 #include <netinet/in.h>
 

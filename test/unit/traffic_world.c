@@ -2,7 +2,7 @@
 
 #include "test/lib/cmocka_all.h"
 #include "traffic/bgp/uplinks.h"
-#include "traffic/decisions/passage.h"
+#include "traffic/decisions/host_path.h"
 #include "traffic/kernel/sockets.h"
 
 #include <inttypes.h>
@@ -121,29 +121,29 @@ uint64_t forwarding_commit(struct forwarding *forwarding)
     return ++world.n_commits;
 }
 
-int passage_open(uv_loop_t *loop, struct vips *vips, struct passage **ret_passage,
-                 struct error *error)
+int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_host_path,
+                   struct error *error)
 {
     (void)loop;
     (void)vips;
     (void)error;
-    *ret_passage = NULL;
+    *ret_host_path = NULL;
     return ERROR_NONE;
 }
 
-void passage_close(struct passage *passage)
+void host_path_close(struct host_path *host_path)
 {
-    (void)passage;
+    (void)host_path;
 }
 
-void passage_follow(struct passage *passage, struct vip *vip, const char *parent)
+void host_path_follow(struct host_path *host_path, struct vip *vip, const char *parent)
 {
-    (void)passage;
+    (void)host_path;
     (void)vip;
     (void)parent;
 }
 
-void passage_forget(struct vip *vip)
+void host_path_forget(struct vip *vip)
 {
     (void)vip;
 }

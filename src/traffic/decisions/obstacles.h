@@ -4,10 +4,10 @@
 #define LBSTATE_TRAFFIC_OBSTACLES_H
 
 #include "traffic/decisions/findings.h"
+#include "traffic/diagnosis/firewall.h"
+#include "traffic/diagnosis/losses.h"
 #include "traffic/net/hops.h"
 #include "traffic/net/service.h"
-#include "traffic/passage/firewall.h"
-#include "traffic/passage/losses.h"
 
 /* So many targets of one service are looked at, spread over its ports. */
 #define OBSTACLES_TARGETS_MAX 64

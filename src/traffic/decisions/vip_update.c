@@ -81,7 +81,7 @@ void vip_remove(struct vip *vip)
     queue_remove(&vip->in_waiting);
     reach_stop(&vip->reach);
     liveness_remove(&vip->vips->liveness, &vip->monitored);
-    passage_forget(vip);
+    host_path_forget(vip);
     floats_forget(vip);
     findings_forget(&vip->vips->findings, &vip->findings);
     advertisement_forget(vip);
@@ -504,9 +504,9 @@ int vip_update(struct vip *vip, struct error *error)
                               vip->is_held && facts.refusal == NULL && vips->failure[0] == '\0',
                               facts.has_interface, error);
     if ((facts.has_rules || vip->traced != NULL) && facts.has_interface) {
-        passage_follow(vips->passage, vip, facts.route->parent);
+        host_path_follow(vips->host_path, vip, facts.route->parent);
     } else {
-        passage_forget(vip);
+        host_path_forget(vip);
     }
     /* It may be in a batch that was written before this change. */
     queue_remove(&vip->in_reports);

@@ -441,7 +441,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
              : offers_open(loop, adopts_offer, vips, &vips->advertisements.offers, error);
     rv = rv != ERROR_NONE ? rv : prober_open(loop, &vips->prober, error);
     rv = rv != ERROR_NONE ? rv : survey_open(loop, vips->link, vips->prober, &vips->survey, error);
-    rv = rv != ERROR_NONE ? rv : passage_open(loop, vips, &vips->passage, error);
+    rv = rv != ERROR_NONE ? rv : host_path_open(loop, vips, &vips->host_path, error);
     for (struct vip *vip = vips_next(vips, NULL); vip != NULL && rv == ERROR_NONE;
          vip = vips_next(vips, vip)) {
         rv = vip->advertisement.is_routed ? ERROR_NONE : vip_resume(vip, error);
@@ -475,8 +475,8 @@ void vips_close(struct vips *vips)
     routes_close(&vips->routes);
     catalog_close(&vips->catalog);
     survey_close(vips->survey);
-    if (vips->passage != NULL) {
-        passage_close(vips->passage);
+    if (vips->host_path != NULL) {
+        host_path_close(vips->host_path);
     }
     if (vips->prober != NULL) {
         prober_close(vips->prober, on_closed, NULL);

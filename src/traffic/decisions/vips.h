@@ -13,8 +13,8 @@
 #include "traffic/decisions/findings.h"
 #include "traffic/decisions/floats.h"
 #include "traffic/decisions/health.h"
+#include "traffic/decisions/host_path.h"
 #include "traffic/decisions/liveness.h"
-#include "traffic/decisions/passage.h"
 #include "traffic/decisions/reach.h"
 #include "traffic/decisions/routes.h"
 #include "traffic/decisions/state.h"
@@ -55,8 +55,8 @@ struct vip {
     struct liveness_address monitored;
     struct address_findings findings;
     struct reach reach;
-    int64_t probed_version;      /* Of the record for which manners.h has had the link probed. */
-    struct passage_vip *passage; /* Owned by passage.c. */
+    int64_t probed_version; /* Of the record for which manners.h has had the link probed. */
+    struct host_path_vip *host_path; /* Owned by host_path.c. */
 
     struct queue in_marked;
     struct queue in_commit;
@@ -74,7 +74,7 @@ struct vips {
     struct link *link;
     struct prober *prober;
     struct survey *survey;
-    struct passage *passage;
+    struct host_path *host_path;
     struct routes routes;
     struct vip_states states;
     struct liveness liveness;

@@ -2,7 +2,7 @@
 
 #include "base/clock.h"
 #include "traffic/checks/probe_once.h"
-#include "traffic/decisions/passage.h"
+#include "traffic/decisions/host_path.h"
 #include "traffic/net/probe_target.h"
 #include "traffic/ondemand/steps.h"
 
@@ -61,7 +61,7 @@ static void write_answer(const struct examination *e)
                                     &e->trials);
     } else if (e->options.kind == EXAMINATION_VISIT) {
         steps_write_visit(w, &e->lookup, &e->trials,
-                          passage_lacks_route(e->options.vips->passage, &e->options.address));
+                          host_path_lacks_route(e->options.vips->host_path, &e->options.address));
     } else {
         steps_write_holder(w, e->options.vips, &e->options.address, &e->lookup);
         steps_write_targets(w, &e->trials);
@@ -91,7 +91,7 @@ static void on_looked_up(struct lookup *lookup)
 /* The link needs about a second to tell whether a machine that has answered is only a proxy. */
 static bool are_findings_current(const struct examination *e, const struct vip *vip)
 {
-    return passage_catch_up(vip, e->started_us) && e->is_looked_up &&
+    return host_path_catch_up(vip, e->started_us) && e->is_looked_up &&
            (e->lookup.n_macs == 0 || vip->findings.topics[FINDING_CONFLICT] != NULL ||
             vip->reach.squatter.family != 0);
 }
@@ -215,7 +215,7 @@ static int probe_floating(struct examination *e, const struct vip *vip,
 {
     const struct own_service *service = &vip->floating->service;
     bool visits = e->options.kind == EXAMINATION_VISIT && !vip_is_answered(vip) &&
-                  !passage_lacks_route(e->options.vips->passage, &vip->address);
+                  !host_path_lacks_route(e->options.vips->host_path, &vip->address);
     const struct ip *own = &service->check.address;
     struct check_settings settings;
     int rv;

@@ -1,7 +1,7 @@
 #include "traffic/ondemand/steps.h"
 
 #include "traffic/bgp/peerings.h"
-#include "traffic/decisions/passage.h"
+#include "traffic/decisions/host_path.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -183,7 +183,7 @@ static void write_forwarding(struct json_writer *w, const struct vip *vip,
         say(&step, UNKNOWN, NULL, "It has no working interface for the address");
     } else if (fault != NULL) {
         say(&step, FAILED, "Run `lbtrafficd --check` there", "%s", fault);
-    } else if (!say_finding(&step, passage_get_verdict(vip)) &&
+    } else if (!say_finding(&step, host_path_get_finding(vip)) &&
                !(vip->is_direct && say_small_mtu(&step, vip, lookup->interface))) {
         say(&step, OK, NULL, "%s",
             vip->is_direct ? "Direct return passes by its routes and its forward rules"
@@ -532,7 +532,7 @@ void steps_write_floating_holder(struct json_writer *w, const struct vips *vips,
     }
     if (vip->floating != NULL && fault == NULL) {
         write_service(w, vip, trials, true);
-        say_finding(&(struct step){w, "firewall", NULL}, passage_get_verdict(vip));
+        say_finding(&(struct step){w, "firewall", NULL}, host_path_get_finding(vip));
     }
 }
 

@@ -1,7 +1,7 @@
 /* The functions of the replaced modules that have nothing to do in the simulation. */
 #include "traffic/bgp/offers.h"
 #include "traffic/bgp/uplinks.h"
-#include "traffic/decisions/passage.h"
+#include "traffic/decisions/host_path.h"
 #include "traffic/decisions/survey.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/link/multicast.h"
@@ -37,9 +37,9 @@ void survey_repeat(struct survey *survey) {}
 void survey_remove(struct surveyed *surveyed) {}
 void survey_close(struct survey *survey) {}
 
-int passage_open(uv_loop_t *loop, struct vips *vips, struct passage **ret_passage,
-                 struct error *error) { return ERROR_NONE; }
-void passage_follow(struct passage *passage, struct vip *vip, const char *parent) {}
-void passage_forget(struct vip *vip) {}
-void passage_close(struct passage *passage) {}
+int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_host_path,
+                   struct error *error) { return ERROR_NONE; }
+void host_path_follow(struct host_path *host_path, struct vip *vip, const char *parent) {}
+void host_path_forget(struct vip *vip) {}
+void host_path_close(struct host_path *host_path) {}
 // clang-format on

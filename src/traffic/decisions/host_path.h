@@ -1,11 +1,11 @@
-/* passage.h - finds out whether this host passes the clients' packets and the backends' answers.
+/* host_path.h - finds out whether this host passes the clients' packets and the backends' answers.
  * It sets the findings of the topic `passage`. All functions run on the loop.
  *
  * Once a second, libuv's thread pool reads the firewall and the traces. Each node judges the rules
  * for each address, so one with a blocking firewall is unfit before it holds any. The holder also
  * judges by what happens to packets. */
-#ifndef LBSTATE_TRAFFIC_PASSAGE_H
-#define LBSTATE_TRAFFIC_PASSAGE_H
+#ifndef LBSTATE_TRAFFIC_HOST_PATH_H
+#define LBSTATE_TRAFFIC_HOST_PATH_H
 
 #include "base/error.h"
 #include "traffic/decisions/findings.h"
@@ -14,46 +14,46 @@
 #include <uv.h>
 
 struct ip;
-struct passage;
+struct host_path;
 struct vip;
 struct vips;
 
 /* ERROR_IO, ERROR_NO_MEMORY. A later lack of memory is noted in the findings of VIPS. */
-MUST_CHECK int passage_open(uv_loop_t *loop, struct vips *vips, struct passage **ret_passage,
-                            struct error *error);
+MUST_CHECK int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_host_path,
+                              struct error *error);
 
 /* All VIPs must be forgotten. The loop must run afterwards, to free the memory. */
-void passage_close(struct passage *passage);
+void host_path_close(struct host_path *host_path);
 
 /* To be called after each change of VIP, which must have rules or a traced port. PARENT is that of
  * its route. */
-void passage_follow(struct passage *passage, struct vip *vip, const char *parent);
+void host_path_follow(struct host_path *host_path, struct vip *vip, const char *parent);
 
 /* Ends the finding of VIP, too. It needn't have been followed. */
-void passage_forget(struct vip *vip);
+void host_path_forget(struct vip *vip);
 
 /* Returns what stops the packets of VIP on this host, whether it holds the address or not. NULL:
  * nothing is known to. The verdict is about a second old. It is valid until the loop goes on.
  *
  * What clients have lately met at the backends is left out, because a probe knows the present. It
  * counts only for the source `client`, which no probe can have. */
-const struct finding *passage_get_verdict(const struct vip *vip);
+const struct finding *host_path_get_finding(const struct vip *vip);
 
 /* True: the verdict on VIP reflects the host at SINCE_US or later. Otherwise this brings the next
  * reading forward. A firewall that has just begun to block takes up to 3 s. */
-bool passage_catch_up(const struct vip *vip, uint64_t since_us);
+bool host_path_catch_up(const struct vip *vip, uint64_t since_us);
 
 /* Only a served client shows that a port of a range or a default target is meant to be open. So the
  * nodes tell each other these ports, and a new holder knows them. True: this node has such a record. */
-bool passage_shares_ports(const struct passage *passage);
+bool host_path_shares_ports(const struct host_path *host_path);
 
 /* Writes an object with those ports. If they are too many, the next call goes on with the others. */
-void passage_write_ports(struct passage *passage, struct json_writer *w);
+void host_path_write_ports(struct host_path *host_path, struct json_writer *w);
 
 /* Takes such an object of another node, or NULL. What is malformed is left out. */
-void passage_read_ports(struct passage *passage, const json_t *ports);
+void host_path_read_ports(struct host_path *host_path, const json_t *ports);
 
 /* True: this host's own packets have no route to ADDRESS. */
-bool passage_lacks_route(const struct passage *passage, const struct ip *address);
+bool host_path_lacks_route(const struct host_path *host_path, const struct ip *address);
 
 #endif

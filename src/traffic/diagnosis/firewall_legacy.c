@@ -1,5 +1,5 @@
 /* Reads the tables of iptables-legacy. The kernel has validated their sizes and offsets. */
-#include "traffic/passage/firewall_rules.h"
+#include "traffic/diagnosis/firewall_rules.h"
 
 #include <errno.h>
 #include <limits.h>

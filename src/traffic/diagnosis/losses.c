@@ -1,4 +1,4 @@
-#include "traffic/passage/losses.h"
+#include "traffic/diagnosis/losses.h"
 
 #include <netinet/in.h>
 

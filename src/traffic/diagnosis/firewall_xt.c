@@ -1,5 +1,5 @@
 /* The matches and targets of iptables, as tests and actions. */
-#include "traffic/passage/firewall_rules.h"
+#include "traffic/diagnosis/firewall_rules.h"
 
 #include <arpa/inet.h>
 #include <linux/netfilter/nf_conntrack_common.h>

@@ -1,4 +1,4 @@
-#include "traffic/decisions/passage.h"
+#include "traffic/decisions/host_path.h"
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -38,7 +38,7 @@
 /* A greater age of a port is cut, so that it fits the time of struct known_port. */
 #define AGE_MAX_S (365 * 24 * 3600)
 
-struct passage_vip {
+struct host_path_vip {
     struct vip *vip;
     char parent[ROUTE_PARENT_SIZE];
     int64_t version; /* Of the service. Another one begins anew. */
@@ -79,7 +79,7 @@ struct reading {
     struct error error;
 };
 
-struct passage {
+struct host_path {
     uv_loop_t *loop;
     struct vips *vips;
     struct hops *hops;
@@ -119,15 +119,15 @@ static void enqueue(struct queue *queue, struct queue *link)
     }
 }
 
-static void mark(struct passage *passage, struct passage_vip *entry)
+static void mark(struct host_path *host_path, struct host_path_vip *entry)
 {
-    enqueue(&passage->stale, &entry->in_stale);
-    if (passage->firewall_epoch != 0 && !uv_is_active((uv_handle_t *)&passage->slice_timer)) {
-        uv_timer_start(&passage->slice_timer, on_slice, 0, SLICE_PAUSE_MS);
+    enqueue(&host_path->stale, &entry->in_stale);
+    if (host_path->firewall_epoch != 0 && !uv_is_active((uv_handle_t *)&host_path->slice_timer)) {
+        uv_timer_start(&host_path->slice_timer, on_slice, 0, SLICE_PAUSE_MS);
     }
 }
 
-static const struct service *get_service(const struct passage_vip *entry)
+static const struct service *get_service(const struct host_path_vip *entry)
 {
     const struct vip *vip = entry->vip;
 
@@ -139,20 +139,20 @@ static int32_t get_seconds(uint64_t time_us)
     return (int32_t)(time_us / 1000000);
 }
 
-static void forget_suspects(struct passage_vip *entry)
+static void forget_suspects(struct host_path_vip *entry)
 {
     free(entry->suspects);
     entry->suspects = NULL;
 }
 
-static void forget_losses(struct passage_vip *entry)
+static void forget_losses(struct host_path_vip *entry)
 {
     free(entry->losses);
     entry->losses = NULL;
     forget_suspects(entry);
 }
 
-static void forget_served(struct passage_vip *entry)
+static void forget_served(struct host_path_vip *entry)
 {
     for (size_t i = 0; entry->losses != NULL && i <= get_service(entry)->n_ports; i++) {
         entry->losses[i].has_served = false;
@@ -160,10 +160,10 @@ static void forget_served(struct passage_vip *entry)
 }
 
 /* What clients have met under other rules says nothing of the present ones. */
-static void forget_old_losses(const struct passage *passage, struct passage_vip *entry)
+static void forget_old_losses(const struct host_path *host_path, struct host_path_vip *entry)
 {
-    if (entry->losses_epoch != passage->firewall_epoch) {
-        entry->losses_epoch = passage->firewall_epoch;
+    if (entry->losses_epoch != host_path->firewall_epoch) {
+        entry->losses_epoch = host_path->firewall_epoch;
         for (size_t i = 0; entry->losses != NULL && i <= get_service(entry)->n_ports; i++) {
             if (entry->losses[i].kind < LOSS_SILENCE) {
                 entry->losses[i] = (struct loss){0};
@@ -173,13 +173,13 @@ static void forget_old_losses(const struct passage *passage, struct passage_vip 
     }
 }
 
-static uint64_t get_epoch(const struct passage *passage, const struct obstacle *obstacle)
+static uint64_t get_epoch(const struct host_path *host_path, const struct obstacle *obstacle)
 {
-    return obstacle->is_firewall ? passage->firewall_epoch : passage->routes_epoch;
+    return obstacle->is_firewall ? host_path->firewall_epoch : host_path->routes_epoch;
 }
 
 /* Finds the worst of what the recent clients have met. */
-static bool explain_losses(struct passage *passage, struct passage_vip *entry,
+static bool explain_losses(struct host_path *host_path, struct host_path_vip *entry,
                            const struct obstacle_scene *scene, uint64_t now_us,
                            struct obstacle *ret_obstacle)
 {
@@ -194,8 +194,8 @@ static bool explain_losses(struct passage *passage, struct passage_vip *entry,
             continue;
         }
         is_explained = obstacles_explain(scene, lane, loss, &obstacle);
-        passage->insists |= (loss->kind == LOSS_REQUESTS || loss->kind == LOSS_ANSWERS) &&
-                            (!is_explained || obstacle.severity != FINDING_UNFIT);
+        host_path->insists |= (loss->kind == LOSS_REQUESTS || loss->kind == LOSS_ANSWERS) &&
+                              (!is_explained || obstacle.severity != FINDING_UNFIT);
         /* Backends that were all offline or drained meanwhile get a new start. */
         if (!is_explained && loss->kind >= LOSS_SILENCE) {
             *loss = (struct loss){.has_served = loss->has_served};
@@ -212,14 +212,15 @@ static bool explain_losses(struct passage *passage, struct passage_vip *entry,
             entry->is_unfit = true;
             entry->unfit_lane = lane;
             entry->unfit_loss = *loss;
-            entry->unfit_epoch = get_epoch(passage, &obstacle);
+            entry->unfit_epoch = get_epoch(host_path, &obstacle);
             break;
         }
     }
     return is_found;
 }
 
-static bool name_suspect(struct passage_vip *entry, uint64_t now_us, struct obstacle *ret_obstacle)
+static bool name_suspect(struct host_path_vip *entry, uint64_t now_us,
+                         struct obstacle *ret_obstacle)
 {
     for (size_t i = 0; entry->suspects != NULL && i < SUSPECTS_MAX; i++) {
         struct suspect *suspect = &entry->suspects[i];
@@ -237,7 +238,7 @@ static bool name_suspect(struct passage_vip *entry, uint64_t now_us, struct obst
 }
 
 /* An earlier loss counts while its cause may still be there. */
-static bool recall_loss(const struct passage *passage, struct passage_vip *entry,
+static bool recall_loss(const struct host_path *host_path, struct host_path_vip *entry,
                         const struct obstacle_scene *scene, uint64_t now_us,
                         struct obstacle *ret_obstacle)
 {
@@ -245,13 +246,13 @@ static bool recall_loss(const struct passage *passage, struct passage_vip *entry
         entry->is_unfit &&
         obstacles_explain(scene, entry->unfit_lane, &entry->unfit_loss, ret_obstacle) &&
         ret_obstacle->severity == FINDING_UNFIT &&
-        !backoff_has_ended(&entry->backoff, entry->unfit_epoch != get_epoch(passage, ret_obstacle),
-                           now_us);
+        !backoff_has_ended(&entry->backoff,
+                           entry->unfit_epoch != get_epoch(host_path, ret_obstacle), now_us);
     return entry->is_unfit;
 }
 
-static bool foresee(struct passage_vip *entry, const struct obstacle_scene *scene, uint64_t now_us,
-                    struct obstacle *ret_obstacle)
+static bool foresee(struct host_path_vip *entry, const struct obstacle_scene *scene,
+                    uint64_t now_us, struct obstacle *ret_obstacle)
 {
     if (!obstacles_foresee(scene, NULL, ret_obstacle)) {
         entry->blocked_since_us = 0;
@@ -265,31 +266,31 @@ static bool foresee(struct passage_vip *entry, const struct obstacle_scene *scen
     return entry->losses == NULL || obstacles_foresee(scene, entry->losses, ret_obstacle);
 }
 
-static void examine(struct passage *passage, struct passage_vip *entry)
+static void examine(struct host_path *host_path, struct host_path_vip *entry)
 {
     const struct interface *front =
-        link_find_place(passage->vips->link, &entry->vip->address, entry->parent);
-    const struct obstacle_scene scene = {&passage->firewall, passage->hops, get_service(entry),
+        link_find_place(host_path->vips->link, &entry->vip->address, entry->parent);
+    const struct obstacle_scene scene = {&host_path->firewall, host_path->hops, get_service(entry),
                                          front == NULL ? "" : front->name};
-    struct findings *findings = &passage->vips->findings;
+    struct findings *findings = &host_path->vips->findings;
     struct address_findings *of = &entry->vip->findings;
     uint64_t now_us = clock_monotonic_us();
     struct obstacle obstacle;
     bool is_found;
     bool waits = false;
 
-    forget_old_losses(passage, entry);
+    forget_old_losses(host_path, entry);
     is_found = foresee(entry, &scene, now_us, &obstacle);
     if (is_found) {
         /* Rules that a later reading has confirmed, or that have blocked for long enough. */
         waits = of->topics[FINDING_PASSAGE] == NULL && entry->was_examined &&
-                passage->reading.started_us < passage->changed_us + SETTLING_US &&
+                host_path->reading.started_us < host_path->changed_us + SETTLING_US &&
                 now_us < entry->blocked_since_us + 2 * SETTLING_US;
         is_found = !waits;
     } else {
-        is_found = recall_loss(passage, entry, &scene, now_us, &obstacle) ||
-                   (passage->crowded_max == 0 &&
-                    explain_losses(passage, entry, &scene, now_us, &obstacle));
+        is_found = recall_loss(host_path, entry, &scene, now_us, &obstacle) ||
+                   (host_path->crowded_max == 0 &&
+                    explain_losses(host_path, entry, &scene, now_us, &obstacle));
         if (!is_found || obstacle.severity == FINDING_WARNING) {
             is_found |= name_suspect(entry, now_us, &obstacle);
         }
@@ -306,19 +307,19 @@ static void examine(struct passage *passage, struct passage_vip *entry)
     queue_remove(&entry->in_stale);
     queue_remove(&entry->in_waiting);
     if (waits) {
-        queue_push(&passage->waiting, &entry->in_waiting);
+        queue_push(&host_path->waiting, &entry->in_waiting);
     }
 }
 
 static void on_slice(uv_timer_t *timer)
 {
-    struct passage *passage = timer->data;
+    struct host_path *host_path = timer->data;
     uint64_t end_us = clock_monotonic_us() + SLICE_US;
 
-    while (!queue_empty(&passage->stale) && clock_monotonic_us() < end_us) {
-        examine(passage, queue_object(passage->stale.next, struct passage_vip, in_stale));
+    while (!queue_empty(&host_path->stale) && clock_monotonic_us() < end_us) {
+        examine(host_path, queue_object(host_path->stale.next, struct host_path_vip, in_stale));
     }
-    if (queue_empty(&passage->stale)) {
+    if (queue_empty(&host_path->stale)) {
         uv_timer_stop(timer);
     }
 }
@@ -335,29 +336,29 @@ static int compare_traces(const void *a, const void *b)
     return order != 0 ? order : first->stage - second->stage;
 }
 
-static void add_sample(struct passage *passage, struct passage_vip *entry, size_t lane,
+static void add_sample(struct host_path *host_path, struct host_path_vip *entry, size_t lane,
                        uint8_t protocol, unsigned stages)
 {
     struct loss *loss;
     bool is_news;
 
-    forget_old_losses(passage, entry);
+    forget_old_losses(host_path, entry);
     if (entry->losses == NULL) {
         entry->losses = calloc(get_service(entry)->n_ports + 1, sizeof(*entry->losses));
     }
     if (entry->losses == NULL) {
-        passage->vips->findings.lacks_memory = true;
+        host_path->vips->findings.lacks_memory = true;
         return;
     }
     loss = &entry->losses[lane];
     is_news = !loss->has_served && entry->blocked_since_us != 0;
-    if (loss_add_sample(loss, protocol, stages, passage->reading.started_us) && entry->is_unfit &&
+    if (loss_add_sample(loss, protocol, stages, host_path->reading.started_us) && entry->is_unfit &&
         entry->unfit_lane == lane) {
         entry->is_unfit = false;
         entry->backoff = (struct backoff){0};
     }
     if (is_news || loss->n_samples >= LOSS_SAMPLES) {
-        mark(passage, entry);
+        mark(host_path, entry);
     }
 }
 
@@ -374,7 +375,7 @@ static size_t count_of_port(const struct trace *traces, size_t n)
 
 /* With the source `node`, clients and probes share a host's few ICMP errors. KEY is the trace of a
  * UDP target. It has no target port, so a host with several targets in the lane is left out. */
-static void tell_of_refusal(const struct passage *passage, const struct service *service,
+static void tell_of_refusal(const struct host_path *host_path, const struct service *service,
                             size_t lane, const struct trace *key)
 {
     size_t n_targets = lane < service->n_ports ? service->ports[lane].n_targets : 0;
@@ -391,13 +392,13 @@ static void tell_of_refusal(const struct passage *passage, const struct service 
         }
     }
     if (n_found == 1 || lane == service->n_ports) {
-        prober_note_refusal(passage->vips->prober, &key->target, port != 0 ? port : key->port);
+        prober_note_refusal(host_path->vips->prober, &key->target, port != 0 ? port : key->port);
     }
 }
 
 /* TRACES are sorted, and have one port. Without an arrival the sources are forged. */
-static void add_target_samples(struct passage *passage, struct passage_vip *entry, size_t lane,
-                               const struct trace *traces, size_t n)
+static void add_target_samples(struct host_path *host_path, struct host_path_vip *entry,
+                               size_t lane, const struct trace *traces, size_t n)
 {
     const struct service *service = get_service(entry);
     bool is_single =
@@ -416,11 +417,11 @@ static void add_target_samples(struct passage *passage, struct passage_vip *entr
         }
         if (key->protocol == IPPROTO_UDP && service->source == SOURCE_NODE &&
             stages == (1U << TRACE_PASSED | 1U << TRACE_REFUSED)) {
-            tell_of_refusal(passage, service, lane, key);
+            tell_of_refusal(host_path, service, lane, key);
         }
         if (key->target.family == 0 || service_trusts_checks(service) ||
             (!is_single && !known_ports_update(&entry->known_ports, key, stages,
-                                               get_seconds(passage->reading.started_us)))) {
+                                               get_seconds(host_path->reading.started_us)))) {
             continue;
         }
         /* The ports that have failed so far may just be closed. */
@@ -429,21 +430,21 @@ static void add_target_samples(struct passage *passage, struct passage_vip *entr
         }
         if (entry->suspects == NULL && (stages & 1U << TRACE_DELIVERED) == 0) {
             entry->suspects = calloc(SUSPECTS_MAX, sizeof(*entry->suspects));
-            passage->vips->findings.lacks_memory |= entry->suspects == NULL;
+            host_path->vips->findings.lacks_memory |= entry->suspects == NULL;
         }
         if (entry->suspects != NULL &&
-            suspects_add_sample(entry->suspects, key, stages, passage->reading.started_us)) {
-            mark(passage, entry);
+            suspects_add_sample(entry->suspects, key, stages, host_path->reading.started_us)) {
+            mark(host_path, entry);
         }
     }
 }
 
 /* TRACES are sorted, and have one address. The ports of a range make one sample, and so do all that
  * lead to the default target. */
-static void add_samples(struct passage *passage, const struct trace *traces, size_t n)
+static void add_samples(struct host_path *host_path, const struct trace *traces, size_t n)
 {
-    const struct vip *vip = vips_find(passage->vips, &traces->address);
-    struct passage_vip *entry = vip == NULL ? NULL : vip->passage;
+    const struct vip *vip = vips_find(host_path->vips, &traces->address);
+    struct host_path_vip *entry = vip == NULL ? NULL : vip->host_path;
     const struct trace *first = NULL;
     unsigned default_stages = 0;
     unsigned stages = 0;
@@ -461,7 +462,7 @@ static void add_samples(struct passage *passage, const struct trace *traces, siz
             continue;
         }
         if (i == 0 || count_of_port(&traces[i - 1], 2) == 1) {
-            add_target_samples(passage, entry, next_lane, &traces[i],
+            add_target_samples(host_path, entry, next_lane, &traces[i],
                                count_of_port(&traces[i], n - i));
         }
         if (next_lane == get_service(entry)->n_ports) {
@@ -469,7 +470,7 @@ static void add_samples(struct passage *passage, const struct trace *traces, siz
             continue;
         }
         if (first != NULL && next_lane != lane) {
-            add_sample(passage, entry, lane, first->protocol, stages);
+            add_sample(host_path, entry, lane, first->protocol, stages);
             stages = 0;
         }
         first = &traces[i];
@@ -477,16 +478,16 @@ static void add_samples(struct passage *passage, const struct trace *traces, siz
         stages |= 1U << traces[i].stage;
     }
     if (first != NULL) {
-        add_sample(passage, entry, lane, first->protocol, stages);
+        add_sample(host_path, entry, lane, first->protocol, stages);
     }
     /* As for UDP, a packet that passes needs no answer. */
     if (default_stages != 0) {
-        add_sample(passage, entry, get_service(entry)->n_ports, IPPROTO_UDP,
+        add_sample(host_path, entry, get_service(entry)->n_ports, IPPROTO_UDP,
                    default_stages & ~(1U << TRACE_REFUSED));
     }
 }
 
-static void take_traces(struct passage *passage, const struct buffer *buffer)
+static void take_traces(struct host_path *host_path, const struct buffer *buffer)
 {
     const struct trace *traces = (const void *)buffer->data;
     size_t n = buffer->size / sizeof(*traces);
@@ -495,74 +496,74 @@ static void take_traces(struct passage *passage, const struct buffer *buffer)
         while (end < n && ip_compare(&traces[first].address, &traces[end].address) == 0) {
             end++;
         }
-        add_samples(passage, &traces[first], end - first);
+        add_samples(host_path, &traces[first], end - first);
     }
 }
 
 /* A node that has lost its addresses has room again, but would fill up as before. */
-static void take_tracking(struct passage *passage, const struct tracking_sample *sample)
+static void take_tracking(struct host_path *host_path, const struct tracking_sample *sample)
 {
-    struct vips *vips = passage->vips;
+    struct vips *vips = host_path->vips;
     struct findings *findings = &vips->findings;
-    uint64_t now_us = passage->reading.started_us;
+    uint64_t now_us = host_path->reading.started_us;
 
-    crowding_add_sample(&passage->crowding, sample);
+    crowding_add_sample(&host_path->crowding, sample);
     if (vips->n_direct > 0 && vips->n_direct == vips->table.n_entries) { /* They need no flows. */
-        passage->crowded_max = 0;
+        host_path->crowded_max = 0;
         findings_clear(findings, &findings->all, FINDING_PASSAGE);
-    } else if (passage->crowding.is_full && passage->crowded_max == 0) {
-        passage->crowded_max = sample->max_flows;
-        backoff_add_fault(&passage->crowding_backoff, now_us);
+    } else if (host_path->crowding.is_full && host_path->crowded_max == 0) {
+        host_path->crowded_max = sample->max_flows;
+        backoff_add_fault(&host_path->crowding_backoff, now_us);
         findings_set(findings, &findings->all, FINDING_PASSAGE, FINDING_UNFIT,
                      "The kernel's table of connection tracking is full, and drops new connections",
                      "Raise net.netfilter.nf_conntrack_max");
-    } else if (!passage->crowding.is_full && passage->crowded_max != 0 &&
-               (sample->max_flows > passage->crowded_max || vips_attract(passage->vips) ||
-                backoff_has_ended(&passage->crowding_backoff,
-                                  passage->crowding_backoff.n_faults == 1, now_us))) {
-        passage->crowded_max = 0;
+    } else if (!host_path->crowding.is_full && host_path->crowded_max != 0 &&
+               (sample->max_flows > host_path->crowded_max || vips_attract(host_path->vips) ||
+                backoff_has_ended(&host_path->crowding_backoff,
+                                  host_path->crowding_backoff.n_faults == 1, now_us))) {
+        host_path->crowded_max = 0;
         findings_clear(findings, &findings->all, FINDING_PASSAGE);
     }
 }
 
 /* Returns true if the rules have changed. */
-static bool take_firewall(struct passage *passage, struct reading *reading)
+static bool take_firewall(struct host_path *host_path, struct reading *reading)
 {
-    struct firewall before = passage->firewall;
+    struct firewall before = host_path->firewall;
     bool has_changed;
 
     if (!reading->has_firewall) {
         return false;
     }
-    has_changed = passage->firewall_epoch == 0 || !firewall_equals(&before, &reading->firewall);
-    passage->firewall = reading->firewall;
+    has_changed = host_path->firewall_epoch == 0 || !firewall_equals(&before, &reading->firewall);
+    host_path->firewall = reading->firewall;
     reading->firewall = before;
-    if (has_changed && passage->firewall_epoch++ != 0) {
-        passage->changed_us = reading->started_us;
+    if (has_changed && host_path->firewall_epoch++ != 0) {
+        host_path->changed_us = reading->started_us;
     }
     return has_changed;
 }
 
-static void take_reading(struct passage *passage, struct reading *reading)
+static void take_reading(struct host_path *host_path, struct reading *reading)
 {
-    unsigned route_changes = hops_refresh(passage->hops);
-    bool has_changed = take_firewall(passage, reading);
+    unsigned route_changes = hops_refresh(host_path->hops);
+    bool has_changed = take_firewall(host_path, reading);
     struct queue *link;
 
-    passage->routes_epoch += (route_changes & HOPS_CHANGED_IPV4) != 0;
-    passage->n_at_once = 0;
-    passage->taken_us = reading->started_us;
-    take_tracking(passage, &reading->tracking);
+    host_path->routes_epoch += (route_changes & HOPS_CHANGED_IPV4) != 0;
+    host_path->n_at_once = 0;
+    host_path->taken_us = reading->started_us;
+    take_tracking(host_path, &reading->tracking);
     /* After a change, the traces are partly from before it. */
     if (!has_changed) {
-        take_traces(passage, &reading->traces);
+        take_traces(host_path, &reading->traces);
     }
-    for (link = passage->all.next; (has_changed || route_changes != 0) && link != &passage->all;
+    for (link = host_path->all.next; (has_changed || route_changes != 0) && link != &host_path->all;
          link = link->next) {
-        mark(passage, queue_object(link, struct passage_vip, in_all));
+        mark(host_path, queue_object(link, struct host_path_vip, in_all));
     }
-    while ((link = queue_pop(&passage->waiting)) != NULL) {
-        mark(passage, queue_object(link, struct passage_vip, in_waiting));
+    while ((link = queue_pop(&host_path->waiting)) != NULL) {
+        mark(host_path, queue_object(link, struct host_path_vip, in_waiting));
     }
 }
 
@@ -578,7 +579,7 @@ static int read_tracking(struct tracking_sample *sample, struct error *error)
 /* The traces come first, so that the rules which they have met are known. */
 static void run_reading(uv_work_t *work)
 {
-    const struct passage *passage = work->data;
+    const struct host_path *host_path = work->data;
     struct reading *reading = queue_object(work, struct reading, work);
     uint64_t before_ms = clock_thread_cpu_us() / 1000;
     struct error *error = &reading->error;
@@ -597,8 +598,8 @@ static void run_reading(uv_work_t *work)
         qsort(reading->traces.data, reading->traces.size / sizeof(struct trace),
               sizeof(struct trace), compare_traces);
     }
-    reading->has_firewall =
-        passage->firewall_epoch == 0 || firewall_may_differ(&passage->firewall, reading->insists);
+    reading->has_firewall = host_path->firewall_epoch == 0 ||
+                            firewall_may_differ(&host_path->firewall, reading->insists);
     if (code == ERROR_NONE && reading->has_firewall) {
         code = firewall_read(&reading->firewall, reading->insists, error);
     }
@@ -607,81 +608,81 @@ static void run_reading(uv_work_t *work)
     reading->cost_ms = clock_thread_cpu_us() / 1000 - before_ms;
 }
 
-static void release(struct passage *passage)
+static void release(struct host_path *host_path)
 {
-    if (--passage->n_open == 0) {
-        firewall_close(&passage->firewall);
-        hops_close(passage->hops);
-        free(passage);
+    if (--host_path->n_open == 0) {
+        firewall_close(&host_path->firewall);
+        hops_close(host_path->hops);
+        free(host_path);
     }
 }
 
 static void finish_reading(uv_work_t *work, int status)
 {
-    struct passage *passage = work->data;
-    struct reading *reading = &passage->reading;
+    struct host_path *host_path = work->data;
+    struct reading *reading = &host_path->reading;
     uint64_t pause_ms = reading->cost_ms * PAUSE_FACTOR;
     bool has_failed = reading->error.code != ERROR_NONE && reading->error.code != ERROR_NOT_FOUND;
 
     assert(status == 0);
-    if (!passage->is_closing) {
+    if (!host_path->is_closing) {
         if (reading->error.code == ERROR_NONE) {
-            take_reading(passage, reading);
-        } else if (has_failed && !passage->has_failed) {
+            take_reading(host_path, reading);
+        } else if (has_failed && !host_path->has_failed) {
             log_event(LOG_LEVEL_WARNING, "traffic",
                       "Can't find out whether the host passes packets",
                       LOG_TEXT("error", reading->error.message));
         }
-        passage->has_failed = has_failed;
+        host_path->has_failed = has_failed;
         pause_ms = pause_ms < PAUSE_MS ? PAUSE_MS : pause_ms;
-        uv_timer_start(&passage->reading_timer, on_reading_due,
+        uv_timer_start(&host_path->reading_timer, on_reading_due,
                        pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS, 0);
     }
     firewall_close(&reading->firewall);
     buffer_close(&reading->traces);
-    release(passage);
+    release(host_path);
 }
 
 static void on_reading_due(uv_timer_t *timer)
 {
-    struct passage *passage = timer->data;
-    uint64_t last_us = passage->reading.started_us;
+    struct host_path *host_path = timer->data;
+    uint64_t last_us = host_path->reading.started_us;
 
-    passage->reading = (struct reading){
-        .work.data = passage,
-        .insists = passage->insists,
-        .traces_since_us = vips_attract(passage->vips) ? last_us : 0,
+    host_path->reading = (struct reading){
+        .work.data = host_path,
+        .insists = host_path->insists,
+        .traces_since_us = vips_attract(host_path->vips) ? last_us : 0,
         .started_us = clock_monotonic_us(),
     };
-    passage->n_open++;
-    uv_queue_work(passage->loop, &passage->reading.work, run_reading, finish_reading);
+    host_path->n_open++;
+    uv_queue_work(host_path->loop, &host_path->reading.work, run_reading, finish_reading);
 }
 
-int passage_open(uv_loop_t *loop, struct vips *vips, struct passage **ret_passage,
-                 struct error *error)
+int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_host_path,
+                   struct error *error)
 {
-    struct passage *passage = calloc(1, sizeof(*passage));
+    struct host_path *host_path = calloc(1, sizeof(*host_path));
 
-    if (passage == NULL) {
+    if (host_path == NULL) {
         return error_no_memory(error);
     }
-    if (hops_open(&passage->hops, error) != ERROR_NONE) {
-        free(passage);
+    if (hops_open(&host_path->hops, error) != ERROR_NONE) {
+        free(host_path);
         return (int)error->code;
     }
-    passage->loop = loop;
-    passage->vips = vips;
-    queue_init(&passage->all);
-    queue_init(&passage->stale);
-    queue_init(&passage->waiting);
-    queue_init(&passage->wide);
-    uv_timer_init(loop, &passage->reading_timer);
-    uv_timer_init(loop, &passage->slice_timer);
-    passage->reading_timer.data = passage;
-    passage->slice_timer.data = passage;
-    passage->n_open = 2;
-    uv_timer_start(&passage->reading_timer, on_reading_due, 0, 0);
-    *ret_passage = passage;
+    host_path->loop = loop;
+    host_path->vips = vips;
+    queue_init(&host_path->all);
+    queue_init(&host_path->stale);
+    queue_init(&host_path->waiting);
+    queue_init(&host_path->wide);
+    uv_timer_init(loop, &host_path->reading_timer);
+    uv_timer_init(loop, &host_path->slice_timer);
+    host_path->reading_timer.data = host_path;
+    host_path->slice_timer.data = host_path;
+    host_path->n_open = 2;
+    uv_timer_start(&host_path->reading_timer, on_reading_due, 0, 0);
+    *ret_host_path = host_path;
     return ERROR_NONE;
 }
 
@@ -690,25 +691,25 @@ static void on_timer_closed(uv_handle_t *handle)
     release(handle->data);
 }
 
-void passage_close(struct passage *passage)
+void host_path_close(struct host_path *host_path)
 {
-    assert(queue_empty(&passage->all));
-    passage->is_closing = true;
-    uv_close((uv_handle_t *)&passage->reading_timer, on_timer_closed);
-    uv_close((uv_handle_t *)&passage->slice_timer, on_timer_closed);
+    assert(queue_empty(&host_path->all));
+    host_path->is_closing = true;
+    uv_close((uv_handle_t *)&host_path->reading_timer, on_timer_closed);
+    uv_close((uv_handle_t *)&host_path->slice_timer, on_timer_closed);
 }
 
-static struct passage_vip *add_vip(struct passage *passage, struct vip *vip)
+static struct host_path_vip *add_vip(struct host_path *host_path, struct vip *vip)
 {
-    struct passage_vip *entry = calloc(1, sizeof(*entry));
+    struct host_path_vip *entry = calloc(1, sizeof(*entry));
 
     if (entry != NULL) {
         entry->vip = vip;
         queue_init(&entry->in_stale);
         queue_init(&entry->in_waiting);
         queue_init(&entry->in_wide);
-        queue_push(&passage->all, &entry->in_all);
-        vip->passage = entry;
+        queue_push(&host_path->all, &entry->in_all);
+        vip->host_path = entry;
     }
     return entry;
 }
@@ -725,15 +726,15 @@ static bool is_wide(const struct service *service)
            !service_trusts_checks(service);
 }
 
-void passage_follow(struct passage *passage, struct vip *vip, const char *parent)
+void host_path_follow(struct host_path *host_path, struct vip *vip, const char *parent)
 {
-    struct passage_vip *entry = vip->passage != NULL ? vip->passage : add_vip(passage, vip);
+    struct host_path_vip *entry = vip->host_path != NULL ? vip->host_path : add_vip(host_path, vip);
     int64_t version = vip->traced != NULL ? vip->traced_version : vip->health->version;
     bool is_held =
         vip->traced != NULL || vip->advertisement.is_routed ? vip_attracts(vip) : vip->is_held;
 
     if (entry == NULL) {
-        passage->vips->findings.lacks_memory = true;
+        host_path->vips->findings.lacks_memory = true;
         return;
     }
     if (entry->version != version) {
@@ -744,24 +745,25 @@ void passage_follow(struct passage *passage, struct vip *vip, const char *parent
         forget_losses(entry);
     }
     if (is_wide(get_service(entry))) {
-        enqueue(&passage->wide, &entry->in_wide);
+        enqueue(&host_path->wide, &entry->in_wide);
     } else {
         queue_remove(&entry->in_wide);
     }
     entry->version = version;
     entry->was_held = is_held;
     memcpy(entry->parent, parent, sizeof(entry->parent));
-    if (!entry->was_examined && passage->firewall_epoch != 0 && passage->n_at_once < AT_ONCE_MAX) {
-        passage->n_at_once++;
-        examine(passage, entry);
+    if (!entry->was_examined && host_path->firewall_epoch != 0 &&
+        host_path->n_at_once < AT_ONCE_MAX) {
+        host_path->n_at_once++;
+        examine(host_path, entry);
     } else {
-        mark(passage, entry);
+        mark(host_path, entry);
     }
 }
 
-void passage_forget(struct vip *vip)
+void host_path_forget(struct vip *vip)
 {
-    struct passage_vip *entry = vip->passage;
+    struct host_path_vip *entry = vip->host_path;
 
     if (entry != NULL) {
         findings_clear(&vip->vips->findings, &vip->findings, FINDING_PASSAGE);
@@ -771,11 +773,11 @@ void passage_forget(struct vip *vip)
         queue_remove(&entry->in_wide);
         forget_losses(entry);
         free(entry);
-        vip->passage = NULL;
+        vip->host_path = NULL;
     }
 }
 
-const struct finding *passage_get_verdict(const struct vip *vip)
+const struct finding *host_path_get_finding(const struct vip *vip)
 {
     const struct finding *of_host =
         vip->is_direct ? NULL : vip->vips->findings.all.topics[FINDING_PASSAGE];
@@ -784,38 +786,38 @@ const struct finding *passage_get_verdict(const struct vip *vip)
     if (of_host != NULL || own == NULL) {
         return of_host;
     }
-    return !vip->passage->blames_backends || get_service(vip->passage)->source == SOURCE_CLIENT
+    return !vip->host_path->blames_backends || get_service(vip->host_path)->source == SOURCE_CLIENT
                ? own
                : NULL;
 }
 
-bool passage_catch_up(const struct vip *vip, uint64_t since_us)
+bool host_path_catch_up(const struct vip *vip, uint64_t since_us)
 {
-    struct passage *passage = vip->vips->passage;
-    const struct passage_vip *entry = vip->passage;
-    const struct reading *last = &passage->reading;
+    struct host_path *host_path = vip->vips->host_path;
+    const struct host_path_vip *entry = vip->host_path;
+    const struct reading *last = &host_path->reading;
 
-    if (passage->taken_us >= since_us) {
+    if (host_path->taken_us >= since_us) {
         /* Without a finding, a VIP waits only while a firewall settles. */
         return entry == NULL ||
                (queue_empty(&entry->in_stale) &&
                 (queue_empty(&entry->in_waiting) || vip->findings.topics[FINDING_PASSAGE] != NULL));
     }
     /* The timer isn't active while the thread owns the reading. */
-    if (uv_is_active((uv_handle_t *)&passage->reading_timer) &&
+    if (uv_is_active((uv_handle_t *)&host_path->reading_timer) &&
         (clock_monotonic_us() - last->started_us) / 1000 >=
             URGENT_PAUSE_MS + last->cost_ms * URGENT_PAUSE_FACTOR) {
-        uv_timer_start(&passage->reading_timer, on_reading_due, 0, 0);
+        uv_timer_start(&host_path->reading_timer, on_reading_due, 0, 0);
     }
     return false;
 }
 
-bool passage_shares_ports(const struct passage *passage)
+bool host_path_shares_ports(const struct host_path *host_path)
 {
-    return !queue_empty(&passage->wide);
+    return !queue_empty(&host_path->wide);
 }
 
-static void write_ports(const struct passage_vip *entry, int32_t now_s, struct json_writer *w)
+static void write_ports(const struct host_path_vip *entry, int32_t now_s, struct json_writer *w)
 {
     const struct known_port *ports = entry->known_ports.ports;
     char address[IP_TEXT_SIZE];
@@ -833,16 +835,16 @@ static void write_ports(const struct passage_vip *entry, int32_t now_s, struct j
     json_write_array_end(w);
 }
 
-void passage_write_ports(struct passage *passage, struct json_writer *w)
+void host_path_write_ports(struct host_path *host_path, struct json_writer *w)
 {
     int32_t now_s = get_seconds(clock_monotonic_us());
     struct queue visited;
 
     queue_init(&visited);
     json_write_object_begin(w);
-    for (size_t n = 0; n < TOLD_VIPS_MAX && !queue_empty(&passage->wide);) {
-        struct passage_vip *entry =
-            queue_object(queue_pop(&passage->wide), struct passage_vip, in_wide);
+    for (size_t n = 0; n < TOLD_VIPS_MAX && !queue_empty(&host_path->wide);) {
+        struct host_path_vip *entry =
+            queue_object(queue_pop(&host_path->wide), struct host_path_vip, in_wide);
 
         queue_push(&visited, &entry->in_wide);
         if (!known_ports_are_empty(&entry->known_ports)) {
@@ -851,10 +853,10 @@ void passage_write_ports(struct passage *passage, struct json_writer *w)
         }
     }
     json_write_object_end(w);
-    queue_move(&passage->wide, &visited);
+    queue_move(&host_path->wide, &visited);
 }
 
-static void read_ports(struct passage_vip *entry, const json_t *list, int32_t now_s)
+static void read_ports(struct host_path_vip *entry, const json_t *list, int32_t now_s)
 {
     bool knew_none = known_ports_are_empty(&entry->known_ports);
 
@@ -877,7 +879,7 @@ static void read_ports(struct passage_vip *entry, const json_t *list, int32_t no
     }
 }
 
-void passage_read_ports(struct passage *passage, const json_t *ports)
+void host_path_read_ports(struct host_path *host_path, const json_t *ports)
 {
     int32_t now_s = get_seconds(clock_monotonic_us());
     json_t *object = (json_t *)ports; /* jansson's iterators take no const. */
@@ -887,15 +889,15 @@ void passage_read_ports(struct passage *passage, const json_t *ports)
         struct ip address;
 
         if (ip_parse(json_object_iter_key(i), &address)) {
-            vip = vips_find(passage->vips, &address);
+            vip = vips_find(host_path->vips, &address);
         }
-        if (vip != NULL && vip->passage != NULL && !queue_empty(&vip->passage->in_wide)) {
-            read_ports(vip->passage, json_object_iter_value(i), now_s);
+        if (vip != NULL && vip->host_path != NULL && !queue_empty(&vip->host_path->in_wide)) {
+            read_ports(vip->host_path, json_object_iter_value(i), now_s);
         }
     }
 }
 
-bool passage_lacks_route(const struct passage *passage, const struct ip *address)
+bool host_path_lacks_route(const struct host_path *host_path, const struct ip *address)
 {
-    return hops_find(passage->hops, address).kind == HOP_NONE;
+    return hops_find(host_path->hops, address).kind == HOP_NONE;
 }

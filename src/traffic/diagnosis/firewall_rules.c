@@ -1,4 +1,4 @@
-#include "traffic/passage/firewall_rules.h"
+#include "traffic/diagnosis/firewall_rules.h"
 
 #include <assert.h>
 #include <string.h>

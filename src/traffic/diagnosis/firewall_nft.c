@@ -1,7 +1,7 @@
 /* Reads the filter chains of nftables, and the chains that they lead to. */
+#include "traffic/diagnosis/firewall_rules.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/ruleset.h"
-#include "traffic/passage/firewall_rules.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

@@ -1,5 +1,5 @@
 /* Reads the rules of both kinds of firewall. */
-#include "traffic/passage/firewall_rules.h"
+#include "traffic/diagnosis/firewall_rules.h"
 
 int firewall_read(struct firewall *firewall, bool insists, struct error *error)
 {

@@ -1,5 +1,5 @@
 /* Walks the chains with a packet that is only partly known. */
-#include "traffic/passage/firewall_rules.h"
+#include "traffic/diagnosis/firewall_rules.h"
 
 #include <arpa/inet.h>
 #include <linux/if_ether.h>

@@ -4,7 +4,7 @@
 #ifndef LBSTATE_TRAFFIC_FIREWALL_RULES_H
 #define LBSTATE_TRAFFIC_FIREWALL_RULES_H
 
-#include "traffic/passage/firewall.h"
+#include "traffic/diagnosis/firewall.h"
 
 /* A jump to a further chain isn't understood. */
 #define FIREWALL_CHAINS_MAX 2048
