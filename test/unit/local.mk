@@ -259,8 +259,8 @@ $(test_unit_test_traffic_advertisement_OBJECTS): $(client_header)
 test_unit_test_traffic_routes_SOURCES = test/unit/test_traffic_routes.c $(traffic_watch_sources)
 test_unit_test_traffic_routes_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_routes_LINK = $(LINK) -Wl,--wrap=malloc
-test_unit_test_traffic_survey_LDADD = $(traffic_test_libraries)
-$(test_unit_test_traffic_routes_OBJECTS) $(test_unit_test_traffic_survey_OBJECTS): $(client_header)
+test_unit_test_traffic_target_routes_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_routes_OBJECTS) $(test_unit_test_traffic_target_routes_OBJECTS): $(client_header)
 test_unit_test_traffic_reach_SOURCES = test/unit/test_traffic_reach.c test/unit/traffic_world.c \
 	test/unit/traffic_world.h
 test_unit_test_traffic_reach_LDADD = $(traffic_test_libraries)

@@ -112,7 +112,7 @@ static int set_up(void **state)
                                .n_settings = 1};
     record = (struct catalog_record){.service = &service};
     facts = (struct reach_facts){.record = &record, .parent = "", .now_us = 1};
-    reach = (struct reach){.surveyed.on_changed = ignore};
+    reach = (struct reach){.service_routes.on_changed = ignore};
     of = (struct address_findings){.address = service.address};
     findings_init(&findings);
     renew_record();
@@ -257,16 +257,16 @@ static void without_checks_the_routes_decide(void **state)
     service.n_checks = 0;
     renew_record();
     assert_int_equal(after(0), NONE);
-    world_survey((uint8_t[]){WAY_USUAL, WAY_NO_ROUTE, WAY_USUAL}, 3);
+    world_set_ways((uint8_t[]){WAY_USUAL, WAY_NO_ROUTE, WAY_USUAL}, 3);
     assert_int_equal(after(0), FINDING_UNFIT);
     assert_string_equal(of.topics[FINDING_BACKENDS]->cause,
                         "The node has no route to " B ", a backend of port tcp/81");
     hold();
     assert_int_equal(after(0), FINDING_UNSERVED);
     assert_int_equal(after(1), FINDING_UNFIT);
-    world_survey((uint8_t[]){WAY_OTHER_LINK, WAY_USUAL, WAY_USUAL}, 3);
+    world_set_ways((uint8_t[]){WAY_OTHER_LINK, WAY_USUAL, WAY_USUAL}, 3);
     assert_int_equal(after(0), FINDING_WARNING);
-    world_survey(NULL, 0);
+    world_set_ways(NULL, 0);
     assert_int_equal(after(0), NONE);
 }
 

@@ -577,78 +577,78 @@ void world_probe(const char *target, enum check_status status, const char *reaso
     }
 }
 
-void survey_expect_gateway(struct survey *survey, int family, uint32_t index)
+void target_routes_expect_gateway(struct target_routes *target_routes, int family, uint32_t index)
 {
-    (void)survey;
+    (void)target_routes;
     (void)family;
     (void)index;
 }
 
-void survey_repeat(struct survey *survey)
+void target_routes_repeat(struct target_routes *target_routes)
 {
-    (void)survey;
+    (void)target_routes;
 }
 
-int survey_open(uv_loop_t *loop, struct link *link, struct prober *prober,
-                struct survey **ret_survey, struct error *error)
+int target_routes_open(uv_loop_t *loop, struct link *link, struct prober *prober,
+                       struct target_routes **ret_target_routes, struct error *error)
 {
     (void)loop;
     (void)link;
     (void)prober;
     (void)error;
-    *ret_survey = (void *)&world;
+    *ret_target_routes = (void *)&world;
     return ERROR_NONE;
 }
 
-void survey_close(struct survey *survey)
+void target_routes_close(struct target_routes *target_routes)
 {
-    (void)survey;
+    (void)target_routes;
 }
 
-int survey_set(struct survey *survey, struct surveyed *surveyed, const struct service *service,
-               const char *parent, struct error *error)
+int target_routes_set(struct target_routes *target_routes, struct service_routes *service_routes,
+                      const struct service *service, const char *parent, struct error *error)
 {
-    (void)survey;
+    (void)target_routes;
     (void)service;
     (void)error;
-    survey_remove(surveyed);
-    snprintf(surveyed->parent, sizeof surveyed->parent, "%s", parent);
-    world.surveyed = surveyed;
+    target_routes_remove(service_routes);
+    snprintf(service_routes->parent, sizeof service_routes->parent, "%s", parent);
+    world.service_routes = service_routes;
     return ERROR_NONE;
 }
 
-uint32_t survey_find_link(struct survey *survey, const struct ip *target)
+uint32_t target_routes_find_link(struct target_routes *target_routes, const struct ip *target)
 {
-    (void)survey;
+    (void)target_routes;
     (void)target;
     return 0;
 }
 
-bool survey_has_mac(struct survey *survey, const struct ip *target, const struct mac *macs,
-                    size_t n)
+bool target_routes_has_mac(struct target_routes *target_routes, const struct ip *target,
+                           const struct mac *macs, size_t n)
 {
-    (void)survey;
+    (void)target_routes;
     (void)target;
     (void)macs;
     (void)n;
     return false;
 }
 
-void survey_remove(struct surveyed *surveyed)
+void target_routes_remove(struct service_routes *service_routes)
 {
-    free(surveyed->ways);
-    surveyed->ways = NULL;
+    free(service_routes->ways);
+    service_routes->ways = NULL;
 }
 
-void world_survey(const uint8_t *ways, size_t n_ways)
+void world_set_ways(const uint8_t *ways, size_t n_ways)
 {
-    survey_remove(world.surveyed);
+    target_routes_remove(world.service_routes);
     if (ways != NULL) {
-        world.surveyed->ways = malloc(n_ways);
-        assert_non_null(world.surveyed->ways);
-        memcpy(world.surveyed->ways, ways, n_ways);
+        world.service_routes->ways = malloc(n_ways);
+        assert_non_null(world.service_routes->ways);
+        memcpy(world.service_routes->ways, ways, n_ways);
     }
-    world.surveyed->on_changed(world.surveyed->data);
+    world.service_routes->on_changed(world.service_routes->data);
 }
 
 /* -- BGP ------------------------------------------------------------------- */

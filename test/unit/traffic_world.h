@@ -5,7 +5,7 @@
 
 #include "traffic/bgp/offers.h"
 #include "traffic/checks/prober.h"
-#include "traffic/decisions/survey.h"
+#include "traffic/decisions/target_routes.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/link/link.h"
 #include "traffic/net/addresses.h"
@@ -48,15 +48,15 @@ struct traffic_world {
     uint64_t n_commits;
     int64_t last_tag;
     struct queue subscribers;
-    struct surveyed *surveyed; /* The latest. */
+    struct service_routes *service_routes; /* The latest. */
 };
 
 extern struct traffic_world world;
 
 struct ip world_ip(const char *text);
 
-/* Gives the latest surveyed service the N_WAYS WAYS; NULL: the usual ones. */
-void world_survey(const uint8_t *ways, size_t n_ways);
+/* Gives the service of the last target_routes_set() the N_WAYS WAYS; NULL: the usual ones. */
+void world_set_ways(const uint8_t *ways, size_t n_ways);
 
 /* Gives each subscriber of TARGET the status, and the outcome that follows from REASON. */
 void world_probe(const char *target, enum check_status status, const char *reason);

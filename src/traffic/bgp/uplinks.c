@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "traffic/bgp/peerings.h"
-#include "traffic/net/hops.h"
+#include "traffic/net/route_lookup.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +13,7 @@ struct uplinks {
     uv_timer_t timer;
     void (*on_changed)(void *data);
     void *data;
-    struct hops *hops;
+    struct route_lookup *route_lookup;
     char names[2][IF_NAMESIZE];
     bool lack_peering;
     bool have_frr;
@@ -22,7 +22,7 @@ struct uplinks {
 /* The name outlasts the route, which may have come from the router. True: it has changed. */
 static bool find_name(struct uplinks *uplinks, int family)
 {
-    const struct hop hop = hops_find_default(uplinks->hops, family);
+    const struct hop hop = route_lookup_find_default(uplinks->route_lookup, family);
     char *name = uplinks->names[family == 6];
 
     if (hop.kind != HOP_INTERFACE || strcmp(name, hop.interface.name) == 0) {
@@ -45,7 +45,7 @@ static bool look(struct uplinks *uplinks)
                   lack_peering ? "No routing daemon has a BGP session"
                                : "A routing daemon has a BGP session");
     }
-    hops_refresh(uplinks->hops);
+    route_lookup_refresh(uplinks->route_lookup);
     has_changed |= find_name(uplinks, 4);
     return find_name(uplinks, 6) || has_changed;
 }
@@ -67,7 +67,7 @@ int uplinks_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
     if (uplinks == NULL) {
         return error_no_memory(error);
     }
-    if (hops_open(&uplinks->hops, error) != ERROR_NONE) {
+    if (route_lookup_open(&uplinks->route_lookup, error) != ERROR_NONE) {
         free(uplinks);
         return (int)error->code;
     }
@@ -89,7 +89,7 @@ static void on_closed(uv_handle_t *handle)
 void uplinks_close(struct uplinks *uplinks)
 {
     if (uplinks != NULL) {
-        hops_close(uplinks->hops);
+        route_lookup_close(uplinks->route_lookup);
         uv_close((uv_handle_t *)&uplinks->timer, on_closed);
     }
 }

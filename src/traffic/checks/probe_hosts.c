@@ -3,7 +3,7 @@
 #include "base/hash_table.h"
 #include "base/log.h"
 #include "traffic/net/checksum.h"
-#include "traffic/net/hops.h"
+#include "traffic/net/route_lookup.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -27,8 +27,8 @@ struct echo_socket {
 struct probe_hosts {
     uv_loop_t *loop;
     struct hash_table table;
-    struct echo_socket *sockets[2]; /* For IPv4 and IPv6; NULL until it is needed. */
-    struct hops *hops;              /* The same. */
+    struct echo_socket *sockets[2];    /* For IPv4 and IPv6; NULL until it is needed. */
+    struct route_lookup *route_lookup; /* The same. */
 };
 
 struct probe_host {
@@ -160,8 +160,9 @@ static void doubt(struct probe_host *host)
     struct error error;
 
     host->was_doubted = true;
-    if ((hosts->hops == NULL && hops_open(&hosts->hops, &error) != ERROR_NONE) ||
-        !hops_doubt_neighbour(hosts->hops, &host->address)) {
+    if ((hosts->route_lookup == NULL &&
+         route_lookup_open(&hosts->route_lookup, &error) != ERROR_NONE) ||
+        !route_lookup_doubt_neighbour(hosts->route_lookup, &host->address)) {
         log_event(LOG_LEVEL_DEBUG, "prober", "Can't probe a neighbour; its entry will expire");
     }
 }
@@ -254,7 +255,7 @@ void probe_hosts_free(struct probe_hosts *hosts)
             close(hosts->sockets[i]->fd);
         }
     }
-    hops_close(hosts->hops);
+    route_lookup_close(hosts->route_lookup);
     hash_table_close(&hosts->table);
     free(hosts);
 }

@@ -72,7 +72,7 @@ void streams_release(struct streams *streams)
         assert(streams->by_number.n_entries == 0);
         wire_close(streams->wires[0]);
         wire_close(streams->wires[1]);
-        hops_close(streams->hops);
+        route_lookup_close(streams->route_lookup);
         hash_table_close(&streams->by_number);
         hash_table_close(&streams->by_ends);
         *streams = (struct streams){.loop = streams->loop};
@@ -83,11 +83,12 @@ struct hop streams_find_hop(struct streams *streams, const struct ip *address)
 {
     struct error error;
 
-    if (streams->hops == NULL && hops_open(&streams->hops, &error) != ERROR_NONE) {
+    if (streams->route_lookup == NULL &&
+        route_lookup_open(&streams->route_lookup, &error) != ERROR_NONE) {
         return (struct hop){.kind = HOP_UNKNOWN};
     }
-    hops_refresh(streams->hops);
-    return hops_find(streams->hops, address);
+    route_lookup_refresh(streams->route_lookup);
+    return route_lookup_find(streams->route_lookup, address);
 }
 
 static uint32_t next_sequence(const struct stream *stream)
@@ -136,8 +137,8 @@ static void wait_again(struct stream *stream, uint32_t first_ms, uint32_t max_ms
 /* The MAC address is read for each SYN, because it may have changed. */
 static void send_syn(struct stream *stream)
 {
-    if (hops_find_neighbour(stream->streams->hops, stream->interface, &stream->ends.backend.address,
-                            stream->mac.bytes)) {
+    if (route_lookup_find_neighbour(stream->streams->route_lookup, stream->interface,
+                                    &stream->ends.backend.address, stream->mac.bytes)) {
         stream->has_mac = true;
         send_segment(stream, TH_SYN, stream->start, NULL, 0);
         wait_again(stream, REPEAT_MS, REPEAT_MAX_MS);

@@ -8,8 +8,8 @@
 #define LBSTATE_TRAFFIC_STREAMS_H
 
 #include "base/hash_table.h"
-#include "traffic/net/hops.h"
 #include "traffic/net/probe_target.h"
+#include "traffic/net/route_lookup.h"
 
 #include <uv.h>
 
@@ -21,7 +21,7 @@ struct streams {
 
     /* Private. */
     size_t n_users;
-    struct hops *hops;
+    struct route_lookup *route_lookup;
     struct wire *wires[2]; /* By family. */
     struct hash_table by_number;
     struct hash_table by_ends;

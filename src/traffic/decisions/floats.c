@@ -209,7 +209,8 @@ int floats_follow(struct vip *vip, const struct catalog_record *record, const st
     floating->patience_ms = MAX(record->failover_ms, FAILOVER_SILENT_MS) - FAILOVER_SILENT_MS;
     /* Without backends, the node may know no other machine by which to tell a dead port. */
     if (interface != NULL) {
-        survey_expect_gateway(vip->vips->survey, vip->address.family, (uint32_t)interface->index);
+        target_routes_expect_gateway(vip->vips->target_routes, vip->address.family,
+                                     (uint32_t)interface->index);
     }
     if (route == NULL) {
         own_service_stop(&floating->service);

@@ -82,7 +82,7 @@ struct reading {
 struct host_path {
     uv_loop_t *loop;
     struct vips *vips;
-    struct hops *hops;
+    struct route_lookup *route_lookup;
     uv_timer_t reading_timer;
     uv_timer_t slice_timer;
     struct reading reading;
@@ -270,8 +270,8 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
 {
     const struct interface *front =
         link_find_place(host_path->vips->link, &entry->vip->address, entry->parent);
-    const struct obstacle_scene scene = {&host_path->firewall, host_path->hops, get_service(entry),
-                                         front == NULL ? "" : front->name};
+    const struct obstacle_scene scene = {&host_path->firewall, host_path->route_lookup,
+                                         get_service(entry), front == NULL ? "" : front->name};
     struct findings *findings = &host_path->vips->findings;
     struct address_findings *of = &entry->vip->findings;
     uint64_t now_us = clock_monotonic_us();
@@ -546,11 +546,11 @@ static bool take_firewall(struct host_path *host_path, struct reading *reading)
 
 static void take_reading(struct host_path *host_path, struct reading *reading)
 {
-    unsigned route_changes = hops_refresh(host_path->hops);
+    unsigned route_changes = route_lookup_refresh(host_path->route_lookup);
     bool has_changed = take_firewall(host_path, reading);
     struct queue *link;
 
-    host_path->routes_epoch += (route_changes & HOPS_CHANGED_IPV4) != 0;
+    host_path->routes_epoch += (route_changes & ROUTE_LOOKUP_CHANGED_IPV4) != 0;
     host_path->n_at_once = 0;
     host_path->taken_us = reading->started_us;
     take_tracking(host_path, &reading->tracking);
@@ -612,7 +612,7 @@ static void release(struct host_path *host_path)
 {
     if (--host_path->n_open == 0) {
         firewall_close(&host_path->firewall);
-        hops_close(host_path->hops);
+        route_lookup_close(host_path->route_lookup);
         free(host_path);
     }
 }
@@ -666,7 +666,7 @@ int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_ho
     if (host_path == NULL) {
         return error_no_memory(error);
     }
-    if (hops_open(&host_path->hops, error) != ERROR_NONE) {
+    if (route_lookup_open(&host_path->route_lookup, error) != ERROR_NONE) {
         free(host_path);
         return (int)error->code;
     }
@@ -899,5 +899,5 @@ void host_path_read_ports(struct host_path *host_path, const json_t *ports)
 
 bool host_path_lacks_route(const struct host_path *host_path, const struct ip *address)
 {
-    return hops_find(host_path->hops, address).kind == HOP_NONE;
+    return route_lookup_find(host_path->route_lookup, address).kind == HOP_NONE;
 }

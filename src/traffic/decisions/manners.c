@@ -13,7 +13,7 @@ static struct ip find_target(const struct vip *vip, const struct service *servic
         for (size_t k = 0; k < service->ports[i].n_targets && n_seen++ < TARGETS_MAX; k++) {
             const struct ip *target = &service->ports[i].targets[k].address;
 
-            if (survey_has_mac(vip->vips->survey, target, macs, n)) {
+            if (target_routes_has_mac(vip->vips->target_routes, target, macs, n)) {
                 return *target;
             }
         }
@@ -43,7 +43,7 @@ static void bar_targets(const struct vip *vip, const struct mac *macs, size_t n)
             if (service_target_is_away(service, target)) {
                 bar = ADVICE_LINK;
             } else if (n > 0 && target->check < TARGETS_MAX &&
-                       survey_has_mac(vip->vips->survey, &target->address, macs, n)) {
+                       target_routes_has_mac(vip->vips->target_routes, &target->address, macs, n)) {
                 bar = ADVICE_ARP;
             }
             health_bar(vip->health, target->check, bar);

@@ -60,7 +60,7 @@ bool obstacles_find_lane(const struct service *service, uint8_t protocol, uint16
 
 static struct hop find_front(const struct obstacle_scene *scene)
 {
-    return hops_find_interface(scene->hops, scene->front);
+    return route_lookup_find_interface(scene->route_lookup, scene->front);
 }
 
 /* Prepares next_path() for up to N_TARGETS of LANE. */
@@ -116,15 +116,15 @@ static bool next_path(struct path *path)
             return false;
         }
     } while (service->is_direct &&
-             hops_find(path->scene->hops, &path->way.target).kind != HOP_LOCAL);
+             route_lookup_find(path->scene->route_lookup, &path->way.target).kind != HOP_LOCAL);
     if (service->is_direct) {
         path->way.target = service->address;
     }
     /* A node that doesn't have a floating address is judged as if it had. */
     path->back = path->way.is_floating
                      ? (struct hop){.kind = HOP_LOCAL}
-                     : hops_find_forwarded(path->scene->hops, &path->way.target, &path->way.listen,
-                                           path->front.interface.index);
+                     : route_lookup_find_forwarded(path->scene->route_lookup, &path->way.target,
+                                                   &path->way.listen, path->front.interface.index);
     path->way.back = path->back.interface;
     path->way.is_local = path->back.kind == HOP_LOCAL;
     path->way.may_answer_at_front = path->scene->service->source == SOURCE_LISTEN &&
@@ -292,9 +292,9 @@ static bool may_be_client(void *data, const struct ip *first, const struct ip *l
     if (++path->n_lookups > CLIENT_LOOKUPS_MAX) {
         return true;
     }
-    index = hops_find(path->scene->hops, first).interface.index;
+    index = route_lookup_find(path->scene->route_lookup, first).interface.index;
     return index == 0 || index == path->front.interface.index || path->front.interface.index == 0 ||
-           index != hops_find(path->scene->hops, last).interface.index;
+           index != route_lookup_find(path->scene->route_lookup, last).interface.index;
 }
 
 static bool is_lasting(const struct loss *loss)

@@ -6,7 +6,7 @@
 #include "traffic/decisions/findings.h"
 #include "traffic/diagnosis/firewall.h"
 #include "traffic/diagnosis/losses.h"
-#include "traffic/net/hops.h"
+#include "traffic/net/route_lookup.h"
 #include "traffic/net/service.h"
 
 /* So many targets of one service are looked at, spread over its ports. */
@@ -15,7 +15,7 @@
 /* A *lane* is one of the service's ports, or with the number N_PORTS its default target. */
 struct obstacle_scene {
     const struct firewall *firewall;
-    struct hops *hops;
+    struct route_lookup *route_lookup;
     const struct service *service;
     const char *front; /* The interface on which the node answers for the address. "": none. */
 };

@@ -30,7 +30,7 @@ struct port_state {
     size_t n_stored_down; /* Offline in the store, and not online here. */
     size_t n_failing;     /* Cut, or down with a last probe of this holder that has failed. */
     size_t n_usable;      /* Not offline. */
-    size_t n_reached;     /* By the scout. */
+    size_t n_reached;     /* By the standby probe. */
     const struct ip *cut;
     enum way cut_way;
     const struct ip *without_way_back;
@@ -44,8 +44,8 @@ struct summary {
     struct port_state down;        /* All of its targets are. */
     struct port_state failing;     /* The same, */
     struct port_state stored_down; /* and the same. */
-    struct port_state missed;      /* It has a usable target, and the scout reaches none. */
-    bool is_better;                /* The scout reaches a port that is down. */
+    struct port_state missed;      /* It has a usable target, and the standby probe reaches none. */
+    bool is_better;                /* The standby probe reaches a port that is down. */
     bool has_closed_port;
     bool has_hope; /* A port is down, but the holder's last probes of it haven't all failed. */
     struct port_state without_way_back;
@@ -84,8 +84,8 @@ static void add_checked(struct port_state *state, const struct reach *reach,
     state->n_stored_down += health_is_stored_offline(health, target->check) && !lacks_way_back &&
                             health->service->checks[target->check].status != CHECK_ONLINE;
     state->n_failing += is_cut || (is_offline && outcome == PROBE_DOWN);
-    state->n_reached +=
-        !is_cut && reach->scout != NULL && scout_reaches(reach->scout, target->check);
+    state->n_reached += !is_cut && reach->standby_probe != NULL &&
+                        standby_probe_reaches(reach->standby_probe, target->check);
     if (lacks_way_back && state->without_way_back == NULL) {
         state->without_way_back = &target->address;
         state->reason = health_get_reason(health, target->check);
@@ -125,7 +125,7 @@ static void add_port(struct summary *summary, const struct port_state *state, bo
 static struct summary summarize(const struct reach *reach, const struct health *health)
 {
     const struct service *service = health->service;
-    const uint8_t *ways = reach->surveyed.ways;
+    const uint8_t *ways = reach->service_routes.ways;
     struct summary summary = {0};
     size_t at = 0;
 
@@ -307,7 +307,7 @@ static void judge_other(struct reach *reach, const struct reach_facts *facts,
     bool is_down = summary->down.n_active > 0;
 
     reach->is_waiting = facts->now_us < reach->barred_us;
-    if (reach->scout != NULL && summary->missed.n_active == 0 && !is_down) {
+    if (reach->standby_probe != NULL && summary->missed.n_active == 0 && !is_down) {
         reach->has_failed = false;
     }
     if (summary->cut.n_active > 0 &&
@@ -334,31 +334,33 @@ static void note_loss(struct reach *reach, uint64_t now_us)
     }
 }
 
-static void stop_scout(struct reach *reach)
+static void stop_standby_probe(struct reach *reach)
 {
-    scout_free(reach->scout);
-    reach->scout = NULL;
+    standby_probe_free(reach->standby_probe);
+    reach->standby_probe = NULL;
 }
 
-/* The earlier scout ends last, so that the prober keeps the targets that both have. */
-static int update_scout(struct reach *reach, const struct reach_facts *facts, bool is_outdated,
-                        struct summary *summary, struct error *error)
+/* The earlier standby probe ends last, so that the prober keeps the targets that both have. */
+static int update_standby_probe(struct reach *reach, const struct reach_facts *facts,
+                                bool is_outdated, struct summary *summary, struct error *error)
 {
     const struct service *service = facts->health->service;
-    struct scout *before = reach->scout;
+    struct standby_probe *before = reach->standby_probe;
     int rv = ERROR_NONE;
 
-    reach->scout = is_outdated ? NULL : before;
+    reach->standby_probe = is_outdated ? NULL : before;
     reach->has_failed &= service->n_checks > 0;
     *summary = summarize(reach, facts->health);
-    if (reach->scout == NULL && !facts->is_held &&
+    if (reach->standby_probe == NULL && !facts->is_held &&
         (summary->down.n_active > 0 || reach->has_failed)) {
-        rv = scout_new(facts->prober, facts->health, reach->were_ports_up && facts->is_confirmed,
-                       reach->surveyed.on_changed, reach->surveyed.data, &reach->scout, error);
+        rv = standby_probe_new(facts->prober, facts->health,
+                               reach->were_ports_up && facts->is_confirmed,
+                               reach->service_routes.on_changed, reach->service_routes.data,
+                               &reach->standby_probe, error);
     }
     reach->were_ports_up = summary->down.n_active == 0;
     if (is_outdated) {
-        scout_free(before);
+        standby_probe_free(before);
     }
     return rv;
 }
@@ -379,9 +381,9 @@ int reach_update(struct reach *reach, const struct reach_facts *facts, struct fi
     is_taken = facts->is_held && !reach->was_held && reach->version != 0;
     is_outdated = reach->version != facts->health->version;
     reach->version = facts->health->version;
-    if ((is_outdated || strcmp(reach->surveyed.parent, facts->parent) != 0) &&
-        survey_set(facts->survey, &reach->surveyed, facts->health->service, facts->parent, error) !=
-            ERROR_NONE) {
+    if ((is_outdated || strcmp(reach->service_routes.parent, facts->parent) != 0) &&
+        target_routes_set(facts->target_routes, &reach->service_routes, facts->health->service,
+                          facts->parent, error) != ERROR_NONE) {
         return (int)error->code;
     }
     if (reach->was_held && !facts->is_held) {
@@ -389,7 +391,7 @@ int reach_update(struct reach *reach, const struct reach_facts *facts, struct fi
     }
     reach->was_held = facts->is_held;
     health_note_stored(facts->health, facts->record);
-    if (update_scout(reach, facts, is_outdated, &summary, error) != ERROR_NONE) {
+    if (update_standby_probe(reach, facts, is_outdated, &summary, error) != ERROR_NONE) {
         return (int)error->code;
     }
     reach->is_cut = summary.cut.n_active > 0;
@@ -398,7 +400,7 @@ int reach_update(struct reach *reach, const struct reach_facts *facts, struct fi
     }
     (facts->is_held ? judge_holder : judge_other)(reach, facts, &summary, &verdict);
     if (facts->is_held || (summary.down.n_active == 0 && !reach->has_failed)) {
-        stop_scout(reach);
+        stop_standby_probe(reach);
     }
     if (verdict.remedy == NULL) {
         findings_clear(findings, of, FINDING_BACKENDS);
@@ -411,8 +413,8 @@ int reach_update(struct reach *reach, const struct reach_facts *facts, struct fi
 
 void reach_stop(struct reach *reach)
 {
-    stop_scout(reach);
-    survey_remove(&reach->surveyed);
+    stop_standby_probe(reach);
+    target_routes_remove(&reach->service_routes);
     reach->version = 0;
     reach->were_ports_up = false;
     reach->unfit_us = 0;

@@ -5,13 +5,13 @@
 
 #include "traffic/decisions/findings.h"
 #include "traffic/decisions/health.h"
-#include "traffic/decisions/scout.h"
-#include "traffic/decisions/survey.h"
+#include "traffic/decisions/standby_probe.h"
+#include "traffic/decisions/target_routes.h"
 
-/* Embedded in its owner, who zeroes it and sets the callback of SURVEYED. The probes call it, too:
- * the finding may have changed. */
+/* Embedded in its owner, who zeroes it and sets the callback of SERVICE_ROUTES. The probes call it,
+ * too: the finding may have changed. */
 struct reach {
-    struct surveyed surveyed;
+    struct service_routes service_routes;
 
     struct ip
         squatter; /* Set by the owner: a backend that takes the address on the link, or zero. */
@@ -23,8 +23,8 @@ struct reach {
     /* Private. */
     bool was_held;
     bool were_ports_up; /* At the last update. */
-    int64_t version;    /* Of the record that SURVEYED and SCOUT have. */
-    struct scout *scout;
+    int64_t version;    /* Of the record that SERVICE_ROUTES and STANDBY_PROBE have. */
+    struct standby_probe *standby_probe;
     uint64_t unfit_us;  /* As the holder: from when on its closed port makes it unfit. 0: none. */
     bool has_failed;    /* Its probes have made it unfit as the holder, and haven't passed since. */
     unsigned n_losses;  /* Of the address for that reason, since it last served all ports. */
@@ -40,7 +40,7 @@ struct reach_facts {
     bool stands_in;    /* Only with IS_HELD. */
     uint64_t now_us;   /* Monotonic. */
 
-    struct survey *survey;
+    struct target_routes *target_routes;
     struct prober *prober;
 };
 

@@ -2,13 +2,14 @@
 
 /* The rules know the other nodes by their answers to this node's hellos. So the link of a target on
  * this node needs hellos. False: out of memory. */
-static bool place(struct target *target, bool is_own, struct link *link, struct survey *survey,
-                  bool has_odd_links, bool *is_stale)
+static bool place(struct target *target, bool is_own, struct link *link,
+                  struct target_routes *target_routes, bool has_odd_links, bool *is_stale)
 {
     const struct ip_subnet host = {target->address, target->address.family == 4 ? 32 : 128};
     const struct interface *interface = link_locate(link, &host, "");
-    uint32_t index =
-        interface != NULL && !has_odd_links ? 0 : survey_find_link(survey, &target->address);
+    uint32_t index = interface != NULL && !has_odd_links
+                         ? 0
+                         : target_routes_find_link(target_routes, &target->address);
     bool is_cut_off;
 
     if (index == 0 && interface != NULL) {
@@ -20,8 +21,9 @@ static bool place(struct target *target, bool is_own, struct link *link, struct 
     return !is_own || interface == NULL || link_check_backends(link, interface->index, &is_cut_off);
 }
 
-int target_places_note(struct service *service, struct link *link, struct survey *survey,
-                       bool has_odd_links, bool *is_stale, struct error *error)
+int target_places_note(struct service *service, struct link *link,
+                       struct target_routes *target_routes, bool has_odd_links, bool *is_stale,
+                       struct error *error)
 {
     bool has_own_target = false;
 
@@ -32,7 +34,7 @@ int target_places_note(struct service *service, struct link *link, struct survey
 
             has_own_target |= is_own;
             if (service->is_direct &&
-                !place(target, is_own, link, survey, has_odd_links, is_stale)) {
+                !place(target, is_own, link, target_routes, has_odd_links, is_stale)) {
                 return error_no_memory(error);
             }
         }

@@ -2,13 +2,14 @@
 #ifndef LBSTATE_TRAFFIC_TARGET_PLACES_H
 #define LBSTATE_TRAFFIC_TARGET_PLACES_H
 
-#include "traffic/decisions/survey.h"
+#include "traffic/decisions/target_routes.h"
 #include "traffic/link/link.h"
 
-/* Sets HAS_OWN_TARGET. Under direct return it also sets IS_OWN and INTERFACE of each target.
- * The interfaces' subnets are asked first, which is faster than the routes, unless the survey HAS_ODD_LINKS.
- * Sets *IS_STALE if that changes SERVICE. ERROR_NO_MEMORY. */
-MUST_CHECK int target_places_note(struct service *service, struct link *link, struct survey *survey,
-                                  bool has_odd_links, bool *is_stale, struct error *error);
+/* Sets HAS_OWN_TARGET. Under direct return it also sets IS_OWN and INTERFACE of each target. The
+ * interfaces' subnets are asked first, which is faster than the routes, unless SERVICE_ROUTES
+ * HAS_ODD_LINKS. Sets *IS_STALE if that changes SERVICE. ERROR_NO_MEMORY. */
+MUST_CHECK int target_places_note(struct service *service, struct link *link,
+                                  struct target_routes *target_routes, bool has_odd_links,
+                                  bool *is_stale, struct error *error);
 
 #endif

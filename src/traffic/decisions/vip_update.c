@@ -59,8 +59,8 @@ struct vip *vip_add(struct vips *vips, const struct ip *address)
     vip->address = *address;
     vip->findings.address = *address;
     vip->vips = vips;
-    vip->reach.surveyed.data = vip;
-    vip->reach.surveyed.on_changed = on_vip_changed;
+    vip->reach.service_routes.data = vip;
+    vip->reach.service_routes.on_changed = on_vip_changed;
     queue_init(&vip->in_marked);
     queue_init(&vip->in_commit);
     queue_init(&vip->in_yielded);
@@ -281,8 +281,9 @@ static int update_rules(struct vip *vip, const struct facts *facts, struct error
         vip->are_rules_stale |= service_set_parent(vip->health->service, facts->route->parent);
     }
     if (rv == ERROR_NONE) {
-        rv = target_places_note(vip->health->service, vips->link, vips->survey,
-                                vip->reach.surveyed.odd_links != 0, &vip->are_rules_stale, error);
+        rv = target_places_note(vip->health->service, vips->link, vips->target_routes,
+                                vip->reach.service_routes.odd_links != 0, &vip->are_rules_stale,
+                                error);
     }
     if (rv == ERROR_NONE) {
         manners_update(vip);
@@ -416,7 +417,7 @@ static int update_reach(struct vip *vip, const struct facts *facts, struct error
         .is_confirmed = clock_monotonic_us() < vips->failovers.confirmed_until_us,
         .stands_in = vip_stands_in(vip),
         .now_us = clock_monotonic_us(),
-        .survey = vips->survey,
+        .target_routes = vips->target_routes,
         .prober = vips->prober,
     };
     int rv = reach_update(&vip->reach, facts->has_rules && facts->has_interface ? &known : NULL,
@@ -425,7 +426,8 @@ static int update_reach(struct vip *vip, const struct facts *facts, struct error
     enqueue(&vips->waiting, &vip->in_waiting, vip->reach.is_waiting);
     if (rv == ERROR_NONE) {
         oddities_check(&vips->findings, &vip->findings, known.is_held ? vip->health->service : NULL,
-                       facts->route != NULL && facts->route->is_stray, vip->reach.surveyed.ways);
+                       facts->route != NULL && facts->route->is_stray,
+                       vip->reach.service_routes.ways);
     }
     return rv;
 }

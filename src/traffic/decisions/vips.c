@@ -159,7 +159,7 @@ static void on_interfaces(void *data)
     struct vips *vips = data;
 
     vips->catalog.routes_changed = true;
-    survey_repeat(vips->survey);
+    target_routes_repeat(vips->target_routes);
     mark_all(vips);
 }
 
@@ -440,7 +440,9 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
              ? rv
              : offers_open(loop, adopts_offer, vips, &vips->advertisements.offers, error);
     rv = rv != ERROR_NONE ? rv : prober_open(loop, &vips->prober, error);
-    rv = rv != ERROR_NONE ? rv : survey_open(loop, vips->link, vips->prober, &vips->survey, error);
+    rv = rv != ERROR_NONE
+             ? rv
+             : target_routes_open(loop, vips->link, vips->prober, &vips->target_routes, error);
     rv = rv != ERROR_NONE ? rv : host_path_open(loop, vips, &vips->host_path, error);
     for (struct vip *vip = vips_next(vips, NULL); vip != NULL && rv == ERROR_NONE;
          vip = vips_next(vips, vip)) {
@@ -474,7 +476,7 @@ void vips_close(struct vips *vips)
     liveness_close(&vips->liveness);
     routes_close(&vips->routes);
     catalog_close(&vips->catalog);
-    survey_close(vips->survey);
+    target_routes_close(vips->target_routes);
     if (vips->host_path != NULL) {
         host_path_close(vips->host_path);
     }

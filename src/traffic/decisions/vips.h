@@ -73,7 +73,7 @@ struct vips {
     struct forwarding *forwarding;
     struct link *link;
     struct prober *prober;
-    struct survey *survey;
+    struct target_routes *target_routes;
     struct host_path *host_path;
     struct routes routes;
     struct vip_states states;
@@ -123,7 +123,7 @@ struct vips {
 
 /* Answers at once for the addresses that an earlier run held. VIPS must be closed after an error,
  * too. The errors are those of forwarding_open(), link_open(), floats_adopt(), offers_open(),
- * prober_open() and survey_open(). */
+ * prober_open() and target_routes_open(). */
 MUST_CHECK int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error);
 
 /* Leaves the rules in the kernel. The loop must run afterwards, to free all memory. */

@@ -8,7 +8,7 @@
 #include "base/buffer.h"
 #include "base/error.h"
 #include "rules/ip.h"
-#include "traffic/net/hops.h"
+#include "traffic/net/route_lookup.h"
 
 /* A zeroed one has no rules. */
 struct firewall {

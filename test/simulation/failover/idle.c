@@ -2,7 +2,7 @@
 #include "traffic/bgp/offers.h"
 #include "traffic/bgp/uplinks.h"
 #include "traffic/decisions/host_path.h"
-#include "traffic/decisions/survey.h"
+#include "traffic/decisions/target_routes.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/link/multicast.h"
 #include "traffic/net/inventory.h"
@@ -30,12 +30,13 @@ const char *offers_get_failure(const struct offers *offers, int family) { return
 bool uplinks_have_frr(const struct uplinks *uplinks) { return false; }
 void uplinks_close(struct uplinks *uplinks) {}
 
-uint32_t survey_find_link(struct survey *survey, const struct ip *target) { return 0; }
-bool survey_has_mac(struct survey *survey, const struct ip *target, const struct mac *macs,
-                    size_t n) { return false; }
-void survey_repeat(struct survey *survey) {}
-void survey_remove(struct surveyed *surveyed) {}
-void survey_close(struct survey *survey) {}
+uint32_t target_routes_find_link(struct target_routes *target_routes,
+                                 const struct ip *target) { return 0; }
+bool target_routes_has_mac(struct target_routes *target_routes, const struct ip *target,
+                           const struct mac *macs, size_t n) { return false; }
+void target_routes_repeat(struct target_routes *target_routes) {}
+void target_routes_remove(struct service_routes *service_routes) {}
+void target_routes_close(struct target_routes *target_routes) {}
 
 int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_host_path,
                    struct error *error) { return ERROR_NONE; }

@@ -4,7 +4,7 @@
 #include "test/simulation/failover/wire.h"
 #include "traffic/bgp/offers.h"
 #include "traffic/bgp/uplinks.h"
-#include "traffic/decisions/survey.h"
+#include "traffic/decisions/target_routes.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/kernel/mute.h"
 #include "traffic/link/link.h"
@@ -338,40 +338,41 @@ bool uplinks_lack_peering(const struct uplinks *uplinks)
 
 /* -- Routes ---------------------------------------------------------------- */
 
-int survey_open(uv_loop_t *loop, struct link *link, struct prober *prober,
-                struct survey **ret_survey, struct error *error)
+int target_routes_open(uv_loop_t *loop, struct link *link, struct prober *prober,
+                       struct target_routes **ret_target_routes, struct error *error)
 {
     (void)loop;
     (void)prober;
     (void)error;
     own()->link = link;
-    *ret_survey = (void *)own();
+    *ret_target_routes = (void *)own();
     return ERROR_NONE;
 }
 
 /* The default route is on the first link. */
-void survey_expect_gateway(struct survey *survey, int family, uint32_t index)
+void target_routes_expect_gateway(struct target_routes *target_routes, int family, uint32_t index)
 {
     const struct ip gateway = world_ip(NETWORK_FRONT, family, HOST_ROUTER);
 
-    (void)survey;
+    (void)target_routes;
     if ((int)index == wire_interface(0)) {
         link_expect_neighbour(own()->link, wire_interface(0), &gateway);
     }
 }
 
 /* The backends are on the link of their address. */
-int survey_set(struct survey *survey, struct surveyed *surveyed, const struct service *service,
-               const char *parent, struct error *error)
+int target_routes_set(struct target_routes *target_routes, struct service_routes *service_routes,
+                      const struct service *service, const char *parent, struct error *error)
 {
     const struct address *address = world_find_address(&service->address);
 
     (void)error;
-    snprintf(surveyed->parent, sizeof surveyed->parent, "%s", parent);
+    snprintf(service_routes->parent, sizeof service_routes->parent, "%s", parent);
     for (size_t i = 0; i < service->n_ports; i++) {
         link_expect_neighbour(own()->link, wire_interface(address->link),
                               &service->ports[i].targets[0].address);
     }
-    survey_expect_gateway(survey, address->ip.family, (uint32_t)wire_interface(address->link));
+    target_routes_expect_gateway(target_routes, address->ip.family,
+                                 (uint32_t)wire_interface(address->link));
     return ERROR_NONE;
 }

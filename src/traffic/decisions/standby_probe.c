@@ -1,4 +1,4 @@
-#include "traffic/decisions/scout.h"
+#include "traffic/decisions/standby_probe.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -9,27 +9,27 @@
 /* The gap between the SYNs of a probe that the holder began before a recovery. */
 #define HOLDER_DELAY_MS 4000
 
-struct scouted {
+struct standby_target {
     struct probe_subscriber subscriber; /* First, for on_status(). */
     bool is_reached;
 };
 
-struct scout {
+struct standby_probe {
     struct prober *prober;
     void (*on_changed)(void *data);
     void *data;
     size_t n_targets;
-    struct scouted targets[];
+    struct standby_target targets[];
 };
 
 static void on_status(struct probe_subscriber *subscriber, enum check_status status,
                       const char *reason)
 {
-    struct scout *scout = subscriber->data;
+    struct standby_probe *standby_probe = subscriber->data;
 
     (void)reason;
-    ((struct scouted *)subscriber)->is_reached = status == CHECK_ONLINE;
-    scout->on_changed(scout->data);
+    ((struct standby_target *)subscriber)->is_reached = status == CHECK_ONLINE;
+    standby_probe->on_changed(standby_probe->data);
 }
 
 /* The holder withdraws its finding at its first probe that passes. These passes span more time. */
@@ -45,51 +45,53 @@ static struct check_settings settings_of(const struct service *service,
     return settings;
 }
 
-int scout_new(struct prober *prober, const struct health *health, bool is_prompt,
-              void (*on_changed)(void *data), void *data, struct scout **ret_scout,
-              struct error *error)
+int standby_probe_new(struct prober *prober, const struct health *health, bool is_prompt,
+                      void (*on_changed)(void *data), void *data,
+                      struct standby_probe **ret_standby_probe, struct error *error)
 {
     const struct service *service = health->service;
-    struct scout *scout = calloc(1, sizeof *scout + service->n_checks * sizeof *scout->targets);
+    struct standby_probe *standby_probe =
+        calloc(1, sizeof *standby_probe + service->n_checks * sizeof *standby_probe->targets);
 
-    if (scout == NULL) {
+    if (standby_probe == NULL) {
         return error_no_memory(error);
     }
-    scout->prober = prober;
-    scout->on_changed = on_changed;
-    scout->data = data;
-    for (; scout->n_targets < service->n_checks; scout->n_targets++) {
-        struct probe_subscriber *subscriber = &scout->targets[scout->n_targets].subscriber;
-        struct service_check check = service->checks[scout->n_targets];
+    standby_probe->prober = prober;
+    standby_probe->on_changed = on_changed;
+    standby_probe->data = data;
+    for (; standby_probe->n_targets < service->n_checks; standby_probe->n_targets++) {
+        struct probe_subscriber *subscriber =
+            &standby_probe->targets[standby_probe->n_targets].subscriber;
+        struct service_check check = service->checks[standby_probe->n_targets];
         const struct check_settings settings = settings_of(service, &check);
 
         *subscriber = (struct probe_subscriber){
-            .data = scout,
+            .data = standby_probe,
             .destination = service->is_direct ? &service->address : NULL,
             .expects_answer = check.status == CHECK_OFFLINE,
             .on_status = on_status,
         };
-        check.status = is_prompt || !health_is_stored_offline(health, scout->n_targets)
+        check.status = is_prompt || !health_is_stored_offline(health, standby_probe->n_targets)
                            ? CHECK_UNKNOWN
                            : CHECK_OFFLINE;
         if (prober_add(prober, subscriber, &check, &settings, error) != ERROR_NONE) {
-            scout_free(scout);
+            standby_probe_free(standby_probe);
             return (int)error->code;
         }
     }
-    *ret_scout = scout;
+    *ret_standby_probe = standby_probe;
     return ERROR_NONE;
 }
 
-void scout_free(struct scout *scout)
+void standby_probe_free(struct standby_probe *standby_probe)
 {
-    for (size_t i = 0; scout != NULL && i < scout->n_targets; i++) {
-        prober_remove(scout->prober, &scout->targets[i].subscriber);
+    for (size_t i = 0; standby_probe != NULL && i < standby_probe->n_targets; i++) {
+        prober_remove(standby_probe->prober, &standby_probe->targets[i].subscriber);
     }
-    free(scout);
+    free(standby_probe);
 }
 
-bool scout_reaches(const struct scout *scout, size_t check)
+bool standby_probe_reaches(const struct standby_probe *standby_probe, size_t check)
 {
-    return scout->targets[check].is_reached;
+    return standby_probe->targets[check].is_reached;
 }

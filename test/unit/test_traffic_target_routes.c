@@ -1,9 +1,9 @@
 /* The ways to a service's targets follow the kernel's routes. The kernel and the link are stand-ins. */
 #include "test/lib/cmocka_all.h"
 #include "traffic/checks/prober.h"
-#include "traffic/decisions/survey.h"
+#include "traffic/decisions/target_routes.h"
 #include "traffic/link/link.h"
-#include "traffic/net/hops.h"
+#include "traffic/net/route_lookup.h"
 
 #include <netinet/in.h>
 #include <sys/eventfd.h>
@@ -16,41 +16,41 @@ static unsigned n_changes;
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 
-int hops_open(struct hops **ret_hops, struct error *error)
+int route_lookup_open(struct route_lookup **ret_route_lookup, struct error *error)
 {
     notices = eventfd(0, EFD_CLOEXEC);
-    *ret_hops = NULL;
+    *ret_route_lookup = NULL;
     return ERROR_NONE;
 }
 
-void hops_close(struct hops *hops)
+void route_lookup_close(struct route_lookup *route_lookup)
 {
     close(notices);
 }
 
-int hops_get_fd(const struct hops *hops)
+int route_lookup_get_fd(const struct route_lookup *route_lookup)
 {
     return notices;
 }
 
-unsigned hops_refresh(struct hops *hops)
+unsigned route_lookup_refresh(struct route_lookup *route_lookup)
 {
     return 0;
 }
 
-struct hop hops_find_forwarded(struct hops *hops, const struct ip *address, const struct ip *listen,
-                               uint32_t front)
+struct hop route_lookup_find_forwarded(struct route_lookup *route_lookup, const struct ip *address,
+                                       const struct ip *listen, uint32_t front)
 {
     return route;
 }
 
-struct hop hops_find_default(struct hops *hops, int family)
+struct hop route_lookup_find_default(struct route_lookup *route_lookup, int family)
 {
     return route;
 }
 
-bool hops_find_neighbour(struct hops *hops, uint32_t index, const struct ip *address,
-                         uint8_t ret_mac[ETH_ALEN])
+bool route_lookup_find_neighbour(struct route_lookup *route_lookup, uint32_t index,
+                                 const struct ip *address, uint8_t ret_mac[ETH_ALEN])
 {
     return false;
 }
@@ -86,7 +86,7 @@ static void on_changed(void *data)
     n_changes++;
 }
 
-/* The loop then ends when the survey has nothing to do. */
+/* The loop then ends when no route is left to look up. */
 static void wait_only_for_timers(uv_handle_t *handle, void *data)
 {
     if (handle->type != UV_TIMER) {
@@ -96,51 +96,53 @@ static void wait_only_for_timers(uv_handle_t *handle, void *data)
 
 #pragma GCC diagnostic pop
 
-static void repeat(struct survey *survey, uv_loop_t *loop, enum hop_kind kind, bool has_carrier)
+static void repeat(struct target_routes *target_routes, uv_loop_t *loop, enum hop_kind kind,
+                   bool has_carrier)
 {
     route = (struct hop){.kind = kind, .interface.index = 2, .has_carrier = has_carrier};
-    survey_repeat(survey);
+    target_routes_repeat(target_routes);
     uv_run(loop, UV_RUN_DEFAULT);
 }
 
-static void a_surveyed_service_follows_the_routes(void **state)
+static void a_service_follows_the_routes(void **state)
 {
     struct target target = {.port = 80, .weight = 1};
     struct service_port port = {IPPROTO_TCP, 80, 80, false, &target, 1};
     const struct service service = {.ports = &port, .n_ports = 1};
-    struct surveyed surveyed = {.on_changed = on_changed};
-    struct survey *survey;
+    struct service_routes service_routes = {.on_changed = on_changed};
+    struct target_routes *target_routes;
     struct error error;
     uv_loop_t loop;
 
     (void)state;
     assert_true(ip_parse("10.0.0.1", &target.address));
     assert_int_equal(uv_loop_init(&loop), 0);
-    assert_int_equal(survey_open(&loop, NULL, NULL, &survey, &error), ERROR_NONE);
+    assert_int_equal(target_routes_open(&loop, NULL, NULL, &target_routes, &error), ERROR_NONE);
     uv_walk(&loop, wait_only_for_timers, NULL);
-    assert_int_equal(survey_set(survey, &surveyed, &service, "", &error), ERROR_NONE);
-    repeat(survey, &loop, HOP_INTERFACE, true);
+    assert_int_equal(target_routes_set(target_routes, &service_routes, &service, "", &error),
+                     ERROR_NONE);
+    repeat(target_routes, &loop, HOP_INTERFACE, true);
     assert_int_equal(n_changes, 0);
 
-    repeat(survey, &loop, HOP_INTERFACE, false);
+    repeat(target_routes, &loop, HOP_INTERFACE, false);
     assert_int_equal(n_changes, 1);
-    assert_int_equal(surveyed.ways[0], WAY_NO_CARRIER);
-    repeat(survey, &loop, HOP_NONE, false);
+    assert_int_equal(service_routes.ways[0], WAY_NO_CARRIER);
+    repeat(target_routes, &loop, HOP_NONE, false);
     assert_int_equal(n_changes, 2);
-    assert_int_equal(surveyed.ways[0], WAY_NO_ROUTE);
-    repeat(survey, &loop, HOP_INTERFACE, true);
+    assert_int_equal(service_routes.ways[0], WAY_NO_ROUTE);
+    repeat(target_routes, &loop, HOP_INTERFACE, true);
     assert_int_equal(n_changes, 3);
-    assert_null(surveyed.ways);
+    assert_null(service_routes.ways);
 
-    survey_remove(&surveyed);
-    survey_close(survey);
+    target_routes_remove(&service_routes);
+    target_routes_close(target_routes);
     uv_run(&loop, UV_RUN_DEFAULT);
     assert_int_equal(uv_loop_close(&loop), 0);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_surveyed_service_follows_the_routes)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_service_follows_the_routes)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

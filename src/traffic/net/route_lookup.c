@@ -1,4 +1,4 @@
-#include "traffic/net/hops.h"
+#include "traffic/net/route_lookup.h"
 
 #include "traffic/net/sysctl.h"
 
@@ -13,7 +13,7 @@
 #define N_CACHED    64
 #define BUFFER_SIZE 8192
 
-struct hops {
+struct route_lookup {
     struct mnl_socket *requests;
     struct mnl_socket *notifications;
     struct hop cache[N_CACHED]; /* By the index of the interface. */
@@ -30,49 +30,49 @@ static struct mnl_socket *open_socket(void)
     return socket;
 }
 
-int hops_open(struct hops **ret_hops, struct error *error)
+int route_lookup_open(struct route_lookup **ret_route_lookup, struct error *error)
 {
     static const int groups[] = {RTNLGRP_LINK,       RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV4_RULE,
                                  RTNLGRP_IPV6_ROUTE, RTNLGRP_IPV6_RULE,  RTNLGRP_IPV4_NETCONF};
-    struct hops *hops = calloc(1, sizeof(*hops));
+    struct route_lookup *route_lookup = calloc(1, sizeof(*route_lookup));
     bool is_open;
 
-    if (hops == NULL) {
+    if (route_lookup == NULL) {
         return error_no_memory(error);
     }
-    hops->requests = open_socket();
-    hops->notifications = hops->requests == NULL ? NULL : open_socket();
-    is_open = hops->notifications != NULL;
+    route_lookup->requests = open_socket();
+    route_lookup->notifications = route_lookup->requests == NULL ? NULL : open_socket();
+    is_open = route_lookup->notifications != NULL;
     for (size_t i = 0; i < sizeof(groups) / sizeof(groups[0]) && is_open; i++) {
         int group = groups[i];
 
-        is_open = mnl_socket_setsockopt(hops->notifications, NETLINK_ADD_MEMBERSHIP, &group,
+        is_open = mnl_socket_setsockopt(route_lookup->notifications, NETLINK_ADD_MEMBERSHIP, &group,
                                         sizeof(group)) == 0;
     }
     if (!is_open) {
         int code = error_errno(error, ERROR_IO, errno, "Can't follow the host's routes");
 
-        hops_close(hops);
+        route_lookup_close(route_lookup);
         return code;
     }
-    *ret_hops = hops;
+    *ret_route_lookup = route_lookup;
     return ERROR_NONE;
 }
 
-void hops_close(struct hops *hops)
+void route_lookup_close(struct route_lookup *route_lookup)
 {
-    if (hops != NULL && hops->requests != NULL) {
-        mnl_socket_close(hops->requests);
+    if (route_lookup != NULL && route_lookup->requests != NULL) {
+        mnl_socket_close(route_lookup->requests);
     }
-    if (hops != NULL && hops->notifications != NULL) {
-        mnl_socket_close(hops->notifications);
+    if (route_lookup != NULL && route_lookup->notifications != NULL) {
+        mnl_socket_close(route_lookup->notifications);
     }
-    free(hops);
+    free(route_lookup);
 }
 
-int hops_get_fd(const struct hops *hops)
+int route_lookup_get_fd(const struct route_lookup *route_lookup)
 {
-    return mnl_socket_get_fd(hops->notifications);
+    return mnl_socket_get_fd(route_lookup->notifications);
 }
 
 static bool is_policy(const uint8_t *notification)
@@ -85,30 +85,31 @@ static bool is_policy(const uint8_t *notification)
 }
 
 /* Each notification is a datagram, whose payload begins with a family. */
-unsigned hops_refresh(struct hops *hops)
+unsigned route_lookup_refresh(struct route_lookup *route_lookup)
 {
     uint8_t start[NLMSG_HDRLEN + 1] = {0};
     unsigned changes = 0;
 
     for (;;) {
-        ssize_t size = recv(mnl_socket_get_fd(hops->notifications), start, sizeof(start), 0);
+        ssize_t size =
+            recv(mnl_socket_get_fd(route_lookup->notifications), start, sizeof(start), 0);
 
         if (size < 0 && errno != ENOBUFS) {
             break;
         }
-        changes |= HOPS_CHANGED;
-        changes |= size < 0 || start[NLMSG_HDRLEN] == AF_INET ? HOPS_CHANGED_IPV4 : 0;
-        changes |= size < 0 || is_policy(start) ? HOPS_CHANGED_POLICY : 0;
+        changes |= ROUTE_LOOKUP_CHANGED;
+        changes |= size < 0 || start[NLMSG_HDRLEN] == AF_INET ? ROUTE_LOOKUP_CHANGED_IPV4 : 0;
+        changes |= size < 0 || is_policy(start) ? ROUTE_LOOKUP_CHANGED_POLICY : 0;
     }
     if (changes != 0) {
-        memset(hops->cache, 0, sizeof(hops->cache));
+        memset(route_lookup->cache, 0, sizeof(route_lookup->cache));
     }
     return changes;
 }
 
-static struct hop describe(struct hops *hops, uint32_t index)
+static struct hop describe(struct route_lookup *route_lookup, uint32_t index)
 {
-    struct hop *cached = &hops->cache[index % N_CACHED];
+    struct hop *cached = &route_lookup->cache[index % N_CACHED];
     struct hop hop = {.kind = HOP_INTERFACE, .interface.index = index};
     struct ifreq request = {0};
     long for_all;
@@ -124,8 +125,9 @@ static struct hop describe(struct hops *hops, uint32_t index)
     memset(hop.interface.name + strlen(hop.interface.name), 0,
            IF_NAMESIZE - strlen(hop.interface.name));
     memcpy(request.ifr_name, hop.interface.name, IF_NAMESIZE);
-    hop.has_carrier = ioctl(mnl_socket_get_fd(hops->requests), SIOCGIFFLAGS, &request) == 0 &&
-                      (request.ifr_flags & IFF_RUNNING) != 0;
+    hop.has_carrier =
+        ioctl(mnl_socket_get_fd(route_lookup->requests), SIOCGIFFLAGS, &request) == 0 &&
+        (request.ifr_flags & IFF_RUNNING) != 0;
     for_all = sysctl_read("ipv4/conf/all/rp_filter");
     own = sysctl_read("ipv4/conf/%s/rp_filter", hop.interface.name);
     hop.has_strict_filter = (for_all > own ? for_all : own) == 1;
@@ -146,7 +148,7 @@ static struct ip read_address(const struct nlattr *attribute)
     return address;
 }
 
-static struct hop read_route(struct hops *hops, const struct nlmsghdr *message)
+static struct hop read_route(struct route_lookup *route_lookup, const struct nlmsghdr *message)
 {
     const struct rtmsg *route = mnl_nlmsg_get_payload(message);
     const char *end = mnl_nlmsg_get_payload_tail(message);
@@ -161,7 +163,7 @@ static struct hop read_route(struct hops *hops, const struct nlmsghdr *message)
          mnl_attr_ok(attribute, (int)(end - (const char *)attribute));
          attribute = mnl_attr_next(attribute)) {
         if (mnl_attr_get_type(attribute) == RTA_OIF) {
-            hop = describe(hops, mnl_attr_get_u32(attribute));
+            hop = describe(route_lookup, mnl_attr_get_u32(attribute));
         } else if (mnl_attr_get_type(attribute) == RTA_GATEWAY) {
             gateway = read_address(attribute);
         } else if (mnl_attr_get_type(attribute) == RTA_PREFSRC) {
@@ -177,8 +179,8 @@ static struct hop read_route(struct hops *hops, const struct nlmsghdr *message)
 }
 
 /* Without a SOURCE the packet is this host's own, and has no ENTRY. */
-static struct hop ask(struct hops *hops, const struct ip *address, const struct ip *source,
-                      uint32_t entry)
+static struct hop ask(struct route_lookup *route_lookup, const struct ip *address,
+                      const struct ip *source, uint32_t entry)
 {
     alignas(struct nlmsghdr) char buffer[BUFFER_SIZE];
     struct nlmsghdr *message = mnl_nlmsg_put_header(buffer);
@@ -195,12 +197,12 @@ static struct hop ask(struct hops *hops, const struct ip *address, const struct 
         mnl_attr_put(message, RTA_SRC, route->rtm_src_len / 8U, source->bytes);
         mnl_attr_put_u32(message, RTA_IIF, entry);
     }
-    if (mnl_socket_sendto(hops->requests, message, message->nlmsg_len) < 0 ||
-        mnl_socket_recvfrom(hops->requests, buffer, sizeof(buffer)) < 0) {
+    if (mnl_socket_sendto(route_lookup->requests, message, message->nlmsg_len) < 0 ||
+        mnl_socket_recvfrom(route_lookup->requests, buffer, sizeof(buffer)) < 0) {
         return (struct hop){0};
     }
     if (message->nlmsg_type != NLMSG_ERROR) {
-        return read_route(hops, message);
+        return read_route(route_lookup, message);
     }
     /* The last two are for routes of the types prohibit and blackhole. */
     failure = -((const struct nlmsgerr *)mnl_nlmsg_get_payload(message))->error;
@@ -210,48 +212,48 @@ static struct hop ask(struct hops *hops, const struct ip *address, const struct 
                                     : HOP_UNKNOWN};
 }
 
-struct hop hops_find(struct hops *hops, const struct ip *address)
+struct hop route_lookup_find(struct route_lookup *route_lookup, const struct ip *address)
 {
-    return ask(hops, address, NULL, 0);
+    return ask(route_lookup, address, NULL, 0);
 }
 
 /* The kernel wants a source that could arrive there. The listen address stands for the clients. */
-struct hop hops_find_forwarded(struct hops *hops, const struct ip *address, const struct ip *listen,
-                               uint32_t front)
+struct hop route_lookup_find_forwarded(struct route_lookup *route_lookup, const struct ip *address,
+                                       const struct ip *listen, uint32_t front)
 {
-    struct hop own = hops_find(hops, address);
+    struct hop own = route_lookup_find(route_lookup, address);
     struct hop forwarded;
 
     if (front == 0 || own.kind == HOP_LOCAL || own.has_carrier) {
         return own;
     }
-    forwarded = ask(hops, address, listen, front);
+    forwarded = ask(route_lookup, address, listen, front);
     return forwarded.kind == HOP_LOCAL || forwarded.has_carrier ? forwarded : own;
 }
 
 /* No network has these addresses, so they have no route of their own. Nothing is sent to them. */
-struct hop hops_find_default(struct hops *hops, int family)
+struct hop route_lookup_find_default(struct route_lookup *route_lookup, int family)
 {
     static const struct ip far[] = {{4, {240, 0, 0, 1}}, {6, {0x20, 0}}};
 
-    return hops_find(hops, &far[family == 6]);
+    return route_lookup_find(route_lookup, &far[family == 6]);
 }
 
-struct hop hops_find_interface(struct hops *hops, const char *name)
+struct hop route_lookup_find_interface(struct route_lookup *route_lookup, const char *name)
 {
     for (size_t i = 0; i < N_CACHED; i++) {
-        if (hops->cache[i].kind == HOP_INTERFACE &&
-            strcmp(hops->cache[i].interface.name, name) == 0) {
-            return hops->cache[i];
+        if (route_lookup->cache[i].kind == HOP_INTERFACE &&
+            strcmp(route_lookup->cache[i].interface.name, name) == 0) {
+            return route_lookup->cache[i];
         }
     }
-    return describe(hops, if_nametoindex(name));
+    return describe(route_lookup, if_nametoindex(name));
 }
 
 enum request { NEIGHBOUR_GET, NEIGHBOUR_PROBE, NEIGHBOUR_USE };
 
 /* Returns the kernel's answer in BUFFER, or NULL. */
-static const struct nlmsghdr *ask_of_neighbour(struct hops *hops, void *buffer,
+static const struct nlmsghdr *ask_of_neighbour(struct route_lookup *route_lookup, void *buffer,
                                                enum request request, const struct ip *address,
                                                uint32_t index)
 {
@@ -266,8 +268,8 @@ static const struct nlmsghdr *ask_of_neighbour(struct hops *hops, void *buffer,
     neighbour->ndm_state = request == NEIGHBOUR_PROBE ? NUD_PROBE : 0;
     neighbour->ndm_flags = request == NEIGHBOUR_USE ? NTF_USE : 0;
     mnl_attr_put(message, NDA_DST, address->family == 4 ? 4 : 16, address->bytes);
-    if (mnl_socket_sendto(hops->requests, message, message->nlmsg_len) < 0 ||
-        mnl_socket_recvfrom(hops->requests, buffer, BUFFER_SIZE) < 0) {
+    if (mnl_socket_sendto(route_lookup->requests, message, message->nlmsg_len) < 0 ||
+        mnl_socket_recvfrom(route_lookup->requests, buffer, BUFFER_SIZE) < 0) {
         return NULL;
     }
     return message;
@@ -291,11 +293,12 @@ static bool read_mac(const struct nlmsghdr *message, uint8_t ret_mac[ETH_ALEN])
     return false;
 }
 
-bool hops_find_neighbour(struct hops *hops, uint32_t index, const struct ip *address,
-                         uint8_t ret_mac[ETH_ALEN])
+bool route_lookup_find_neighbour(struct route_lookup *route_lookup, uint32_t index,
+                                 const struct ip *address, uint8_t ret_mac[ETH_ALEN])
 {
     alignas(struct nlmsghdr) char buffer[BUFFER_SIZE];
-    const struct nlmsghdr *answer = ask_of_neighbour(hops, buffer, NEIGHBOUR_GET, address, index);
+    const struct nlmsghdr *answer =
+        ask_of_neighbour(route_lookup, buffer, NEIGHBOUR_GET, address, index);
     struct ndmsg entry = {0};
     bool is_known = false;
 
@@ -306,22 +309,22 @@ bool hops_find_neighbour(struct hops *hops, uint32_t index, const struct ip *add
     /* The request would take a permanent entry, or another program's, from its owner. */
     if (answer != NULL && (entry.ndm_state & ~(NUD_STALE | NUD_FAILED)) == 0 &&
         (entry.ndm_flags & ~NTF_ROUTER) == 0) {
-        ask_of_neighbour(hops, buffer, NEIGHBOUR_USE, address, index);
+        ask_of_neighbour(route_lookup, buffer, NEIGHBOUR_USE, address, index);
     }
     return is_known;
 }
 
-bool hops_doubt_neighbour(struct hops *hops, const struct ip *address)
+bool route_lookup_doubt_neighbour(struct route_lookup *route_lookup, const struct ip *address)
 {
     alignas(struct nlmsghdr) char buffer[BUFFER_SIZE];
-    struct hop hop = hops_find(hops, address);
+    struct hop hop = route_lookup_find(route_lookup, address);
     const struct nlmsghdr *answer;
     const struct ndmsg *neighbour;
 
     if (hop.kind != HOP_INTERFACE || hop.gateway.family != 0) {
         return true;
     }
-    answer = ask_of_neighbour(hops, buffer, NEIGHBOUR_GET, address, hop.interface.index);
+    answer = ask_of_neighbour(route_lookup, buffer, NEIGHBOUR_GET, address, hop.interface.index);
     if (answer == NULL) {
         return false;
     }
@@ -331,6 +334,6 @@ bool hops_doubt_neighbour(struct hops *hops, const struct ip *address)
         (neighbour->ndm_flags & ~NTF_ROUTER) != 0) {
         return true;
     }
-    answer = ask_of_neighbour(hops, buffer, NEIGHBOUR_PROBE, address, hop.interface.index);
+    answer = ask_of_neighbour(route_lookup, buffer, NEIGHBOUR_PROBE, address, hop.interface.index);
     return answer != NULL && ((const struct nlmsgerr *)mnl_nlmsg_get_payload(answer))->error == 0;
 }

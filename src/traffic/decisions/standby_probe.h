@@ -1,0 +1,24 @@
+/* standby_probe.h - probes the targets of an address that another node holds, to learn whether this
+ * node would do better. The probes have the node's own address, and change no rule. */
+#ifndef LBSTATE_TRAFFIC_STANDBY_PROBE_H
+#define LBSTATE_TRAFFIC_STANDBY_PROBE_H
+
+#include "traffic/decisions/health.h"
+
+struct standby_probe;
+
+/* HEALTH has noted the stored statuses, and isn't kept. ON_CHANGED is called when a result of
+ * standby_probe_reaches() changes. IS_PROMPT: the holder has just reported the failures, and probes
+ * again now. Only then does the first result decide for an offline target. ERROR_NO_MEMORY. */
+MUST_CHECK int standby_probe_new(struct prober *prober, const struct health *health, bool is_prompt,
+                                 void (*on_changed)(void *data), void *data,
+                                 struct standby_probe **ret_standby_probe, struct error *error);
+
+/* STANDBY_PROBE may be NULL. */
+void standby_probe_free(struct standby_probe *standby_probe);
+
+/* True: the target of the service's check with the index CHECK passes its probes. A target that
+ * recovers does so later than the holder sees it, so the address doesn't move for that. */
+bool standby_probe_reaches(const struct standby_probe *standby_probe, size_t check);
+
+#endif
