@@ -359,8 +359,8 @@ void link_inspect(const struct link *link, const struct ip *address, struct link
     ret_report->is_free = !world.is_blocked;
 }
 
-size_t link_get_squatters(const struct link *link, const struct ip *address,
-                          struct mac out[SQUATTERS_MAX])
+size_t link_get_arp_backends(const struct link *link, const struct ip *address,
+                             struct mac out[ARP_BACKENDS_MAX])
 {
     (void)link;
     (void)address;

@@ -241,7 +241,7 @@ static void say_way_back(struct verdict *verdict, const struct summary *summary)
 }
 
 static void say_setup(struct verdict *verdict, const struct port_state *state,
-                      const struct ip *squatter)
+                      const struct ip *arp_backend)
 {
     char target[IP_TEXT_SIZE];
 
@@ -249,8 +249,8 @@ static void say_setup(struct verdict *verdict, const struct port_state *state,
         ip_format(state->without_way_back, target);
         snprintf(verdict->cause, sizeof verdict->cause,
                  "The backend %s isn't ready for direct return: %s", target, state->reason);
-    } else if (squatter->family != 0) {
-        ip_format(squatter, target);
+    } else if (arp_backend->family != 0) {
+        ip_format(arp_backend, target);
         snprintf(verdict->cause, sizeof verdict->cause,
                  "The backend %s takes the listen address on the link, so some clients pass by the "
                  "load balancer",
@@ -296,7 +296,7 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
     } else if (facts->health->service->source == SOURCE_LISTEN) {
         say_way_back(verdict, summary);
     } else if (facts->health->service->is_direct) {
-        say_setup(verdict, &summary->without_way_back, &reach->squatter);
+        say_setup(verdict, &summary->without_way_back, &reach->arp_backend);
     }
 }
 

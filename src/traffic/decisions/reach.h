@@ -14,7 +14,7 @@ struct reach {
     struct service_routes service_routes;
 
     struct ip
-        squatter; /* Set by the owner: a backend that takes the address on the link, or zero. */
+        arp_backend; /* Set by the owner: a backend that takes the address on the link, or zero. */
 
     /* Read-only. */
     bool is_waiting; /* Time alone will change the finding. */

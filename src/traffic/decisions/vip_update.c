@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "rules/mode.h"
-#include "traffic/decisions/manners.h"
+#include "traffic/decisions/dsr_backends.h"
 #include "traffic/decisions/oddities.h"
 #include "traffic/decisions/open_ports.h"
 #include "traffic/decisions/target_places.h"
@@ -286,7 +286,7 @@ static int update_rules(struct vip *vip, const struct facts *facts, struct error
                                 error);
     }
     if (rv == ERROR_NONE) {
-        manners_update(vip);
+        dsr_backends_update(vip);
     }
     if (rv == ERROR_NONE && vip->are_rules_stale) {
         vip->are_rules_stale = false;

@@ -1,7 +1,7 @@
 #include "traffic/decisions/vips.h"
 
 #include "base/log.h"
-#include "traffic/decisions/manners.h"
+#include "traffic/decisions/dsr_backends.h"
 #include "traffic/decisions/vip_update.h"
 
 #include <assert.h>
@@ -186,7 +186,7 @@ static void on_acd_changed(void *data, const struct ip *address)
 
 static bool is_backend(void *data, const struct ip *address, const struct mac *mac)
 {
-    return manners_is_backend(vips_find(data, address), mac);
+    return dsr_backends_have_mac(vips_find(data, address), mac);
 }
 
 static void on_announcing(void *data, const struct ip *address)

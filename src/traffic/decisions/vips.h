@@ -55,7 +55,7 @@ struct vip {
     struct liveness_address monitored;
     struct address_findings findings;
     struct reach reach;
-    int64_t probed_version; /* Of the record for which manners.h has had the link probed. */
+    int64_t probed_version; /* Of the record for which dsr_backends.h has had the link probed. */
     struct host_path_vip *host_path; /* Owned by host_path.c. */
 
     struct queue in_marked;

@@ -171,13 +171,14 @@ static bool is_backend(const struct conflicts *conflicts, const struct acd *acd,
            conflicts->is_backend(conflicts->outlet.data, &acd->place.address, mac);
 }
 
-static void note_squatter(struct conflicts *conflicts, struct acd *acd, const struct mac *mac,
-                          bool is_answer, uint64_t now_us)
+static void note_arp_backend(struct conflicts *conflicts, struct acd *acd, const struct mac *mac,
+                             bool is_answer, uint64_t now_us)
 {
-    uint64_t added = squatters_note(&conflicts->squatters, &acd->place, mac, is_answer, now_us) &
-                     ~acd->squatters;
+    uint64_t added =
+        arp_backends_note(&conflicts->arp_backends, &acd->place, mac, is_answer, now_us) &
+        ~acd->arp_backends;
 
-    acd->squatters |= added;
+    acd->arp_backends |= added;
     if (added != 0 || !is_answer) {
         conflicts->on_changed(conflicts->outlet.data, acd);
     }
@@ -185,16 +186,16 @@ static void note_squatter(struct conflicts *conflicts, struct acd *acd, const st
 
 /* A daemon may answer for itself, and not as a backend. That shows only when it stays a conflicting
  * host. */
-static bool is_from_squatter(struct conflicts *conflicts, struct acd *acd,
-                             const struct frame *frame, bool is_daemon)
+static bool is_from_arp_backend(struct conflicts *conflicts, struct acd *acd,
+                                const struct frame *frame, bool is_daemon)
 {
-    uint64_t known = squatters_find(&conflicts->squatters, frame) & acd->squatters;
+    uint64_t known = arp_backends_find(&conflicts->arp_backends, frame) & acd->arp_backends;
 
     if (known != 0 && (conflicts->n_questions++ >= QUESTIONS_PER_TURN ||
                        is_backend(conflicts, acd, &frame->sender))) {
         return true;
     }
-    acd->squatters &= ~known; /* It has left the record. */
+    acd->arp_backends &= ~known; /* It has left the record. */
     return !is_daemon && !mac_equal(&frame->sender, &acd->proxy) &&
            !(acd->has_conflict && mac_equal(&frame->sender, &acd->conflict.mac)) &&
            conflicts->n_questions++ < QUESTIONS_PER_TURN &&
@@ -207,8 +208,8 @@ static void note_conflict(struct conflicts *conflicts, struct acd *acd, const st
     bool is_answer = frame->kind == FRAME_CLAIM && frame->is_unicast;
     struct conflict *conflict = &acd->conflict;
 
-    if (is_from_squatter(conflicts, acd, frame, is_daemon)) {
-        note_squatter(conflicts, acd, &frame->sender, is_answer, now_us);
+    if (is_from_arp_backend(conflicts, acd, frame, is_daemon)) {
+        note_arp_backend(conflicts, acd, &frame->sender, is_answer, now_us);
         return;
     }
     /* Daemons settle their announcements among themselves. One of release 0.2.0 may be unknown. */
@@ -296,7 +297,7 @@ void conflicts_hear(struct conflicts *conflicts, const struct received_frame *re
     }
     if (frame->kind == FRAME_CLAIM && !frame->is_private && !frame->is_by_proxy) {
         note_conflict(conflicts, acd, frame, is_daemon, now_us);
-    } else if (frame->kind == FRAME_REQUEST && acd->squatters != 0) {
+    } else if (frame->kind == FRAME_REQUEST && acd->arp_backends != 0) {
         conflicts->on_changed(conflicts->outlet.data, acd); /* Their answers aren't heard here. */
     } else if (frame->kind == FRAME_ECHO_REPLY) {
         acd->conflict.is_owner = true;
@@ -340,8 +341,8 @@ static bool keeps_conflict(struct conflicts *conflicts, struct acd *acd, uint64_
     }
     if ((!conflict->is_daemon || conflict->n_answered > 1) &&
         is_backend(conflicts, acd, &conflict->mac)) {
-        note_squatter(conflicts, acd, &conflict->mac, conflict->n_answered > 0, now_us);
-        conflict->is_squatter = true;
+        note_arp_backend(conflicts, acd, &conflict->mac, conflict->n_answered > 0, now_us);
+        conflict->is_arp_backend = true;
         return false;
     }
     if (!conflict->is_named && (!conflict->is_daemon || conflict->n_answered > 1)) {
@@ -355,10 +356,10 @@ static bool keeps_conflict(struct conflicts *conflicts, struct acd *acd, uint64_
     return true;
 }
 
-/* A squatter may have hidden a true conflicting host, so a new address begins anew. */
+/* An ARP backend may have hidden a true conflicting host, so a new address begins anew. */
 static void end_conflict(struct conflicts *conflicts, struct acd *acd, uint64_t now_us)
 {
-    if (acd->has_conflict && acd->conflict.is_squatter && !acd->is_free) {
+    if (acd->has_conflict && acd->conflict.is_arp_backend && !acd->is_free) {
         acd->has_conflict = false;
         schedule(conflicts, acd, ACD_PROBE, now_us);
         conflicts->on_changed(conflicts->outlet.data, acd);
@@ -460,16 +461,17 @@ void conflicts_hurry(struct conflicts *conflicts, const struct ip *address)
     hurry(conflicts, find(conflicts, address));
 }
 
-/* A squatter may have given up only the address for which it was asked. */
-void conflicts_watch_squatters(struct conflicts *conflicts, const struct interfaces *interfaces,
-                               uint64_t now_us)
+/* An ARP backend may have given up only the address for which it was asked. */
+void conflicts_watch_arp_backends(struct conflicts *conflicts, const struct interfaces *interfaces,
+                                  uint64_t now_us)
 {
-    uint64_t gone = squatters_turn(&conflicts->squatters, interfaces, &conflicts->outlet, now_us);
+    uint64_t gone =
+        arp_backends_turn(&conflicts->arp_backends, interfaces, &conflicts->outlet, now_us);
 
     for (struct acd *acd = gone == 0 ? NULL : next(conflicts, NULL); acd != NULL;
          acd = next(conflicts, acd)) {
-        if ((acd->squatters & gone) != 0) {
-            acd->squatters &= ~gone;
+        if ((acd->arp_backends & gone) != 0) {
+            acd->arp_backends &= ~gone;
             hurry(conflicts, acd);
             conflicts->on_changed(conflicts->outlet.data, acd);
         }

@@ -5,8 +5,8 @@
 
 #include "base/hash_table.h"
 #include "base/queue.h"
+#include "traffic/link/arp_backends.h"
 #include "traffic/link/segments.h"
-#include "traffic/link/squatters.h"
 
 /* What is done next for an ACD entry. */
 enum acd_step {
@@ -26,7 +26,7 @@ struct conflict {
     /* Private. */
     bool is_daemon;      /* It runs lbtrafficd, so it may just be giving the address up. */
     bool is_owner;       /* It is no proxy. */
-    bool is_squatter;    /* It has turned out to be one. */
+    bool is_arp_backend; /* It has turned out to be one. */
     unsigned decoys;     /* A bit for each that it has answered for. */
     bool was_heard;      /* Since the last probe, */
     bool has_answered;   /* and by an answer. */
@@ -40,8 +40,8 @@ struct acd {
     bool is_free; /* The node may use it. It then stays so. */
     bool has_conflict;
     struct conflict conflict;
-    struct mac proxy;   /* Its answers are ignored. All zeros: none is known. */
-    uint64_t squatters; /* The set of those that take this address. */
+    struct mac proxy;      /* Its answers are ignored. All zeros: none is known. */
+    uint64_t arp_backends; /* The set of those that take this address. */
 
     /* Private. */
     struct hash_entry entry;
@@ -54,14 +54,14 @@ struct acd {
 struct conflicts {
     struct outlet outlet;
     const struct segments *segments; /* Borrowed. */
-    /* IS_FREE, the named conflicting host or the squatters have changed, or a neighbour may have
+    /* IS_FREE, the named conflicting host or the ARP backends have changed, or a neighbour may have
      * learnt one of those. It gets the data of OUTLET, and may remove no ACD entry. */
     void (*on_changed)(void *data, const struct acd *acd);
     /* As in struct link_options, with the data of OUTLET. It may be NULL. */
     bool (*is_backend)(void *data, const struct ip *address, const struct mac *mac);
     uint64_t confirmed_until_us; /* See link_confirm(). */
 
-    struct squatters squatters; /* Read-only. */
+    struct arp_backends arp_backends; /* Read-only. */
 
     /* Private. */
     unsigned n_questions; /* To IS_BACKEND for frames, in this turn. */
@@ -101,8 +101,8 @@ uint64_t conflicts_due_us(const struct conflicts *conflicts);
 void conflicts_turn(struct conflicts *conflicts, uint64_t now_us);
 
 /* Call it as often. */
-void conflicts_watch_squatters(struct conflicts *conflicts, const struct interfaces *interfaces,
-                               uint64_t now_us);
+void conflicts_watch_arp_backends(struct conflicts *conflicts, const struct interfaces *interfaces,
+                                  uint64_t now_us);
 
 /* ADDRESS is the next resting one that is probed. It must be under ACD. */
 void conflicts_hurry(struct conflicts *conflicts, const struct ip *address);

@@ -327,7 +327,7 @@ static void on_tick(uv_timer_t *timer)
     link->turn_left_ms -= delay_ms;
     if (ends_turn) {
         conflicts_turn(&link->conflicts, clock_monotonic_us());
-        conflicts_watch_squatters(&link->conflicts, link->interfaces, clock_monotonic_us());
+        conflicts_watch_arp_backends(&link->conflicts, link->interfaces, clock_monotonic_us());
     }
     if (segments_take_reunion(&link->segments) || have_faults_changed) {
         holdings_refresh(&link->holdings); /* A stand-in that isn't heard here may have given up. */
@@ -675,14 +675,14 @@ void link_inspect(const struct link *link, const struct ip *address, struct link
     }
 }
 
-size_t link_get_squatters(const struct link *link, const struct ip *address,
-                          struct mac out[SQUATTERS_MAX])
+size_t link_get_arp_backends(const struct link *link, const struct ip *address,
+                             struct mac out[ARP_BACKENDS_MAX])
 {
     size_t n = 0;
 
-    for (uint64_t set = conflicts_find(&link->conflicts, address)->squatters; set != 0;
+    for (uint64_t set = conflicts_find(&link->conflicts, address)->arp_backends; set != 0;
          set &= set - 1) {
-        out[n++] = link->conflicts.squatters.all[__builtin_ctzll(set)].mac;
+        out[n++] = link->conflicts.arp_backends.all[__builtin_ctzll(set)].mac;
     }
     return n;
 }

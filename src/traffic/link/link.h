@@ -6,11 +6,11 @@
 
 #include "base/error.h"
 #include "rules/ip.h"
+#include "traffic/link/arp_backends.h"
 #include "traffic/link/claims.h"
 #include "traffic/link/lookups.h"
 #include "traffic/link/pings.h"
 #include "traffic/link/segments.h"
-#include "traffic/link/squatters.h"
 
 #include <uv.h>
 
@@ -141,8 +141,8 @@ void link_inspect(const struct link *link, const struct ip *address,
 
 /* Gets the backends that take ADDRESS under ACD, and returns their number. ON_ACD_CHANGED follows
  * a change. */
-size_t link_get_squatters(const struct link *link, const struct ip *address,
-                          struct mac out[SQUATTERS_MAX]);
+size_t link_get_arp_backends(const struct link *link, const struct ip *address,
+                             struct mac out[ARP_BACKENDS_MAX]);
 
 /* ADDRESS, which is under ACD, is the next one that is probed. */
 void link_probe_soon(struct link *link, const struct ip *address);

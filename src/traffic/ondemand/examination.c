@@ -93,7 +93,7 @@ static bool are_findings_current(const struct examination *e, const struct vip *
 {
     return host_path_catch_up(vip, e->started_us) && e->is_looked_up &&
            (e->lookup.n_macs == 0 || vip->findings.topics[FINDING_CONFLICT] != NULL ||
-            vip->reach.squatter.family != 0);
+            vip->reach.arp_backend.family != 0);
 }
 
 static void on_tick(uv_timer_t *timer)

@@ -119,8 +119,8 @@ static void write_link(struct json_writer *w, const struct vip *vip, const struc
             lookup->own_mac);
     }
     say_topic(&step, vip, FINDING_LINK);
-    /* The step of the backends names a squatter. */
-    if (!has_conflict && lookup->n_macs > 0 && vip->reach.squatter.family == 0) {
+    /* The step of the backends names an ARP backend. */
+    if (!has_conflict && lookup->n_macs > 0 && vip->reach.arp_backend.family == 0) {
         format_macs(lookup, macs);
         say(&step, WARNING, "Unless that is a router with proxy ARP, take the address from it",
             "Another machine answers for the address: %s", macs);

@@ -1,16 +1,16 @@
-/* squatters.h - backends of direct return that take their listen address on the link.
+/* arp_backends.h - backends of direct return that take their listen address on the link.
  *
  * Such a backend has the address by right, so it is no conflicting host (conflicts.h). It lacks a
  * setting, which concerns all its addresses. So each is asked for only one of them, until it no
  * longer answers. It has no socket and no clock. */
-#ifndef LBSTATE_TRAFFIC_SQUATTERS_H
-#define LBSTATE_TRAFFIC_SQUATTERS_H
+#ifndef LBSTATE_TRAFFIC_ARP_BACKENDS_H
+#define LBSTATE_TRAFFIC_ARP_BACKENDS_H
 
 #include "traffic/link/place.h"
 
-#define SQUATTERS_MAX 64 /* A set of them is a uint64_t with a bit for each index. */
+#define ARP_BACKENDS_MAX 64 /* A set of them is a uint64_t with a bit for each index. */
 
-struct squatter {
+struct arp_backend {
     struct mac mac;
     struct ip address; /* That it has taken last. */
 
@@ -22,21 +22,21 @@ struct squatter {
 };
 
 /* A zeroed one is empty. Read-only. */
-struct squatters {
+struct arp_backends {
     uint64_t used;
-    struct squatter all[SQUATTERS_MAX];
+    struct arp_backend all[ARP_BACKENDS_MAX];
 };
 
 /* Returns the set with the sender of FRAME; it is empty if that isn't known for the frame's family. */
-uint64_t squatters_find(const struct squatters *squatters, const struct frame *frame);
+uint64_t arp_backends_find(const struct arp_backends *arp_backends, const struct frame *frame);
 
 /* The machine with MAC has answered for the address of PLACE, or has taken it otherwise. Returns the
  * set with it, which is empty if there is no room. */
-uint64_t squatters_note(struct squatters *squatters, const struct place *place,
-                        const struct mac *mac, bool is_answer, uint64_t now_us);
+uint64_t arp_backends_note(struct arp_backends *arp_backends, const struct place *place,
+                           const struct mac *mac, bool is_answer, uint64_t now_us);
 
 /* Probes one that is due, as far as the pace allows. Returns the set of those that have left. */
-uint64_t squatters_turn(struct squatters *squatters, const struct interfaces *interfaces,
-                        const struct outlet *outlet, uint64_t now_us);
+uint64_t arp_backends_turn(struct arp_backends *arp_backends, const struct interfaces *interfaces,
+                           const struct outlet *outlet, uint64_t now_us);
 
 #endif

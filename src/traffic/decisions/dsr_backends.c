@@ -1,4 +1,4 @@
-#include "traffic/decisions/manners.h"
+#include "traffic/decisions/dsr_backends.h"
 
 /* A record's first so many targets are looked at. Ranges of ports repeat them. */
 #define TARGETS_MAX 1024
@@ -21,13 +21,13 @@ static struct ip find_target(const struct vip *vip, const struct service *servic
     return (struct ip){0};
 }
 
-bool manners_is_backend(const struct vip *vip, const struct mac *mac)
+bool dsr_backends_have_mac(const struct vip *vip, const struct mac *mac)
 {
     return vip != NULL && vip->health != NULL && vip->health->service->is_direct &&
            find_target(vip, vip->health->service, mac, 1).family != 0;
 }
 
-/* MACS are those of N squatters. */
+/* MACS are those of N ARP backends. */
 static void bar_targets(const struct vip *vip, const struct mac *macs, size_t n)
 {
     const struct service *service = vip->health->service;
@@ -51,20 +51,20 @@ static void bar_targets(const struct vip *vip, const struct mac *macs, size_t n)
     }
 }
 
-void manners_update(struct vip *vip)
+void dsr_backends_update(struct vip *vip)
 {
     struct health *health = vip->health;
     const struct service *service = health->service;
     bool has_acd = service->is_direct && vip->conflict_check.has_acd;
-    struct mac macs[SQUATTERS_MAX];
-    size_t n = has_acd ? link_get_squatters(vip->vips->link, &vip->address, macs) : 0;
+    struct mac macs[ARP_BACKENDS_MAX];
+    size_t n = has_acd ? link_get_arp_backends(vip->vips->link, &vip->address, macs) : 0;
 
     /* The record may have a new backend, and a new holder knows of none. */
     if (has_acd && vip->probed_version != health->version) {
         link_probe_soon(vip->vips->link, &vip->address);
     }
     vip->probed_version = has_acd ? health->version : 0;
-    vip->reach.squatter = n == 0 ? (struct ip){0} : find_target(vip, service, macs, n);
+    vip->reach.arp_backend = n == 0 ? (struct ip){0} : find_target(vip, service, macs, n);
     if (service->is_direct && health->prober != NULL) {
         bar_targets(vip, macs, n);
     }
