@@ -37,7 +37,7 @@ struct answer_cache;
 struct answer_item;
 struct assigner;
 struct https;
-struct inquiries;
+struct rpcs;
 struct text_cache;
 struct trust;
 struct watchers;
@@ -83,7 +83,7 @@ struct api {
     struct assigner *assigner;       /* Set by assigner_open(); may be NULL. */
     struct trust *trust;             /* Set by trust_open(); may be NULL. */
     struct https *https;             /* Set by https_open(); may be NULL. */
-    struct inquiries *inquiries;     /* Set by inquiries_open(); may be NULL. */
+    struct rpcs *rpcs;               /* Set by rpcs_open(); may be NULL. */
     /* The members that didn't answer when they were last asked for their lease; 0: a free slot. */
     int64_t silent_ids[MEMBERS_MAX];
     struct events events;

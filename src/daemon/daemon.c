@@ -1,12 +1,16 @@
 #include "daemon/daemon.h"
 
-#include "api/relay/answer_cache.h"
 #include "api/api.h"
+#include "api/dispatch.h"
 #include "api/https.h"
 #include "api/metrics_listener.h"
 #include "api/read_listener.h"
 #include "api/records/text_cache.h"
+#include "api/relay/answer_cache.h"
+#include "api/traffic/assigner.h"
+#include "api/traffic/rpcs.h"
 #include "api/trust.h"
+#include "api/watch/watchers.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/observer.h"
@@ -16,10 +20,6 @@
 #include "daemon/daemon_internal.h"
 #include "node/state_stamp.h"
 #include "store/store.h"
-#include "api/dispatch.h"
-#include "api/traffic/assigner.h"
-#include "api/traffic/inquiries.h"
-#include "api/watch/watchers.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -160,7 +160,7 @@ void daemon_stop_serving(struct daemon *d)
 {
     d->api.stopping = true;
     uv_timer_stop(&d->tick);
-    inquiries_close(&d->api);
+    rpcs_close(&d->api);
     trust_close(&d->api);
     notice_checker_stop(d->notices);
     endpoint_set_server(d->endpoint, NULL);
@@ -488,7 +488,7 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
         rv = assigner_open(&d->api, error);
     }
     if (rv == ERROR_NONE) {
-        rv = inquiries_open(&d->api, error);
+        rv = rpcs_open(&d->api, error);
     }
     if (rv == ERROR_NONE) {
         rv = trust_open(&d->api, (struct trust_port){https_has_client, https_close_client}, error);

@@ -3,11 +3,11 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/stop_limit.h"
-#include "traffic/inquiries.h"
 #include "traffic/kernel/floods.h"
 #include "traffic/metrics.h"
 #include "traffic/near_targets.h"
 #include "traffic/notifier.h"
+#include "traffic/rpcs.h"
 #include "traffic/sync/sync_peers.h"
 
 #include <signal.h>
@@ -28,7 +28,7 @@ struct run {
     struct counters counters;
     struct conn_sync *conn_sync;
     struct sync_peers peers;
-    struct inquiries inquiries;
+    struct rpcs rpcs;
     struct floods *floods;
     struct metrics metrics;
     struct near_targets near_targets;
@@ -115,8 +115,8 @@ static int start(struct run *run, const char *socket, int metrics_fd, struct err
     rv = rv != ERROR_NONE ? rv : catch_signals(run, error);
     rv = rv != ERROR_NONE ? rv : session_open(&run->session, &run->loop, socket, &run->vips, error);
     rv = rv != ERROR_NONE ? rv
-                          : inquiries_open(&run->inquiries, &run->loop, socket, &run->vips,
-                                           &run->counters, run->conn_sync, error);
+                          : rpcs_open(&run->rpcs, &run->loop, socket, &run->vips, &run->counters,
+                                      run->conn_sync, error);
     if (metrics_fd >= 0 && rv != ERROR_NONE) {
         close(metrics_fd);
     } else if (metrics_fd >= 0) {
@@ -168,7 +168,7 @@ static void finish(struct run *run)
     floods_close(run->floods);
     near_targets_stop(&run->near_targets);
     metrics_stop(&run->metrics);
-    inquiries_close(&run->inquiries);
+    rpcs_close(&run->rpcs);
     sync_peers_close(&run->peers);
     run->counters.add_open = NULL;
     conn_sync_close(run->conn_sync);

@@ -1,6 +1,6 @@
 #include "ctl/commands/backend_figures.h"
 
-#include "base/inquiry.h"
+#include "base/traffic_rpc.h"
 #include "ctl/commands/offerers.h"
 #include "ctl/commands/traffic_text.h"
 #include "ctl/io/format.h"
@@ -77,7 +77,7 @@ static unsigned choose_timeout_ms(const struct traffic_reader *reader)
 static int ask_holder(const struct traffic_reader *reader, struct traffic_question *question,
                       struct lbstate_error *error)
 {
-    int rv = traffic_ask(reader, question, INQUIRY_BACKENDS, choose_timeout_ms(reader), error);
+    int rv = traffic_ask(reader, question, RPC_BACKENDS, choose_timeout_ms(reader), error);
 
     return rv != LBSTATE_OK ? rv : traffic_await(reader, question, 1, error);
 }

@@ -1,6 +1,6 @@
 #include "ctl/commands/offerers.h"
 
-#include "base/inquiry.h"
+#include "base/traffic_rpc.h"
 #include "ctl/commands/record.h"
 #include "ctl/commands/traffic_text.h"
 #include "ctl/io/text.h"
@@ -21,7 +21,7 @@ static int ask_all(const struct traffic_reader *reader, const json_t *members,
         const char *member = json_string_value(json_array_get(members, n));
 
         questions[n].member = member != NULL ? member : "";
-        rv = traffic_ask(reader, &questions[n], INQUIRY_BACKENDS, timeout_ms, error);
+        rv = traffic_ask(reader, &questions[n], RPC_BACKENDS, timeout_ms, error);
     }
     waited = traffic_await(reader, questions, n, rv == LBSTATE_OK ? error : &later);
     return rv != LBSTATE_OK ? rv : waited;

@@ -1,7 +1,7 @@
 /* `check` of load balancers, forwards and floating addresses. The holder tests itself and the
  * targets, while the other members connect as clients. This file puts their steps together. */
 #include "base/clock.h"
-#include "base/inquiry.h"
+#include "base/traffic_rpc.h"
 #include "ctl/commands/record.h"
 #include "ctl/commands/traffic_read.h"
 #include "ctl/commands/traffic_text.h"
@@ -16,7 +16,7 @@
 #define SETTLE_MS 2000
 #define PAUSE_MS  100
 
-#define ANSWER_WAIT_MS (INQUIRY_ANSWER_MS + 1500)
+#define ANSWER_WAIT_MS (RPC_ANSWER_MS + 1500)
 
 struct check {
     struct traffic_reader reader;
@@ -83,13 +83,13 @@ static int run_round(struct check *check, struct lbstate_error *error)
         return rv;
     }
     tested = check->stand_in != NULL ? check->stand_in : holder;
-    rv = ask(check, tested, INQUIRY_CHECK, error);
+    rv = ask(check, tested, RPC_CHECK, error);
     for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(check->members); i++) {
         const char *member = json_string_value(json_array_get(check->members, i));
 
         if (member != NULL && strcmp(member, holder) != 0 && strcmp(member, tested) != 0 &&
             check->n_questions <= VISITORS_MAX) {
-            rv = ask(check, member, INQUIRY_VISIT, error);
+            rv = ask(check, member, RPC_VISIT, error);
         }
     }
     /* After an error the questions that were started still end, because they refer to CHECK. */

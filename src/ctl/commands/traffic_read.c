@@ -1,6 +1,6 @@
 #include "ctl/commands/traffic_read.h"
 
-#include "base/inquiry.h"
+#include "base/traffic_rpc.h"
 #include "client/call.h"
 #include "ctl/commands/record.h"
 
@@ -155,8 +155,8 @@ static void on_answer(void *data, const struct lbstate_response *response,
 int traffic_ask(const struct traffic_reader *reader, struct traffic_question *question,
                 const char *name, unsigned timeout_ms, struct lbstate_error *error)
 {
-    struct lbstate_request request = {
-        .method = strcmp(name, INQUIRY_BACKENDS) == 0 ? "GET" : "POST", .timeout_ms = timeout_ms};
+    struct lbstate_request request = {.method = strcmp(name, RPC_BACKENDS) == 0 ? "GET" : "POST",
+                                      .timeout_ms = timeout_ms};
     char *path;
     int rv = lbstate_path(&path, error, "internal", "traffic", "members", question->member,
                           "addresses", reader->ctl->arguments->words[1], name, NULL);

@@ -42,7 +42,7 @@ struct traffic_question {
 };
 
 /* Queues QUESTION, which must live until traffic_await() has returned. NAME is one of
- * base/inquiry.h. The errors are those of lbstate_start(). */
+ * base/traffic_rpc.h. The errors are those of lbstate_start(). */
 int traffic_ask(const struct traffic_reader *reader, struct traffic_question *question,
                 const char *name, unsigned timeout_ms, struct lbstate_error *error);
 

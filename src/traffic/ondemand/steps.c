@@ -233,7 +233,7 @@ void steps_write_holder(struct json_writer *w, const struct vips *vips, const st
     write_rules(w, vip, fault == NULL);
     write_forwarding(w, vip, lookup, fault);
     say_topic(&(struct step){w, "backend", NULL}, vip, FINDING_BACKENDS);
-    /* The trials name closed ports. */
+    /* The probes name closed ports. */
     if (of_ports != NULL && of_ports->severity == FINDING_WARNING) {
         say_finding(&(struct step){w, "port", NULL}, of_ports);
     }
@@ -241,7 +241,7 @@ void steps_write_holder(struct json_writer *w, const struct vips *vips, const st
 
 /* -- The targets ----------------------------------------------------------- */
 
-static void write_failure(const struct step *step, const struct trial *trial)
+static void write_failure(const struct step *step, const struct ondemand_probe *probe)
 {
     static const char way_back[] = "Set traffic.source=node, or give the backend a way back to the "
                                    "listen address. With NAT it must not have that address on lo";
@@ -251,128 +251,128 @@ static void write_failure(const struct step *step, const struct trial *trial)
         [ADVICE_ADDRESS] = "Run on the backend what `lbctl lb setup` prints, and see its firewall",
         [ADVICE_SERVER] = "Let its server listen on the listen address, or on all addresses",
     };
-    const char *remedy = remedies[probe_advice_of(trial->reason)];
+    const char *remedy = remedies[probe_advice_of(probe->reason)];
 
     if (remedy == NULL) {
         remedy =
-            trial->is_checked || trial->name[0] == '\0'
+            probe->is_checked || probe->name[0] == '\0'
                 ? "Repair the backend or the way to it"
                 : "Repair or drain the backend. With healthcheck=true it is taken out by itself";
     }
-    if (trial->is_offline) {
-        say(step, WARNING, remedy, "It is offline, and gets no connections: %s", trial->reason);
-    } else if (trial->is_waiting) {
+    if (probe->is_offline) {
+        say(step, WARNING, remedy, "It is offline, and gets no connections: %s", probe->reason);
+    } else if (probe->is_waiting) {
         say(step, WARNING, remedy, "It gets no connections now, and would fail them: %s",
-            trial->reason);
+            probe->reason);
     } else {
-        say(step, FAILED, remedy, "It gets connections, but fails: %s", trial->reason);
+        say(step, FAILED, remedy, "It gets connections, but fails: %s", probe->reason);
     }
 }
 
-static bool has_failed_with(const struct trial *trial, int errno_value)
+static bool has_failed_with(const struct ondemand_probe *probe, int errno_value)
 {
     const struct probe_result result = probe_result_of_errno(errno_value);
     char reason[PROBE_REASON_SIZE];
 
     probe_result_format(&result, reason, sizeof reason);
-    return strcmp(trial->reason, reason) == 0;
+    return strcmp(probe->reason, reason) == 0;
 }
 
 /* Nothing needs to listen on the port, so a refusal shows the way there and back. */
-static void write_default(const struct step *step, const struct trial *trial)
+static void write_default(const struct step *step, const struct ondemand_probe *probe)
 {
-    if (trial->n_outcomes[PROBE_ANSWERED] > 0 || has_failed_with(trial, ECONNREFUSED)) {
+    if (probe->n_outcomes[PROBE_ANSWERED] > 0 || has_failed_with(probe, ECONNREFUSED)) {
         say(step, OK, NULL, "The host answers; which of its ports are open isn't tested");
-    } else if (has_failed_with(trial, ENETUNREACH) ||
-               (has_failed_with(trial, EHOSTUNREACH) && trial->duration_ms > REJECTION_MS)) {
+    } else if (has_failed_with(probe, ENETUNREACH) ||
+               (has_failed_with(probe, EHOSTUNREACH) && probe->duration_ms > REJECTION_MS)) {
         say(step, FAILED, "Repair the host or the way to it", "It gets connections, but fails: %s",
-            trial->reason);
+            probe->reason);
     } else {
         say(step, WARNING, "Unless its firewall blocks that port, check the host and its way back",
-            "The host gets all ports, and doesn't answer on this one: %s", trial->reason);
+            "The host gets all ports, and doesn't answer on this one: %s", probe->reason);
     }
 }
 
-static void write_target(const struct step *step, const struct trials *trials,
-                         const struct trial *trial)
+static void write_target(const struct step *step, const struct ondemand_probes *probes,
+                         const struct ondemand_probe *probe)
 {
-    const unsigned *n = trial->n_outcomes;
+    const unsigned *n = probe->n_outcomes;
 
-    if (trial->is_default) {
-        write_default(step, trial);
-    } else if (trial->state != TARGET_ACTIVE) {
+    if (probe->is_default) {
+        write_default(step, probe);
+    } else if (probe->state != TARGET_ACTIVE) {
         say(step, OK, NULL, "It is drained or disabled, and gets no new connections");
     } else if (n[PROBE_DOWN] + n[PROBE_NO_WAY_BACK] > 0) {
-        write_failure(step, trial);
-    } else if (trial->is_offline) {
+        write_failure(step, probe);
+    } else if (probe->is_offline) {
         say(step, WARNING, "See `lbctl lb info` for the reason",
             "It is offline, and gets no connections until its health checks pass");
     } else if (n[PROBE_UNKNOWN] > 0) {
-        say(step, UNKNOWN, "Try again", "It couldn't be probed: %s", trial->reason);
+        say(step, UNKNOWN, "Try again", "It couldn't be probed: %s", probe->reason);
     } else if (n[PROBE_SILENT] > 0) {
         say(step, UNKNOWN, NULL, "%s datagram got neither an answer nor an error",
-            trial->has_payload ? "The" : "An empty");
+            probe->has_payload ? "The" : "An empty");
     } else {
         say(step, OK, NULL, "It answers %s%s",
-            trials->is_direct                 ? "at the listen address"
-            : trials->source == SOURCE_LISTEN ? "the listen address"
+            probes->is_direct                 ? "at the listen address"
+            : probes->source == SOURCE_LISTEN ? "the listen address"
                                               : "the holder's own address",
-            trial->is_waiting ? ", and gets connections when no other backend is usable" : "");
+            probe->is_waiting ? ", and gets connections when no other backend is usable" : "");
     }
 }
 
-static void write_ports(struct json_writer *w, const struct trials *trials)
+static void write_ports(struct json_writer *w, const struct ondemand_probes *probes)
 {
-    const struct service_port *port = &trials->closed_port;
+    const struct service_port *port = &probes->closed_port;
     char subject[SUBJECT_SIZE];
     const struct step step = {w, "port", subject};
 
     snprintf(subject, sizeof subject, "%s/%u", protocol_name(port->protocol), port->first);
-    if (trials->n_closed_ports > 0) {
+    if (probes->n_closed_ports > 0) {
         say(&step, FAILED, "Add, enable or repair a backend",
             "No backend is active and online, so clients are refused%s",
-            trials->n_closed_ports > 1 ? ". Further ports have none either" : "");
-    } else if (trials->n == 0) {
+            probes->n_closed_ports > 1 ? ". Further ports have none either" : "");
+    } else if (probes->n == 0) {
         say(&(struct step){w, "port", NULL}, FAILED, "Add one with `port add`", "It has no port");
     }
 }
 
-void steps_write_targets(struct json_writer *w, const struct trials *trials)
+void steps_write_targets(struct json_writer *w, const struct ondemand_probes *probes)
 {
     const struct step all = {w, "backend", NULL};
 
-    if (trials->all == NULL) {
+    if (probes->all == NULL) {
         say(&all, UNKNOWN, NULL, "It probes only while it answers for the address");
         return;
     }
-    for (size_t i = 0; i < trials->n; i++) {
-        const struct trial *trial = &trials->all[i];
+    for (size_t i = 0; i < probes->n; i++) {
+        const struct ondemand_probe *probe = &probes->all[i];
         char subject[SUBJECT_SIZE];
         char address[IP_TEXT_SIZE];
         char check[32] = "";
 
-        if (trial->keys_port != 0) {
-            snprintf(check, sizeof check, ", check for port %u", trial->keys_port);
-        } else if (trial->is_elsewhere) {
+        if (probe->keys_port != 0) {
+            snprintf(check, sizeof check, ", check for port %u", probe->keys_port);
+        } else if (probe->is_elsewhere) {
             snprintf(check, sizeof check, ", check");
         }
-        ip_format(&trial->address, address);
-        snprintf(subject, sizeof subject, "%s%s%s%s %s/%u%s", trial->name,
-                 trial->is_backup ? ", a backup," : "", trial->name[0] != '\0' ? " at " : "",
-                 address, protocol_name(trial->protocol), trial->port, check);
-        write_target(&(struct step){w, "backend", subject}, trials, trial);
+        ip_format(&probe->address, address);
+        snprintf(subject, sizeof subject, "%s%s%s%s %s/%u%s", probe->name,
+                 probe->is_backup ? ", a backup," : "", probe->name[0] != '\0' ? " at " : "",
+                 address, protocol_name(probe->protocol), probe->port, check);
+        write_target(&(struct step){w, "backend", subject}, probes, probe);
     }
-    if (trials->has_more) {
-        say(&all, UNKNOWN, NULL, "Only the first %d targets are probed", TRIALS_MAX);
+    if (probes->has_more) {
+        say(&all, UNKNOWN, NULL, "Only the first %d targets are probed", ONDEMAND_PROBES_MAX);
     }
-    if (trials->is_direct) {
+    if (probes->is_direct) {
         say(&all, UNKNOWN, "Connect from a client in another subnet",
             "Backends answer clients directly, so only a client can test their way back");
-    } else if (trials->source == SOURCE_CLIENT) {
+    } else if (probes->source == SOURCE_CLIENT) {
         say(&all, UNKNOWN, "Route the backends' answers through the holder",
             "Backends see the client's address, so only a client can test their way back");
     }
-    write_ports(w, trials);
+    write_ports(w, probes);
 }
 
 /* -- A visit --------------------------------------------------------------- */
@@ -397,109 +397,109 @@ static void write_heard(struct json_writer *w, const struct lookup *lookup, bool
     }
 }
 
-static void write_connection(const struct step *step, const struct trials *trials,
-                             const struct trial *trial)
+static void write_connection(const struct step *step, const struct ondemand_probes *probes,
+                             const struct ondemand_probe *probe)
 {
-    const unsigned *n = trial->n_outcomes;
+    const unsigned *n = probe->n_outcomes;
 
     if (n[PROBE_DOWN] > 0) {
         say(step, FAILED,
-            trials->is_direct
+            probes->is_direct
                 ? "If no other step fails, see the backends' rp_filter, firewalls and routes to "
                   "this member; the script of `lbctl lb setup` warns of some faults"
-            : trials->source == SOURCE_CLIENT
+            : probes->source == SOURCE_CLIENT
                 ? "If no other step fails, route the backends' answers to this member through the "
                   "holder, or change traffic.source"
                 : "If no other step fails, see the holder's firewall and `ip rule`, and the "
                   "backends' firewalls",
             "%u of %u connections to the listen address failed: %s", n[PROBE_DOWN],
-            trial->n_attempts, trial->reason);
+            probe->n_attempts, probe->reason);
     } else if (n[PROBE_ANSWERED] > 0) {
         say(step, OK, NULL, "%u of %u connections to the listen address were answered",
-            n[PROBE_ANSWERED], trial->n_attempts);
+            n[PROBE_ANSWERED], probe->n_attempts);
     } else if (n[PROBE_SILENT] > 0) {
         say(step, UNKNOWN, NULL, "An empty datagram got neither an answer nor an error");
     } else {
-        say(step, UNKNOWN, "Try again", "It couldn't connect: %s", trial->reason);
+        say(step, UNKNOWN, "Try again", "It couldn't connect: %s", probe->reason);
     }
 }
 
 void steps_write_visit(struct json_writer *w, const struct lookup *lookup,
-                       const struct trials *trials, bool lacks_route)
+                       const struct ondemand_probes *probes, bool lacks_route)
 {
     const struct step all = {w, "connection", NULL};
 
-    if (trials->denied.family != 0) {
+    if (probes->denied.family != 0) {
         char address[IP_TEXT_SIZE];
 
-        ip_format(&trials->denied, address);
+        ip_format(&probes->denied, address);
         say(&all, UNKNOWN, NULL, "It can't be a client: " ALLOW_KEY " doesn't have its address %s",
             address);
         return;
     }
-    if (trials->all == NULL) {
+    if (probes->all == NULL) {
         say(&all, UNKNOWN, "See `lbctl status`",
             "It can't be a client: it lacks the record or a working link, or holds the address");
         return;
     }
-    write_heard(w, lookup, trials_have_answer(trials));
-    if (lacks_route && !trials_have_answer(trials)) {
+    write_heard(w, lookup, ondemand_probes_have_answer(probes));
+    if (lacks_route && !ondemand_probes_have_answer(probes)) {
         say(&all, UNKNOWN, NULL, "It has no route to the listen address, so it can't be a client");
         return;
     }
-    for (size_t i = 0; i < trials->n; i++) {
-        const struct trial *trial = &trials->all[i];
+    for (size_t i = 0; i < probes->n; i++) {
+        const struct ondemand_probe *probe = &probes->all[i];
         char subject[SUBJECT_SIZE];
 
-        snprintf(subject, sizeof subject, "%s/%u", protocol_name(trial->protocol), trial->port);
-        write_connection(&(struct step){w, "connection", subject}, trials, trial);
+        snprintf(subject, sizeof subject, "%s/%u", protocol_name(probe->protocol), probe->port);
+        write_connection(&(struct step){w, "connection", subject}, probes, probe);
     }
-    if (trials->has_more) {
-        say(&all, UNKNOWN, NULL, "Only the first %d ports are tried", TRIALS_PORTS_MAX);
+    if (probes->has_more) {
+        say(&all, UNKNOWN, NULL, "Only the first %d ports are tried", ONDEMAND_PROBES_PORTS_MAX);
     }
 }
 
 /* -- A floating address ---------------------------------------------------- */
 
-/* NULL: there is no such trial. */
-static const struct trial *find_trial(const struct trials *trials, bool is_own,
-                                      char subject[SUBJECT_SIZE])
+/* NULL: there is no such probe. */
+static const struct ondemand_probe *find_probe(const struct ondemand_probes *probes, bool is_own,
+                                               char subject[SUBJECT_SIZE])
 {
-    for (size_t i = 0; i < trials->n; i++) {
-        const struct trial *trial = &trials->all[i];
+    for (size_t i = 0; i < probes->n; i++) {
+        const struct ondemand_probe *probe = &probes->all[i];
         char address[IP_TEXT_SIZE];
 
-        if (trial->is_checked == is_own) {
-            ip_format(&trial->address, address);
-            snprintf(subject, SUBJECT_SIZE, "%s %s/%u", address, protocol_name(trial->protocol),
-                     trial->port);
-            return trial;
+        if (probe->is_checked == is_own) {
+            ip_format(&probe->address, address);
+            snprintf(subject, SUBJECT_SIZE, "%s %s/%u", address, protocol_name(probe->protocol),
+                     probe->port);
+            return probe;
         }
     }
     return NULL;
 }
 
 /* A failure concerns clients only on the holder. */
-static void write_service(struct json_writer *w, const struct vip *vip, const struct trials *trials,
-                          bool is_holder)
+static void write_service(struct json_writer *w, const struct vip *vip,
+                          const struct ondemand_probes *probes, bool is_holder)
 {
     const struct own_service *service = &vip->floating->service;
     char subject[SUBJECT_SIZE];
-    const struct trial *trial = find_trial(trials, true, subject);
-    const struct step step = {w, "service", trial == NULL ? NULL : subject};
+    const struct ondemand_probe *probe = find_probe(probes, true, subject);
+    const struct step step = {w, "service", probe == NULL ? NULL : subject};
 
-    if (trial == NULL && service->has_socket) {
+    if (probe == NULL && service->has_socket) {
         say(&step, OK, NULL, "It listens at the floating address");
-    } else if (trial == NULL && is_holder) {
+    } else if (probe == NULL && is_holder) {
         say(&step, UNKNOWN, "Set healthcheck=true and healthcheck.port", "No service is checked");
-    } else if (trial == NULL) {
+    } else if (probe == NULL) {
         return;
-    } else if (trial->n_outcomes[PROBE_DOWN] > 0) {
-        say(&step, is_holder ? FAILED : WARNING, own_service_remedy(trial->reason),
+    } else if (probe->n_outcomes[PROBE_DOWN] > 0) {
+        say(&step, is_holder ? FAILED : WARNING, own_service_remedy(probe->reason),
             "It fails the health check%s: %s",
-            is_holder ? "" : ", so this member can't take the address", trial->reason);
-    } else if (trial->n_outcomes[PROBE_UNKNOWN] > 0) {
-        say(&step, UNKNOWN, "Try again", "It couldn't be probed: %s", trial->reason);
+            is_holder ? "" : ", so this member can't take the address", probe->reason);
+    } else if (probe->n_outcomes[PROBE_UNKNOWN] > 0) {
+        say(&step, UNKNOWN, "Try again", "It couldn't be probed: %s", probe->reason);
     } else if (own_service_status(service) != CHECK_ONLINE) {
         say(&step, WARNING, "Wait for healthcheck.success_count",
             "It passes the health check now, but not for long enough");
@@ -510,7 +510,7 @@ static void write_service(struct json_writer *w, const struct vip *vip, const st
 
 void steps_write_floating_holder(struct json_writer *w, const struct vips *vips,
                                  const struct ip *address, const struct lookup *lookup,
-                                 const struct trials *trials)
+                                 const struct ondemand_probes *probes)
 {
     const struct step step = {w, "address", NULL};
     const char *fault;
@@ -531,38 +531,38 @@ void steps_write_floating_holder(struct json_writer *w, const struct vips *vips,
             vip->refusal == NULL ? "" : ": ", vip->refusal == NULL ? "" : vip->refusal);
     }
     if (vip->floating != NULL && fault == NULL) {
-        write_service(w, vip, trials, true);
+        write_service(w, vip, probes, true);
         say_finding(&(struct step){w, "firewall", NULL}, host_path_get_finding(vip));
     }
 }
 
 /* The service needn't listen for clients at the checked port. */
-static void write_floating_connection(struct json_writer *w, const struct trials *trials)
+static void write_floating_connection(struct json_writer *w, const struct ondemand_probes *probes)
 {
     char subject[SUBJECT_SIZE];
-    const struct trial *trial = find_trial(trials, false, subject);
-    const struct step step = {w, "connection", trial == NULL ? NULL : subject};
+    const struct ondemand_probe *probe = find_probe(probes, false, subject);
+    const struct step step = {w, "connection", probe == NULL ? NULL : subject};
 
-    if (trial == NULL) {
+    if (probe == NULL) {
         say(&step, UNKNOWN, NULL, "It tries no port: that takes a health check, and a route");
-    } else if (has_failed_with(trial, ECONNREFUSED)) {
+    } else if (has_failed_with(probe, ECONNREFUSED)) {
         say(&step, WARNING, "If clients use that port, see the holder's service and firewall",
             "The holder refuses the port of the health check");
-    } else if (trial->n_outcomes[PROBE_DOWN] > 0) {
+    } else if (probe->n_outcomes[PROBE_DOWN] > 0) {
         say(&step, FAILED, "If no other step fails, let the holder's firewall admit that port",
-            "The health check fails at the floating address: %s", trial->reason);
-    } else if (trial->n_outcomes[PROBE_ANSWERED] > 0) {
+            "The health check fails at the floating address: %s", probe->reason);
+    } else if (probe->n_outcomes[PROBE_ANSWERED] > 0) {
         say(&step, OK, NULL, "The service answers at the floating address");
-    } else if (trial->n_outcomes[PROBE_SILENT] > 0) {
+    } else if (probe->n_outcomes[PROBE_SILENT] > 0) {
         say(&step, UNKNOWN, NULL, "The datagram got neither an answer nor an error");
     } else {
-        say(&step, UNKNOWN, "Try again", "It couldn't connect: %s", trial->reason);
+        say(&step, UNKNOWN, "Try again", "It couldn't connect: %s", probe->reason);
     }
 }
 
 void steps_write_floating_visit(struct json_writer *w, const struct vips *vips,
                                 const struct ip *address, const struct lookup *lookup,
-                                const struct trials *trials)
+                                const struct ondemand_probes *probes)
 {
     const struct vip *vip = vips_find(vips, address);
 
@@ -571,7 +571,7 @@ void steps_write_floating_visit(struct json_writer *w, const struct vips *vips,
             "It can't be a client: it lacks a working link, or has the address");
         return;
     }
-    write_heard(w, lookup, trials_have_answer(trials));
-    write_service(w, vip, trials, false);
-    write_floating_connection(w, trials);
+    write_heard(w, lookup, ondemand_probes_have_answer(probes));
+    write_service(w, vip, probes, false);
+    write_floating_connection(w, probes);
 }

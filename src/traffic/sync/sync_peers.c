@@ -1,8 +1,8 @@
 #include "traffic/sync/sync_peers.h"
 
 #include "base/clock.h"
-#include "base/inquiry.h"
 #include "base/log.h"
+#include "base/traffic_rpc.h"
 #include "traffic/sync/note.h"
 
 #include <inttypes.h>
@@ -29,7 +29,7 @@
 #define PATIENCE_US (2500 * 1000)
 
 /* The other members' questions need room, too. */
-#define ASKED_MAX (FLOW_INQUIRIES_MAX / 4)
+#define ASKED_MAX (FLOW_RPCS_MAX / 4)
 
 /* No member is asked while so many notes wait for the kernel. */
 #define WAITING_MAX (8 * NOTES_PAGE_MAX)
@@ -130,7 +130,7 @@ static struct sync_peer *get_peer(struct sync_peers *peers, int64_t id)
     struct caller_options options = {.loop = peers->timer.loop,
                                      .socket = peers->socket,
                                      .method = "GET",
-                                     .timeout_ms = INQUIRY_ANSWER_MS,
+                                     .timeout_ms = RPC_ANSWER_MS,
                                      .quiet_until_us = CLOCK_NEVER_US,
                                      .done = on_page};
     struct error error;
@@ -332,7 +332,7 @@ int sync_peers_open(struct sync_peers *peers, uv_loop_t *loop, const char *socke
                                           .socket = socket,
                                           .method = "GET",
                                           .path = "/internal/traffic/partners",
-                                          .timeout_ms = INQUIRY_ANSWER_MS,
+                                          .timeout_ms = RPC_ANSWER_MS,
                                           .quiet_until_us = CLOCK_NEVER_US,
                                           .data = peers,
                                           .done = on_list};

@@ -1,5 +1,5 @@
 /* sync_peers.h - asks the lbtrafficd of each other member for the changes of its direct
- * connections, and gives them to the connection sync. The questions are inquiries, so they pass the
+ * connections, and gives them to the connection sync. The questions are RPCs, so they pass the
  * members' TLS and need no leader. The answers also have the open ports of
  * host_path_shares_ports(). This module asks only while the connection sync is active, or that
  * function returns true. All functions run on the loop. */

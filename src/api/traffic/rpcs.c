@@ -1,11 +1,11 @@
-#include "api/traffic/inquiries.h"
+#include "api/traffic/rpcs.h"
 
 #include "api/handlers.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "base/clock.h"
-#include "base/inquiry.h"
 #include "base/json_read.h"
+#include "base/traffic_rpc.h"
 #include "http/peers.h"
 #include "records/served.h"
 #include "rules/ip.h"
@@ -16,28 +16,28 @@
 #include <sys/param.h>
 
 /* lbtrafficd polls again at once, or soon after a failure. */
-#define PICK_UP_MS (3 * INQUIRY_RETRY_MS)
+#define PICK_UP_MS (3 * RPC_RETRY_MS)
 
 /* For the way to another member and back. */
 #define RELAY_MS 500
 
 /* Clients of the read-only socket leave room for administrators. */
-#define READERS_INQUIRIES_MAX (INQUIRIES_MAX / 4)
+#define READERS_RPCS_MAX (RPCS_MAX / 4)
 
 /* Lives in the memory of its call. */
-struct inquiry {
+struct rpc {
     struct queue link;
     struct api_call *call;
     const char *question;
     char address[IP_TEXT_SIZE];
-    int64_t cursor; /* Of INQUIRY_FLOWS, which has no address. */
+    int64_t cursor; /* Of RPC_FLOWS, which has no address. */
     int64_t id;     /* 0: lbtrafficd hasn't got it yet. */
     size_t *n_open; /* The counter of its kind. */
     uint64_t deadline_us;
     struct peer_request request; /* If it is for another member. */
 };
 
-struct inquiries {
+struct rpcs {
     uv_timer_t timer;
     struct queue own; /* For this member's lbtrafficd. */
     size_t n_open;    /* With those for other members. */
@@ -59,36 +59,36 @@ static void respond_unanswered(struct api_call *call, const char *cause, const c
     response_send(&response, call, NULL, 0);
 }
 
-static struct api_call *take(struct inquiry *inquiry)
+static struct api_call *take(struct rpc *rpc)
 {
-    queue_remove(&inquiry->link);
-    --*inquiry->n_open;
-    return inquiry->call;
+    queue_remove(&rpc->link);
+    --*rpc->n_open;
+    return rpc->call;
 }
 
-/* Gives the waiting lbtrafficd the inquiries that it hasn't got yet. */
-static void respond_to_poll(struct inquiries *inquiries, uint64_t now_us)
+/* Gives the waiting lbtrafficd the RPCs that it hasn't got yet. */
+static void respond_to_poll(struct rpcs *rpcs, uint64_t now_us)
 {
-    struct api_call *poll = inquiries->poll;
+    struct api_call *poll = rpcs->poll;
     struct response response;
     struct json_writer *w = &response.json;
 
-    inquiries->poll = NULL;
+    rpcs->poll = NULL;
     response_begin(&response);
     json_write_array_begin(w);
-    for (struct queue *i = inquiries->own.next; i != &inquiries->own; i = i->next) {
-        struct inquiry *inquiry = queue_object(i, struct inquiry, link);
+    for (struct queue *i = rpcs->own.next; i != &rpcs->own; i = i->next) {
+        struct rpc *rpc = queue_object(i, struct rpc, link);
 
-        if (inquiry->id == 0) {
-            inquiry->id = ++inquiries->last_id;
-            inquiry->deadline_us = now_us + INQUIRY_ANSWER_MS * UINT64_C(1000);
+        if (rpc->id == 0) {
+            rpc->id = ++rpcs->last_id;
+            rpc->deadline_us = now_us + RPC_ANSWER_MS * UINT64_C(1000);
             json_write_object_begin(w);
-            json_write_integer_member(w, "id", inquiry->id);
-            json_write_member(w, "question", inquiry->question);
-            if (inquiry->address[0] != '\0') {
-                json_write_member(w, "address", inquiry->address);
+            json_write_integer_member(w, "id", rpc->id);
+            json_write_member(w, "question", rpc->question);
+            if (rpc->address[0] != '\0') {
+                json_write_member(w, "address", rpc->address);
             } else {
-                json_write_integer_member(w, "cursor", inquiry->cursor);
+                json_write_integer_member(w, "cursor", rpc->cursor);
             }
             json_write_object_end(w);
         }
@@ -97,41 +97,40 @@ static void respond_to_poll(struct inquiries *inquiries, uint64_t now_us)
     response_send(&response, poll, NULL, 0);
 }
 
-static uint64_t poll_deadline_us(const struct inquiries *inquiries)
+static uint64_t poll_deadline_us(const struct rpcs *rpcs)
 {
-    return inquiries->poll == NULL
-               ? CLOCK_NEVER_US
-               : inquiries->poll->http->received_us + INQUIRY_POLL_MS * UINT64_C(1000);
+    return rpcs->poll == NULL ? CLOCK_NEVER_US
+                              : rpcs->poll->http->received_us + RPC_POLL_MS * UINT64_C(1000);
 }
 
 static void on_timer(uv_timer_t *timer);
 
-static void advance(struct inquiries *inquiries)
+static void advance(struct rpcs *rpcs)
 {
-    struct queue *own = &inquiries->own;
-    bool has_news = !queue_empty(own) && queue_object(own->previous, struct inquiry, link)->id == 0;
+    struct queue *own = &rpcs->own;
+    bool has_news = !queue_empty(own) && queue_object(own->previous, struct rpc, link)->id == 0;
     uint64_t now_us = clock_monotonic_us();
     uint64_t due_us;
 
-    if (inquiries->poll != NULL && (has_news || now_us >= poll_deadline_us(inquiries))) {
-        respond_to_poll(inquiries, now_us);
+    if (rpcs->poll != NULL && (has_news || now_us >= poll_deadline_us(rpcs))) {
+        respond_to_poll(rpcs, now_us);
     }
-    due_us = poll_deadline_us(inquiries);
+    due_us = poll_deadline_us(rpcs);
     for (struct queue *i = own->next, *next = i->next; i != own; i = next, next = i->next) {
-        struct inquiry *inquiry = queue_object(i, struct inquiry, link);
+        struct rpc *rpc = queue_object(i, struct rpc, link);
 
-        if (now_us < inquiry->deadline_us) {
-            due_us = MIN(due_us, inquiry->deadline_us);
-        } else if (inquiry->id == 0) {
-            respond_unanswered(take(inquiry), "Its lbtrafficd doesn't run, or is of release 0.2.0",
+        if (now_us < rpc->deadline_us) {
+            due_us = MIN(due_us, rpc->deadline_us);
+        } else if (rpc->id == 0) {
+            respond_unanswered(take(rpc), "Its lbtrafficd doesn't run, or is of release 0.2.0",
                                "See `systemctl status lbtrafficd` there, or upgrade it");
         } else {
-            respond_unanswered(take(inquiry), "Its lbtrafficd didn't answer in time",
+            respond_unanswered(take(rpc), "Its lbtrafficd didn't answer in time",
                                "See `journalctl -u lbtrafficd` there");
         }
     }
     if (due_us != CLOCK_NEVER_US) {
-        uv_timer_start(&inquiries->timer, on_timer, (uint64_t)clock_poll_timeout_ms(due_us), 0);
+        uv_timer_start(&rpcs->timer, on_timer, (uint64_t)clock_poll_timeout_ms(due_us), 0);
     }
 }
 
@@ -141,9 +140,9 @@ static void on_timer(uv_timer_t *timer)
 }
 
 /* NULL: the call was answered. */
-static struct inquiries *get_inquiries(struct api_call *call)
+static struct rpcs *get_rpcs(struct api_call *call)
 {
-    if (call->api->inquiries == NULL) {
+    if (call->api->rpcs == NULL) {
         api_fail(call, ERROR_UNAVAILABLE, "lbstate is shutting down");
         return NULL;
     }
@@ -151,7 +150,7 @@ static struct inquiries *get_inquiries(struct api_call *call)
         api_fail(call, ERROR_UNAVAILABLE, "Daemon is starting up");
         return NULL;
     }
-    return call->api->inquiries;
+    return call->api->rpcs;
 }
 
 /* -- The side of lbtrafficd ------------------------------------------------ */
@@ -160,35 +159,35 @@ static void on_poll_gone(struct http_request *http)
 {
     struct api_call *call = http->data;
 
-    call->api->inquiries->poll = NULL;
+    call->api->rpcs->poll = NULL;
     api_fail(call, ERROR_CANCELED, "The client is gone");
 }
 
 void handle_traffic_inquiries_post(struct api_call *call)
 {
-    struct inquiries *inquiries;
+    struct rpcs *rpcs;
 
     call->http->is_routine = true;
-    inquiries = get_inquiries(call);
-    if (inquiries == NULL) {
+    rpcs = get_rpcs(call);
+    if (rpcs == NULL) {
         return;
     }
-    if (inquiries->poll != NULL) {
-        api_fail(inquiries->poll, ERROR_CONFLICT, "Another lbtrafficd waits for inquiries");
+    if (rpcs->poll != NULL) {
+        api_fail(rpcs->poll, ERROR_CONFLICT, "Another lbtrafficd waits for inquiries");
     }
-    inquiries->poll = call;
+    rpcs->poll = call;
     call->http->on_gone = on_poll_gone;
-    advance(inquiries);
+    advance(rpcs);
 }
 
 void handle_traffic_answers_post(struct api_call *call)
 {
-    struct inquiries *inquiries = get_inquiries(call);
+    struct rpcs *rpcs = get_rpcs(call);
     struct response response;
     json_t *answer;
     int64_t id;
 
-    if (inquiries == NULL) {
+    if (rpcs == NULL) {
         return;
     }
     answer = json_read(call->http->body, call->http->body_size, 0, NULL);
@@ -199,13 +198,13 @@ void handle_traffic_answers_post(struct api_call *call)
         return;
     }
     /* An answer that comes too late is dropped. */
-    for (struct queue *i = inquiries->own.next; i != &inquiries->own; i = i->next) {
-        struct inquiry *inquiry = queue_object(i, struct inquiry, link);
+    for (struct queue *i = rpcs->own.next; i != &rpcs->own; i = i->next) {
+        struct rpc *rpc = queue_object(i, struct rpc, link);
 
-        if (inquiry->id == id) {
+        if (rpc->id == id) {
             response_begin(&response);
             json_write_raw(&response.json, call->http->body, call->http->body_size);
-            response_send(&response, take(inquiry), NULL, 0);
+            response_send(&response, take(rpc), NULL, 0);
             break;
         }
     }
@@ -217,12 +216,12 @@ void handle_traffic_answers_post(struct api_call *call)
 static void on_relayed(struct peer_request *request)
 {
     static const struct http_header header = {"Content-Type", "application/json"};
-    const struct inquiry *inquiry = request->data;
-    struct api_call *call = inquiry->call;
+    const struct rpc *rpc = request->data;
+    struct api_call *call = rpc->call;
     struct error cause = request->error;
 
-    if (call->api->inquiries != NULL) {
-        --*inquiry->n_open;
+    if (call->api->rpcs != NULL) {
+        --*rpc->n_open;
     }
     arena_take(&call->http->arena, &request->arena);
     if (cause.code != ERROR_NONE) {
@@ -238,22 +237,22 @@ static void on_relayed(struct peer_request *request)
     }
 }
 
-static void relay(struct inquiry *inquiry, uint64_t member_id)
+static void relay(struct rpc *rpc, uint64_t member_id)
 {
-    struct peer_request *request = &inquiry->request;
-    const struct http_request *http = inquiry->call->http;
+    struct peer_request *request = &rpc->request;
+    const struct http_request *http = rpc->call->http;
 
     peer_request_init(request);
-    request->data = inquiry;
+    request->data = rpc;
     request->member_id = member_id;
     request->method = http->method;
     request->target = http->path;
-    request->deadline_us = http->received_us + (INQUIRY_ANSWER_MS + RELAY_MS) * UINT64_C(1000);
+    request->deadline_us = http->received_us + (RPC_ANSWER_MS + RELAY_MS) * UINT64_C(1000);
     request->done = on_relayed;
-    peers_submit(cluster_peers(inquiry->call->api->cluster), request);
+    peers_submit(cluster_peers(rpc->call->api->cluster), request);
 }
 
-/* Returns 0 if no member has the name. A relayed inquiry is never relayed again. */
+/* Returns 0 if no member has the name. A relayed RPC is never relayed again. */
 static uint64_t find_member(const struct api_call *call, const char *name)
 {
     const struct directory *directory;
@@ -270,56 +269,56 @@ static uint64_t find_member(const struct api_call *call, const char *name)
     return id;
 }
 
-/* The call has passed get_inquiries(). WANTED has the question and its subject. */
-static void submit(struct api_call *call, uint64_t member_id, const struct inquiry *wanted)
+/* The call has passed get_rpcs(). WANTED has the question and its subject. */
+static void submit(struct api_call *call, uint64_t member_id, const struct rpc *wanted)
 {
-    struct inquiries *inquiries = call->api->inquiries;
+    struct rpcs *rpcs = call->api->rpcs;
     size_t max = call->caller == CALLER_READER || call->http->peer.kind == HTTP_PEER_REMOTE
-                     ? READERS_INQUIRIES_MAX
-                     : INQUIRIES_MAX;
-    bool is_for_flows = strcmp(wanted->question, INQUIRY_FLOWS) == 0;
-    size_t *n_open = is_for_flows ? &inquiries->n_flows_open : &inquiries->n_open;
-    struct inquiry *inquiry;
+                     ? READERS_RPCS_MAX
+                     : RPCS_MAX;
+    bool is_for_flows = strcmp(wanted->question, RPC_FLOWS) == 0;
+    size_t *n_open = is_for_flows ? &rpcs->n_flows_open : &rpcs->n_open;
+    struct rpc *rpc;
 
     if (member_id == 0) {
         respond_unanswered(call, "It isn't a member of the cluster", "See `lbctl status`");
         return;
     }
-    if (*n_open >= (is_for_flows ? FLOW_INQUIRIES_MAX : max)) {
+    if (*n_open >= (is_for_flows ? FLOW_RPCS_MAX : max)) {
         api_fail(call, ERROR_UNAVAILABLE, "%zu inquiries are open already; try again", *n_open);
         return;
     }
-    inquiry = api_alloc(call, sizeof *inquiry);
-    if (inquiry == NULL) {
+    rpc = api_alloc(call, sizeof *rpc);
+    if (rpc == NULL) {
         return;
     }
     ++*n_open;
-    *inquiry = *wanted;
-    inquiry->n_open = n_open;
-    inquiry->call = call;
+    *rpc = *wanted;
+    rpc->n_open = n_open;
+    rpc->call = call;
     if (member_id != cluster_own_id(call->api->cluster)) {
-        relay(inquiry, member_id);
+        relay(rpc, member_id);
         return;
     }
-    inquiry->deadline_us = clock_monotonic_us() + PICK_UP_MS * UINT64_C(1000);
-    queue_push(&inquiries->own, &inquiry->link);
-    advance(inquiries);
+    rpc->deadline_us = clock_monotonic_us() + PICK_UP_MS * UINT64_C(1000);
+    queue_push(&rpcs->own, &rpc->link);
+    advance(rpcs);
 }
 
 static void ask(struct api_call *call, const char *question)
 {
-    struct inquiry inquiry = {.question = question};
+    struct rpc rpc = {.question = question};
     struct ip address;
 
-    if (get_inquiries(call) == NULL) {
+    if (get_rpcs(call) == NULL) {
         return;
     }
     if (!ip_parse(call->params[1], &address)) {
         api_fail(call, ERROR_INVALID, "The listen address is no IP address");
         return;
     }
-    ip_format(&address, inquiry.address);
-    submit(call, find_member(call, call->params[0]), &inquiry);
+    ip_format(&address, rpc.address);
+    submit(call, find_member(call, call->params[0]), &rpc);
 }
 
 struct address_check {
@@ -332,20 +331,20 @@ static int check_address(struct store_request *request, struct store_tx *tx, str
     return served_check_rights(tx, ((struct address_check *)request)->address, error);
 }
 
-/* A member that relays the check makes the inquiry itself. */
+/* A member that relays the check makes the RPC itself. */
 static void on_checked(struct api_call *call, struct store_request *done)
 {
     if (relay_is_relayed(call->http)) {
         response_empty(call, done->revision);
     } else {
-        ask(call, INQUIRY_BACKENDS);
+        ask(call, RPC_BACKENDS);
     }
 }
 
 static void on_checked_by_leader(struct api_call *call, const struct peer_request *answer)
 {
     (void)answer;
-    ask(call, INQUIRY_BACKENDS);
+    ask(call, RPC_BACKENDS);
 }
 
 /* lbtrafficd knows no rights, so a transaction first finds out whether the address is a tenant's. */
@@ -359,7 +358,7 @@ void handle_traffic_member_backends_get(struct api_call *call)
     struct ip address;
 
     if (!rights_are_restricted(call->rights) || !ip_parse(call->params[1], &address)) {
-        ask(call, INQUIRY_BACKENDS);
+        ask(call, RPC_BACKENDS);
         return;
     }
     check = api_alloc(call, sizeof *check);
@@ -371,12 +370,12 @@ void handle_traffic_member_backends_get(struct api_call *call)
 
 void handle_traffic_member_check_post(struct api_call *call)
 {
-    ask(call, INQUIRY_CHECK);
+    ask(call, RPC_CHECK);
 }
 
 void handle_traffic_member_visit_post(struct api_call *call)
 {
-    ask(call, INQUIRY_VISIT);
+    ask(call, RPC_VISIT);
 }
 
 void handle_traffic_members_get(struct api_call *call)
@@ -384,7 +383,7 @@ void handle_traffic_members_get(struct api_call *call)
     const struct directory *directory;
     struct response response;
 
-    if (get_inquiries(call) == NULL) {
+    if (get_rpcs(call) == NULL) {
         return;
     }
     directory = cluster_directory(call->api->cluster);
@@ -410,21 +409,20 @@ static bool parse_number(const char *text, int64_t *ret_number)
 
 void handle_traffic_partner_flows_get(struct api_call *call)
 {
-    struct inquiry inquiry = {.question = INQUIRY_FLOWS};
+    struct rpc rpc = {.question = RPC_FLOWS};
     int64_t member_id;
 
     call->http->is_routine = true;
-    if (get_inquiries(call) == NULL) {
+    if (get_rpcs(call) == NULL) {
         return;
     }
-    if (!parse_number(call->params[0], &member_id) ||
-        !parse_number(call->params[1], &inquiry.cursor)) {
+    if (!parse_number(call->params[0], &member_id) || !parse_number(call->params[1], &rpc.cursor)) {
         api_fail(call, ERROR_INVALID, "The member's id and the cursor must be numbers below 2^63");
         return;
     }
     submit(call,
            call->caller == CALLER_MEMBER ? cluster_own_id(call->api->cluster) : (uint64_t)member_id,
-           &inquiry);
+           &rpc);
 }
 
 void handle_traffic_partners_get(struct api_call *call)
@@ -433,7 +431,7 @@ void handle_traffic_partners_get(struct api_call *call)
     struct response response;
 
     call->http->is_routine = true;
-    if (get_inquiries(call) == NULL) {
+    if (get_rpcs(call) == NULL) {
         return;
     }
     directory = cluster_directory(call->api->cluster);
@@ -449,19 +447,19 @@ void handle_traffic_partners_get(struct api_call *call)
     response_send(&response, call, NULL, 0);
 }
 
-int inquiries_open(struct api *api, struct error *error)
+int rpcs_open(struct api *api, struct error *error)
 {
-    struct inquiries *inquiries = calloc(1, sizeof *inquiries);
+    struct rpcs *rpcs = calloc(1, sizeof *rpcs);
 
-    if (inquiries == NULL) {
+    if (rpcs == NULL) {
         return error_no_memory(error);
     }
-    queue_init(&inquiries->own);
-    uv_timer_init(api->loop, &inquiries->timer);
-    inquiries->timer.data = inquiries;
-    /* A late answer to an inquiry of the last run matches none of this one. */
-    inquiries->last_id = (int64_t)clock_monotonic_us();
-    api->inquiries = inquiries;
+    queue_init(&rpcs->own);
+    uv_timer_init(api->loop, &rpcs->timer);
+    rpcs->timer.data = rpcs;
+    /* A late answer to an RPC of the last run matches none of this one. */
+    rpcs->last_id = (int64_t)clock_monotonic_us();
+    api->rpcs = rpcs;
     return ERROR_NONE;
 }
 
@@ -470,20 +468,20 @@ static void on_closed(uv_handle_t *handle)
     free(handle->data);
 }
 
-void inquiries_close(struct api *api)
+void rpcs_close(struct api *api)
 {
-    struct inquiries *inquiries = api->inquiries;
+    struct rpcs *rpcs = api->rpcs;
 
-    if (inquiries == NULL) {
+    if (rpcs == NULL) {
         return;
     }
-    api->inquiries = NULL;
-    if (inquiries->poll != NULL) {
-        api_fail(inquiries->poll, ERROR_UNAVAILABLE, "lbstate is shutting down");
+    api->rpcs = NULL;
+    if (rpcs->poll != NULL) {
+        api_fail(rpcs->poll, ERROR_UNAVAILABLE, "lbstate is shutting down");
     }
-    while (!queue_empty(&inquiries->own)) {
-        api_fail(take(queue_object(inquiries->own.next, struct inquiry, link)), ERROR_UNAVAILABLE,
+    while (!queue_empty(&rpcs->own)) {
+        api_fail(take(queue_object(rpcs->own.next, struct rpc, link)), ERROR_UNAVAILABLE,
                  "lbstate is shutting down");
     }
-    uv_close((uv_handle_t *)&inquiries->timer, on_closed);
+    uv_close((uv_handle_t *)&rpcs->timer, on_closed);
 }

@@ -1,0 +1,83 @@
+/* ondemand_probes.h - what an on-demand check probes, and what came of it. No I/O. */
+#ifndef LBSTATE_TRAFFIC_ONDEMAND_PROBES_H
+#define LBSTATE_TRAFFIC_ONDEMAND_PROBES_H
+
+#include "traffic/checks/prober.h"
+#include "traffic/decisions/catalog.h"
+
+#define ONDEMAND_PROBES_MAX 256 /* Also the most attempts of all probes together. */
+
+/* Of a visit, and the attempts for each. */
+#define ONDEMAND_PROBES_PORTS_MAX    16
+#define ONDEMAND_PROBES_ATTEMPTS_MAX (ONDEMAND_PROBES_MAX / ONDEMAND_PROBES_PORTS_MAX)
+
+/* A target, or a listen port. */
+struct ondemand_probe {
+    struct ip address;
+    uint8_t protocol;
+    uint16_t port;
+    unsigned n_attempts; /* 0: it gets no connections, and isn't probed. */
+
+    /* Only for a target. */
+    size_t backend;
+    char name[64]; /* Of its backend, truncated; "" in a forward. */
+    enum target_state state;
+    bool is_offline;
+    bool is_backup;
+    bool is_waiting; /* It is a backup, and each of its ports has another usable target. */
+    bool is_checked;
+    bool is_default; /* It gets all ports, so PORT is only an example. */
+    /* NULL: the port alone is probed. It is the service's, so it is valid only at the start. */
+    const struct service_check *check;
+    uint16_t keys_port; /* These two are copies of its LISTEN_PORT and IS_ELSEWHERE. */
+    bool is_elsewhere;
+    bool has_payload; /* It has healthcheck.send. */
+
+    unsigned n_outcomes[PROBE_NO_WAY_BACK + 1];
+    char reason[PROBE_REASON_SIZE]; /* Of the last attempt that had one. */
+    uint64_t duration_ms;           /* Of the last attempt. */
+};
+
+/* Zeroed: nothing was prepared. */
+struct ondemand_probes {
+    struct ondemand_probe *all;
+    size_t n;
+    bool has_more;    /* Some targets or ports have no probe. */
+    struct ip denied; /* For a visit: this node's address, if the service doesn't allow it. */
+
+    /* Of the service. */
+    enum service_source source;
+    bool is_direct;
+    size_t n_closed_ports;           /* Those without a usable target, */
+    struct service_port closed_port; /* and the first of them, without its targets. */
+};
+
+void ondemand_probes_close(struct ondemand_probes *probes);
+
+/* Prepares a probe for each target of each backend; of a range of ports, for the first. A check of
+ * another port has a further one. BACKENDS are
+ * those of the record, or NULL. ERROR_NO_MEMORY. */
+MUST_CHECK int ondemand_probes_prepare_targets(struct ondemand_probes *probes,
+                                               const struct service *service,
+                                               const struct catalog_backend *backends,
+                                               struct error *error);
+
+/* Prepares a probe for each listen port that has a usable target. TCP gets enough attempts to meet
+ * most targets. ERROR_NO_MEMORY. */
+MUST_CHECK int ondemand_probes_prepare_visit(struct ondemand_probes *probes,
+                                             const struct service *service, struct error *error);
+
+/* Prepares the check of a floating address: a probe of OWN, which IS_CHECKED, and one of VISITED.
+ * Either may be NULL. ERROR_NO_MEMORY. */
+MUST_CHECK int ondemand_probes_prepare_floating(struct ondemand_probes *probes,
+                                                const struct service_check *check,
+                                                const struct ip *own, const struct ip *visited,
+                                                struct error *error);
+
+void ondemand_probe_note(struct ondemand_probe *probe, enum probe_outcome outcome,
+                         const char *reason, uint64_t duration_ms);
+
+/* True: an attempt of a visit was answered at the listen address. */
+bool ondemand_probes_have_answer(const struct ondemand_probes *probes);
+
+#endif

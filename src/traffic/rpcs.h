@@ -1,0 +1,34 @@
+/* rpcs.h - takes the questions of lbctl and of other members from lbstated, and sends their answers
+ * (doc/development/traffic-protocol.md). All functions run on the loop. */
+#ifndef LBSTATE_TRAFFIC_RPCS_H
+#define LBSTATE_TRAFFIC_RPCS_H
+
+#include "traffic/decisions/vips.h"
+#include "traffic/kernel/counters.h"
+#include "traffic/net/caller.h"
+#include "traffic/sync/conn_sync.h"
+
+/* Private. */
+struct rpcs {
+    const struct vips *vips; /* NULL: it is closed. */
+    struct counters *counters;
+    struct conn_sync *conn_sync;
+    struct caller poll;
+    struct caller answer;
+    uv_timer_t timer; /* Starts the next poll. */
+    struct queue examined;
+    struct queue answered; /* They wait for the caller. */
+    size_t n_checks;
+    size_t n_open;
+};
+
+/* All arguments are borrowed. RPCS must be closed after an error, too. ERROR_IO,
+ * ERROR_NO_MEMORY. */
+MUST_CHECK int rpcs_open(struct rpcs *rpcs, uv_loop_t *loop, const char *socket,
+                         const struct vips *vips, struct counters *counters,
+                         struct conn_sync *conn_sync, struct error *error);
+
+/* Comes before vips_close(). RPCS may be zeroed. It must live until the loop has ended. */
+void rpcs_close(struct rpcs *rpcs);
+
+#endif
