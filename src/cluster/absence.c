@@ -88,16 +88,16 @@ enum absence_result absence_check_advance(struct cluster *c, struct absence_chec
     if (server == NULL || server->role != RAFT_VOTER) {
         return ABSENCE_POSSIBLE; /* Writes don't need the member. */
     }
-    if (s->call == 0 && s->retry_us <= now_us) {
-        s->call = roll_call_start(c);
+    if (s->quorum_check == 0 && s->retry_us <= now_us) {
+        s->quorum_check = quorum_check_start(c);
     }
-    if (s->call == 0 || c->roll_call.n_done < s->call) {
+    if (s->quorum_check == 0 || c->quorum_check.n_done < s->quorum_check) {
         return ABSENCE_PENDING;
     }
-    s->call = 0;
+    s->quorum_check = 0;
     s->retry_us = now_us + CLUSTER_HEARTBEAT_MS * UINT64_C(1000);
     n_members = reconcile_roles(c, members);
-    roll_call_mark(c, members, n_members);
+    quorum_check_mark(c, members, n_members);
     if (!s->leaving) {
         distrust_spares(members, n_members);
     }
@@ -178,7 +178,7 @@ struct settling {
     uint64_t deadline_us;
 };
 
-/* True: without member ID, no majority of the current voters has passed the last roll call. */
+/* True: without member ID, no majority of the current voters has passed the last quorum check. */
 static bool majority_needs(struct cluster *c, uint64_t id)
 {
     struct roles_member members[MEMBERS_MAX];
@@ -187,7 +187,7 @@ static bool majority_needs(struct cluster *c, uint64_t id)
     size_t n_others = 0;
     bool votes = false;
 
-    roll_call_mark(c, members, n_members);
+    quorum_check_mark(c, members, n_members);
     for (size_t i = 0; i < n_members; i++) {
         if (members[i].role == RAFT_VOTER) {
             n_voters++;

@@ -403,8 +403,8 @@ static void on_handle_closed(uv_handle_t *handle)
 static void close_handles(struct cluster *c)
 {
     uv_close((uv_handle_t *)&c->heartbeat_timer, on_handle_closed);
-    uv_timer_stop(&c->roll_call.timer);
-    uv_close((uv_handle_t *)&c->roll_call.timer, on_handle_closed);
+    uv_timer_stop(&c->quorum_check.timer);
+    uv_close((uv_handle_t *)&c->quorum_check.timer, on_handle_closed);
     uv_close((uv_handle_t *)&c->tasks.next_turn, on_handle_closed);
     uv_close((uv_handle_t *)&c->tasks.timer, on_handle_closed);
 }
@@ -482,8 +482,8 @@ int cluster_open(const struct cluster_options *options, struct cluster **ret_clu
     c->tasks.next_turn.data = c;
     uv_timer_init(options->loop, &c->tasks.timer);
     c->tasks.timer.data = c;
-    uv_timer_init(options->loop, &c->roll_call.timer);
-    c->roll_call.timer.data = c;
+    uv_timer_init(options->loop, &c->quorum_check.timer);
+    c->quorum_check.timer.data = c;
     c->n_open = 4;
     rv = peers_open(&peers, &c->peers, error);
     if (rv != ERROR_NONE) {

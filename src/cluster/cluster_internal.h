@@ -89,29 +89,29 @@ struct member_state {
     struct member_replication replication;
 };
 
-/* One question of a roll call, to a server in Raft's configuration. */
-struct roll_question {
+/* One question of a quorum check, to a server in Raft's configuration. */
+struct quorum_question {
     struct cluster *cluster;
     struct peer_request request;
     bool answered;
-    bool has_stored; /* The server has the roll call's probe, or is a spare. */
+    bool has_stored; /* The server has the quorum check's probe, or is a spare. */
 };
 
-/* roll_call.c */
-struct roll_call {
+/* quorum_check.c */
+struct quorum_check {
     bool running;
-    bool again;           /* Another roll call was requested and follows this one. */
+    bool again;           /* Another quorum check was requested and follows this one. */
     bool fresh;           /* Set while reconcile() and the tasks use the results. */
-    uint64_t n_begun;     /* Number of roll calls begun, including the current one. */
-    uint64_t n_done;      /* The number of the last roll call that has ended. */
-    uint64_t epoch;       /* Of the leadership in which the roll call began. */
+    uint64_t n_begun;     /* Number of quorum checks begun, including the current one. */
+    uint64_t n_done;      /* The number of the last quorum check that has ended. */
+    uint64_t epoch;       /* Of the leadership in which the quorum check began. */
     uint64_t probe;       /* From raft_request_probe(). */
     uint64_t deadline_us; /* For storing the probe. */
     bool leader_has_stored;
     uv_timer_t timer; /* Polls the engine's progress. */
     size_t n_questions;
     size_t n_out; /* Questions that haven't ended. */
-    struct roll_question questions[MEMBERS_MAX];
+    struct quorum_question questions[MEMBERS_MAX];
 };
 
 /* The server's settings that concern the cluster. */
@@ -193,9 +193,9 @@ struct raft_config {
     bool ordering; /* A change is under way. */
     struct raft_request order;
     char order_address[IDENTITY_ADDRESS_SIZE]; /* For RAFT_ADD. */
-    uint64_t leaving_id;        /* The member that is being removed and loses its roles; 0: none. */
-    uint64_t awaited_roll_call; /* A change of votes waits for it; 0: none. */
-    bool reported_waiting;      /* Logged that a change of votes waits for silent members. */
+    uint64_t leaving_id; /* The member that is being removed and loses its roles; 0: none. */
+    uint64_t awaited_quorum_check; /* A change of votes waits for it; 0: none. */
+    bool reported_waiting;         /* Logged that a change of votes waits for silent members. */
 };
 
 /* disk.c */
@@ -223,7 +223,7 @@ struct task_list {
 struct cluster_callbacks {
     /* struct leader_sources, or the result of own_copy_may_lead(), has changed. */
     void (*update_leader)(struct cluster *cluster);
-    /* A read of the records, or a roll call, has ended on the leader. */
+    /* A read of the records, or a quorum check, has ended on the leader. */
     void (*reconcile)(struct cluster *cluster);
     /* own_copy.c wants a comparison, whose answers come back to it. */
     void (*compare_copies)(struct cluster *cluster, struct cluster_comparison *comparison);
@@ -254,7 +254,7 @@ struct cluster {
     struct quorum quorum;
     struct refresh refresh;
     struct raft_config raft_config;
-    struct roll_call roll_call;
+    struct quorum_check quorum_check;
     struct replication replication;
     struct survey survey;
     struct task_list tasks;
@@ -369,20 +369,21 @@ bool replication_costs_vote(const struct cluster *cluster, const struct member_s
 void replication_receive_verdict(struct cluster *cluster, const char *verdict);
 const char *replication_own_verdict(struct cluster *cluster);
 
-/* roll_call.c */
+/* quorum_check.c */
 
 /* Asks all servers in Raft's configuration for an answer, and to store a new entry. Returns the
- * number of the roll call: a new one, or the one after the current one. When it ends,
- * reconcile() and tasks_advance() are called with roll_call.fresh set. */
-uint64_t roll_call_start(struct cluster *cluster);
+ * number of the quorum check: a new one, or the one after the current one. When it ends,
+ * reconcile() and tasks_advance() are called with quorum_check.fresh set. */
+uint64_t quorum_check_start(struct cluster *cluster);
 
 /* To be called when other votes are wanted than before. The next change of votes then needs a new
- * roll call. */
-void roll_call_discard(struct cluster *cluster);
+ * quorum check. */
+void quorum_check_discard(struct cluster *cluster);
 
-/* Sets "silent" of each of MEMBERS from the last roll call, and "stalled" if the leader itself
+/* Sets "silent" of each of MEMBERS from the last quorum check, and "stalled" if the leader itself
  * failed it. */
-void roll_call_mark(const struct cluster *cluster, struct roles_member *members, size_t n_members);
+void quorum_check_mark(const struct cluster *cluster, struct roles_member *members,
+                       size_t n_members);
 
 /* absence.c: checks whether the cluster can do without a member. */
 struct absence_check {
@@ -392,7 +393,7 @@ struct absence_check {
     uint64_t silent_until_us; /* Silent members have until then to answer or to lose their votes. */
 
     /* Private, zeroed. */
-    uint64_t call;
+    uint64_t quorum_check;
     uint64_t retry_us;
 };
 enum absence_result { ABSENCE_PENDING, ABSENCE_POSSIBLE, ABSENCE_REFUSED };

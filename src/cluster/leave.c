@@ -235,7 +235,7 @@ static int begin_leaving(struct cluster *c, struct removal *r, struct error *err
              "The vote of member \"%s\" couldn't be removed in time, because too few other members "
              "store changes. It is still a member",
              r->base.task->name);
-    roll_call_discard(c);
+    quorum_check_discard(c);
     reconcile(c);
     return ERROR_NONE;
 }

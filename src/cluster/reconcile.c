@@ -220,18 +220,18 @@ static bool order_membership(struct cluster *c)
     return ordered;
 }
 
-/* True: a roll call has just ended that began after the change was first wanted. Otherwise starts
- * one, unless it is running; reconcile() is called again when it ends. */
+/* True: a quorum check has just ended that began after the change was first wanted. Otherwise
+ * starts one, unless it is running; reconcile() is called again when it ends. */
 static bool has_fresh_answers(struct cluster *c)
 {
     struct raft_config *config = &c->raft_config;
-    const struct roll_call *call = &c->roll_call;
+    const struct quorum_check *check = &c->quorum_check;
 
-    if (config->awaited_roll_call == 0 ||
-        (call->n_done >= config->awaited_roll_call && !call->fresh)) {
-        config->awaited_roll_call = roll_call_start(c);
+    if (config->awaited_quorum_check == 0 ||
+        (check->n_done >= config->awaited_quorum_check && !check->fresh)) {
+        config->awaited_quorum_check = quorum_check_start(c);
     }
-    return call->fresh && call->n_done >= config->awaited_roll_call;
+    return check->fresh && check->n_done >= config->awaited_quorum_check;
 }
 
 /* Logs that a change isn't made, because it would depend on a member that may be dead. Each
@@ -257,7 +257,7 @@ static struct roles_change choose_change(struct cluster *c, const struct roles_m
                : roles_choose(members, n_members, c->options.own_id, &c->settings.roles);
 }
 
-/* Orders the next change of roles. A roll call precedes each change of votes, for two reasons. A
+/* Orders the next change of roles. A quorum check precedes each change of votes, for two reasons. A
  * vote for a member that has just died would block all other changes for 50 s, while the engine
  * tries to bring it up to date. And taking a vote away while another voter is dead may cost the
  * majority. */
@@ -273,8 +273,8 @@ static void order_roles(struct cluster *c)
         if (!has_fresh_answers(c)) {
             return;
         }
-        c->raft_config.awaited_roll_call = 0;
-        roll_call_mark(c, members, n_members);
+        c->raft_config.awaited_quorum_check = 0;
+        quorum_check_mark(c, members, n_members);
         change = choose_change(c, members, n_members);
         roles_try_as_standby(members, n_members, &change);
         if (change.action == ROLES_NOTHING) {
@@ -282,7 +282,7 @@ static void order_roles(struct cluster *c)
             return;
         }
     }
-    assert(c->roll_call.fresh || !roles_need_answers(&change, members, n_members));
+    assert(c->quorum_check.fresh || !roles_need_answers(&change, members, n_members));
     c->raft_config.reported_waiting = false;
     if (change.action == ROLES_ASSIGN) {
         order(c, RAFT_ASSIGN, change.id, change.role, NULL, change.reason);
@@ -332,5 +332,5 @@ void reconcile_reset(struct cluster *c)
     c->refresh.valid = false;
     config->leaving_id = 0;
     config->reported_waiting = false;
-    roll_call_discard(c);
+    quorum_check_discard(c);
 }

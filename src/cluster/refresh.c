@@ -59,7 +59,7 @@ static int apply_records(struct cluster *c, const struct store_member_request *r
     free(refresh->records);
     refresh->records = records;
     refresh->n_records = r->n_members;
-    roll_call_discard(c);
+    quorum_check_discard(c);
     return ERROR_NONE;
 }
 

@@ -13,9 +13,10 @@
  *
  * A change of votes must not cost the cluster its majority. Raft commits a change of the
  * configuration with a majority of the *new* voters. So before each change of votes the caller asks
- * all members anew (cluster/roll_call.c), and marks those that don't store a new entry as silent. A change is
- * chosen only if the new voters have a majority without the silent ones. A member can still die
- * after its answer. The effect depends on the number of voters in the new configuration:
+ * all members anew (cluster/quorum_check.c), and marks those that don't store a new entry as
+ * silent. A change is chosen only if the new voters have a majority without the silent ones. A
+ * member can still die after its answer. The effect depends on the number of voters in the new
+ * configuration:
  *
  *   3 and more  If all voters answered: none. The new configuration has a majority without any one
  *               of them. If one was dead already, the others can't lose another one, before the
@@ -55,7 +56,7 @@ struct roles_member {
     bool online;
     bool disk_full;   /* The member can't store what it agrees to. */
     bool stalled;     /* The member doesn't keep up with the leader's log. */
-    bool silent;      /* The member failed the last roll call: no change may depend on it. */
+    bool silent;      /* The member failed the last quorum check: no change may depend on it. */
     bool evacuated;   /* Loses its role, but for the two exceptions above. */
     bool leaving;     /* Loses its role for good. */
     bool client_only; /* Has the role "database-client" and becomes a spare. */
@@ -92,13 +93,13 @@ struct roles_change roles_choose(const struct roles_member *members, size_t n_me
                                  uint64_t leader_id, const struct roles_config *config);
 
 /* True: CHANGE gives or takes a vote, or moves leadership. Such a change may be made only if it was
- * chosen with the results of a new roll call. */
+ * chosen with the results of a new quorum check. */
 bool roles_need_answers(const struct roles_change *change, const struct roles_member *members,
                         size_t n_members);
 
-/* Adapts a CHANGE that was chosen with the results of a roll call. A spare gets no entries, so the
- * roll call can't tell whether it would store them. It becomes a stand-by before it gets a vote, and
- * stays one while it catches up. */
+/* Adapts a CHANGE that was chosen with the results of a quorum check. A spare gets no entries, so
+ * the quorum check can't tell whether it would store them. It becomes a stand-by before it gets a
+ * vote, and stays one while it catches up. */
 void roles_try_as_standby(const struct roles_member *members, size_t n_members,
                           struct roles_change *change);
 

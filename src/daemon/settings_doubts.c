@@ -1,6 +1,6 @@
 #include "daemon/settings_doubts.h"
 
-#include "base/lookalike.h"
+#include "base/confusable.h"
 #include "base/utf8.h"
 #include "node/state_dir.h"
 
@@ -40,8 +40,8 @@ const char *settings_odd_character(const char *text)
         if ((c < ' ' && c != '\t') || (c >= 0x7f && c < 0xa0)) {
             return "a control character";
         }
-        if (lookalike_at(text, size) != NULL) {
-            return lookalike_at(text, size);
+        if (confusable_at(text, size) != NULL) {
+            return confusable_at(text, size);
         }
         text += size;
     }

@@ -82,7 +82,7 @@ bool members_take_removed(const struct node *node)
     return is_removed;
 }
 
-/* Returns what LEADER believes about NODE. A link can fail or return after the roll call. */
+/* Returns what LEADER believes about NODE. A link can fail or return after the quorum check. */
 static struct roles_member judge(const struct node *leader, const struct node *node, enum role role)
 {
     const struct member *member = &members[node->slot];

@@ -115,7 +115,7 @@ static void answers_to_earlier_questions_do_not_count(void **state)
     world_change_records(&w);
     n = w.peers[2].n_questions;
     w.peers[3].answer = ANSWER_GOOD;
-    world_pass(&w, 3300); /* The first roll call waits for the entry of n2. */
+    world_pass(&w, 3300); /* The first quorum check waits for the entry of n2. */
     assert_int_equal(w.peers[2].n_questions, n + 1);
     world_pass(&w, 1500);
     assert_string_equal(w.orders, "");

@@ -1,6 +1,6 @@
 #include "ctl/io/reader.h"
 
-#include "base/lookalike.h"
+#include "base/confusable.h"
 #include "ctl/io/reader_lines.h"
 #include "ctl/io/reader_token.h"
 #include "ctl/io/text.h"
@@ -147,7 +147,7 @@ static int choose_syntax(struct reader *reader, struct lbstate_error *error)
         reader->json_error = *error;
         reader->json_error_line = reader->json.n_line_feeds + 1;
         /* YAML takes such a character, and the quotes around it, as a part of the text. */
-        if (reader->json.is_lookalike_value && reader->ctl->err != NULL) {
+        if (reader->json.is_confusable_value && reader->ctl->err != NULL) {
             text_print_line(reader->ctl->err, "Warning", error->message);
         }
     }
@@ -158,15 +158,15 @@ static int choose_syntax(struct reader *reader, struct lbstate_error *error)
 static int check_key(const struct reader *reader, struct lbstate_error *error)
 {
     const struct token *token = &reader->token;
-    const char *lookalike;
+    const char *confusable;
 
     if (is_collection(token)) {
         return source_fail(&reader->source, token->line, error, "A key must be a text");
     }
     /* This is indentation, a dash or a quote that YAML took for a part of the key. */
-    lookalike = token->type == TOKEN_PLAIN ? lookalike_at(token->text, token->size) : NULL;
-    if (lookalike != NULL) {
-        return source_fail(&reader->source, token->line, error, "The line has %s", lookalike);
+    confusable = token->type == TOKEN_PLAIN ? confusable_at(token->text, token->size) : NULL;
+    if (confusable != NULL) {
+        return source_fail(&reader->source, token->line, error, "The line has %s", confusable);
     }
     return LBSTATE_OK;
 }
@@ -268,14 +268,14 @@ static int add_part(struct reader *reader, struct input_part part, struct lbstat
 {
     const struct token *token = &reader->token;
 
-    if (part.lookalike == NULL) {
-        part.lookalike = lookalike_find(token->text, token->size);
+    if (part.confusable == NULL) {
+        part.confusable = confusable_find(token->text, token->size);
     }
     buffer_append(&reader->parts, &part, sizeof part);
     if (buffer_failed(&reader->parts) || buffer_failed(&reader->keys)) {
         return client_no_memory(error);
     }
-    reader->needs_lines |= part.line != parts_of(reader)->line || part.lookalike != NULL;
+    reader->needs_lines |= part.line != parts_of(reader)->line || part.confusable != NULL;
     reader->value_size += token->size;
     if (reader->value_size > READER_SIZE_MAX) {
         return source_fail(&reader->source, parts_of(reader)->line, error,
@@ -373,7 +373,7 @@ static int take_item(struct reader *reader, json_t *collection, size_t *merge_li
             *merge_line = token->line;
         }
         part.key = (uint32_t)reader->keys.size;
-        part.lookalike = lookalike_find(token->text, token->size);
+        part.confusable = confusable_find(token->text, token->size);
         buffer_append(&reader->keys, token->text, token->size + 1);
         reader->value_size += token->size;
         rv = pull(reader, error);

@@ -1,6 +1,6 @@
 /* Tokens of JSON. libyaml can't serve: it refuses surrogate pairs, long keys and some characters,
  * and is slow. base/json_read.h needs the whole text in memory, and knows no lines of values. */
-#include "base/lookalike.h"
+#include "base/confusable.h"
 #include "base/utf8.h"
 #include "ctl/io/reader_token.h"
 
@@ -56,7 +56,7 @@ static void fail_expecting(struct scan *s, const char *expected)
     int c = peek(s);
     const char *at = s->source->at;
     size_t size = c == EOF ? 0 : (size_t)(s->source->end - at);
-    const char *lookalike = lookalike_at(at, size);
+    const char *confusable = confusable_at(at, size);
     char message[128];
 
     if (size >= 2 && at[0] == '/' && (at[1] == '/' || at[1] == '*')) {
@@ -64,8 +64,8 @@ static void fail_expecting(struct scan *s, const char *expected)
         fail(s, "JSON can't have comments");
         return;
     }
-    snprintf(message, sizeof message, "%s %s", lookalike != NULL ? "The line has" : "Expected",
-             lookalike != NULL ? lookalike : expected);
+    snprintf(message, sizeof message, "%s %s", confusable != NULL ? "The line has" : "Expected",
+             confusable != NULL ? confusable : expected);
     fail(s, message);
 }
 
@@ -210,9 +210,9 @@ static enum token_type read_word(struct scan *s)
         return TOKEN_BOOLEAN;
     }
     if (!is_number(word)) {
-        s->tokens->is_lookalike_value =
+        s->tokens->is_confusable_value =
             word[0] == '\0' &&
-            lookalike_at(s->source->at, (size_t)(s->source->end - s->source->at)) != NULL;
+            confusable_at(s->source->at, (size_t)(s->source->end - s->source->at)) != NULL;
         fail_expecting(s, "a value. Text needs double quotes");
     }
     return TOKEN_NUMBER;

@@ -97,11 +97,11 @@ int input_fail(const struct input *input, const char *field, struct lbstate_erro
     if (part.line > 0) {
         snprintf(place, sizeof place, ":%zu", part.line);
     }
-    if (part.lookalike != NULL) {
+    if (part.confusable != NULL) {
         size_t size = strlen(message);
 
         snprintf(message + size, sizeof message - size, "%s The line has %s",
-                 text_full_stop(message), part.lookalike);
+                 text_full_stop(message), part.confusable);
     }
     return client_fail(error, LBSTATE_INVALID, "%s%s%s%s%s%s",
                        input->file != NULL ? input->file : "", place,

@@ -12,10 +12,10 @@
 
 /* A value. Its items follow it directly, each with its own items. */
 struct input_part {
-    size_t line;           /* In a mapping, that of the key. */
-    const char *lookalike; /* What lookalike_find() says of the key or scalar. */
-    uint32_t key;          /* An offset into the keys, or INPUT_NO_KEY. */
-    uint32_t end;          /* The index after its last item. */
+    size_t line;            /* In a mapping, that of the key. */
+    const char *confusable; /* What confusable_find() says of the key or scalar. */
+    uint32_t key;           /* An offset into the keys, or INPUT_NO_KEY. */
+    uint32_t end;           /* The index after its last item. */
 };
 
 /* One block, for free(). The keys follow the parts, each with a NUL. */

@@ -40,9 +40,9 @@ enum json_expectation {
 /* Zeroed before the first token. */
 struct json_tokens {
     size_t n_line_feeds;
-    bool
-        is_lookalike_value; /* After an error: a value begins with a lookalike (base/lookalike.h). */
-    bool is_not_yaml;       /* After an error: the text can't be YAML either. */
+    /* After an error: a value begins with a confusable (base/confusable.h). */
+    bool is_confusable_value;
+    bool is_not_yaml; /* After an error: the text can't be YAML either. */
 
     /* Private. */
     enum json_expectation expectation;

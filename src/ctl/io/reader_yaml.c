@@ -1,5 +1,5 @@
 /* Tokens of YAML, from libyaml. */
-#include "base/lookalike.h"
+#include "base/confusable.h"
 #include "ctl/io/reader_token.h"
 
 #include <string.h>
@@ -89,13 +89,13 @@ static int fail_on_syntax(struct yaml_tokens *tokens, struct lbstate_error *erro
         snprintf(context, sizeof context, ", %s from line %zu", parser->context, start);
     }
     for (size_t i = 0; i < sizeof suspects / sizeof suspects[0]; i++) {
-        const char *lookalike;
+        const char *confusable;
 
         find_line(source, suspects[i], suspects[i] > 0 ? SIZE_MAX : 0, text);
-        lookalike = lookalike_find(text, strlen(text));
-        if (lookalike != NULL) {
+        confusable = confusable_find(text, strlen(text));
+        if (confusable != NULL) {
             return source_fail(source, line, error, "Invalid YAML: %s%s. Line %zu has %s",
-                               parser->problem, context, suspects[i], lookalike);
+                               parser->problem, context, suspects[i], confusable);
         }
     }
     return source_fail(source, line, error, "Invalid YAML: %s%s", parser->problem, context);
@@ -274,12 +274,12 @@ int yaml_tokens_next(struct yaml_tokens *tokens, struct source *source, struct t
         return rv;
     }
     if (lacks_colon(tokens, &token)) {
-        const char *lookalike = lookalike_find(token.text, token.size);
+        const char *confusable = confusable_find(token.text, token.size);
 
         return source_fail(source, token.line, error,
                            "\"%.80s\" is read as a key without a value. %s%s", token.text,
-                           lookalike != NULL ? "The line has " : READER_HINT_AT_QUOTES,
-                           lookalike != NULL ? lookalike : "");
+                           confusable != NULL ? "The line has " : READER_HINT_AT_QUOTES,
+                           confusable != NULL ? confusable : "");
     }
     rv = anchors_record(&tokens->anchors, source, &token, anchor, error);
     if (rv == LBSTATE_OK) {

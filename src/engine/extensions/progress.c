@@ -69,7 +69,7 @@ static void append_probe(struct engine_control *control)
     }
     probe.number = number;
     probe.index = raft_last_index(control->raft);
-    engine_clock_hurry(control); /* A roll call may be waiting for the next sample. */
+    engine_clock_hurry(control); /* A quorum check may be waiting for the next sample. */
 }
 
 static void take_sample(const struct engine_control *control, struct engine_progress *sample)

@@ -29,20 +29,20 @@ static bool is_good_answer(const struct cluster *c, const struct peer_request *r
 
 static void finish(struct cluster *c)
 {
-    struct roll_call *call = &c->roll_call;
+    struct quorum_check *check = &c->quorum_check;
 
-    assert(call->running && call->n_out == 0);
-    call->running = false;
-    call->n_done = call->n_begun;
+    assert(check->running && check->n_out == 0);
+    check->running = false;
+    check->n_done = check->n_begun;
     if (!c->closing && cluster_leads(c)) {
-        call->fresh = true;
+        check->fresh = true;
         c->callbacks->reconcile(c);
         tasks_advance(c);
-        call->fresh = false;
+        check->fresh = false;
     }
-    if (call->again) {
-        call->again = false;
-        roll_call_start(c);
+    if (check->again) {
+        check->again = false;
+        quorum_check_start(c);
     }
 }
 
@@ -52,10 +52,10 @@ static bool has_stored(const struct cluster *c, const struct engine_progress *sa
     const struct raft_server *server = cluster_find_server(c, id);
     const struct engine_server_progress *progress;
 
-    if (c->roll_call.probe == 0 || server == NULL || server->role == RAFT_SPARE) {
+    if (c->quorum_check.probe == 0 || server == NULL || server->role == RAFT_SPARE) {
         return true;
     }
-    if (sample == NULL || sample->n_probes < c->roll_call.probe) {
+    if (sample == NULL || sample->n_probes < c->quorum_check.probe) {
         return false;
     }
     progress = engine_progress_find(sample, id);
@@ -72,15 +72,15 @@ static bool is_stalled(struct cluster *c, uint64_t id)
 /* Notes which servers have stored the probe. True: no other one is expected to. */
 static bool collect(struct cluster *c)
 {
-    struct roll_call *call = &c->roll_call;
+    struct quorum_check *check = &c->quorum_check;
     struct engine_progress progress;
     const struct engine_progress *sample = raft_get_progress(c->raft, &progress) ? &progress : NULL;
     bool is_complete;
 
-    call->leader_has_stored = has_stored(c, sample, c->options.own_id);
-    is_complete = call->leader_has_stored || is_stalled(c, c->options.own_id);
-    for (size_t i = 0; i < call->n_questions; i++) {
-        struct roll_question *question = &call->questions[i];
+    check->leader_has_stored = has_stored(c, sample, c->options.own_id);
+    is_complete = check->leader_has_stored || is_stalled(c, c->options.own_id);
+    for (size_t i = 0; i < check->n_questions; i++) {
+        struct quorum_question *question = &check->questions[i];
         uint64_t id = question->request.member_id;
 
         question->has_stored = has_stored(c, sample, id);
@@ -94,10 +94,10 @@ static bool collect(struct cluster *c)
 static void poll_progress(uv_timer_t *timer)
 {
     struct cluster *c = timer->data;
-    struct roll_call *call = &c->roll_call;
+    struct quorum_check *check = &c->quorum_check;
 
-    if (c->closing || call->epoch != cluster_epoch(c) || collect(c) ||
-        call->deadline_us <= clock_monotonic_us()) {
+    if (c->closing || check->epoch != cluster_epoch(c) || collect(c) ||
+        check->deadline_us <= clock_monotonic_us()) {
         finish(c);
     } else {
         uv_timer_start(timer, poll_progress, POLL_MS, 0);
@@ -106,75 +106,75 @@ static void poll_progress(uv_timer_t *timer)
 
 static void on_answer(struct peer_request *request)
 {
-    struct roll_question *question = request->data;
+    struct quorum_question *question = request->data;
     struct cluster *c = question->cluster;
 
     question->answered = is_good_answer(c, request);
     arena_close(&request->arena);
-    if (--c->roll_call.n_out == 0) {
-        poll_progress(&c->roll_call.timer);
+    if (--c->quorum_check.n_out == 0) {
+        poll_progress(&c->quorum_check.timer);
     }
 }
 
-uint64_t roll_call_start(struct cluster *c)
+uint64_t quorum_check_start(struct cluster *c)
 {
     struct raft_config *config = &c->raft_config;
-    struct roll_call *call = &c->roll_call;
+    struct quorum_check *check = &c->quorum_check;
 
     if (c->closing) {
         return UINT64_MAX;
     }
-    if (call->running) {
-        call->again = true;
-        return call->n_begun + 1;
+    if (check->running) {
+        check->again = true;
+        return check->n_begun + 1;
     }
-    call->running = true;
-    call->n_begun++;
-    call->n_questions = 0;
-    call->epoch = cluster_epoch(c);
-    call->probe = raft_request_probe(c->raft);
+    check->running = true;
+    check->n_begun++;
+    check->n_questions = 0;
+    check->epoch = cluster_epoch(c);
+    check->probe = raft_request_probe(c->raft);
     /* An idle engine needs one tick to append the probe, and one to report the result. */
-    call->deadline_us =
+    check->deadline_us =
         clock_monotonic_us() + (STORE_TIMEOUT_MS + 2 * c->timing.heartbeat_ms) * UINT64_C(1000);
-    for (size_t i = 0; i < config->n_servers && call->n_questions < MEMBERS_MAX; i++) {
+    for (size_t i = 0; i < config->n_servers && check->n_questions < MEMBERS_MAX; i++) {
         if (config->servers[i].id != c->options.own_id) {
-            struct roll_question *question = &call->questions[call->n_questions++];
+            struct quorum_question *question = &check->questions[check->n_questions++];
 
-            call->n_out++;
-            *question = (struct roll_question){.cluster = c};
+            check->n_out++;
+            *question = (struct quorum_question){.cluster = c};
             leadership_ask_member(c->peers, &question->request, config->servers[i].id, on_answer,
                                   question);
         }
     }
-    if (call->n_out == 0) {
-        uv_timer_start(&call->timer, poll_progress, 0, 0);
+    if (check->n_out == 0) {
+        uv_timer_start(&check->timer, poll_progress, 0, 0);
     }
-    return call->n_begun;
+    return check->n_begun;
 }
 
-void roll_call_discard(struct cluster *c)
+void quorum_check_discard(struct cluster *c)
 {
-    c->raft_config.awaited_roll_call = 0;
+    c->raft_config.awaited_quorum_check = 0;
 }
 
 static bool has_answered(const struct cluster *c, uint64_t id)
 {
-    const struct roll_call *call = &c->roll_call;
+    const struct quorum_check *check = &c->quorum_check;
 
-    for (size_t i = 0; i < call->n_questions; i++) {
-        if (call->questions[i].request.member_id == id) {
-            return call->questions[i].answered && call->questions[i].has_stored;
+    for (size_t i = 0; i < check->n_questions; i++) {
+        if (check->questions[i].request.member_id == id) {
+            return check->questions[i].answered && check->questions[i].has_stored;
         }
     }
     return id == c->options.own_id;
 }
 
-void roll_call_mark(const struct cluster *c, struct roles_member *members, size_t n_members)
+void quorum_check_mark(const struct cluster *c, struct roles_member *members, size_t n_members)
 {
     for (size_t i = 0; i < n_members; i++) {
         members[i].silent =
-            c->roll_call.epoch != cluster_epoch(c) || !has_answered(c, members[i].id);
-        if (members[i].id == c->options.own_id && !c->roll_call.leader_has_stored) {
+            c->quorum_check.epoch != cluster_epoch(c) || !has_answered(c, members[i].id);
+        if (members[i].id == c->options.own_id && !c->quorum_check.leader_has_stored) {
             members[i].stalled = true;
         }
     }

@@ -1,8 +1,8 @@
-#include "base/lookalike.h"
+#include "base/confusable.h"
 
 #include "base/utf8.h"
 
-const char *lookalike_at(const char *text, size_t size)
+const char *confusable_at(const char *text, size_t size)
 {
     uint32_t c;
 
@@ -25,11 +25,11 @@ const char *lookalike_at(const char *text, size_t size)
     return NULL;
 }
 
-const char *lookalike_find(const char *text, size_t size)
+const char *confusable_find(const char *text, size_t size)
 {
     for (size_t i = 0; i < size; i++) {
         const char *found =
-            (unsigned char)text[i] >= 0x80 ? lookalike_at(text + i, size - i) : NULL;
+            (unsigned char)text[i] >= 0x80 ? confusable_at(text + i, size - i) : NULL;
 
         if (found != NULL) {
             return found;
