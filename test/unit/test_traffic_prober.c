@@ -678,24 +678,24 @@ static void black_holes_hold_up_no_other_target(void **state)
 static void tls_holds_up_nothing_and_blames_no_target(void **state)
 {
     const struct check_settings brief = SETTINGS(NEVER_MS, 100, 1, 1, .type = CHECK_HTTPS);
-    const size_t lane_size = FILES_MAX / 8;
+    const size_t queue_size = FILES_MAX / 8;
 
     (void)state;
     is_tls_stuck = true;
-    add_many("198.19.0.1", lane_size + 10, IPPROTO_TCP, &brief);
+    add_many("198.19.0.1", queue_size + 10, IPPROTO_TCP, &brief);
     wire_run_for(700);
     expect(add(peers[0], IPPROTO_TCP, PORT_MUTE, &once), "");
     assert_int_equal(n_by_status[CHECK_OFFLINE], 0);
 
     is_tls_stuck = false;
-    WIRE_WAIT(n_by_status[CHECK_OFFLINE] == lane_size + 10);
+    WIRE_WAIT(n_by_status[CHECK_OFFLINE] == queue_size + 10);
     assert_string_equal(checks[0].reason, "Timed out during the TLS handshake");
 
     /* They are removed while the thread has one, and others wait for it. */
     remove_all();
     is_tls_stuck = true;
-    add_many("198.19.1.1", lane_size + 10, IPPROTO_TCP, &brief);
-    WIRE_WAIT(wire_holds(&node, "[ $(ss -Htn state established | wc -l) -ge %zu ]", lane_size));
+    add_many("198.19.1.1", queue_size + 10, IPPROTO_TCP, &brief);
+    WIRE_WAIT(wire_holds(&node, "[ $(ss -Htn state established | wc -l) -ge %zu ]", queue_size));
 }
 
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)

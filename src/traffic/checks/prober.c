@@ -27,16 +27,16 @@
 
 #define CONNECTIONS_MAX     4096 /* And at most half of the descriptors. */
 #define TLS_CONNECTIONS_MAX 512  /* Besides those, and at most a quarter as many. */
-#define PATIENCE_MS         500  /* A connection that takes longer belongs in the slow lane. */
+#define PATIENCE_MS         500  /* A connection that takes longer belongs in the slow queue. */
 #define VOID_RETRY_MS       1000
 #define WARNING_GAP_MS      60000
 
-/* The quick and the slow lane have half of the connections each, so targets that never answer can't
- * hold up the others. Quick probes with TLS have a short lane of their own: if its thread can't keep
- * up, they wait here without a connection, and other probes pass them. */
-enum lane_kind { LANE_QUICK, LANE_SLOW, LANE_TLS, LANE_UDP, LANES };
+/* The quick and the slow queue have half of the connections each, so targets that never answer
+ * can't hold up the others. Quick probes with TLS have a short queue of their own: if its thread
+ * can't keep up, they wait here without a connection, and other probes pass them. */
+enum queue_kind { QUEUE_QUICK, QUEUE_SLOW, QUEUE_TLS, QUEUE_UDP, QUEUES };
 
-struct lane {
+struct probe_queue {
     struct queue waiting;
     size_t n_running;
     size_t limit;
@@ -67,10 +67,10 @@ struct probe {
     char *reason;               /* Of its last failure. NULL: it has none. */
     bool is_repeated;           /* Its last result blamed the source, and wasn't counted. */
 
-    uint8_t lane; /* An enum lane_kind. */
+    uint8_t queue; /* An enum queue_kind. */
     uint32_t serial;
-    struct queue lane_link; /* While it waits for its lane. */
-    struct alarm alarm;     /* For its next turn, or for the patience with its attempt. */
+    struct queue queue_link; /* While it waits for its queue. */
+    struct alarm alarm;      /* For its next turn, or for the patience with its attempt. */
     uint64_t started_ms;
     uint64_t next_hurry_ms; /* The earliest time. */
 
@@ -84,9 +84,9 @@ struct prober {
     struct hash_table crowds; /* Of struct members. */
     uint32_t last_serial;
 
-    struct lane lanes[LANES];
+    struct probe_queue queues[QUEUES];
     struct queue news; /* Probes with a result that a new subscriber lacks. */
-    uv_timer_t timer;  /* For the lanes and the news. */
+    uv_timer_t timer;  /* For the queues and the news. */
     struct alarms alarms;
     uint64_t next_warning_ms;
 
@@ -120,7 +120,7 @@ static void on_turn(struct alarm *alarm)
 {
     struct probe *probe = probe_of(alarm);
 
-    queue_push(&probe->prober->lanes[probe->lane].waiting, &probe->lane_link);
+    queue_push(&probe->prober->queues[probe->queue].waiting, &probe->queue_link);
     want_work(probe->prober);
 }
 
@@ -205,7 +205,7 @@ static bool may_have_recovered(const struct probe *probe)
 
 static bool is_idle(const struct probe *probe)
 {
-    return probe->subject.attempt == NULL && queue_empty(&probe->lane_link);
+    return probe->subject.attempt == NULL && queue_empty(&probe->queue_link);
 }
 
 /* PROBE has just changed its status by RESULT. */
@@ -281,20 +281,20 @@ static void count_result(struct probe *probe, const struct probe_result *result)
     }
 }
 
-static enum lane_kind first_lane(const struct probe *probe)
+static enum queue_kind first_queue(const struct probe *probe)
 {
     if (!probe_subject_connects(&probe->subject)) {
-        return LANE_UDP;
+        return QUEUE_UDP;
     }
-    return probe->subject.key.settings->type == CHECK_HTTPS ? LANE_TLS : LANE_QUICK;
+    return probe->subject.key.settings->type == CHECK_HTTPS ? QUEUE_TLS : QUEUE_QUICK;
 }
 
-static void leave_lane(struct probe *probe)
+static void leave_queue(struct probe *probe)
 {
-    struct lane *lane = &probe->prober->lanes[probe->lane];
+    struct probe_queue *queue = &probe->prober->queues[probe->queue];
 
-    lane->n_running--;
-    if (!queue_empty(&lane->waiting)) {
+    queue->n_running--;
+    if (!queue_empty(&queue->waiting)) {
         want_work(probe->prober);
     }
 }
@@ -303,19 +303,20 @@ static void on_done(struct probe_subject *subject, const struct probe_result *re
 {
     struct probe *probe = (struct probe *)subject;
 
-    leave_lane(probe);
-    if (probe->lane == LANE_SLOW && uv_now(probe->prober->loop) - probe->started_ms < PATIENCE_MS) {
-        probe->lane = (uint8_t)first_lane(probe);
+    leave_queue(probe);
+    if (probe->queue == QUEUE_SLOW &&
+        uv_now(probe->prober->loop) - probe->started_ms < PATIENCE_MS) {
+        probe->queue = (uint8_t)first_queue(probe);
     }
     count_result(probe, result);
 }
 
-/* The connection moves to the slow lane. If that is full, it ends and begins anew there. */
+/* The connection moves to the slow queue. If that is full, it ends and begins anew there. */
 static void on_patience_lost(struct alarm *alarm)
 {
     struct probe *probe = probe_of(alarm);
     uint64_t now_ms = uv_now(probe->prober->loop);
-    struct lane *slow = &probe->prober->lanes[LANE_SLOW];
+    struct probe_queue *slow = &probe->prober->queues[QUEUE_SLOW];
     uint64_t end_ms = probe->started_ms + PATIENCE_MS + probe_attempt_own_ms(&probe->subject);
 
     if (probe_attempt_has_ended(&probe->subject)) {
@@ -325,8 +326,8 @@ static void on_patience_lost(struct alarm *alarm)
         wake_after(probe, end_ms - now_ms, on_patience_lost);
         return;
     }
-    leave_lane(probe);
-    probe->lane = LANE_SLOW;
+    leave_queue(probe);
+    probe->queue = QUEUE_SLOW;
     if (slow->n_running < slow->limit) {
         slow->n_running++;
     } else {
@@ -352,11 +353,11 @@ static unsigned start(struct probe *probe)
         return 1;
     }
     probe->started_ms = uv_now(probe->prober->loop);
-    probe->prober->lanes[probe->lane].n_running++;
-    if (probe->lane == LANE_QUICK || probe->lane == LANE_TLS) {
+    probe->prober->queues[probe->queue].n_running++;
+    if (probe->queue == QUEUE_QUICK || probe->queue == QUEUE_TLS) {
         wake_after(probe, PATIENCE_MS, on_patience_lost);
     }
-    return probe->lane == LANE_UDP && has_source(probe) ? SOURCE_DATAGRAM_WEIGHT : 1;
+    return probe->queue == QUEUE_UDP && has_source(probe) ? SOURCE_DATAGRAM_WEIGHT : 1;
 }
 
 static void on_work(uv_timer_t *timer)
@@ -370,10 +371,10 @@ static void on_work(uv_timer_t *timer)
     }
     while (has_started && n_started < BURST) {
         has_started = false;
-        for (struct lane *lane = prober->lanes; lane < prober->lanes + LANES; lane++) {
-            if (!queue_empty(&lane->waiting) && lane->n_running < lane->limit) {
+        for (struct probe_queue *queue = prober->queues; queue < prober->queues + QUEUES; queue++) {
+            if (!queue_empty(&queue->waiting) && queue->n_running < queue->limit) {
                 n_started +=
-                    start(queue_object(queue_pop(&lane->waiting), struct probe, lane_link));
+                    start(queue_object(queue_pop(&queue->waiting), struct probe, queue_link));
                 has_started = true;
             }
         }
@@ -444,10 +445,10 @@ static struct probe *probe_new(struct prober *prober, const struct probe_key *ke
         free(probe);
         return NULL;
     }
-    probe->lane = (uint8_t)first_lane(probe);
+    probe->queue = (uint8_t)first_queue(probe);
     queue_init(&probe->subscribers);
     queue_init(&probe->news_link);
-    queue_init(&probe->lane_link);
+    queue_init(&probe->queue_link);
     hash_table_add(&prober->probes, &probe->entry, &probe->subject.key, sizeof *key);
     if (status == CHECK_UNKNOWN) {
         on_turn(&probe->alarm);
@@ -513,7 +514,7 @@ void prober_repeat(struct probe_subscriber *subscriber)
     struct probe *probe = subscriber->probe;
 
     if (probe->subject.attempt != NULL) {
-        leave_lane(probe);
+        leave_queue(probe);
         probe_attempt_stop(&probe->subject);
     }
     if (is_idle(probe)) {
@@ -562,14 +563,14 @@ void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
         return;
     }
     if (probe->subject.attempt != NULL) {
-        leave_lane(probe);
+        leave_queue(probe);
     }
     if (probe->subject.key.is_direct) {
         leave_crowd(probe);
     }
     probe_subject_close(&probe->subject);
     queue_remove(&probe->news_link);
-    queue_remove(&probe->lane_link);
+    queue_remove(&probe->queue_link);
     hash_table_remove(&prober->probes, &probe->entry);
     alarm_cancel(&probe->alarm);
     free(probe->reason);
@@ -598,11 +599,11 @@ int prober_open(uv_loop_t *loop, struct prober **ret_prober, struct error *error
         return error_no_memory(error);
     }
     prober->loop = loop;
-    for (size_t i = 0; i < LANES; i++) {
-        queue_init(&prober->lanes[i].waiting);
-        prober->lanes[i].limit = i == LANE_UDP ? SIZE_MAX : connections_limit() / 2;
+    for (size_t i = 0; i < QUEUES; i++) {
+        queue_init(&prober->queues[i].waiting);
+        prober->queues[i].limit = i == QUEUE_UDP ? SIZE_MAX : connections_limit() / 2;
     }
-    prober->lanes[LANE_TLS].limit = MIN(TLS_CONNECTIONS_MAX, (connections_limit() + 3) / 4);
+    prober->queues[QUEUE_TLS].limit = MIN(TLS_CONNECTIONS_MAX, (connections_limit() + 3) / 4);
     queue_init(&prober->news);
     uv_timer_init(loop, &prober->timer);
     prober->timer.data = prober;

@@ -52,14 +52,14 @@ struct host_path_vip {
     bool was_examined;
     bool blames_backends; /* Its finding does. */
 
-    struct loss *losses; /* One for each lane. NULL: no client has come. */
+    struct loss *losses; /* One for each port index. NULL: no client has come. */
     uint64_t losses_epoch;
     struct known_ports known_ports; /* Of ranges and the default target. */
     struct suspect *suspects;       /* SUSPECTS_MAX of them. NULL: no target has failed a client. */
 
     /* The loss for which this node is unfit. It outlasts the holding, when no sample can end it. */
     bool is_unfit;
-    size_t unfit_lane;
+    size_t unfit_port_index;
     struct loss unfit_loss;
     uint64_t unfit_epoch; /* That of the firewall, or else of the routes. */
     struct backoff backoff;
@@ -185,15 +185,16 @@ static bool explain_losses(struct host_path *host_path, struct host_path_vip *en
 {
     bool is_found = false;
 
-    for (size_t lane = 0; entry->losses != NULL && lane <= scene->service->n_ports; lane++) {
-        struct loss *loss = &entry->losses[lane];
+    for (size_t port_index = 0; entry->losses != NULL && port_index <= scene->service->n_ports;
+         port_index++) {
+        struct loss *loss = &entry->losses[port_index];
         struct obstacle obstacle;
         bool is_explained;
 
         if (loss->n_samples < LOSS_SAMPLES || now_us - loss->last_us > LOSS_MEMORY_US) {
             continue;
         }
-        is_explained = obstacles_explain(scene, lane, loss, &obstacle);
+        is_explained = obstacles_explain(scene, port_index, loss, &obstacle);
         host_path->insists |= (loss->kind == LOSS_REQUESTS || loss->kind == LOSS_ANSWERS) &&
                               (!is_explained || obstacle.severity != FINDING_UNFIT);
         /* Backends that were all offline or drained meanwhile get a new start. */
@@ -210,7 +211,7 @@ static bool explain_losses(struct host_path *host_path, struct host_path_vip *en
                 backoff_add_fault(&entry->backoff, now_us);
             }
             entry->is_unfit = true;
-            entry->unfit_lane = lane;
+            entry->unfit_port_index = port_index;
             entry->unfit_loss = *loss;
             entry->unfit_epoch = get_epoch(host_path, &obstacle);
             break;
@@ -244,7 +245,7 @@ static bool recall_loss(const struct host_path *host_path, struct host_path_vip 
 {
     entry->is_unfit =
         entry->is_unfit &&
-        obstacles_explain(scene, entry->unfit_lane, &entry->unfit_loss, ret_obstacle) &&
+        obstacles_explain(scene, entry->unfit_port_index, &entry->unfit_loss, ret_obstacle) &&
         ret_obstacle->severity == FINDING_UNFIT &&
         !backoff_has_ended(&entry->backoff,
                            entry->unfit_epoch != get_epoch(host_path, ret_obstacle), now_us);
@@ -336,7 +337,7 @@ static int compare_traces(const void *a, const void *b)
     return order != 0 ? order : first->stage - second->stage;
 }
 
-static void add_sample(struct host_path *host_path, struct host_path_vip *entry, size_t lane,
+static void add_sample(struct host_path *host_path, struct host_path_vip *entry, size_t port_index,
                        uint8_t protocol, unsigned stages)
 {
     struct loss *loss;
@@ -350,10 +351,10 @@ static void add_sample(struct host_path *host_path, struct host_path_vip *entry,
         host_path->vips->findings.lacks_memory = true;
         return;
     }
-    loss = &entry->losses[lane];
+    loss = &entry->losses[port_index];
     is_news = !loss->has_served && entry->blocked_since_us != 0;
     if (loss_add_sample(loss, protocol, stages, host_path->reading.started_us) && entry->is_unfit &&
-        entry->unfit_lane == lane) {
+        entry->unfit_port_index == port_index) {
         entry->is_unfit = false;
         entry->backoff = (struct backoff){0};
     }
@@ -374,16 +375,17 @@ static size_t count_of_port(const struct trace *traces, size_t n)
 }
 
 /* With the source `node`, clients and probes share a host's few ICMP errors. KEY is the trace of a
- * UDP target. It has no target port, so a host with several targets in the lane is left out. */
+ * UDP target. It has no target port, so a host with several targets in the port index is left
+ * out. */
 static void tell_of_refusal(const struct host_path *host_path, const struct service *service,
-                            size_t lane, const struct trace *key)
+                            size_t port_index, const struct trace *key)
 {
-    size_t n_targets = lane < service->n_ports ? service->ports[lane].n_targets : 0;
+    size_t n_targets = port_index < service->n_ports ? service->ports[port_index].n_targets : 0;
     uint16_t port = 0;
     size_t n_found = 0;
 
     for (size_t i = 0; i < n_targets; i++) {
-        const struct target *target = &service->ports[lane].targets[i];
+        const struct target *target = &service->ports[port_index].targets[i];
 
         if (target->state == TARGET_ACTIVE && !service_target_has_failed(service, target) &&
             ip_compare(&target->address, &key->target) == 0) {
@@ -391,18 +393,18 @@ static void tell_of_refusal(const struct host_path *host_path, const struct serv
             n_found++;
         }
     }
-    if (n_found == 1 || lane == service->n_ports) {
+    if (n_found == 1 || port_index == service->n_ports) {
         prober_note_refusal(host_path->vips->prober, &key->target, port != 0 ? port : key->port);
     }
 }
 
 /* TRACES are sorted, and have one port. Without an arrival the sources are forged. */
 static void add_target_samples(struct host_path *host_path, struct host_path_vip *entry,
-                               size_t lane, const struct trace *traces, size_t n)
+                               size_t port_index, const struct trace *traces, size_t n)
 {
     const struct service *service = get_service(entry);
-    bool is_single =
-        lane < service->n_ports && service->ports[lane].first == service->ports[lane].last;
+    bool is_single = port_index < service->n_ports &&
+                     service->ports[port_index].first == service->ports[port_index].last;
 
     if (traces->stage != TRACE_ARRIVED) {
         return;
@@ -417,7 +419,7 @@ static void add_target_samples(struct host_path *host_path, struct host_path_vip
         }
         if (key->protocol == IPPROTO_UDP && service->source == SOURCE_NODE &&
             stages == (1U << TRACE_PASSED | 1U << TRACE_REFUSED)) {
-            tell_of_refusal(host_path, service, lane, key);
+            tell_of_refusal(host_path, service, port_index, key);
         }
         if (key->target.family == 0 || service_trusts_checks(service) ||
             (!is_single && !known_ports_update(&entry->known_ports, key, stages,
@@ -448,37 +450,37 @@ static void add_samples(struct host_path *host_path, const struct trace *traces,
     const struct trace *first = NULL;
     unsigned default_stages = 0;
     unsigned stages = 0;
-    size_t lane = 0;
+    size_t port_index = 0;
 
     /* Of direct return, only the node's own clients are traced. They say nothing of the others. */
     if (entry == NULL || !entry->was_held || get_service(entry)->is_direct) {
         return;
     }
     for (size_t i = 0; i < n; i++) {
-        size_t next_lane;
+        size_t next_port_index;
 
-        if (!obstacles_find_lane(get_service(entry), traces[i].protocol, traces[i].port,
-                                 &next_lane)) {
+        if (!obstacles_find_port_index(get_service(entry), traces[i].protocol, traces[i].port,
+                                       &next_port_index)) {
             continue;
         }
         if (i == 0 || count_of_port(&traces[i - 1], 2) == 1) {
-            add_target_samples(host_path, entry, next_lane, &traces[i],
+            add_target_samples(host_path, entry, next_port_index, &traces[i],
                                count_of_port(&traces[i], n - i));
         }
-        if (next_lane == get_service(entry)->n_ports) {
+        if (next_port_index == get_service(entry)->n_ports) {
             default_stages |= 1U << traces[i].stage;
             continue;
         }
-        if (first != NULL && next_lane != lane) {
-            add_sample(host_path, entry, lane, first->protocol, stages);
+        if (first != NULL && next_port_index != port_index) {
+            add_sample(host_path, entry, port_index, first->protocol, stages);
             stages = 0;
         }
         first = &traces[i];
-        lane = next_lane;
+        port_index = next_port_index;
         stages |= 1U << traces[i].stage;
     }
     if (first != NULL) {
-        add_sample(host_path, entry, lane, first->protocol, stages);
+        add_sample(host_path, entry, port_index, first->protocol, stages);
     }
     /* As for UDP, a packet that passes needs no answer. */
     if (default_stages != 0) {

@@ -9,29 +9,29 @@
  * blamed only after so many samples without a served client. */
 #define DOUBTING_SAMPLES 8
 
-#define CLIENT_LOOKUPS_MAX 32
-#define LANE_TEXT_SIZE     40
+#define CLIENT_LOOKUPS_MAX   32
+#define PORT_INDEX_TEXT_SIZE 40
 
-/* The way of a lane to one of its targets. */
+/* The way of a port index to one of its targets. */
 struct path {
     const struct obstacle_scene *scene;
     struct firewall_way way;
     struct hop front;
     struct hop back;
     unsigned n_lookups;
-    size_t lane;
-    struct service_port port; /* Of LANE, with the targets that are in use. */
+    size_t port_index;
+    struct service_port port; /* Of PORT_INDEX, with the targets that are in use. */
     size_t next_target;
     size_t step;
 };
 
-static size_t count_lanes(const struct service *service)
+static size_t count_port_indexes(const struct service *service)
 {
     return service->n_ports + service->has_default;
 }
 
-bool obstacles_find_lane(const struct service *service, uint8_t protocol, uint16_t port,
-                         size_t *ret_lane)
+bool obstacles_find_port_index(const struct service *service, uint8_t protocol, uint16_t port,
+                               size_t *ret_port_index)
 {
     size_t low = 0;
     size_t high = service->n_ports;
@@ -45,7 +45,7 @@ bool obstacles_find_lane(const struct service *service, uint8_t protocol, uint16
         } else if (entry->protocol > protocol || entry->first > port) {
             high = middle;
         } else {
-            *ret_lane = middle;
+            *ret_port_index = middle;
             for (size_t i = 0; i < entry->n_targets; i++) {
                 if (service_target_is_usable(service, &entry->targets[i])) {
                     return true;
@@ -54,7 +54,7 @@ bool obstacles_find_lane(const struct service *service, uint8_t protocol, uint16
             return false;
         }
     }
-    *ret_lane = service->n_ports;
+    *ret_port_index = service->n_ports;
     return service->has_default;
 }
 
@@ -63,20 +63,20 @@ static struct hop find_front(const struct obstacle_scene *scene)
     return route_lookup_find_interface(scene->route_lookup, scene->front);
 }
 
-/* Prepares next_path() for up to N_TARGETS of LANE. */
-static struct path begin_paths(const struct obstacle_scene *scene, struct hop front, size_t lane,
-                               size_t n_targets)
+/* Prepares next_path() for up to N_TARGETS of PORT_INDEX. */
+static struct path begin_paths(const struct obstacle_scene *scene, struct hop front,
+                               size_t port_index, size_t n_targets)
 {
     const struct service *service = scene->service;
-    struct path path = {.scene = scene, .front = front, .lane = lane, .step = 1};
+    struct path path = {.scene = scene, .front = front, .port_index = port_index, .step = 1};
 
     path.way.family = service->address.family;
     path.way.listen = service->address;
     path.way.front = front.interface;
     path.way.is_floating = service->is_floating || service->is_direct; /* No translation. */
     path.way.protocol = IPPROTO_TCP;
-    if (lane < service->n_ports) {
-        path.port = service_port_in_use(service, &service->ports[lane]);
+    if (port_index < service->n_ports) {
+        path.port = service_port_in_use(service, &service->ports[port_index]);
         path.way.protocol = path.port.protocol;
         path.way.listen_port = path.port.first == path.port.last ? path.port.first : 0;
         path.step = (path.port.n_targets + n_targets - 1) / n_targets;
@@ -89,7 +89,7 @@ static bool next_target(struct path *path)
     const struct service *service = path->scene->service;
     const struct service_port *port = &path->port;
 
-    if (path->lane == service->n_ports) {
+    if (path->port_index == service->n_ports) {
         path->way.target = service->default_target;
         return path->next_target++ == 0;
     }
@@ -132,21 +132,21 @@ static bool next_path(struct path *path)
     return true;
 }
 
-static void name_lane(const struct path *path, char out[LANE_TEXT_SIZE])
+static void name_port_index(const struct path *path, char out[PORT_INDEX_TEXT_SIZE])
 {
     const struct service *service = path->scene->service;
     const struct service_port *port;
     const char *protocol = path->way.protocol == IPPROTO_TCP ? "TCP" : "UDP";
 
-    if (path->lane == service->n_ports) {
-        snprintf(out, LANE_TEXT_SIZE, "the default target");
+    if (path->port_index == service->n_ports) {
+        snprintf(out, PORT_INDEX_TEXT_SIZE, "the default target");
         return;
     }
-    port = &service->ports[path->lane];
+    port = &service->ports[path->port_index];
     if (port->first == port->last) {
-        snprintf(out, LANE_TEXT_SIZE, "%s port %u", protocol, port->first);
+        snprintf(out, PORT_INDEX_TEXT_SIZE, "%s port %u", protocol, port->first);
     } else {
-        snprintf(out, LANE_TEXT_SIZE, "%s ports %u-%u", protocol, port->first, port->last);
+        snprintf(out, PORT_INDEX_TEXT_SIZE, "%s ports %u-%u", protocol, port->first, port->last);
     }
 }
 
@@ -155,14 +155,14 @@ static void name_lane(const struct path *path, char out[LANE_TEXT_SIZE])
 static bool blame_firewall(const struct path *path, const struct firewall_verdict *verdict,
                            bool is_answer, struct obstacle *obstacle)
 {
-    char lane[LANE_TEXT_SIZE];
+    char port_index[PORT_INDEX_TEXT_SIZE];
     char target[IP_TEXT_SIZE];
 
-    name_lane(path, lane);
+    name_port_index(path, port_index);
     ip_format(&path->way.target, target);
     *obstacle = (struct obstacle){.severity = FINDING_UNFIT, .is_firewall = true};
     SAY(obstacle->cause, "The firewall drops the %s %s for %s, %s the chain \"%s\"",
-        is_answer ? "answers of" : "clients' packets to", target, lane,
+        is_answer ? "answers of" : "clients' packets to", target, port_index,
         verdict->effect == FIREWALL_BLOCKS ? "in" : "probably in", verdict->chain);
     if (path->way.is_floating && is_answer) {
         SAY(obstacle->remedy, "Let that chain accept the packets from that port");
@@ -248,9 +248,9 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
                        struct obstacle *ret_obstacle)
 {
     const struct service *service = scene->service;
-    size_t n_lanes = count_lanes(service);
-    size_t step = (n_lanes + OBSTACLES_TARGETS_MAX - 1) / OBSTACLES_TARGETS_MAX;
-    size_t n_targets = 1; /* Of each lane. */
+    size_t n_port_indexes = count_port_indexes(service);
+    size_t step = (n_port_indexes + OBSTACLES_TARGETS_MAX - 1) / OBSTACLES_TARGETS_MAX;
+    size_t n_targets = 1; /* Of each port index. */
     struct hop front;
 
     /* Without rules only blame_forwarding() is left, which needs another source. */
@@ -260,12 +260,12 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
     if (service->is_direct && !service->has_own_target) {
         return false;
     }
-    if (n_lanes > 0 && n_lanes < OBSTACLES_TARGETS_MAX) {
-        n_targets = OBSTACLES_TARGETS_MAX / n_lanes;
+    if (n_port_indexes > 0 && n_port_indexes < OBSTACLES_TARGETS_MAX) {
+        n_targets = OBSTACLES_TARGETS_MAX / n_port_indexes;
     }
     front = find_front(scene);
-    for (size_t lane = 0; lane < n_lanes; lane += step) {
-        struct path path = begin_paths(scene, front, lane, n_targets);
+    for (size_t port_index = 0; port_index < n_port_indexes; port_index += step) {
+        struct path path = begin_paths(scene, front, port_index, n_targets);
         bool has_open = false;
         bool has_blocked = false;
 
@@ -276,7 +276,7 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
             has_blocked |= is_blocked;
             has_open |= !is_blocked;
         }
-        if (has_blocked && (has_open || losses == NULL || !losses[lane].has_served)) {
+        if (has_blocked && (has_open || losses == NULL || !losses[port_index].has_served)) {
             return true;
         }
     }
@@ -306,12 +306,12 @@ static bool is_lasting(const struct loss *loss)
 static bool name_loss(const struct path *path, bool is_answer, enum finding_severity severity,
                       struct obstacle *obstacle)
 {
-    char lane[LANE_TEXT_SIZE];
+    char port_index[PORT_INDEX_TEXT_SIZE];
 
-    name_lane(path, lane);
+    name_port_index(path, port_index);
     *obstacle = (struct obstacle){.severity = severity};
     SAY(obstacle->cause, "The node has lost all recent %s for %s",
-        is_answer ? "answers of the backends" : "first packets of clients", lane);
+        is_answer ? "answers of the backends" : "first packets of clients", port_index);
     SAY(obstacle->remedy, "Unless that is intended, look at the node's firewall and \"ip rule\"");
     return true;
 }
@@ -373,17 +373,17 @@ static bool explain_backends(const struct path *path, const struct loss *loss,
         [SOURCE_CLIENT] = ". Their route to the clients must lead through this node",
     };
     struct firewall_verdict verdict;
-    char lane[LANE_TEXT_SIZE];
+    char port_index[PORT_INDEX_TEXT_SIZE];
     bool is_silent = loss->kind == LOSS_SILENCE;
 
     if (path->way.listen_port == 0) {
         return false;
     }
     firewall_judge(path->scene->firewall, &path->way, true, &verdict);
-    name_lane(path, lane);
+    name_port_index(path, port_index);
     *obstacle = (struct obstacle){.severity = FINDING_UNSERVED, .is_at_backends = true};
     SAY(obstacle->cause, "No backend has %s the recent clients of %s",
-        is_silent ? "answered" : "accepted", lane);
+        is_silent ? "answered" : "accepted", port_index);
     SAY(obstacle->remedy, "Check that the backends are up and listen on their target ports%s%s",
         is_silent && verdict.effect >= FIREWALL_MAY_BLOCK
             ? ", and that the node's firewall passes their answers"
@@ -396,14 +396,14 @@ static bool explain_backends(const struct path *path, const struct loss *loss,
 static bool explain_own_service(const struct path *path, const struct loss *loss,
                                 struct obstacle *obstacle)
 {
-    char lane[LANE_TEXT_SIZE];
+    char port_index[PORT_INDEX_TEXT_SIZE];
 
     if (loss->kind != LOSS_SILENCE) {
         return false;
     }
-    name_lane(path, lane);
+    name_port_index(path, port_index);
     *obstacle = (struct obstacle){.severity = FINDING_UNSERVED};
-    SAY(obstacle->cause, "The node has answered none of the recent clients of %s", lane);
+    SAY(obstacle->cause, "The node has answered none of the recent clients of %s", port_index);
     SAY(obstacle->remedy,
         "Check that the service accepts connections, and that the firewall passes its answers");
     return true;
@@ -414,12 +414,12 @@ static bool explain_own_service(const struct path *path, const struct loss *loss
 static bool name_unrouted(const struct path *path, const struct loss *loss,
                           struct obstacle *obstacle)
 {
-    char lane[LANE_TEXT_SIZE];
+    char port_index[PORT_INDEX_TEXT_SIZE];
 
-    name_lane(path, lane);
+    name_port_index(path, port_index);
     *obstacle =
         (struct obstacle){.severity = is_lasting(loss) ? FINDING_UNSERVED : FINDING_WARNING};
-    SAY(obstacle->cause, "The node has no route back to any recent client of %s", lane);
+    SAY(obstacle->cause, "The node has no route back to any recent client of %s", port_index);
     SAY(obstacle->remedy,
         "Unless their addresses are forged, give each node a route to them, such as a default "
         "route for IPv%d",
@@ -427,15 +427,15 @@ static bool name_unrouted(const struct path *path, const struct loss *loss,
     return true;
 }
 
-bool obstacles_explain(const struct obstacle_scene *scene, size_t lane, const struct loss *loss,
-                       struct obstacle *ret_obstacle)
+bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
+                       const struct loss *loss, struct obstacle *ret_obstacle)
 {
     struct path path;
     bool is_found = false;
 
     assert(loss->n_samples >= LOSS_SAMPLES);
     /* All targets fail, so a few tell the cause. */
-    path = begin_paths(scene, find_front(scene), lane, 4);
+    path = begin_paths(scene, find_front(scene), port_index, 4);
     if (loss->kind == LOSS_UNROUTED) {
         return name_unrouted(&path, loss, ret_obstacle);
     }
@@ -462,12 +462,12 @@ bool obstacles_name_suspect(const struct service *service, const struct suspect 
     const struct obstacle_scene scene = {.service = service};
     char target[IP_TEXT_SIZE];
     struct path path;
-    size_t lane;
+    size_t port_index;
 
-    if (!obstacles_find_lane(service, suspect->protocol, suspect->port, &lane)) {
+    if (!obstacles_find_port_index(service, suspect->protocol, suspect->port, &port_index)) {
         return false;
     }
-    path = begin_paths(&scene, (struct hop){0}, lane, SERVICE_TARGETS_MAX);
+    path = begin_paths(&scene, (struct hop){0}, port_index, SERVICE_TARGETS_MAX);
     do {
         if (!next_target(&path)) {
             return false;
@@ -480,8 +480,9 @@ bool obstacles_name_suspect(const struct service *service, const struct suspect 
         suspect->protocol == IPPROTO_TCP ? "TCP" : "UDP", suspect->port);
     SAY(ret_obstacle->remedy,
         "Check that it is up, listens on its target port, and has a way back%s",
-        lane < service->n_ports && !service_port_is_checked(service, &service->ports[lane]) &&
-                service->ports[lane].n_targets > 1
+        port_index < service->n_ports &&
+                !service_port_is_checked(service, &service->ports[port_index]) &&
+                service->ports[port_index].n_targets > 1
             ? ". With healthcheck=true a dead backend gets no clients"
             : "");
     return true;
