@@ -95,7 +95,7 @@ static void on_answer(struct peer_request *request)
 
     m->copies[i].answer = read_answer(request, &m->copies[i].report, &m->findings[i]);
     arena_close(&request->arena);
-    m->has_majority = verdict_judge(m->copies, m->n_copies, m->n_voters, m->index);
+    m->has_majority = copy_status_judge(m->copies, m->n_copies, m->n_voters, m->index);
     asking->base.busy = --asking->n_out > 0;
     if (!c->closing) {
         own_copy_decide(c, m, !asking->base.busy);
@@ -182,7 +182,7 @@ static void ask_all(struct asking *asking, uint64_t index)
     asking->n_passes++;
     m->index = index;
     list_members(c, m);
-    m->has_majority = verdict_judge(m->copies, m->n_copies, m->n_voters, index);
+    m->has_majority = copy_status_judge(m->copies, m->n_copies, m->n_voters, index);
     for (size_t i = 0; i < m->n_copies; i++) {
         m->findings[i] = (struct copy_findings){.damage = ""};
         if (m->copies[i].answer != COPY_NOT_ASKED) {
@@ -220,7 +220,7 @@ static void advance_asking(struct task_state *state)
         }
         return;
     }
-    index = verdict_choose_index(m->copies, m->n_copies, m->index);
+    index = copy_status_choose_index(m->copies, m->n_copies, m->index);
     if (index != 0 && asking->n_passes < PASSES_MAX) {
         ask_all(asking, index);
     } else {

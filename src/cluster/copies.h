@@ -7,7 +7,7 @@
 #define LBSTATE_CLUSTER_COPIES_H
 
 #include "cluster/cluster.h"
-#include "cluster/verdict.h"
+#include "cluster/copy_status.h"
 #include "node/set_aside.h"
 
 #define COPIES_COMPARE_S 10  /* Between two comparisons. */

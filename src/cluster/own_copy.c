@@ -226,20 +226,20 @@ void own_copy_decide(struct cluster *c, const struct cluster_comparison *compari
     if (own == NULL || c->own_copy.is_given_up) {
         return;
     }
-    for (size_t i = 0; i < comparison->n_copies && verdict_can_compare(own); i++) {
-        if (verdict_can_compare(&comparison->copies[i])) {
+    for (size_t i = 0; i < comparison->n_copies && copy_status_can_compare(own); i++) {
+        if (copy_status_can_compare(&comparison->copies[i])) {
             const bool differs = comparison->copies[i].report.digest != own->report.digest;
 
             set_differs(c, comparison->ids[i], differs);
             has_rival = has_rival || differs;
         }
     }
-    if (is_complete && verdict_can_compare(own)) {
+    if (is_complete && copy_status_can_compare(own)) {
         c->own_copy.has_rival = has_rival && own->verdict != COPY_EQUAL;
         update_sending(c);
     }
     if (own->verdict == COPY_DIFFERS) {
-        if (is_complete || verdict_is_final(comparison->copies, comparison->n_copies)) {
+        if (is_complete || copy_status_is_final(comparison->copies, comparison->n_copies)) {
             handle_difference(c, comparison);
         }
     } else if (own->verdict == COPY_EQUAL) {

@@ -49,8 +49,8 @@ static const struct lease_link *link_of(const struct lease_slot *slot, const cha
 }
 
 /* is_better() can go in a circle. All members are compared with the same one, so that one is left. */
-enum split_verdict split_judge(const struct lease_table *table, const struct lease_link *link,
-                               uint64_t now_us)
+enum split_status split_judge(const struct lease_table *table, const struct lease_link *link,
+                              uint64_t now_us)
 {
     const struct lease_link *best = NULL;
     bool is_apart = false;
@@ -94,16 +94,16 @@ const char *split_find_hint(const struct lease_table *table, const struct lease_
     return "";
 }
 
-const char *split_verdict_name(enum split_verdict verdict)
+const char *split_status_name(enum split_status verdict)
 {
     return verdict_names[verdict];
 }
 
-enum split_verdict split_verdict_parse(const char *name)
+enum split_status split_status_parse(const char *name)
 {
     for (size_t i = 0; name != NULL && i < sizeof verdict_names / sizeof *verdict_names; i++) {
         if (strcmp(name, verdict_names[i]) == 0) {
-            return (enum split_verdict)i;
+            return (enum split_status)i;
         }
     }
     return SPLIT_NONE;

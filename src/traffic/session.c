@@ -98,7 +98,7 @@ static void take_verdicts(struct link *link, const json_t *verdicts)
 
         if (name != NULL) {
             link_judge(link, name,
-                       split_verdict_parse(json_string_value(json_object_get(item, "verdict"))),
+                       split_status_parse(json_string_value(json_object_get(item, "verdict"))),
                        hint != NULL && ip_parse(hint, &address) ? &address : NULL);
         }
     }

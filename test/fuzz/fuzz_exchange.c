@@ -1,4 +1,4 @@
-/* Reads the input as the response of a target to each type of check. A verdict must stay when more
+/* Reads the input as the response of a target to each type of check. A decision must stay when more
  * bytes follow, must come at the end, and its reason must be printable. The input is also the value of
  * the keys whose parsers are ours. */
 #include "traffic/checks/exchange.h"
@@ -17,18 +17,18 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static enum probe_verdict judge(const struct exchange *exchange, const char *data, size_t size,
-                                const char *end)
+static enum probe_decision judge(const struct exchange *exchange, const char *data, size_t size,
+                                 const char *end)
 {
     struct probe_result result = exchange_judge(exchange, data, size, end);
 
-    CHECK(result.verdict != PROBE_VOID);
-    CHECK((result.verdict == PROBE_FAILED) == (result.text[0] != '\0'));
+    CHECK(result.decision != PROBE_VOID);
+    CHECK((result.decision == PROBE_FAILED) == (result.text[0] != '\0'));
     CHECK(strstr(result.text, PROBE_SOURCE_ADVICE) == NULL);
     for (const char *at = result.text; *at != '\0'; at++) {
         CHECK(*at >= ' ' && *at <= '~');
     }
-    return result.verdict;
+    return result.decision;
 }
 
 static void read_response(enum check_type type, const char *expected, const char *data, size_t size)
@@ -36,9 +36,9 @@ static void read_response(enum check_type type, const char *expected, const char
     const struct check_settings settings = {.type = (uint8_t)type, .texts[CHECK_EXPECT] = expected};
     const struct exchange stream = {&settings, false, 0x1234};
     const struct exchange datagram = {&settings, true, 0x1234};
-    enum probe_verdict half = judge(&stream, data, size / 2, NULL);
-    enum probe_verdict whole = judge(&stream, data, size, NULL);
-    enum probe_verdict closed = judge(&stream, data, size, "Closed");
+    enum probe_decision half = judge(&stream, data, size / 2, NULL);
+    enum probe_decision whole = judge(&stream, data, size, NULL);
+    enum probe_decision closed = judge(&stream, data, size, "Closed");
 
     CHECK(half == PROBE_PENDING || half == whole);
     CHECK(closed == (whole == PROBE_PENDING ? PROBE_FAILED : whole));

@@ -329,7 +329,7 @@ static void check_records(struct checker *c)
         const struct operation *at = NULL;
         char states[STATES_SIZE] = "";
         char text[DESCRIPTION_SIZE];
-        enum check_verdict verdict = check_record(c->history, key, &at, states, sizeof states);
+        enum check_outcome verdict = check_record(c->history, key, &at, states, sizeof states);
 
         if (verdict == CHECK_HOLDS) {
             continue;

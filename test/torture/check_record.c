@@ -424,7 +424,7 @@ static bool expire(struct search *search, const struct operation *unknown)
     return true;
 }
 
-static enum check_verdict take(struct search *search, const struct event *event)
+static enum check_outcome take(struct search *search, const struct event *event)
 {
     struct states before = search->now;
     bool fits;
@@ -474,11 +474,11 @@ static void describe_states(const struct states *states, char *text, size_t size
     }
 }
 
-enum check_verdict check_record(const struct history *history, unsigned key,
+enum check_outcome check_record(const struct history *history, unsigned key,
                                 const struct operation **ret_at, char *ret_states,
                                 size_t states_size)
 {
-    enum check_verdict verdict = CHECK_HOLDS;
+    enum check_outcome verdict = CHECK_HOLDS;
     struct search search;
 
     search_init(&search, history, key);

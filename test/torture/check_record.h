@@ -21,7 +21,7 @@
 
 #include "test/torture/history.h"
 
-enum check_verdict {
+enum check_outcome {
     CHECK_HOLDS,
     CHECK_BROKEN,
     CHECK_UNDECIDED, /* Too many operations at once. */
@@ -30,7 +30,7 @@ enum check_verdict {
 /* Looks at the operations of KEY only. RET_AT is the operation that can't be explained,
  * for CHECK_BROKEN and CHECK_UNDECIDED, and RET_STATES says what the record could have
  * been just before, cut at STATES_SIZE. */
-enum check_verdict check_record(const struct history *history, unsigned key,
+enum check_outcome check_record(const struct history *history, unsigned key,
                                 const struct operation **ret_at, char *ret_states,
                                 size_t states_size);
 

@@ -164,11 +164,11 @@ static void expect_verdicts(const char *members)
                                        NOW_US - (members[4 * i] == '-' ? 800000 : 0), 0};
     }
     for (size_t i = 0; i < n; i++) {
-        enum split_verdict verdict =
+        enum split_status verdict =
             split_judge(&(struct lease_table){slots, n, 0}, &links[i], NOW_US);
 
         if (members[4 * i] != '-' && ".?=X"[verdict] != members[4 * i + 2]) {
-            fail_msg("%s: member %zu is %s", members, i, split_verdict_name(verdict));
+            fail_msg("%s: member %zu is %s", members, i, split_status_name(verdict));
         }
     }
 }

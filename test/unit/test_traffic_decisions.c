@@ -433,8 +433,8 @@ static void results_count_in_a_row(void **state)
                          i == 0 || expected[i] != expected[i - 1]);
         assert_int_equal(count.status, expected[i] == '1' ? CHECK_ONLINE : CHECK_OFFLINE);
     }
-    assert_int_equal(probe_result_of_errno(EMFILE).verdict, PROBE_VOID);
-    assert_int_equal(probe_result_of_errno(EHOSTUNREACH).verdict, PROBE_FAILED);
+    assert_int_equal(probe_result_of_errno(EMFILE).decision, PROBE_VOID);
+    assert_int_equal(probe_result_of_errno(EHOSTUNREACH).decision, PROBE_FAILED);
 }
 
 static void turns_are_spread_over_the_interval(void **state)
@@ -467,7 +467,7 @@ static void the_final_http_status_decides(void **state)
 {
     static const struct {
         const char *response;
-        enum probe_verdict verdict;
+        enum probe_decision decision;
     } cases[] = {
         {"", PROBE_PENDING},
         {"HTTP/1.1 200", PROBE_PENDING},
@@ -488,8 +488,8 @@ static void the_final_http_status_decides(void **state)
             exchange_judge(
                 &(struct exchange){.settings = &(struct check_settings){.type = CHECK_HTTP}},
                 cases[i].response, strlen(cases[i].response), NULL)
-                .verdict,
-            cases[i].verdict);
+                .decision,
+            cases[i].decision);
     }
 }
 

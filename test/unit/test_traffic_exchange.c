@@ -1,4 +1,4 @@
-/* The requests of health checks, and the verdicts on responses. */
+/* The requests of health checks, and the decisions on responses. */
 #include "test/lib/cmocka_all.h"
 #include "traffic/checks/exchange.h"
 
@@ -71,9 +71,9 @@ static void expect_reason(const struct check_settings *settings, bool is_datagra
         exchange_judge(&(struct exchange){settings, is_datagram, 0x4142}, data, size, end);
 
     assert_string_equal(result.text, reason == PENDING ? "" : reason);
-    assert_int_equal(result.verdict, reason == PENDING ? PROBE_PENDING
-                                     : *reason == '\0' ? PROBE_PASSED
-                                                       : PROBE_FAILED);
+    assert_int_equal(result.decision, reason == PENDING ? PROBE_PENDING
+                                      : *reason == '\0' ? PROBE_PASSED
+                                                        : PROBE_FAILED);
 }
 
 static void expected_bytes(void **state)

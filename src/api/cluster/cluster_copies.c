@@ -57,12 +57,12 @@ static void write_copy(struct json_writer *w, const struct directory *directory,
     const struct copy *copy = &comparison->copies[i];
     char digest[17] = "";
 
-    if (verdict_can_compare(copy)) {
+    if (copy_status_can_compare(copy)) {
         snprintf(digest, sizeof digest, "%016" PRIx64, copy->report.digest);
     }
     json_write_object_begin(w);
     json_write_member(w, "server_name", member == NULL ? "none" : member->name);
-    json_write_member(w, "verdict", verdict_name(copy->verdict));
+    json_write_member(w, "verdict", copy_status_name(copy->verdict));
     json_write_member(w, "digest", digest);
     json_write_integer_member(w, "misfit_entry", (int64_t)copy->report.misfit_index);
     json_write_member(w, "damage", comparison->findings[i].damage);

@@ -57,12 +57,12 @@ static void write_verdicts(const struct leases *leases, int64_t member_id, struc
     json_write_array_begin(w);
     for (size_t i = 0; i < entry->lease.body.n_links; i++) {
         const struct lease_link *link = &entry->lease.body.links[i];
-        enum split_verdict verdict = split_judge(&table, link, now_us);
+        enum split_status verdict = split_judge(&table, link, now_us);
 
         if (verdict != SPLIT_NONE) {
             json_write_object_begin(w);
             json_write_member(w, "name", link->name);
-            json_write_member(w, "verdict", split_verdict_name(verdict));
+            json_write_member(w, "verdict", split_status_name(verdict));
             json_write_member(w, "hint", split_find_hint(&table, link, now_us));
             json_write_object_end(w);
         }

@@ -8,12 +8,12 @@
 #include <string.h>
 
 /* The daemon's verdicts on a copy. The last row stands for those of later versions. */
-static const struct verdict {
+static const struct status_text {
     const char *name;
     const char *shown;
     const char *note;
     const char *problem; /* After the member's name; NULL: all is well. */
-} verdicts[] = {
+} status_texts[] = {
     {"equal", "EQUAL", "", NULL},
     {"none", "NONE", "A spare keeps no copy.", NULL},
     {"differs", "DIFFERS", "It gets a new copy from the majority.", "differs from the majority"},
@@ -27,9 +27,9 @@ static const struct verdict {
     {NULL, "UNKNOWN", "", "has an unknown state"},
 };
 
-static const struct verdict *find_verdict(const json_t *member)
+static const struct status_text *find_verdict(const json_t *member)
 {
-    const struct verdict *verdict = verdicts;
+    const struct status_text *verdict = status_texts;
 
     while (verdict->name != NULL && strcmp(verdict->name, member_text(member, "verdict")) != 0) {
         verdict++;
@@ -44,7 +44,7 @@ static bool is_damaged(const json_t *member)
 
 static bool add_row(struct table *table, const json_t *member)
 {
-    const struct verdict *verdict = find_verdict(member);
+    const struct status_text *verdict = find_verdict(member);
     const char *set_aside = member_text(member, "set_aside");
     struct buffer note = {0};
     bool is_added;

@@ -17,8 +17,8 @@ _Static_assert(RECEIVED_SIZE - 2 < sizeof PROBE_SOURCE_ADVICE, "A target can't f
 #define DNS_IS_RESPONSE 0x80 /* In the third byte. */
 #define DNS_RECURSES    0x01
 
-static const struct probe_result pending = {.verdict = PROBE_PENDING};
-static const struct probe_result passed = {.verdict = PROBE_PASSED};
+static const struct probe_result pending = {.decision = PROBE_PENDING};
+static const struct probe_result passed = {.decision = PROBE_PASSED};
 
 /* The body of an HTTP response, without the sizes of its chunks. */
 struct body {
@@ -132,7 +132,7 @@ static const char *quote(const char *data, size_t size, char *out, size_t out_si
 
 __attribute__((format(printf, 1, 2))) static struct probe_result failure(const char *format, ...)
 {
-    struct probe_result result = {.verdict = PROBE_FAILED};
+    struct probe_result result = {.decision = PROBE_FAILED};
     va_list arguments;
 
     va_start(arguments, format);
@@ -209,7 +209,7 @@ static struct probe_result search_body(const struct exchange *exchange, const ch
     parser.data = &body;
     status = llhttp_execute(&parser, data, size);
     result = search(exchange, body.data, body.size, body.is_complete ? "Wrong body" : end);
-    if (result.verdict != PROBE_PASSED && status != HPE_OK && !body.is_complete) {
+    if (result.decision != PROBE_PASSED && status != HPE_OK && !body.is_complete) {
         return failure("Invalid HTTP response: %s", llhttp_get_error_reason(&parser));
     }
     return result;

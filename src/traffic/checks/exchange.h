@@ -6,7 +6,7 @@
 #include "traffic/checks/probe_rules.h"
 #include "traffic/net/probe_target.h"
 
-#define EXCHANGE_RESPONSE_MAX 16384 /* Bytes. A verdict must follow from these. */
+#define EXCHANGE_RESPONSE_MAX 16384 /* Bytes. A decision must follow from these. */
 
 struct exchange {
     const struct check_settings *settings; /* After check_settings_resolve(). */

@@ -100,10 +100,11 @@ static enum probe_advice explain_direct(const struct probe_attempt *attempt)
     const struct probe_result *control = &attempt->control;
 
     if (attempt->result.errno_value == ECONNREFUSED) {
-        return control->verdict == PROBE_PASSED ? ADVICE_SERVER : ADVICE_NONE;
+        return control->decision == PROBE_PASSED ? ADVICE_SERVER : ADVICE_NONE;
     }
-    return control->verdict == PROBE_PASSED || control->errno_value == ECONNREFUSED ? ADVICE_ADDRESS
-                                                                                    : ADVICE_NONE;
+    return control->decision == PROBE_PASSED || control->errno_value == ECONNREFUSED
+               ? ADVICE_ADDRESS
+               : ADVICE_NONE;
 }
 
 static enum probe_advice explain(const struct probe_attempt *attempt)
@@ -111,7 +112,7 @@ static enum probe_advice explain(const struct probe_attempt *attempt)
     if (attempt->subject->key.is_direct) {
         return explain_direct(attempt);
     }
-    if (attempt->control.verdict == PROBE_PASSED) {
+    if (attempt->control.decision == PROBE_PASSED) {
         return ADVICE_SOURCE;
     }
     return attempt->explains && has_detour(attempt->subject) ? ADVICE_DETOUR : ADVICE_NONE;
@@ -123,7 +124,7 @@ static void on_end(uv_timer_t *timer)
     struct probe_subject *subject = attempt->subject;
     struct probe_result result = attempt->result;
 
-    if (result.verdict == PROBE_FAILED && result.advice == ADVICE_NONE) {
+    if (result.decision == PROBE_FAILED && result.advice == ADVICE_NONE) {
         result.advice = explain(attempt);
     }
     result.port = subject->key.settings->port;
@@ -144,9 +145,9 @@ static bool needs_control(const struct probe_attempt *attempt)
                            !attempt->takes_own_address && result->advice == ADVICE_NONE &&
                            result->errno_value != EHOSTUNREACH;
 
-    return result->verdict == PROBE_FAILED && attempt->explains &&
+    return result->decision == PROBE_FAILED && attempt->explains &&
            (attempt->subject->sender != NULL || may_lack_listen) &&
-           attempt->control.verdict == PROBE_PENDING;
+           attempt->control.decision == PROBE_PENDING;
 }
 
 /* The refusal has shown that the target has the listen address. No client needs the server behind
@@ -183,9 +184,9 @@ static void end_connection(struct probe_attempt *attempt, struct probe_result re
         probe_connection_close(attempt->connection);
         attempt->connection = NULL;
     }
-    if (result.verdict != PROBE_VOID && is_tcp) {
+    if (result.decision != PROBE_VOID && is_tcp) {
         probe_hosts_note_tcp(subject->tools->hosts, &subject->key.target,
-                             is_established || result.verdict == PROBE_PASSED ||
+                             is_established || result.decision == PROBE_PASSED ||
                                  result.errno_value == ECONNREFUSED);
     }
     *(attempt->has_control ? &attempt->control : &attempt->result) = result;
@@ -209,7 +210,7 @@ static bool advance_connection(struct probe_attempt *attempt)
 {
     struct probe_result result = probe_connection_advance(attempt->connection);
 
-    if (result.verdict == PROBE_PENDING) {
+    if (result.decision == PROBE_PENDING) {
         return false;
     }
     if (probe_connection_conclude(attempt->connection, &result)) {
@@ -273,7 +274,7 @@ static void on_connection_timeout(uv_timer_t *timer)
     if (now_ms < end_ms) {
         set_timer(attempt, on_connection_timeout, end_ms - now_ms);
     } else if (now_ms > attempt->due_ms + LATENESS_MAX_MS) {
-        end_connection(attempt, (struct probe_result){.verdict = PROBE_VOID,
+        end_connection(attempt, (struct probe_result){.decision = PROBE_VOID,
                                                       .text = "This process was too slow"});
     } else if (probe_connection_is_busy(attempt->connection)) {
         attempt->is_overdue = true;
@@ -321,7 +322,7 @@ static void start_connection(struct probe_attempt *attempt, const struct probe_s
 
     attempt->connection_started_ms = uv_now(options.loop);
     attempt->is_overdue = false;
-    if (result.verdict == PROBE_PENDING) {
+    if (result.decision == PROBE_PENDING) {
         set_timer(attempt, on_connection_timeout, limit_ms);
     } else {
         end_connection(attempt, result);
@@ -354,20 +355,20 @@ static void on_silence(uv_timer_t *timer)
     struct probe_attempt *attempt = timer->data;
     const struct probe_subject *subject = attempt->subject;
     /* The kernel's own error for a dead host doesn't reach a probe from the listen address. */
-    int late_errno = attempt->control.verdict == PROBE_PENDING
+    int late_errno = attempt->control.decision == PROBE_PENDING
                          ? udp_probe_take_late_error(subject->datagrams->control)
                          : 0;
 
-    if (attempt->control.verdict == PROBE_PASSED) {
-        attempt->result = (struct probe_result){.verdict = PROBE_FAILED, .text = "No answer"};
-    } else if (attempt->control.verdict == PROBE_FAILED) {
+    if (attempt->control.decision == PROBE_PASSED) {
+        attempt->result = (struct probe_result){.decision = PROBE_FAILED, .text = "No answer"};
+    } else if (attempt->control.decision == PROBE_FAILED) {
         attempt->result = attempt->control;
     } else if (late_errno != 0) {
         attempt->result = probe_result_of_errno(late_errno);
     } else if (attempt->has_pinged &&
                probe_host_is_dead(subject->datagrams->host, attempt->started_ms,
                                   subject->expects_answer)) {
-        attempt->result = (struct probe_result){.verdict = PROBE_FAILED, .text = PROBE_DEAD_HOST};
+        attempt->result = (struct probe_result){.decision = PROBE_FAILED, .text = PROBE_DEAD_HOST};
     }
     on_end(timer);
 }
@@ -400,7 +401,7 @@ static void on_udp_result(void *data, const struct probe_result *result)
         start_udp_control(attempt);
         set_timer(attempt, on_end, CONTROL_MS);
     } else {
-        subject->expects_answer |= result->verdict == PROBE_PASSED;
+        subject->expects_answer |= result->decision == PROBE_PASSED;
         end_soon(attempt);
     }
 }
@@ -412,7 +413,7 @@ static void on_udp_control(void *data, const struct probe_result *result)
     if (!result->is_silent) {
         attempt->control = *result;
     }
-    if (attempt->result.verdict == PROBE_FAILED) {
+    if (attempt->result.decision == PROBE_FAILED) {
         end_soon(attempt);
     }
 }

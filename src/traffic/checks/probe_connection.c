@@ -37,8 +37,8 @@ struct probe_connection {
     struct buffer response;
 };
 
-static const struct probe_result pending = {.verdict = PROBE_PENDING};
-static const struct probe_result passed = {.verdict = PROBE_PASSED};
+static const struct probe_result pending = {.decision = PROBE_PENDING};
+static const struct probe_result passed = {.decision = PROBE_PASSED};
 
 static void on_poll(uv_poll_t *poll, int status, int events)
 {
@@ -77,7 +77,7 @@ static struct probe_result prepare_request(struct probe_connection *c,
     char name[CHECK_NAME_MAX + 1];
 
     if (!exchange_write_request(&c->exchange, &options->target, &c->to_send)) {
-        return (struct probe_result){.verdict = PROBE_VOID, .text = PROBE_INVALID_KEY};
+        return (struct probe_result){.decision = PROBE_VOID, .text = PROBE_INVALID_KEY};
     }
     if (buffer_failed(&c->to_send)) {
         return probe_result_of_errno(ENOMEM);
@@ -125,7 +125,7 @@ static struct probe_result open_socket(struct probe_connection *c, uv_loop_t *lo
     if (source != NULL) {
         struct probe_result result = probe_source_begin(source, c->fd, &c->flow);
 
-        if (result.verdict != PROBE_PENDING) {
+        if (result.decision != PROBE_PENDING) {
             return result;
         }
         c->source = source;
@@ -147,17 +147,18 @@ static struct probe_result open_direct(struct probe_connection *c,
     if (hop.kind == HOP_LOCAL) {
         if (streams_find_hop(options->streams, &options->listen).kind != HOP_LOCAL) {
             return (struct probe_result){
-                .verdict = PROBE_FAILED, .text = "Not on lo", .advice = ADVICE_ADDRESS};
+                .decision = PROBE_FAILED, .text = "Not on lo", .advice = ADVICE_ADDRESS};
         }
         c->flow.target.address = options->listen;
         return open_socket(c, options->loop, NULL, true);
     }
     if (hop.kind == HOP_UNKNOWN) {
-        return (struct probe_result){.verdict = PROBE_VOID, .text = "Can't read the node's routes"};
+        return (struct probe_result){.decision = PROBE_VOID,
+                                     .text = "Can't read the node's routes"};
     }
     if (hop.kind == HOP_NONE || hop.gateway.family != 0) {
         return (struct probe_result){
-            .verdict = PROBE_FAILED, .text = PROBE_NO_LINK, .advice = ADVICE_LINK};
+            .decision = PROBE_FAILED, .text = PROBE_NO_LINK, .advice = ADVICE_LINK};
     }
     errno_value = stream_open(
         options->streams,
@@ -200,11 +201,11 @@ struct probe_result probe_connection_start(const struct probe_connection_options
                      (uint16_t)clock_monotonic_us()},
     };
     result = prepare_request(c, options);
-    if (result.verdict == PROBE_PENDING) {
+    if (result.decision == PROBE_PENDING) {
         result = options->streams != NULL ? open_direct(c, options)
                                           : open_socket(c, options->loop, options->source, false);
     }
-    if (result.verdict != PROBE_PENDING) {
+    if (result.decision != PROBE_PENDING) {
         release(c);
         free(c);
         return result;
@@ -254,7 +255,7 @@ static struct probe_result judge(const struct probe_connection *c, const struct 
                                  const char *end)
 {
     const struct buffer *response = output != NULL ? &output->response : &c->response;
-    struct probe_result result = {.verdict = PROBE_FAILED};
+    struct probe_result result = {.decision = PROBE_FAILED};
 
     if (output != NULL && !output->has_shaken_hands && end != NULL) {
         snprintf(result.text, sizeof result.text, "%s during the TLS handshake", end);
@@ -296,7 +297,7 @@ static struct probe_result receive(struct probe_connection *c, const struct tls_
     }
     buffer_append(&c->response, data, (size_t)n);
     result = buffer_failed(&c->response) ? probe_result_of_errno(ENOMEM) : judge(c, NULL, NULL);
-    return result.verdict == PROBE_PENDING ? wait_for(c, UV_READABLE) : result;
+    return result.decision == PROBE_PENDING ? wait_for(c, UV_READABLE) : result;
 }
 
 /* A server may answer and close before it has the request. So its response still counts. */
@@ -344,16 +345,16 @@ struct probe_result probe_connection_advance(struct probe_connection *c)
         return wait_for(c, 0);
     }
     result = judge(c, output, output->is_closed ? "Closed" : NULL);
-    result = result.verdict == PROBE_PENDING ? output->failure : result;
-    return result.verdict == PROBE_PENDING ? talk(c, output) : result;
+    result = result.decision == PROBE_PENDING ? output->failure : result;
+    return result.decision == PROBE_PENDING ? talk(c, output) : result;
 }
 
 bool probe_connection_conclude(struct probe_connection *c, const struct probe_result *result)
 {
-    if (c->tls != NULL && result->verdict == PROBE_PASSED) {
+    if (c->tls != NULL && result->decision == PROBE_PASSED) {
         tls_session_note_success(c->tls);
     }
-    return c->tls != NULL && result->verdict == PROBE_FAILED && tls_session_note_failure(c->tls);
+    return c->tls != NULL && result->decision == PROBE_FAILED && tls_session_note_failure(c->tls);
 }
 
 struct probe_result probe_connection_time_out(struct probe_connection *c)
@@ -362,7 +363,7 @@ struct probe_result probe_connection_time_out(struct probe_connection *c)
 
     if ((!c->is_established && !c->exchange.is_datagram) || probe_connection_is_busy(c) ||
         !exchange_needs_response(c->exchange.settings)) {
-        return (struct probe_result){.verdict = PROBE_FAILED, .text = "Timed out"};
+        return (struct probe_result){.decision = PROBE_FAILED, .text = "Timed out"};
     }
     return judge(c, output, "Timed out");
 }

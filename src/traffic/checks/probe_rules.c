@@ -31,7 +31,7 @@ static const char *const advices[N_ADVICES] = {
 
 struct probe_result probe_result_of_errno(int errno_value)
 {
-    struct probe_result result = {.verdict = PROBE_FAILED, .errno_value = errno_value};
+    struct probe_result result = {.decision = PROBE_FAILED, .errno_value = errno_value};
 
     switch (errno_value) {
     case EADDRINUSE:
@@ -43,7 +43,7 @@ struct probe_result probe_result_of_errno(int errno_value)
     case ENOBUFS:
     case ENOMEM:
     case EPERM: /* The node's own firewall. */
-        result.verdict = PROBE_VOID;
+        result.decision = PROBE_VOID;
         break;
     default:
         break;
@@ -68,10 +68,10 @@ void probe_result_format(const struct probe_result *result, char *out, size_t si
 
 enum probe_outcome probe_result_outcome(const struct probe_result *result)
 {
-    if (result->verdict == PROBE_PASSED) {
+    if (result->decision == PROBE_PASSED) {
         return result->is_silent ? PROBE_SILENT : PROBE_ANSWERED;
     }
-    if (result->verdict == PROBE_FAILED) {
+    if (result->decision == PROBE_FAILED) {
         return probe_advice_blames_listen(result->advice) ? PROBE_NO_WAY_BACK : PROBE_DOWN;
     }
     return PROBE_UNKNOWN;

@@ -14,7 +14,7 @@
 #define PROBE_TEXT_SIZE   136
 #define PROBE_REASON_SIZE 257 /* What the store takes, and the NUL. */
 
-enum probe_verdict {
+enum probe_decision {
     PROBE_PENDING,
     PROBE_PASSED,
     PROBE_FAILED,
@@ -45,7 +45,7 @@ enum probe_advice {
 };
 
 struct probe_result {
-    enum probe_verdict verdict;
+    enum probe_decision decision;
     enum probe_advice advice;
     bool is_silent; /* It has passed without an answer. */
     uint16_t port;  /* That of healthcheck.port, or 0. */

@@ -151,8 +151,8 @@ struct probe_result probe_source_begin(const struct probe_source *source, int fd
         log_event(LOG_LEVEL_DEBUG, "prober", "Can't make the flow of a probe",
                   LOG_TEXT("error", error.message));
         return (struct probe_result){
-            .verdict = PROBE_VOID,
+            .decision = PROBE_VOID,
             .text = "The kernel makes no flow for the probe; its table of flows may be full"};
     }
-    return (struct probe_result){.verdict = PROBE_PENDING};
+    return (struct probe_result){.decision = PROBE_PENDING};
 }

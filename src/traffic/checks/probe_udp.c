@@ -134,7 +134,7 @@ static void handle_reply(struct udp_prober *prober, const union socket_address *
         }
         if (probe->state != UDP_IDLE) {
             finish(probe, (struct probe_result){
-                              .verdict = errno_value == 0 ? PROBE_PASSED : PROBE_FAILED,
+                              .decision = errno_value == 0 ? PROBE_PASSED : PROBE_FAILED,
                               .errno_value = errno_value,
                           });
         }
@@ -257,10 +257,10 @@ static void on_silence(uv_timer_t *timer)
     } else if (probe->n_late_errors > 0) {
         finish(probe, probe_result_of_errno(udp_probe_take_late_error(probe)));
     } else if (uv_now(timer->loop) < probe->refuses_until_ms) {
-        finish(probe, (struct probe_result){.verdict = PROBE_FAILED,
+        finish(probe, (struct probe_result){.decision = PROBE_FAILED,
                                             .text = "No answer, and its clients get ICMP errors"});
     } else {
-        finish(probe, (struct probe_result){.verdict = PROBE_PASSED, .is_silent = true});
+        finish(probe, (struct probe_result){.decision = PROBE_PASSED, .is_silent = true});
     }
 }
 
@@ -310,7 +310,7 @@ static struct probe_result send_datagram(struct udp_prober *prober,
     size_t size;
 
     if (!check_bytes_decode(payload, bytes, &size)) {
-        return (struct probe_result){.verdict = PROBE_VOID, .text = PROBE_INVALID_KEY};
+        return (struct probe_result){.decision = PROBE_VOID, .text = PROBE_INVALID_KEY};
     }
     if (errno_value != 0) {
         return probe_result_of_errno(errno_value);
@@ -320,7 +320,7 @@ static struct probe_result send_datagram(struct udp_prober *prober,
         struct probe_result result =
             probe_source_begin(prober->source, prober->sockets[is_ipv6]->fd, &flow);
 
-        if (result.verdict != PROBE_PENDING) {
+        if (result.decision != PROBE_PENDING) {
             return result;
         }
     }
@@ -328,7 +328,7 @@ static struct probe_result send_datagram(struct udp_prober *prober,
     for (unsigned n_tries = 0; n_tries < 4; n_tries++) {
         if (sendto(prober->sockets[is_ipv6]->fd, bytes, size, 0, &address.any, sizeof address) >=
             0) {
-            return (struct probe_result){.verdict = PROBE_PENDING};
+            return (struct probe_result){.decision = PROBE_PENDING};
         }
     }
     return probe_result_of_errno(errno);
@@ -347,7 +347,7 @@ static void on_host_ready(uv_timer_t *timer)
     probe = queue_object(link, struct udp_probe, link);
     uv_timer_start(timer, on_host_ready, DATAGRAM_GAP_MS, 0);
     result = send_datagram(host->prober, &probe->target, probe->payload);
-    if (result.verdict != PROBE_PENDING) {
+    if (result.decision != PROBE_PENDING) {
         finish(probe, result);
         return;
     }

@@ -240,14 +240,14 @@ static void count_result(struct probe *probe, const struct probe_result *result)
 {
     const struct check_settings *settings = probe->subject.key.settings;
     enum probe_outcome outcome = probe_result_outcome(result);
-    bool has_passed = result->verdict == PROBE_PASSED;
+    bool has_passed = result->decision == PROBE_PASSED;
     enum check_status before = probe->count.status;
     uint32_t interval_ms = settings->interval_ms;
     enum crowd_effect effect = CROWD_NONE;
     bool has_changed;
 
-    assert(result->verdict != PROBE_PENDING);
-    if (result->verdict == PROBE_VOID) {
+    assert(result->decision != PROBE_PENDING);
+    if (result->decision == PROBE_VOID) {
         count_void(probe, result);
         return;
     }
@@ -258,7 +258,7 @@ static void count_result(struct probe *probe, const struct probe_result *result)
         return;
     }
     if (!has_passed && !keep_reason(probe, result)) {
-        count_void(probe, &(struct probe_result){.verdict = PROBE_VOID, .errno_value = ENOMEM});
+        count_void(probe, &(struct probe_result){.decision = PROBE_VOID, .errno_value = ENOMEM});
         return;
     }
     has_changed = probe_count(&probe->count, has_passed, settings);

@@ -136,20 +136,20 @@ static bool begin(struct tls_session *s)
 /* The texts are OpenSSL's own, so they have no bytes of the target. */
 static struct probe_result describe_failure(const struct tls_session *s)
 {
-    struct probe_result result = {.verdict = PROBE_FAILED};
-    long verdict = s->trust == NULL ? X509_V_OK : SSL_get_verify_result(s->ssl);
+    struct probe_result result = {.decision = PROBE_FAILED};
+    long decision = s->trust == NULL ? X509_V_OK : SSL_get_verify_result(s->ssl);
     unsigned long code = ERR_peek_error();
     const char *reason = ERR_reason_error_string(code);
 
     if (ERR_GET_REASON(code) == ERR_R_MALLOC_FAILURE) {
         return probe_result_of_errno(ENOMEM);
     }
-    if (verdict == X509_V_ERR_HOSTNAME_MISMATCH || verdict == X509_V_ERR_IP_ADDRESS_MISMATCH) {
+    if (decision == X509_V_ERR_HOSTNAME_MISMATCH || decision == X509_V_ERR_IP_ADDRESS_MISMATCH) {
         snprintf(result.text, sizeof result.text,
                  "The certificate isn't for %.64s; healthcheck.http_host sets the name", s->name);
-    } else if (verdict != X509_V_OK) {
+    } else if (decision != X509_V_OK) {
         snprintf(result.text, sizeof result.text, "The certificate fails healthcheck.tls_ca: %s",
-                 X509_verify_cert_error_string(verdict));
+                 X509_verify_cert_error_string(decision));
     } else {
         snprintf(result.text, sizeof result.text, "TLS has failed: %s",
                  reason != NULL ? reason : "unknown error");
@@ -396,7 +396,7 @@ void tls_session_step(struct tls_session *session, const void *data, size_t size
 {
     struct tls_thread *thread = session->thread;
 
-    assert(!session->is_busy && session->output.failure.verdict == PROBE_PENDING);
+    assert(!session->is_busy && session->output.failure.decision == PROBE_PENDING);
     buffer_append(&session->input, data, size);
     session->is_busy = true;
     session->step_started_us = clock_monotonic_us();

@@ -18,7 +18,7 @@
 #define PAUSE_MAX_MS 5000
 #define PAUSE_FACTOR 50
 
-/* While somebody waits for a verdict, they may take a twentieth. */
+/* While somebody waits for a finding, they may take a twentieth. */
 #define URGENT_PAUSE_MS     250
 #define URGENT_PAUSE_FACTOR 20
 

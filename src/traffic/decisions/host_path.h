@@ -33,13 +33,13 @@ void host_path_follow(struct host_path *host_path, struct vip *vip, const char *
 void host_path_forget(struct vip *vip);
 
 /* Returns what stops the packets of VIP on this host, whether it holds the address or not. NULL:
- * nothing is known to. The verdict is about a second old. It is valid until the loop goes on.
+ * nothing is known to. The finding is about a second old. It is valid until the loop goes on.
  *
  * What clients have lately met at the backends is left out, because a probe knows the present. It
  * counts only for the source `client`, which no probe can have. */
 const struct finding *host_path_get_finding(const struct vip *vip);
 
-/* True: the verdict on VIP reflects the host at SINCE_US or later. Otherwise this brings the next
+/* True: the finding on VIP reflects the host at SINCE_US or later. Otherwise this brings the next
  * reading forward. A firewall that has just begun to block takes up to 3 s. */
 bool host_path_catch_up(const struct vip *vip, uint64_t since_us);
 

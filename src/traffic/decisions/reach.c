@@ -159,7 +159,7 @@ static struct summary summarize(const struct reach *reach, const struct health *
     return summary;
 }
 
-struct verdict {
+struct reach_finding {
     enum finding_severity severity;
     char cause[FINDING_TEXT_MAX];
     const char *remedy; /* NULL: nothing is wrong. */
@@ -175,7 +175,7 @@ static void name_port(const struct port_state *state, char out[NAME_SIZE])
     }
 }
 
-static void say_cut(struct verdict *verdict, const struct port_state *state,
+static void say_cut(struct reach_finding *finding, const struct port_state *state,
                     enum finding_severity severity)
 {
     bool has_route = state->cut_way != WAY_NO_ROUTE;
@@ -184,88 +184,88 @@ static void say_cut(struct verdict *verdict, const struct port_state *state,
 
     ip_format(state->cut, target);
     name_port(state, port);
-    verdict->severity = severity;
+    finding->severity = severity;
     if (state->cut_way == WAY_ROUTED) {
-        snprintf(verdict->cause, sizeof verdict->cause,
+        snprintf(finding->cause, sizeof finding->cause,
                  "%s, a backend of %s, isn't in the subnet of an Ethernet interface of the node, "
                  "as direct return needs",
                  target, port);
-        verdict->remedy = "Put the backend into a subnet of the nodes, or set traffic.mode=nat";
+        finding->remedy = "Put the backend into a subnet of the nodes, or set traffic.mode=nat";
         return;
     }
-    snprintf(verdict->cause, sizeof verdict->cause,
+    snprintf(finding->cause, sizeof finding->cause,
              state->cut_way == WAY_CUT_OFF ? "The node's interface towards %s, a backend of %s, "
                                              "has a carrier, but is cut off from the other members"
              : has_route ? "The node's interface towards %s, a backend of %s, has no carrier"
                          : "The node has no route to %s, a backend of %s",
              target, port);
-    verdict->remedy = has_route
+    finding->remedy = has_route
                           ? "Check the cable and the switch; `ip route get` names the interface"
                           : "Add a route on the node, or correct the backend's address";
 }
 
-static void say_unreached(struct verdict *verdict, const struct port_state *state)
+static void say_unreached(struct reach_finding *finding, const struct port_state *state)
 {
     char port[NAME_SIZE];
 
     name_port(state, port);
-    snprintf(verdict->cause, sizeof verdict->cause,
+    snprintf(finding->cause, sizeof finding->cause,
              "No backend of %s passes the node's health checks", port);
-    verdict->remedy = "Check the backends, and the node's link and routes to them";
-    verdict->severity = FINDING_UNFIT;
+    finding->remedy = "Check the backends, and the node's link and routes to them";
+    finding->severity = FINDING_UNFIT;
 }
 
-static void say_way_back(struct verdict *verdict, const struct summary *summary)
+static void say_way_back(struct reach_finding *finding, const struct summary *summary)
 {
     const struct port_state *state = &summary->without_way_back;
     char target[IP_TEXT_SIZE];
 
     if (state->n_active > 0) {
         ip_format(state->without_way_back, target);
-        snprintf(verdict->cause, sizeof verdict->cause,
+        snprintf(finding->cause, sizeof finding->cause,
                  "The backend %s passes its check from the node's address, but not from the listen "
                  "address",
                  target);
-        verdict->severity = state->n_usable == 0 ? FINDING_UNSERVED : FINDING_WARNING;
-        verdict->remedy = SOURCE_REMEDY;
+        finding->severity = state->n_usable == 0 ? FINDING_UNSERVED : FINDING_WARNING;
+        finding->remedy = SOURCE_REMEDY;
     } else if (summary->unproven.n_active > 0) {
         ip_format(summary->unproven.unproven, target);
-        snprintf(verdict->cause, sizeof verdict->cause,
+        snprintf(finding->cause, sizeof finding->cause,
                  "The backend %s is behind another interface than the listen address, and no "
                  "health check shows that its answers come back",
                  target);
-        verdict->severity = FINDING_WARNING;
-        verdict->remedy = "Set traffic.source=node, unless the backend routes the listen address "
+        finding->severity = FINDING_WARNING;
+        finding->remedy = "Set traffic.source=node, unless the backend routes the listen address "
                           "to the holder";
     }
 }
 
-static void say_setup(struct verdict *verdict, const struct port_state *state,
+static void say_setup(struct reach_finding *finding, const struct port_state *state,
                       const struct ip *arp_backend)
 {
     char target[IP_TEXT_SIZE];
 
     if (state->n_active > 0) {
         ip_format(state->without_way_back, target);
-        snprintf(verdict->cause, sizeof verdict->cause,
+        snprintf(finding->cause, sizeof finding->cause,
                  "The backend %s isn't ready for direct return: %s", target, state->reason);
     } else if (arp_backend->family != 0) {
         ip_format(arp_backend, target);
-        snprintf(verdict->cause, sizeof verdict->cause,
+        snprintf(finding->cause, sizeof finding->cause,
                  "The backend %s takes the listen address on the link, so some clients pass by the "
                  "load balancer",
                  target);
     } else {
         return;
     }
-    verdict->severity =
+    finding->severity =
         state->n_active > 0 && state->n_usable == 0 ? FINDING_UNSERVED : FINDING_WARNING;
-    verdict->remedy = "Give the backend what `lbctl lb setup` prints for this load balancer. It "
+    finding->remedy = "Give the backend what `lbctl lb setup` prints for this load balancer. It "
                       "gets clients once its next checks have passed";
 }
 
 static void judge_holder(struct reach *reach, const struct reach_facts *facts,
-                         const struct summary *summary, struct verdict *verdict)
+                         const struct summary *summary, struct reach_finding *finding)
 {
     bool is_cut = summary->cut.n_active > 0;
     /* Other nodes would seem better for a port that is about to come up here. */
@@ -287,22 +287,22 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
     reach->is_waiting = reach->unfit_us != 0 && !is_unfit;
     reach->has_failed = is_unfit && !is_cut;
     if (is_cut) {
-        say_cut(verdict, &summary->cut, is_unfit ? FINDING_UNFIT : FINDING_UNSERVED);
+        say_cut(finding, &summary->cut, is_unfit ? FINDING_UNFIT : FINDING_UNSERVED);
     } else if (is_unfit) {
-        say_unreached(verdict, &summary->failing);
+        say_unreached(finding, &summary->failing);
     } else if (facts->stands_in && summary->stored_down.n_active > 0) {
         /* Otherwise the leader would take it for better than a holder that has the same port down. */
-        say_unreached(verdict, &summary->stored_down);
+        say_unreached(finding, &summary->stored_down);
     } else if (facts->health->service->source == SOURCE_LISTEN) {
-        say_way_back(verdict, summary);
+        say_way_back(finding, summary);
     } else if (facts->health->service->is_direct) {
-        say_setup(verdict, &summary->without_way_back, &reach->arp_backend);
+        say_setup(finding, &summary->without_way_back, &reach->arp_backend);
     }
 }
 
 /* Where a port is down, the node is fit if it would serve more ports than the holder, and no fewer. */
 static void judge_other(struct reach *reach, const struct reach_facts *facts,
-                        const struct summary *summary, struct verdict *verdict)
+                        const struct summary *summary, struct reach_finding *finding)
 {
     bool is_down = summary->down.n_active > 0;
 
@@ -312,17 +312,17 @@ static void judge_other(struct reach *reach, const struct reach_facts *facts,
     }
     if (summary->cut.n_active > 0 &&
         !(summary->is_better && summary->missed.n_active == 0 && !reach->is_waiting)) {
-        say_cut(verdict, &summary->cut, FINDING_UNFIT);
+        say_cut(finding, &summary->cut, FINDING_UNFIT);
     } else if (is_down && !summary->is_better) {
-        say_unreached(verdict, &summary->down);
+        say_unreached(finding, &summary->down);
     } else if ((is_down || reach->has_failed) && summary->missed.n_active > 0) {
-        say_unreached(verdict, &summary->missed);
+        say_unreached(finding, &summary->missed);
     } else if (reach->is_waiting) {
-        snprintf(verdict->cause, sizeof verdict->cause,
+        snprintf(finding->cause, sizeof finding->cause,
                  "The node's health checks have failed repeatedly while it held the address");
-        verdict->remedy = "Check whether the backends treat the listen address differently from "
+        finding->remedy = "Check whether the backends treat the listen address differently from "
                           "the node's";
-        verdict->severity = FINDING_UNFIT;
+        finding->severity = FINDING_UNFIT;
     }
 }
 
@@ -368,7 +368,7 @@ static int update_standby_probe(struct reach *reach, const struct reach_facts *f
 int reach_update(struct reach *reach, const struct reach_facts *facts, struct findings *findings,
                  struct address_findings *of, struct error *error)
 {
-    struct verdict verdict = {0};
+    struct reach_finding finding = {0};
     struct summary summary;
     bool is_outdated;
     bool is_taken;
@@ -398,15 +398,15 @@ int reach_update(struct reach *reach, const struct reach_facts *facts, struct fi
     if (is_taken && summary.down.n_active > 0) {
         health_doubt_offline(facts->health); /* The fault may have been the earlier holder's. */
     }
-    (facts->is_held ? judge_holder : judge_other)(reach, facts, &summary, &verdict);
+    (facts->is_held ? judge_holder : judge_other)(reach, facts, &summary, &finding);
     if (facts->is_held || (summary.down.n_active == 0 && !reach->has_failed)) {
         stop_standby_probe(reach);
     }
-    if (verdict.remedy == NULL) {
+    if (finding.remedy == NULL) {
         findings_clear(findings, of, FINDING_BACKENDS);
     } else {
-        findings_set(findings, of, FINDING_BACKENDS, verdict.severity, verdict.cause,
-                     verdict.remedy);
+        findings_set(findings, of, FINDING_BACKENDS, finding.severity, finding.cause,
+                     finding.remedy);
     }
     return ERROR_NONE;
 }

@@ -575,7 +575,7 @@ void link_write_segments(const struct link *link, struct json_writer *w)
     segments_write(&link->segments, w);
 }
 
-void link_judge(struct link *link, const char *name, enum split_verdict verdict,
+void link_judge(struct link *link, const char *name, enum split_status verdict,
                 const struct ip *hint)
 {
     segments_judge(&link->segments, name, verdict, hint);

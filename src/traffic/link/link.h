@@ -96,7 +96,7 @@ MUST_CHECK bool link_check_backends(struct link *link, int index, bool *ret_is_c
 
 /* Writes the array "links" of a lease, and takes the leader's verdict on one of them; see segments_judge(). */
 void link_write_segments(const struct link *link, struct json_writer *w);
-void link_judge(struct link *link, const char *name, enum split_verdict verdict,
+void link_judge(struct link *link, const char *name, enum split_status verdict,
                 const struct ip *hint);
 
 /* Returns the working interface of ROUTE, or NULL. It is valid until the loop goes on. */

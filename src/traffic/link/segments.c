@@ -72,7 +72,7 @@ struct segment {
     size_t n_expected;
     size_t n_expected_requests; /* And for hints. Since the last answer of any neighbour. */
 
-    enum split_verdict verdict;
+    enum split_status verdict;
     unsigned verdict_life; /* Turns. */
     enum segment_fault fault;
 
@@ -441,7 +441,7 @@ bool segments_is_isolated(const struct segments *segments, int interface)
     return segment != NULL && (segment->unanswered_turns & ISOLATED_TURNS) == ISOLATED_TURNS;
 }
 
-void segments_judge(struct segments *segments, const char *name, enum split_verdict verdict,
+void segments_judge(struct segments *segments, const char *name, enum split_status verdict,
                     const struct ip *hint)
 {
     for (struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {

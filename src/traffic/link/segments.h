@@ -85,7 +85,7 @@ void segments_broadcast_hello(const struct segments *segments, const struct outl
 
 /* Takes the leader's verdict on the link with that NAME. It lapses unless it is repeated. HINT is
  * the address of another member's neighbour, or NULL. */
-void segments_judge(struct segments *segments, const char *name, enum split_verdict verdict,
+void segments_judge(struct segments *segments, const char *name, enum split_status verdict,
                     const struct ip *hint);
 
 /* Call it every PINGS_INTERVAL_MS; see pings_tick(). True: a fault has changed. */

@@ -53,7 +53,7 @@ static unsigned judge(const struct probe_key *key, struct probe_result *result)
     if (number >= HOST_NODE) {
         *result = backends.has_failed_service[node->index]
                       ? probe_result_of_errno(ECONNREFUSED)
-                      : (struct probe_result){.verdict = PROBE_PASSED};
+                      : (struct probe_result){.decision = PROBE_PASSED};
         return 1;
     }
     if (number == HOST_NOBODY || !reaches(node, link)) {
@@ -68,7 +68,7 @@ static unsigned judge(const struct probe_key *key, struct probe_result *result)
         result->advice = ADVICE_SOURCE;
         return probe_connect_ms(key->settings) + random_below(CONTROL_MS);
     }
-    *result = (struct probe_result){.verdict = PROBE_PASSED};
+    *result = (struct probe_result){.decision = PROBE_PASSED};
     return 2;
 }
 

@@ -89,13 +89,13 @@ static json_t *judge_links(const struct leases *leases, int64_t member_id)
     json_t *links = NULL;
 
     for (const struct lease_link *i = body->links; i < body->links + body->n_links; i++) {
-        enum split_verdict verdict = split_judge(&table, i, clock_monotonic_us());
+        enum split_status verdict = split_judge(&table, i, clock_monotonic_us());
 
         if (verdict != SPLIT_NONE) {
             links = links != NULL ? links : json_array();
             json_array_append_new(links,
                                   json_pack("{ss ss ss}", "name", i->name, "verdict",
-                                            split_verdict_name(verdict), "hint",
+                                            split_status_name(verdict), "hint",
                                             split_find_hint(&table, i, clock_monotonic_us())));
         }
     }

@@ -1,6 +1,6 @@
 /* Which copies of the database are right. */
+#include "cluster/copy_status.h"
 #include "cluster/copy_trouble.h"
-#include "cluster/verdict.h"
 #include "test/lib/cmocka_all.h"
 
 #include <ctype.h>
@@ -92,13 +92,13 @@ static void only_a_majority_decides(void **state)
         struct copy copies[COPIES_MAX];
         const size_t n_copies = strlen(cases[i][0]);
         const size_t n_voters = make_copies(cases[i][0], copies);
-        const bool has_majority = verdict_judge(copies, n_copies, n_voters, INDEX);
+        const bool has_majority = copy_status_judge(copies, n_copies, n_voters, INDEX);
         char found[256];
         size_t size = 0;
 
         for (size_t j = 0; j < n_copies; j++) {
             size += (size_t)snprintf(found + size, sizeof found - size, "%s%s", j > 0 ? " " : "",
-                                     verdict_name(copies[j].verdict));
+                                     copy_status_name(copies[j].verdict));
         }
         assert_string_equal(found, cases[i][1]);
         assert_int_equal(has_majority, strstr(found, "equal") != NULL);
@@ -117,8 +117,8 @@ static void a_majority_is_final_if_silent_members_cant_outnumber_it(void **state
         struct copy copies[COPIES_MAX];
         const size_t n_copies = strlen(cases[i].letters);
 
-        verdict_judge(copies, n_copies, make_copies(cases[i].letters, copies), INDEX);
-        assert_int_equal(verdict_is_final(copies, n_copies), cases[i].is_final);
+        copy_status_judge(copies, n_copies, make_copies(cases[i].letters, copies), INDEX);
+        assert_int_equal(copy_status_is_final(copies, n_copies), cases[i].is_final);
     }
 }
 
@@ -134,7 +134,7 @@ static void a_newer_entry_is_chosen_only_if_it_helps(void **state)
         struct copy copies[COPIES_MAX];
 
         make_copies(cases[i].letters, copies);
-        assert_int_equal(verdict_choose_index(copies, 3, INDEX), cases[i].index);
+        assert_int_equal(copy_status_choose_index(copies, 3, INDEX), cases[i].index);
     }
 }
 

@@ -1,10 +1,10 @@
-/* verdict.h - decides which copies of the database are right. Pure functions. */
-#ifndef LBSTATE_CLUSTER_VERDICT_H
-#define LBSTATE_CLUSTER_VERDICT_H
+/* copy_status.h - decides which copies of the database are right. Pure functions. */
+#ifndef LBSTATE_CLUSTER_COPY_STATUS_H
+#define LBSTATE_CLUSTER_COPY_STATUS_H
 
 #include "db/replica.h"
 
-enum copy_verdict {
+enum copy_status {
     COPY_EQUAL,    /* To the majority's. */
     COPY_DIFFERS,  /* From the majority's, or can't apply an entry that the majority has applied. */
     COPY_DISPUTED, /* No majority agrees, and some copies differ. */
@@ -23,24 +23,24 @@ struct copy {
     bool votes;
     enum copy_answer answer;
     struct db_replica_report report; /* Zeros unless COPY_REPORTED. */
-    enum copy_verdict verdict;       /* Set by verdict_judge(). */
+    enum copy_status verdict;        /* Set by copy_status_judge(). */
 };
 
 /* Judges COPIES, whose digests are those after entry INDEX. N_VOTERS counts all voters. A majority
  * is a group of equal copies that has more than half of the voters, and more members than any group
  * that contradicts it. So a sole voter doesn't overrule one stand-by. True: there is a majority. */
-bool verdict_judge(struct copy *copies, size_t n_copies, size_t n_voters, uint64_t index);
+bool copy_status_judge(struct copy *copies, size_t n_copies, size_t n_voters, uint64_t index);
 
 /* True: the majority of the judged COPIES stays one, whatever the silent members answer. */
-bool verdict_is_final(const struct copy *copies, size_t n_copies);
+bool copy_status_is_final(const struct copy *copies, size_t n_copies);
 
 /* True: COPY has a digest that counts. */
-bool verdict_can_compare(const struct copy *copy);
+bool copy_status_can_compare(const struct copy *copy);
 
 /* Returns a newer entry than INDEX at which more of COPIES can be compared; 0: there is none. */
-uint64_t verdict_choose_index(const struct copy *copies, size_t n_copies, uint64_t index);
+uint64_t copy_status_choose_index(const struct copy *copies, size_t n_copies, uint64_t index);
 
 /* Returns the word for VERDICT in responses. */
-const char *verdict_name(enum copy_verdict verdict);
+const char *copy_status_name(enum copy_status verdict);
 
 #endif

@@ -1,4 +1,4 @@
-#include "cluster/verdict.h"
+#include "cluster/copy_status.h"
 
 /* The copies with one digest. */
 struct group {
@@ -7,7 +7,7 @@ struct group {
     size_t n_voters;
 };
 
-bool verdict_can_compare(const struct copy *copy)
+bool copy_status_can_compare(const struct copy *copy)
 {
     return copy->report.has_digest && copy->report.misfit_index == 0;
 }
@@ -17,7 +17,7 @@ static struct group find_group(const struct copy *copies, size_t n_copies, uint6
     struct group group = {.digest = digest};
 
     for (size_t i = 0; i < n_copies; i++) {
-        if (verdict_can_compare(&copies[i]) && copies[i].report.digest == digest) {
+        if (copy_status_can_compare(&copies[i]) && copies[i].report.digest == digest) {
             group.n_members++;
             group.n_voters += copies[i].votes;
         }
@@ -34,7 +34,7 @@ static size_t count_rivals(const struct copy *copies, size_t n_copies, uint64_t 
 
     for (size_t i = 0; i < n_copies; i++) {
         n_misfits += copies[i].report.misfit_index != 0;
-        if (verdict_can_compare(&copies[i]) && copies[i].report.digest != digest) {
+        if (copy_status_can_compare(&copies[i]) && copies[i].report.digest != digest) {
             size_t n = find_group(copies, n_copies, copies[i].report.digest).n_members;
 
             n_rivals = n > n_rivals ? n : n_rivals;
@@ -57,7 +57,7 @@ static struct group find_majority(const struct copy *copies, size_t n_copies, si
     return (struct group){0};
 }
 
-static enum copy_verdict judge_unanswered(enum copy_answer answer)
+static enum copy_status judge_unanswered(enum copy_answer answer)
 {
     switch (answer) {
     case COPY_NOT_ASKED:
@@ -69,7 +69,7 @@ static enum copy_verdict judge_unanswered(enum copy_answer answer)
     }
 }
 
-bool verdict_judge(struct copy *copies, size_t n_copies, size_t n_voters, uint64_t index)
+bool copy_status_judge(struct copy *copies, size_t n_copies, size_t n_voters, uint64_t index)
 {
     const struct group majority = find_majority(copies, n_copies, n_voters);
     const bool has_majority = majority.n_members > 0;
@@ -95,13 +95,13 @@ bool verdict_judge(struct copy *copies, size_t n_copies, size_t n_voters, uint64
     return has_majority;
 }
 
-bool verdict_is_final(const struct copy *copies, size_t n_copies)
+bool copy_status_is_final(const struct copy *copies, size_t n_copies)
 {
     size_t n_equal = 0;
     size_t n_others = 0;
 
     for (size_t i = 0; i < n_copies; i++) {
-        const enum copy_verdict verdict = copies[i].verdict;
+        const enum copy_status verdict = copies[i].verdict;
 
         n_equal += verdict == COPY_EQUAL;
         n_others += verdict == COPY_DIFFERS || verdict == COPY_MISFIT || verdict == COPY_SILENT;
@@ -109,7 +109,7 @@ bool verdict_is_final(const struct copy *copies, size_t n_copies)
     return n_equal > n_others;
 }
 
-uint64_t verdict_choose_index(const struct copy *copies, size_t n_copies, uint64_t index)
+uint64_t copy_status_choose_index(const struct copy *copies, size_t n_copies, uint64_t index)
 {
     uint64_t newest = 0;
     bool is_too_old = false;
@@ -124,7 +124,7 @@ uint64_t verdict_choose_index(const struct copy *copies, size_t n_copies, uint64
     return is_too_old && newest > index ? newest : 0;
 }
 
-const char *verdict_name(enum copy_verdict verdict)
+const char *copy_status_name(enum copy_status verdict)
 {
     static const char *const names[] = {
         [COPY_EQUAL] = "equal",       [COPY_DIFFERS] = "differs",
